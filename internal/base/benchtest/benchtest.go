@@ -1,0 +1,86 @@
+// Package benchtest writes the table that `make bench` prints. Each row has a duration beside that of a peer or a floor from the same run, because only
+// their ratio carries over to another machine.
+package benchtest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"testing"
+	"time"
+)
+
+// tableVariable names the file to which the benchmarks of all packages append their rows, in Markdown.
+const tableVariable = "STRONGROOM_FIGURES"
+
+const header = "| | measured | beside | | ratio | goal |\n|---|---|---|---|---|---|\n"
+
+// Row is one comparison.
+type Row struct {
+	What     string
+	Took     time.Duration
+	Peer     string // another program for the same job, or the floor: the work that no program can avoid
+	PeerTook time.Duration
+	Goal     float64 // the highest ratio that meets it; 0: none
+}
+
+func (r Row) String() string {
+	ratio, goal := float64(r.Took)/float64(r.PeerTook), ""
+	if r.Goal > 0 {
+		if goal = fmt.Sprintf("%g: met", r.Goal); ratio > r.Goal {
+			goal = fmt.Sprintf("%g: **missed**", r.Goal)
+		}
+	}
+	return fmt.Sprintf("| %s | %s | %s | %s | %.2f | %s |", r.What, duration(r.Took), r.Peer, duration(r.PeerTook), ratio, goal)
+}
+
+func duration(d time.Duration) string {
+	switch {
+	case d >= time.Second:
+		return fmt.Sprintf("%.1f s", d.Seconds())
+	case d >= 10*time.Millisecond:
+		return fmt.Sprintf("%.0f ms", d.Seconds()*1000)
+	}
+	return fmt.Sprintf("%.2f ms", d.Seconds()*1000)
+}
+
+// Report logs a row and adds it to the table. A missed goal is no failure, since speed depends on what else the machine does.
+func Report(b testing.TB, r Row) {
+	b.Helper()
+	if r.Took <= 0 || r.PeerTook <= 0 {
+		b.Fatalf("%s: nothing was measured: %s beside %s", r.What, r.Took, r.PeerTook)
+	}
+	b.Log(r)
+	if path := os.Getenv(tableVariable); path != "" {
+		if err := appendRow(path, r); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
+
+func appendRow(path string, r Row) error {
+	text := r.String() + "\n"
+	if _, err := os.Stat(path); err != nil {
+		text = header + text
+	}
+	f, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
+	if err != nil {
+		return err
+	}
+	_, err = f.WriteString(text)
+	return errors.Join(err, f.Close())
+}
+
+// Time returns how long a function takes.
+func Time(run func()) time.Duration {
+	started := time.Now()
+	run()
+	return time.Since(started)
+}
+
+// Median is preferred to the mean, since a shared machine has outliers in one direction.
+func Median[T cmp.Ordered](values []T) T {
+	return slices.Sorted(slices.Values(values))[len(values)/2]
+}
