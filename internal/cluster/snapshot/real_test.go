@@ -24,7 +24,7 @@ import (
 
 // world is real Vaults on loopback whose seal is another one.
 type world struct {
-	t    *testing.T
+	t    testing.TB
 	ca   *nodetest.CA
 	seal string
 }
@@ -35,7 +35,7 @@ type vault struct {
 	api, cluster  int
 }
 
-func newWorld(t *testing.T) *world {
+func newWorld(t testing.TB) *world {
 	if os.Getenv("VAULT_BINARY") == "" {
 		t.Skip("SKIPPED, NOTHING WAS PROVEN: VAULT_BINARY is not set; `make test` sets it")
 	}

@@ -62,38 +62,3 @@ func put(ctx context.Context, s Sink, name string, content []byte) error {
 	}
 	return nil
 }
-
-// multiUpload writes to several uploads. It drops those that fail, and returns an error when none is left.
-type multiUpload struct{ branches []*branch }
-
-type branch struct {
-	sink   Sink
-	upload Upload // nil after a failure
-	err    error
-}
-
-func (f *multiUpload) Write(p []byte) (int, error) {
-	alive := 0
-	for _, b := range f.branches {
-		if b.upload == nil {
-			continue
-		}
-		if _, err := b.upload.Write(p); err != nil {
-			b.fail(err)
-			continue
-		}
-		alive++
-	}
-	if alive == 0 {
-		return 0, errors.New("all sinks have failed")
-	}
-	return len(p), nil
-}
-
-func (b *branch) fail(err error) {
-	b.err = err
-	if b.upload != nil {
-		b.upload.Abort()
-		b.upload = nil
-	}
-}

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -10,7 +11,7 @@ import (
 	"hash"
 	"io"
 	"log/slog"
-	"slices"
+	"sync"
 	"time"
 
 	"filippo.io/age"
@@ -73,7 +74,7 @@ func (t *Taker) Run(ctx context.Context, now bool) (Result, error) {
 	}
 	if len(due) > 0 {
 		result.Began = t.Now().UTC()
-		manifest, err := t.take(ctx, standing, due)
+		err := t.take(ctx, standing, due)
 		result.Seconds = t.Now().Sub(result.Began).Seconds()
 		for _, b := range due {
 			r := result.of(b.sink)
@@ -83,7 +84,7 @@ func (t *Taker) Run(ctx context.Context, now bool) (Result, error) {
 			case err != nil:
 				r.Error = err.Error()
 			default:
-				r.setArchive(manifest)
+				r.setArchive(b.manifest)
 			}
 		}
 		if err != nil {
@@ -119,14 +120,14 @@ func newest(ctx context.Context, s Sink, archives []stored) (Manifest, bool) {
 }
 
 // take writes one archive to the sinks of the branches. The returned error concerns all of them; that of a single sink is in its branch.
-func (t *Taker) take(ctx context.Context, before cluster.Standing, branches []*branch) (Manifest, error) {
+func (t *Taker) take(ctx context.Context, before cluster.Standing, branches []*branch) error {
 	recipients, prints, err := parseRecipients(t.Recipients)
 	if err != nil {
-		return Manifest{}, err
+		return err
 	}
 	var random [4]byte
 	if _, err := rand.Read(random[:]); err != nil {
-		return Manifest{}, err
+		return err
 	}
 	m := Manifest{
 		Schema: Schema, Taken: t.Now().UTC().Truncate(time.Second), Recipients: prints,
@@ -138,19 +139,20 @@ func (t *Taker) take(ctx context.Context, before cluster.Standing, branches []*b
 			b.err = fmt.Errorf("cannot start the upload: %w", b.err)
 		}
 	}
-	out := &multiUpload{branches}
-	if !slices.ContainsFunc(branches, func(b *branch) bool { return b.upload != nil }) {
-		return Manifest{}, errors.New("no sink is available")
+	out := newFanOut(branches)
+	if len(out) == 0 {
+		return errors.New("no sink is available")
 	}
-	abort := func(err error) (Manifest, error) {
+	abort := func(err error) error {
 		for _, b := range branches {
 			if b.upload != nil {
 				b.fail(err)
 			}
 		}
-		return Manifest{}, err
+		return err
 	}
-	if m.Content, m.Snapshot, m.Encrypted, err = t.stream(ctx, out, recipients); err != nil {
+	m.Content, m.Snapshot, m.Encrypted, err = t.stream(ctx, out, recipients)
+	if err := cmp.Or(err, out.Close()); err != nil {
 		return abort(err)
 	}
 	// If this server has lost leadership meanwhile, the archive may lack writes that the new active node has acknowledged.
@@ -161,17 +163,22 @@ func (t *Taker) take(ctx context.Context, before cluster.Standing, branches []*b
 	case !after.Active || after.Since != before.Since || after.ClusterID != before.ClusterID:
 		return abort(hints.With(errors.New("the active node has changed during the snapshot"), "no action needed: the new active node takes the next snapshot"))
 	}
+	var storing sync.WaitGroup
 	for _, b := range branches {
 		if b.upload == nil {
 			continue
 		}
-		if err := b.upload.Commit(); err != nil {
-			b.fail(fmt.Errorf("cannot complete the upload: %w", err))
-			continue
-		}
-		b.upload, b.err = nil, t.verifyStored(ctx, b.sink, &m)
+		storing.Go(func() {
+			if err := b.upload.Commit(); err != nil {
+				b.fail(fmt.Errorf("cannot complete the upload: %w", err))
+				return
+			}
+			b.manifest = m
+			b.err = t.verifyStored(ctx, b.sink, &b.manifest)
+		})
 	}
-	return m, nil
+	storing.Wait()
+	return nil
 }
 
 // stream reads the server's archive once, and sends it to the verifier and, encrypted, to the sinks.
@@ -200,12 +207,10 @@ func (t *Taker) stream(ctx context.Context, out io.Writer, recipients []age.Reci
 		}
 		verified <- verdict{content, err}
 	}()
-	_, copied := io.Copy(io.MultiWriter(writer, plain, sealed), archive)
-	if copied != nil {
-		writer.CloseWithError(copied)
-	} else {
-		copied = writer.Close()
-	}
+	verifier := newQueue(writer, 4*chunkSize)
+	_, copied := io.Copy(io.MultiWriter(verifier, plain, sealed), archive)
+	copied = cmp.Or(copied, verifier.Close())
+	writer.CloseWithError(copied)
 	v := <-verified
 	switch {
 	case copied != nil && copied != v.err: //nolint:errorlint // The pipe returns the verifier's error unwrapped.
