@@ -43,7 +43,7 @@ func (s *Systemd) BootTimes(ctx context.Context, server string) (boottime.Boot, 
 		}
 	}
 	return boottime.Measure(ctx, m, server, func(ctx context.Context, name string) (boottime.Unit, error) {
-		properties, err := s.properties(ctx, name)
+		properties, err := s.properties(ctx, name, "InactiveExitTimestampMonotonic", "ActiveEnterTimestampMonotonic", "InactiveEnterTimestampMonotonic", "After")
 		if err != nil {
 			return boottime.Unit{}, err
 		}

@@ -8,6 +8,9 @@ import (
 	"time"
 
 	systemd "github.com/coreos/go-systemd/v22/dbus"
+	"github.com/godbus/dbus/v5"
+
+	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
 // Unit is the state of a systemd unit.
@@ -39,7 +42,7 @@ type Systemd struct {
 
 // State reads a unit's properties.
 func (s *Systemd) State(ctx context.Context, name string) (Unit, error) {
-	properties, err := s.properties(ctx, name)
+	properties, err := s.properties(ctx, name, "LoadState", "ActiveState", "Requires", "After")
 	if err != nil {
 		return Unit{}, err
 	}
@@ -51,13 +54,21 @@ func (s *Systemd) State(ctx context.Context, name string) (Unit, error) {
 	return u, nil
 }
 
-func (s *Systemd) properties(ctx context.Context, name string) (properties map[string]any, err error) {
-	err = s.with(ctx, func(conn *systemd.Conn) (err error) {
-		properties, err = conn.GetUnitPropertiesContext(ctx, name)
-		return err
+// properties reads some properties of a unit, one by one: all of them cost systemd as much as ten single ones.
+func (s *Systemd) properties(ctx context.Context, unit string, names ...string) (map[string]any, error) {
+	properties := map[string]any{}
+	err := s.with(ctx, func(conn *systemd.Conn) error {
+		for _, name := range names {
+			p, err := conn.GetUnitPropertyContext(ctx, unit, name)
+			if err != nil {
+				return err
+			}
+			properties[name] = p.Value.Value()
+		}
+		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the state of %s: %w", name, err)
+		return nil, fmt.Errorf("cannot read the state of %s: %w", unit, err)
 	}
 	return properties, nil
 }
@@ -98,7 +109,7 @@ func (s *Systemd) Stop(ctx context.Context, name string) error {
 // very end.
 func (s *Systemd) SwitchedOff(ctx context.Context) (bool, error) {
 	for _, target := range []string{"poweroff.target", "halt.target"} {
-		properties, err := s.properties(ctx, target)
+		properties, err := s.properties(ctx, target, "Job")
 		if err != nil {
 			return false, err
 		}
@@ -163,7 +174,7 @@ func (s *Systemd) with(ctx context.Context, use func(*systemd.Conn) error) error
 	}
 	if s.conn == nil {
 		// The connection outlives the request that happens to open it.
-		conn, err := systemd.NewSystemdConnectionContext(context.WithoutCancel(ctx))
+		conn, err := systemd.NewConnection(func() (*dbus.Conn, error) { return host.DialSystemd(context.WithoutCancel(ctx), host.SystemdSocket) })
 		if err != nil {
 			return err
 		}

@@ -16,8 +16,6 @@ import (
 // connectTimeout bounds the connection setup with systemd.
 const connectTimeout = 10 * time.Second
 
-const resendInterval = time.Second
-
 const (
 	unitPaths = "/org/freedesktop/systemd1/unit/"
 	changes   = "org.freedesktop.DBus.Properties.PropertiesChanged"
@@ -41,7 +39,7 @@ func units(socket, own string) source {
 		signals := make(chan *bus.Signal, 64)
 		conn.Signal(signals)
 		manager := conn.Object("org.freedesktop.systemd1", "/org/freedesktop/systemd1")
-		if err := subscribe(ctx, manager); err != nil {
+		if err := manager.CallWithContext(ctx, "org.freedesktop.systemd1.Manager.Subscribe", 0).Err; err != nil {
 			return fmt.Errorf("cannot subscribe to systemd's signals: %w", err)
 		}
 		if !slow.Stop() {
@@ -58,19 +56,6 @@ func units(socket, own string) source {
 			}
 		}
 		return errors.New("systemd has closed the connection")
-	}
-}
-
-// subscribe repeats its request until there is a response. When PID 1 is busy, it reads the first request together with the end of the
-// authentication, and leaves it in its buffer until more data arrives (bus_socket_auth_verify_server in systemd's bus-socket.c).
-func subscribe(ctx context.Context, manager bus.BusObject) error {
-	for {
-		attempt, cancel := context.WithTimeout(ctx, resendInterval)
-		err := manager.CallWithContext(attempt, "org.freedesktop.systemd1.Manager.Subscribe", 0).Err
-		cancel()
-		if ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
-			return err
-		}
 	}
 }
 

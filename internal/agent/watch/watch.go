@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
 // Source is a source of change notifications.
@@ -45,7 +47,7 @@ func Run(ctx context.Context, own string, files *Paths, l Listener, log *slog.Lo
 		Swaps:    table("/proc/swaps"),
 		Nftables: nftables,
 		Routes:   routes,
-		Systemd:  units("/run/systemd/private", own),
+		Systemd:  units(host.SystemdSocket, own),
 		Files: func(ctx context.Context, ready, _ func()) error {
 			return files.listen(ctx, ready, l.Changed)
 		},

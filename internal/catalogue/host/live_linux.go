@@ -82,7 +82,7 @@ func Live(o LiveOptions) (*LiveHost, error) {
 		digests: o.Digests,
 		root:    r,
 		dir:     dir,
-		systemd: systemd{socket: filepath.Join(dir, "run/systemd/private"), bus: dir == "/"},
+		systemd: systemd{socket: filepath.Join(dir, SystemdSocket), bus: dir == "/"},
 		unit:    map[string]*memo[Unit]{},
 		status:  map[string]*memo[UnitStatus]{},
 		tls:     map[string]*memo[TLSListener]{},

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -27,11 +26,11 @@ type systemd struct {
 	bus    bool // the system bus may be tried
 
 	mu     sync.Mutex
-	conn   *sd.Conn
+	conn   *dbus.Conn
 	cancel context.CancelFunc
 }
 
-func (s *systemd) connect(ctx context.Context) (*sd.Conn, error) {
+func (s *systemd) connect(ctx context.Context) (*dbus.Conn, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.conn != nil {
@@ -41,10 +40,10 @@ func (s *systemd) connect(ctx context.Context) (*sd.Conn, error) {
 	// happens to open it, so it has a context of its own, tied to the caller's while dialling only.
 	life, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	stop := context.AfterFunc(ctx, cancel)
-	conn, err := sd.NewConnection(func() (*dbus.Conn, error) { return DialSystemd(life, s.socket) })
+	conn, err := DialSystemd(life, s.socket)
 	if err != nil && s.bus {
 		private := err
-		if conn, err = sd.NewConnection(func() (*dbus.Conn, error) { return dialBus(life) }); err != nil {
+		if conn, err = dialBus(life); err != nil {
 			err = fmt.Errorf("private socket: %w; system bus: %w", private, err)
 		}
 	}
@@ -72,70 +71,65 @@ func (s *systemd) close() {
 	}
 }
 
-// DialSystemd connects to systemd's private socket, at a path that tests can choose; the connection ends with the context. A peer-to-peer
-// connection has no Hello.
-func DialSystemd(ctx context.Context, socket string) (*dbus.Conn, error) {
-	conn, err := dbus.Dial("unix:path="+dbus.EscapeBusAddressValue(socket), dbus.WithContext(ctx))
+// query returns the one value of a response as godbus has decoded it. go-systemd's client would open a second connection, and convert the
+// hundreds of properties of each unit once more by reflection.
+func query[T any](ctx context.Context, s *systemd, path dbus.ObjectPath, method string, args ...any) (value T, err error) {
+	conn, err := s.connect(ctx)
+	if err != nil {
+		return value, err
+	}
+	response := conn.Object(systemdName, path).CallWithContext(ctx, method, 0, args...)
+	if response.Err != nil {
+		return value, response.Err
+	}
+	if len(response.Body) == 1 {
+		if value, ok := response.Body[0].(T); ok {
+			return value, nil
+		}
+	}
+	return value, fmt.Errorf("unexpected response to %s", method)
+}
+
+// list calls a method of the manager that lists units.
+func (s *systemd) list(ctx context.Context, method string, args ...any) ([]UnitStatus, error) {
+	rows, err := query[[][]any](ctx, s, managerPath, "org.freedesktop.systemd1.Manager."+method, args...)
 	if err != nil {
 		return nil, err
 	}
-	return conn, authenticate(conn)
-}
-
-func dialBus(ctx context.Context) (*dbus.Conn, error) {
-	conn, err := dbus.SystemBusPrivate(dbus.WithContext(ctx))
-	if err != nil {
-		return nil, err
+	out := make([]UnitStatus, len(rows))
+	for i, row := range rows {
+		if len(row) >= 4 { // the second is the description
+			out[i].Name, _ = row[0].(string)
+			out[i].LoadState, _ = row[2].(string)
+			out[i].ActiveState, _ = row[3].(string)
+		}
+		if out[i].LoadState == "" {
+			return nil, errors.New("no LoadState in the response")
+		}
 	}
-	if err := authenticate(conn); err != nil {
-		return nil, err
-	}
-	if err := conn.Hello(); err != nil {
-		conn.Close()
-		return nil, err
-	}
-	return conn, nil
-}
-
-func authenticate(conn *dbus.Conn) error {
-	if err := conn.Auth([]dbus.Auth{dbus.AuthExternal(strconv.Itoa(os.Geteuid()))}); err != nil {
-		conn.Close()
-		return err
-	}
-	return nil
+	return out, nil
 }
 
 func (s *systemd) units(ctx context.Context) ([]UnitStatus, error) {
-	conn, err := s.connect(ctx)
-	if err != nil {
-		return nil, err
-	}
-	list, err := conn.ListUnitsContext(ctx)
+	out, err := s.list(ctx, "ListUnits")
 	if err != nil {
 		return nil, fmt.Errorf("cannot list units: %w", err)
-	}
-	out := make([]UnitStatus, 0, len(list))
-	for _, u := range list {
-		out = append(out, UnitStatus{Name: u.Name, LoadState: u.LoadState, ActiveState: u.ActiveState})
 	}
 	slices.SortFunc(out, func(a, b UnitStatus) int { return strings.Compare(a.Name, b.Name) })
 	return out, nil
 }
 
 func (s *systemd) unit(ctx context.Context, name string) (Unit, error) {
-	conn, err := s.connect(ctx)
-	if err != nil {
-		return Unit{}, err
-	}
 	// One GetAll without an interface gives the properties of all interfaces of the unit (Unit
 	// and Service, Mount, Socket, …). systemd loads a unit that it does not have yet.
-	properties, err := conn.GetAllPropertiesContext(ctx, name)
+	path := dbus.ObjectPath(managerPath + "/unit/" + sd.PathBusEscape(name))
+	properties, err := query[map[string]dbus.Variant](ctx, s, path, "org.freedesktop.DBus.Properties.GetAll", "")
 	if err != nil {
 		return Unit{}, fmt.Errorf("cannot read unit %s: %w", name, err)
 	}
 	u := Unit{Name: name, Properties: make(map[string]string, len(properties))}
 	for k, v := range properties {
-		u.Properties[k] = canonicalProperty(k, v)
+		u.Properties[k] = canonicalProperty(k, v.Value())
 	}
 	u.LoadState = u.Properties["LoadState"]
 	u.ActiveState = u.Properties["ActiveState"]
@@ -156,11 +150,7 @@ func (s *systemd) unitStatus(ctx context.Context, name string) (UnitStatus, erro
 
 // unitStatuses returns the states of units by name. systemd loads those that it does not have yet.
 func (s *systemd) unitStatuses(ctx context.Context, names []string) (map[string]UnitStatus, error) {
-	conn, err := s.connect(ctx)
-	if err != nil {
-		return nil, err
-	}
-	list, err := conn.ListUnitsByNamesContext(ctx, names)
+	list, err := s.list(ctx, "ListUnitsByNames", names)
 	if err != nil {
 		return nil, err
 	}
@@ -169,9 +159,6 @@ func (s *systemd) unitStatuses(ctx context.Context, names []string) (map[string]
 	}
 	out := make(map[string]UnitStatus, len(names))
 	for i, name := range names {
-		if list[i].LoadState == "" {
-			return nil, errors.New("no LoadState in the response")
-		}
 		// The requested name: systemd returns the one behind an alias.
 		out[name] = UnitStatus{Name: name, LoadState: list[i].LoadState, ActiveState: list[i].ActiveState}
 	}

@@ -212,8 +212,21 @@ func TestSystemdIsAskedOnce(t *testing.T) {
 	if calls := f.Calls.Load(); calls != 2 {
 		t.Errorf("%d calls, want 2", calls)
 	}
-	if connections := f.Connections.Load(); connections != 2 { // go-systemd has one for calls and one for signals
-		t.Errorf("%d connections, want 2", connections)
+	if connections := f.Connections.Load(); connections != 1 {
+		t.Errorf("%d connections, want 1", connections)
+	}
+}
+
+// systemd is busy while a node boots, which is when the gate connects.
+func TestBusySystemd(t *testing.T) {
+	live, f := withSystemd(t, func(string, dbus.ObjectPath) (string, []any, string) {
+		return "a{sv}", properties(map[string]any{"LoadState": "loaded"}), ""
+	})
+	f.Busy.Store(true)
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	if u, err := live.Unit(ctx, "a.service"); err != nil || u.LoadState != "loaded" {
+		t.Errorf("got %+v, %v", u, err)
 	}
 }
 

@@ -3,7 +3,8 @@ package host
 import (
 	"context"
 	"fmt"
-	"strings"
+
+	"github.com/godbus/dbus/v5"
 )
 
 // Virtualization implements Host. systemd detected it at boot from CPUID, DMI and its environment, with the privileges of
@@ -13,13 +14,13 @@ func (l *LiveHost) Virtualization(ctx context.Context) (string, error) {
 }
 
 func (s *systemd) virtualization(ctx context.Context) (string, error) {
-	conn, err := s.connect(ctx)
-	if err != nil {
-		return "", err
+	property, err := query[dbus.Variant](ctx, s, managerPath, "org.freedesktop.DBus.Properties.Get", "org.freedesktop.systemd1.Manager", "Virtualization")
+	var value string
+	if err == nil {
+		err = property.Store(&value)
 	}
-	value, err := conn.GetManagerProperty("Virtualization") // in the text form of D-Bus: with quotes
 	if err != nil {
 		return "", fmt.Errorf("cannot read systemd's property Virtualization: %w", err)
 	}
-	return strings.Trim(value, `"`), nil
+	return value, nil
 }

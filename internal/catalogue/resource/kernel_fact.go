@@ -113,6 +113,10 @@ const nothing = "empty"
 // matchesAny reports whether a name matches one of the patterns, which Validate has checked.
 func matchesAny(patterns []string, name string) bool {
 	return slices.ContainsFunc(patterns, func(p string) bool {
+		// Hundreds of programs meet a hundred patterns, and nearly all differ in their first letter.
+		if p != "" && name != "" && p[0] != name[0] && 'a' <= p[0] && p[0] <= 'z' {
+			return false
+		}
 		ok, _ := path.Match(p, name)
 		return ok
 	})

@@ -95,7 +95,7 @@ func (s *Systemd) talk(conn net.Conn) {
 		path, _ := call.Headers[dbus.FieldPath].Value().(dbus.ObjectPath)
 		var signature, errorName string
 		var body []any
-		if member != "AddMatch" { // go-systemd subscribes to signals of the bus
+		if member != "AddMatch" && member != "Ping" { // part of setting up a connection
 			s.Calls.Add(1)
 			if s.Answer != nil {
 				signature, body, errorName = s.Answer(member, path)
