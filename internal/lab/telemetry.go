@@ -82,14 +82,23 @@ func startNode(ctx context.Context, authority *Authority, config NodeConfig) (*N
 // requestTimeout allows for a TLS handshake on an emulated processor.
 const requestTimeout = 5 * time.Second
 
+// client returns a client with connections of its own. One that was opened before the guest had an address never completes its handshake.
+func (n *Node) client() *http.Client {
+	return &http.Client{Timeout: requestTimeout, Transport: &http.Transport{TLSClientConfig: n.trust, TLSHandshakeTimeout: requestTimeout}}
+}
+
+func (n *Node) request(ctx context.Context, guestPort int, path string) (*http.Request, error) {
+	return http.NewRequestWithContext(ctx, http.MethodGet, "https://"+n.Address(guestPort)+path, nil)
+}
+
 // Get reads a page from a guest port over HTTPS. A status other than 200 is no error.
 func (n *Node) Get(ctx context.Context, guestPort int, path string) (status int, body []byte, err error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+n.Address(guestPort)+path, nil)
+	request, err := n.request(ctx, guestPort, path)
 	if err != nil {
 		return 0, nil, err
 	}
-	// A connection for each request: one that was opened before the guest had an address never gets a response.
-	client := http.Client{Timeout: requestTimeout, Transport: &http.Transport{TLSClientConfig: n.trust, DisableKeepAlives: true}}
+	client := n.client()
+	defer client.CloseIdleConnections()
 	response, err := client.Do(request)
 	if err != nil {
 		return 0, nil, err
@@ -113,12 +122,17 @@ func (n *Node) page(ctx context.Context, path string) ([]byte, error) {
 
 // Report reads the node's current report: the document, and its bytes as they came.
 func (n *Node) Report(ctx context.Context) (*report.Document, []byte, error) {
-	body, err := n.page(ctx, "/report")
+	client := n.client()
+	defer client.CloseIdleConnections()
+	return n.report(ctx, client, new(report.Poller))
+}
+
+func (n *Node) report(ctx context.Context, client *http.Client, poller *report.Poller) (*report.Document, []byte, error) {
+	request, err := n.request(ctx, n.Services.Telemetry, "/report")
 	if err != nil {
 		return nil, nil, err
 	}
-	document, err := report.ReadJSON(bytes.NewReader(body))
-	return document, body, err
+	return poller.Fetch(client, request)
 }
 
 // Metrics reads the agent's page for Prometheus.
@@ -135,8 +149,11 @@ func (n *Node) AwaitVerdict(ctx context.Context) (document *report.Document, bod
 	var running time.Time // when stage run was first seen
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
+	// A handshake and a whole report for each poll would take half of an emulated processor from the server that is starting.
+	client, poller := n.client(), new(report.Poller)
+	defer client.CloseIdleConnections()
 	err = n.Poll(ctx, pollInterval, func(ctx context.Context) (err error) {
-		document, body, err = n.Report(ctx)
+		document, body, err = n.report(ctx, client, poller)
 		switch {
 		case err != nil:
 			if failure := n.BootFailure(); failure != nil {

@@ -2,6 +2,7 @@ package telemetry
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"log/slog"
@@ -47,17 +48,7 @@ func (e *Exporter) Handler(probes Probes, access *Access, log *slog.Logger) http
 		DisableCompression: true,
 	})))
 	mux.Handle("GET /metrics/server", access.guard(serverMetrics(probes.ServerMetrics, log)))
-	mux.Handle("GET /report", access.guard(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		d := e.Report()
-		if d == nil {
-			http.Error(w, "the host has not been verified yet", http.StatusServiceUnavailable)
-			return
-		}
-		w.Header().Set("Content-Type", "application/json")
-		if err := report.WriteJSON(w, e.withJoin(d)); err != nil {
-			log.Debug("cannot send the report", "error", err) // the client has disconnected
-		}
-	})))
+	mux.Handle("GET /report", access.guard(e.reports(log)))
 	mux.Handle("GET /attest", access.guard(e.attestations(probes.Attest, log)))
 	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) {
 		if err := e.live(probes); err != nil {
@@ -68,6 +59,29 @@ func (e *Exporter) Handler(probes Probes, access *Access, log *slog.Logger) http
 	})
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, r *http.Request) { e.serveHealth(w, r, probes) })
 	return http.MaxBytesHandler(secured(mux), 0)
+}
+
+// reports serves the latest report, unless the client has it.
+func (e *Exporter) reports(log *slog.Logger) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		d := e.Report()
+		if d == nil {
+			http.Error(w, "the host has not been verified yet", http.StatusServiceUnavailable)
+			return
+		}
+		d = e.withJoin(d)
+		// The result of a verification never changes, so the tag need not cover its controls.
+		etag := fmt.Sprintf(`"%x"`, sha256.Sum256(fmt.Append(nil, d.Host, d.Started, d.Seconds, d.Stage, d.Verdict, d.Join)))
+		w.Header().Set("ETag", etag)
+		if r.Header.Get("If-None-Match") == etag {
+			w.WriteHeader(http.StatusNotModified)
+			return
+		}
+		w.Header().Set("Content-Type", "application/json")
+		if err := report.WriteJSON(w, d); err != nil {
+			log.Debug("cannot send the report", "error", err) // the client has disconnected
+		}
+	}
 }
 
 func (e *Exporter) live(probes Probes) error {

@@ -119,6 +119,40 @@ func TestReport(t *testing.T) {
 	}
 }
 
+// A client that polls gets every change, and no report twice.
+func TestConditionalReport(t *testing.T) {
+	e := telemetry.NewExporter(telemetry.Build{})
+	server := httptest.NewServer(e.Handler(telemetry.Probes{}, nil, quiet))
+	defer server.Close()
+	var poller report.Poller
+	fetch := func() *report.Document {
+		request, _ := http.NewRequest(http.MethodGet, server.URL+"/report", nil)
+		d, body, err := poller.Fetch(server.Client(), request)
+		if err != nil || len(body) == 0 {
+			t.Fatalf("%d bytes, %v", len(body), err)
+		}
+		return d
+	}
+	next := document(nil)
+	next.Started = next.Started.Add(time.Millisecond)
+	var last *report.Document
+	for i, change := range []func(){
+		func() { e.SetGateReport(document(nil)) },
+		func() { e.SetReport(next, false) },
+		func() { e.SetJoin(telemetry.Join{State: "unseal"}) },
+		func() { e.SetJoin(telemetry.Join{State: "unseal", Reason: "the server is sealed"}) },
+	} {
+		change()
+		d := fetch()
+		if d == last {
+			t.Errorf("change %d was not sent", i)
+		}
+		if last = d; fetch() != d {
+			t.Errorf("change %d was sent twice", i)
+		}
+	}
+}
+
 func TestProbes(t *testing.T) {
 	no := errors.New("no")
 	cases := map[string]struct {
