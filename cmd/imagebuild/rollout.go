@@ -32,8 +32,8 @@ type rolloutFlags struct {
 }
 
 const (
-	// rolloutPace is the polling interval. Autopilot itself updates every ten seconds.
-	rolloutPace = 2 * time.Second
+	// rolloutPace is the polling interval. Autopilot itself updates every two seconds.
+	rolloutPace = time.Second
 	// rolloutSettle is how long a new node may fail, until its server has opened its ports and locked its memory.
 	rolloutSettle = 90 * time.Second
 )

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
@@ -171,16 +172,18 @@ func TestStops(t *testing.T) {
 		"its agent is silent":         {func(p *played) error { m := good; m.AgentError = errors.New("no route"); p.join(m); return nil }, "new: no route"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			p := newPlayed(t)
-			r := p.rollout()
-			r.Replace = func(context.Context, Member) error { return c.replace(p) }
-			err := r.Run(t.Context())
-			if err == nil || !strings.Contains(err.Error(), c.want) {
-				t.Errorf("%v; want %s", err, c.want)
-			}
-			if got := p.did(); got != "remove n3" {
-				t.Errorf("it did %s", got)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				p := newPlayed(t)
+				r := p.rollout()
+				r.Replace = func(context.Context, Member) error { return c.replace(p) }
+				err := r.Run(t.Context())
+				if err == nil || !strings.Contains(err.Error(), c.want) {
+					t.Errorf("%v; want %s", err, c.want)
+				}
+				if got := p.did(); got != "remove n3" {
+					t.Errorf("it did %s", got)
+				}
+			})
 		})
 	}
 }
@@ -203,4 +206,44 @@ func TestCompareVersions(t *testing.T) {
 	if got, want := fmt.Sprintf("%q", versions), `["" "nightly" "1.9.0" "1.10.0-rc1" "1.10.0" "2.0.0"]`; got != want {
 		t.Errorf("%s; want %s", got, want)
 	}
+}
+
+// inCloud is a cluster whose new machines take a while to boot and have new addresses. Packets to the old ones are dropped.
+type inCloud struct {
+	*played
+	replaced *Member
+	booted   time.Time
+}
+
+func (c *inCloud) Look(ctx context.Context) (Cluster, error) {
+	if c.replaced != nil && !time.Now().Before(c.booted) {
+		_ = c.replace(ctx, *c.replaced)
+		c.replaced = nil
+	}
+	return c.played.Look(ctx)
+}
+
+func (c *inCloud) Node(ctx context.Context, _ string) Member {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	<-ctx.Done()
+	return Member{AgentError: ctx.Err()}
+}
+
+// On the simulated clock of synctest, a rollout takes the sum of its boots.
+func TestRunHasNoPauses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const boot = 25 * time.Second
+		c := &inCloud{played: newPlayed(t)}
+		r := c.rollout()
+		r.Cluster, r.Interval, r.Timeout = c, time.Second, time.Hour
+		r.Replace = func(_ context.Context, m Member) error {
+			c.replaced, c.booted = &m, time.Now().Add(boot)
+			return nil
+		}
+		started := time.Now()
+		if err := r.Run(t.Context()); err != nil || time.Since(started) != 3*boot {
+			t.Errorf("took %s, want %s: %v", time.Since(started), 3*boot, err)
+		}
+	})
 }

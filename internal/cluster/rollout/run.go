@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
@@ -13,7 +15,7 @@ import (
 // API is the API of a cluster that a rollout needs. [Source] implements it.
 type API interface {
 	Look(context.Context) (Cluster, error)
-	Node(ctx context.Context, host string) Member
+	Node(ctx context.Context, host string) Member // called concurrently with Look
 	StepDown(context.Context, Member) error
 	RemovePeer(context.Context, Member) error
 }
@@ -147,10 +149,14 @@ func (r *Rollout) replace(ctx context.Context, before Cluster, old Member) error
 // of the node that it replaces, its agent is queried there for the reason.
 func (r *Rollout) await(ctx context.Context, before Cluster, old Member, came *Member) error {
 	var failingSince time.Time
+	atOldAddress, stop := r.watchNode(ctx, old.Host)
+	defer stop()
 	return r.until(ctx, r.Timeout, func(c Cluster) (string, error) {
 		m, joined := newcomer(before, c)
-		if !joined {
-			if m = r.Cluster.Node(ctx, old.Host); m.Root != r.Target.Root {
+		if joined {
+			stop() // Look has its report
+		} else {
+			if m = atOldAddress(); m.Root != r.Target.Root {
 				return "no new node has joined", nil
 			}
 			m.ID = "the node at " + old.Host
@@ -176,6 +182,25 @@ func (r *Rollout) await(ctx context.Context, before Cluster, old Member, came *M
 		}
 		return "", nil
 	})
+}
+
+// watchNode queries the agent at a host until stop is called; latest returns the last result. It does so in the background, because in a cloud the
+// new node has another address, and each request to the old one takes until its timeout.
+func (r *Rollout) watchNode(ctx context.Context, host string) (latest func() Member, stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var last atomic.Pointer[Member]
+	last.Store(&Member{})
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		for ctx.Err() == nil {
+			last.Store(new(r.Cluster.Node(ctx, host)))
+			select {
+			case <-ctx.Done():
+			case <-time.After(r.Interval):
+			}
+		}
+	})
+	return func() Member { return *last.Load() }, func() { cancel(); watching.Wait() }
 }
 
 // newcomer returns the new member, if there is one.

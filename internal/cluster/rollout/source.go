@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -32,7 +32,9 @@ type Source struct {
 	APIPort        int // of Vault or OpenBao
 	AgentPort      int
 
-	known []string // hosts of the members in the last response
+	known   []string             // hosts of the members in the last response
+	failed  map[string]time.Time // when a request to an address last failed
+	reports report.Poller
 }
 
 type raftConfig struct {
@@ -54,7 +56,7 @@ type autopilotState struct {
 }
 
 // Look queries the cluster for its members, and each member's agent for its image and report. If an agent does not respond, its member has the error in
-// Silent.
+// AgentError.
 func (s *Source) Look(ctx context.Context) (Cluster, error) {
 	var raft raftConfig
 	var autopilot autopilotState
@@ -115,16 +117,8 @@ func (s *Source) report(ctx context.Context, host string) (*report.Document, err
 	if s.User != "" {
 		request.SetBasicAuth(s.User, s.Password)
 	}
-	response, err := s.Agents.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		text, _ := io.ReadAll(io.LimitReader(response.Body, 200))
-		return nil, fmt.Errorf("%s: HTTP status %d: %s", request.URL, response.StatusCode, text)
-	}
-	return report.ReadJSON(response.Body)
+	document, _, err := s.reports.Fetch(s.Agents, request)
+	return document, err
 }
 
 // StepDown makes the active node step down.
@@ -146,7 +140,8 @@ func (s *Source) RemovePeer(ctx context.Context, m Member) error {
 	})
 }
 
-// try tries the request with one member after the other until one responds.
+// try tries the request with one member after the other until one responds. Those that have failed come last: a machine that was destroyed
+// does not refuse connections, so that every request would begin with its timeout.
 func (s *Source) try(ctx context.Context, request func(context.Context, *vault.Client) error) error {
 	clients := []*vault.Client{s.Client}
 	for _, host := range s.known {
@@ -154,17 +149,23 @@ func (s *Source) try(ctx context.Context, request func(context.Context, *vault.C
 			clients = append(clients, c)
 		}
 	}
+	if s.failed == nil {
+		s.failed = map[string]time.Time{}
+	}
+	slices.SortStableFunc(clients, func(a, b *vault.Client) int { return s.failed[a.Address()].Compare(s.failed[b.Address()]) })
 	var failures []error
 	for _, c := range clients {
 		limited, cancel := context.WithTimeout(ctx, requestTimeout)
 		err := request(limited, c)
 		cancel()
 		if err == nil {
+			delete(s.failed, c.Address())
 			return nil
 		}
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
+		s.failed[c.Address()] = time.Now()
 		failures = append(failures, err)
 		var refused *vault.ResponseError
 		if errors.As(err, &refused) && refused.StatusCode == http.StatusForbidden {

@@ -139,3 +139,18 @@ func TestLookRefused(t *testing.T) {
 		t.Errorf("%v, %+v", err, c.Members[0])
 	}
 }
+
+func TestFailedAddressComesLast(t *testing.T) {
+	var asked []string
+	s := answers{"lb:8200/other": "", "n1.example:8200" + configurationPath: configurationPage, "n1.example:8200" + autopilotPath: autopilotPage}.source(t, &asked)
+	s.known = []string{"n1.example"}
+	for range 2 {
+		asked = nil
+		if _, err := s.Look(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if want := []string{"GET n1.example:8200" + configurationPath, "GET n1.example:8200" + autopilotPath}; !slices.Equal(asked, want) {
+		t.Errorf("%q; want %q", asked, want)
+	}
+}
