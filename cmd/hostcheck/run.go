@@ -70,6 +70,9 @@ func runAgent(ctx context.Context) error {
 	// Memory and digests are shared by all runs, so that not every run queries the server and reads each file again.
 	reads, paths := &agent.Reads{}, watch.NewPaths()
 	options := host.LiveOptions{API: serverAPI, Memory: &host.Memory{}, Digests: &host.Digests{}, Read: reads.Add}
+	if own.serverDigest {
+		go hashAhead(options.Digests, own.server.Binary)
+	}
 	units := &agent.Systemd{}
 	err = agent.Run(ctx, agent.Options{
 		Verify: func(ctx context.Context, stage control.Stage) (*report.Document, error) {
@@ -120,11 +123,21 @@ func runAgent(ctx context.Context) error {
 	return nil
 }
 
+// hashAhead computes the digest of the server's program, hundreds of megabytes, while the server starts: the join waits for it. The first
+// verification finds it in the cache if the running program is the same file, and reports any error.
+func hashAhead(digests *host.Digests, program string) {
+	if h, err := host.Live(host.LiveOptions{Digests: digests}); err == nil {
+		defer h.Close()
+		_, _ = h.Digest(program)
+	}
+}
+
 // baked holds the parameters that the agent takes from the host's baseline.
 type baked struct {
 	server             server.Product
 	apiPort, agentPort string
 	shipsLogs          bool
+	serverDigest       bool           // the digest of the server's program is checked
 	metadataEgress     []netip.Prefix // addresses of the cloud's metadata service that the firewall allows
 }
 
@@ -160,6 +173,7 @@ func thisNode(log *slog.Logger) baked {
 	if err == nil {
 		own.apiPort = cmp.Or(b.Profile.Parameters["api_port"], own.apiPort)
 		own.agentPort = cmp.Or(b.Profile.Parameters["agent_port"], own.agentPort)
+		own.serverDigest = b.Profile.Parameters["server_sha256"] != ""
 		var product server.Product
 		if product, err = server.Find(b.Profile.Server); err == nil {
 			own.server = product
