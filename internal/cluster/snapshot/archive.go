@@ -4,7 +4,6 @@ import (
 	"archive/tar"
 	"bufio"
 	"bytes"
-	"compress/gzip"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -13,6 +12,8 @@ import (
 	"hash"
 	"io"
 	"strings"
+
+	"github.com/klauspost/compress/gzip" // faster than Go's own, and inflating is the slowest stage of a snapshot
 )
 
 // Content describes a verified archive.
