@@ -45,9 +45,10 @@ func compareFragment(key control.Key, f overlay.Fragment, h host.Host) control.O
 			return o
 		}
 	}
-	o.Got = summary(got)
 	if sameType(f, got) && f.UID == got.UID && f.GID == got.GID && f.Target == got.Target && bytes.Equal(f.Content, got.Content) {
-		o.Outcome = control.Pass
+		o.Outcome, o.Got = control.Pass, o.Want
+	} else {
+		o.Got = summary(got)
 	}
 	return o
 }

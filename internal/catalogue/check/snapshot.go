@@ -77,6 +77,14 @@ func (s *snapshot) Unit(ctx context.Context, name string) (host.Unit, error) {
 	return u, err
 }
 
+// Properties implements host.PropertyReader.
+func (s *snapshot) Properties(ctx context.Context, unit string, names []host.Property) ([]string, error) {
+	if reader, ok := s.Host.(host.PropertyReader); ok {
+		return reader.Properties(ctx, unit, names)
+	}
+	return nil, errors.ErrUnsupported
+}
+
 // memo caches results by path. A read that hangs blocks only the callers of the same path.
 type memo[T any] struct {
 	mu      sync.Mutex

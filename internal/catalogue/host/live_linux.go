@@ -52,6 +52,7 @@ type LiveHost struct {
 	digests        *Digests
 
 	expectedUnits []string // set before the first call
+	properties    sync.Map // unitProperty → string
 
 	mu     sync.Mutex
 	unit   map[string]*memo[Unit]

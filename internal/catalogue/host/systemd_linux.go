@@ -78,7 +78,10 @@ func query[T any](ctx context.Context, s *systemd, path dbus.ObjectPath, method 
 	if err != nil {
 		return value, err
 	}
-	response := conn.Object(systemdName, path).CallWithContext(ctx, method, 0, args...)
+	return responseOf[T](conn.Object(systemdName, path).CallWithContext(ctx, method, 0, args...))
+}
+
+func responseOf[T any](response *dbus.Call) (value T, err error) {
 	if response.Err != nil {
 		return value, response.Err
 	}
@@ -87,7 +90,11 @@ func query[T any](ctx context.Context, s *systemd, path dbus.ObjectPath, method 
 			return value, nil
 		}
 	}
-	return value, fmt.Errorf("unexpected response to %s", method)
+	return value, fmt.Errorf("unexpected response to %s", response.Method)
+}
+
+func unitPath(name string) dbus.ObjectPath {
+	return dbus.ObjectPath(managerPath + "/unit/" + sd.PathBusEscape(name))
 }
 
 // list calls a method of the manager that lists units.
@@ -122,8 +129,7 @@ func (s *systemd) units(ctx context.Context) ([]UnitStatus, error) {
 func (s *systemd) unit(ctx context.Context, name string) (Unit, error) {
 	// One GetAll without an interface gives the properties of all interfaces of the unit (Unit
 	// and Service, Mount, Socket, …). systemd loads a unit that it does not have yet.
-	path := dbus.ObjectPath(managerPath + "/unit/" + sd.PathBusEscape(name))
-	properties, err := query[map[string]dbus.Variant](ctx, s, path, "org.freedesktop.DBus.Properties.GetAll", "")
+	properties, err := query[map[string]dbus.Variant](ctx, s, unitPath(name), "org.freedesktop.DBus.Properties.GetAll", "")
 	if err != nil {
 		return Unit{}, fmt.Errorf("cannot read unit %s: %w", name, err)
 	}

@@ -110,6 +110,30 @@ func TestUnitProperties(t *testing.T) {
 	}
 }
 
+func TestPartOfUnit(t *testing.T) {
+	live, f := withSystemd(t, func(member string, path dbus.ObjectPath) (string, []any, string) {
+		switch {
+		case member == "GetAll":
+			return "a{sv}", properties(map[string]any{"LoadState": "loaded", "UMask": uint32(0o22), "User": "vault"}), ""
+		case strings.HasSuffix(string(path), "/old_2eservice"):
+			return "", nil, "org.freedesktop.DBus.Error.UnknownProperty"
+		}
+		return "v", []any{dbus.MakeVariant(uint32(0o77))}, ""
+	})
+	umask := host.Property{Interface: "Service", Name: "UMask"}
+	for range 2 {
+		u, err := host.PartOfUnit(t.Context(), live, "a.service", umask)
+		if calls := f.Calls.Load(); err != nil || u.Properties["UMask"] != "0077" || calls != 3 { // with the two states
+			t.Errorf("got %+v, %v after %d calls", u, err, calls)
+		}
+	}
+	// A property that this systemd lacks is missing, and the others are not.
+	u, err := host.PartOfUnit(t.Context(), live, "old.service", umask, host.Property{Interface: "Service", Name: "PrivatePIDs"})
+	if err != nil || u.LoadState != "loaded" || len(u.Properties) != 1 || u.Properties["UMask"] != "0022" {
+		t.Errorf("got %+v, %v", u, err)
+	}
+}
+
 func TestUnknownUnitIsNoError(t *testing.T) {
 	live, _ := withSystemd(t, func(string, dbus.ObjectPath) (string, []any, string) {
 		return "a{sv}", properties(map[string]any{"LoadState": "not-found", "ActiveState": "inactive"}), ""

@@ -155,7 +155,7 @@ func (p *Process) forbidsVariable(name string) bool {
 // mainProcess returns the main process of a unit. If it returns false, it has recorded an observation.
 func mainProcess(ctx context.Context, o *observe, h host.Host, name string) (pid int, ok bool) {
 	source := "org.freedesktop.systemd1 " + name + " MainPID"
-	unit, err := h.Unit(ctx, name)
+	unit, err := host.PartOfUnit(ctx, h, name, host.Property{Interface: "Service", Name: "MainPID"})
 	if err != nil {
 		o.unknown(source, "a main process", err)
 		return 0, false

@@ -122,7 +122,8 @@ func (u *UnitDefinition) verifyContent(h host.Host) []control.Observation {
 func (u *UnitDefinition) verifyLoaded(ctx context.Context, h host.Host) []control.Observation {
 	o := effective(u.Key())
 	source := "org.freedesktop.systemd1 " + u.Unit
-	unit, err := h.Unit(ctx, u.Unit)
+	unit, err := host.PartOfUnit(ctx, h, u.Unit, host.Property{Interface: "Service", Name: "ExecStart"},
+		host.Property{Interface: "Unit", Name: "FragmentPath"}, host.Property{Interface: "Unit", Name: "DropInPaths"})
 	if err != nil {
 		o.unknown(source, u.Command, err)
 		return o.out

@@ -59,7 +59,7 @@ func (u *UnitProperty) Verify(ctx context.Context, h host.Host, stage control.St
 		return verifySettings(u.Key(), h, u.Unit, u.Section, u.Properties)
 	}
 	o := effective(u.Key())
-	unit, err := h.Unit(ctx, u.Unit)
+	unit, err := host.PartOfUnit(ctx, h, u.Unit, u.busProperties()...)
 	for _, k := range slices.Sorted(maps.Keys(u.Properties)) {
 		want := u.Properties[k]
 		property, value := busProperty(k, want)
@@ -77,7 +77,7 @@ func (u *UnitProperty) Verify(ctx context.Context, h host.Host, stage control.St
 			o.unknown(source, want, fmt.Errorf("property %s is not supported by this version of systemd", property))
 			continue
 		}
-		if strings.HasPrefix(k, "Limit") && strings.Contains(value, ":") {
+		if hasSoftLimit(k, value) {
 			got = unit.Properties[property+"Soft"] + ":" + got
 		}
 		same := sameProperty(k, value, got)
@@ -88,4 +88,21 @@ func (u *UnitProperty) Verify(ctx context.Context, h host.Host, stage control.St
 		o.check(source, want, got, same)
 	}
 	return o.out
+}
+
+// busProperties lists the properties that Verify reads.
+func (u *UnitProperty) busProperties() []host.Property {
+	var out []host.Property
+	for setting, want := range u.Properties {
+		property, value := busProperty(setting, want)
+		out = append(out, host.Property{Interface: u.Section, Name: property})
+		if hasSoftLimit(setting, value) {
+			out = append(out, host.Property{Interface: u.Section, Name: property + "Soft"})
+		}
+	}
+	return out
+}
+
+func hasSoftLimit(setting, value string) bool {
+	return strings.HasPrefix(setting, "Limit") && strings.Contains(value, ":")
 }
