@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/lock"
@@ -48,18 +50,23 @@ func (a *Assembly) BaseTree(ctx context.Context) error {
 			if err := a.unpack(ctx, treeDir, cached); err != nil {
 				return hints.With(fmt.Errorf("cannot unpack the cached base tree %s: %w", cached.Name(), err), "remove the file and bake again")
 			}
-		} else if err := a.bootstrap(ctx, name); err != nil {
+		} else if err := a.bootstrap(ctx); err != nil {
 			return err
 		}
-		if err := a.startInitrd(ctx); err != nil {
+		var copies errgroup.Group // both only read the tree
+		if cached == nil {
+			copies.Go(func() error { return a.cacheTree(ctx, name) })
+		}
+		copies.Go(func() error { return a.startInitrd(ctx) })
+		if err := copies.Wait(); err != nil {
 			return err
 		}
 		return a.mountKernelFilesystems(ctx, treeDir)
 	})
 }
 
-// bootstrap creates the tree with mmdebstrap from the pool, and caches it.
-func (a *Assembly) bootstrap(ctx context.Context, name string) error {
+// bootstrap creates the tree with mmdebstrap from the pool.
+func (a *Assembly) bootstrap(ctx context.Context) error {
 	if err := a.makePool(ctx); err != nil {
 		return err
 	}
@@ -73,9 +80,10 @@ func (a *Assembly) bootstrap(ctx context.Context, name string) error {
 	if err := a.checkInstalled(ctx); err != nil {
 		return fmt.Errorf("the base tree does not match the lock: %w", err)
 	}
-	if err := a.box.files.RemoveAll(poolDir); err != nil {
-		return err
-	}
+	return a.box.files.RemoveAll(poolDir)
+}
+
+func (a *Assembly) cacheTree(ctx context.Context, name string) error {
 	return a.cache.put(name, func(w io.Writer) error {
 		cmd := a.box.command(ctx, "tar", "--create", "--directory="+a.box.path(treeDir), "--numeric-owner", "--sort=name",
 			"--exclude=./dev/*", // only a bake as root has device nodes; other users could not unpack them
@@ -115,17 +123,25 @@ func bootstrapArgs(s Spec, packages []lock.Package, pool, tree string) []string 
 		"--aptopt=APT::Install-Recommends \"false\"",
 		"--dpkgopt=force-unsafe-io", // the tree would not survive a crash anyway
 	}
+	return append(args, "--extract-hook="+excludeHook(), suite, tree, poolSource(suite, pool))
+}
+
+// excludeHook returns a script that keeps unwantedPaths out of the tree, after the essential packages were extracted and before dpkg installs them
+// again. With the same lines in --dpkgopt, mmdebstrap would start a filter in Python for each of them.
+func excludeHook() string {
+	var options, extracted string
 	for _, p := range unwantedPaths {
-		args = append(args, "--dpkgopt=path-exclude="+p)
+		options += " 'path-exclude=" + p + "'"
+		extracted += ` "$1"` + p
 	}
-	args = append(args, "--dpkgopt=path-include="+documentation+"/*/copyright")
-	return append(args, suite, tree, poolSource(suite, pool))
+	options += " 'path-include=" + documentation + "/*/copyright'"
+	return `printf '%s\n'` + options + ` >>"$1"/etc/dpkg/dpkg.cfg.d/99mmdebstrap && rm -rf` + extracted
 }
 
 // documentation holds the copyright files, which stay until Seal has made the SBOM.
 const documentation = "/usr/share/doc"
 
-// unwantedPaths are never unpacked.
+// unwantedPaths are not installed.
 var unwantedPaths = []string{
 	documentation + "/*", "/usr/share/info/*", "/usr/share/lintian/*", "/usr/share/locale/*", "/usr/share/man/*",
 	"/usr/share/bash-completion/*", "/usr/share/zsh/*",

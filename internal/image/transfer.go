@@ -24,8 +24,8 @@ func (a *Assembly) Upload(ctx context.Context, dst string, mode fs.FileMode, r i
 	if err := a.box.run(a.Command(ctx, "mkdir", "-p", "--", path.Dir(dst))); err != nil {
 		return err
 	}
-	write := a.Command(ctx, "tee", "--", dst)
-	write.Stdin, write.Stdout = r, io.Discard
+	write := a.Command(ctx, "dd", "of="+dst, "bs=1M", "status=none")
+	write.Stdin = r
 	if err := a.box.run(write); err != nil {
 		return err
 	}

@@ -129,6 +129,8 @@ func commandLine(rootHash string, pieces []string) string {
 		"roothash=" + rootHash, "root=/dev/mapper/root", "ro", "rootfstype=squashfs",
 		"systemd.verity_root_options=panic-on-corruption",
 		"systemd.gpt_auto=no", // only units of the image mount partitions
+		// The kernel waits for the console: its informational messages take 3 s at 115200 baud. The journal has them. A later argument wins.
+		"loglevel=6",
 	}, pieces...), " ")
 }
 

@@ -3,7 +3,6 @@
 package lab
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -186,13 +185,6 @@ func TestBoot(t *testing.T) {
 			t.Errorf("root hash %q, the manifest says %q", document.Host.RootHash, manifest.RootHash)
 		}
 		requireOutcome(t, document, "root-verity", control.Pass)
-		console, err := os.ReadFile(node.ConsoleLog())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !bytes.Contains(console, []byte(`verity: sha256 using shash "sha256-`)) || bytes.Contains(console, []byte(`"sha256-generic"`)) {
-			t.Error("dm-verity does not use the processor's instructions for SHA-256")
-		}
 	})
 	t.Run("this firmware checks nothing, and the report says so", func(t *testing.T) {
 		requireOutcome(t, document, "firmware-secure-boot-on", control.Fail) // TestSecureBoot has one that does

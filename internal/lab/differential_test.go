@@ -42,6 +42,7 @@ ExecStart=/usr/bin/sh -c 'sysctl --all >` + dir + `/sysctl 2>/dev/null || true'
 ExecStart=/usr/bin/sh -c 'nft --json list ruleset >` + dir + `/nft.json && nft list ruleset >` + dir + `/nft'
 ExecStart=/usr/bin/sh -c 'for u in ` + strings.Join(compared, " ") + `; do systemctl show --all $u >` + dir + `/$u; done'
 ExecStart=/usr/bin/sh -c 'for d in /run/udev/watch/b*; do udevadm info --query=name /dev/block/$${d##*/b}; done >` + dir + `/watched'
+ExecStart=/usr/bin/sh -c 'journalctl --dmesg >` + dir + `/kernel'
 ExecStart=/usr/bin/sync
 ExecStart=/usr/bin/sh -c 'echo "differential: done" >/dev/console'
 `
@@ -107,6 +108,11 @@ func TestBootedNode(t *testing.T) {
 	t.Run("sysctl", func(t *testing.T) { compareSysctls(t, ours, capture, string(read("sysctl"))) })
 	t.Run("findmnt", func(t *testing.T) { compareMounts(t, ours, read("findmnt")) })
 	t.Run("nft", func(t *testing.T) { compareRuleset(t, ours, read("nft.json"), string(read("nft"))) })
+	t.Run("dm-verity uses the processor's instructions for SHA-256", func(t *testing.T) {
+		if log := string(read("kernel")); !strings.Contains(log, `verity: sha256 using shash "sha256-`) || strings.Contains(log, `"sha256-generic"`) {
+			t.Errorf("the kernel's messages in the journal:\n%s", log)
+		}
+	})
 	t.Run("udev does not watch whole disks", func(t *testing.T) {
 		// It would take away their partitions for a moment: 61-strongroom-disk.rules.
 		watched := strings.Fields(string(read("watched")))

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	identity "github.com/strongroom/strongroom/internal/node"
@@ -21,7 +22,7 @@ const everything = true
 // attestation.
 func TestSecureBoot(t *testing.T) {
 	t.Parallel()
-	dir, _ := signedImage(t)
+	dir := filepath.Dir(variant(t, "verbose", overlay.File("/usr/lib/strongroom/cmdline.d/60-loglevel.conf", "loglevel=7\n"))) // for the kernel's own message
 	measurements, err := os.ReadFile(filepath.Join(dir, measure.FileName))
 	if err != nil {
 		t.Fatal(err)
