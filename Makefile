@@ -160,15 +160,22 @@ test-install: deps tools ## Debian's installer makes a node in QEMU, from the ne
 fuzz: ## a million executions of every parser's fuzz target, one after the other: hours (FUZZTIME=10s for a look)
 	@tools/fuzz
 
+BENCH   ?= .
+FIGURES := $(CURDIR)/.build/figures.md
+MEASURE  = STRONGROOM_FIGURES='$(FIGURES)' GOSS="$$(tools/build --path goss)" $(PROOF) -run '^$$' -bench '$(BENCH)' -p 1 -v -timeout 90m
+# Packages with benchmarks; those that take minutes run once.
+MEASURED = $(sort $(patsubst %/,./%,$(dir $(shell grep -rl --include='*_test.go' '^func Benchmark' cmd internal))))
+ONCE    := ./cmd/hostcheck ./internal/cluster/snapshot ./internal/lab
+
 .PHONY: bench
-bench: deps plugin ## measure bakes and checks, printed with the machine's description
+bench: deps plugin ## measure checks, bakes, boots, rollouts and snapshots beside their peers and floors (BENCH=Bake for some)
 	@tools/build goss
-	@printf 'machine: %s, %s processors, %s\n' "$$(awk -F': ' '/model name/ { print $$2; exit }' /proc/cpuinfo)" "$$(nproc)" \
+	@mkdir -p .build && rm -f '$(FIGURES)'
+	$(MEASURE) -tags bake -benchtime 3x $(filter-out $(ONCE),$(MEASURED))
+	$(MEASURE) -tags boot,slow -benchtime 1x $(ONCE)
+	@printf '\nmachine: %s, %s processors, %s\n\n' "$$(awk -F': ' '/model name/ { print $$2; exit }' /proc/cpuinfo)" "$$(nproc)" \
 		"$$(awk '/MemTotal/ { printf "%.0f GiB of memory", $$2 / 1048576 }' /proc/meminfo)"
-	GOSS="$$(tools/build --path goss)" STRONGROOM_PACKER='$(PACKER)' VAULT_BINARY='$(VAULT_BINARY)' OPENBAO_BINARY='$(OPENBAO_BINARY)' \
-		$(GO) test -tags bake -run '^$$' -bench . -benchtime 3x -p 1 -timeout 60m ./internal/...
-	$(GO) test -run '^$$' -bench 'Idle|Drift' -benchtime 1x -v ./cmd/hostcheck
-	VAULT_BINARY='$(VAULT_BINARY)' $(GO) test -tags boot -run '^$$' -bench InGuest -benchtime 1x -timeout 60m ./internal/lab
+	@[[ ! -e '$(FIGURES)' ]] || cat '$(FIGURES)'
 
 ##@ House
 

@@ -33,7 +33,7 @@ type rolloutFlags struct {
 
 const (
 	// rolloutPace is the polling interval. Autopilot itself updates every two seconds.
-	rolloutPace = time.Second
+	rolloutPace = 2 * time.Second
 	// rolloutSettle is how long a new node may fail, until its server has opened its ports and locked its memory.
 	rolloutSettle = 90 * time.Second
 )

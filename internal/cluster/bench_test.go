@@ -5,69 +5,56 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/benchtest"
 )
 
-// BenchmarkJoin measures the time from the moment when the API of a server answers to the moment when the node is a member: brought in by the joiner, with
-// all its proofs, and by the server's own retry_join. Both without a token, with a transit seal.
+// BenchmarkJoin measures the time from the first response of a server's API until it is a voter, with a transit seal: by the joiner, and by the server's own
+// retry_join. It logs when the joiner enters each state.
 func BenchmarkJoin(b *testing.B) {
 	for _, p := range products(b) {
-		w := newWorld(b, p, true)
-		first := w.add("first").start().answering()
-		first.initialize()
-		leave := func(m *member) {
-			if _, err := first.root().Logical().Write("sys/storage/raft/remove-peer", map[string]any{"server_id": m.id}); err != nil {
-				b.Fatal(err)
+		b.Run(p.name, func(b *testing.B) {
+			w := newWorld(b, p, true)
+			first := w.add("first").start().answering()
+			first.initialize()
+			nodes := 0
+			measure := func(config string, join func(*member)) time.Duration {
+				nodes++
+				m := w.add(fmt.Sprintf("node-%d", nodes)).start(config)
+				eventuallyOften(b, func() bool { _, err := readState(context.Background(), m.asked()); return err == nil })
+				took := benchtest.Time(func() { join(m) })
+				if _, err := first.root().Logical().Write("sys/storage/raft/remove-peer", map[string]any{"server_id": m.id}); err != nil {
+					b.Fatal(err)
+				}
+				m.kill()
+				return took
 			}
-			m.kill()
-		}
-		n := 0
-		next := func(lines ...string) *member {
-			n++
-			m := w.add(fmt.Sprintf("node-%d", n))
-			m.start(lines...)
-			eventuallyOften(b, func() bool { _, err := readState(context.Background(), m.asked()); return err == nil })
-			return m
-		}
-		b.Run(p.name+"/joiner", func(b *testing.B) {
-			var joined time.Duration
-			for range b.N {
-				b.StopTimer()
-				m := next()
-				j, seen := m.joiner(m.identity(first), func(o *Options) { o.Limits = DefaultLimits })
-				began := time.Now()
+			byJoiner := func(m *member) {
+				j, seen := m.joiner(m.identity(first), w.withRoot, func(o *Options) { o.Limits = DefaultLimits })
+				began, last, spans := time.Now(), State(""), ""
 				seen.on = func(s Status) {
-					if s.State == Unseal && s.Reason == "" {
-						joined += time.Since(began)
+					if s.State != last {
+						last, spans = s.State, spans+fmt.Sprintf(" %s %.1f", s.State, time.Since(began).Seconds())
 					}
 				}
-				b.StartTimer()
-				if err := j.Once(context.Background()); err != nil {
+				if err := j.Once(b.Context()); err != nil {
 					b.Fatalf("%v: %s", err, seen.names())
 				}
-				b.StopTimer()
-				leave(m)
+				b.Log("seconds until" + spans)
 			}
-			// From there on it is the server that makes the node wait: with a seal that unseals by itself it tries every five seconds.
-			b.ReportMetric(float64(joined.Milliseconds())/float64(b.N), "ms-until-joined")
-		})
-		b.Run(p.name+"/retry_join", func(b *testing.B) {
-			for range b.N {
-				b.StopTimer()
-				m := next(fmt.Sprintf("retry_join {\n leader_api_addr = %q\n leader_tls_servername = %q\n leader_ca_cert_file = \"%s/ca.crt\"\n }", first.url(), first.ServerName, first.dir))
-				b.StartTimer()
-				eventuallyOften(b, func() bool {
-					s, err := readState(context.Background(), m.asked())
-					return err == nil && s.initialized && !s.sealed && s.leader != "" && s.healthy
-				})
-				b.StopTimer()
-				leave(m)
+			retryJoin := fmt.Sprintf("retry_join {\n leader_api_addr = %q\n leader_tls_servername = %q\n leader_ca_cert_file = \"%s/ca.crt\"\n }", first.url(), first.ServerName, first.dir)
+			var ours, theirs []time.Duration
+			for b.Loop() {
+				ours = append(ours, measure("", byJoiner))
+				theirs = append(theirs, measure(retryJoin, func(m *member) { eventuallyOften(b, func() bool { return w.raft(first)[m.id].Voter }) }))
 			}
+			benchtest.Report(b, benchtest.Row{What: "running server to voter, " + p.name, Took: benchtest.Median(ours), Peer: "`retry_join`", PeerTook: benchtest.Median(theirs)})
 		})
 	}
 }
 
 func eventuallyOften(b *testing.B, yes func() bool) {
-	for end := time.Now().Add(time.Minute); !yes(); time.Sleep(10 * time.Millisecond) {
+	for end := time.Now().Add(time.Minute); !yes(); time.Sleep(50 * time.Millisecond) {
 		if time.Now().After(end) {
 			b.Fatal("not within a minute")
 		}

@@ -3,15 +3,21 @@
 package image_test
 
 import (
+	"fmt"
 	"io"
 	"log/slog"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/image"
 )
 
@@ -26,12 +32,12 @@ func benchmarkSpec(b *testing.B, cache string) image.Spec {
 	must(b, err)
 	baseline, err := catalogue.Compile(control.Profile{Server: "vault", Platform: "vm", Layout: "sealed", Distribution: "debian/trixie"})
 	must(b, err)
-	overlay, err := baseline.Overlay()
+	tree, err := baseline.Overlay()
 	must(b, err)
 	hostcheck, err := filepath.Abs("../../bin/hostcheck")
 	must(b, err)
 	return image.Spec{
-		Name: "strongroom", Version: "0.0.1", Distribution: "debian/trixie", Architecture: image.AMD64, Overlay: overlay,
+		Name: "strongroom", Version: "0.0.1", Distribution: "debian/trixie", Architecture: image.AMD64, Overlay: tree,
 		Binaries:  []image.Binary{{Source: vault, Path: "/usr/bin/vault"}, {Source: hostcheck, Path: "/usr/bin/hostcheck"}},
 		Formats:   []string{image.FormatRaw, image.FormatQCOW2},
 		DataSize:  2 << 30,
@@ -47,8 +53,8 @@ func must(b *testing.B, err error) {
 	}
 }
 
-// bakeOnce reports the seconds of each step of the last bake beside the whole.
-func bakeOnce(b *testing.B, spec image.Spec) {
+// bakeOnce logs the seconds of each step.
+func bakeOnce(b *testing.B, spec image.Spec) image.Result {
 	b.Helper()
 	a, err := image.New(spec, slog.New(slog.NewTextHandler(io.Discard, nil)))
 	must(b, err)
@@ -69,25 +75,40 @@ func bakeOnce(b *testing.B, spec image.Spec) {
 	for _, s := range a.Result().Steps {
 		b.Logf("%-22s %6.2f s", s.Step, s.Duration.Seconds())
 	}
+	return a.Result()
 }
 
-// BenchmarkBakeCold starts with an empty cache: packages, initrd and all. Target: at most 45 s on 2 cores.
+// BenchmarkBakeCold starts with an empty cache. The floor downloads and unpacks the same packages, and installs none.
 func BenchmarkBakeCold(b *testing.B) {
+	var ours, floor []time.Duration
 	for b.Loop() {
-		b.StopTimer()
 		spec := benchmarkSpec(b, b.TempDir())
-		b.StartTimer()
-		bakeOnce(b, spec)
+		var result image.Result
+		ours = append(ours, benchtest.Time(func() { result = bakeOnce(b, spec) }))
+		var names []string
+		for _, p := range result.Packages {
+			names = append(names, p.Name)
+		}
+		extract := exec.Command("mmdebstrap", "--variant=extract", "--include="+strings.Join(names, ","), "trixie", os.DevNull)
+		floor = append(floor, benchtest.Time(func() {
+			if out, err := extract.CombinedOutput(); err != nil {
+				b.Fatalf("%v\n%s", err, out)
+			}
+		}))
 	}
-	b.ReportMetric(b.Elapsed().Seconds()/float64(b.N), "s/bake")
+	benchtest.Report(b, benchtest.Row{What: "cold bake", Took: benchtest.Median(ours), Peer: "download and unpack the packages", PeerTook: benchtest.Median(floor), Goal: 1.3})
 }
 
-// BenchmarkBakeWarm bakes with an unchanged package set, as after a change to the overlay. Target: at most 5 s.
+// BenchmarkBakeWarm bakes again after a change to one file. The floor is the step that runs mksquashfs.
 func BenchmarkBakeWarm(b *testing.B) {
 	spec := benchmarkSpec(b, b.TempDir())
 	bakeOnce(b, spec)
+	var ours, floor []time.Duration
 	for b.Loop() {
-		bakeOnce(b, spec)
+		must(b, spec.Overlay.Add("the benchmark", overlay.File(fmt.Sprintf("/etc/change-%d", len(ours)), "new\n")))
+		var steps []image.StepTime
+		ours = append(ours, benchtest.Time(func() { steps = bakeOnce(b, spec).Steps }))
+		floor = append(floor, steps[slices.IndexFunc(steps, func(s image.StepTime) bool { return s.Step == "root filesystem" })].Duration)
 	}
-	b.ReportMetric(b.Elapsed().Seconds()/float64(b.N), "s/bake")
+	benchtest.Report(b, benchtest.Row{What: "rebake after a change to one file", Took: benchtest.Median(ours), Peer: "compress the root", PeerTook: benchtest.Median(floor), Goal: 1.3})
 }

@@ -11,6 +11,7 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/lab/poll"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
@@ -38,24 +39,26 @@ func BenchmarkJoinInGuest(b *testing.B) {
 		if err := c.initialiseFirst(ctx); err != nil {
 			b.Fatal(err)
 		}
-		took := map[string]float64{}
+		took := map[string]time.Duration{}
 		for _, name := range []string{byAgent, byServer} {
 			started := make(chan error, 1)
 			go func() { started <- c.Start(ctx, name) }()
-			awaitResponse(b, ctx, c, name)
+			if err := awaitSeal(ctx, c, name, func(*vault.SealStatusResponse) bool { return true }); err != nil {
+				b.Fatal(err)
+			}
 			answered := time.Now()
 			if name == byServer {
 				retryJoin(b, ctx, c, name)
 			}
-			awaitUnsealed(b, ctx, c, name)
-			took[name] = time.Since(answered).Seconds()
+			if err := awaitSeal(ctx, c, name, isUnsealed); err != nil {
+				b.Fatal(err)
+			}
+			took[name] = time.Since(answered)
 			if err := <-started; err != nil {
 				b.Fatal(err)
 			}
 		}
-		b.ReportMetric(took[byAgent], "agent_s")
-		b.ReportMetric(took[byServer], "retry_join_s")
-		b.ReportMetric(took[byAgent]/took[byServer], "agent/retry_join")
+		benchtest.Report(b, benchtest.Row{What: "in a guest: running server to unsealed, with the checks", Took: took[byAgent], Peer: "`retry_join`", PeerTook: took[byServer]})
 		cancel()
 	}
 }
@@ -67,39 +70,23 @@ func withoutJoin(config []byte) []byte {
 	return []byte(before + after)
 }
 
-func awaitResponse(b *testing.B, ctx context.Context, c *Cluster, name string) {
-	b.Helper()
-	often(b, ctx, c, name, func(ctx context.Context, client *vault.Client) bool {
-		_, err := client.Sys().SealStatusWithContext(ctx)
-		return err == nil
-	})
-}
+func isUnsealed(seal *vault.SealStatusResponse) bool { return seal.Initialized && !seal.Sealed }
 
-func awaitUnsealed(b *testing.B, ctx context.Context, c *Cluster, name string) {
-	b.Helper()
-	often(b, ctx, c, name, func(ctx context.Context, client *vault.Client) bool {
-		seal, err := client.Sys().SealStatusWithContext(ctx)
-		return err == nil && seal.Initialized && !seal.Sealed
-	})
-}
-
-// often queries a node until the result is true. A node that does not respond yet counts as false.
-func often(b *testing.B, ctx context.Context, c *Cluster, name string, yes func(context.Context, *vault.Client) bool) {
-	b.Helper()
-	if err := poll.Until(ctx, 20*time.Millisecond, func(ctx context.Context) error {
+// awaitSeal queries a node until its server responds with a status that is wanted. Each request takes time from the guest's processor.
+func awaitSeal(ctx context.Context, c *Cluster, name string, wanted func(*vault.SealStatusResponse) bool) error {
+	return poll.Until(ctx, pollInterval, func(ctx context.Context) error {
 		client, err := c.Client(name)
 		if err != nil {
 			return err
 		}
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 		defer cancel()
-		if !yes(ctx, client) {
-			return errors.New("not ready")
+		seal, err := client.Sys().SealStatusWithContext(ctx)
+		if err == nil && !wanted(seal) {
+			return errors.New(name + " is not ready")
 		}
-		return nil
-	}); err != nil {
-		b.Fatalf("%s: %v", name, err)
-	}
+		return err
+	})
 }
 
 func retryJoin(b *testing.B, ctx context.Context, c *Cluster, name string) {

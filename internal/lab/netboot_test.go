@@ -100,7 +100,7 @@ func serveBundle(t testing.TB, segment *network.Network, dir string, m netboot.M
 var colors = regexp.MustCompile(`\x1b\[[0-9;]*m`)
 
 // awaitShown waits until the console has shown each text.
-func awaitShown(t *testing.T, node *Node, timeout time.Duration, texts ...string) {
+func awaitShown(t testing.TB, node *Node, timeout time.Duration, texts ...string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()

@@ -81,6 +81,16 @@ func TestRollout(t *testing.T) {
 // roll replaces the nodes with another image. It returns the names of the replaced nodes in order, and the smallest number of voters that were up.
 func roll(t *testing.T, ctx context.Context, c *Cluster, name string) (replaced []string, fewest int, err error) {
 	t.Helper()
+	r := rolloutTo(t, c, name, func(node string) { replaced = append(replaced, node) })
+	source := &watched{API: r.Cluster, lab: c, fewest: 3}
+	r.Cluster = source
+	err = r.Run(ctx)
+	return replaced, source.fewest, err
+}
+
+// rolloutTo returns a rollout to another image, which calls started for each new machine.
+func rolloutTo(t testing.TB, c *Cluster, name string, started func(node string)) *rollout.Rollout {
+	t.Helper()
 	dir := filepath.Join(workDir, name)
 	manifest, err := readManifest(filepath.Join(dir, image.ManifestName))
 	if err != nil {
@@ -89,9 +99,8 @@ func roll(t *testing.T, ctx context.Context, c *Cluster, name string) (replaced 
 	if c.options.Disks == nil {
 		c.options.Disks = map[string]string{}
 	}
-	source := &watched{Source: sourceOf(t, c), lab: c, fewest: 3}
-	err = (&rollout.Rollout{
-		Cluster: source, Target: rollout.Target{Root: manifest.RootHash, Version: manifest.Version}, Size: 3,
+	return &rollout.Rollout{
+		Cluster: sourceOf(t, c), Target: rollout.Target{Root: manifest.RootHash, Version: manifest.Version}, Size: 3,
 		Timeout: c.options.Timeout, Settle: 30 * time.Second, Interval: 2 * time.Second,
 		Print: func(line string) { t.Log(line) },
 		Replace: func(ctx context.Context, gone rollout.Member) error {
@@ -102,27 +111,26 @@ func roll(t *testing.T, ctx context.Context, c *Cluster, name string) (replaced 
 				return fmt.Errorf("no machine has the host name %s", gone.Host)
 			}
 			m := c.members[i]
-			replaced = append(replaced, m.name)
 			if err := m.stop((*Node).Kill); err != nil {
 				return err
 			}
 			c.options.Disks[m.name] = filepath.Join(dir, "disk.raw")
 			m.reset()
+			defer started(m.name)
 			return m.start(c.ctx)
 		},
-	}).Run(ctx)
-	return replaced, source.fewest, err
+	}
 }
 
 // watched counts the voters at each query.
 type watched struct {
-	*rollout.Source
+	rollout.API
 	lab    *Cluster
 	fewest int
 }
 
 func (w *watched) Look(ctx context.Context) (rollout.Cluster, error) {
-	c, err := w.Source.Look(ctx)
+	c, err := w.API.Look(ctx)
 	if err == nil {
 		if up, err := votersUp(ctx, w.lab); err == nil {
 			w.fewest = min(w.fewest, up)
@@ -132,7 +140,7 @@ func (w *watched) Look(ctx context.Context) (rollout.Cluster, error) {
 }
 
 // sourceOf connects to the nodes at their addresses on the lab's network.
-func sourceOf(t *testing.T, c *Cluster) *rollout.Source {
+func sourceOf(t testing.TB, c *Cluster) *rollout.Source {
 	t.Helper()
 	hosts := map[string]netip.Addr{}
 	for _, m := range c.members {

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/base/benchtest"
 )
 
 const (
@@ -128,18 +130,18 @@ func FuzzResponses(f *testing.F) {
 	})
 }
 
-// BenchmarkRaftConfiguration decodes ten times the largest usual cluster.
-func BenchmarkRaftConfiguration(b *testing.B) {
-	var servers []string
-	for i := range 70 {
-		servers = append(servers, fmt.Sprintf(`{"node_id":"node-%d","address":"10.0.0.%d:8201","leader":false,"voter":true,"protocol_version":"3"}`, i, i))
-	}
-	body := []byte(`{"data":{"config":{"servers":[` + strings.Join(servers, ",") + `]}}}`)
-	b.ReportAllocs()
-	for b.Loop() {
-		var r raftConfiguration
-		if err := json.Unmarshal(body, &r); err != nil {
-			b.Fatal(err)
+func BenchmarkGrowthOfMembers(b *testing.B) {
+	benchtest.Growth(b, "decode a list of %d members", 7, func(b *testing.B, size int) func() {
+		var servers []string
+		for i := range size {
+			servers = append(servers, fmt.Sprintf(`{"node_id":"node-%d","address":"10.0.0.%d:8201","leader":false,"voter":true,"protocol_version":"3"}`, i, i))
 		}
-	}
+		body := []byte(`{"data":{"config":{"servers":[` + strings.Join(servers, ",") + `]}}}`)
+		return func() {
+			var r raftConfiguration
+			if err := json.Unmarshal(body, &r); err != nil {
+				b.Fatal(err)
+			}
+		}
+	})
 }

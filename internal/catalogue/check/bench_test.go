@@ -2,17 +2,16 @@ package check_test
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 )
 
@@ -34,13 +33,13 @@ func BenchmarkVerify(b *testing.B) {
 		baseline := checktest.Compile(b, checktest.Profile())
 		root := baseTree(b)
 		checktest.WriteTree(b, root, checktest.Tree(b, baseline))
-		compare(b, []string{hostcheck, "verify", "--stage", "image", "--root", root}, goss)
+		compare(b, "`verify --stage image` of a tree", []string{hostcheck, "verify", "--stage", "image", "--root", root}, goss)
 	})
 	b.Run("stage=boot", func(b *testing.B) {
 		if _, err := os.Stat(recordedNode); err != nil {
 			b.Fatalf("no recording of a booted node: %v", err)
 		}
-		compare(b, []string{hostcheck, "verify", "--stage", "boot", "--capture", recordedNode}, goss)
+		compare(b, "`verify --stage boot` of a recorded node", []string{hostcheck, "verify", "--stage", "boot", "--capture", recordedNode}, goss)
 	})
 }
 
@@ -65,16 +64,10 @@ func (s *sample) run(b *testing.B, argv []string, most int) {
 	s.rss = append(s.rss, cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)
 }
 
-func (s *sample) milliseconds() float64 { return float64(median(s.wall)) / float64(time.Millisecond) }
-func (s *sample) mebibytes() float64    { return float64(median(s.rss)) / 1024 }
-
-func median[T cmp.Ordered](values []T) T {
-	sorted := slices.Sorted(slices.Values(values))
-	return sorted[len(sorted)/2]
-}
+func (s *sample) mebibytes() float64 { return float64(benchtest.Median(s.rss)) / 1024 }
 
 // compare runs both programs in turn, so that what else the machine does hits both.
-func compare(b *testing.B, hostcheck, goss []string) {
+func compare(b *testing.B, what string, hostcheck, goss []string) {
 	const fewest = 15 // runs, however few iterations are asked for
 	var ours, theirs sample
 	pair := func(ours, theirs *sample) {
@@ -91,11 +84,10 @@ func compare(b *testing.B, hostcheck, goss []string) {
 		pair(&ours, &theirs)
 	}
 	b.ReportMetric(0, "ns/op") // of a pair: says nothing
-	b.ReportMetric(ours.milliseconds(), "hostcheck_ms")
-	b.ReportMetric(theirs.milliseconds(), "goss_ms")
-	b.ReportMetric(ours.milliseconds()/theirs.milliseconds(), "ratio")
-	b.ReportMetric(ours.mebibytes(), "rss_MiB")
-	b.ReportMetric(theirs.mebibytes(), "goss_rss_MiB")
+	benchtest.Report(b, benchtest.Row{
+		What: fmt.Sprintf("%s (%.0f MiB)", what, ours.mebibytes()), Took: benchtest.Median(ours.wall),
+		Peer: fmt.Sprintf("goss, 40 checks (%.0f MiB)", theirs.mebibytes()), PeerTook: benchtest.Median(theirs.wall),
+	})
 }
 
 // baseTree extracts the newest base tree of the profile's distribution from the cache of image builds. The

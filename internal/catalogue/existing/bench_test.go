@@ -2,7 +2,6 @@ package existing_test
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -13,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/benchtest"
 )
 
 // serverConfig is the configuration of the benchmark's server, whose files are all in one directory.
@@ -90,16 +91,14 @@ func BenchmarkVerify(b *testing.B) {
 	}
 	b.ReportMetric(0, "ns/op") // of a pair: says nothing
 	for _, p := range programs {
-		b.ReportMetric(float64(median(p.wall))/float64(time.Millisecond), p.name+"_ms")
-		b.ReportMetric(float64(median(p.cpu))/float64(time.Millisecond), p.name+"_cpu_ms")
-		b.ReportMetric(float64(median(p.rss))/1024, p.name+"_MiB")
+		b.ReportMetric(float64(benchtest.Median(p.wall))/float64(time.Millisecond), p.name+"_ms")
+		b.ReportMetric(float64(benchtest.Median(p.cpu))/float64(time.Millisecond), p.name+"_cpu_ms")
+		b.ReportMetric(float64(benchtest.Median(p.rss))/1024, p.name+"_MiB")
 	}
-	b.ReportMetric(float64(median(programs[0].wall))/float64(median(programs[1].wall)), "ratio")
-}
-
-func median[T cmp.Ordered](values []T) T {
-	sorted := slices.Sorted(slices.Values(values))
-	return sorted[len(sorted)/2]
+	benchtest.Report(b, benchtest.Row{
+		What: "`verify` of a host without a baseline", Took: benchtest.Median(programs[0].wall),
+		Peer: "goss, the same facts", PeerTook: benchtest.Median(programs[1].wall),
+	})
 }
 
 // startVault runs a server as the account nobody, and returns its directory and the command that enters its namespaces.

@@ -321,33 +321,6 @@ func TestTier(t *testing.T) {
 	}
 }
 
-// BenchmarkProcesses reads a /proc of 300 processes, which is twenty times what a node has.
-func BenchmarkProcesses(b *testing.B) {
-	if os.Geteuid() != 0 {
-		b.Skip("the processes of others need root")
-	}
-	for range 300 {
-		cmd := exec.Command("/bin/sleep", "300")
-		if err := cmd.Start(); err != nil {
-			b.Fatal(err)
-		}
-		b.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	}
-	b.ReportAllocs()
-	b.ResetTimer()
-	for b.Loop() {
-		l, err := Live(LiveOptions{})
-		if err != nil {
-			b.Fatal(err)
-		}
-		p, err := l.Processes()
-		if err != nil || len(p) < 300 {
-			b.Fatalf("%d processes, %v", len(p), err)
-		}
-		l.Close()
-	}
-}
-
 func FuzzStat(f *testing.F) {
 	f.Add([]byte("5 (a) R 9 (b) S 1 5 5 0 -1 4194560 0 0\n"))
 	if b, err := os.ReadFile("/proc/self/stat"); err == nil {

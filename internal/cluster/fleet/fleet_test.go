@@ -17,6 +17,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"golang.org/x/net/html"
 
+	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
@@ -153,21 +154,28 @@ func TestFolderReadsWhatPeopleSave(t *testing.T) {
 	}
 }
 
-// The time per report is the same for a folder of 50 nodes and for one of 500.
-func BenchmarkFolder(b *testing.B) {
-	for _, size := range []int{50, 500} {
+func BenchmarkGrowthOfFolder(b *testing.B) {
+	page, err := os.ReadFile("../../house/surface/testdata/data/report.json") // of a real node
+	if err != nil {
+		b.Fatal(err)
+	}
+	d, err := report.ReadJSON(bytes.NewReader(page))
+	if err != nil {
+		b.Fatal(err)
+	}
+	benchtest.Growth(b, "`fleet`: read %d reports", 30, func(b *testing.B, size int) func() {
 		dir := b.TempDir()
 		for i := range size {
-			save(b, dir, fmt.Sprintf("prod/%d.json", i), document(fmt.Sprint(i), noon, "ssh-absent"))
+			name := fmt.Sprint(i)
+			d.Host.Hostname, d.Host.NodeID, d.Host.MachineID = name, name, name
+			save(b, dir, "prod/"+name+".json", d)
 		}
-		b.Run(fmt.Sprint(size), func(b *testing.B) {
-			for b.Loop() {
-				if f, err := FromFolder(dir, nil); err != nil || len(f.Nodes) != size {
-					b.Fatal(err)
-				}
+		return func() {
+			if f, err := FromFolder(dir, nil); err != nil || len(f.Nodes) != size {
+				b.Fatal(err)
 			}
-		})
-	}
+		}
+	})
 }
 
 func TestNaturalOrder(t *testing.T) {

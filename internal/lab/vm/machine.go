@@ -56,6 +56,10 @@ type Config struct {
 	ConsoleLog      string       // file for the serial console; default inside Dir
 	Live            io.Writer    // gets the serial console as it is written; may be nil
 	Log             *slog.Logger
+
+	// InstructionClock emulates the processor, and advances the guest's clock by a nanosecond for each instruction, and in real time while it is idle. Work
+	// and waits then relate as on slow hardware.
+	InstructionClock bool
 }
 
 // Kernel is a kernel for direct boot.

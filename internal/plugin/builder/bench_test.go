@@ -1,0 +1,32 @@
+//go:build bake
+
+package builder_test
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/benchtest"
+	"github.com/strongroom/strongroom/internal/plugin/plugintest"
+)
+
+// BenchmarkMistake measures the edit loop: from `packer build` until it names the control that a provisioner has broken.
+func BenchmarkMistake(b *testing.B) {
+	w := plugintest.New(b)
+	dir := w.Template(b, fmt.Sprintf("vault { binary = %q }", os.Getenv("VAULT_BINARY")),
+		`provisioner "shell" { inline = ["echo '/dev/vdb none swap sw 0 0' >>/etc/fstab"] }`)
+	build := func() {
+		if out, err := w.Command(b, dir, "build", ".").CombinedOutput(); err == nil || !strings.Contains(string(out), "memory-swap-off") {
+			b.Fatalf("the bake does not name the mistake: %v\n%s", err, out)
+		}
+	}
+	build() // fills the cache
+	var times []time.Duration
+	for b.Loop() {
+		times = append(times, benchtest.Time(build))
+	}
+	benchtest.Report(b, benchtest.Row{What: "`packer build` names a provisioner's mistake", Took: benchtest.Median(times), Peer: "the goal", PeerTook: 10 * time.Second, Goal: 1})
+}
