@@ -109,7 +109,7 @@ func (a *Assembly) stageInstalled(ctx context.Context, dir string) (netboot.File
 		return netboot.File{}, err
 	}
 	defer out.Close()
-	sum, err := copySparse(ctx, out, in, size)
+	size, sum, err := copySparse(ctx, out, io.LimitReader(in, size))
 	if err != nil {
 		return netboot.File{}, err
 	}

@@ -369,31 +369,23 @@ func TestInspectBinary(t *testing.T) {
 }
 
 func TestCopySparse(t *testing.T) {
-	create := func() *os.File {
-		f, err := os.Create(filepath.Join(t.TempDir(), "disk"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { f.Close() })
-		return f
+	content := append(make([]byte, 3*mebibyte), []byte("end")...)
+	content[mebibyte] = 1
+	out, err := os.Create(filepath.Join(t.TempDir(), "copy"))
+	if err != nil {
+		t.Fatal(err)
 	}
-	in, content := create(), make([]byte, 5*mebibyte+3)
-	for _, at := range []int64{mebibyte + 70_000, 5 * mebibyte} {
-		copy(content[at:], "abc")
-		if _, err := in.WriteAt([]byte("abc"), at); err != nil {
-			t.Fatal(err)
-		}
+	defer out.Close()
+	size, sum, err := copySparse(t.Context(), out, bytes.NewReader(content))
+	if err != nil {
+		t.Fatal(err)
 	}
-	// The copy ends before the data, in it, in a hole, and with the file.
-	for _, size := range []int{0, 100, mebibyte + 70_001, 3*mebibyte + 5, len(content)} {
-		out := create()
-		sum, err := copySparse(t.Context(), out, in, int64(size))
-		if want := fmt.Sprintf("%x", sha256.Sum256(content[:size])); err != nil || sum != want {
-			t.Errorf("%d bytes: digest %s, %v; want %s", size, sum, err, want)
-		}
-		if got, err := os.ReadFile(out.Name()); err != nil || !bytes.Equal(got, content[:size]) {
-			t.Errorf("%d bytes: the copy of %d differs: %v", size, len(got), err)
-		}
+	got, err := os.ReadFile(out.Name())
+	if err != nil || !bytes.Equal(got, content) || size != int64(len(content)) {
+		t.Errorf("copied %d bytes, %v, equal: %v", size, err, bytes.Equal(got, content))
+	}
+	if want := fmt.Sprintf("%x", sha256.Sum256(content)); sum != want {
+		t.Errorf("digest %s, want %s", sum, want)
 	}
 }
 

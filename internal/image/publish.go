@@ -1,9 +1,14 @@
 package image
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -91,16 +96,43 @@ func (a *Assembly) copyOut(ctx context.Context, name, dst string) (File, error) 
 		return File{}, err
 	}
 	defer out.Close()
-	info, err := in.Stat()
+	size, sum, err := copySparse(ctx, out, in)
 	if err != nil {
 		return File{}, err
 	}
-	sum, err := copySparse(ctx, out, in, info.Size())
-	if err != nil {
-		return File{}, err
-	}
-	return File{Name: name, Size: info.Size(), SHA256: sum}, out.Close()
+	return File{Name: name, Size: size, SHA256: sum}, out.Close()
 }
+
+// copySparse copies, leaves holes for blocks of zeros, and returns size and SHA-256.
+func copySparse(ctx context.Context, out *os.File, in io.Reader) (int64, string, error) {
+	var size int64
+	hash := sha256.New()
+	block := make([]byte, mebibyte)
+	for {
+		n, err := io.ReadFull(in, block)
+		if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
+			return 0, "", err
+		}
+		if n == 0 {
+			break
+		}
+		if err := ctx.Err(); err != nil {
+			return 0, "", err
+		}
+		hash.Write(block[:n])
+		if !allZero(block[:n]) {
+			if _, err := out.WriteAt(block[:n], size); err != nil {
+				return 0, "", err
+			}
+		}
+		size += int64(n)
+	}
+	return size, hex.EncodeToString(hash.Sum(nil)), out.Truncate(size)
+}
+
+var zeros [mebibyte]byte
+
+func allZero(b []byte) bool { return bytes.Equal(b, zeros[:len(b)]) }
 
 // Publish renames the staging directory to the output directory.
 func (a *Assembly) Publish(ctx context.Context) error {

@@ -5,9 +5,12 @@ import (
 	"compress/gzip"
 	"context"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"os"
+
+	"github.com/strongroom/strongroom/internal/base/sparse"
 )
 
 // tarGz packs the raw disk as Google Cloud requires it: a single disk.raw in a tar of the old GNU format, with gzip. It is sparse, so that free
@@ -36,6 +39,9 @@ func (c conversion) tarGz(ctx context.Context) error {
 	}
 	return out.Close()
 }
+
+// extent is a range with data.
+type extent struct{ at, size int64 }
 
 // writeSparseTar writes an archive with one sparse file, owned by root with mode 0644.
 func writeSparseTar(ctx context.Context, w io.Writer, disk *os.File, name string, mtime int64) error {
@@ -70,6 +76,40 @@ func writeSparseTar(ctx context.Context, w io.Writer, disk *os.File, name string
 	}
 	_, err = w.Write(zeros[:2*tarBlock])
 	return err
+}
+
+// dataExtents finds the blocks of sparseStep bytes that are not all zero. Holes of the file are only skipped, not used as extents, because they
+// depend on the file system and the archive must not.
+func dataExtents(ctx context.Context, f *os.File, size int64) ([]extent, error) {
+	const sparseStep = 64 << 10
+	var extents []extent
+	block := make([]byte, sparseStep)
+	for at := int64(0); at < size; {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		data, _, err := sparse.Data(f, at)
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		at = data / sparseStep * sparseStep
+		part := block[:min(sparseStep, size-at)]
+		if _, err := f.ReadAt(part, at); err != nil {
+			return nil, err
+		}
+		if !allZero(part) {
+			if last := len(extents) - 1; last >= 0 && extents[last].at+extents[last].size == at {
+				extents[last].size += int64(len(part))
+			} else {
+				extents = append(extents, extent{at, int64(len(part))})
+			}
+		}
+		at += int64(len(part))
+	}
+	return extents, nil
 }
 
 const tarBlock = 512
