@@ -25,8 +25,7 @@ var platforms = map[string]platform{
 	AMD64: {
 		program: "qemu-system-x86_64", pkg: "qemu-system-x86",
 		// smbios-entry-point-type=64: the 32-bit entry point limits all tables to 64 KiB, less than a few certificate chains.
-		// Firmware and kernel would probe the empty SATA ports, the keyboard controller and the SMBus.
-		machine: "q35,smbios-entry-point-type=64,sata=off,i8042=off,smbus=off",
+		machine: "q35,smbios-entry-point-type=64",
 		code:    "/usr/share/OVMF/OVMF_CODE_4M.fd", variables: "/usr/share/OVMF/OVMF_VARS_4M.fd", firmware: "ovmf",
 	},
 	ARM64: {
