@@ -25,7 +25,8 @@ func requireAttested(t *testing.T, node *Node, imageDir string) {
 	defer cancel()
 	nonce := make(attest.Hex, 32)
 	rand.Read(nonce)
-	status, body, err := node.Get(ctx, PortTelemetry, "/attest?nonce="+nonce.String())
+	// The first request starts a service, for which the agent waits longer than requestTimeout.
+	status, body, err := node.getWithin(ctx, time.Minute, PortTelemetry, "/attest?nonce="+nonce.String())
 	if err != nil || status != http.StatusOK {
 		t.Fatalf("/attest: status %d, error %v: %s", status, err, body)
 	}

@@ -93,12 +93,17 @@ func (n *Node) request(ctx context.Context, guestPort int, path string) (*http.R
 
 // Get reads a page from a guest port over HTTPS. A status other than 200 is no error.
 func (n *Node) Get(ctx context.Context, guestPort int, path string) (status int, body []byte, err error) {
+	return n.getWithin(ctx, requestTimeout, guestPort, path)
+}
+
+func (n *Node) getWithin(ctx context.Context, timeout time.Duration, guestPort int, path string) (status int, body []byte, err error) {
 	request, err := n.request(ctx, guestPort, path)
 	if err != nil {
 		return 0, nil, err
 	}
 	client := n.client()
 	defer client.CloseIdleConnections()
+	client.Timeout = timeout
 	response, err := client.Do(request)
 	if err != nil {
 		return 0, nil, err
