@@ -54,7 +54,7 @@ func (s *Systemd) State(ctx context.Context, name string) (Unit, error) {
 	return u, nil
 }
 
-// properties reads some properties of a unit, one by one: all of them cost systemd as much as ten single ones.
+// properties reads some properties of a unit, one by one: a request for all of them costs as much as eight single ones.
 func (s *Systemd) properties(ctx context.Context, unit string, names ...string) (map[string]any, error) {
 	properties := map[string]any{}
 	err := s.with(ctx, func(conn *systemd.Conn) error {

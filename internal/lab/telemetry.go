@@ -154,7 +154,7 @@ func (n *Node) AwaitVerdict(ctx context.Context) (document *report.Document, bod
 	var running time.Time // when stage run was first seen
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	// A handshake and a whole report for each poll would take half of an emulated processor from the server that is starting.
+	// A handshake and a whole report for each poll would take the emulated processor from the server that is starting.
 	client, poller := n.client(), new(report.Poller)
 	defer client.CloseIdleConnections()
 	err = n.Poll(ctx, pollInterval, func(ctx context.Context) (err error) {
