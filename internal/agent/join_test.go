@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
@@ -142,14 +143,15 @@ func TestJoinerHearsTheVerdict(t *testing.T) {
 func TestAwaitIdentity(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path, waited := filepath.Join(t.TempDir(), "node.json"), 0
-		time.AfterFunc(time.Minute-time.Second, func() { // not when it looks
-			if err := os.WriteFile(path, []byte(`{"node_id":"i-1"}`), 0o600); err != nil {
+		time.AfterFunc(time.Minute, func() {
+			// Atomically, as configure does: the agent may read at the same moment.
+			if err := atomicfile.WriteFile(path, []byte(`{"node_id":"i-1"}`), 0o600); err != nil {
 				t.Error(err)
 			}
 		})
 		began := time.Now()
 		id, err := AwaitIdentity(t.Context(), path, func() { waited++ })
-		if err != nil || id.NodeID != "i-1" || waited != 1 || time.Since(began) < time.Minute-time.Second {
+		if err != nil || id.NodeID != "i-1" || waited != 1 || time.Since(began) < time.Minute {
 			t.Errorf("%+v, %v; said %d times that it waits, for %s", id, err, waited, time.Since(began))
 		}
 		if err := os.WriteFile(path, []byte("{"), 0o600); err != nil {
