@@ -19,7 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/issue"
 )
 
-// ordering is a node.hcl whose authority connects to the node by its address and by the name localhost.
+// ordering is a node.hcl whose authority connects to the node by its address and by its name.
 const ordering = `
 cluster { name = "test" }
 api_addr     = "https://{{ GetPrivateIP }}:8200"
@@ -27,7 +27,7 @@ cluster_addr = "https://{{ GetPrivateIP }}:8201"
 tls {
   issuer "acme" {
     directory = "ADDRESS/v1/pki/acme/directory"
-    names     = ["localhost"]
+    names     = ["vault-1.example.net"]
     contact   = ["pki@example.net"]
   }
 }
@@ -42,10 +42,11 @@ func acmeAuthority(t *testing.T) authority {
 	t.Helper()
 	ip(t, "link", "set", "lo", "up")
 	ip(t, "address", "add", "10.0.2.15/32", "dev", "lo")
+	setHosts(t, "10.0.2.15 vault-1.example.net\n") // Vault 2 validates no name that leads to loopback
 	a := startAuthority(t)
 	a.allowHeaders(t, "Replay-Nonce", "Location", "Link")
 	a.call(t, http.MethodPost, "pki/config/cluster", map[string]any{"path": a.address + "/v1/pki"}, nil)
-	a.role(t, "nodes", map[string]any{"allowed_domains": "localhost", "ttl": "24h"})
+	a.role(t, "nodes", map[string]any{"allowed_domains": "example.net", "allow_subdomains": true, "ttl": "24h"})
 	a.configure(t, nil)
 	return a
 }
@@ -106,7 +107,7 @@ func TestACMECertificate(t *testing.T) {
 		return pair
 	}
 	first := pair()
-	for _, name := range []string{"10.0.2.15", "localhost"} {
+	for _, name := range []string{"10.0.2.15", "vault-1.example.net"} {
 		if _, err := first.Leaf.Verify(x509.VerifyOptions{DNSName: name, Roots: certificates.Pool(a.ca), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}); err != nil {
 			t.Error(err)
 		}
@@ -141,14 +142,14 @@ func TestACMERefuses(t *testing.T) {
 		change func(*configure.Options)
 		want   []string
 	}{
-		"name":          {change: replace(`"localhost"`, `"other.example"`), want: []string{"cannot get a certificate for 10.0.2.15, other.example from " + a.address + "/v1/pki/acme/directory: ", "other.example", "hint: allow the name in the authority's policy"}},
-		"addresses":     {change: replace(`["localhost"]`, `[]`), want: []string{"common name 10.0.2.15 not allowed", "hint: if the certificate names addresses only, set require_cn = false"}},
+		"name":          {change: replace(`"vault-1.example.net"`, `"other.example"`), want: []string{"cannot get a certificate for 10.0.2.15, other.example from " + a.address + "/v1/pki/acme/directory: ", "other.example", "hint: allow the name in the authority's policy"}},
+		"addresses":     {change: replace(`["vault-1.example.net"]`, `[]`), want: []string{"common name 10.0.2.15 not allowed", "hint: if the certificate names addresses only, set require_cn = false"}},
 		"no binding":    {config: map[string]any{"eab_policy": "always-required"}, want: []string{"externalAccountBinding", "hint: set eab_key_id and eab_key"}},
 		"no ACME":       {config: map[string]any{"enabled": false}, want: []string{"hint: correct directory"}},
 		"no directory":  {change: replace("/acme/directory", "/acme"), want: []string{"HTTP status 403 Forbidden", "hint: correct directory"}},
 		"another page":  {change: replace("/pki/acme/directory", "/sys/health"), want: []string{"hint: correct directory"}},
 		"untrusted":     {change: func(o *configure.Options) { o.RootCAs = x509.NewCertPool() }, want: []string{"untrusted server certificate", "hint: add the CA of its certificate to tls.ca"}},
-		"no validation": {config: map[string]any{"default_directory_policy": "sign-verbatim"}, change: replace(`"localhost"`, `"192.0.2.1"`), want: []string{"the authority cannot validate 192.0.2.1: ", "hint: 192.0.2.1 has to lead to this node, and the authority has to reach its port 80"}},
+		"no validation": {config: map[string]any{"default_directory_policy": "sign-verbatim"}, change: replace(`"vault-1.example.net"`, `"192.0.2.1"`), want: []string{"the authority cannot validate 192.0.2.1: ", "hint: 192.0.2.1 has to lead to this node, and the authority has to reach its port 80"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a.configure(t, c.config)
