@@ -1,11 +1,12 @@
 package sbom
 
 import (
-	"debug/buildinfo"
 	"io"
 	"runtime/debug"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/buildinfo"
 )
 
 // ReadProgram reads the build information of a Go program: its main module, the dependencies, and the standard library as the module "stdlib", its name in
