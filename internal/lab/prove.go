@@ -3,6 +3,7 @@ package lab
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -92,7 +93,12 @@ func Prove(ctx context.Context, o Options) (*Proof, error) {
 
 	bootCtx, cancel := context.WithTimeout(ctx, cmp.Or(o.Timeout, 10*time.Minute))
 	defer cancel()
+	bootCtx, cancel = node.unlessServerFails(bootCtx)
+	defer cancel()
 	document, body, err := node.AwaitVerdict(bootCtx)
+	if errors.Is(err, ErrServerFails) {
+		return proof, node.explainServer(ctx, dir)
+	}
 	if err != nil {
 		return proof, err
 	}

@@ -1,0 +1,40 @@
+package lab
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/catalogue/check"
+)
+
+func TestFailingServer(t *testing.T) {
+	const gate = "[   76.999635] hostcheck[507]: verdict PASS at stage boot: 151 pass, 4 fail\n"
+	failed := func(unit string) string {
+		return "[\x1b[0;1;31mFAILED\x1b[0m] Failed to start \x1b[0;1;39m" + unit + "\x1b[0m - Something.\n"
+	}
+	for name, c := range map[string]struct{ console, want string }{
+		"starts":             {gate, ""},
+		"second attempt":     {gate + failed("vault.service") + gate, ""},
+		"third attempt":      {gate + failed("vault.service") + gate + gate, "vault.service"},
+		"OpenBao":            {gate + failed("openbao.service") + gate + gate, "openbao.service"},
+		"another unit fails": {failed("chrony.service") + strings.Repeat(gate, 3), ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			fake, node := fakeNode(t, func(int) {}, answer("boot", check.Pass))
+			fmt.Fprint(fake.Console, c.console)
+			if got := node.failingServer(); got != c.want {
+				t.Fatalf("failing server %q, want %q", got, c.want)
+			}
+			if c.want == "" {
+				return
+			}
+			ctx, cancel := node.unlessServerFails(t.Context())
+			defer cancel()
+			if _, _, err := node.AwaitVerdict(ctx); !errors.Is(err, ErrServerFails) {
+				t.Errorf("the wait ends with %v", err)
+			}
+		})
+	}
+}
