@@ -81,6 +81,9 @@ controls:
               ptrace (readby) peer=hostcheck,
 
               ${server.binary} mr,
+              # For server_linking=dynamic. With static the unit has these directories mounted noexec.
+              /etc/ld.so.cache r,
+              /usr/lib/{x86_64,aarch64}-linux-gnu/{ld-linux-,lib}*.so* mr,
               # Seals of OpenBao that are plugins, under this same profile.
               /usr/libexec/openbao/{awskms,azurekeyvault,gcpckms,ocikms} mrix,
               ${server.run}/ r,

@@ -7,6 +7,13 @@ parameters:
     description: >
       The SHA-256 digest of the server's binary in the image. The builder sets it; if it is empty, the digest is
       not checked.
+  - name: server_linking
+    type: string
+    default: static
+    one_of: [static, dynamic]
+    description: >
+      dynamic: the server's binary needs the dynamic loader, and its sandbox lets it load the distribution's shared
+      libraries. The builder sets it.
   - name: hostcheck_sha256
     type: string
     default: ""

@@ -54,6 +54,9 @@ it also writes a detached OpenPGP signature of the manifest (manifest.json.sig) 
 			if hostcheckBinary, err = attributes.FindHostcheck(hostcheckBinary); err != nil {
 				return hints.With(err, "--hostcheck PATH")
 			}
+			if err := attributes.CheckHostcheck(hostcheckBinary); err != nil {
+				return err
+			}
 			if err := atomicfile.CheckDirectory(output); err != nil {
 				return err
 			}
@@ -79,6 +82,7 @@ it also writes a detached OpenPGP signature of the manifest (manifest.json.sig) 
 				flags.Parameters = map[string]string{}
 			}
 			flags.Parameters["server_sha256"], flags.Parameters["hostcheck_sha256"] = measured[0].SHA256, measured[1].SHA256
+			flags.Parameters[image.LinkingParameter] = image.Linking(serverBinary)
 			b, _, err := flags.compile(c)
 			if err != nil {
 				return err

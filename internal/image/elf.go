@@ -8,10 +8,17 @@ import (
 	"io"
 	"os"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/hints"
+)
+
+// LinkingParameter is the parameter of the catalogue that has the [Linking] of the server: Static or Dynamic.
+const (
+	LinkingParameter = "server_linking"
+	Static, Dynamic  = "static", "dynamic"
 )
 
 // InspectBinaries hashes binaries for amd64, and rejects those that cannot run there.
@@ -49,6 +56,18 @@ func inspectBinary(architecture string, b Binary) (InstalledBinary, error) {
 		return InstalledBinary{}, hints.With(fmt.Errorf("%s: cannot run in the image: %w", b.Source, err), "build it with GOOS=linux GOARCH="+architecture)
 	}
 	return InstalledBinary{Path: b.Path, Size: size, SHA256: got}, nil
+}
+
+// Linking is "dynamic" for a program that needs a dynamic loader, and otherwise "static": a file that is no program, or cannot be read, is
+// reported when it is installed.
+func Linking(source string) string {
+	if e, err := elf.Open(source); err == nil {
+		defer e.Close()
+		if slices.ContainsFunc(e.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP }) {
+			return Dynamic
+		}
+	}
+	return Static
 }
 
 // Interpreter returns the dynamic loader of a program for amd64 on this host, "" for a static one.

@@ -82,24 +82,25 @@ var baking sync.Mutex
 
 // recipe is what makes one image of these tests another than the plain one.
 type recipe struct {
-	name         string
-	version      string            // default one of the name
-	server       string            // default vault
-	platform     string            // default vm
-	distribution string            // default debian/trixie
-	architecture string            // default amd64
-	parameters   map[string]string // of the profile
-	drift        []overlay.Fragment
-	unsigned     bool                                    // the baseline has no signature
-	forge        func(overlay.Fragment) overlay.Fragment // every file of the hardening, when its baseline is signed
-	programs     []image.Binary                          // beside the server and hostcheck
-	packages     []string                                // of the distribution, beside those of every image
-	controls     string                                  // a file of site controls
-	waivers      string                                  // a file of waivers
-	formats      []string                                // default raw
-	netboot      image.Netboot                           // default: the disk "data" holds the node's data
-	secureBoot   *secureboot.Identity
-	policyKey    *measure.PolicyKey
+	name          string
+	version       string            // default one of the name
+	server        string            // default vault
+	serverProgram string            // default the server that `make image` takes
+	platform      string            // default vm
+	distribution  string            // default debian/trixie
+	architecture  string            // default amd64
+	parameters    map[string]string // of the profile
+	drift         []overlay.Fragment
+	unsigned      bool                                    // the baseline has no signature
+	forge         func(overlay.Fragment) overlay.Fragment // every file of the hardening, when its baseline is signed
+	programs      []image.Binary                          // beside the server and hostcheck
+	packages      []string                                // of the distribution, beside those of every image
+	controls      string                                  // a file of site controls
+	waivers       string                                  // a file of waivers
+	formats       []string                                // default raw
+	netboot       image.Netboot                           // default: the disk "data" holds the node's data
+	secureBoot    *secureboot.Identity
+	policyKey     *measure.PolicyKey
 }
 
 func bake(ctx context.Context, r recipe) error {
@@ -129,9 +130,11 @@ func assemble(r recipe) (*image.Assembly, error) {
 		return nil, err
 	}
 	architecture := cmp.Or(r.architecture, image.AMD64)
-	serverProgram, err := serverBinary(product, architecture)
-	if err != nil {
-		return nil, err
+	serverProgram := r.serverProgram
+	if serverProgram == "" {
+		if serverProgram, err = serverBinary(product, architecture); err != nil {
+			return nil, err
+		}
 	}
 	agent, err := hostcheck(architecture)
 	if err != nil {
@@ -157,6 +160,7 @@ func assemble(r recipe) (*image.Assembly, error) {
 	}
 	// Not the server's: an emulated node takes half a minute for its digest.
 	parameters["hostcheck_sha256"] = measured[0].SHA256
+	parameters[image.LinkingParameter] = image.Linking(serverProgram)
 	compiled, err := catalogue.Compile(control.Profile{
 		Server: product.ID, Platform: cmp.Or(r.platform, "vm"), Layout: "sealed", Distribution: distribution, Parameters: parameters,
 	})

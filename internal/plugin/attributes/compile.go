@@ -39,7 +39,7 @@ func (c *Hardening) Compile(load func() (*baseline.Catalogue, error), layout, di
 		return Compiled{}
 	}
 	choice := profile.Choice{
-		Profile: c.Profile, Layout: layout, Distribution: distribution, Parameters: c.withDigests(wrong), NodeConfigCA: c.NodeConfigCA,
+		Profile: c.Profile, Layout: layout, Distribution: distribution, Parameters: c.withPrograms(wrong), NodeConfigCA: c.NodeConfigCA,
 		SiteControls: c.SiteControls, Waivers: c.Waivers,
 	}
 	product := c.Server()

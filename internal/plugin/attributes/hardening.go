@@ -33,19 +33,20 @@ type Hardening struct {
 	// error. See docs/controls.md.
 	Waivers string `mapstructure:"waivers"`
 	// Path of the hostcheck program to install. Defaults to the one embedded in a released plugin; a plugin built from
-	// source looks beside itself, then in `PATH`.
+	// source looks beside itself, then in `PATH`. It must be static (`CGO_ENABLED=0`).
 	Hostcheck string `mapstructure:"hostcheck"`
 
 	// Signs the baseline that hostcheck verifies the node against. The builder also signs a statement about all files of the
 	// artifact (docs/image-verification.md). Without the block neither is signed.
 	Signing *SigningConfig `mapstructure:"signing"`
 
-	hostcheckDigest string // once the program was read
+	hostcheckDigest, serverLinking string // once the programs were read
 }
 
 // ServerConfig is the block `vault` or `openbao`.
 type ServerConfig struct {
-	// Path of the server's program, `vault` or `bao`: a Linux binary, for amd64 unless the image is for arm64.
+	// Path of the server's program, `vault` or `bao`: a Linux binary, for amd64 unless the image is for arm64. It may be
+	// linked dynamically against libraries that the machine has; its sandbox then lets it load them (docs/security-model.md).
 	Binary string `mapstructure:"binary" required:"true"`
 	// Its SHA-256 in hex, such as the data source `strongroom-release` returns (docs/release.md). The build fails if the
 	// binary has another one. Without it the binary is not verified.

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/plugin/agentbinary"
 	"github.com/strongroom/strongroom/internal/plugin/packer"
@@ -40,6 +41,15 @@ func HostcheckFor(architecture string) (string, error) {
 		return filepath.Abs(found)
 	}
 	return "", fmt.Errorf("find hostcheck for %s: not embedded in this development build, not at %s, not in PATH", architecture, beside)
+}
+
+// CheckHostcheck rejects a hostcheck that no node could start: the sandboxes of its units allow no dynamic loader. A plain `go build` or
+// `go install` makes one where a C compiler is installed.
+func CheckHostcheck(path string) error {
+	if image.Linking(path) == image.Dynamic {
+		return hints.With(fmt.Errorf("%s is linked dynamically, and a node runs only a static hostcheck", path), "build it with CGO_ENABLED=0, and without -buildmode=pie")
+	}
+	return nil
 }
 
 // builtForAnother reports whether a file is a program for another architecture. What is no program at all is reported when it is installed.

@@ -71,9 +71,9 @@ const (
 	agentDigestParameter  = "hostcheck_sha256"
 )
 
-// withDigests adds the digests of the programs to the parameters that the template gives. One that is not known yet, or
+// withPrograms adds the digests of the programs and the server's linking to the parameters that the template gives. What is not known yet, or
 // is no digest, which is reported elsewhere, is left out.
-func (c *Hardening) withDigests(wrong *packer.Errors) map[string]string {
+func (c *Hardening) withPrograms(wrong *packer.Errors) map[string]string {
 	parameters := maps.Clone(c.Parameters)
 	if parameters == nil {
 		parameters = map[string]string{}
@@ -90,15 +90,25 @@ func (c *Hardening) withDigests(wrong *packer.Errors) map[string]string {
 		}
 		parameters[parameter] = sum
 	}
+	if c.serverLinking != "" {
+		if given := c.Parameters[image.LinkingParameter]; given != "" && given != c.serverLinking {
+			wrong.Add("parameters", "%s: the server's binary is %s, not %s: remove the parameter, it is set automatically", image.LinkingParameter, c.serverLinking, given)
+		}
+		parameters[image.LinkingParameter] = c.serverLinking
+	}
 	return parameters
 }
 
-// HashPrograms finds hostcheck and computes the digests that the configuration does not give. The baseline has them as parameters, so it must be
-// compiled again afterwards. `packer validate` does not call it: the files need not exist yet.
+// HashPrograms finds hostcheck, computes the digests that the configuration does not give, and reads how the server is linked. The baseline has these as
+// parameters, so it must be compiled again afterwards. `packer validate` does not call it: the files need not exist yet.
 func (c *Hardening) HashPrograms(ctx context.Context) (err error) {
 	if c.Hostcheck, err = FindHostcheck(c.Hostcheck); err != nil {
 		return hints.With(err, "set its path in the template: hostcheck = \"bin/hostcheck\"")
 	}
+	if err := CheckHostcheck(c.Hostcheck); err != nil {
+		return err
+	}
+	c.serverLinking = image.Linking(c.Programs()[0].Source)
 	if c.hostcheckDigest, err = programDigest(ctx, c.Hostcheck); err != nil {
 		return fmt.Errorf("read hostcheck: %w", err)
 	}

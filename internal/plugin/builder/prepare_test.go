@@ -291,6 +291,54 @@ func TestPrepareTouchesNothing(t *testing.T) {
 	}
 }
 
+// A server that needs the dynamic loader gets a sandbox that allows it, and no other does. Such a hostcheck is refused.
+func TestDynamicPrograms(t *testing.T) {
+	const dynamic = "/bin/cat"
+	static := filepath.Join(t.TempDir(), "static")
+	if err := os.WriteFile(static, []byte("ELF"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for name, c := range map[string]struct {
+		server, hostcheck, given string
+		libraries                bool
+		refused                  string
+	}{
+		"static":             {server: static, hostcheck: static},
+		"dynamic":            {server: dynamic, hostcheck: static, libraries: true},
+		"said to be static":  {server: dynamic, hostcheck: static, given: "static", refused: "the server's binary is dynamic, not static"},
+		"said to be dynamic": {server: static, hostcheck: static, given: "dynamic", refused: "the server's binary is static, not dynamic"},
+		"dynamic hostcheck":  {server: static, hostcheck: dynamic, refused: "CGO_ENABLED=0"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			template := map[string]any{"vault": map[string]any{"binary": c.server}, "hostcheck": c.hostcheck}
+			if c.given != "" {
+				template["parameters"] = map[string]string{"server_linking": c.given}
+			}
+			b, err := prepare(t, with(template))
+			if err != nil {
+				t.Fatal(err)
+			}
+			err = b.hashPrograms(t.Context())
+			if c.refused != "" {
+				if err == nil || !strings.Contains(err.Error(), c.refused) {
+					t.Errorf("error %v, want %q", err, c.refused)
+				}
+				return
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			libraries := false
+			for _, f := range b.plan.spec.Overlay.Fragments() {
+				libraries = libraries || strings.Contains(f.Path, "vault.service.d") && strings.Contains(string(f.Content), "/usr/lib/x86_64-linux-gnu")
+			}
+			if libraries != c.libraries {
+				t.Errorf("the sandbox allows libraries: %t, want %t", libraries, c.libraries)
+			}
+		})
+	}
+}
+
 // The digests of the programs go into the baseline: that of the server as the template names it, or else that of the file, and hostcheck's.
 func TestTheBaselineKnowsThePrograms(t *testing.T) {
 	dir := t.TempDir()

@@ -1,0 +1,25 @@
+//go:build boot && slow
+
+package lab
+
+import (
+	"errors"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// TestProveDynamicServer bakes cat(1), which needs the dynamic loader and the C library, as the server. Its complaint about the server's
+// arguments shows that the sandbox lets it run, and that the proof tells why a server fails.
+func TestProveDynamicServer(t *testing.T) {
+	t.Parallel()
+	if err := bake(t.Context(), recipe{name: "dynamic", serverProgram: "/bin/cat"}); err != nil {
+		t.Fatal(err)
+	}
+	slot(t, 1)
+	_, err := Prove(t.Context(), Options{Disk: filepath.Join(workDir, "dynamic", "disk.raw"), Timeout: bootTimeout, Log: testLog()})
+	if !errors.Is(err, ErrServerFails) || !strings.Contains(err.Error(), "invalid option -- 'c'") {
+		t.Errorf("error %v, want the words of cat", err)
+	}
+	t.Log(err)
+}
