@@ -2,11 +2,14 @@ package main
 
 import (
 	"bytes"
+	"debug/elf"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/image/imagetest"
 )
 
 // As the documentation says it: a key that gpg has made, the verb, and an installer that has gpgv, sha256sum and tar.
@@ -37,12 +40,9 @@ func TestSignedOverlay(t *testing.T) {
 	in := func(name string) string { return filepath.Join(dir, name) }
 
 	// What an installer fetches is signed by its manifest.
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if code, _, stderr := cli("metal", "--profile", "vault/metal", "--image-version", "1.4.0", "--url", "https://srv.example/node", "--disk", "/dev/disk/by-id/ata-X", "--server", self,
-		"--hostcheck", self, "--output", in("node"), "--sign-key", in("builder.key"), "--sign-passphrase-file", in("passphrase")); code != 0 {
+	program := imagetest.Program(t, elf.EM_X86_64)
+	if code, _, stderr := cli("metal", "--profile", "vault/metal", "--image-version", "1.4.0", "--url", "https://srv.example/node", "--disk", "/dev/disk/by-id/ata-X", "--server", program,
+		"--hostcheck", program, "--output", in("node"), "--sign-key", in("builder.key"), "--sign-passphrase-file", in("passphrase")); code != 0 {
 		t.Fatal(stderr)
 	}
 	signed := "gpgv --keyring ./builder.gpg node/manifest.json.sig node/manifest.json"

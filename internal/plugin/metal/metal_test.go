@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/ed25519"
 	"crypto/x509"
+	"debug/elf"
 	"encoding/pem"
 	"errors"
 	"io"
@@ -21,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/hardening"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
+	"github.com/strongroom/strongroom/internal/image/imagetest"
 	"github.com/strongroom/strongroom/internal/image/metal"
 	"github.com/strongroom/strongroom/internal/plugin/packer"
 )
@@ -28,22 +30,12 @@ import (
 func configureMetal(t *testing.T, changes map[string]any) (*PostProcessor, error) {
 	t.Helper()
 	raw := map[string]any{
-		"image_version": "1.4.0", "vault": map[string]any{"binary": thisProgram(t)}, "hostcheck": thisProgram(t), "distribution": "debian/trixie", "profile": "vault/metal",
+		"image_version": "1.4.0", "vault": map[string]any{"binary": imagetest.Program(t, elf.EM_X86_64)}, "hostcheck": imagetest.Program(t, elf.EM_X86_64), "distribution": "debian/trixie", "profile": "vault/metal",
 		"url": "https://srv.example/node", "disk": "/dev/disk/by-id/ata-DISK", "packer_build_name": "vault", "output_directory": filepath.Join(t.TempDir(), "out"),
 	}
 	maps.Copy(raw, changes)
 	p := &PostProcessor{Catalogue: hardening.Load}
 	return p, p.Configure(raw)
-}
-
-// thisProgram is a file that looks like one: this test itself.
-func thisProgram(t *testing.T) string {
-	t.Helper()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return self
 }
 
 func TestMetalReportsEveryMistake(t *testing.T) {

@@ -3,6 +3,7 @@ package provisioner
 import (
 	"bytes"
 	"context"
+	"debug/elf"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +16,7 @@ import (
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/image/imagetest"
 )
 
 func prepareHarden(changes map[string]any) (*Provisioner, error) {
@@ -110,15 +112,7 @@ func (a *answers) Upload(path string, r io.Reader, _ *os.FileInfo) error {
 	return err
 }
 
-// program is a Linux program for amd64: this test itself.
-func program(t *testing.T) string {
-	t.Helper()
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return self
-}
+func program(t *testing.T) string { return imagetest.Program(t, elf.EM_X86_64) }
 
 func provision(t *testing.T, ctx context.Context, a *answers, changes map[string]any) (said string, err error) {
 	t.Helper()
