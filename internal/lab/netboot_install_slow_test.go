@@ -27,11 +27,12 @@ type installer struct {
 	authority *Authority
 }
 
+// newInstaller bakes a bundle under the test's name: each has a CA of its own.
 func newInstaller(t *testing.T) installer {
 	t.Helper()
-	in := installer{authority: newAuthority(t), dir: filepath.Join(workDir, "install", image.FormatNetboot)}
+	in := installer{authority: newAuthority(t), dir: filepath.Join(workDir, t.Name(), image.FormatNetboot)}
 	if err := bake(t.Context(), recipe{
-		name: "install", parameters: map[string]string{"node_config_ca": string(in.authority.CA())},
+		name: t.Name(), version: "0.0.0-install", parameters: map[string]string{"node_config_ca": string(in.authority.CA())},
 		formats: []string{image.FormatRaw, image.FormatNetboot},
 		netboot: image.Netboot{InstallDisk: "id:virtio-data", InstallURL: "https://host.lab:8443/images"},
 	}); err != nil {
@@ -163,7 +164,7 @@ func TestBootNetbootInstallRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for reason, base := range map[string]string{
-		"cannot install: /dev/vda has this image already":                   filepath.Join(workDir, "install", "disk.raw"),
+		"cannot install: /dev/vda has this image already":                   filepath.Join(workDir, t.Name(), "disk.raw"),
 		"cannot install: /dev/vda is not modified: it has data: ext4 0x438": foreign,
 	} {
 		disk := newDisk(t, base)

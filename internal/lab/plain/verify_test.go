@@ -207,6 +207,7 @@ func TestVerifyPackagedVault(t *testing.T) {
 }
 
 // OpenBao as its package installs it, and after the report's own fixes.
+// B13 fails for the release that tools/openbao pins: a newer release line has ended its fixes.
 func TestVerifyPackagedOpenBao(t *testing.T) {
 	if os.Getenv(programs["bao"]) == "" {
 		t.Skip("SKIPPED, NOTHING WAS PROVEN: OPENBAO_BINARY is not set")
@@ -215,14 +216,14 @@ func TestVerifyPackagedOpenBao(t *testing.T) {
 	const notApplicable = "B22 B24 E3 E6 E7 E9 E10 E11 E12"
 	s := install(t, start(t, "bookworm", swapFile), "bao", openBao)
 	s.record(t, "openbao")
-	s.verify(t, "", map[control.Outcome]string{control.Fail: "B2 B3 B7 B11 B15 E1 E4 E8", control.Pending: "B8 B10", control.NotApplicable: notApplicable})
-	s.mend(t, s.verify(t, s.root, map[control.Outcome]string{control.Fail: "B2 B3 B7 B8 B10 B11 B15 E1 E4 E8", control.NotApplicable: notApplicable}))
+	s.verify(t, "", map[control.Outcome]string{control.Fail: "B2 B3 B7 B11 B13 B15 E1 E4 E8", control.Pending: "B8 B10", control.NotApplicable: notApplicable})
+	s.mend(t, s.verify(t, s.root, map[control.Outcome]string{control.Fail: "B2 B3 B7 B8 B10 B11 B13 B15 E1 E4 E8", control.NotApplicable: notApplicable}))
 	if err := s.Reboot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	s.unseal(t)
 	s.awaitClock(t)
-	s.verify(t, s.auditor(t), map[control.Outcome]string{control.Fail: "B3 B7 B11 E1 E4 E8", control.NotApplicable: notApplicable})
+	s.verify(t, s.auditor(t), map[control.Outcome]string{control.Fail: "B3 B7 B11 B13 E1 E4 E8", control.NotApplicable: notApplicable})
 }
 
 // A server in a container is checked with its files on the host.
