@@ -70,14 +70,14 @@ func Linking(source string) string {
 	return Static
 }
 
-// Interpreter returns the dynamic loader of a program for amd64 on this host, "" for a static one.
-func Interpreter(source string) (string, error) {
+// Interpreter returns the dynamic loader of a program on this host, "" for a static one.
+func Interpreter(architecture, source string) (string, error) {
 	f, err := os.Open(source)
 	if err != nil {
 		return "", err
 	}
 	defer f.Close()
-	return interpreter(AMD64, f)
+	return interpreter(architecture, f)
 }
 
 // interpreter returns the dynamic loader of a program, "" for a static one.

@@ -86,6 +86,9 @@ func (a *Assembly) Seal(ctx context.Context) error {
 		if err := find([]string{"/"}, "-perm", "/6000", "-type", "f", "-exec", "chmod", "a-s", "--", "{}", "+"); err != nil {
 			return err
 		}
+		if err := a.checkLibraries(ctx); err != nil {
+			return err
+		}
 		if err := a.unmountKernelFilesystems(ctx, treeDir); err != nil {
 			return err
 		}

@@ -23,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/harden/hardentest"
+	"github.com/strongroom/strongroom/internal/image/imagetest"
 )
 
 // rootTree is a machine as far as one can be without a kernel of its own: a Debian tree in namespaces, whose process 1 is
@@ -191,7 +192,6 @@ func TestHardenTree(t *testing.T) {
 	if len(result.Report) == 0 || len(result.Changed) < 100 {
 		t.Errorf("report of %d bytes, %d changes", len(result.Report), len(result.Changed))
 	}
-	os.WriteFile("/tmp/s2-report.json", result.Report, 0o644)
 	after := m.snapshot(t)
 	if before == after {
 		t.Error("nothing has changed")
@@ -211,6 +211,20 @@ func TestHardenTree(t *testing.T) {
 	}
 	if now := m.snapshot(t); now != after {
 		t.Errorf("a second run leaves other files: %s", differ(after, now))
+	}
+}
+
+func TestMissingLibrary(t *testing.T) {
+	m := newRootTree(t)
+	s := spec(t)
+	s.Programs[0].Source = imagetest.ProgramWithoutLibrary(t)
+	_, err := Harden(t.Context(), m, s, func([]byte) error { return nil })
+	if err == nil || !strings.Contains(err.Error(), "/usr/bin/vault cannot start") || !strings.Contains(err.Error(), imagetest.MissingLibrary) {
+		t.Errorf("error %v, want the program and its library", err)
+	}
+	t.Log(err)
+	if left := m.sh(t, "find /usr/bin -name 'vault*'"); left != "" {
+		t.Errorf("left: %s", left)
 	}
 }
 

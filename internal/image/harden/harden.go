@@ -104,7 +104,7 @@ func (s *session) inspectPrograms() error {
 		return err
 	}
 	for i, b := range installed {
-		loader, err := image.Interpreter(s.Programs[i].Source)
+		loader, err := image.Interpreter(image.AMD64, s.Programs[i].Source)
 		if err != nil {
 			return err
 		}

@@ -1,6 +1,7 @@
 package imagetest
 
 import (
+	"bytes"
 	"debug/elf"
 	"encoding/binary"
 	"os"
@@ -21,6 +22,23 @@ func Program(t testing.TB, machine elf.Machine) string {
 	}
 	path := filepath.Join(t.TempDir(), "hostcheck")
 	if err := os.WriteFile(path, header, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// MissingLibrary is a shared library that no distribution has.
+const MissingLibrary = "libq.so.6"
+
+// ProgramWithoutLibrary returns the path of a copy of this host's cat(1) that needs [MissingLibrary] in place of the C library.
+func ProgramWithoutLibrary(t testing.TB) string {
+	t.Helper()
+	cat, err := os.ReadFile("/bin/cat")
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(t.TempDir(), "vault")
+	if err := os.WriteFile(path, bytes.ReplaceAll(cat, []byte("libc.so.6"), []byte(MissingLibrary)), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	return path

@@ -1,0 +1,41 @@
+//go:build bake
+
+package image_test
+
+import (
+	"log/slog"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/image/imagetest"
+)
+
+// A program whose library is missing ends the bake, but only after the provisioners: one of them may bring it.
+func TestMissingLibrary(t *testing.T) {
+	seal := func(provisioner string) error {
+		spec := imagetest.Spec(t)
+		spec.Binaries = []image.Binary{{Source: imagetest.ProgramWithoutLibrary(t), Path: "/usr/bin/vault"}}
+		a, err := image.New(spec, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer a.Close()
+		if err := a.BaseTree(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if err := a.ApplyOverlay(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if out, err := a.Command(t.Context(), "sh", "-c", provisioner).CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		return a.Seal(t.Context())
+	}
+	if err := seal("true"); err == nil || !strings.Contains(err.Error(), "/usr/bin/vault cannot start") || !strings.Contains(err.Error(), imagetest.MissingLibrary) {
+		t.Errorf("error %v, want the program and its library", err)
+	}
+	if err := seal("cd /usr/lib/x86_64-linux-gnu && cp libc.so.6 " + imagetest.MissingLibrary); err != nil {
+		t.Errorf("with the library: %v", err)
+	}
+}
