@@ -1,8 +1,10 @@
 package release
 
 import (
+	"debug/buildinfo"
 	"fmt"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 )
@@ -74,7 +76,18 @@ func TestOfProgram(t *testing.T) {
 	if program == "" {
 		t.Skip("SKIPPED, NOTHING WAS PROVEN: VAULT_BINARY is not set; `make test` sets it")
 	}
-	if v, err := OfProgram(program); err != nil || v.Major == 0 {
-		t.Errorf("%v, %v", v, err)
+	v, err := OfProgram(program)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if v == (Version{}) {
+		// A build from a source archive does not record its version; that of `make tools`, from the Go module, does.
+		if info, err := buildinfo.ReadFile(program); err == nil && info.Main.Sum != "" {
+			t.Errorf("no version, want %s", info.Main.Version)
+		}
+		return
+	}
+	if says, err := exec.Command(program, "version").Output(); err != nil || !strings.Contains(string(says), " v"+v.String()) {
+		t.Errorf("version %s, but the program says %q, %v", v, says, err)
 	}
 }
