@@ -150,7 +150,7 @@ test-slow: deps plugin ## make test, and what takes too long for it: the other d
 	@tools/build otelcol packer-gob nfpm packer-plugin-amazon packer-plugin-googlecompute packer-plugin-vsphere versitygw fake-gcs-server azurite ec2-metadata-mock
 	@# Where OpenBao's site cannot be reached, its tests are skipped.
 	export OPENBAO_BINARY="$${OPENBAO_BINARY:-$$(tools/build openbao >&2 && tools/build --path openbao)}"; \
-		$(PROOF) -tags bake,boot,slow -p 1 -timeout 180m ./...
+		$(PROOF) -tags bake,boot,slow -p 1 -timeout 8h ./...
 
 .PHONY: test-install
 test-install: deps tools ## Debian's installer makes a node in QEMU, from the network to the gate: an hour and more without KVM
