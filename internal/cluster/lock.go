@@ -78,7 +78,19 @@ func (j *Joiner) writeLock(ctx context.Context, over retireLock, holder string) 
 	case err != nil:
 		return retireLock{}, failed(lockHint, "cannot write the lock %s: %s", RetireLockPath, vault.Reason(err))
 	}
+	if holder != "" {
+		j.awaitLock(ctx, response.Data.Version)
+	}
 	return retireLock{holder: holder, version: response.Data.Version, since: sent}, nil
+}
+
+// awaitLock waits until the local server has a version of the lock. A standby of OpenBao that answers reads compares the version of a write with
+// its own copy before it forwards the write, and would refuse the holder's next one. If the wait fails, that write tells.
+func (j *Joiner) awaitLock(ctx context.Context, version int) {
+	_ = until(ctx, queryTimeout, j.Limits.Pace, j.Limits.Pace, func(ctx context.Context) (bool, error) {
+		seen, err := j.readLock(ctx, retireLock{})
+		return err != nil || seen.version >= version, nil
+	})
 }
 
 // takeLock tries once. seen is the lock at the last attempt, and is updated.

@@ -291,6 +291,7 @@ func TestHolderOfTheLockDies(t *testing.T) {
 			t.Fatal(err)
 		}
 		taken := time.Now()
+		lives.awaitLock(t.Context(), held.version) // a standby that answers reads lags behind
 		expectRefusal(t, lives.Retire(t.Context(), now(func(string) {})), ByLock, false, holder.id+" is leaving")
 		var waited []string
 		if err := lives.Retire(t.Context(), Retirement{Wait: time.Minute, Done: func(string) {}, Waiting: func(why error) { waited = append(waited, why.Error()) }}); err != nil {
@@ -333,6 +334,25 @@ func TestHolderOfTheLockDies(t *testing.T) {
 		t.Logf("refused after %s: %v", time.Since(began).Round(time.Second), err)
 		if got := w.raft(w.active()); len(got) != 3 || left.isMarked() {
 			t.Errorf("members %+v", got)
+		}
+	})
+}
+
+// A standby that holds the lock renews it at once, also one that answers reads from a copy that lags behind, as those of OpenBao do by default.
+func TestStandbyRenewsTheLock(t *testing.T) {
+	forEachProduct(t, func(t *testing.T, p product) {
+		w, joiners := threeWhoLogIn(t, p)
+		holder := w.standbys()[0]
+		j := joiners[holder]
+		if err := j.token(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		var held retireLock
+		for i := range 20 {
+			var err error
+			if held, err = j.writeLock(t.Context(), held, holder.id); err != nil {
+				t.Fatalf("write %d: %v", i+1, err)
+			}
 		}
 	})
 }
