@@ -1,12 +1,13 @@
 package release
 
 import (
-	"debug/buildinfo"
 	"fmt"
 	"os"
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/buildinfo"
 )
 
 func TestParse(t *testing.T) {
@@ -82,7 +83,16 @@ func TestOfProgram(t *testing.T) {
 	}
 	if v == (Version{}) {
 		// A build from a source archive does not record its version; that of `make tools`, from the Go module, does.
-		if info, err := buildinfo.ReadFile(program); err == nil && info.Main.Sum != "" {
+		f, err := os.Open(program)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer f.Close()
+		info, err := buildinfo.Read(f)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if info.Main.Sum != "" {
 			t.Errorf("no version, want %s", info.Main.Version)
 		}
 		return
