@@ -37,7 +37,7 @@ The result is saved beside the archive as ARCHIVE.restored.json; the agent of th
 if the archive could not be restored. After any other error no result is saved.
 
 A restored server acts like the real one: it revokes leases in the real databases. Run this where only the seal's key can be reached:
-docs/backup.md has a unit for it. The server and its storage are removed at the end.`,
+docs/restore.md has a unit for it. The server and its storage are removed at the end.`,
 		Example: `  imagebuild snapshot rehearse /srv/backup --identity key.txt --server /usr/bin/vault --config seal.hcl
   imagebuild snapshot rehearse prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt --server /usr/bin/vault \
       --config seal.hcl --canary kv/canary --canary-token token.txt`,

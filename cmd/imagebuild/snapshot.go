@@ -16,7 +16,7 @@ func newSnapshotCommand() *cobra.Command {
 		Use:   "snapshot",
 		Short: "Verify snapshots of a cluster, and rehearse a restore",
 		Long: `snapshot verifies the archives that nodes have stored in their sinks. Run it where the private key of a recipient is, such as an
-operator's machine or a job; nodes do not have it. docs/backup.md describes how to restore a cluster.`,
+operator's machine or a job; nodes do not have it. docs/restore.md describes how to restore a cluster.`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
