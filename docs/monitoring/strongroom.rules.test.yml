@@ -220,6 +220,83 @@ tests:
               summary: "The last rehearsal of a restore of eu from s3:b has failed"
               description: "The backup may be worth nothing. The word beside the archive (ARCHIVE.restored.json) has the reason."
 
+  # n1 has a byte less than a tenth, until its disk is enlarged; n2 has a tenth, and a full audit partition.
+  - interval: 1m
+    input_series:
+      - {series: 'hostcheck_filesystem_size_bytes{instance="n1", partition="data"}', values: '1000x20 4000x10'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n1", partition="data"}', values: '100x5 99x14 3099x10'}
+      - {series: 'hostcheck_filesystem_size_bytes{instance="n1", partition="var"}', values: '1000x30'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n1", partition="var"}', values: '100x5 99x25'}
+      - {series: 'hostcheck_filesystem_size_bytes{instance="n2", partition="data"}', values: '1000x30'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n2", partition="data"}', values: '100x30'}
+      - {series: 'hostcheck_filesystem_size_bytes{instance="n2", partition="var"}', values: '1000x30'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n2", partition="var"}', values: '100x30'}
+      - {series: 'hostcheck_filesystem_size_bytes{instance="n2", partition="audit"}', values: '1000x30'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n2", partition="audit"}', values: '0x30'}
+    alert_rule_test:
+      - {alertname: StrongroomDataPartitionFull, eval_time: 10m}
+      - alertname: StrongroomDataPartitionFull
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: n1, partition: data}
+            exp_annotations:
+              summary: "The data partition of n1 is nearly full"
+              description: "Less than a tenth is free. A server that cannot write leaves the quorum, and the other nodes have the same data. Enlarge the disks: docs/disks.md."
+      - {alertname: StrongroomDataPartitionFull, eval_time: 25m}
+      - {alertname: StrongroomVarPartitionFull, eval_time: 10m}
+      - alertname: StrongroomVarPartitionFull
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1, partition: var}
+            exp_annotations:
+              summary: "/var of n1 is nearly full"
+              description: "Less than a tenth is free. It holds the journal, the node's state and the archives of a file sink: docs/disks.md."
+
+  # n1 would be full in two days, and n2 in three weeks. n3 is new, and has received a database that fills a fifth of its partition.
+  - interval: 1m
+    input_series:
+      - {series: 'hostcheck_filesystem_size_bytes{instance="n1", partition="data"}', values: '100000x200'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n1", partition="data"}', values: '60000-20x200'}
+      - {series: 'hostcheck_filesystem_size_bytes{instance="n2", partition="data"}', values: '100000x200'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n2", partition="data"}', values: '60000-2x200'}
+      - {series: 'hostcheck_filesystem_size_bytes{instance="n3", partition="data"}', values: '100000x200'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n3", partition="data"}', values: '100000x5 80000x195'}
+      - {series: 'hostcheck_filesystem_size_bytes{instance="n3", partition="audit"}', values: '100000x200'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n3", partition="audit"}', values: '60000-20x200'}
+    alert_rule_test:
+      - {alertname: StrongroomDataPartitionFillingUp, eval_time: 30m}
+      - alertname: StrongroomDataPartitionFillingUp
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1, partition: data}
+            exp_annotations:
+              summary: "The data partition of n1 will be full within four days"
+              description: "The forecast is based on the last six hours. Find what writes so much, such as leases that never expire, or enlarge the disks: docs/disks.md."
+
+  # n1 has a byte less than twice its database, and n2 has twice. n3 shares its file system with much else, and its database is small.
+  - interval: 1m
+    input_series:
+      - {series: 'hostcheck_filesystem_size_bytes{instance="n1", partition="data"}', values: '1000x60'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n1", partition="data"}', values: '599x60'}
+      - {series: 'hostcheck_database_size_bytes{instance="n1"}', values: '300x60'}
+      - {series: 'hostcheck_filesystem_size_bytes{instance="n2", partition="data"}', values: '1000x60'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n2", partition="data"}', values: '600x60'}
+      - {series: 'hostcheck_filesystem_size_bytes{instance="n2", partition="var"}', values: '1000x60'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n2", partition="var"}', values: '200x60'}
+      - {series: 'hostcheck_database_size_bytes{instance="n2"}', values: '300x60'}
+      - {series: 'hostcheck_filesystem_size_bytes{instance="n3", partition="data"}', values: '1000x60'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n3", partition="data"}', values: '200x60'}
+      - {series: 'hostcheck_database_size_bytes{instance="n3"}', values: '10x60'}
+    alert_rule_test:
+      - {alertname: StrongroomNoRoomToRestore, eval_time: 20m}
+      - alertname: StrongroomNoRoomToRestore
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1, partition: data}
+            exp_annotations:
+              summary: "The data partition of n1 has too little room for a restore"
+              description: "A restore, which is also how the database is compacted, needs up to twice the size of the database in free space. Enlarge the disks: docs/disks.md."
+
   # A partition with a tenth less a byte, and one with a tenth.
   - interval: 1m
     input_series:

@@ -76,6 +76,42 @@ groups:
           summary: "The licence of Vault Enterprise on {{ $labels.instance }} ends within a month, or has ended"
           description: "Releases that are newer than its end do not start. After its termination date no server unseals again."
 
+  # The audit partition has its alert in the next group. It and /var have no forecast, because rotation frees them again and again.
+  - name: strongroom-disks
+    rules:
+      - alert: StrongroomDataPartitionFull
+        expr: hostcheck_filesystem_avail_bytes{partition="data"} / hostcheck_filesystem_size_bytes < 0.1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The data partition of {{ $labels.instance }} is nearly full"
+          description: "Less than a tenth is free. A server that cannot write leaves the quorum, and the other nodes have the same data. Enlarge the disks: docs/disks.md."
+      - alert: StrongroomDataPartitionFillingUp
+        # Only after a quarter is used: a new node receives the whole database within minutes, which is no trend.
+        expr: >
+          predict_linear(hostcheck_filesystem_avail_bytes{partition="data"}[6h], 4 * 86400) < 0
+          and hostcheck_filesystem_avail_bytes / hostcheck_filesystem_size_bytes < 0.75
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The data partition of {{ $labels.instance }} will be full within four days"
+          description: "The forecast is based on the last six hours. Find what writes so much, such as leases that never expire, or enlarge the disks: docs/disks.md."
+      - alert: StrongroomNoRoomToRestore
+        # The server stores the uploaded snapshot and builds a new database from it before it deletes the old database.
+        expr: hostcheck_filesystem_avail_bytes{partition="data"} < ignoring (partition) group_left () 2 * hostcheck_database_size_bytes
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The data partition of {{ $labels.instance }} has too little room for a restore"
+          description: "A restore, which is also how the database is compacted, needs up to twice the size of the database in free space. Enlarge the disks: docs/disks.md."
+      - alert: StrongroomVarPartitionFull
+        expr: hostcheck_filesystem_avail_bytes{partition="var"} / hostcheck_filesystem_size_bytes < 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "/var of {{ $labels.instance }} is nearly full"
+          description: "Less than a tenth is free. It holds the journal, the node's state and the archives of a file sink: docs/disks.md."
+
   - name: strongroom-logs
     rules:
       - alert: StrongroomAuditPartitionFull

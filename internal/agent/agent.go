@@ -121,6 +121,7 @@ func Run(ctx context.Context, o Options) error {
 		a.Withdraw = a.withdrawFromCluster
 	}
 	a.material = newRenewable(o.TLS, o.Credentials, o.Log, o.Exporter.SetTLSExpiry)
+	o.Exporter.SetStorage(newStorage(o.Server, o.Log).read)
 	listener, err := net.Listen("tcp", o.Listen)
 	if err != nil {
 		return fmt.Errorf("cannot serve telemetry: %w", err)

@@ -114,6 +114,12 @@ func build() (dashboard.Dashboard, error) {
 		WithPanel(lines("Failed snapshots", "1 if the last snapshot failed for the sink.", 8, "short",
 			query(`max by (sink) (`+here(`hostcheck_snapshot_failed{job="$job"}`)+`)`, "{{sink}}")))
 
+	d = d.WithRow(dashboard.NewRowBuilder("Disks")).
+		WithPanel(lines("Partitions", "Share of the file system that is used, for the ten fullest partitions.", 12, "percentunit",
+			query(`topk(10, `+here(`(1 - hostcheck_filesystem_avail_bytes{job="$job"} / hostcheck_filesystem_size_bytes{job="$job"})`)+`)`, "{{instance}} {{partition}}")).Max(1)).
+		WithPanel(lines("Database", "Size of the server's database, top five nodes. A restore needs up to twice as much free space.", 12, "bytes",
+			query(`topk(5, `+here(`hostcheck_database_size_bytes{job="$job"}`)+`)`, "{{instance}}")))
+
 	d = d.WithRow(dashboard.NewRowBuilder("Expiry")).
 		WithPanel(days("Certificates", "Days until they expire, for the next ten.",
 			`bottomk(10, (`+here(`hostcheck_tls_expiry_timestamp_seconds{job="$job"}`)+`) - time())`, "{{instance}} {{certificate}}")).

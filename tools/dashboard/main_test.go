@@ -108,6 +108,9 @@ func TestPanelsHaveData(t *testing.T) {
 	e.SetTLSExpiry("node", time.Now().Add(time.Hour))
 	e.SetJoin(telemetry.Join{State: "ready", States: []string{"prove", "ready"}})
 	e.SetSnapshots(telemetry.Snapshots{At: time.Now(), Active: true, Sinks: []telemetry.SnapshotsOf{{Sink: "file:/backup", Archive: "a", Taken: time.Now()}}})
+	e.SetStorage(func() telemetry.Storage {
+		return telemetry.Storage{Database: 1, Filesystems: map[string]telemetry.Filesystem{"data": {Size: 4, Available: 3}}}
+	})
 	judge := func(o control.Outcome, v check.Verdict) {
 		e.SetReport(&report.Document{
 			Schema: report.Schema, Baseline: "b00b5", Stage: control.StageMember, Verdict: v, Started: time.Now(), Seconds: .02,

@@ -33,6 +33,7 @@ func TestCardinality(t *testing.T) {
 		e.SetListening(source, true)
 	}
 	e.Announced("memory")
+	e.SetStorage(everyDisk)
 	handler := e.Handler(says(anActive), nil, quiet)
 	count := func() (byControl map[string]int, others, total int) {
 		byControl = map[string]int{}

@@ -31,6 +31,7 @@ type Exporter struct {
 	boot      atomic.Pointer[boottime.Boot]
 	roots     atomic.Pointer[RootTokens]
 	shipping  atomic.Pointer[Shipping]
+	storage   atomic.Pointer[func() Storage]
 	duration  prometheus.Histogram
 	drift     *drift
 	watched   watched
@@ -124,7 +125,7 @@ func (e *Exporter) Describe(ch chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{gateOpen, buildInfo, joinState, joinSince, retireState, nodeInfo, serverInfo, tlsExpiry, bootPhase, bootWait} {
 		ch <- d
 	}
-	for _, d := range slices.Concat(snapshotDescs, logDescs) {
+	for _, d := range slices.Concat(snapshotDescs, logDescs, storageDescs) {
 		ch <- d
 	}
 }
@@ -161,6 +162,7 @@ func (e *Exporter) Collect(ch chan<- prometheus.Metric) {
 	if r := e.retiring.Load(); r != nil {
 		r.collect(ch)
 	}
+	e.readStorage().collect(ch)
 	for name, t := range e.expiry.all() {
 		gauge(tlsExpiry, seconds(t), name)
 	}

@@ -129,6 +129,14 @@ func (p *pusher) send() {
 	for name, t := range e.expiry.all() {
 		gauge("tls_days_left", days(time.Until(t)), metrics.Label{Name: "certificate", Value: name})
 	}
+	storage := e.readStorage()
+	for partition, f := range storage.Filesystems {
+		gauge("filesystem_size_bytes", float64(f.Size), metrics.Label{Name: "partition", Value: partition})
+		gauge("filesystem_avail_bytes", float64(f.Available), metrics.Label{Name: "partition", Value: partition})
+	}
+	if storage.Database > 0 {
+		gauge("database_size_bytes", float64(storage.Database))
+	}
 	d := e.Report()
 	if d == nil {
 		return

@@ -28,6 +28,7 @@ func everything() *telemetry.Exporter {
 	e.SetSnapshots(everySnapshot())
 	e.SetRootTokens(&telemetry.RootTokens{Watched: time.Now(), Last: time.Now()})
 	e.SetShipping(&telemetry.Shipping{Newest: time.Now(), Shipped: time.Now()})
+	e.SetStorage(everyDisk)
 	e.SetAuditLog(&telemetry.AuditLog{Size: 2, Available: 1, Written: time.Now()})
 	e.SetReport(document(func(d *report.Document) {
 		d.Controls[2].Outcome = control.Waived
