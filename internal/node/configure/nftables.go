@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"strings"
 
 	"github.com/google/nftables"
 
@@ -21,12 +22,27 @@ var table = &nftables.Table{Family: nftables.TableFamilyINet, Name: "strongroom"
 const elementsPerMessage = 512
 
 // Replace replaces the elements of all sets in one transaction.
+//
+// The ruleset is that of the release that hardened the host, which may be older than a set. Such a set is an error only if it has elements, and
+// the other sets are filled even then, so that monitoring can read the reason. The gate finds a set that the baseline has and the kernel lacks.
 func (Nftables) Replace(sets []Set) error {
 	conn, err := nftables.New()
 	if err != nil {
 		return fmt.Errorf("cannot open netlink: %w", err)
 	}
+	if _, err := conn.ListTableOfFamily(table.Name, table.Family); err != nil {
+		return explainNetlink(err)
+	}
+	var absent []error
 	for _, s := range sets {
+		if _, err := conn.GetSetByName(table, s.Name); errors.Is(err, fs.ErrNotExist) {
+			if len(s.Ranges) > 0 {
+				absent = append(absent, absentSet(s))
+			}
+			continue
+		} else if err != nil {
+			return explainNetlink(err)
+		}
 		set := kernelSet(s)
 		conn.FlushSet(set)
 		for chunk := range slices.Chunk(elements(s.Ranges), elementsPerMessage) {
@@ -35,7 +51,13 @@ func (Nftables) Replace(sets []Set) error {
 			}
 		}
 	}
-	return explainNetlink(conn.Flush())
+	return errors.Join(append(absent, explainNetlink(conn.Flush()))...)
+}
+
+func absentSet(s Set) error {
+	key := strings.TrimRight(s.Name, "46")
+	return hints.With(fmt.Errorf("firewall.%s: table inet %s has no set %s", key, table.Name, s.Name),
+		"if an earlier release hardened this host, harden it again or remove "+key+" from node.hcl; otherwise check nftables.service")
 }
 
 func kernelSet(s Set) *nftables.Set {

@@ -72,14 +72,17 @@ func TestNftables(t *testing.T) {
 
 	testAllow(t, nft, replace)
 
-	// All or nothing: when one set is missing, the others keep what they had.
+	// The ruleset of an earlier release lacks a set. That matters only if node.hcl uses it, and monitoring is admitted even then.
 	if out, err := exec.Command(nft, "delete", "set", "inet", "strongroom", "egress6").CombinedOutput(); err != nil {
 		t.Fatalf("nft: %v\n%s", err, out)
 	}
-	if err := (configure.Nftables{}).Replace(configure.Sets(node.Firewall{})); err == nil {
-		t.Error("a missing set is no error")
+	replace(node.Firewall{APIClients: prefixes("10.7.0.0/16")})
+	expect(t, nft, "api_clients4", "10.7.0.0/16")
+	err = configure.Nftables{}.Replace(configure.Sets(node.Firewall{Monitoring: prefixes("10.9.0.5/32"), Egress: prefixes("fd00::/8")}))
+	if err == nil || !strings.Contains(err.Error(), "firewall.egress: table inet strongroom has no set egress6") {
+		t.Errorf("networks for a set that is missing: %v", err)
 	}
-	expect(t, nft, "api_clients4", "10.8.0.0/15")
+	expect(t, nft, "monitoring4", "10.9.0.5")
 }
 
 // testAllow opens and closes the firewall around a fetch: on a first boot, and on a node that runs.
