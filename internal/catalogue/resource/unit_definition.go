@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/unitfile"
+	"github.com/strongroom/strongroom/systemd"
 )
 
 // UnitDefinition requires that a unit consists of the files in the baseline, and of no others, and starts the given command. A drop-in can
@@ -110,12 +112,22 @@ func (u *UnitDefinition) verifyContent(h host.Host) []control.Observation {
 			changed = append(changed, p+" is absent")
 		case err != nil:
 			o.unknown(p, want, err)
-		case digest.Bytes(content) != u.Files[p]:
+		case digest.Bytes(content) != u.Files[p] && !packaged(p, content):
 			changed = append(changed, p+" has been changed")
 		}
 	}
 	o.check("files of "+u.Unit, want, joined(changed, want), len(changed) == 0)
 	return o.out
+}
+
+// packaged reports whether a file is a unit of hostcheck as the package of this very program contains it. An upgrade of the package replaces these
+// files on a host whose baseline has the digests of an earlier release.
+func packaged(p string, content []byte) bool {
+	if ours, _ := path.Match("/usr/lib/systemd/system/hostcheck*.service", p); !ours {
+		return false
+	}
+	shipped, err := systemd.Files.ReadFile(p[1:])
+	return err == nil && bytes.Equal(shipped, content)
 }
 
 // verifyLoaded checks what systemd has loaded.

@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
+	"github.com/strongroom/strongroom/systemd"
 )
 
 const unitDir = "/usr/lib/systemd/system/"
@@ -182,6 +183,18 @@ func TestUnitDefinition(t *testing.T) {
 	expect(t, d, node(file, dropIn, "x"), control.Unknown, "unexpected value")
 	expect(t, d, image().SetMounts().SetNoUnit("a.service"), control.Fail, "unit not-found")
 	expect(t, d, image().SetMounts().FailFact("Unit", errDenied), control.Unknown, "permission denied")
+}
+
+// An upgrade of the package replaces the gate's unit on a host whose baseline is older.
+func TestUnitDefinitionAcceptsTheUnitOfThisProgramsPackage(t *testing.T) {
+	const file = unitDir + "hostcheck-gate.service"
+	shipped, err := systemd.Files.ReadFile(file[1:])
+	if err != nil {
+		t.Fatal(err)
+	}
+	d := &resource.UnitDefinition{Unit: "hostcheck-gate.service", Command: "/usr/bin/hostcheck verify --stage boot --publish", Files: map[string]string{file: strings.Repeat("0", 64)}}
+	expectAt(t, d, hosttest.New().AtRest().File(file, string(shipped)), control.StageImage, control.Pass, "as in the baseline")
+	expectAt(t, d, hosttest.New().AtRest().File(file, string(shipped)+"[Unit]\nConditionPathExists=/x\n"), control.StageImage, control.Fail, "has been changed")
 }
 
 func TestProcessEnvironmentInAnImage(t *testing.T) {
