@@ -14,6 +14,7 @@ type Baked struct {
 	TLSMinVersion   string // "tls12"
 	DefaultLeaseTTL string // "1h"
 	MaxLeaseTTL     string // "24h"
+	UploadTimeout   string // "2h"; empty: the baseline is older than the parameter, and forbids the setting
 	APIPort         int
 	ClusterPort     int
 	LogShipping     bool           // the image can ship the journal
@@ -41,6 +42,7 @@ func BakedFrom(parameters map[string]string) (Baked, error) {
 		TLSMinVersion:   parameters["tls_min_version"],
 		DefaultLeaseTTL: parameters["default_lease_ttl"],
 		MaxLeaseTTL:     parameters["max_lease_ttl"],
+		UploadTimeout:   parameters["upload_timeout"],
 		APIPort:         api,
 		ClusterPort:     cluster,
 		LogShipping:     parameters["log_shipping"] != "none",
