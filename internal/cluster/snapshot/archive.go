@@ -35,8 +35,11 @@ const maxPadding = 1 << 20
 // Verify reads an archive of Vault or OpenBao (a gzipped tar with meta.json, state.bin, SHA256SUMS and SHA256SUMS.sealed) and verifies its
 // checksums, lengths and structure, and that its storage is that of an initialised server. It needs a few kilobytes of memory, whereas
 // hashicorp/raft-snapshot, which defines the format, writes state.bin to a disk.
-func Verify(r io.Reader) (Content, error) {
-	content, err := verify(bufio.NewReaderSize(r, 64<<10))
+func Verify(r io.Reader) (Content, error) { return verifyInto(map[string][]byte{}, r) }
+
+// verifyInto also stores the archive's small files in a map, by name.
+func verifyInto(small map[string][]byte, r io.Reader) (Content, error) {
+	content, err := verify(small, bufio.NewReaderSize(r, 64<<10))
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
 		err = fmt.Errorf("truncated: %w", err)
 	}
@@ -46,7 +49,7 @@ func Verify(r io.Reader) (Content, error) {
 	return content, nil
 }
 
-func verify(in *bufio.Reader) (Content, error) {
+func verify(small map[string][]byte, in *bufio.Reader) (Content, error) {
 	var content Content
 	unpacked, err := gzip.NewReader(in)
 	if err != nil {
@@ -58,7 +61,6 @@ func verify(in *bufio.Reader) (Content, error) {
 		Index, Term uint64
 		Size        int64
 	}
-	small := map[string][]byte{}
 	sums := map[string]hash.Hash{"meta.json": sha256.New(), "state.bin": sha256.New()}
 	var state *State
 	for {

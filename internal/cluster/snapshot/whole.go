@@ -18,8 +18,9 @@ import (
 
 // Checked is the result of CheckFile.
 type Checked struct {
-	Content  *Content  // nil: the archive was not decrypted
-	Manifest *Manifest // nil: there is none
+	Content    *Content  // nil: the archive was not decrypted
+	Manifest   *Manifest // nil: there is none
+	SealedSums []byte    // SHA256SUMS.sealed, which only the right seal decrypts; empty: there is none, or the archive was not decrypted
 }
 
 // ageHeader is the first line of an age file without ASCII armor.
@@ -43,11 +44,12 @@ func CheckFile(path string, identities []age.Identity) (Checked, error) {
 		if err != nil {
 			return out, fmt.Errorf("cannot decrypt %s: %w", path, err)
 		}
-		content, err := Verify(archive)
+		small := map[string][]byte{}
+		content, err := verifyInto(small, archive)
 		if err != nil {
 			return out, fmt.Errorf("%s: %w", path, err)
 		}
-		out.Content = &content
+		out.Content, out.SealedSums = &content, small["SHA256SUMS.sealed"]
 	}
 	if _, err := io.Copy(io.Discard, in); err != nil {
 		return out, err
