@@ -1,0 +1,136 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/vault"
+)
+
+const (
+	markerPath   = "cubbyhole/strongroom-restore"
+	pollInterval = 100 * time.Millisecond
+)
+
+// mark writes a random value into the token's cubbyhole if the cluster's id may stay the same. The restore has taken effect when the value is gone.
+func (r *run) mark(ctx context.Context) error {
+	if id := r.archive.clusterID(); id != "" && id != r.before {
+		return nil
+	}
+	r.marker = rand.Text()
+	if err := r.active.Write(ctx, markerPath, r.Token.Reveal(), map[string]string{"marker": r.marker}, nil); err != nil {
+		return hints.With(fmt.Errorf("cannot write the marker that confirms the restore: %w", err), "put a root token of the target into VAULT_TOKEN")
+	}
+	return nil
+}
+
+// state is what the target shows after the upload.
+type state int
+
+const (
+	silent state = iota // no active node responds
+	old
+	sealed
+	restored
+)
+
+// confirm waits until the cluster serves the restored data. The server responds to the upload before it applies the snapshot, and reports a failure
+// only in its log. uploadErr is the error of an upload that the server may have received nevertheless.
+func (r *run) confirm(ctx context.Context, uploadErr error) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, r.Patience, fmt.Errorf("no result within %s", r.Patience))
+	defer cancel()
+	settle := r.pace.settle
+	if vault.StatusCode(uploadErr) != 0 {
+		settle /= 10 // the server is done with the request
+	}
+	if uploadErr == nil {
+		r.Print("the server has received the archive, and applies it")
+	}
+	var last state
+	since, unsealing := time.Now(), false
+	for {
+		now, err := r.look(ctx)
+		if now != last {
+			last, since = now, time.Now()
+		}
+		switch {
+		case now == restored:
+			return r.checkID()
+		case now == old && time.Since(since) > settle:
+			return unchanged(cmp.Or(uploadErr, hints.With(errors.New("the cluster still serves its old data"), "the server's log has the reason; then run the command again")))
+		case now != sealed || unsealing:
+		case r.seal == shamir && !r.keyFits && r.Unseal == nil:
+			r.out.Sealed, r.out.ClusterID = true, r.archive.clusterID()
+			return nil
+		case r.seal == shamir && !r.keyFits:
+			if err := r.Unseal(ctx); err != nil {
+				return err
+			}
+			unsealing = true
+		case time.Since(since) > settle:
+			return hints.With(errors.New("the server has sealed itself while it applied the snapshot"),
+				"its log has the reason, such as a full disk; restart the machine, and run the command again")
+		}
+		if ended := sleep(ctx, pollInterval); ended != nil {
+			return hints.With(fmt.Errorf("the server may have the whole archive, but the restore is not confirmed: %w", errors.Join(ended, err)),
+				"the server goes on by itself; run the command again to see which cluster it serves")
+		}
+	}
+}
+
+// look asks the node that has received the archive, and then whichever node is active.
+func (r *run) look(ctx context.Context) (state, error) {
+	// Without a timeout of its own: the server does not respond while it applies the snapshot, and a new connection might reach another node.
+	client := vault.Over(r.active.transport, r.active.address, r.Patience)
+	health, err := client.Health(ctx)
+	if err != nil || health.Sealed || health.Standby {
+		if health.Sealed && r.seal == shamir && !r.keyFits {
+			return sealed, nil
+		}
+		active, err := r.finder.find(ctx, "")
+		if err != nil {
+			if sleep(ctx, time.Second) == nil && health.Sealed {
+				return sealed, err
+			}
+			return silent, err
+		}
+		r.active.close()
+		r.active, client, health = active, active.Client, active.health
+	}
+	r.out.ClusterID, r.out.Version = health.ClusterID, health.Version
+	if leader, err := client.Leader(ctx); err != nil || !leader.IsSelf || health.ClusterID == "" {
+		return silent, err
+	}
+	if health.ClusterID != r.before {
+		return restored, nil
+	}
+	if r.marker == "" {
+		return old, nil
+	}
+	var read struct{ Data struct{ Marker string } }
+	err = client.Read(ctx, markerPath, r.Token.Reveal(), &read)
+	switch {
+	case err == nil && read.Data.Marker == r.marker:
+		return old, nil
+	case err == nil, vault.IsNotFound(err), vault.StatusCode(err) == http.StatusForbidden: // the token itself may be newer than the archive
+		// The restore may have taken effect only after the id was read.
+		if health, err = client.Health(ctx); err == nil && health.ClusterID != "" {
+			r.out.ClusterID = health.ClusterID
+			return restored, nil
+		}
+	}
+	return silent, err
+}
+
+func (r *run) checkID() error {
+	if want := r.archive.clusterID(); want != "" && r.out.ClusterID != want {
+		return fmt.Errorf("the restored cluster has the id %s, want %s according to the manifest", r.out.ClusterID, want)
+	}
+	return nil
+}

@@ -1,0 +1,146 @@
+//go:build slow
+
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/node/nodetest"
+)
+
+func TestRealOpenBao(t *testing.T) { restoresAfterRefusals(t, "OPENBAO_BINARY") }
+
+// Both transit keys have the same id, so only the seal can tell them apart.
+func TestRealVaultRefusesAnotherKeyBeforeTheUpload(t *testing.T) {
+	w := newWorld(t, "VAULT_BINARY")
+	archive := w.start(w.seal("unseal"), "").initialise().fill(12, 256<<10).backUp()
+	target := w.start(w.seal("another"), "").initialise()
+	r := target.restoring(t, archive).over(func(sent, _ int) error {
+		if sent > 64<<10 {
+			t.Error("the upload has begun")
+		}
+		return nil
+	})
+	r.pace = usualPace
+	_, err := r.run(t.Context())
+	fails(t, err, "nothing was restored", "the target's seal (transit) cannot decrypt the archive")
+	target.write("sys/mounts/kv", map[string]any{"type": "kv"})
+}
+
+func TestRealVaultWithShamir(t *testing.T) {
+	w := newWorld(t, "VAULT_BINARY")
+	source := w.start("", "").initialise().fill(12, 256<<10)
+	archive := source.backUp()
+
+	t.Run("the same keys do not seal the server", func(t *testing.T) {
+		source.write("kv/canary", map[string]any{"value": "later"})
+		r := source.restoring(t, archive)
+		r.Overwrite = source.id
+		result, err := r.run(t.Context())
+		must(t, err)
+		if value, err := source.canary(source.root); value != "archived" || result.Sealed {
+			t.Errorf("the canary is %q, %v; %+v", value, err, result)
+		}
+	})
+	t.Run("a new cluster seals itself", func(t *testing.T) {
+		target := w.start("", "").initialise()
+		result, err := target.restoring(t, archive).run(t.Context())
+		if err != nil || !result.Sealed || result.ClusterID != source.id {
+			t.Fatalf("%+v, %v", result, err)
+		}
+		_, err = target.restoring(t, archive).run(t.Context())
+		fails(t, err, "is sealed", "if an earlier run has restored the archive")
+	})
+	t.Run("the key holders are awaited", func(t *testing.T) {
+		target := w.start("", "").initialise()
+		r := target.restoring(t, archive)
+		r.Unseal = func(context.Context) error {
+			target.stop()
+			target.launch()
+			target.write("sys/unseal", map[string]any{"key": source.key})
+			return nil
+		}
+		result, err := r.run(t.Context())
+		must(t, err)
+		if value, err := target.canary(source.root); value != "archived" || result.Sealed || result.ClusterID != source.id {
+			t.Errorf("the canary is %q, %v; %+v", value, err, result)
+		}
+	})
+	t.Run("the read timeout is named", func(t *testing.T) {
+		target := w.start("", `http_read_timeout = "1s"`).initialise()
+		_, err := target.restoring(t, archive).over(slowly).run(t.Context())
+		fails(t, err, "nothing was restored", "http_read_timeout")
+	})
+}
+
+func TestRealVaultBehindALoadBalancer(t *testing.T) {
+	w := newWorld(t, "VAULT_BINARY")
+	seal := w.seal("unseal")
+	source := w.start(seal, "").initialise().fill(12, 256<<10)
+	archive := source.backUp()
+	source.stop()
+	active := w.start(seal, "").initialise()
+	ca, err := os.ReadFile(filepath.Join(w.dir, "ca.pem"))
+	must(t, err)
+	nodes := []*process{w.start(seal, ""), w.start(seal, ""), active}
+	for _, s := range nodes[:2] {
+		s.write("sys/storage/raft/join", map[string]any{"leader_api_addr": "https://" + active.host, "leader_ca_cert": string(ca), "leader_tls_servername": clusterName})
+	}
+	everyNode := func(id string) {
+		t.Helper()
+		for _, s := range nodes {
+			nodetest.Eventually(t, "the node serves the cluster", 2*time.Minute, func() error {
+				h, err := s.Health(t.Context())
+				if err == nil && h.ClusterID != id {
+					err = fmt.Errorf("%+v", h)
+				}
+				return err
+			})
+		}
+	}
+	everyNode(active.id)
+
+	var turn atomic.Int32
+	r := active.restoring(t, archive)
+	r.Address = "https://" + clusterName + ":8200"
+	r.Transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		if address != clusterName+":8200" {
+			return nil, errors.New("only the load balancer can be reached")
+		}
+		return new(net.Dialer).DialContext(ctx, network, nodes[int(turn.Add(1)-1)%len(nodes)].host)
+	}
+	_, err = r.run(t.Context())
+	must(t, err)
+	everyNode(source.id)
+	if value, err := active.canary(source.root); value != "archived" {
+		t.Errorf("the canary is %q, %v", value, err)
+	}
+}
+
+// Entries of about 700 bytes and of just over half a page waste most.
+func TestRealVaultNeedsNoMoreRoomThanEstimated(t *testing.T) {
+	for size, secrets := range map[int]int{550: 30000, 2000: 15000, 256 << 10: 200} {
+		t.Run(fmt.Sprint(size), func(t *testing.T) {
+			w := newWorld(t, "VAULT_BINARY")
+			source := w.start("", "").initialise().fill(secrets, size)
+			r := source.restoring(t, source.backUp())
+			r.Overwrite = source.id
+			result, err := r.run(t.Context())
+			must(t, err)
+			database, err := os.Stat(filepath.Join(source.dir, "vault.db"))
+			must(t, err)
+			t.Logf("%s unpacked, a database of %s, estimated %s", Size(result.Unpacked), Size(database.Size()), Size(result.Room-result.Unpacked))
+			if result.Unpacked+database.Size() > result.Room {
+				t.Error("the estimate is too low")
+			}
+		})
+	}
+}

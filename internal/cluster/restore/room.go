@@ -1,0 +1,156 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strconv"
+	"sync"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/node"
+)
+
+// Agents says how to ask the nodes' agents.
+type Agents struct {
+	Port     int
+	User     string // empty: node.hcl has no basic_auth
+	Password node.Secret
+}
+
+// databaseSize is an upper bound of the database that a server builds from a snapshot, beside its old one. bbolt fills a page of 4 KiB only by half,
+// and with at least two entries: small entries take up to three times their size, and large ones up to half a page more. The file grows in steps.
+func databaseSize(unpacked int64, entries int) int64 {
+	return min(3*unpacked, unpacked+int64(entries)*(2<<10)) + 32<<20
+}
+
+// checkRoom refuses a cluster with a member that reports too little free space. A member that reports nothing is only a warning: a disaster must not
+// wait for monitoring, and a server that runs out of space keeps its old data.
+func (r *run) checkRoom(ctx context.Context, content snapshot.Content) error {
+	database := databaseSize(r.archive.unpacked, content.Entries)
+	r.out.Unpacked, r.out.Room = r.archive.unpacked, r.archive.unpacked+database
+	if r.Agents == nil {
+		return nil
+	}
+	members, err := r.active.RaftConfiguration(ctx, r.Token.Reveal())
+	if err != nil {
+		r.printf("warning: cannot check that the nodes have %s free: %v", Size(r.out.Room), err)
+		return nil
+	}
+	// The operator may reach a node by another name than its peers do. Each agent says which node it runs on.
+	hosts := map[string]*disk{r.finder.address.Hostname(): {}}
+	if u, err := url.Parse(r.active.address); err == nil {
+		hosts[u.Hostname()] = &disk{}
+	}
+	for _, m := range members {
+		hosts[hostOf(m.Address)] = &disk{}
+	}
+	var asking sync.WaitGroup
+	for host, d := range hosts {
+		asking.Go(func() { *d = r.askAgent(ctx, host) })
+	}
+	asking.Wait()
+	var short []error
+	for _, m := range members {
+		need, found := database, disk{err: hosts[hostOf(m.Address)].err}
+		if m.Leader {
+			need = r.out.Room
+		}
+		for _, d := range hosts {
+			if d.nodeID == m.ID && d.err == nil {
+				found = *d
+			}
+		}
+		switch {
+		case found.err != nil:
+			r.printf("warning: cannot check that the node %s has %s free: %v", m.ID, Size(need), found.err)
+		case found.nodeID == "":
+			r.printf("warning: cannot check that the node %s has %s free: the agent at its address belongs to another node", m.ID, Size(need))
+		case found.free < need:
+			short = append(short, fmt.Errorf("the node %s has %s free on its data partition, and needs up to %s", m.ID, Size(found.free), Size(need)))
+		default:
+			r.printf("the node %s has %s free, and needs up to %s", m.ID, Size(found.free), Size(need))
+		}
+	}
+	if len(short) > 0 {
+		return hints.With(errors.Join(short...), "give it a larger disk, or try anyway with --ignore-room: docs/restore.md")
+	}
+	return context.Cause(ctx)
+}
+
+func hostOf(address string) string {
+	host, _, _ := net.SplitHostPort(address) // an invalid one is reported as unreachable
+	return host
+}
+
+// disk is what an agent reports of the server's data partition.
+type disk struct {
+	nodeID string
+	free   int64
+	err    error
+}
+
+// maxMetrics is far more than the size of an agent's metrics.
+const maxMetrics = 4 << 20
+
+func (r *run) askAgent(ctx context.Context, host string) (d disk) {
+	ctx, cancel := context.WithTimeout(ctx, sideTimeout)
+	defer cancel()
+	address := "https://" + net.JoinHostPort(host, strconv.Itoa(r.Agents.Port)) + "/metrics"
+	d.err = r.finder.withEitherName(host, func(name string) error {
+		request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+		if err != nil {
+			return err
+		}
+		if r.Agents.User != "" {
+			request.SetBasicAuth(r.Agents.User, string(r.Agents.Password.Reveal()))
+		}
+		transport := r.finder.transport(name)
+		defer transport.CloseIdleConnections()
+		response, err := transport.RoundTrip(request)
+		if err != nil {
+			return err
+		}
+		defer response.Body.Close()
+		if response.StatusCode != http.StatusOK {
+			return fmt.Errorf("HTTP status %d", response.StatusCode)
+		}
+		d.nodeID, d.free, err = parseMetrics(io.LimitReader(response.Body, maxMetrics))
+		return err
+	})
+	if d.err != nil {
+		d.err = fmt.Errorf("%s: %w", address, d.err)
+	}
+	return d
+}
+
+func parseMetrics(text io.Reader) (nodeID string, free int64, err error) {
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	families, err := parser.TextToMetricFamilies(text)
+	if err != nil {
+		return "", 0, err
+	}
+	for _, m := range families["hostcheck_node_info"].GetMetric() {
+		for _, label := range m.GetLabel() {
+			if label.GetName() == "node_id" {
+				nodeID = label.GetValue()
+			}
+		}
+	}
+	for _, m := range families["hostcheck_filesystem_avail_bytes"].GetMetric() {
+		for _, label := range m.GetLabel() {
+			if label.GetName() == "partition" && label.GetValue() == "data" {
+				return nodeID, int64(m.GetGauge().GetValue()), nil
+			}
+		}
+	}
+	return "", 0, errors.New("the agent does not report free space, so the node's image may be too old for a large restore")
+}
