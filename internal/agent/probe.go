@@ -35,7 +35,7 @@ type serverProbe struct {
 func newServerProbe(product server.Product, addr string, m material, log *slog.Logger) *serverProbe {
 	return &serverProbe{
 		product: product,
-		client:  vault.New(vault.Options{Address: addr, CAs: m.cas, ServerName: m.name, Timeout: probeTimeout, Connections: 1}),
+		client:  vault.New(vault.Options{Address: addr, CAs: m.cas, ServerName: m.name, Timeout: probeTimeout, Connections: 1, AnyDateOnLoopback: true}),
 		log:     log,
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -33,6 +34,9 @@ type Options struct {
 	Certificate func() (*tls.Certificate, error) // client certificate, loaded at each handshake; nil: none
 	Timeout     time.Duration                    // of a request
 	Connections int                              // most at once; 0: 2
+	// AnyDateOnLoopback lets a server at a loopback address have a certificate that has expired or is not valid yet. A date reaches all nodes at
+	// once, and must not cut their agents off from their own servers.
+	AnyDateOnLoopback bool
 }
 
 // Client sends requests to one server. It is safe for concurrent use.
@@ -45,6 +49,9 @@ type Client struct {
 // New returns a client. It does not connect yet.
 func New(o Options) *Client {
 	config := TLS(o.CAs, o.ServerName)
+	if u, err := url.Parse(o.Address); o.AnyDateOnLoopback && err == nil && net.ParseIP(u.Hostname()).IsLoopback() {
+		ignoreDates(config, u.Hostname())
+	}
 	if o.Pinned != nil {
 		pin(config, o.Pinned)
 	}

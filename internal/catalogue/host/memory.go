@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"sync"
 	"time"
 )
@@ -16,9 +17,17 @@ type Memory struct {
 // MemoryTime is how long a response is cached.
 const MemoryTime = 5 * time.Minute
 
+// troubleTime is the longest that a troubled response is cached.
+const troubleTime = 30 * time.Second
+
+// troubler is a response that can contain a failure. The first troubled response is not cached. Later ones are cached for as long as the
+// trouble has lasted, up to troubleTime, so that a lasting fault does not fill the server's log.
+type troubler interface{ troubled() bool }
+
 type remembered struct {
-	value any
-	at    time.Time
+	value   any
+	until   time.Time
+	trouble time.Time // since when the responses have been troubled; zero: this one is not
 }
 
 // remember returns the cached response, or requests a new one. A nil memory caches nothing.
@@ -29,7 +38,7 @@ func remember[T any](m *Memory, key string, request func() (T, error)) (T, error
 	m.mu.Lock()
 	have, ok := m.responses[key]
 	m.mu.Unlock()
-	if value, fits := have.value.(T); ok && fits && time.Since(have.at) < MemoryTime {
+	if value, fits := have.value.(T); ok && fits && time.Now().Before(have.until) {
 		return value, nil
 	}
 	value, err := request()
@@ -41,6 +50,12 @@ func remember[T any](m *Memory, key string, request func() (T, error)) (T, error
 	if m.responses == nil {
 		m.responses = map[string]remembered{}
 	}
-	m.responses[key] = remembered{value, time.Now()}
+	now := time.Now()
+	fresh := remembered{value: value, until: now.Add(MemoryTime)}
+	if t, ok := any(value).(troubler); ok && t.troubled() {
+		fresh.trouble = cmp.Or(have.trouble, now)
+		fresh.until = now.Add(min(now.Sub(fresh.trouble), troubleTime))
+	}
+	m.responses[key] = fresh
 	return value, nil
 }

@@ -19,6 +19,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/certificates"
 )
 
 // TLSListener is what a TLS server of this machine accepts and presents, found by real handshakes.
@@ -33,6 +35,8 @@ type TLSListener struct {
 	// Untrusted is why the certificate does not chain to the CA certificates; empty when it does. Expiry is not part of it:
 	// the chain is verified at a time within the validity.
 	Untrusted string `json:"untrusted,omitempty"`
+	// IssuerOutdated is set when the chain is trusted, but one of its CA certificates has expired or is not valid yet.
+	IssuerOutdated string `json:"issuer_outdated,omitempty"`
 	// Plaintext is the HTTP status of a request without TLS; 0 when the server refused it, as it should. The status 400
 	// with which Go's servers refuse counts as a refusal.
 	Plaintext int    `json:"plaintext"`
@@ -164,15 +168,25 @@ func (l *TLSListener) setCertificate(chain []*x509.Certificate, roots *x509.Cert
 	if at.Before(leaf.NotBefore) {
 		at = leaf.NotBefore
 	}
-	intermediates := x509.NewCertPool()
-	for _, c := range chain[1:] {
-		intermediates.AddCert(c)
-	}
-	l.Untrusted = ""
-	if _, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates, CurrentTime: at,
-		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}); err != nil {
+	l.Untrusted, l.IssuerOutdated = "", ""
+	switch err := certificates.VerifyAt(chain, roots, "", at); {
+	case err == nil:
+	case certificates.VerifyAtAnyDate(chain, roots, "") == nil:
+		l.IssuerOutdated = err.Error()
+	default:
 		l.Untrusted = err.Error()
 	}
+}
+
+// troubled reports whether the probe has met something that may be over in a moment: a slow or interrupted response, or a certificate that is about
+// to be replaced or that is wrong only until the clock is set.
+func (l TLSListener) troubled() bool {
+	c := l.Certificate
+	if l.Health.Status == 0 || c == nil || l.Untrusted != "" || l.IssuerOutdated != "" || l.Checked.Before(c.NotBefore) || l.Checked.After(c.NotAfter) {
+		return true
+	}
+	// A server refuses a version with an alert. A connection that just ends belongs to a server that is stopping or overloaded.
+	return slices.ContainsFunc(l.Versions, func(v TLSVersion) bool { return !v.Accepted && !strings.HasPrefix(v.Reason, remoteError) })
 }
 
 func describeCertificate(leaf *x509.Certificate) *Certificate {
@@ -247,12 +261,15 @@ func shake(ctx context.Context, address string, version uint16, suites []uint16,
 	return handshake{refusal: plainReason(err)}, nil
 }
 
+// remoteError begins the reason of a handshake that the server has refused with an alert.
+const remoteError = "remote error: "
+
 // plainReason leaves out the client's port, so that equal refusals have equal texts.
 func plainReason(err error) string {
 	var op *net.OpError
 	if errors.As(err, &op) {
 		if op.Op == "remote error" {
-			return "remote error: " + op.Err.Error()
+			return remoteError + op.Err.Error()
 		}
 		return op.Op + ": " + op.Err.Error()
 	}

@@ -1,0 +1,81 @@
+package host_test
+
+import (
+	"crypto/tls"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/node/nodetest"
+)
+
+func TestTroubleOfAListenerIsNotRemembered(t *testing.T) {
+	ca := nodetest.NewCA(t, nodetest.Today())
+	pair := func(valid nodetest.Validity) tls.Certificate {
+		pair, err := tls.X509KeyPair(ca.Issue(valid, "node.example"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return pair
+	}
+	good, expired := pair(nodetest.Today()), pair(nodetest.Validity{From: time.Now().Add(-2 * time.Hour), Until: time.Now().Add(-time.Hour)})
+	for _, trouble := range []string{"slow response", "closed connections", "expired certificate"} {
+		t.Run(trouble, func(t *testing.T) {
+			var over atomic.Bool
+			server := httptest.NewUnstartedServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+				if trouble == "slow response" && !over.Load() {
+					<-r.Context().Done()
+				}
+			}))
+			server.Config.ErrorLog = log.New(io.Discard, "", 0)
+			server.TLS = &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+				if trouble == "closed connections" && !over.Load() {
+					hello.Conn.Close()
+				}
+				if trouble == "expired certificate" && !over.Load() {
+					return &tls.Config{Certificates: []tls.Certificate{expired}}, nil
+				}
+				return &tls.Config{Certificates: []tls.Certificate{good}}, nil
+			}}
+			server.StartTLS()
+			defer server.Close()
+			memory := &host.Memory{}
+			run := func() (seen host.TLSListener, fine bool) {
+				h, err := host.Live(host.LiveOptions{Root: t.TempDir(), Memory: memory})
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer h.Close()
+				if seen, err = h.TLSListener(t.Context(), server.Listener.Addr().String(), ""); err != nil {
+					t.Fatal(err)
+				}
+				return seen, seen.Health.Status == http.StatusOK && seen.Certificate.NotAfter.After(seen.Checked)
+			}
+			if seen, fine := run(); fine {
+				t.Fatalf("the trouble is not seen: %+v", seen)
+			}
+			over.Store(true)
+			second, fine := run()
+			if !fine {
+				t.Errorf("the trouble is remembered: %+v", second)
+			}
+			if third, _ := run(); !third.Checked.Equal(second.Checked) {
+				t.Error("a good response is not remembered")
+			}
+		})
+	}
+}
+
+func TestExpiredCAIsNotTheSameAsUntrusted(t *testing.T) {
+	from := time.Now().Add(-48 * time.Hour)
+	ca := nodetest.NewCA(t, nodetest.Validity{From: from, Until: time.Now().Add(-time.Hour)})
+	address, h := serve(t, ca, nodetest.Validity{From: from, Until: time.Now().Add(time.Hour)}, &tls.Config{})
+	if seen, err := h.TLSListener(t.Context(), address, "/ca.crt"); err != nil || seen.Untrusted != "" || seen.IssuerOutdated == "" {
+		t.Errorf("%+v, %v", seen, err)
+	}
+}
