@@ -42,7 +42,8 @@ func runCommand() *cobra.Command {
   - serves /livez, /healthz, /metrics and /report on port 9810 (agent_port of the baseline), also while the
     gate keeps the server down
   - verifies the host again and again, and reports drift to the journal and the metrics
-  - has systemd start the server when a host that failed the gate passes again
+  - has systemd configure the node again after a failure, and start the server when a host that failed the
+    gate passes again
   - joins the node to its cluster, if node.hcl has a join block
 
 docs/monitoring.md documents the endpoints and metrics.`,

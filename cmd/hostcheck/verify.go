@@ -83,7 +83,7 @@ cannot be read is unknown, and unknown never passes.`,
 	cmd.Flags().StringVar(&f.output, "output", "", "write the report to `FILE` (atomically) instead of standard output")
 	cmd.Flags().StringVar(&f.waivers, "waivers", "", "`FILE` with the failures that the owner of a host without a baseline accepts")
 	cmd.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "include the controls that pass: their facts (text), or a result each (sarif)")
-	cmd.Flags().BoolVar(&f.publish, "publish", false, "as the gate does, also write the report to "+telemetry.ReportPath+" and the journal, and print only what does not pass")
+	cmd.Flags().BoolVar(&f.publish, "publish", false, "as the gate does, also write the report to "+telemetry.ReportPath+" and the journal, print only what does not pass, and exit with 0 if that is only what reaches all nodes at once, such as an expired waiver")
 	return cmd
 }
 
@@ -147,7 +147,11 @@ func verify(ctx context.Context, f verifyFlags) error {
 	if err != nil {
 		return &exit{exitUnknown, err}
 	}
-	switch doc.Verdict {
+	verdict := doc.Verdict
+	if f.publish {
+		verdict = doc.HostVerdict() // the exit code decides whether systemd starts the server
+	}
+	switch verdict {
 	case check.Pass:
 		return nil
 	case check.Fail:

@@ -108,8 +108,8 @@ func JoinOptions(id node.Identity, product server.Product, addr, credentials str
 	}
 }
 
-// startJoining starts the joiner, once, after the running host has passed for the first time. Without a join block the joiner does
-// nothing.
+// startJoining starts the joiner, once, after the running host has been found safe for the first time. Without a join block the joiner
+// does nothing.
 func (a *Agent) startJoining(ctx context.Context) {
 	if a.joiner != nil || a.Identity == "" {
 		return

@@ -15,8 +15,8 @@ const gateUnit = "hostcheck-gate.service"
 
 // tick verifies the node once, acts on the result, and returns when to do so again.
 //
-// The gate is open if its unit can run, its last run did not fail, and its report passes. A verification by the agent never opens it: it
-// is only a reason to have systemd run the gate again.
+// The gate is open if its unit can run, its last run did not fail, and its report finds the host safe. A verification by the agent
+// never opens it: it is only a reason to have systemd run the gate again.
 func (a *Agent) tick(ctx context.Context) time.Duration {
 	gate, gateErr := a.Units.State(ctx, gateUnit)
 	server, serverErr := a.Units.State(ctx, a.Server.Unit)
@@ -29,7 +29,7 @@ func (a *Agent) tick(ctx context.Context) time.Duration {
 	if err != nil {
 		a.Log.ErrorContext(ctx, "cannot read the gate's report", "error", err)
 	}
-	open := gateErr == nil && gate.runnable() && gate.Active != "failed" && last != nil && last.Verdict == check.Pass
+	open := gateErr == nil && gate.runnable() && gate.Active != "failed" && safe(last)
 	stopped := a.stoppedForDrift() && !(serverErr == nil && server.running())
 	open = open && !stopped
 	a.Exporter.SetGate(open)
@@ -44,15 +44,15 @@ func (a *Agent) tick(ctx context.Context) time.Duration {
 		a.exportBoot(ctx)
 		d := a.verify(ctx, a.stage(ctx))
 		a.stopOnDrift(ctx, d)
-		passes := d != nil && d.Verdict == check.Pass
-		if passes && open {
-			a.startJoining(ctx)
+		if safe(d) && open {
+			a.startJoining(ctx) // it recognizes a member, and refuses a new join unless the whole report passes
 		}
+		passes := d != nil && d.Verdict == check.Pass
 		if passes && !a.passed && a.joiner != nil {
 			a.joiner.Retry()
 		}
 		a.passed = passes
-		if (d == nil || d.Verdict != check.Pass) && a.settling() {
+		if !safe(d) && a.settling() {
 			return settleInterval // memory is not locked yet, a port is not open yet
 		}
 		return a.Interval
@@ -69,14 +69,18 @@ func (a *Agent) tick(ctx context.Context) time.Duration {
 		return a.Interval // an operator has stopped the server, or it crashes: systemd handles both
 	}
 	a.enter(closed)
+	a.retryConfigure(ctx)
 	if fresh && last != nil {
 		return a.Interval // the gate has just run
 	}
-	if d := a.verify(ctx, control.StageBoot); d == nil || d.Verdict != check.Pass {
+	if !safe(a.verify(ctx, control.StageBoot)) {
 		return a.Interval
 	}
 	return a.open(ctx, gate, server)
 }
+
+// safe reports whether a server may run on the host of a report, which may be nil.
+func safe(d *report.Document) bool { return d != nil && d.HostVerdict() == check.Pass }
 
 // phase is what the agent is waiting for.
 type phase int

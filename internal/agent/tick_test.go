@@ -25,6 +25,8 @@ import (
 type machine struct {
 	t           *testing.T
 	gate, vault Unit
+	configure   Unit
+	waiver      *report.Waiver // of the control that fails
 	unreachable error
 	started     []string
 	stopped     []string
@@ -50,7 +52,9 @@ func newMachine(t *testing.T) *machine {
 		Options: Options{
 			Verify: func(_ context.Context, stage control.Stage) (*report.Document, error) {
 				m.judged = append(m.judged, stage)
-				return verdict(stage, m.host), m.judgeError
+				d := verdict(stage, m.host)
+				d.Controls[0].Waiver = m.waiver
+				return d, m.judgeError
 			},
 			Server: server.Products[0], Units: m, Exporter: telemetry.NewExporter(telemetry.Build{}), ReportPath: path, Interval: 30 * time.Second,
 			Journal: telemetry.NewJournal(func(string, journal.Priority, map[string]string) error { m.entries++; return nil }),
@@ -66,7 +70,7 @@ func (m *machine) State(_ context.Context, name string) (Unit, error) {
 	if m.unreachable != nil {
 		return Unit{}, m.unreachable
 	}
-	return map[string]Unit{gateUnit: m.gate, m.agent.Server.Unit: m.vault}[name], nil
+	return map[string]Unit{gateUnit: m.gate, configureUnit: m.configure, m.agent.Server.Unit: m.vault}[name], nil
 }
 
 func (m *machine) Stop(_ context.Context, name string) error {
@@ -100,7 +104,8 @@ func verdict(stage control.Stage, v check.Verdict) *report.Document {
 		outcome = control.Fail
 	}
 	return &report.Document{Schema: report.Schema, Stage: stage, Verdict: v, Summary: map[string]int{},
-		Controls: []report.Control{{ID: "memory-swap-off", Severity: control.Must, Outcome: outcome}}}
+		Controls: []report.Control{{ID: "memory-swap-off", Severity: control.Must, Outcome: outcome,
+			Observations: []report.Observation{{Resource: "swap:off", Layer: control.Effective, Outcome: outcome}}}}}
 }
 
 func (m *machine) expect(what string, ok bool) {

@@ -94,8 +94,8 @@ func (e *Exporter) live(probes Probes) error {
 	return nil
 }
 
-// serveHealth responds with the status code that the query sets for the server's state, but never with a success while the host does
-// not pass verification or is not a member of its cluster.
+// serveHealth responds with the status code that the query sets for the server's state, but never with a success while the host is
+// unsafe or is not a member of its cluster.
 func (e *Exporter) serveHealth(w http.ResponseWriter, r *http.Request, probes Probes) {
 	query, err := parseHealthQuery(r.URL.RawQuery)
 	if err != nil {
@@ -128,7 +128,7 @@ func (e *Exporter) verified(probes Probes) error {
 	if err := e.live(probes); err != nil {
 		return err
 	}
-	if d := e.Report(); d == nil || d.Verdict != check.Pass {
+	if d := e.Report(); d == nil || d.HostVerdict() != check.Pass {
 		return fmt.Errorf("the host does not pass verification")
 	}
 	return nil

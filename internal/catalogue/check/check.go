@@ -21,7 +21,7 @@ type Options struct {
 	Now      func() time.Time
 }
 
-// Verdict is the result of a run. Only Pass opens the gate.
+// Verdict is the result of a run.
 type Verdict string
 
 const (
@@ -169,8 +169,11 @@ func verdict(results []ControlResult) Verdict {
 	return v
 }
 
+// unknown is the observation of a control that could not be checked as a whole. It names a resource of the host if the control contains one,
+// so that it is not taken for a finding that all nodes share.
 func unknown(c control.Control, err error) control.Observation {
-	return control.Observation{Resource: c.Resources[0].Key(), Layer: control.Effective, Outcome: control.Unknown, Source: "hostcheck", Err: err}
+	own := slices.IndexFunc(c.Resources, func(r control.Resource) bool { return !resource.Shared(r.Key().Kind, "") })
+	return control.Observation{Resource: c.Resources[max(own, 0)].Key(), Layer: control.Effective, Outcome: control.Unknown, Source: "hostcheck", Err: err}
 }
 
 func pending(res control.Resource, stage control.Stage) control.Observation {

@@ -64,7 +64,7 @@ func observe(ctx context.Context, b *baseline.Baseline, c control.Control, h hos
 			obs = append(obs, pending(res, c.Stage))
 			continue
 		}
-		obs = append(obs, res.Verify(ctx, h, stage)...)
+		obs = append(obs, explainAbsent(res, res.Verify(ctx, h, stage), h)...)
 	}
 	return obs
 }

@@ -10,7 +10,7 @@ import (
 // Controls are some of a report's.
 type Controls []*Control
 
-// Blocking returns the controls that keep the gate closed: those of severity must that failed or are unknown.
+// Blocking returns the controls that keep the verdict from being pass: those of severity must that failed or are unknown.
 func (d *Document) Blocking() Controls {
 	var out Controls
 	for i := range d.Controls {

@@ -116,6 +116,9 @@ func (t *text) control(c *Control) {
 	if c.needsAttention() && c.Severity == control.Should {
 		note = " (should: does not close the gate)"
 	}
+	if c.tolerated() {
+		note = " (can reach all nodes at once: stops new joins, but not a member)"
+	}
 	fmt.Fprintf(t, "  %s  %-30s %s%s\n", t.paint(m.color, fmt.Sprintf("%-7s", m.word)), page.Printable(c.ID), page.Printable(c.Title), note)
 	for i := range c.Observations {
 		o := &c.Observations[i]

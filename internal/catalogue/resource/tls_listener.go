@@ -176,6 +176,9 @@ func (t *TLSListener) verifyCertificate(o *observe, settings *config.Settings, s
 			got = seen.Untrusted
 		}
 		o.check(source+" issuer", "a CA in "+t.Authorities, got, seen.Untrusted == "" && !c.SelfSigned)
+		if seen.IssuerOutdated != "" {
+			o.check(source+" issuer"+validitySource, "valid CA certificates", seen.IssuerOutdated, false)
+		}
 	}
 	for _, setting := range t.Names {
 		t.verifyName(o, settings, source, setting, *c)
@@ -189,11 +192,11 @@ func (t *TLSListener) verifyCertificate(o *observe, settings *config.Settings, s
 		case seen.Checked.After(c.NotAfter):
 			got, ok = "expired at "+c.NotAfter.Format("2006-01-02T15:04:05Z"), false
 		}
-		o.check(source+" validity", "valid at "+seen.Checked.Format("2006-01-02T15:04:05Z"), got, ok)
+		o.check(source+validitySource, "valid at "+seen.Checked.Format("2006-01-02T15:04:05Z"), got, ok)
 	}
 	if t.DaysLeft > 0 {
 		left := int(c.NotAfter.Sub(seen.Checked).Hours() / 24)
-		o.check(source+" expiry", fmt.Sprintf("in %d days or more", t.DaysLeft), fmt.Sprintf("in %d days", left), left >= t.DaysLeft)
+		o.check(source+expirySource, fmt.Sprintf("in %d days or more", t.DaysLeft), fmt.Sprintf("in %d days", left), left >= t.DaysLeft)
 	}
 	if len(t.MinKeyBits) > 0 {
 		least, known := t.MinKeyBits[c.KeyType]

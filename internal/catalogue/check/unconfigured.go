@@ -1,0 +1,29 @@
+package check
+
+import (
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/resource"
+)
+
+// ConfigureErrorPath contains the error of the last run of hostcheck configure. It does not exist after a run that has succeeded.
+const ConfigureErrorPath = "/run/hostcheck/configure-error"
+
+// explainAbsent adds the error of hostcheck configure to the observation that one of its files is absent. Nobody can log in to read the journal,
+// so the report has to say what the node is waiting for.
+func explainAbsent(res control.Resource, obs []control.Observation, h host.Host) []control.Observation {
+	if file, ok := res.(*resource.File); !ok || !file.Runtime {
+		return obs
+	}
+	for i, o := range obs {
+		if o.Outcome != control.Fail || o.Got != "absent" {
+			continue
+		}
+		if reason, err := h.ReadFile(ConfigureErrorPath); err == nil {
+			obs[i].Got += ", because hostcheck configure has failed: " + strings.Join(strings.Fields(string(reason)), " ")
+		}
+	}
+	return obs
+}
