@@ -35,7 +35,7 @@ func configureCommand() *cobra.Command {
 
 It looks for node.hcl in this order: the systemd credential strongroom.node.hcl, the user data of the
 cloud instance, an HTTPS URL, and ` + node.ConfigPath + `.
-systemd runs it as hostcheck-configure.service, before the gate.
+systemd runs it as hostcheck-configure.service, before the gate, and runs it again until it succeeds.
 
 With --renew it only fetches the certificates and secrets again. Valid new TLS material replaces the old,
 and the running server reloads it. systemd runs this as hostcheck-renew.service, by a timer.
@@ -124,6 +124,7 @@ func (i instance) Azure(ctx context.Context, resource, clientID string) (issue.A
 
 func configureNode(ctx context.Context, o configure.Options) error {
 	id, err := configure.Run(ctx, o)
+	configure.Record(o, err)
 	if err != nil {
 		return &exit{exitFail, err}
 	}

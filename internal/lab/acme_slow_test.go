@@ -3,6 +3,7 @@
 package lab
 
 import (
+	"context"
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
@@ -19,13 +20,14 @@ import (
 	vault "github.com/hashicorp/vault/api"
 	"github.com/miekg/dns"
 
+	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
-// TestBootACME boots a node without a certificate. It orders one from the PKI of another Vault, which connects to its port 80 meanwhile. It has a load balancer's
-// address, too.
+// TestBootACME boots a node without a certificate. It orders one from the PKI of another Vault, which connects to its port 80 meanwhile. That Vault is away
+// at first, as after a power cut: the node reports why it is down, and comes up without a reboot. It has a load balancer's address, too.
 func TestBootACME(t *testing.T) {
 	image, _ := finished(t)
 	segment, err := network.New(testLog())
@@ -38,7 +40,7 @@ func TestBootACME(t *testing.T) {
 		t.Fatal(err)
 	}
 	authority := newAuthority(t)
-	orderFrom(t, authority, segment, lease)
+	comeBack := orderFrom(t, authority, segment, lease)
 
 	identity := identityOf(lease, Services{}, fmt.Sprintf("tls {\n  issuer \"acme\" {\n    directory = \"https://host.lab:%d/v1/pki/acme/directory\"\n  }\n}\n", transitPort))
 	config := "virtual_ips = [\"192.0.2.10\"]\n" + strings.Replace(identity.config(), "firewall {\n", fmt.Sprintf("firewall {\n  acme_servers = [%q]\n", network.Gateway), 1)
@@ -50,22 +52,53 @@ func TestBootACME(t *testing.T) {
 		},
 	})
 	booted.trust.ServerName = lease.Host() // its certificate is not for the forwarded ports
+	awaitShown(t, booted, bootTimeout, "cannot get a certificate for", "Failed to start hostcheck-conf")
+	awaitReason(t, booted, "cannot get a certificate for")
+	comeBack()
+	ctx, cancel := context.WithTimeout(t.Context(), bootTimeout)
+	defer cancel()
+	if err := booted.Poll(ctx, pollInterval, func(ctx context.Context) error {
+		_, err := booted.page(ctx, "/livez")
+		return err
+	}); err != nil {
+		t.Fatal(booted.WithConsole(fmt.Errorf("the gate stays closed although the issuer is back: %w", err)))
+	}
 	requirePass(t, verdictOf(t, booted))
 	powerOff(t, booted)
 	requireUndisturbed(t, booted, "vault")
 }
 
-// orderFrom sets up a Vault at host.lab whose PKI speaks ACME, as docs/node-config.md has it, and leads it to the node.
-func orderFrom(t *testing.T, authority *Authority, segment *network.Network, lease *network.Lease) {
+// awaitReason waits until the report of a node contains a text. A node without a certificate serves it over plain HTTP.
+func awaitReason(t *testing.T, n *Node, text string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), bootTimeout)
+	defer cancel()
+	if err := n.Poll(ctx, pollInterval, func(ctx context.Context) error {
+		request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.Address(n.Services.Telemetry)+"/report", nil)
+		if err != nil {
+			return err
+		}
+		client := n.client()
+		defer client.CloseIdleConnections()
+		document, body, err := new(report.Poller).Fetch(client, request)
+		if err == nil && !strings.Contains(string(body), text) {
+			err = fmt.Errorf("the report does not contain %q: %s", text, document.Blocking())
+		}
+		return err
+	}); err != nil {
+		t.Fatal(n.WithConsole(err))
+	}
+}
+
+// orderFrom sets up a Vault whose PKI speaks ACME, as docs/node-config.md has it, and leads it to the node. The function that it returns makes that Vault
+// reachable at host.lab.
+func orderFrom(t *testing.T, authority *Authority, segment *network.Network, lease *network.Lease) (expose func()) {
 	t.Helper()
 	server, err := startTransit(t.Context(), t.TempDir(), os.Getenv("VAULT_BINARY"), authority)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { server.Close() })
-	if err := segment.Expose(transitPort, server.address); err != nil {
-		t.Fatal(err)
-	}
 
 	// The authority asks for the node's address, and connects to port 80 there.
 	const address = "127.0.0.80"
@@ -117,6 +150,11 @@ func orderFrom(t *testing.T, authority *Authority, segment *network.Network, lea
 		}},
 	} {
 		if _, err := server.client.Logical().WriteWithContext(t.Context(), write.path, write.data); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return func() {
+		if err := segment.Expose(transitPort, server.address); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -86,15 +86,15 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 	if in.notRenewed != nil {
 		o.Log.ErrorContext(ctx, in.notRenewed.Error())
 	}
+	if err := o.checkTLS(ctx, in.material, own.api); err != nil {
+		return nil, err
+	}
 	machine, err := sources.Machine(ctx)
 	if err != nil {
 		return nil, err
 	}
 	id, err := o.identify(config, own, in, machine)
 	if err != nil {
-		return nil, err
-	}
-	if err := o.checkTLS(ctx, in.material, id.APIAddr); err != nil {
 		return nil, err
 	}
 	o.warnClients(ctx, config, in)
@@ -117,12 +117,22 @@ func (o Options) parse(d node.Document) (*node.Config, error) {
 	return node.Parse(d.Source, d.Content, node.Image{Server: o.Server.ID, ClusterPort: o.Baked.ClusterPort, MemoryLock: o.Baked.MemoryLock})
 }
 
+// checkTLS refuses an expired certificate or CA on a new node only, so it has to run before the node gets its id. On a node that has run before
+// the date must not keep the server down: it reaches all nodes at once, and the cluster itself may be needed to issue the next certificate.
 func (o Options) checkTLS(ctx context.Context, m node.Material, apiAddr string) error {
-	warnings, err := node.CheckTLS(m, []string{node.Host(apiAddr)}, o.Now())
+	hosts := []string{node.Host(apiAddr)}
+	warnings, err := node.CheckTLS(m, hosts, o.Now())
 	for _, w := range warnings {
 		o.Log.WarnContext(ctx, w)
 	}
-	return err
+	if _, noID := o.state().read(); err == nil || noID != nil {
+		return err
+	}
+	if _, other := node.CheckTLS(m, hosts, time.Time{}); other != nil { // nothing has expired at the zero time
+		return err
+	}
+	o.Log.ErrorContext(ctx, "the server starts with expired TLS material, which clients refuse", "error", err)
+	return nil
 }
 
 // write writes the agent's files first, and the server's configuration last.

@@ -16,6 +16,8 @@ import (
 // inputs are the values of the references in node.hcl.
 type inputs struct {
 	material node.Material
+	// materialErr is why the TLS material could not be read.
+	materialErr error
 	// notRenewed is why the issuer has not replaced the certificate in use, which is still valid.
 	notRenewed error
 	seal       map[string]node.Secret // by the option of the seal stanza
@@ -38,7 +40,7 @@ func (o Options) read(ctx context.Context, config *node.Config, own addresses) (
 	reader := o.reader()
 	material, notRenewed, err := o.material(ctx, reader, config, own)
 	errs := []error{err}
-	in.material, in.notRenewed = material, notRenewed
+	in.material, in.notRenewed, in.materialErr = material, notRenewed, err
 	reader = reader.WithCAs(material.CA)
 	if pair, err := tls.X509KeyPair(material.Cert, material.Key.Reveal()); err == nil {
 		reader.Certificate = []tls.Certificate{pair}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -24,15 +25,35 @@ func (o Options) material(ctx context.Context, reader node.Reader, config *node.
 		return m, nil, err
 	}
 	names := certificateNames(config, own)
-	current, expires, renewAt := o.current(m, names)
+	current, expires, renewAt := o.stored(node.AgentTLS, m, names)
 	if o.Now().Before(renewAt) {
 		return current, nil, nil
+	}
+	if unused, _, renewAt := o.stored(issuedDirectory, m, names); o.Now().Before(renewAt) {
+		return unused, nil, nil
 	}
 	m.Cert, m.Key, err = o.Issue(ctx, *issuer, reader.WithCAs(m.CA), names)
 	if err != nil && o.Now().Before(expires) {
 		return current, fmt.Errorf("the node's certificate is not renewed, the old one stays in use until %s: %w", expires.UTC().Format(time.RFC3339), err), nil
 	}
+	if err == nil {
+		if err := o.keepIssued(m); err != nil {
+			o.Log.WarnContext(ctx, "cannot keep the new certificate for another attempt", "error", err)
+		}
+	}
 	return m, nil, err
+}
+
+// issuedDirectory contains the certificate that was issued last. A run that fails for another reason is repeated for as long as it takes, and
+// would use up the authority's rate limit if it ordered a certificate each time.
+const issuedDirectory = "/run/hostcheck/issued"
+
+func (o Options) keepIssued(m node.Material) error {
+	path := o.path(issuedDirectory)
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	return owner{uid: os.Getuid(), gid: os.Getgid()}.fileset(path, 0o700, 0o600, tlsFiles(m))
 }
 
 // certificateNames are the names that clients and the other members expect in the node's certificate.
@@ -50,11 +71,11 @@ func certificateNames(config *node.Config, own addresses) []string {
 	return unique
 }
 
-// current completes the material with the certificate in use, which is renewed after two thirds of its life. Without a valid one both times are zero:
+// stored completes the material with the certificate in a directory, which is renewed after two thirds of its life. Without a valid one both times are zero:
 // on the first run of a boot, or when the CA or the names have changed.
-func (o Options) current(m node.Material, names []string) (_ node.Material, expires, renewAt time.Time) {
-	cert, certErr := os.ReadFile(o.path(node.AgentTLS + "/tls.crt"))
-	key, keyErr := os.ReadFile(o.path(node.AgentTLS + "/tls.key"))
+func (o Options) stored(directory string, m node.Material, names []string) (_ node.Material, expires, renewAt time.Time) {
+	cert, certErr := os.ReadFile(o.path(directory + "/tls.crt"))
+	key, keyErr := os.ReadFile(o.path(directory + "/tls.key"))
 	certs, err := certificates.Parse(cert)
 	if certErr != nil || keyErr != nil || err != nil {
 		return m, expires, renewAt

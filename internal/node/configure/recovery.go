@@ -81,6 +81,8 @@ func Recover(ctx context.Context, o Options) (Recovery, error) {
 	for _, place := range config.Recovery.DeliverTo {
 		where, err := o.deliver(ctx, place, name, sealed)
 		if err != nil {
+			// The key opens nothing, and each attempt makes another one.
+			_ = os.Remove(o.path(path.Join(RecoveryDirectory, name)))
 			return result, fmt.Errorf("cannot create the data partitions: cannot deliver their recovery key: %w", err)
 		}
 		result.DeliveredTo = append(result.DeliveredTo, where)

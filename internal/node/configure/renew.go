@@ -42,11 +42,11 @@ func Renew(ctx context.Context, o Options, reload func(context.Context) error) (
 	if err != nil {
 		return Renewal{}, err
 	}
-	in, err := o.read(ctx, config, addresses{id.APIAddr, id.ClusterAddr})
-	if err != nil {
-		return Renewal{}, err
+	in, unread := o.read(ctx, config, addresses{id.APIAddr, id.ClusterAddr})
+	if in.materialErr != nil {
+		return Renewal{}, unread
 	}
-	defer func() { err = errors.Join(in.notRenewed, err) }() // the rest is renewed all the same
+	defer func() { err = errors.Join(in.notRenewed, unread, err) }() // the rest is renewed all the same
 	if err := o.checkRenewed(in.material, id.APIAddr); err != nil {
 		return Renewal{}, err
 	}
@@ -56,17 +56,9 @@ func Renew(ctx context.Context, o Options, reload func(context.Context) error) (
 		return Renewal{}, err
 	}
 	done = Renewal{NotAfter: in.expires()}
-	if done.Seal, err = o.renewSeal(ctx, group, config.Seal, id.Seal, in.seal); err != nil {
-		return done, err
-	}
-	if config.Logs != nil && o.Baked.LogShipping && !sameFiles(o.path(logsDirectory), logsFiles(config.Logs, in.logsCA)) {
-		if err := o.writeLogs(group, config.Logs, in.logsCA); err != nil {
-			return done, err
-		}
-		done.Logs = true
-	}
-	if config.License != nil {
-		if err := o.renewLicense(ctx, group, in.license, reload); err != nil {
+	// The certificate must not expire because the source of another secret is away.
+	if unread == nil {
+		if err := o.renewOthers(ctx, group, config, id, in, reload, &done); err != nil {
 			return done, err
 		}
 	}
@@ -92,6 +84,23 @@ func Renew(ctx context.Context, o Options, reload func(context.Context) error) (
 	done.TLS = true
 	done.Logs = done.Logs || config.Logs != nil && o.Baked.LogShipping
 	return done, nil
+}
+
+// renewOthers replaces the secrets of the seal, the CA certificates of the log receiver and the licence.
+func (o Options) renewOthers(ctx context.Context, group owner, config *node.Config, id node.Identity, in inputs, reload func(context.Context) error, done *Renewal) (err error) {
+	if done.Seal, err = o.renewSeal(ctx, group, config.Seal, id.Seal, in.seal); err != nil {
+		return err
+	}
+	if config.Logs != nil && o.Baked.LogShipping && !sameFiles(o.path(logsDirectory), logsFiles(config.Logs, in.logsCA)) {
+		if err := o.writeLogs(group, config.Logs, in.logsCA); err != nil {
+			return err
+		}
+		done.Logs = true
+	}
+	if config.License != nil {
+		return o.renewLicense(ctx, group, in.license, reload)
+	}
+	return nil
 }
 
 // checkRenewed treats warnings as errors: by now the clock is synchronized, and the old material works.
@@ -123,7 +132,7 @@ func (o Options) readIdentity() (node.Identity, error) {
 	var id node.Identity
 	content, err := os.ReadFile(o.path(node.IdentityPath))
 	if errors.Is(err, fs.ErrNotExist) {
-		return id, hints.With(errors.New("this node is not configured"), "check why hostcheck-configure.service failed, and restart it")
+		return id, hints.With(errors.New("this node is not configured"), "check why hostcheck-configure.service fails: journalctl -u hostcheck-configure")
 	}
 	if err == nil {
 		err = json.Unmarshal(content, &id)
