@@ -34,8 +34,9 @@ func snapshotCommand() *cobra.Command {
 		Use:   "snapshot",
 		Short: "Back up the cluster with a Raft snapshot",
 		Long: `snapshot takes a Raft snapshot if one is due, verifies it, encrypts it, writes it to the sinks of the snapshot
-block in node.hcl, and reads it back from each. Then it deletes the archives that the retention rules no
-longer keep. Only the active node takes snapshots; on other nodes it does nothing.
+block in node.hcl, and reads it back from each. Then it deletes those of this cluster's archives that the
+retention rules no longer keep. Only the active node takes snapshots; on other nodes it does nothing. It
+aborts a snapshot for which a step-down or a seal is waiting.
 
 systemd runs it about every 15 minutes, by hostcheck-snapshot.timer.
 
@@ -91,14 +92,27 @@ func runSnapshot(ctx context.Context, id node.Identity, now bool, log *slog.Logg
 		Retention:   snapshot.Retention{For: c.KeepFor, Least: c.KeepLeast, Most: c.KeepMost},
 		ClusterName: id.ClusterName, NodeID: id.NodeID, Server: own.server.ID, Now: time.Now, Log: log,
 	}}
-	for _, s := range c.Sinks {
-		sink, err := openSink(s, references, metadata)
-		if err != nil {
-			return snapshot.Result{}, fmt.Errorf("%s: %w", s.Name(), err)
+	taker.Progress = func(r snapshot.Result) {
+		if err := snapshot.WriteResult(snapshot.ResultPath, r); err != nil {
+			log.Warn("cannot write the result so far", "error", err)
 		}
-		taker.Sinks = append(taker.Sinks, sink)
+	}
+	if taker.Sinks, err = openSinks(c.Sinks, references, metadata); err != nil {
+		return snapshot.Result{}, err
 	}
 	return taker.Run(ctx, now)
+}
+
+func openSinks(blocks []node.SnapshotSink, references node.Reader, metadata identity.Metadata) ([]snapshot.Sink, error) {
+	var sinks []snapshot.Sink
+	for _, s := range blocks {
+		sink, err := openSink(s, references, metadata)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", s.Name(), err)
+		}
+		sinks = append(sinks, sink)
+	}
+	return sinks, nil
 }
 
 // openSink makes the client of a sink block. It sends no request.
@@ -179,10 +193,13 @@ func printSnapshot(out io.Writer, r snapshot.Result) {
 		switch {
 		case s.Error != "":
 			fmt.Fprintf(out, "%s: NOT BACKED UP: %s\n", s.Sink, s.Error)
-		case !r.Began.IsZero() && !s.Taken.Before(r.Began.Truncate(time.Second)):
+		case s.Stored:
 			fmt.Fprintf(out, "%s: %s, %d bytes, verified and read back\n", s.Sink, s.Archive, s.Bytes)
 		default:
 			fmt.Fprintf(out, "%s: no snapshot due, the last one is %s\n", s.Sink, s.Archive)
+		}
+		if i := s.Ignored; i != nil && *i != (snapshot.Ignored{}) {
+			fmt.Fprintf(out, "%s: archives that are left alone: %d of other clusters, %d unverified, %d with a wrong date\n", s.Sink, i.OtherCluster, i.Unverified, i.WrongDate)
 		}
 		if s.Removed > 0 {
 			fmt.Fprintf(out, "%s: deleted %d expired files\n", s.Sink, s.Removed)

@@ -109,11 +109,12 @@ func TestSnapshotExitCodes(t *testing.T) {
 func TestPrintSnapshot(t *testing.T) {
 	at := time.Date(2026, 11, 22, 20, 0, 0, 0, time.UTC)
 	for want, r := range map[string]snapshot.Result{
-		"this node is not the active node":     {At: at},
-		"file:/x: a, 7 bytes, verified":        {At: at, Active: true, Began: at, Sinks: []snapshot.SinkResult{{Sink: "file:/x", Archive: "a", Bytes: 7, Taken: at}}},
-		"no snapshot due, the last one is a\n": {At: at, Active: true, Sinks: []snapshot.SinkResult{{Sink: "file:/x", Archive: "a", Taken: at}}},
-		"file:/x: NOT BACKED UP: disk full":    {At: at, Active: true, Began: at, Sinks: []snapshot.SinkResult{{Sink: "file:/x", Error: "disk full"}}},
-		"deleted 2 expired files\n":            {At: at, Active: true, Sinks: []snapshot.SinkResult{{Sink: "file:/x", Removed: 2}}},
+		"this node is not the active node":          {At: at},
+		"file:/x: a, 7 bytes, verified":             {At: at, Active: true, Began: at, Sinks: []snapshot.SinkResult{{Sink: "file:/x", Archive: "a", Bytes: 7, Taken: at, Stored: true}}},
+		"no snapshot due, the last one is a\n":      {At: at, Active: true, Sinks: []snapshot.SinkResult{{Sink: "file:/x", Archive: "a", Taken: at}}},
+		"file:/x: NOT BACKED UP: disk full":         {At: at, Active: true, Began: at, Sinks: []snapshot.SinkResult{{Sink: "file:/x", Error: "disk full"}}},
+		"7 of other clusters, 0 unverified, 1 with": {At: at, Active: true, Sinks: []snapshot.SinkResult{{Sink: "file:/x", Ignored: &snapshot.Ignored{OtherCluster: 7, WrongDate: 1}}}},
+		"deleted 2 expired files\n":                 {At: at, Active: true, Sinks: []snapshot.SinkResult{{Sink: "file:/x", Removed: 2}}},
 	} {
 		var out strings.Builder
 		printSnapshot(&out, r)

@@ -49,9 +49,13 @@ func (a *Agent) exportSnapshots() {
 	a.snapshotsAt = r.At
 	shown := telemetry.Snapshots{At: r.At, Active: r.Active, Failed: r.Error != "", Seconds: r.Seconds}
 	for _, s := range r.Sinks {
+		var ignored map[string]int
+		if i := s.Ignored; i != nil {
+			ignored = map[string]int{"other_cluster": i.OtherCluster, "unverified": i.Unverified, "wrong_date": i.WrongDate}
+		}
 		shown.Sinks = append(shown.Sinks, telemetry.SnapshotsOf{
 			Sink: s.Sink, Archive: s.Archive, Seal: s.Seal, KeyID: s.KeyID, Taken: s.Taken, Verified: s.Verified, Bytes: s.Bytes,
-			Failed: s.Error != "", Restored: s.Restored, RestoreFailed: s.RestoreError != "",
+			Failed: s.Error != "", Restored: s.Restored, RestoreFailed: s.RestoreError != "", Ignored: ignored,
 		})
 	}
 	a.Exporter.SetSnapshots(shown)

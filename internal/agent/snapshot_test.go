@@ -26,11 +26,13 @@ func TestSnapshotIsShown(t *testing.T) {
 		t.Errorf("without a result: %s", m.log.String())
 	}
 	at := time.Now().UTC().Truncate(time.Second)
-	result := snapshot.Result{At: at, Active: true, Began: at, Seconds: 2, Sinks: []snapshot.SinkResult{{Sink: "file:/x", Archive: "a", Taken: at, Verified: at, Bytes: 7, Seal: "transit", KeyID: "k1"}}}
+	result := snapshot.Result{At: at, Active: true, Began: at, Seconds: 2, Sinks: []snapshot.SinkResult{{Sink: "file:/x", Archive: "a", Taken: at, Verified: at, Bytes: 7, Seal: "transit", KeyID: "k1",
+		Ignored: &snapshot.Ignored{OtherCluster: 3}}}}
 	if err := snapshot.WriteResult(a.Snapshots, result); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"hostcheck_snapshot_size_bytes{sink=\"file:/x\"} 7", "key_id=\"k1\"", "hostcheck_snapshot_failed{sink=\"file:/x\"} 0", "hostcheck_snapshot_active 1"} {
+	for _, want := range []string{"hostcheck_snapshot_size_bytes{sink=\"file:/x\"} 7", "key_id=\"k1\"", "hostcheck_snapshot_failed{sink=\"file:/x\"} 0", "hostcheck_snapshot_active 1",
+		`hostcheck_snapshot_ignored_archives{reason="other_cluster",sink="file:/x"} 3`} {
 		if got := page(); !strings.Contains(got, want) {
 			t.Errorf("the page lacks %s", want)
 		}

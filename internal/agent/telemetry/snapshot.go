@@ -8,7 +8,7 @@ import (
 
 // Snapshots is the result of the last run of hostcheck snapshot.
 type Snapshots struct {
-	At      time.Time     // start of the run
+	At      time.Time     // when the run last made progress
 	Active  bool          // this was the active node; otherwise the sinks are as at the last run in which it was
 	Failed  bool          // the run failed before it reached a sink
 	Seconds float64       // duration of the last snapshot; 0: none since the boot
@@ -24,7 +24,8 @@ type SnapshotsOf struct {
 	Bytes           int64 // encrypted
 	Failed          bool  // in the last run
 	Restored        time.Time
-	RestoreFailed   bool // the last restore test failed
+	RestoreFailed   bool           // the last restore test failed
+	Ignored         map[string]int // archives that are neither counted nor deleted, by reason
 }
 
 var (
@@ -38,11 +39,12 @@ var (
 	snapshotFailed   = desc("hostcheck_snapshot_failed", "1 if the last run failed for this sink, otherwise 0.", "sink")
 	snapshotInfo     = desc("hostcheck_snapshot_info", "Newest verified snapshot in the sink, with the seal type and key that a restore needs. The value is always 1.", "sink", "archive", "seal", "key_id")
 	snapshotRestored = desc("hostcheck_snapshot_restored_timestamp_seconds", "Unix time of the last successful restore test of a snapshot from this sink.", "sink")
+	snapshotIgnored  = desc("hostcheck_snapshot_ignored_archives", "Number of archives with the cluster's name in the sink that are neither counted as backups nor deleted.", "sink", "reason")
 	restoreFailed    = desc("hostcheck_snapshot_restore_failed", "1 if the last restore test of a snapshot from this sink failed, otherwise 0.", "sink")
 )
 
 var snapshotDescs = []*prometheus.Desc{snapshotActive, snapshotRun, snapshotFailing, snapshotDuration, snapshotTaken, snapshotVerified, snapshotSize, snapshotFailed,
-	snapshotInfo, snapshotRestored, restoreFailed}
+	snapshotInfo, snapshotRestored, restoreFailed, snapshotIgnored}
 
 // SetSnapshots replaces the result.
 func (e *Exporter) SetSnapshots(s Snapshots) {
@@ -72,6 +74,9 @@ func (s *Snapshots) collect(ch chan<- prometheus.Metric) {
 		if k.Archive != "" {
 			gauge(snapshotSize, float64(k.Bytes), k.Sink)
 			gauge(snapshotInfo, 1, k.Sink, k.Archive, k.Seal, k.KeyID)
+		}
+		for reason, n := range k.Ignored {
+			gauge(snapshotIgnored, float64(n), k.Sink, reason)
 		}
 		timestamp(snapshotRestored, k.Restored, k.Sink)
 		if k.RestoreFailed || !k.Restored.IsZero() {

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"bytes"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -31,6 +32,7 @@ type Manifest struct {
 	Snapshot    Sum       `json:"snapshot"`   // of the archive as received from the server
 	Encrypted   Sum       `json:"encrypted"`  // of the encrypted archive in the sink
 	Recipients  []string  `json:"recipients"` // Fingerprint of each age recipient
+	History
 }
 
 // Sum is a size and a checksum.
@@ -53,9 +55,24 @@ const (
 	maxManifest     = 64 << 10
 )
 
-// name returns the name of an archive: cluster, time, and eight random digits, so that no archive is ever overwritten.
-func name(cluster string, at time.Time, random [4]byte) string {
-	return cluster + "." + at.UTC().Format(stampForm) + "." + hex.EncodeToString(random[:]) + archiveSuffix
+// name returns the name of a new archive: cluster, time, four random digits, so that no archive is overwritten, and the four digits of [mark].
+func name(cluster, clusterID string, at time.Time) string {
+	var random [2]byte
+	rand.Read(random[:])
+	stem := cluster + "." + at.UTC().Format(stampForm) + "." + hex.EncodeToString(random[:])
+	return stem + mark(clusterID, stem)
+}
+
+// mark returns the end of a name. Its digits show which cluster wrote an archive that has no manifest. Earlier releases wrote random ones.
+func mark(clusterID, stem string) string {
+	sum := sha256.Sum256([]byte(clusterID + " " + stem))
+	return hex.EncodeToString(sum[:2]) + archiveSuffix
+}
+
+// namedBy reports whether the name of an archive carries the mark of a cluster.
+func namedBy(clusterID, archive string) bool {
+	stem := archive[:max(0, len(archive)-len("0000"+archiveSuffix))]
+	return clusterID != "" && archive == stem+mark(clusterID, stem)
 }
 
 var nameForm = sync.OnceValue(func() *regexp.Regexp {

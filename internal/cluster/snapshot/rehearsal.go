@@ -1,10 +1,10 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"time"
 )
 
@@ -54,28 +54,32 @@ func WriteRehearsal(ctx context.Context, s Sink, r Rehearsal) error {
 // maxRehearsals bounds how many results are read.
 const maxRehearsals = 16
 
-// setRestoreTest adds the last restore test in a sink. It skips results that cannot be read.
-func (r *SinkResult) setRestoreTest(ctx context.Context, s Sink, archives []stored) {
+// setRestoreTest adds the restore tests of a sink's backups. It skips results that cannot be read. So that no wrong date can hide a failure, the
+// failed test of the latest tested archive counts whatever its date is, and a date in the future or before the archive's counts for nothing else.
+func (r *SinkResult) setRestoreTest(ctx context.Context, s Sink, backups []backup, now time.Time) {
+	var tests []Rehearsal
 	var last Rehearsal
 	tried := 0
-	for _, a := range archives {
-		if !a.rehearsed {
+	for _, b := range backups {
+		if !b.rehearsed {
 			continue
 		}
 		if tried++; tried > maxRehearsals {
 			break
 		}
-		in, err := s.Open(ctx, a.archive.Name+rehearsalSuffix)
+		content, err := get(ctx, s, b.Archive+rehearsalSuffix)
 		if err != nil {
 			continue
 		}
-		content, err := io.ReadAll(io.LimitReader(in, maxManifest))
-		in.Close()
+		one, err := ParseRehearsal(content, b.Archive)
 		if err != nil {
 			continue
 		}
-		one, err := ParseRehearsal(content, a.archive.Name)
-		if err != nil {
+		wrongDate := inFuture(one.At, now) || !b.misdated && inFuture(b.Taken, one.At)
+		if !wrongDate || one.Error != "" {
+			tests = append(tests, one)
+		}
+		if wrongDate {
 			continue
 		}
 		if one.Error == "" && one.At.After(r.Restored) {
@@ -85,5 +89,7 @@ func (r *SinkResult) setRestoreTest(ctx context.Context, s Sink, archives []stor
 			last = one
 		}
 	}
-	r.RestoreError = last.Error
+	if len(tests) > 0 {
+		r.RestoreError = cmp.Or(last.Error, tests[0].Error)
+	}
 }

@@ -7,6 +7,8 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 )
@@ -34,13 +36,36 @@ func ReadResult(path string) (*Result, error) {
 	return &r, nil
 }
 
-// WriteResult writes the result file. A run that reached no sink, because this is not the active node or its server does not respond, keeps the
-// sinks of the previous result, which still apply.
+// WriteResult writes the result file. Where the run has learnt nothing about a sink, because this is not the active node, its server does not
+// respond, or the sink cannot be listed, the file keeps what the previous run knew, so that the backup is seen to grow old. It does not keep a
+// date in the future.
 func WriteResult(path string, r Result) error {
-	if len(r.Sinks) == 0 {
-		if before, err := ReadResult(path); err == nil && before != nil {
-			r.Sinks, r.Began, r.Seconds = before.Sinks, before.Began, before.Seconds
+	var before Result
+	if read, err := ReadResult(path); err == nil && read != nil {
+		before = *read
+	}
+	known := map[string]SinkResult{}
+	for i := range before.Sinks {
+		s := &before.Sinks[i]
+		if s.Stored = false; inFuture(s.Taken, r.At) || inFuture(s.Verified, r.At) {
+			s.setArchive(Manifest{})
 		}
+		if inFuture(s.Restored, r.At) {
+			s.Restored = time.Time{}
+		}
+		known[s.Sink] = *s
+	}
+	r.Sinks = slices.Clone(r.Sinks)
+	for i, s := range r.Sinks {
+		if old, ok := known[s.Sink]; ok && s.Ignored == nil && s.Archive == "" {
+			if !s.pending {
+				old.Error, old.Warning, old.Removed = s.Error, s.Warning, s.Removed
+			}
+			r.Sinks[i] = old
+		}
+	}
+	if len(r.Sinks) == 0 {
+		r.Sinks, r.Began, r.Seconds = before.Sinks, before.Began, before.Seconds
 	}
 	return atomicfile.Write(path, 0o644, func(w io.Writer) error {
 		e := json.NewEncoder(w)

@@ -180,3 +180,22 @@ func TestS3Endpoint(t *testing.T) {
 type doer func(*http.Request) (*http.Response, error)
 
 func (d doer) Do(r *http.Request) (*http.Response, error) { return d(r) }
+
+// S3 refuses a signature whose time is more than 15 minutes off. The client corrects it by the store's Date header.
+func TestS3AcceptsANodeWithAWrongClock(t *testing.T) {
+	for _, skew := range []time.Duration{-48 * time.Hour, 48 * time.Hour} {
+		b := newBucket(t)
+		b.before = func(w http.ResponseWriter, r *http.Request) bool {
+			now := time.Now().Add(skew).UTC()
+			w.Header().Set("Date", now.Format(http.TimeFormat))
+			signed, err := time.Parse(stampForm, r.Header.Get("X-Amz-Date"))
+			if err != nil || now.Sub(signed).Abs() > 15*time.Minute {
+				s3Response(w, http.StatusForbidden, "RequestTimeTooSkewed", "The time of the request is wrong.")
+				return false
+			}
+			r.Header.Del("X-Amz-Date") // the emulator would compare it with the true time
+			return true
+		}
+		testBackup(t, b.sink(), testPart)
+	}
+}

@@ -1,8 +1,11 @@
 package snapshot
 
 import (
+	"maps"
 	"path/filepath"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/house/surface"
 )
@@ -11,14 +14,15 @@ import (
 func TestOldArchive(t *testing.T) {
 	dir := surface.Directory(t, "node")
 	sink := File{filepath.Join(dir, "snapshots")}
-	archives, orphans, err := listArchives(t.Context(), sink, "test")
-	if err != nil || len(archives) != 1 || len(orphans) > 0 {
-		t.Fatalf("archives %v, orphans %v, %v", archives, orphans, err)
+	clusters, err := Clusters(t.Context(), sink, "test")
+	if err != nil || len(clusters) != 1 {
+		t.Fatalf("clusters %v, %v", clusters, err)
 	}
-	m, err := archives[0].verified(t.Context(), sink)
-	if err != nil {
-		t.Fatal(err)
+	v, err := newShelf(sink, "test", slices.Collect(maps.Keys(clusters))[0]).survey(t.Context(), time.Now)
+	if err != nil || len(v.own) != 1 || len(v.orphans) > 0 {
+		t.Fatalf("%+v, %v", v, err)
 	}
+	m := v.own[0].Manifest
 	surface.Whole(t, "node/snapshots/"+m.Archive+manifestSuffix, m)
 	path, err := Newest(sink.Directory)
 	if err != nil {

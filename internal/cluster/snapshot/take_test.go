@@ -10,23 +10,28 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	"filippo.io/age"
+	"github.com/google/go-cmp/cmp"
 
 	"github.com/strongroom/strongroom/internal/cluster"
 )
 
 // server is a source that a test makes.
 type server struct {
+	mu       sync.Mutex
 	archive  []byte
 	standing []cluster.Standing // one for each question; the last one stays
 	open     func() (io.ReadCloser, error)
 }
 
 func (s *server) Standing(context.Context) (cluster.Standing, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	now := s.standing[0]
 	if len(s.standing) > 1 {
 		s.standing = s.standing[1:]
@@ -149,8 +154,8 @@ func TestStandbyDoesNothing(t *testing.T) {
 func TestNeverCounted(t *testing.T) {
 	whole := usual().bytes(t)
 	broken := errors.New("connection reset by peer")
-	next, other := leads(), leads()
-	next.Since, other.Active = "later", false
+	restored, other := leads(), leads()
+	restored.ClusterID, other.Active = "c2", false
 	for reason, source := range map[string]*server{
 		"the download of the snapshot was interrupted: connection": {open: func() (io.ReadCloser, error) {
 			return io.NopCloser(io.MultiReader(bytes.NewReader(whole[:len(whole)/2]), failing{broken})), nil
@@ -158,7 +163,7 @@ func TestNeverCounted(t *testing.T) {
 		"truncated":                   {archive: whole[:len(whole)-5]},
 		"invalid snapshot":            {archive: []byte(strings.Repeat("no", 100_000))},
 		"unexpected data after":       {archive: append(whole[:len(whole):len(whole)], whole...)},
-		"the active node has changed": {archive: whole, standing: []cluster.Standing{leads(), next}},
+		"the active node has changed": {archive: whole, standing: []cluster.Standing{leads(), restored}},
 		"changed during the snapshot": {archive: whole, standing: []cluster.Standing{leads(), other}},
 		"cannot take a snapshot":      {open: func() (io.ReadCloser, error) { return nil, errors.New("HTTP status 403") }},
 	} {
@@ -282,61 +287,6 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-func TestPrune(t *testing.T) {
-	k, sink := key(t), File{t.TempDir()}
-	source := &server{archive: usual().bytes(t), standing: []cluster.Standing{leads()}}
-	tk := taker(t, source, k, sink)
-	tk.Retention = Retention{For: 1000 * time.Hour, Least: 1}
-	start := time.Now()
-	var names []string
-	for i := range 6 {
-		tk.Now = func() time.Time { return start.Add(time.Duration(i) * 10 * time.Hour) }
-		r, err := tk.Run(t.Context(), true)
-		if err != nil {
-			t.Fatal(err)
-		}
-		names = append(names, r.Sinks[0].Archive)
-	}
-	left := func() (n int) {
-		archives, orphans, err := listArchives(t.Context(), sink, "prod")
-		if err != nil || len(orphans) > 0 {
-			t.Fatal(orphans, err)
-		}
-		return len(archives)
-	}
-	now := start.Add(50 * time.Hour)
-	// The two newest are damaged: they count for nothing, and the third, which is whole, is the last verified one.
-	if err := os.Truncate(filepath.Join(sink.Directory, names[5]), 10); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Remove(filepath.Join(sink.Directory, names[4]+".json")); err != nil {
-		t.Fatal(err)
-	}
-	_, err := Prune(t.Context(), sink, "prod", Retention{For: time.Minute, Least: 1}, now)
-	if err == nil || !strings.Contains(err.Error(), "ignored: ") {
-		t.Errorf("the damage is not told: %v", err)
-	}
-	if _, err := os.Stat(filepath.Join(sink.Directory, names[3])); err != nil || left() != 3 {
-		t.Errorf("the last verified one is gone, or %d are there: %v", left(), err)
-	}
-	// However old it is.
-	if _, err := Prune(t.Context(), sink, "prod", Retention{For: time.Minute, Least: 1}, now.Add(10000*time.Hour)); err == nil || left() != 2 {
-		t.Errorf("%d are left", left())
-	}
-	// What is no archive of this cluster is nobody's business.
-	for _, name := range []string{"notes.txt", "other." + strings.TrimPrefix(names[3], "prod."), "prod.20200101T000000Z.0000000g.snap.age"} {
-		if err := os.WriteFile(filepath.Join(sink.Directory, name), []byte("x"), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := Prune(t.Context(), sink, "prod", Retention{For: time.Minute, Least: 1}, now); err == nil {
-			t.Error("the damage is not told")
-		}
-		if _, err := os.Stat(filepath.Join(sink.Directory, name)); err != nil {
-			t.Error(err)
-		}
-	}
-}
-
 func TestPruneByCount(t *testing.T) {
 	sink := File{t.TempDir()}
 	tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.Standing{leads()}}, key(t), sink)
@@ -397,5 +347,39 @@ func TestResultFile(t *testing.T) {
 	if err != nil || r.Active || len(r.Sinks) != 1 || r.Sinks[0].Bytes != 7 {
 		b, _ := json.Marshal(r)
 		t.Errorf("%s, %v", b, err)
+	}
+}
+
+// A sink that cannot be listed keeps the date of its last backup, so that the alert sees it grow old. A date in the future is not kept.
+func TestResultFileKeepsKnownDatesButNoFutureOnes(t *testing.T) {
+	path, now := filepath.Join(t.TempDir(), "snapshot.json"), time.Now().UTC()
+	past, future := now.Add(-time.Hour), now.Add(year)
+	for _, r := range []Result{
+		{At: future, Active: true, Sinks: []SinkResult{
+			{Sink: "away", Archive: "a", Taken: past, Verified: past},
+			{Sink: "ahead", Archive: "b", Taken: future, Verified: future, Restored: future},
+			{Sink: "emptied", Archive: "c", Taken: past, Verified: past},
+			{Sink: "busy", Archive: "d", Taken: past, Verified: past, Error: "full"},
+		}},
+		{At: now, Active: true, Sinks: []SinkResult{
+			{Sink: "away", Error: "no route"}, {Sink: "ahead", Error: "no route"}, {Sink: "emptied", Error: "full", Ignored: &Ignored{}}, {Sink: "busy", pending: true},
+		}},
+	} {
+		if err := WriteResult(path, r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	got, err := ReadResult(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []SinkResult{
+		{Sink: "away", Archive: "a", Taken: past, Verified: past, Error: "no route"},
+		{Sink: "ahead", Error: "no route"},
+		{Sink: "emptied", Error: "full", Ignored: &Ignored{}},
+		{Sink: "busy", Archive: "d", Taken: past, Verified: past, Error: "full"},
+	}
+	if d := cmp.Diff(want, got.Sinks, cmp.AllowUnexported(SinkResult{})); d != "" {
+		t.Error(d)
 	}
 }

@@ -93,28 +93,6 @@ func Decrypt(archive io.Reader, identities []age.Identity) (io.Reader, error) {
 	return age.Decrypt(in, identities...)
 }
 
-// Newest returns the path of the newest archive with a manifest in a directory.
-func Newest(directory string) (string, error) {
-	entries, err := os.ReadDir(directory)
-	if err != nil {
-		return "", err
-	}
-	there := map[string]bool{}
-	for _, e := range entries {
-		there[e.Name()] = true
-	}
-	newest, at := "", ""
-	for name := range there {
-		if parts := nameForm().FindStringSubmatch(name); parts != nil && there[name+manifestSuffix] && parts[2] > at {
-			newest, at = name, parts[2]
-		}
-	}
-	if newest == "" {
-		return "", hints.With(fmt.Errorf("%s: no archive with a manifest", directory), "archives are named CLUSTER.TIME.DIGITS.snap.age, with the manifest in the same name with .json appended")
-	}
-	return filepath.Join(directory, newest), nil
-}
-
 // maxIdentities is the maximum size of a file with age identities: one is 200 bytes.
 const maxIdentities = 1 << 20
 

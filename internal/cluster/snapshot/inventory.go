@@ -1,0 +1,144 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+)
+
+// backup is a verified archive of this cluster.
+type backup struct {
+	Manifest
+	rehearsed bool // the result of a restore test lies beside it
+	misdated  bool // it is dated in the future, or its name and its manifest disagree about the date
+}
+
+// inventory is what a sink contains under the name of a cluster. Only the cluster's id determines what belongs to the cluster.
+type inventory struct {
+	own        []backup       // the latest first, in the order of [arrange]
+	unfinished []string       // archives of this cluster without a manifest
+	orphans    []string       // manifests and test results of this cluster without an archive
+	foreign    map[string]int // number of archives of other clusters, by cluster id
+	unverified []error        // one for each archive that is damaged, or whose cluster is unknown
+}
+
+// counted returns the backups that count, the latest first.
+func (v inventory) counted() []backup {
+	return slices.DeleteFunc(slices.Clone(v.own), func(b backup) bool { return b.misdated })
+}
+
+// shelf is a sink as one cluster sees it. It reads each manifest once, since a manifest never changes.
+type shelf struct {
+	Sink
+	name, id  string // of the cluster
+	manifests map[string]Manifest
+}
+
+func newShelf(s Sink, clusterName, clusterID string) *shelf {
+	return &shelf{s, clusterName, clusterID, map[string]Manifest{}}
+}
+
+// errUnread marks a manifest that the sink did not return, as opposed to an invalid one.
+var errUnread = errors.New("cannot fetch the manifest")
+
+// survey lists the sink and reads the manifests.
+func (s *shelf) survey(ctx context.Context, now func() time.Time) (inventory, error) {
+	objects, err := s.List(ctx)
+	if err != nil {
+		return inventory{}, fmt.Errorf("cannot list: %w", err)
+	}
+	there := map[string]bool{}
+	for _, o := range objects {
+		there[o.Name] = true
+	}
+	v := inventory{foreign: map[string]int{}}
+	for _, o := range objects {
+		archive := strings.TrimSuffix(strings.TrimSuffix(o.Name, rehearsalSuffix), manifestSuffix)
+		at, named := takenAt(s.name, archive)
+		switch {
+		case !named:
+		case archive != o.Name:
+			if !there[archive] && s.wrote(ctx, archive, there[archive+manifestSuffix]) {
+				v.orphans = append(v.orphans, o.Name)
+			}
+		case there[archive+manifestSuffix]:
+			m, err := s.manifest(ctx, archive)
+			switch {
+			case err != nil:
+				v.unverified = append(v.unverified, err)
+			case m.ClusterID == "":
+				v.unverified = append(v.unverified, fmt.Errorf("%s: its manifest contains no cluster id", archive))
+			case m.ClusterID != s.id:
+				v.foreign[m.ClusterID]++
+			case m.Encrypted.Size != o.Size:
+				v.unverified = append(v.unverified, fmt.Errorf("%s: is %d bytes, want %d according to its manifest", archive, o.Size, m.Encrypted.Size))
+			default:
+				misdated := !m.Taken.Truncate(time.Second).Equal(at) || inFuture(m.Taken, now()) || inFuture(m.Verified, now())
+				v.own = append(v.own, backup{m, there[archive+rehearsalSuffix], misdated})
+			}
+		case namedBy(s.id, archive):
+			v.unfinished = append(v.unfinished, archive)
+		default:
+			v.unverified = append(v.unverified, fmt.Errorf("%s: it has no manifest, and its name does not mark it as this cluster's", archive))
+		}
+		if ctx.Err() != nil {
+			return inventory{}, fmt.Errorf("cannot read the manifests: %w", context.Cause(ctx))
+		}
+	}
+	arrange(v.own)
+	return v, nil
+}
+
+// wrote reports whether an archive that no longer exists belonged to this cluster.
+func (s *shelf) wrote(ctx context.Context, archive string, hasManifest bool) bool {
+	if !hasManifest {
+		return namedBy(s.id, archive)
+	}
+	m, err := s.manifest(ctx, archive)
+	return err == nil && s.id != "" && m.ClusterID == s.id
+}
+
+func (s *shelf) manifest(ctx context.Context, archive string) (Manifest, error) {
+	if m, ok := s.manifests[archive]; ok {
+		return m, nil
+	}
+	content, err := get(ctx, s, archive+manifestSuffix)
+	if err != nil {
+		return Manifest{}, fmt.Errorf("%w of %s: %w", errUnread, archive, err)
+	}
+	m, err := ParseManifest(content, archive)
+	if err == nil {
+		s.manifests[archive] = m
+	}
+	return m, err
+}
+
+// get reads a small object.
+func get(ctx context.Context, s Sink, name string) ([]byte, error) {
+	r, err := s.Open(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	return io.ReadAll(io.LimitReader(r, maxManifest))
+}
+
+// Clusters counts the archives that a sink contains under a cluster's name, by cluster id. Archives without a valid manifest count under the
+// empty id. A manifest that the sink does not return is an error.
+func Clusters(ctx context.Context, s Sink, clusterName string) (map[string]int, error) {
+	v, err := newShelf(s, clusterName, "").survey(ctx, time.Now)
+	if err != nil {
+		return nil, err
+	}
+	for _, err := range v.unverified {
+		if errors.Is(err, errUnread) {
+			return nil, err
+		}
+		v.foreign[""]++
+	}
+	return v.foreign, nil
+}

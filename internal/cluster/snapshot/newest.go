@@ -1,0 +1,47 @@
+package snapshot
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+)
+
+// Newest returns the path of the newest archive with a manifest in a directory. The dates select the cluster, where a date in the future is the
+// last choice. Among that cluster's archives the sequence numbers decide.
+func Newest(directory string) (string, error) {
+	entries, err := os.ReadDir(directory)
+	if err != nil {
+		return "", err
+	}
+	there := map[string]bool{}
+	for _, e := range entries {
+		there[e.Name()] = true
+	}
+	var newest, cluster, at string
+	limit := time.Now().Add(maxSkew).UTC().Format(stampForm)
+	for _, e := range entries {
+		parts := nameForm().FindStringSubmatch(e.Name())
+		if parts == nil || !there[e.Name()+manifestSuffix] {
+			continue
+		}
+		if future := parts[2] > limit; at == "" || at > limit && !future || parts[2] > at && future == (at > limit) {
+			newest, cluster, at = e.Name(), parts[1], parts[2]
+		}
+	}
+	if newest == "" {
+		return "", hints.With(fmt.Errorf("%s: no archive with a manifest", directory), "archives are named CLUSTER.TIME.DIGITS.snap.age, with the manifest in the same name with .json appended")
+	}
+	// An invalid manifest or a damaged archive is not skipped: the caller's check has to report it.
+	ctx, s := context.Background(), newShelf(File{directory}, cluster, "")
+	if m, err := s.manifest(ctx, newest); err == nil {
+		s.id = m.ClusterID
+		if v, err := s.survey(ctx, time.Now); err == nil && len(v.own) > 0 && m.Sequence > 0 && v.own[0].Sequence > m.Sequence {
+			newest = v.own[0].Archive
+		}
+	}
+	return filepath.Join(directory, newest), nil
+}
