@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/identity"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -32,8 +33,9 @@ func bootstrapCommand() *cobra.Command {
   - delivers a wrapped token to the provisioner, who sets up the rest
   - tests the login of the agents, configures autopilot, and revokes the root token
 
-It prints and stores no secret in the clear. It does nothing if any member is initialised already, and is safe
-to interrupt and run again. systemd runs it as hostcheck-bootstrap.service.
+It prints and stores no secret in the clear. It does nothing if any member is initialised already. It refuses
+if a snapshot sink contains archives of a cluster with this name, unless replaces in the bootstrap block lists
+that cluster's id. It is safe to interrupt and run again. systemd runs it as hostcheck-bootstrap.service.
 
 docs/cluster.md documents the block, the steps, and what to do after a crash.`,
 		Example: `  hostcheck bootstrap`,
@@ -78,7 +80,11 @@ func firstStart(ctx context.Context) error {
 		}
 	}
 	var first func(context.Context) error
+	var backups []snapshot.Sink
 	if id.Snapshot != nil {
+		if backups, err = openSinks(id.Snapshot.Sinks, references, metadata); err != nil {
+			return err
+		}
 		first = func(ctx context.Context) error { return takeSnapshot(ctx, false) }
 	}
 	return bootstrap.Run(ctx, bootstrap.Options{
@@ -98,7 +104,7 @@ func firstStart(ctx context.Context) error {
 			}
 			return nil
 		},
-		References: references, Clouds: clouds, Snapshot: first,
+		References: references, Clouds: clouds, Snapshot: first, Backups: backups, StateDir: cluster.DefaultStateDir,
 		Directory: node.BootstrapDirectory, KeyPath: bootstrap.KeyPath, LockPath: cluster.DefaultLockPath, LockStore: locks,
 		Print: func(line string) { fmt.Println(line) }, Now: time.Now, Limits: bootstrap.DefaultLimits,
 	})

@@ -34,7 +34,12 @@ type Bootstrap struct {
 	Logins      []BootstrapLogin `json:"logins"`    // of people, by certificate
 	Provisioner Provisioner      `json:"provisioner"`
 	Autopilot   Autopilot        `json:"autopilot"`
+	// Replaces lists the ids of earlier clusters of this name whose traces do not prevent a new cluster. It may contain [UnknownCluster].
+	Replaces []string `json:"replaces,omitempty"`
 }
+
+// UnknownCluster stands for the id of a cluster where nothing records it, as for an archive without a valid manifest.
+const UnknownCluster = "unknown"
 
 // BootstrapShare is one share of the recovery key (with seal shamir: of the unseal key), with its holder and its destination.
 type BootstrapShare struct {
@@ -81,6 +86,7 @@ type BootstrapSink struct {
 type bootstrapSpec struct {
 	Here        *bool            `hcl:"here,optional"`
 	Lock        string           `hcl:"lock,optional"`
+	Replaces    []string         `hcl:"replaces,optional"`
 	LockStores  []sinkSpec       `hcl:"lock_store,block"`
 	Threshold   string           `hcl:"threshold"`
 	Nodes       []string         `hcl:"nodes"`
@@ -155,7 +161,12 @@ func (s *bootstrapSpec) check(at locator, errs *ConfigErrors) *Bootstrap {
 		return nil
 	}
 	block := at.block("bootstrap")
-	b := &Bootstrap{Here: s.Here != nil && *s.Here, Lock: s.Lock, Nodes: s.Nodes}
+	b := &Bootstrap{Here: s.Here != nil && *s.Here, Lock: s.Lock, Nodes: s.Nodes, Replaces: s.Replaces}
+	for i, id := range s.Replaces {
+		if !apiName(id, false) {
+			errs.add(block.element("replaces", i), "copy the id from the bootstrap's message, or from cluster_id in the manifest of a backup", "replaces: invalid cluster id %q", id)
+		}
+	}
 	if block.isString("lock") {
 		checkBelow(block, "lock", s.Lock, errs)
 	}

@@ -17,6 +17,7 @@ const (
 
 const bootstrapBlock = `bootstrap {
   here      = true
+  replaces  = ["5c1f0a52-7a3e-4f0b-9d55-0e6c1f7b2a41", "unknown"]
   threshold = "1"
   nodes     = ["*.nodes.example.net"]
   share "alice" {
@@ -54,7 +55,8 @@ func TestBootstrapBlock(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := &node.Bootstrap{
-		Here: true, Threshold: 1, Nodes: []string{"*.nodes.example.net"},
+		Replaces: []string{"5c1f0a52-7a3e-4f0b-9d55-0e6c1f7b2a41", node.UnknownCluster},
+		Here:     true, Threshold: 1, Nodes: []string{"*.nodes.example.net"},
 		Shares: []node.BootstrapShare{{Name: "alice", Age: recipient1, Sink: node.BootstrapSink{Type: "vault", Token: "credential:strongroom.bootstrap.sink-1",
 			Options: map[string]string{"address": "https://10.3.0.9:8200", "path": "strongroom/alice", "mount": "secret"}}}},
 		Logins: []node.BootstrapLogin{{Name: "alice", Policy: "admin", Names: []string{"alice.people.example.net"}}, {Name: "glass", Policy: "break-glass", Names: []string{"*.glass.example.net"}}},
@@ -114,6 +116,7 @@ func TestBootstrapErrors(t *testing.T) {
 		"lock, no bucket":    {"here      = true", "lock_store \"s3\" {\n  }", "lock_store s3: missing key bucket"},
 		"two locks":          {"here      = true", "lock_store \"gcs\" {\n    bucket = \"start\"\n  }\n  lock_store \"gcs\" {\n    bucket = \"other\"\n  }", "here, lock and lock_store are mutually exclusive"},
 		"lock far away":      {"here      = true", "lock_store \"s3\" {\n    bucket = \"start\"\n    endpoint = \"https://10.4.0.9\"\n    access_key = \"credential:strongroom.snapshot.access\"\n    secret_key = \"credential:strongroom.snapshot.secret\"\n  }", "is not in firewall.egress"},
+		"replaces all":       {`"unknown"`, `"*"`, `replaces: invalid cluster id "*"`},
 		"lock elsewhere":     {"here      = true", "lock = \"/tmp\"", "lock must be below"},
 		"threshold":          {`threshold = "1"`, `threshold = "2"`, "is not a number from 1 to 1"},
 		"everybody":          {`nodes     = ["*.nodes.example.net"]`, `nodes = ["*"]`, `nodes: invalid DNS name "*"`},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -33,10 +34,12 @@ type Options struct {
 	Clouds      Clouds
 	// Snapshot takes the first snapshot; nil: node.hcl has no snapshot block.
 	Snapshot  func(context.Context) error
-	Directory string    // for progress and report, on the data partition
-	KeyPath   string    // of the key that encrypts the root token, on a tmpfs
-	LockPath  string    // lock file of the join
-	LockStore LockStore // lock shared by the candidates; nil: node.hcl has no lock_store block
+	Backups   []snapshot.Sink // the sinks of that block
+	StateDir  string          // where the agent marks this node as a member; empty: nowhere
+	Directory string          // for progress and report, on the data partition
+	KeyPath   string          // of the key that encrypts the root token, on a tmpfs
+	LockPath  string          // lock file of the join
+	LockStore LockStore       // lock shared by the candidates; nil: node.hcl has no lock_store block
 	Print     func(string)
 	Now       func() time.Time
 	Limits    Limits

@@ -41,7 +41,7 @@ type initResponse struct {
 	Root     secretBytes   `json:"root_token"`
 }
 
-// initialize has the local server initialise the cluster, after it has checked that no other member is initialised. The server returns the keys
+// initialize has the local server initialise the cluster, after it has checked that the cluster does not exist. The server returns the keys
 // only once, so they are encrypted and saved before anything else happens.
 func (r *run) initialize(ctx context.Context) error {
 	unlock, err := cluster.Lock(r.LockPath)
@@ -66,6 +66,9 @@ func (r *run) initialize(ctx context.Context) error {
 	}
 	// Retry: soon after a boot the clock may not be synchronised yet.
 	if err := until(ctx, r.Limits.Others, r.Limits.Interval, r.verifyHost); err != nil {
+		return err
+	}
+	if err := r.checkEarlier(ctx); err != nil {
 		return err
 	}
 	if err := r.checkSinks(ctx); err != nil {

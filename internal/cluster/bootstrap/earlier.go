@@ -1,0 +1,61 @@
+package bootstrap
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/node"
+)
+
+// checkEarlier checks that nothing shows that a cluster of this name has existed. That no member responds as one proves little: the join block
+// may name only this node, and all members may be lost. A second cluster would take the clients of the first one, without its data.
+func (r *run) checkEarlier(ctx context.Context) error {
+	if !r.config.Here && r.config.Lock == "" && r.LockStore == nil {
+		return nil // this node initialises nothing anyway
+	}
+	var evidence, ids []string
+	found := func(id, what string) {
+		if id = cmp.Or(id, node.UnknownCluster); !slices.Contains(r.config.Replaces, id) {
+			evidence, ids = append(evidence, fmt.Sprintf("%s (cluster id %q)", what, id)), append(ids, id)
+		}
+	}
+	if r.StateDir != "" {
+		id, was, err := cluster.FormerMember(r.StateDir, r.Identity.NodeID)
+		if err != nil {
+			return fmt.Errorf("cannot tell whether this node was a member of a cluster: %w", err)
+		}
+		if was {
+			found(id, "this node was a member, and its server's data is gone")
+		}
+	}
+	// The join of this node is locked meanwhile, so a sink must not hang.
+	ctx, cancel := context.WithTimeout(ctx, r.Limits.API)
+	defer cancel()
+	for _, sink := range r.Backups {
+		clusters, err := snapshot.Clusters(ctx, sink, r.Identity.ClusterName)
+		if err != nil {
+			return hints.With(fmt.Errorf("cannot tell whether %s contains backups of an existing cluster: %w", sink.Name(), err),
+				"the bootstrap waits until it can list and read every sink of the snapshot block: check firewall.egress and the permissions in docs/backup.md")
+		}
+		for _, id := range slices.Sorted(maps.Keys(clusters)) {
+			found(id, fmt.Sprintf("%s contains %d of its archives", sink.Name(), clusters[id]))
+		}
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	ids = slices.Compact(slices.Sorted(slices.Values(append(ids, r.config.Replaces...))))
+	for i, id := range ids {
+		ids[i] = fmt.Sprintf("%q", id)
+	}
+	return hints.With(fmt.Errorf("a cluster named %s exists or has existed, so this node does not initialise another: %s", r.Identity.ClusterName, strings.Join(evidence, "; ")),
+		"if that cluster runs, name its members in the join block of a new node; if it is lost, restore it (docs/restore.md); "+
+			"to start an empty cluster in its place, add replaces = ["+strings.Join(ids, ", ")+"] to the bootstrap block")
+}
