@@ -93,8 +93,9 @@ controls:
     rationale: >
       Environment variables take precedence over the configuration: VAULT_SEAL_TYPE, BAO_UI and many others,
       more with each release. They can disable user lockout, make the Go runtime dump core, and provide a token or
-      the key of a seal. So only those are allowed that do none of it.
-    fix: remove Environment= and EnvironmentFile= from the drop-ins of ${server.unit}
+      the key of a seal. So only the harmless ones are allowed, and those that another control of the baseline sets.
+      The most dangerous ones are refused even then.
+    fix: remove the variable from the drop-ins of ${server.unit}, or set it in a site control
     resources:
       - process:
           unit: ${server.unit}
@@ -115,12 +116,57 @@ controls:
             - SHELL
             - SYSTEMD_EXEC_PID
             - USER
+            # set by systemd for settings of the unit, such as StateDirectory=, and from locale.conf
+            - CACHE_DIRECTORY
+            - CONFIGURATION_DIRECTORY
+            - FDSTORE
+            - LOGS_DIRECTORY
+            - LOG_NAMESPACE
+            - PIDFILE
+            - STATE_DIRECTORY
+            - TERM
+            - WATCHDOG_PID
+            - WATCHDOG_USEC
+            - LANGUAGE
+            - LC_ADDRESS
+            - LC_COLLATE
+            - LC_CTYPE
+            - LC_IDENTIFICATION
+            - LC_MEASUREMENT
+            - LC_MESSAGES
+            - LC_MONETARY
+            - LC_NAME
+            - LC_NUMERIC
+            - LC_PAPER
+            - LC_TELEPHONE
+            - LC_TIME
             # limits of the Go runtime, and the outbound proxy of E11
             - GOGC
             - GOMAXPROCS
             - GOMEMLIMIT
             - HTTPS_PROXY
             - NO_PROXY
+          no_environment:
+            - VAULT_TOKEN
+            - VAULT_DISABLE_USER_LOCKOUT
+            - VAULT_DISABLE_MLOCK
+            - VAULT_SKIP_VERIFY
+            - VAULT_LOG_LEVEL
+            - VAULT_HSM_PIN
+            - VAULT_ALLOW_PENDING_REMOVAL_MOUNTS
+            - BAO_TOKEN
+            - BAO_DISABLE_USER_LOCKOUT
+            - BAO_SKIP_VERIFY
+            - BAO_LOG_LEVEL
+            - BAO_HSM_PIN
+            - AWS_SECRET_ACCESS_KEY
+            - AZURE_CLIENT_SECRET
+            - GOOGLE_APPLICATION_CREDENTIALS
+            - GOTRACEBACK
+            - GODEBUG
+            - SSLKEYLOGFILE
+            - LD_PRELOAD
+            - LD_LIBRARY_PATH
 
   - id: vault-config-sole
     title: The running ${server.name} process uses only the configuration file that was checked

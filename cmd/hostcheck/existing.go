@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
@@ -39,6 +41,9 @@ func existingBaseline(waivers string) (*baseline.Baseline, string, error) {
 		}
 		if err := b.Waive(parsed, control.Lapsed(time.Now())); err != nil {
 			return nil, "", err
+		}
+		for _, notice := range b.Notices {
+			fmt.Fprintln(os.Stderr, "hostcheck: "+page.Printable(notice))
 		}
 	}
 	digest, err := b.Digest()

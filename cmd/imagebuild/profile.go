@@ -38,7 +38,7 @@ func (f *profileFlags) compile(c *cobra.Command) (*baseline.Baseline, *baseline.
 	}
 	b, catalogue, err := f.Compile(catalogue)
 	if err == nil {
-		for _, notice := range catalogue.Notices() {
+		for _, notice := range b.Notices {
 			c.PrintErrln("imagebuild: " + page.Printable(notice))
 		}
 		return b, catalogue, nil

@@ -26,6 +26,7 @@ type Catalogue struct {
 	guideLines []int         // line of each item
 	entries    []entry
 	declared   map[string]string // "family memory", "parameter console" → position
+	notices    []string          // about what a site's file probably does not mean
 	units      fs.FS             // unit files and other files that are copied to nodes unchanged
 }
 
@@ -104,6 +105,9 @@ func Parse(files fs.FS, units fs.FS) (*Catalogue, error) {
 		errs = c.uncited() // would report every item of a file that has errors
 	}
 	errs = append(errs, c.validate(0)...)
+	for _, notice := range c.notices { // only a site's file may be doubtful
+		errs = append(errs, errors.New(notice))
+	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
@@ -131,6 +135,7 @@ func (c *Catalogue) parseFile(name string, content []byte, familyRule func(file,
 	if err := decodeStrict(root, &file); err != nil {
 		return []error{inFile(name, err)}
 	}
+	c.notices = append(c.notices, cutTexts(name, root)...)
 	var errs []error
 	if err := familyRule(name, file.Family); err != nil {
 		errs = append(errs, fmt.Errorf("%s: %w", place(name, root.Line), err))
@@ -280,6 +285,11 @@ func (c *Catalogue) validate(from int) []error {
 		if err := p.validate(); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", c.declared["parameter "+p.Name], err))
 		}
+		for _, name := range slices.Sorted(maps.Keys(p.When)) {
+			for _, err := range c.impossibleValues(name, p.When[name]) {
+				c.notices = append(c.notices, fmt.Sprintf("%s: parameter %s: when: %v", c.declared["parameter "+p.Name], p.Name, err))
+			}
+		}
 	}
 	if err := portsApart(c.Parameters, params); err != nil {
 		errs = append(errs, err)
@@ -291,8 +301,13 @@ func (c *Catalogue) validate(from int) []error {
 		}
 		for _, when := range all {
 			for _, name := range slices.Sorted(maps.Keys(when)) {
+				at := fmt.Sprintf("%s: control %q: when", place(e.file, e.line), e.id)
 				if err := c.checkCondition(name, when[name]); err != nil {
-					errs = append(errs, fmt.Errorf("%s: control %q: when: %w", place(e.file, e.line), e.id, err))
+					errs = append(errs, fmt.Errorf("%s: %w", at, err))
+					continue
+				}
+				for _, err := range c.impossibleValues(name, when[name]) {
+					c.notices = append(c.notices, fmt.Sprintf("%s: %v, so that this value selects nothing", at, err))
 				}
 			}
 		}
@@ -309,27 +324,36 @@ func (c *Catalogue) validate(from int) []error {
 	return errs
 }
 
-// checkCondition checks a field of a when. A value that no profile has, such as a misspelled one, would silently leave the control out.
+// checkCondition checks a field of a when.
 func (c *Catalogue) checkCondition(name string, values []string) error {
-	known, isField := profileValues()[name]
-	for _, value := range values {
-		if isField && !slices.Contains(known, value) {
-			return fmt.Errorf("%s %q is not one of %s", name, value, strings.Join(known, ", "))
+	if !slices.Contains(profileFields, name) {
+		if !slices.ContainsFunc(c.Parameters, func(p Parameter) bool { return p.Name == name }) {
+			return fmt.Errorf("%q is neither a parameter nor one of %s", name, strings.Join(profileFields, ", "))
 		}
-	}
-	if isField {
 		return nil
 	}
-	i := slices.IndexFunc(c.Parameters, func(p Parameter) bool { return p.Name == name })
-	if i < 0 {
-		return fmt.Errorf("%q is neither a parameter nor one of %s", name, strings.Join(profileFields, ", "))
-	}
-	for _, value := range values {
-		if err := c.Parameters[i].Check(value); err != nil {
-			return err
-		}
+	if errs := c.impossibleValues(name, values); len(errs) > 0 && len(errs) == len(values) {
+		return errs[0]
 	}
 	return nil
+}
+
+// impossibleValues returns an error for each value of a condition that no profile has, such as a misspelled one, or a distribution that a site
+// hardens by other means.
+func (c *Catalogue) impossibleValues(name string, values []string) []error {
+	known, isField := profileValues()[name]
+	i := slices.IndexFunc(c.Parameters, func(p Parameter) bool { return p.Name == name })
+	var errs []error
+	for _, value := range values {
+		if isField && !slices.Contains(known, value) {
+			errs = append(errs, fmt.Errorf("%s %q is not one of %s", name, value, strings.Join(known, ", ")))
+		} else if !isField && i >= 0 {
+			if err := c.Parameters[i].Check(value); err != nil {
+				errs = append(errs, err)
+			}
+		}
+	}
+	return errs
 }
 
 // validateEntry resolves a control with the default parameters for the first profile that it applies to, and each of its resources for the
@@ -444,11 +468,6 @@ func decodeResource(node *yaml.Node, vars variables) (control.Resource, error) {
 	}
 	if err := res.Validate(); err != nil {
 		return nil, &lineError{node.Line, fmt.Errorf("%s: %w", kind, err)}
-	}
-	if c, ok := res.(control.Comparer); ok {
-		if err := c.Comparable(); err != nil {
-			return nil, &lineError{node.Line, fmt.Errorf("%s: %w", kind, err)}
-		}
 	}
 	return res, nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -29,7 +30,9 @@ type Baseline struct {
 	Guide    control.Guide // without items in old baselines
 	Controls []control.Control
 	Waivers  []control.Waiver // sorted by control
-	static   []staticFile
+	// Notices are warnings about site controls and waivers, each with file and line. They are no part of the document.
+	Notices []string
+	static  []staticFile
 }
 
 // Compile selects and resolves the controls of a profile. Missing parameters have their default value. The result depends only on the
@@ -43,7 +46,7 @@ func (c *Catalogue) Compile(p control.Profile) (*Baseline, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &Baseline{Profile: resolved, Guide: c.Guide}
+	b := &Baseline{Profile: resolved, Guide: c.Guide, Notices: slices.Concat(c.notices, c.scriptNotices())}
 	keys := map[control.Key]statement{}
 	for _, e := range c.entries {
 		if !e.applies(resolved) {
@@ -62,10 +65,11 @@ func (c *Catalogue) Compile(p control.Profile) (*Baseline, error) {
 			if err != nil {
 				return nil, inFile(e.file, err)
 			}
-			if other, taken := keys[res.Key()]; taken {
+			// A site may have stated the same thing before the catalogue did.
+			if other, taken := keys[res.Key()]; taken && (!e.site || other.site || !reflect.DeepEqual(res, other.resource)) {
 				return nil, fmt.Errorf("%s: %w: %s is in control %s and in control %s (%s)", place(e.file, n.Line), ErrStatedTwice, res.Key(), e.id, other.control, other.place)
 			}
-			keys[res.Key()] = statement{e.id, place(e.file, n.Line)}
+			keys[res.Key()] = statement{e.id, place(e.file, n.Line), e.site, res}
 			ctl.Resources = append(ctl.Resources, res)
 		}
 		if len(ctl.Resources) == 0 {
@@ -104,7 +108,11 @@ func (b *Baseline) complete() error {
 var ErrStatedTwice = errors.New("duplicate resource")
 
 // statement is the control that contains a resource, and its position.
-type statement struct{ control, place string }
+type statement struct {
+	control, place string
+	site           bool
+	resource       control.Resource
+}
 
 // control returns the control with resolved texts, without its resources.
 func (e entry) control(vars variables) (control.Control, error) {

@@ -139,16 +139,9 @@ func (p *Parameter) validate() error {
 			complain("within: %q is not a network", w)
 		}
 	}
-	for name, values := range p.When {
+	for name := range p.When {
 		if !slices.Contains(profileFields, name) {
 			complain("when: %q is not one of %s", name, strings.Join(profileFields, ", "))
-			continue
-		}
-		known := profileValues()[name]
-		for _, value := range values {
-			if !slices.Contains(known, value) {
-				complain("when: %s %q is not one of %s", name, value, strings.Join(known, ", "))
-			}
 		}
 	}
 	if (len(p.When) > 0) != (strings.TrimSpace(p.Otherwise) != "") {

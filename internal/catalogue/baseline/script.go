@@ -46,9 +46,9 @@ func setBy(text string) map[string]bool {
 	return own
 }
 
-// Notices lists the places where a script of a site control has a parameter that the site's files do not declare, such as ${console}. Its author
+// scriptNotices lists the places where a script of a site control has a parameter that the site's files do not declare, such as ${console}. Its author
 // may have meant a variable of the script.
-func (c *Catalogue) Notices() []string {
+func (c *Catalogue) scriptNotices() []string {
 	builtIn := map[string]bool{}
 	for _, p := range c.Parameters[:c.builtIn] {
 		builtIn[p.Name] = true

@@ -36,13 +36,15 @@ func siteFamily(_, family string) error {
 }
 
 // With returns the catalogue with additional site controls, which are written and checked like those of the catalogue. Their families, IDs,
-// parameters and resources must be new. They need a reference in guide or refs.
+// parameters and resources must be new, except for a resource that
+// the catalogue has with the same fields. They need a reference in guide or refs.
 func (c *Catalogue) With(files ...File) (*Catalogue, error) {
 	if len(files) == 0 {
 		return c, nil
 	}
 	all := *c
 	all.entries, all.Parameters, all.declared = slices.Clone(c.entries), slices.Clone(c.Parameters), maps.Clone(c.declared)
+	all.notices = slices.Clone(c.notices)
 	all.builtIn = len(c.Parameters)
 	var errs []error
 	for _, f := range files {

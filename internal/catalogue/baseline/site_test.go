@@ -138,7 +138,6 @@ func TestMistakesOfSiteControlsNameFileAndLine(t *testing.T) {
 		"bad default":             {"default: authorised use only", "default: 'NO'", "acme_banner", "does not match"},
 		"default without a place": {"default: authorised use only", "default: 'NO'", "controls/site.yaml:3:", "acme_banner"},
 		"unknown platform":        {"- file:", "- when: {platform: toaster}\n        file:", "controls/site.yaml:5:", `platform "toaster" is not one of cloud, vm, metal`},
-		"value of YAML":           {"- file:", "- when: {memory_lock: false}\n        file:", "controls/site.yaml:5:", `memory_lock: "false" is not one of`},
 		"two conditions":          {"- file:", "- when: {platform: vm}\n        when: {layout: sealed}\n        file:", "controls/site.yaml:14:", `"when" already defined at line 13`},
 		"procedure as must":       {"- sysctl: {name: vm.swappiness, value: \"0\"}", "- procedure: {name: acme-talk, reason: Talk.}", "controls/site.yaml:14:", "requires severity should"},
 	}
@@ -208,7 +207,7 @@ func TestVariablesOfScripts(t *testing.T) {
 		}
 		const notice = "site.yaml:13: ${api_port} in this script is replaced by the parameter api_port; for a variable of the script write $${api_port}"
 		replaced := strings.HasPrefix(script, "#!") && strings.Contains(want, "8200")
-		if got := strings.Join(c.Notices(), "\n"); replaced && got != notice || !replaced && got != "" {
+		if got := strings.Join(b.Notices, "\n"); replaced && got != notice || !replaced && got != "" {
 			t.Errorf("%q: notices %q", script, got)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"sort"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 
@@ -116,6 +117,18 @@ func syntaxError(file string, content []byte, err error) error {
 // number begins what people write as text, such as "see ticket #1234". Comments begin with a blank.
 var number = regexp.MustCompile(`^#[0-9]`)
 
+// cutTexts returns a notice for each value that ends before what may have been meant as a part of it.
+func cutTexts(file string, node *yaml.Node) []string {
+	var notices []string
+	if node.Kind == yaml.ScalarNode && node.Style == 0 && number.MatchString(node.LineComment) {
+		notices = append(notices, fmt.Sprintf("%s: the text ends before %s, which is a comment in YAML; quote the text to keep it", place(file, node.Line), node.LineComment))
+	}
+	for _, child := range node.Content {
+		notices = append(notices, cutTexts(file, child)...)
+	}
+	return notices
+}
+
 // misread rejects text that is valid YAML, but would silently lose a part or a list entry.
 func misread(node, parent *yaml.Node, lines [][]byte) error {
 	if node.Kind == yaml.AliasNode {
@@ -125,9 +138,6 @@ func misread(node, parent *yaml.Node, lines [][]byte) error {
 		return &lineError{node.Line, hints.With(errors.New("YAML tags and anchors are not supported"), "quote a value that begins with ! or &")}
 	}
 	if node.Kind == yaml.ScalarNode && node.Style == 0 {
-		if number.MatchString(node.LineComment) {
-			return &lineError{node.Line, hints.With(fmt.Errorf("the text ends before %s, which is a comment in YAML", node.LineComment), "quote the text")}
-		}
 		if parent != nil && parent.Kind == yaml.SequenceNode && parent.Style&yaml.FlowStyle == 0 {
 			// A plain text goes on in the next lines if they are indented.
 			rest := len(node.Value) - len(bytes.TrimSpace(lines[node.Line-1][min(node.Column-1, len(lines[node.Line-1])):]))
@@ -140,7 +150,8 @@ func misread(node, parent *yaml.Node, lines [][]byte) error {
 			}
 		}
 	}
-	if node.Tag == "!!binary" {
+	var decoded string
+	if node.Tag == "!!binary" && (node.Decode(&decoded) != nil || !utf8.ValidString(decoded)) { // the baseline's JSON would change it
 		return &lineError{node.Line, errors.New("binary values are not supported")}
 	}
 	if node.Kind == yaml.MappingNode { // the library checks it only where it decodes into a type of ours
@@ -246,11 +257,12 @@ func conform(node *yaml.Node, t reflect.Type, key string) error {
 }
 
 var (
-	leadingZero = regexp.MustCompile(`^[-+]?0[0-9_]`)
+	// leadingZero matches the numbers whose octal and decimal values differ.
+	leadingZero = regexp.MustCompile(`^[-+]?0[0_]*[1-7]_*[0-7][0-7_]*$`)
 	boolean     = regexp.MustCompile(`^(?i:true|false|yes|no|on|off|y|n)$`)
 )
 
-// conformScalar checks a number or a boolean. It accepts quoted ones. The library would read 0100 as 64, 0800 as 800, and 10.5 as 10.
+// conformScalar checks a number or a boolean. It accepts quoted ones. The library would read 0100 as 64, and 10.5 as 10.
 func conformScalar(node *yaml.Node, kind reflect.Kind, key string) error {
 	wrong := func(hint, format string, args ...any) error {
 		return &lineError{node.Line, hints.With(fmt.Errorf("%s: "+format, append([]any{key}, args...)...), hint)}

@@ -31,6 +31,7 @@ func TestYAMLIsReadAsMeant(t *testing.T) {
 	}
 	for content, want := range map[string]fields{
 		"number: '5'\nswitch: 'true'\n":                             {Number: 5, Switch: true},
+		"number: 0800\ntext: !!binary YQ==\n":                       {Number: 800, Text: "a"},
 		"number: 1_000\nswitch: on\n":                               {Number: 1000, Switch: true},
 		"\xef\xbb\xbfnumber: 5\r\ntext: |\r\n  a\r\n  b\r\n":        {Number: 5, Text: "a\nb\n"},
 		"text: see the list # a comment\nlist:\n  - a\n  - b - c\n": {Text: "see the list", List: []string{"a", "b - c"}},
@@ -44,7 +45,6 @@ func TestYAMLIsReadAsMeant(t *testing.T) {
 		"number: 10.5":                         "site.yaml:1: number: 10.5 is not an integer",
 		"number: ten":                          `site.yaml:1: number: "ten" is not a number`,
 		"switch: 1":                            `site.yaml:1: switch: "1" is neither true nor false`,
-		"number: 5\ntext: see ticket #1234\n":  "site.yaml:2: the text ends before #1234, which is a comment in YAML\n  hint: quote the text",
 		"list:\n- a\n  - b\n":                  "site.yaml:3: the list entry is a part of the one above\n  hint: indent all entries of a list alike",
 		"list: a":                              "site.yaml:1: list: want a list, such as [a, b]",
 		"text: a\ntext: b":                     `site.yaml:2: mapping key "text" already defined at line 1`,

@@ -13,6 +13,7 @@ import (
 type Waivers struct {
 	file    string
 	entries []waiverEntry
+	notices []string
 }
 
 type waiverEntry struct {
@@ -53,7 +54,7 @@ func ParseWaivers(file string, content []byte) (*Waivers, error) {
 	if len(parsed.Waivers) == 0 {
 		return nil, fmt.Errorf("%s: no waivers (want waivers: [{control: …, reason: …, owner: …, expires: …}])", place(file, root.Line))
 	}
-	w := &Waivers{file: file}
+	w := &Waivers{file: file, notices: cutTexts(file, root)}
 	var errs []error
 	seen := map[string]int{}
 	for i, line := range itemLines(root, "waivers") {
@@ -110,6 +111,7 @@ func (b *Baseline) Waive(w *Waivers, lapsed func(control.Waiver) bool) error {
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
+	b.Notices = append(b.Notices, w.notices...)
 	return b.setWaivers(all)
 }
 

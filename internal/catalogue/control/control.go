@@ -43,16 +43,8 @@ type Resource interface {
 // Completer is a resource about the files of the overlay, which are known only when all controls have been resolved.
 type Completer interface {
 	Resource
-	// Complete returns the resource with what it needs of these files.
+	// Complete returns the resource with what it needs of these files, which are sorted by path.
 	Complete(files []overlay.Fragment) Resource
-}
-
-// Comparer is a resource of which not all valid values can be verified.
-type Comparer interface {
-	Resource
-	// Comparable returns an error for a value that could never pass. It is checked when a baseline is made, and not when one is read, because
-	// older ones may contain such values.
-	Comparable() error
 }
 
 // Key identifies a resource. The name is unique for the kind.

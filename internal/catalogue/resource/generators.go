@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"path"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
@@ -14,11 +15,15 @@ import (
 // Generators is the complete list of systemd generators that may run. A generator is a program that writes units, or the environment of all of
 // them, at every boot, so that what they start is not in the image. The directories for the administrator's own may only mask others.
 type Generators struct {
-	Allow []string `yaml:"allow" json:"allow"` // patterns (path.Match) of file names in /usr/lib/systemd/system-generators
+	// Allow lists patterns (path.Match) of file names in /usr/lib/systemd/system-generators, and paths. The generators that the baseline contains
+	// are added.
+	Allow []string `yaml:"allow" json:"allow"`
 }
 
 // generatorDirs are searched by priority: a file replaces those of the same name in later directories.
 var generatorDirs = []string{"/etc/systemd/", "/usr/local/lib/systemd/", "/usr/lib/systemd/"}
+
+var generatorKinds = []string{"system-generators", "system-environment-generators"}
 
 func (g *Generators) Key() control.Key { return control.Key{Kind: "generators", Name: "exact"} }
 
@@ -27,18 +32,30 @@ func (g *Generators) Validate() error {
 	r.that(len(g.Allow) > 0, "allow is empty")
 	for _, n := range g.Allow {
 		_, err := path.Match(n, "")
-		r.that(err == nil && n != "", "%q is not a valid pattern for a file name", n)
+		r.that(err == nil && n != "" || absolute(n), "%q is not a valid pattern for a file name", n)
 	}
 	return r.err()
 }
 
 func (g *Generators) Render(control.Profile) ([]overlay.Fragment, error) { return nil, nil }
 
+// Complete implements control.Completer.
+func (g *Generators) Complete(files []overlay.Fragment) control.Resource {
+	complete := Generators{Allow: slices.Clone(g.Allow)}
+	for _, f := range files {
+		dir, kind := path.Split(path.Dir(f.Path))
+		if slices.Contains(generatorDirs, dir) && slices.Contains(generatorKinds, kind) && f.Target != "/dev/null" {
+			complete.Allow = append(complete.Allow, f.Path)
+		}
+	}
+	return &complete
+}
+
 func (g *Generators) Verify(_ context.Context, h host.Host, _ control.Stage) []control.Observation {
 	o := onDisk(g.Key())
 	const source, want = "systemd/system-generators", "only allowed generators"
 	var others []string
-	for _, kind := range []string{"system-generators", "system-environment-generators"} {
+	for _, kind := range generatorKinds {
 		found, err := g.others(h, kind)
 		if err != nil {
 			o.unknown(source, want, err)
@@ -72,7 +89,7 @@ func (g *Generators) others(h host.Host, kind string) ([]string, error) {
 			if err != nil {
 				return nil, err
 			}
-			if info.Target != "/dev/null" && (i < len(generatorDirs)-1 || !matchesAny(g.Allow, name)) {
+			if info.Target != "/dev/null" && !slices.Contains(g.Allow, p) && (i < len(generatorDirs)-1 || !matchesAny(g.Allow, name)) {
 				others = append(others, p)
 			}
 		}

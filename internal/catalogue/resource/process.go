@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"math/bits"
 	"path"
 	"regexp"
@@ -16,7 +15,6 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
-	"github.com/strongroom/strongroom/internal/catalogue/unitfile"
 )
 
 // Process contains requirements for a unit's main process. They are checked on the process itself, which keeps the settings that it was
@@ -44,7 +42,9 @@ type Process struct {
 
 	// NoEnvironment lists variables that must not be in the environment of the process.
 	NoEnvironment []string `yaml:"no_environment" json:"no_environment,omitempty"`
-	// OnlyEnvironment lists the variables that may be in the environment of the process; every other one fails.
+	// OnlyEnvironment lists the variables that may be in the environment of the process; every other one fails. The variables that the files of the
+	// baseline set for the unit are added, except those of NoEnvironment. If the unit has an EnvironmentFile= that the baseline does not contain, and
+	// both lists are set, only NoEnvironment applies.
 	OnlyEnvironment []string `yaml:"only_environment" json:"only_environment,omitempty"`
 	// Config is the only configuration file or directory in the arguments of the process. Several are separated by a comma and a blank.
 	Config string `yaml:"config" json:"config,omitempty"`
@@ -81,7 +81,9 @@ func (p *Process) Validate() error {
 		n, err := strconv.Atoi(p.OOMScoreAdjust)
 		r.that(err == nil && n >= -1000 && n <= 1000, "oom_score_adjust %q is not a number from -1000 to 1000", p.OOMScoreAdjust)
 	}
-	r.that(len(p.NoEnvironment) == 0 || len(p.OnlyEnvironment) == 0, "no_environment and only_environment are both set")
+	for _, v := range p.NoEnvironment {
+		r.that(!slices.Contains(p.OnlyEnvironment, v), "variable %s is in both no_environment and only_environment", v)
+	}
 	for _, v := range slices.Concat(p.NoEnvironment, p.OnlyEnvironment) {
 		r.that(variableName.MatchString(v), "variable %q is not a valid name", v)
 	}
@@ -110,46 +112,6 @@ func (p *Process) Verify(ctx context.Context, h host.Host, stage control.Stage) 
 	p.verifyMemory(o, h, dir, proc)
 	p.verifyStart(o, dir, proc)
 	return o.out
-}
-
-// verifyFiles checks the variables that the files of an image give the process.
-func (p *Process) verifyFiles(h host.Host) []control.Observation {
-	if len(p.NoEnvironment) == 0 && len(p.OnlyEnvironment) == 0 || !atRest(h) {
-		return nil
-	}
-	o := onDisk(p.Key())
-	source, want := p.Unit+" environment", p.wantedEnvironment()
-	var variables map[string]string
-	unit, err := unitfile.Load(h, p.Unit)
-	if err == nil {
-		variables, err = unitfile.Environment(h, unit)
-	}
-	if err != nil {
-		o.unknown(source, want, err)
-		return o.out
-	}
-	var found []string
-	for _, name := range slices.Sorted(maps.Keys(variables)) {
-		if place := variables[name]; place != "" && p.forbidsVariable(name) {
-			found = append(found, name+" ("+place+")")
-		}
-	}
-	o.check(source, want, joined(found, "none"), len(found) == 0)
-	return o.out
-}
-
-func (p *Process) wantedEnvironment() string {
-	if len(p.OnlyEnvironment) > 0 {
-		return "only " + strings.Join(p.OnlyEnvironment, ", ")
-	}
-	return "none of " + strings.Join(p.NoEnvironment, ", ")
-}
-
-func (p *Process) forbidsVariable(name string) bool {
-	if len(p.OnlyEnvironment) > 0 {
-		return !slices.Contains(p.OnlyEnvironment, name)
-	}
-	return slices.Contains(p.NoEnvironment, name)
 }
 
 // mainProcess returns the main process of a unit. If it returns false, it has recorded an observation.

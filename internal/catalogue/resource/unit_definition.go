@@ -24,7 +24,7 @@ import (
 // replace the command or add a condition, and systemd then starts the units that require it as if it had done its work.
 type UnitDefinition struct {
 	Unit    string `yaml:"unit" json:"unit"`       // a service
-	Command string `yaml:"command" json:"command"` // the value of ExecStart=
+	Command string `yaml:"command" json:"command"` // the value of ExecStart=; a drop-in of the baseline may add arguments
 	// Files are the SHA-256 digests of the unit file and its drop-ins, by path. They are taken from the overlay when the baseline is compiled, with
 	// the drop-ins of other controls.
 	Files map[string]string `yaml:"files" json:"files,omitempty"`
@@ -66,7 +66,34 @@ func (u *UnitDefinition) Complete(files []overlay.Fragment) control.Resource {
 			complete.Files[f.Path] = digest.Bytes(f.Content)
 		}
 	}
+	planned := unitfile.Planned(files)
+	unit, err := unitfile.Load(planned, u.Unit)
+	if err != nil || unit.State != unitfile.Loaded {
+		return &complete // the bake reports an error; the unit file may come from a package
+	}
+	for _, p := range unit.DropIns { // also those for several units, such as service.d
+		if content, err := planned.ReadFile(p); err == nil {
+			if complete.Files == nil {
+				complete.Files = map[string]string{}
+			}
+			complete.Files[p] = digest.Bytes(content)
+		}
+	}
+	if command := commandInFiles(unit); strings.HasPrefix(command, u.Command+" ") && !strings.ContainsAny(command, `"'\%$;`) {
+		complete.Command = command
+	}
 	return &complete
+}
+
+// commandInFiles returns the value of ExecStart=, or several with semicolons between them.
+func commandInFiles(unit unitfile.Unit) string {
+	var commands []string
+	for _, s := range unit.Assignments("Service", "ExecStart") {
+		if s.Value != "" {
+			commands = append(commands, s.Value)
+		}
+	}
+	return strings.Join(commands, "; ")
 }
 
 func (u *UnitDefinition) Verify(ctx context.Context, h host.Host, stage control.Stage) []control.Observation {
@@ -85,13 +112,7 @@ func (u *UnitDefinition) Verify(ctx context.Context, h host.Host, stage control.
 	case unit.State != unitfile.Loaded:
 		o.check(u.Unit, u.Command, unitState(unit), false)
 	default:
-		var commands []string
-		for _, s := range unit.Assignments("Service", "ExecStart") {
-			if s.Value != "" {
-				commands = append(commands, s.Value)
-			}
-		}
-		u.compare(o, u.Unit, unit.Fragment, unit.DropIns, strings.Join(commands, "; "))
+		u.compare(o, u.Unit, unit.Fragment, unit.DropIns, commandInFiles(unit))
 		// Without a default target nothing starts, which the kind units reports.
 		if target, err := unitfile.Load(h, "default.target"); u.Started && (err != nil || target.State == unitfile.Loaded) {
 			out = append(out, startsAtBoot(u.Key(), h, u.Unit)...)

@@ -4,11 +4,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/unitfile"
 )
 
@@ -84,27 +82,4 @@ func busEntries(setting, property string) ([]string, error) {
 		}
 	}
 	return out, nil
-}
-
-var (
-	specifier = regexp.MustCompile(`%[A-Za-z]`)
-	// structured are settings that D-Bus shows in a form of its own.
-	structured = regexp.MustCompile(`^(Condition.*|Assert.*|Bind(ReadOnly)?Paths|TemporaryFileSystem|SetCredential(Encrypted)?|ImportCredential|DeviceAllow|(Startup)?Allowed(CPUs|MemoryNodes)|CPUAffinity|NUMAMask|` +
-		`(Success|RestartPrevent|RestartForce)ExitStatus|LogExtraFields|LogFilterPatterns|IO(Read|Write|Device).*|SocketBind.*|OpenFile|(Mount|Extension)Images|RootImageOptions|RootHash|StandardInput(Text|Data)|TimeoutSec|Listen.*)$`)
-)
-
-// Comparable returns an error for a setting that could never pass on a node, because what systemd shows there is no value of a unit file.
-func (u *UnitProperty) Comparable() error {
-	var r require
-	for setting, value := range u.Properties {
-		_, percent := strings.CutSuffix(value, "%")
-		r.that(!percent || !isSize(setting), "%s=%s: systemd shows a number on the node, not the percentage; write the number", setting, value)
-		quoted := strings.ReplaceAll(value, "%%", "")
-		output := strings.HasPrefix(setting, "Standard") && strings.Contains(value, ":")
-		r.that(!structured.MatchString(setting) && !specifier.MatchString(quoted) && !output, "%s=%s cannot be compared with what systemd shows on a node", setting, value)
-	}
-	if err := r.err(); err != nil {
-		return hints.With(err, fmt.Sprintf("for such a setting, write the whole drop-in with the kind file: /usr/lib/systemd/system/%s.d/60-%s.conf", u.Unit, u.Name))
-	}
-	return nil
 }

@@ -1,9 +1,8 @@
 package resource
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -19,6 +18,9 @@ func verifySettings(key control.Key, h host.Host, name, section string, settings
 	}
 	o := onDisk(key)
 	unit, err := unitfile.Load(h, name)
+	if err == nil && madeAtBoot(unit) {
+		return nil
+	}
 	for _, k := range slices.Sorted(maps.Keys(settings)) {
 		want := settings[k]
 		source := name + " " + k
@@ -28,15 +30,16 @@ func verifySettings(key control.Key, h host.Host, name, section string, settings
 		case unit.State != unitfile.Loaded:
 			o.check(source, want, unitState(unit), false)
 		default:
-			value, from := loadedValue(unit, section, k)
-			same := sameInFiles(unit, section, k, want, value)
-			if !same && from != "" {
-				value = fmt.Sprintf("%s (%s)", cmp.Or(value, "the default"), from)
-			}
-			o.check(source, want, value, same)
+			checkInFiles(o, source, unit, section, k, want)
 		}
 	}
 	return o.out
+}
+
+// madeAtBoot reports whether a unit that is not in an image may exist on the node: systemd makes mounts and swaps from fstab and from the kernel's
+// tables, and slices on demand.
+func madeAtBoot(u unitfile.Unit) bool {
+	return u.State == unitfile.NotFound && slices.Contains([]string{".mount", ".automount", ".swap", ".slice"}, path.Ext(u.ID))
 }
 
 // unitState describes a unit that is not loaded.
@@ -90,6 +93,9 @@ func severalValues(name string) bool {
 func sameInFiles(u unitfile.Unit, section, name, want, got string) bool {
 	if name == "SystemCallFilter" {
 		return filtersSystemCalls(u.Assignments(section, name), want)
+	}
+	if structuredList.MatchString(name) {
+		return inList(u, section, name, strings.TrimSpace(want))
 	}
 	if collects(name) {
 		return containsAll(entriesInFiles(u, section, name), settingEntries(name, want))

@@ -118,16 +118,39 @@ func TestUnitPropertySoftLimit(t *testing.T) {
 	}
 }
 
-// A control with these would never pass on a node.
-func TestUnitPropertyThatCannotBeCompared(t *testing.T) {
-	for setting, value := range map[string]string{"TasksMax": "50%", "MemoryMax": "80%", "ConditionPathExists": "/etc/x", "BindPaths": "/a:/b", "Environment": "NAME=%H", "StandardOutput": "append:/var/log/a"} {
-		if err := unitProperty(setting, value).Comparable(); err == nil || !strings.Contains(err.Error(), setting) {
-			t.Errorf("%s=%s: %v", setting, value, err)
+// systemd shows these in a form that no unit file has.
+func TestUnitPropertyLooksUpOpaqueSettingsInTheLoadedFiles(t *testing.T) {
+	const ours, later = unitDir + "vault.service.d/50-x.conf", "/run/systemd/system/vault.service.d/override.conf"
+	for _, c := range []struct{ name, want, harmless, undoing string }{
+		{"TasksMax", "50%", "MemoryMax=1G", "TasksMax=60%"},
+		{"ConditionPathExists", "/etc/x", "ConditionPathExists=/etc/y", "ConditionHost="},
+		{"BindReadOnlyPaths", "/a:/b", "BindReadOnlyPaths=/c", "BindPaths="},
+		{"DeviceAllow", "", "DeviceAllow=", "DeviceAllow=/dev/a"},
+		{"Environment", "NAME=%H", "Environment=A=1", "Environment=NAME=a"},
+		{"StandardOutput", "append:/var/log/a", "StandardError=null", "StandardOutput=null"},
+		{"TimeoutSec", "90", "TimeoutSec=1min 30s", "TimeoutSec=5"},
+	} {
+		node := func(dropIns, override string) *hosttest.Host {
+			return hosttest.New().SetMounts().File(unitDir+"vault.service", "[Service]\n").File(ours, "[Service]\n"+c.name+"="+c.want+"\n").File(later, "[Service]\n"+override+"\n").
+				SetUnit(host.Unit{Name: "vault.service", Properties: map[string]string{"FragmentPath": unitDir + "vault.service", "DropInPaths": dropIns}})
 		}
+		p := unitProperty(c.name, c.want)
+		expect(t, p, node(ours+" "+later, c.harmless), control.Pass, c.name)
+		expect(t, p, node(ours+" "+later, c.undoing), control.Fail, c.name)
+		expect(t, p, node("", ""), control.Fail, c.name) // systemd has not loaded the drop-in
+		expect(t, p, node(ours, "").FailFile(ours, errDenied), control.Unknown, "permission denied")
+		expect(t, p, node(ours, "").FailFact("Unit", errDenied), control.Unknown, "permission denied")
+		expect(t, p, node(ours, "").SetNoUnit("vault.service"), control.Fail, "unit not-found")
 	}
-	for setting, value := range map[string]string{"TasksMax": "50", "CPUQuota": "50%", "Environment": "A=100%%", "StandardOutput": "journal"} {
-		if err := unitProperty(setting, value).Comparable(); err != nil {
-			t.Error(err)
+}
+
+func TestMountsOfFstabAreLeftToTheGate(t *testing.T) {
+	for _, r := range []control.Resource{
+		&resource.UnitState{Name: "srv.mount", State: "active"},
+		&resource.UnitProperty{Unit: "srv.mount", Name: "x", Section: "Mount", Properties: map[string]string{"LazyUnmount": "yes"}},
+	} {
+		if obs := r.Verify(t.Context(), hosttest.New().AtRest(), control.StageImage); len(obs) != 0 {
+			t.Errorf("%s: %+v", r.Key(), obs)
 		}
 	}
 }
@@ -209,9 +232,9 @@ func TestProcessOnlyEnvironment(t *testing.T) {
 	p := &resource.Process{Unit: "vault.service", Name: "x", OnlyEnvironment: []string{"PATH", "LANG"}}
 	expectAt(t, p, imageWith("Environment=LANG=C", ""), control.StageImage, control.Pass, "got none")
 	expectAt(t, p, imageWith("", "Environment=VAULT_SEAL_TYPE=awskms BAO_UI=1"), control.StageImage, control.Fail, "got BAO_UI (")
-	both := &resource.Process{Unit: "vault.service", Name: "x", OnlyEnvironment: []string{"PATH"}, NoEnvironment: []string{"LANG"}}
+	both := &resource.Process{Unit: "vault.service", Name: "x", OnlyEnvironment: []string{"PATH"}, NoEnvironment: []string{"PATH"}}
 	if both.Validate() == nil {
-		t.Error("both lists are accepted")
+		t.Error("a variable in both lists is accepted")
 	}
 }
 

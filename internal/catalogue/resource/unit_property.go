@@ -14,7 +14,8 @@ import (
 )
 
 // UnitProperty contains settings of one section of a unit. It is rendered as a drop-in, and verified against the properties that systemd
-// has loaded, so that another drop-in that overrides it is found.
+// has loaded, so that another drop-in that overrides it is found. Settings that systemd shows in another form, such as percentages,
+// conditions and bind mounts, are looked up in the files that it has loaded.
 type UnitProperty struct {
 	Unit       string            `yaml:"unit" json:"unit"`             // unit name, such as "vault.service"
 	Name       string            `yaml:"name" json:"name"`             // of the drop-in, such as "sandbox"
@@ -62,6 +63,10 @@ func (u *UnitProperty) Verify(ctx context.Context, h host.Host, stage control.St
 	unit, err := host.PartOfUnit(ctx, h, u.Unit, u.busProperties()...)
 	for _, k := range slices.Sorted(maps.Keys(u.Properties)) {
 		want := u.Properties[k]
+		if opaque(k, want) {
+			verifyOpaque(ctx, o, h, u.Unit, u.Section, k, want)
+			continue
+		}
 		property, value := busProperty(k, want)
 		source := "org.freedesktop.systemd1 " + u.Unit + " " + property
 		if err != nil {
@@ -94,6 +99,9 @@ func (u *UnitProperty) Verify(ctx context.Context, h host.Host, stage control.St
 func (u *UnitProperty) busProperties() []host.Property {
 	var out []host.Property
 	for setting, want := range u.Properties {
+		if opaque(setting, want) {
+			continue
+		}
 		property, value := busProperty(setting, want)
 		out = append(out, host.Property{Interface: u.Section, Name: property})
 		if hasSoftLimit(setting, value) {

@@ -83,6 +83,9 @@ func (u *UnitState) verifyFiles(h host.Host) []control.Observation {
 		o.unknown(u.Name, want, err)
 		return o.out
 	}
+	if u.State == "active" && madeAtBoot(unit) {
+		return nil
+	}
 	got := unitState(unit)
 	if unit.State == unitfile.Loaded {
 		got += " from " + unit.Fragment

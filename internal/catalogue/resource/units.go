@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,7 +20,8 @@ import (
 // Units is the complete list of services, sockets, timers, paths, automounts and scopes that may be active on the host, or in any other
 // state except inactive. Mounts and swap have kinds of their own. A baseline can contain only one.
 type Units struct {
-	// Allow lists names of units, and templates ("systemd-fsck@.service"), which allow all instances.
+	// Allow lists names of units, and templates ("systemd-fsck@.service"), which allow all instances. Services of the baseline that run once
+	// and then are inactive (Type=oneshot) are added.
 	Allow []string `yaml:"allow" json:"allow"`
 }
 
@@ -40,6 +42,25 @@ func (u *Units) Validate() error {
 }
 
 func (u *Units) Render(control.Profile) ([]overlay.Fragment, error) { return nil, nil }
+
+// Complete implements control.Completer. A service with conditions is left to the gate, as in verifyFiles.
+func (u *Units) Complete(files []overlay.Fragment) control.Resource {
+	complete := Units{Allow: slices.Clone(u.Allow)}
+	planned, allowed := unitfile.Planned(files), u.allowed()
+	for _, f := range files {
+		dir, name := path.Split(f.Path)
+		if !f.Mode.IsRegular() || !slices.Contains(unitfile.SearchPath, path.Clean(dir)) || !actorName.MatchString(name) || allowed(name) {
+			continue
+		}
+		unit, err := unitfile.Load(planned, name)
+		kind, _ := loadedValue(unit, "Service", "Type")
+		remains, _ := loadedValue(unit, "Service", "RemainAfterExit")
+		if err == nil && kind == "oneshot" && boolean(remains) != "yes" && !unit.Conditional(planned) {
+			complete.Allow = append(complete.Allow, name)
+		}
+	}
+	return &complete
+}
 
 func (u *Units) Verify(ctx context.Context, h host.Host, stage control.Stage) []control.Observation {
 	if !stage.Runs() {

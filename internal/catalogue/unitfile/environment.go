@@ -61,5 +61,5 @@ func Configuration(h host.Host, name string, dirs ...string) ([]Setting, error) 
 	if err != nil {
 		return nil, err
 	}
-	return readSettings(h, append(files, dropIns...))
+	return ReadSettings(h, append(files, dropIns...))
 }

@@ -69,7 +69,7 @@ func Load(h host.Host, name string) (Unit, error) {
 	if u.DropIns, err = filesByName(h, index.directories(names, ".d"), ".conf"); err != nil {
 		return u, err
 	}
-	if u.Settings, err = readSettings(h, slices.Concat([]string{fragment}, u.DropIns)); err != nil {
+	if u.Settings, err = ReadSettings(h, slices.Concat([]string{fragment}, u.DropIns)); err != nil {
 		return u, err
 	}
 	if u.Wants, err = index.linked(h, names, ".wants"); err != nil {
@@ -82,8 +82,8 @@ func Load(h host.Host, name string) (Unit, error) {
 	return u, err
 }
 
-// readSettings returns the settings of several files. Masked drop-ins, which systemd lists with the others, have none.
-func readSettings(h host.Host, files []string) ([]Setting, error) {
+// ReadSettings returns the settings of several files. Masked drop-ins, which systemd lists with the others, have none.
+func ReadSettings(h host.Host, files []string) ([]Setting, error) {
 	var out []Setting
 	for _, p := range files {
 		if masked, err := null(h, p); err != nil {

@@ -16,7 +16,7 @@ type Compiled struct {
 	Digest        string // of the baseline
 	Overlay       *overlay.Tree
 	OverlayDigest string
-	Notices       []string // of the site controls
+	Notices       []string // of the site controls and waivers
 }
 
 // Defaults fills in what a template may leave out.
@@ -47,12 +47,12 @@ func (c *Hardening) Compile(load func() (*baseline.Catalogue, error), layout, di
 		wrong.Add("profile", "%q does not match the block %s: use %q, or remove the profile", c.Profile, product.ID, product.ID+"/"+platform)
 		choice.Profile = product.ID + "/" + platform
 	}
-	compiled, catalogue, err := choice.Compile(catalogue)
+	compiled, _, err := choice.Compile(catalogue)
 	if err != nil {
 		wrong.Append(packer.Split(err)...)
 		return Compiled{}
 	}
-	s := Compiled{Profile: compiled.Profile, Notices: catalogue.Notices()}
+	s := Compiled{Profile: compiled.Profile, Notices: compiled.Notices}
 	if s.Digest, err = compiled.Digest(); err != nil {
 		wrong.Add("catalogue", "%w", err)
 		return Compiled{}
