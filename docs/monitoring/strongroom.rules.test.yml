@@ -288,14 +288,38 @@ tests:
       - {series: 'hostcheck_filesystem_avail_bytes{instance="n3", partition="data"}', values: '200x60'}
       - {series: 'hostcheck_database_size_bytes{instance="n3"}', values: '10x60'}
     alert_rule_test:
-      - {alertname: StrongroomNoRoomToRestore, eval_time: 20m}
-      - alertname: StrongroomNoRoomToRestore
+      - {alertname: StrongroomRestoreNeedsRoom, eval_time: 20m}
+      - alertname: StrongroomRestoreNeedsRoom
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, partition: data}
             exp_annotations:
               summary: "The data partition of n1 has too little room for a restore"
-              description: "A restore, which is also how the database is compacted, needs up to twice the size of the database in free space. Enlarge the disks: docs/disks.md."
+              description: "A restore, which is also how the database is compacted, needs free space for the snapshot and for a second database. Enlarge the disks: docs/disks.md."
+
+  # The newest backup of the cluster eu, which n2 has taken, is too large for n1 alone. n3 knows a larger one of the past, and n4 is in another cluster.
+  - interval: 1m
+    input_series:
+      - {series: 'hostcheck_node_info{instance="n1", cluster="eu"}', values: '1x60'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n1", partition="data"}', values: '399x60'}
+      - {series: 'hostcheck_node_info{instance="n2", cluster="eu"}', values: '1x60'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n2", partition="data"}', values: '400x60'}
+      - {series: 'hostcheck_node_info{instance="n3", cluster="eu"}', values: '1x60'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n3", partition="data"}', values: '400x60'}
+      - {series: 'hostcheck_node_info{instance="n4", cluster="us"}', values: '1x60'}
+      - {series: 'hostcheck_filesystem_avail_bytes{instance="n4", partition="data"}', values: '399x60'}
+      - {series: 'hostcheck_snapshot_active{instance="n2"}', values: '1x60'}
+      - {series: 'hostcheck_snapshot_size_bytes{instance="n2", sink="s3"}', values: '100x60'}
+      - {series: 'hostcheck_snapshot_active{instance="n3"}', values: '0x60'}
+      - {series: 'hostcheck_snapshot_size_bytes{instance="n3", sink="s3"}', values: '900x60'}
+    alert_rule_test:
+      - alertname: StrongroomRestoreNeedsRoom
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1, partition: data}
+            exp_annotations:
+              summary: "The data partition of n1 has too little room for a restore"
+              description: "A restore, which is also how the database is compacted, needs free space for the snapshot and for a second database. Enlarge the disks: docs/disks.md."
 
   # A partition with a tenth less a byte, and one with a tenth.
   - interval: 1m

@@ -96,14 +96,19 @@ groups:
         annotations:
           summary: "The data partition of {{ $labels.instance }} will be full within four days"
           description: "The forecast is based on the last six hours. Find what writes so much, such as leases that never expire, or enlarge the disks: docs/disks.md."
-      - alert: StrongroomNoRoomToRestore
-        # The server stores the uploaded snapshot and builds a new database from it before it deletes the old database.
-        expr: hostcheck_filesystem_avail_bytes{partition="data"} < ignoring (partition) group_left () 2 * hostcheck_database_size_bytes
+      - alert: StrongroomRestoreNeedsRoom
+        # The server stores the uploaded snapshot and builds a new database from it before it deletes the old database. Only the node
+        # that took a backup knows its size; the size of the database also works for clusters without backups.
+        expr: >
+          hostcheck_filesystem_avail_bytes{partition="data"} < on (instance) group_left () 2 * hostcheck_database_size_bytes
+          or hostcheck_filesystem_avail_bytes{partition="data"} < on (instance) group_left ()
+          4 * max by (instance) (hostcheck_node_info * on (cluster) group_left ()
+          max by (cluster) (hostcheck_snapshot_size_bytes * on (instance) group_left (cluster) hostcheck_node_info * on (instance) group_left () (hostcheck_snapshot_active == 1)))
         for: 30m
         labels: {severity: warning}
         annotations:
           summary: "The data partition of {{ $labels.instance }} has too little room for a restore"
-          description: "A restore, which is also how the database is compacted, needs up to twice the size of the database in free space. Enlarge the disks: docs/disks.md."
+          description: "A restore, which is also how the database is compacted, needs free space for the snapshot and for a second database. Enlarge the disks: docs/disks.md."
       - alert: StrongroomVarPartitionFull
         expr: hostcheck_filesystem_avail_bytes{partition="var"} / hostcheck_filesystem_size_bytes < 0.1
         for: 5m

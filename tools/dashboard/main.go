@@ -117,7 +117,7 @@ func build() (dashboard.Dashboard, error) {
 	d = d.WithRow(dashboard.NewRowBuilder("Disks")).
 		WithPanel(lines("Partitions", "Share of the file system that is used, for the ten fullest partitions.", 12, "percentunit",
 			query(`topk(10, `+here(`(1 - hostcheck_filesystem_avail_bytes{job="$job"} / hostcheck_filesystem_size_bytes{job="$job"})`)+`)`, "{{instance}} {{partition}}")).Max(1)).
-		WithPanel(lines("Database", "Size of the server's database, top five nodes. A restore needs up to twice as much free space.", 12, "bytes",
+		WithPanel(lines("Database", "Size of the server's database, top five nodes. Keep twice as much space free for a restore.", 12, "bytes",
 			query(`topk(5, `+here(`hostcheck_database_size_bytes{job="$job"}`)+`)`, "{{instance}}")))
 
 	d = d.WithRow(dashboard.NewRowBuilder("Expiry")).
