@@ -43,8 +43,9 @@ func RenderKickstart(c Config, digest string) []byte {
 	line("part /boot --fstype=xfs --size=1024 --ondisk=%s", disk)
 	line("part / --fstype=xfs --size=8192 --ondisk=%s", disk)
 	const confined = "--fsoptions=defaults,nosuid,nodev,noexec"
+	// Anaconda orders the partitions that grow by their --size, the largest first. The data has to be last, to be enlarged with the disk.
 	line("part %s --fstype=xfs --size=1024 --maxsize=8192 --grow %s --ondisk=%s", c.Audit, confined, disk)
-	line("part %s --fstype=xfs --size=1024 --grow %s --ondisk=%s", c.Data, confined, disk)
+	line("part %s --fstype=xfs --size=1023 --grow %s --ondisk=%s", c.Data, confined, disk)
 	line("reboot")
 	line("")
 	line("%%packages --exclude-weakdeps --excludedocs --inst-langs=en")

@@ -3,6 +3,7 @@ package metal
 import (
 	_ "embed" // the options
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -46,5 +47,26 @@ func TestKickstartOptionsExist(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+// Of two partitions that grow, Anaconda places the one with the larger --size first, and with equal sizes the one without --maxsize. Only the last
+// partition can be enlarged with the disk.
+func TestKickstartPutsTheDataLast(t *testing.T) {
+	c := config(t, "rhel/9")
+	lines, _ := kickstartLines(string(render(c, someDigest)))
+	growing := map[string]int{}
+	for _, l := range lines {
+		if l.words[0] != "part" || !slices.Contains(l.words, "--grow") {
+			continue
+		}
+		for _, word := range l.words {
+			if size, ok := strings.CutPrefix(word, "--size="); ok {
+				growing[l.words[1]], _ = strconv.Atoi(size)
+			}
+		}
+	}
+	if len(growing) != 2 || growing[c.Data] == 0 || growing[c.Data] >= growing[c.Audit] {
+		t.Errorf("the partitions that grow have the sizes %v; %s must have the smallest", growing, c.Data)
 	}
 }
