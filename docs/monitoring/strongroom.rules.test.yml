@@ -56,7 +56,7 @@ tests:
           - exp_labels: {severity: warning, instance: n3, check: memory-swap-off}
             exp_annotations:
               summary: memory-swap-off has drifted on n3
-              description: "It passed and then did not. Nobody can log in to a sealed node: find out what changed it before the node is replaced."
+              description: "It passed and then did not. Nobody can log in to an immutable node: find out what changed it before the node is replaced."
       - {alertname: StrongroomDrift, eval_time: 40m}
       - {alertname: StrongroomMixedBaselines, eval_time: 3h}
       - alertname: StrongroomMixedBaselines
@@ -141,7 +141,7 @@ tests:
         eval_time: 2m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, check: ssh-absent}
-            exp_annotations: {summary: "The waiver for ssh-absent ends within two weeks, or has ended", description: "From then on the control fails. A waiver is part of the image: bake another one."}
+            exp_annotations: {summary: "The waiver for ssh-absent ends within two weeks, or has ended", description: "From then on the control fails and no new node can join. Members keep serving. A waiver is part of the image: bake another one."}
       - {alertname: StrongroomCertificateEnds, eval_time: 1m}
       - alertname: StrongroomCertificateEnds
         eval_time: 2m

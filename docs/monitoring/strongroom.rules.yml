@@ -35,7 +35,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.check }} has drifted on {{ $labels.instance }}"
-          description: "It passed and then did not. Nobody can log in to a sealed node: find out what changed it before the node is replaced."
+          description: "It passed and then did not. Nobody can log in to an immutable node: find out what changed it before the node is replaced."
       - alert: StrongroomJoinStuck
         expr: hostcheck_join_state{hostcheck_join_state="ready"} == 0 and on (instance) time() - hostcheck_join_since_timestamp_seconds > 600
         for: 1m
@@ -62,7 +62,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The waiver for {{ $labels.check }} ends within two weeks, or has ended"
-          description: "From then on the control fails. A waiver is part of the image: bake another one."
+          description: "From then on the control fails and no new node can join. Members keep serving. A waiver is part of the image: bake another one."
       - alert: StrongroomCertificateEnds
         expr: hostcheck_tls_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
