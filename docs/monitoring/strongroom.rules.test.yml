@@ -202,7 +202,7 @@ tests:
           - exp_labels: {severity: critical, cluster: eu, sink: "s3:a"}
             exp_annotations:
               summary: "The newest backup of the cluster eu in s3:a is older than a day"
-              description: "No archive has been read back whole since. hostcheck_snapshot_failed and hostcheck_snapshot_run_failed say where it ends, the journal of hostcheck-snapshot.service why."
+              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed."
       - {alertname: StrongroomSnapshotNone, eval_time: 1h}
       - alertname: StrongroomSnapshotNone
         eval_time: 4h
@@ -219,6 +219,80 @@ tests:
             exp_annotations:
               summary: "The last rehearsal of a restore of eu from s3:b has failed"
               description: "The backup may be worth nothing. The word beside the archive (ARCHIVE.restored.json) has the reason."
+
+  # No date in the future silences the alert: neither that of the active node (s3:a), nor that of a former one (s3:b, s3:c), not even once it has
+  # arrived (s3:d). Nor does it raise the alert for a sink with a recent backup (s3:e).
+  - interval: 5m
+    input_series:
+      - {series: 'hostcheck_node_info{instance="n1", cluster="eu"}', values: '1x360'}
+      - {series: 'hostcheck_node_info{instance="n2", cluster="eu"}', values: '1x360'}
+      - {series: 'hostcheck_snapshot_active{instance="n1"}', values: '1x360'}
+      - {series: 'hostcheck_snapshot_active{instance="n2"}', values: '0x360'}
+      - {series: 'hostcheck_snapshot_verified_timestamp_seconds{instance="n1", sink="s3:a"}', values: '31536000x360'}
+      - {series: 'hostcheck_snapshot_verified_timestamp_seconds{instance="n1", sink="s3:b"}', values: '60x360'}
+      - {series: 'hostcheck_snapshot_verified_timestamp_seconds{instance="n2", sink="s3:b"}', values: '31536000x360'}
+      - {series: 'hostcheck_snapshot_verified_timestamp_seconds{instance="n2", sink="s3:c"}', values: '31536000x360'}
+      - {series: 'hostcheck_snapshot_verified_timestamp_seconds{instance="n1", sink="s3:d"}', values: '60x360'}
+      - {series: 'hostcheck_snapshot_verified_timestamp_seconds{instance="n2", sink="s3:d"}', values: '80000x360'}
+      - {series: 'hostcheck_snapshot_verified_timestamp_seconds{instance="n1", sink="s3:e"}', values: '0+300x360'}
+      - {series: 'hostcheck_snapshot_verified_timestamp_seconds{instance="n2", sink="s3:e"}', values: '31536000x360'}
+    alert_rule_test:
+      - alertname: StrongroomSnapshotOld
+        eval_time: 26h
+        exp_alerts:
+          - exp_labels: {severity: critical, cluster: eu, sink: "s3:a"}
+            exp_annotations:
+              summary: "The newest backup of the cluster eu in s3:a is older than a day"
+              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed."
+          - exp_labels: {severity: critical, cluster: eu, sink: "s3:b"}
+            exp_annotations:
+              summary: "The newest backup of the cluster eu in s3:b is older than a day"
+              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed."
+          - exp_labels: {severity: critical, cluster: eu, sink: "s3:c"}
+            exp_annotations:
+              summary: "The newest backup of the cluster eu in s3:c is older than a day"
+              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed."
+          - exp_labels: {severity: critical, cluster: eu, sink: "s3:d"}
+            exp_annotations:
+              summary: "The newest backup of the cluster eu in s3:d is older than a day"
+              description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed."
+
+  # The active node n1 fails for one sink and finds another cluster's archives in it. What the former active node n2 knew does not count. The runs
+  # of n3 fail before they reach a sink.
+  - interval: 5m
+    input_series:
+      - {series: 'hostcheck_node_info{instance="n1", cluster="eu"}', values: '1x40'}
+      - {series: 'hostcheck_node_info{instance="n2", cluster="eu"}', values: '1x40'}
+      - {series: 'hostcheck_snapshot_active{instance="n1"}', values: '1x40'}
+      - {series: 'hostcheck_snapshot_active{instance="n2"}', values: '0x40'}
+      - {series: 'hostcheck_snapshot_failed{instance="n1", sink="s3:a"}', values: '1x40'}
+      - {series: 'hostcheck_snapshot_failed{instance="n1", sink="s3:b"}', values: '0x40'}
+      - {series: 'hostcheck_snapshot_failed{instance="n2", sink="s3:b"}', values: '1x40'}
+      - {series: 'hostcheck_snapshot_run_failed{instance="n3"}', values: '1x40'}
+      - {series: 'hostcheck_snapshot_ignored_archives{instance="n1", sink="s3:a", reason="other_cluster"}', values: '7x40'}
+      - {series: 'hostcheck_snapshot_ignored_archives{instance="n1", sink="s3:a", reason="wrong_date"}', values: '0x40'}
+      - {series: 'hostcheck_snapshot_ignored_archives{instance="n2", sink="s3:a", reason="wrong_date"}', values: '1x40'}
+    alert_rule_test:
+      - {alertname: StrongroomSnapshotFailing, eval_time: 1h}
+      - alertname: StrongroomSnapshotFailing
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1, sink: "s3:a"}
+            exp_annotations:
+              summary: "The backups of n1 have been failing for two hours"
+              description: "The runs of hostcheck-snapshot.service fail, and its journal says why. A clock that is wrong by more than the life of a certificate also causes this."
+          - exp_labels: {severity: warning, instance: n3}
+            exp_annotations:
+              summary: "The backups of n3 have been failing for two hours"
+              description: "The runs of hostcheck-snapshot.service fail, and its journal says why. A clock that is wrong by more than the life of a certificate also causes this."
+      - {alertname: StrongroomSnapshotIgnored, eval_time: 30m}
+      - alertname: StrongroomSnapshotIgnored
+        eval_time: 2h
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: eu, sink: "s3:a", reason: other_cluster}
+            exp_annotations:
+              summary: "s3:a contains 7 archives named eu that are left alone: other_cluster"
+              description: "They are neither counted as backups nor deleted. The journal of hostcheck-snapshot.service names them, and docs/backup.md says what to do."
 
   # n1 has a byte less than a tenth, until its disk is enlarged; n2 has a tenth, and a full audit partition.
   - interval: 1m

@@ -190,13 +190,22 @@ groups:
           summary: "The cluster {{ $labels.cluster }} survives no further failure"
           description: "Autopilot's failure tolerance has been 0 for ten minutes. Replace nothing before it is 1 again."
       - alert: StrongroomSnapshotOld
-        # A node that does not lead any more shows what it knew when it did: the newest counts.
-        expr: time() - max by (cluster, sink) (hostcheck_snapshot_verified_timestamp_seconds * on (instance) group_left (cluster) hostcheck_node_info) > 86400
+        # The active node has listed the sink, so its answer comes first; a former one shows what it knew when it was active. A date in the future
+        # counts as 0, because it would otherwise silence this alert until it arrives.
+        expr: >-
+          time() - (
+            max by (cluster, sink) (
+              hostcheck_snapshot_verified_timestamp_seconds * (hostcheck_snapshot_verified_timestamp_seconds < bool time() + 600)
+              * on (instance) group_left (cluster) hostcheck_node_info and on (instance) hostcheck_snapshot_active == 1)
+            or max by (cluster, sink) (
+              hostcheck_snapshot_verified_timestamp_seconds * (hostcheck_snapshot_verified_timestamp_seconds < bool time() + 600)
+              * on (instance) group_left (cluster) hostcheck_node_info)
+          ) > 86400
         for: 10m
         labels: {severity: critical}
         annotations:
           summary: "The newest backup of the cluster {{ $labels.cluster }} in {{ $labels.sink }} is older than a day"
-          description: "No archive has been read back whole since. hostcheck_snapshot_failed and hostcheck_snapshot_run_failed say where it ends, the journal of hostcheck-snapshot.service why."
+          description: "No archive has been verified since, or the active node's clock is ahead. The journal of hostcheck-snapshot.service says why a backup has failed."
       - alert: StrongroomSnapshotNone
         expr: hostcheck_snapshot_active == 1 unless on (instance) hostcheck_snapshot_verified_timestamp_seconds
         for: 2h
@@ -204,6 +213,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} leads its cluster, and there is no backup of it"
           description: "No sink of its node.hcl holds an archive that counts. The journal of hostcheck-snapshot.service says why."
+      - alert: StrongroomSnapshotFailing
+        # This needs no date, and also covers a sink that has never had a backup.
+        expr: hostcheck_snapshot_run_failed == 1 or (hostcheck_snapshot_failed == 1 and on (instance) hostcheck_snapshot_active == 1)
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: "The backups of {{ $labels.instance }} have been failing for two hours"
+          description: "The runs of hostcheck-snapshot.service fail, and its journal says why. A clock that is wrong by more than the life of a certificate also causes this."
+      - alert: StrongroomSnapshotIgnored
+        expr: max by (cluster, sink, reason) (hostcheck_snapshot_ignored_archives * on (instance) group_left (cluster) hostcheck_node_info and on (instance) hostcheck_snapshot_active == 1) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.sink }} contains {{ $value }} archives named {{ $labels.cluster }} that are left alone: {{ $labels.reason }}"
+          description: "They are neither counted as backups nor deleted. The journal of hostcheck-snapshot.service names them, and docs/backup.md says what to do."
       - alert: StrongroomRestoreFailed
         expr: max by (cluster, sink) (hostcheck_snapshot_restore_failed * on (instance) group_left (cluster) hostcheck_node_info * on (instance) group_left () (hostcheck_snapshot_active == 1)) == 1
         for: 10m

@@ -11,7 +11,8 @@ import (
 func everySnapshot() telemetry.Snapshots {
 	at := time.UnixMilli(1_700_000_000_500)
 	return telemetry.Snapshots{At: at, Active: true, Seconds: 1.5, Sinks: []telemetry.SnapshotsOf{{
-		Sink: "s3:backup/vault/", Archive: "prod.1.snap.age", Seal: "transit", KeyID: "unseal/1", Taken: at, Verified: at, Bytes: 7, Restored: at, RestoreFailed: true}}}
+		Sink: "s3:backup/vault/", Archive: "prod.1.snap.age", Seal: "transit", KeyID: "unseal/1", Taken: at, Verified: at, Bytes: 7, Restored: at, RestoreFailed: true,
+		Ignored: map[string]int{"other_cluster": 7, "unverified": 0, "wrong_date": 1}}}}
 }
 
 // What was never taken has no age: an alarm on absence says so, and not one on 1970.
