@@ -75,7 +75,7 @@ func Parse(name string, src []byte, image Image) (*Config, error) {
 			"the file is %d bytes, the maximum is %d", len(src), maxConfigSize)
 		return nil, errs
 	}
-	src, err := text.UTF8(src)
+	src, err := text.UTF8(withPlainComments(src))
 	if err != nil {
 		errs.addText(name, err)
 		return nil, errs

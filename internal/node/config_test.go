@@ -36,6 +36,15 @@ firewall {
 
 var image = node.Image{Server: "vault", ClusterPort: 8201}
 
+// The first release did not look at the bytes of a comment.
+func TestCommentsMayBeInALegacyCodePage(t *testing.T) {
+	for _, comment := range []string{"# Z\xfcrich\r\n", "// Z\xfcrich\n", "/* Z\xfcrich */\n"} {
+		if _, err := node.Parse("node.hcl", []byte(comment+good), node.Image{Server: "vault", ClusterPort: 8201}); err != nil {
+			t.Errorf("%q: %v", comment, err)
+		}
+	}
+}
+
 func TestParse(t *testing.T) {
 	got, err := node.Parse("node.hcl", []byte(good), image)
 	if err != nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/pem"
 	"errors"
-	"fmt"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
@@ -82,12 +81,10 @@ func onlyPrivateKey(b []byte) ([]byte, error) {
 	var key []byte
 	for _, block := range blocks {
 		switch {
-		case !strings.HasSuffix(block.Type, "PRIVATE KEY"):
+		case !strings.HasSuffix(block.Type, "PRIVATE KEY"), key != nil: // the server uses the first key too
 		case block.Type == "ENCRYPTED PRIVATE KEY" || block.Headers["DEK-Info"] != "":
 			return nil, hints.With(errors.New("the key is encrypted with a passphrase"),
 				"decrypt it with openssl pkey; to protect it in transit, encrypt the credential (systemd-creds encrypt)")
-		case key != nil:
-			return nil, hints.With(fmt.Errorf("line %d: a second private key", block.Line), "keep the one of the certificate")
 		default:
 			key = pem.EncodeToMemory(&block.Block)
 		}

@@ -44,7 +44,9 @@ func TestMaterialOfTools(t *testing.T) {
 		"CA certificate cut off":    {both[:len(both)-200], key, "invalid credential strongroom.tls.ca: line"},
 		"CA without its first line": {string(ca.PEM) + string(next.PEM[28:]), key, "invalid credential strongroom.tls.ca: line"},
 		"key with a passphrase":     {both, "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n", "invalid credential strongroom.tls.key: the key is encrypted with a passphrase"},
-		"two keys":                  {both, key + key, "a second private key"},
+		"two keys":                  {both, key + string(next.Credentials("", "b.example").Key.Reveal()), ""},
+		"legacy code page":          {"# Z\xfcrich\n" + both, "friendlyName: Z\xfcrich\n" + key, ""},
+		"commented out":             {"# " + strings.ReplaceAll(string(good.Cert), "\n", "\n# ") + "\n" + both, "#" + strings.ReplaceAll(key, "\n", "\n#") + "\n" + key, ""},
 		"key that is none":          {both, "PLANTED", "invalid credential strongroom.tls.key: no private key in PEM found"},
 	} {
 		saved := good

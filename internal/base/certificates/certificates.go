@@ -88,14 +88,11 @@ func Blocks(b []byte) ([]Block, error) {
 	if len(b) > MaxFile {
 		return nil, fmt.Errorf("the file is %d bytes, the maximum is %d", len(b), MaxFile)
 	}
-	content, err := text.UTF8(b)
-	if err != nil {
-		if bytes.Contains(b, []byte("-----BEGIN ")) {
-			return nil, err
-		}
+	if content, err := text.UTF8(b); err == nil {
+		b = content
+	} else if !bytes.Contains(b, []byte("-----BEGIN ")) { // text around the blocks may be in any encoding
 		return nil, nil // binary: the caller knows other formats
 	}
-	b = content
 	var blocks []Block
 	line, counted := 1, 0
 	lineOf := func(at int) int {
@@ -109,6 +106,10 @@ func Blocks(b []byte) ([]Block, error) {
 			return blocks, nil
 		}
 		offset := len(b) - len(rest)
+		if inProse(b, offset+found[0], offset+found[1]) {
+			rest = rest[found[1]:]
+			continue
+		}
 		begin := lineOf(offset + found[0])
 		label, ok := strings.CutPrefix(string(rest[found[0]:found[1]]), "-----BEGIN ")
 		label, complete := strings.CutSuffix(label, "-----")
@@ -131,6 +132,17 @@ func Blocks(b []byte) ([]Block, error) {
 		blocks = append(blocks, Block{*block, begin})
 		rest = rest[next[0]+len(end):]
 	}
+}
+
+// inProse reports whether a match of marker belongs to the text around the blocks: to a sentence, or to a block that is commented out with #.
+func inProse(b []byte, from, to int) bool {
+	const longestLine = 200 // bounds the search in a file without line breaks
+	found, before := b[from:to], b[max(0, from-longestLine):from]
+	before = bytes.TrimSpace(before[bytes.LastIndexByte(before, '\n')+1:])
+	if bytes.HasPrefix(before, []byte("#")) {
+		return len(bytes.Trim(before, "# \t")) == 0 || !bytes.HasPrefix(found, []byte("-----"))
+	}
+	return !bytes.Contains(found, []byte("-")) && !bytes.Equal(found, bytes.ToUpper(found))
 }
 
 // decode reads the text between the two markers.

@@ -34,15 +34,18 @@ func TestParseReadsEveryCertificate(t *testing.T) {
 	a, b, c := issue(t, "a"), issue(t, "b"), issue(t, "c")
 	all := a + b + c
 	for name, bundle := range map[string]string{
-		"joined":                        all,
-		"without line breaks between":   strings.TrimSpace(a) + strings.TrimSpace(b) + strings.TrimSpace(c),
-		"comments":                      "# Let's Encrypt\n" + a + "\nACME Root -----\n=====\n" + b + "# the END of it\n" + c + "that's all",
-		"openssl x509 -text":            "Certificate:\n    Data:\n        Version: 3 (0x2)\n" + all,
-		"CRLF":                          strings.ReplaceAll(all, "\n", "\r\n"),
-		"byte-order mark":               "\xef\xbb\xbf" + all,
-		"indented, as in YAML":          "    " + strings.ReplaceAll(all, "\n", "\n    "),
-		"on one line, as in a variable": strings.ReplaceAll(all, "\n", " "),
-		"blank lines":                   strings.ReplaceAll(all, "\n", "\n\n"),
+		"joined":                           all,
+		"without line breaks between":      strings.TrimSpace(a) + strings.TrimSpace(b) + strings.TrimSpace(c),
+		"comments":                         "# Let's Encrypt\n" + a + "\nACME Root -----\n=====\n" + b + "# the END of it\n" + c + "that's all",
+		"openssl x509 -text":               "Certificate:\n    Data:\n        Version: 3 (0x2)\n" + all,
+		"prose about certificates":         "# ---- Begin root certificate ----\n" + all + "End of certificate list\n",
+		"a comment without its line break": "# ours" + all,
+		"a NUL byte at the end":            all + "\x00",
+		"CRLF":                             strings.ReplaceAll(all, "\n", "\r\n"),
+		"byte-order mark":                  "\xef\xbb\xbf" + all,
+		"indented, as in YAML":             "    " + strings.ReplaceAll(all, "\n", "\n    "),
+		"on one line, as in a variable":    strings.ReplaceAll(all, "\n", " "),
+		"blank lines":                      strings.ReplaceAll(all, "\n", "\n\n"),
 	} {
 		certs, err := Parse([]byte(bundle))
 		if err != nil {
