@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// Data is a file as the release [First] wrote it. It never changes: what such a file holds, every later release reads.
+// Data is a file as a release wrote it: [First], or the one that its directory is named after. It never changes: what such a file holds, every later release reads.
 func Data(t testing.TB, name string) []byte {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(Root(t), "internal/house/surface/testdata/data", name))
@@ -39,7 +39,7 @@ func Whole(t testing.TB, name string, read any) {
 		t.Fatal(err)
 	}
 	for _, what := range lost("", decode(t, Data(t, name)), decode(t, again)) {
-		t.Errorf("%s of %s is not read whole: %s", name, First, what)
+		t.Errorf("the released %s is not read whole: %s", name, what)
 	}
 }
 

@@ -79,6 +79,28 @@ func TestOldImage(t *testing.T) {
 	surface.Whole(t, "manifest.json", manifest)
 }
 
+// The release f9090bda added members to these documents.
+func TestOldDocumentsOfTheSecondRelease(t *testing.T) {
+	locked, err := lock.Parse(surface.Data(t, "f9090bda/strongroom.lock"))
+	if err != nil {
+		t.Error(err)
+	}
+	surface.Whole(t, "f9090bda/strongroom.lock", locked)
+	var manifest struct {
+		Schema string `json:"schema"`
+		image.Result
+	}
+	if err := json.Unmarshal(surface.Data(t, "f9090bda/manifest.json"), &manifest); err != nil {
+		t.Error(err)
+	}
+	surface.Whole(t, "f9090bda/manifest.json", manifest)
+	document, err := report.ReadJSON(bytes.NewReader(surface.Data(t, "f9090bda/report.json")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	surface.Whole(t, "f9090bda/report.json", document)
+}
+
 // An image is known by its os-release: to the agent in it, and to whoever detects its distribution.
 func TestOldOSRelease(t *testing.T) {
 	text := string(surface.Data(t, "os-release"))
