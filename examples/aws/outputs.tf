@@ -7,3 +7,8 @@ output "replace" {
   description = "The command with which `imagebuild rollout` replaces a node."
   value       = "aws autoscaling terminate-instance-in-auto-scaling-group --region ${var.region} --instance-id \"$${STRONGROOM_NODE_ID%-*}\" --no-should-decrement-desired-capacity"
 }
+
+output "node_config" {
+  description = "The node.hcl of new machines, for `imagebuild rollout --node-config`."
+  value       = base64decode(aws_launch_template.node.user_data)
+}

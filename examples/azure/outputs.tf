@@ -10,3 +10,8 @@ output "replace" {
     az vmss update-instances --subscription ${var.subscription_id} -g ${var.resource_group} -n ${var.name} --instance-ids "$number"
   EOT
 }
+
+output "node_config" {
+  description = "The node.hcl of new machines, for `imagebuild rollout --node-config`."
+  value       = base64decode(azapi_resource.nodes.body.properties.virtualMachineProfile.userData)
+}

@@ -10,3 +10,8 @@ output "replace" {
     gcloud compute instance-groups managed recreate-instances ${var.name} --project ${var.project} --region ${var.region} --instances "$name"
   EOT
 }
+
+output "node_config" {
+  description = "The node.hcl of new machines, for `imagebuild rollout --node-config`."
+  value       = google_compute_instance_template.node.metadata["strongroom-node-hcl"]
+}

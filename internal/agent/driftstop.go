@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -49,9 +50,9 @@ func (a *Agent) stoppedForDrift() bool {
 // stopOnDrift handles a verification of the running node: it stops the server if it has failed for long enough.
 func (a *Agent) stopOnDrift(ctx context.Context, d *report.Document) {
 	switch {
-	case d == nil || d.Verdict == check.Unknown:
+	case d == nil || d.HostVerdict() == check.Unknown:
 		return
-	case d.Verdict == check.Pass:
+	case d.HostVerdict() == check.Pass:
 		a.driftStop.failing = time.Time{}
 		if err := os.Remove(a.driftMark()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			a.Log.ErrorContext(ctx, "cannot remove the mark of a server stopped for drift", "error", err)
@@ -64,7 +65,7 @@ func (a *Agent) stopOnDrift(ctx context.Context, d *report.Document) {
 		return
 	}
 	a.driftStop.next = time.Now().Add(withdrawInterval)
-	why := RequirePass(d)
+	why := fmt.Errorf("stage %s: %s (%s)", d.Stage, d.HostVerdict(), strings.Join(d.Unsafe().IDs(), ", "))
 	a.tasks.Go(func() {
 		defer a.driftStop.busy.Store(false)
 		ctx, cancel := context.WithTimeout(ctx, withdrawTime)
@@ -99,5 +100,7 @@ func (a *Agent) withdraw(ctx context.Context, why error) {
 
 // withdrawFromCluster is the default of Options.Withdraw.
 func (a *Agent) withdrawFromCluster(ctx context.Context, id node.Identity, done func(string), stop func(context.Context) error) error {
-	return cluster.New(JoinOptions(id, a.Server, a.ServerAddr, a.Credentials, a.Session, a.Log)).Withdraw(ctx, done, stop)
+	o := JoinOptions(id, a.Server, a.ServerAddr, a.Credentials, a.Session, a.Log)
+	o.Discover = a.Discover
+	return cluster.New(o).Withdraw(ctx, done, stop)
 }

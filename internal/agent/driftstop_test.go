@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
+	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -98,6 +99,19 @@ func TestDriftIsOnlyReported(t *testing.T) {
 			return nil
 		}
 		m.host = check.Fail
+		m.tickFor(10 * time.Minute)
+		m.expect("the server runs on", len(m.stopped) == 0 && m.agent.Exporter.GateOpen())
+	})
+}
+
+func TestExpiredWaiverStopsNoServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := drifting(t, true)
+		m.agent.Withdraw = func(context.Context, node.Identity, func(string), func(context.Context) error) error {
+			t.Error("the cluster is asked")
+			return nil
+		}
+		m.waiver, m.host = &report.Waiver{Expires: time.Now()}, check.Fail
 		m.tickFor(10 * time.Minute)
 		m.expect("the server runs on", len(m.stopped) == 0 && m.agent.Exporter.GateOpen())
 	})

@@ -86,6 +86,8 @@ func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		_ = json.NewEncoder(w).Encode(a[0])
+	case func() object:
+		_ = json.NewEncoder(w).Encode(a())
 	default:
 		_ = json.NewEncoder(w).Encode(a)
 	}
@@ -107,6 +109,16 @@ type object = map[string]any
 
 func fakeHealth(initialized, sealed bool) object {
 	return object{"initialized": initialized, "sealed": sealed, "standby": false, "version": "1.21.1", "server_time_utc": time.Now().Unix()}
+}
+
+// threeAlive is the state of autopilot in which node-1, b and c have always just sent a heartbeat.
+func threeAlive() func() object {
+	var age time.Duration
+	return func() object {
+		age++
+		alive := object{"healthy": true, "last_contact": age.String()}
+		return object{"data": object{"failure_tolerance": 1, "servers": object{"node-1": alive, "b": alive, "c": alive}}}
+	}
 }
 
 // pair is a local server that has not joined, and a leader.
@@ -432,8 +444,8 @@ func TestRetireAfterAnElection(t *testing.T) {
 	own.answers["sys/leader"] = object{"leader_address": "https://other:8200"}
 	own.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": []object{
 		{"node_id": "node-1", "address": "10.0.0.1:8201", "voter": true}, {"node_id": "b", "address": "10.0.0.2:8201", "voter": true}, {"node_id": "c", "address": "10.0.0.3:8201", "voter": true}}}}}
-	own.answers["sys/storage/raft/autopilot/state"] = object{"data": object{"failure_tolerance": 1, "servers": object{"node-1": object{"healthy": true}, "b": object{"healthy": true}, "c": object{"healthy": true}}}}
-	own.answers[RetireLockPath] = object{"data": object{"version": 1}}
+	own.answers["sys/storage/raft/autopilot/state"] = threeAlive()
+	own.answers[RetireLockPath] = object{"data": object{"version": 1, "metadata": object{"version": 1}}}
 	own.answers["sys/storage/raft/remove-peer"] = []any{http.StatusTemporaryRedirect, http.StatusServiceUnavailable, object{}}
 	asked := 0
 	own.after["sys/storage/raft/remove-peer"] = func() {
@@ -499,7 +511,7 @@ func TestRetireListedAndMarked(t *testing.T) {
 // Who retires asks for the lock, and says why it does not get it. Nothing is removed without it.
 func TestTurn(t *testing.T) {
 	held := func(holder string) object {
-		return object{"data": object{"version": 5, "data": object{"holder": holder}, "metadata": object{"version": 4}}}
+		return object{"data": object{"version": 5, "data": object{"holder": holder}, "metadata": object{"version": 5}}}
 	}
 	for name, c := range map[string]struct {
 		lock any
@@ -511,6 +523,7 @@ func TestTurn(t *testing.T) {
 		"held by this node":       {held("node-1"), 0, ""},
 		"held by one who is gone": {held("who-retired"), 0, ""},
 		"held by a member":        {held("b"), ByLock, "one node at a time leaves the cluster: b is leaving"},
+		"held by a rollout":       {object{"data": object{"data": object{"holder": "node-1", "by": "a rollout"}}}, ByLock, "node-1 is being removed by a rollout"},
 		"another was faster":      {[]any{held(""), refusal("check-and-set parameter did not match the current version")}, ByLock, "another node took the lock first"},
 		"no engine":               {refusal("no handler for route \"strongroom/data/retire\""), ByJoin, "cannot read the lock strongroom/data/retire"},
 		"no permission":           {http.StatusForbidden, ByJoin, "cannot read the lock"},
@@ -524,8 +537,7 @@ func TestTurn(t *testing.T) {
 			own.answers["sys/leader"] = object{"leader_address": "https://other:8200"}
 			own.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": []object{
 				{"node_id": "node-1", "address": "10.0.0.1:8201", "voter": true}, {"node_id": "b", "address": "10.0.0.2:8201", "voter": true}, {"node_id": "c", "address": "10.0.0.3:8201", "voter": true}}}}}
-			own.answers["sys/storage/raft/autopilot/state"] = object{"data": object{"failure_tolerance": 1,
-				"servers": object{"node-1": object{"healthy": true}, "b": object{"healthy": true}, "c": object{"healthy": true}}}}
+			own.answers["sys/storage/raft/autopilot/state"] = threeAlive()
 			own.answers["auth/token/renew-self"] = object{"auth": object{"lease_duration": 3600}}
 			own.answers[RetireLockPath] = c.lock
 			own.after["sys/storage/raft/remove-peer"] = func() { own.answers["sys/health"] = gone }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -49,7 +50,7 @@ type Limits struct {
 }
 
 // DefaultLimits are those of a node. Unsealing may need people.
-var DefaultLimits = Limits{API: 2 * time.Minute, Leader: time.Minute, Unseal: 10 * time.Minute, Listed: 2 * time.Minute, Lock: 20 * time.Second, Pace: 200 * time.Millisecond}
+var DefaultLimits = Limits{API: 2 * time.Minute, Leader: time.Minute, Unseal: 10 * time.Minute, Listed: 2 * time.Minute, Lock: quorum.DefaultExpiry, Pace: 200 * time.Millisecond}
 
 const (
 	// retryInterval is the agent's after a failure that may pass by itself, refusedInterval after one that needs somebody to change something.

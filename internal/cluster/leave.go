@@ -7,14 +7,13 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
 const (
 	// stepDownTimeout is for the election of another active node. The server itself stays out of it for ten seconds.
 	stepDownTimeout = 20 * time.Second
-	// settleTimeout is for the autopilot of a new active node, which first has to hear from the other members.
-	settleTimeout = 20 * time.Second
 	// removedTimeout is for this server to learn that it was removed.
 	removedTimeout = 15 * time.Second
 )
@@ -109,8 +108,8 @@ func (j *Joiner) Retire(ctx context.Context, how Retirement) error {
 	if how.RiskQuorum {
 		err = j.forceRetire(ctx, how)
 	} else {
-		var seen retireLock
-		err = j.retryFor(ctx, how.Wait, how.Waiting, func() error { return j.tryRetire(ctx, &seen, how) })
+		d := j.departure(how.Done)
+		err = j.retryFor(ctx, how.Wait, how.Waiting, func() error { return j.tryRetire(ctx, d) })
 	}
 	if err != nil {
 		return err
@@ -121,15 +120,17 @@ func (j *Joiner) Retire(ctx context.Context, how Retirement) error {
 
 // forceRetire reports what the checks object to, and removes the node all the same.
 func (j *Joiner) forceRetire(ctx context.Context, how Retirement) error {
-	members, refusal, err := j.checkQuorum(ctx)
+	s, err := quorum.Look(ctx, activeNode{j})
 	if err != nil {
-		return err
+		return j.explain(err)
 	}
-	if refusal != nil {
-		how.Done("ignored: " + refusal.Reason)
+	if err := s.CanLose(j.Identity.NodeID, true); err != nil {
+		how.Done("ignored: " + err.Error())
 	}
-	if _, err := j.stepDownOnce(ctx, members, how.Done); err != nil {
-		return err
+	if len(s.Members) > 1 {
+		if err := j.stepDownOnce(ctx, how.Done); err != nil {
+			return err
+		}
 	}
 	return j.removeSelf(ctx)
 }
@@ -153,62 +154,11 @@ func (j *Joiner) retryFor(ctx context.Context, wait time.Duration, waiting func(
 	}
 }
 
-func (j *Joiner) tryRetire(ctx context.Context, seen *retireLock, how Retirement) error {
+func (j *Joiner) tryRetire(ctx context.Context, d *quorum.Departure) error {
 	if own, err := readState(ctx, j.server); err == nil && own.removed && !j.isListed(ctx, own) {
 		return nil // by the last attempt, whose response was lost
 	}
-	return j.withLock(ctx, seen, how.Done, j.removeSelf)
-}
-
-// withLock runs act, which costs the cluster a voter, while it holds the retirement lock and the cluster can lose this node. That is checked
-// before and after taking the lock, since another node may have gone between the two.
-func (j *Joiner) withLock(ctx context.Context, seen *retireLock, done func(string), act func(context.Context) error) error {
-	if err := j.token(ctx); err != nil {
-		return failed("see docs/cluster.md for the agent's token", "removing a peer needs a token: %v", err)
-	}
-	members, refusal, err := j.checkQuorum(ctx)
-	if err != nil {
-		return err
-	}
-	if refusal != nil {
-		return refusal
-	}
-	held, err := j.takeLock(ctx, seen, members)
-	if err != nil {
-		return err
-	}
-	release := true
-	defer func() {
-		if release {
-			j.releaseLock(ctx, held)
-		}
-	}()
-	stepped, err := j.stepDownOnce(ctx, members, done)
-	if err != nil {
-		return err
-	}
-	for settled := time.Now().Add(settleTimeout); ; {
-		// The lock may have expired during an election.
-		if held, err = j.writeLock(ctx, held, j.Identity.NodeID); err != nil {
-			release = false // another node has it
-			return err
-		}
-		if _, refusal, err = j.checkQuorum(ctx); err != nil {
-			return err
-		}
-		if refusal == nil {
-			break
-		}
-		// For some seconds after an election autopilot reports the other members as unhealthy.
-		if !stepped || time.Now().After(settled) || sleep(ctx, 5*j.Limits.Pace) != nil {
-			return refusal
-		}
-	}
-	// From here on the removal may happen even if act fails. A removed node cannot release the lock, and one that may have been must not: it expires.
-	release = false
-	limited, cancel := context.WithDeadline(ctx, held.since.Add(j.Limits.Lock))
-	defer cancel()
-	return act(limited)
+	return j.depart(ctx, d, j.removeSelf)
 }
 
 // lists reports whether the cluster still lists this node, or cannot be queried.

@@ -83,19 +83,14 @@ func (w *world) active() *member {
 	return found
 }
 
-// agentPolicy is the policy that the documentation tells operators to write.
+// agentPolicy is the policy that the bootstrap gives to the agents.
 func agentPolicy(t *testing.T) string {
 	t.Helper()
-	doc, err := os.ReadFile("../../docs/node-config.md")
+	policy, err := os.ReadFile("bootstrap/policies/strongroom-agent.hcl")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, rest, found := strings.Cut(string(doc), "```hcl\n# strongroom-agent:")
-	policy, _, closed := strings.Cut(rest, "```")
-	if !found || !closed {
-		t.Fatal("docs/node-config.md has no policy for the agent")
-	}
-	return "# " + policy
+	return string(policy)
 }
 
 // withCertificate makes the joiner log in with the certificate of its node.
@@ -244,7 +239,7 @@ func TestLoginRefused(t *testing.T) {
 	})
 }
 
-// A cluster that would lose its quorum keeps the node.
+// A cluster that would lose its quorum keeps the node, even if the other member has only just died.
 func TestQuorumIsKept(t *testing.T) {
 	forEachProduct(t, func(t *testing.T, p product) {
 		w := threeNodes(t, p)
@@ -259,8 +254,8 @@ func TestQuorumIsKept(t *testing.T) {
 				other = m
 			}
 		}
+		// Autopilot goes on calling the dead member healthy for about ten seconds.
 		dead.kill()
-		w.tolerates(leader, 0)
 		j, _ := other.joiner(other.identity(leader), w.withRoot)
 		expectRefusal(t, j.Retire(t.Context(), now(func(string) {})), ByQuorum, true, " the cluster has no quorum: 1 of the 2 remaining voters are healthy")
 		if got := w.raft(leader); len(got) != 3 {

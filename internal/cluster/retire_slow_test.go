@@ -4,6 +4,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -16,6 +17,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -270,8 +272,8 @@ func TestTwoRetireAtOnce(t *testing.T) {
 	})
 }
 
-// The holder of the lock dies with it: while its server lives on, the others wait until the lock has ended, and the dead one's late
-// write is refused. Then a server dies, and the second failure is refused with the reason.
+// The holder of the lock dies with it: while its server lives on, the others wait until the lock has ended. Then a server dies,
+// and the second failure is refused with the reason.
 func TestHolderOfTheLockDies(t *testing.T) {
 	forEachProduct(t, func(t *testing.T, p product) {
 		w, joiners := threeWhoLogIn(t, p)
@@ -282,16 +284,13 @@ func TestHolderOfTheLockDies(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		members, refusal, err := dead.checkQuorum(t.Context())
-		if err != nil || refusal != nil {
-			t.Fatal(err, refusal)
-		}
-		held, err := dead.takeLock(t.Context(), &retireLock{}, members)
-		if err != nil {
+		// It takes the lock, and dies before it has removed itself.
+		var taken time.Time
+		died := errors.New("the holder has died")
+		err := dead.depart(t.Context(), dead.departure(func(string) {}), func(context.Context) error { taken = time.Now(); return died })
+		if !errors.Is(err, died) {
 			t.Fatal(err)
 		}
-		taken := time.Now()
-		lives.awaitLock(t.Context(), held.version) // a standby that answers reads lags behind
 		expectRefusal(t, lives.Retire(t.Context(), now(func(string) {})), ByLock, false, holder.id+" is leaving")
 		var waited []string
 		if err := lives.Retire(t.Context(), Retirement{Wait: time.Minute, Done: func(string) {}, Waiting: func(why error) { waited = append(waited, why.Error()) }}); err != nil {
@@ -300,9 +299,6 @@ func TestHolderOfTheLockDies(t *testing.T) {
 		if after := time.Since(taken); after < quickLimits().Lock || len(waited) == 0 {
 			t.Errorf("it did not wait: %s, %q", after, waited)
 		}
-		// What the dead one would do when it were not dead.
-		_, err = dead.writeLock(t.Context(), held, holder.id)
-		expectRefusal(t, err, ByLock, false, "another node took the lock first")
 		if got := w.raft(w.active()); len(got) != 2 {
 			t.Errorf("members %+v", got)
 		}
@@ -347,10 +343,9 @@ func TestStandbyRenewsTheLock(t *testing.T) {
 		if err := j.token(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		var held retireLock
+		key := quorum.Key[map[string]string]{API: activeNode{j}, Path: RetireLockPath, Pace: j.Limits.Pace}
 		for i := range 20 {
-			var err error
-			if held, err = j.writeLock(t.Context(), held, holder.id); err != nil {
+			if err := key.Write(t.Context(), map[string]string{"holder": holder.id}); err != nil {
 				t.Fatalf("write %d: %v", i+1, err)
 			}
 		}

@@ -349,7 +349,7 @@ func (e *example) functions() map[string]function.Function {
 		"concat": stdlib.ConcatFunc, "jsonencode": stdlib.JSONEncodeFunc, "keys": stdlib.KeysFunc, "length": stdlib.LengthFunc, "replace": stdlib.ReplaceFunc, "substr": stdlib.SubstrFunc,
 		"toset": stdlib.MakeToFunc(cty.Set(cty.DynamicPseudoType)),
 		// Their results are opaque.
-		"base64encode": same, "sha256": same,
+		"base64encode": same, "base64decode": same, "sha256": same,
 	}
 	all["templatefile"] = function.New(&function.Spec{
 		Params: []function.Parameter{{Name: "path", Type: cty.String}, {Name: "vars", Type: cty.DynamicPseudoType}}, Type: function.StaticReturnType(cty.String),

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -126,17 +127,20 @@ func rolloutTo(t testing.TB, c *Cluster, name string, started func(node string))
 type watched struct {
 	rollout.API
 	lab    *Cluster
+	mu     sync.Mutex
 	fewest int
 }
 
-func (w *watched) Look(ctx context.Context) (rollout.Cluster, error) {
-	c, err := w.API.Look(ctx)
-	if err == nil {
+func (w *watched) Read(ctx context.Context, path string, out any) error {
+	err := w.API.Read(ctx, path, out)
+	if err == nil && strings.HasSuffix(path, "/raft/configuration") {
 		if up, err := votersUp(ctx, w.lab); err == nil {
+			w.mu.Lock()
+			defer w.mu.Unlock()
 			w.fewest = min(w.fewest, up)
 		}
 	}
-	return c, err
+	return err
 }
 
 // sourceOf connects to the nodes at their addresses on the lab's network.

@@ -28,6 +28,8 @@ type Identity struct {
 	Audit     []AuditDevice `json:"audit"`
 	Bootstrap *Bootstrap    `json:"bootstrap,omitempty"` // nil: this node does not initialize a cluster
 	Retire    []Retire      `json:"retire,omitempty"`    // sources of termination notices
+	// ConfigDigest is the [Digest] of node.hcl.
+	ConfigDigest string `json:"config_sha256,omitempty"`
 	// StopOnDrift: the agent stops the server when a must control fails on the running node and the cluster keeps its quorum.
 	StopOnDrift bool `json:"stop_on_drift,omitempty"`
 }

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"sync"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/catalogue/report"
 )
 
 // Node identifies this node. It contains no secret.
@@ -11,6 +13,7 @@ type Node struct {
 	ID      string // Raft node id
 	Cluster string // "prod-eu1"
 	Seal    string // "transit", "shamir", …
+	Config  string // digest of node.hcl
 }
 
 var (
@@ -20,6 +23,18 @@ var (
 
 // SetNode sets the identity of this node.
 func (e *Exporter) SetNode(n Node) { e.node.Store(&n) }
+
+// withNode adds what the agent knows about its node to a copy of the report.
+func (e *Exporter) withNode(d *report.Document) *report.Document {
+	shown := *d
+	if n := e.node.Load(); n != nil {
+		shown.Node.Config = n.Config
+	}
+	if s := e.server.Load(); s != nil {
+		shown.Node.ServerVersion = s.Version
+	}
+	return &shown
+}
 
 // SetTLSExpiry sets when a certificate expires: "node" is the node's own, "ca" the CA certificate that expires first.
 func (e *Exporter) SetTLSExpiry(name string, notAfter time.Time) { e.expiry.set(name, notAfter) }

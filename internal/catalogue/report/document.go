@@ -23,6 +23,7 @@ type Document struct {
 	Profile  control.Profile `json:"profile"`
 	Host     Host            `json:"host"`
 	Join     *Join           `json:"join,omitempty"` // only in reports that a running agent serves, for a node that is to join
+	Node     Node            `json:"node,omitzero"`  // only in reports that a running agent serves
 	Stage    control.Stage   `json:"stage"`
 	Verdict  check.Verdict   `json:"verdict"`
 	Started  time.Time       `json:"started"` // UTC
@@ -52,6 +53,12 @@ type Host struct {
 	// "kvm", "amazon", "docker"; empty on metal.
 	Platform       string `json:"platform,omitempty"`
 	Virtualization string `json:"virtualization,omitempty"`
+}
+
+// Node is what the agent knows about its node when the report is requested.
+type Node struct {
+	Config        string `json:"config_sha256,omitempty"`  // digest of the node.hcl that the node has booted with
+	ServerVersion string `json:"server_version,omitempty"` // as the running server reports it
 }
 
 // Join is the state of the node's join when the report was requested. It is not part of the verdict, which is about the host.

@@ -1,12 +1,37 @@
 package rollout
 
 import (
+	"context"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 )
+
+// API reaches a cluster's active node and its agents. It is safe for concurrent use. [Source] implements it.
+type API interface {
+	quorum.API
+	// Node queries the agent at a host, which need not be a member.
+	Node(ctx context.Context, host string) Node
+}
+
+// Node is what an agent reports.
+type Node struct {
+	NodeID     string // empty: unknown
+	Image      string // name and version of its image, "strongroom-vault-vm 1.4.0"
+	Version    string
+	Root       string // root hash of its image, hex
+	Config     string // digest of its node.hcl; empty: the agent is too old to report it
+	Profile    control.Profile
+	Verdict    check.Verdict
+	Failed     []string // ids of the failed and unknown must controls
+	AgentError error    // why there is no report of its agent; nil: there is one
+}
 
 // Member is a server of a cluster, as the cluster and the node's own agent report it.
 type Member struct {
@@ -14,23 +39,43 @@ type Member struct {
 	Host    string // host of its Raft address, which its other ports have too
 	Active  bool
 	Voter   bool
-	Healthy bool // by autopilot
-
-	Image      string // name and version of its image, "strongroom-vault-vm 1.4.0"
-	Version    string
-	Root       string // root hash of its image, hex
-	Verdict    check.Verdict
-	Failed     []string // ids of the failed and unknown must controls
-	AgentError error    // why there is no report of its agent; nil: there is one
+	Healthy bool   // by autopilot
+	Release string // of its server
+	Node
 }
 
+// serves reports whether the quorum can count on the member.
+func (m Member) serves() bool { return m.Voter && m.Healthy }
+
 // Passes reports whether the node passes verification.
-func (m Member) Passes() bool { return m.AgentError == nil && m.Verdict == check.Pass }
+func (n Node) Passes() bool { return n.AgentError == nil && n.Verdict == check.Pass }
 
 // Cluster is the state of a cluster at one moment.
 type Cluster struct {
-	Members   []Member
-	Tolerance int // autopilot's failure tolerance: number of voters that the cluster can lose
+	Members []Member
+	state   quorum.State
+}
+
+// Look queries the cluster for its members, and each member's agent for its report.
+func Look(ctx context.Context, api API) (Cluster, error) {
+	state, err := quorum.Look(ctx, api)
+	if err != nil {
+		return Cluster{}, err
+	}
+	c := Cluster{state: state}
+	for _, m := range state.Members {
+		host, _, err := net.SplitHostPort(m.Address)
+		if err != nil {
+			return Cluster{}, fmt.Errorf("cannot list the members: %s has the invalid address %q", m.ID, m.Address)
+		}
+		c.Members = append(c.Members, Member{ID: m.ID, Host: host, Active: m.Leader, Voter: m.Voter, Healthy: m.Healthy, Release: m.Version})
+	}
+	var agents sync.WaitGroup
+	for i, m := range c.Members {
+		agents.Go(func() { c.Members[i].Node = api.Node(ctx, m.Host) })
+	}
+	agents.Wait()
+	return c, ctx.Err()
 }
 
 func (c Cluster) find(id string) (Member, bool) {
@@ -41,28 +86,19 @@ func (c Cluster) find(id string) (Member, bool) {
 	return c.Members[i], true
 }
 
-// problems lists why the cluster is not complete. It should have size members that are all healthy voters and pass verification.
-func (c Cluster) problems(size int) []string {
-	var out []string
-	if len(c.Members) != size {
-		out = append(out, fmt.Sprintf("the cluster has %d of %d members", len(c.Members), size))
+// problem says why a member is not a healthy voter that passes verification; empty: it is one.
+func (m Member) problem() string {
+	switch {
+	case !m.Voter:
+		return m.ID + " is not a voter"
+	case !m.Healthy:
+		return m.ID + " is not healthy"
+	case m.AgentError != nil:
+		return fmt.Sprintf("%s: %v", m.ID, m.AgentError)
+	case !m.Passes():
+		return m.ID + " does not pass verification" + because(m.Failed)
 	}
-	for _, m := range c.Members {
-		switch {
-		case !m.Voter:
-			out = append(out, m.ID+" is not a voter")
-		case !m.Healthy:
-			out = append(out, m.ID+" is not healthy")
-		case m.AgentError != nil:
-			out = append(out, fmt.Sprintf("%s: %v", m.ID, m.AgentError))
-		case !m.Passes():
-			out = append(out, m.ID+" does not pass verification"+because(m.Failed))
-		}
-	}
-	if size > 2 && c.Tolerance < 1 {
-		out = append(out, fmt.Sprintf("autopilot's failure tolerance is %d", c.Tolerance))
-	}
-	return out
+	return ""
 }
 
 func because(controls []string) string {

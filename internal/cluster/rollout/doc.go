@@ -1,3 +1,4 @@
-// Package rollout upgrades a cluster to a new image, node by node: standbys before the active node, the oldest image first. It stops at the first
-// new node that does not pass verification. The caller replaces the machines; this package decides which one is next, and checks the new node.
+// Package rollout replaces the nodes of a cluster one by one: standbys before the active node, the oldest image first. It stops at the first new
+// node that does not pass verification, and a second run costs the cluster nothing more. The caller starts and destroys the machines. This package
+// decides which one is next, removes it by the rule of package quorum, and checks the new node.
 package rollout

@@ -3,32 +3,69 @@ package rollout
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/hashicorp/go-version"
-
-	"github.com/strongroom/strongroom/internal/cluster"
 )
 
-// Target is the image to roll out.
+// Target is what all nodes are to run.
 type Target struct {
-	Root    string // root hash, hex
-	Version string // for messages
+	Root    string // root hash of the image, hex
+	Version string // of the image, for messages
+	// Configs are the digests of the node.hcl files that a node may have; empty: any.
+	Configs []string
+	// Old are the ids of members that are replaced whatever they run.
+	Old []string
+
+	// The rest is for [Target.Admits], which does not check what is empty.
+	Server     string               // "vault", "openbao"
+	Release    string               // of the server: "1.21.1"
+	Parameters map[string]string    // of the image's profile
+	Waivers    map[string]time.Time // when the waiver of each failing must control expires
 }
 
-// Order returns the nodes to replace, in this order: standbys that are unhealthy or do not pass, since the cluster loses little with them; other
-// standbys, the oldest version of the image first; the active node last, because clients notice its replacement. It leaves out healthy members
-// whose image is unknown.
-func (c Cluster) Order(target Target) []Member {
-	var outdated []Member
-	for _, m := range c.Members {
-		if m.Root != target.Root && (m.Root != "" || !m.Healthy) {
-			outdated = append(outdated, m)
-		}
+// ForImage is the usual reason of [Target.Outdated].
+const ForImage = "image"
+
+// Outdated says why a member is to be replaced; empty: it stays. A healthy member whose image is unknown stays.
+func (t Target) Outdated(m Member) string {
+	switch {
+	case slices.Contains(t.Old, m.ID):
+		return "requested"
+	case m.Root == "" && m.Healthy:
+		return ""
+	case m.Root == "":
+		return "down"
+	case m.Root != t.Root:
+		return ForImage
+	case !t.allowsConfig(m.Node):
+		return "node.hcl"
 	}
+	return ""
+}
+
+func (t Target) allowsConfig(n Node) bool {
+	return len(t.Configs) == 0 || slices.Contains(t.Configs, n.Config)
+}
+
+// Order returns the members to replace, in this order: those that the quorum cannot count on; standbys that do not pass; other standbys, the
+// oldest version of the image first; the active node last, because clients notice its replacement.
+func (c Cluster) Order(target Target) []Member {
+	outdated := slices.DeleteFunc(slices.Clone(c.Members), func(m Member) bool { return target.Outdated(m) == "" })
 	slices.SortStableFunc(outdated, func(a, b Member) int {
-		return cmp.Or(falseFirst(a.Active, b.Active), falseFirst(a.Healthy && a.Passes(), b.Healthy && b.Passes()), compareVersions(a.Version, b.Version), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(falseFirst(a.Active, b.Active), falseFirst(a.serves(), b.serves()), falseFirst(a.Passes(), b.Passes()),
+			compareVersions(a.Version, b.Version), cmp.Compare(a.ID, b.ID))
 	})
 	return outdated
+}
+
+// IDs returns the ids of all members.
+func (c Cluster) IDs() []string {
+	var ids []string
+	for _, m := range c.Members {
+		ids = append(ids, m.ID)
+	}
+	return ids
 }
 
 // falseFirst sorts false before true.
@@ -53,15 +90,4 @@ func compareVersions(a, b string) int {
 		return cmp.Compare(a, b)
 	}
 	return falseFirst(errX == nil, errY == nil)
-}
-
-// canLose reports why the cluster cannot lose a member now.
-func (c Cluster) canLose(gone Member) error {
-	voters := map[string]bool{}
-	for _, m := range c.Members {
-		if m.Voter {
-			voters[m.ID] = m.Healthy
-		}
-	}
-	return cluster.CheckQuorum(gone.ID, gone.Healthy, voters, c.Tolerance)
 }

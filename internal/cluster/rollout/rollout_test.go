@@ -7,197 +7,213 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
+	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 )
 
-const (
-	oldRoot = "aaaa"
-	newRoot = "bbbb"
-)
+const allOfThree = "remove n3, replace n3, remove n2, replace n2, step down, remove n1, replace n1"
 
-// played is a cluster whose members come and go as it is told, and that counts how few healthy voters it ever had.
-type played struct {
-	t       *testing.T
-	members []Member
-	log     []string
-	fewest  int
-	outside *Member // a node that is no member
-	lost    error   // what RemovePeer answers after it has done so
-}
+var longAgo = time.Date(1999, 12, 31, 23, 59, 30, 0, time.UTC) // half a minute before synctest's clock begins
 
-func (p *played) Look(context.Context) (Cluster, error) {
-	healthy := 0
-	for _, m := range p.members {
-		if m.Voter && m.Healthy {
-			healthy++
-		}
-	}
-	p.fewest = min(p.fewest, healthy)
-	return Cluster{Members: slices.Clone(p.members), Tolerance: max(0, healthy-(len(p.members)/2+1))}, nil
-}
-
-func (p *played) Node(_ context.Context, host string) Member {
-	if p.outside != nil && p.outside.Host == host {
-		return *p.outside
-	}
-	return Member{AgentError: errors.New("no route")}
-}
-
-func (p *played) StepDown(_ context.Context, m Member) error {
-	p.log = append(p.log, "step down "+m.ID)
-	for i := range p.members {
-		p.members[i].Active = false
-	}
-	i := slices.IndexFunc(p.members, func(o Member) bool { return o.ID != m.ID && o.Root == newRoot })
-	if i < 0 {
-		p.t.Errorf("%s hands over, and nobody runs the new image", m.ID)
-		i = 0
-	}
-	p.members[i].Active = true
-	return nil
-}
-
-func (p *played) RemovePeer(_ context.Context, m Member) error {
-	p.log = append(p.log, "remove "+m.ID)
-	p.members = slices.DeleteFunc(p.members, func(o Member) bool { return o.ID == m.ID })
-	return p.lost
-}
-
-func (p *played) replace(_ context.Context, m Member) error {
-	p.log = append(p.log, "replace "+m.ID)
-	p.join(Member{ID: m.ID + "'", Root: newRoot, Version: "2.0.0", Verdict: check.Pass, Voter: true, Healthy: true})
-	return nil
-}
-
-func (p *played) join(m Member) { p.members = append(p.members, m) }
-
-func newPlayed(t *testing.T) *played {
-	node := func(id, version string) Member {
-		return Member{ID: id, Host: id, Voter: true, Healthy: true, Version: version, Image: "node " + version, Root: oldRoot, Verdict: check.Pass}
-	}
-	p := &played{t: t, fewest: 99, members: []Member{node("n1", "1.10.0"), node("n2", "1.10.0"), node("n3", "1.9.0")}}
-	p.members[0].Active = true
-	return p
-}
-
-func (p *played) rollout() *Rollout {
-	return &Rollout{Cluster: p, Target: Target{Root: newRoot, Version: "2.0.0"}, Replace: p.replace, Timeout: 20 * time.Millisecond, Interval: time.Millisecond,
-		Print: func(line string) { p.log = append(p.log, "- "+line) }}
-}
-
-func (p *played) did() string {
-	return strings.Join(slices.DeleteFunc(slices.Clone(p.log), func(l string) bool { return strings.HasPrefix(l, "- ") }), ", ")
-}
-
-// The oldest image goes first, the active node last and only after it has handed over; a second run has nothing to do.
+// The oldest image goes first, and the active node last, after it has stepped down. A second run has nothing to do.
 func TestRun(t *testing.T) {
-	p := newPlayed(t)
-	p.lost = errors.New("the answer was lost")
-	if err := p.rollout().Run(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	want := "remove n3, replace n3, remove n2, replace n2, step down n1, remove n1, replace n1"
-	if got := p.did(); got != want {
-		t.Errorf("%s; want %s", got, want)
-	}
-	if p.fewest < 2 {
-		t.Errorf("only %d healthy voters at some moment", p.fewest)
-	}
-	p.log = nil
-	if err := p.rollout().Run(t.Context()); err != nil || p.did() != "" {
-		t.Errorf("again: %v, %s", err, p.did())
-	}
+	play(t, 3, func(t *testing.T, p *played) {
+		p.expect(p.rollout(), "", allOfThree)
+		if record := p.Key(RecordPath); p.fewest != 2 || record != "{}" {
+			t.Errorf("the cluster had %d members at some moment, and the record is %s", p.fewest, record)
+		}
+		p.expect(p.rollout(), "", "")
+		if !p.hasPrinted("node.hcl was not compared") {
+			t.Errorf("%q", p.printed)
+		}
+	})
 }
 
-// What keeps a rollout from its first step changes nothing.
-func TestChangesNothing(t *testing.T) {
-	for name, c := range map[string]struct {
-		spoil func(*played, *Rollout)
-		want  string
-	}{
-		"no quorum": {func(p *played, _ *Rollout) { p.members[1].Healthy, p.members[1].Root = false, newRoot }, "without n3 the cluster has no quorum: 1 of the 2 remaining voters are healthy, 2 are needed"},
-		"no voter to spare": {func(p *played, _ *Rollout) {
-			p.members[1].Healthy, p.members[1].Root = false, newRoot
-			p.join(Member{ID: "n4", Voter: true, Healthy: true, Root: newRoot, Verdict: check.Pass})
-		}, "the cluster cannot lose n3: its failure tolerance is 0"},
-		"one node":            {func(p *played, _ *Rollout) { p.members = p.members[:1] }, "n1 is the only member"},
-		"a member is missing": {func(p *played, r *Rollout) { p.members, r.Size = p.members[:2], 3 }, "the cluster has 2 of 3 members"},
-		"an agent says nothing": {func(p *played, _ *Rollout) {
-			p.members[2].Root, p.members[2].AgentError = "", errors.New("connection refused")
-		}, "n3: connection refused"},
-		"the new image fails": {func(p *played, _ *Rollout) {
-			p.members[2].Root, p.members[2].Verdict, p.members[2].Failed = newRoot, check.Fail, []string{"memory-swap-off"}
-		}, "n3 runs the new image and does not pass verification: memory-swap-off"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			p := newPlayed(t)
-			r := p.rollout()
-			c.spoil(p, r)
-			err := r.Run(t.Context())
-			if err == nil || !strings.Contains(err.Error(), c.want) || !strings.HasPrefix(err.Error(), "nothing was changed") {
-				t.Errorf("%v; want nothing was changed … %s", err, c.want)
+func TestRunSurvivesLostResponses(t *testing.T) {
+	play(t, 3, func(t *testing.T, p *played) {
+		writes := 0
+		p.After = func(request string) error {
+			_ = p.note(request)
+			if writes++; writes%7 == 1 || strings.HasPrefix(request, "sys/") {
+				return errors.New("the response was lost")
 			}
-			if p.did() != "" {
-				t.Errorf("it did %s", p.did())
+			return nil
+		}
+		p.expect(p.rollout(), "", allOfThree)
+	})
+}
+
+func TestAddLetsEachNewNodeJoinFirst(t *testing.T) {
+	for size, want := range map[int]string{
+		1: "add 2, step down, remove n1, destroy n1",
+		3: "add 4, remove n3, destroy n3, add 4, remove n2, destroy n2, add 4, step down, remove n1, destroy n1",
+	} {
+		play(t, size, func(t *testing.T, p *played) {
+			p.expect(p.addFirst(), "", want)
+			if p.fewest != size || len(p.Servers) != size {
+				t.Errorf("of %d members, %d were left at some moment, and %d at the end", size, p.fewest, len(p.Servers))
 			}
 		})
 	}
 }
 
-// The first node that does not come up as it should is the last that is replaced.
-func TestStops(t *testing.T) {
-	good := Member{ID: "new", Root: newRoot, Verdict: check.Pass, Voter: true, Healthy: true}
+// A dead member goes first, although its agent says nothing and the cluster tolerates no further failure. It needs no spare.
+func TestDeadMemberFirst(t *testing.T) {
+	for _, add := range []bool{false, true} {
+		play(t, 3, func(t *testing.T, p *played) {
+			p.Server("n2").Dies = longAgo
+			delete(p.agents, "n2")
+			p.edit("n3", func(n *Node) { n.Verdict = check.Fail })
+			if add {
+				p.expect(p.addFirst(), "", "remove n2, destroy n2, add 3, add 4, remove n3, destroy n3, add 4, step down, remove n1, destroy n1")
+			} else {
+				p.expect(p.rollout(), "", "remove n2, replace n2, remove n3, replace n3, step down, remove n1, replace n1")
+			}
+		})
+	}
+}
+
+func TestNodeConfigReplacesOnlyOutdatedNodes(t *testing.T) {
+	play(t, 3, func(t *testing.T, p *played) {
+		for id, config := range map[string]string{"n1": "new", "n2": "old", "n3": ""} {
+			p.edit(id, func(n *Node) { n.Root, n.Config = newRoot, config })
+		}
+		r := p.rollout()
+		r.Target.Configs, p.next.Config = []string{"other", "new"}, "old"
+		p.expect(r, "new1 has joined with another node.hcl", "remove n3, replace n3")
+		p.next.Config = "new"
+		p.expect(r, "", "remove n2, replace n2, remove new1, replace new1")
+	})
+}
+
+func TestAllContinuesWhereItHasStopped(t *testing.T) {
+	play(t, 3, func(t *testing.T, p *played) {
+		for id := range p.agents {
+			p.edit(id, func(n *Node) { n.Root = newRoot })
+		}
+		r := p.rollout()
+		r.All, p.next = true, nil
+		p.expect(r, "no new node has joined", "remove n3, replace n3")
+		p.next = new(newNode)
+		p.start()
+		p.expect(r, "", "remove n2, replace n2, step down, remove n1, replace n1")
+	})
+}
+
+func TestChangesNothing(t *testing.T) {
+	isNew := func(n *Node) { n.Root = newRoot }
 	for name, c := range map[string]struct {
-		replace func(*played) error
-		want    string
+		size  int
+		spoil func(*played, *Rollout)
+		want  string
 	}{
-		"the command fails": {func(*played) error { return errors.New("exit status 1") }, "n3 was removed from the cluster, but cannot be replaced: exit status 1"},
-		"nobody comes":      {func(*played) error { return nil }, "replacement of n3: no new node has joined (timed out after 20ms)"},
-		"the old image":     {func(p *played) error { m := good; m.Root = oldRoot; p.join(m); return nil }, "new has joined with the wrong image"},
-		"it fails": {func(p *played) error {
-			m := good
-			m.Verdict, m.Failed = check.Fail, []string{"x"}
-			p.join(m)
-			return nil
-		}, "new runs the new image and does not pass verification: x"},
-		"it never votes": {func(p *played) error { m := good; m.Voter = false; p.join(m); return nil }, "new has joined, but is not a healthy voter yet"},
-		"its gate stays closed": {func(p *played) error {
-			p.outside = &Member{Host: "n3", Root: newRoot, Verdict: check.Fail, Failed: []string{"y"}}
-			return nil
-		}, "the node at n3 runs the new image and does not pass verification: y"},
-		"it passes and does not join": {func(p *played) error { p.outside = &Member{Host: "n3", Root: newRoot, Verdict: check.Pass}; return nil }, "the node at n3 passes verification, but has not joined yet"},
-		"its agent is silent":         {func(p *played) error { m := good; m.AgentError = errors.New("no route"); p.join(m); return nil }, "new: no route"},
+		"a new node is down":       {5, func(p *played, _ *Rollout) { p.Server("n2").Dies = longAgo; p.edit("n2", isNew) }, "n2 is not healthy"},
+		"a new node has just died": {5, func(p *played, _ *Rollout) { p.Server("n2").Dies = time.Now().Add(-1); p.edit("n2", isNew) }, "n2 is not healthy"},
+		"a new node does not vote": {5, func(p *played, _ *Rollout) { p.Server("n2").NonVoter = true; p.edit("n2", isNew) }, "n2 is not a voter"},
+		"no voter to spare":        {2, func(*played, *Rollout) {}, "the cluster cannot lose n2: its failure tolerance is 0"},
+		"one node":                 {1, func(*played, *Rollout) {}, "n1 is the only member"},
+		"a member is missing":      {2, func(_ *played, r *Rollout) { r.Size = 3 }, "the cluster has 2 of 3 members"},
+		"an agent says nothing":    {3, func(p *played, _ *Rollout) { delete(p.agents, "n3") }, "n3: no route"},
+		"the new image fails": {3, func(p *played, _ *Rollout) {
+			p.edit("n3", func(n *Node) { n.Root, n.Verdict, n.Failed = newRoot, check.Fail, []string{"memory-swap-off"} })
+		}, "n3 runs the new image and does not pass verification: memory-swap-off"},
+		"an older server": {3, func(p *played, r *Rollout) { p.Server("n1").Version, r.Target.Release = "1.21.1", "v1.20.4" },
+			"could not join: its server is release 1.20.4, which is older than 1.21.1 of the active node n1"},
+		"the other server": {3, func(p *played, r *Rollout) {
+			p.edit("n1", func(n *Node) { n.Profile.Server = "vault" })
+			r.Target.Server = "openbao"
+		}, "its server is openbao, and the cluster runs vault"},
+		"another port": {3, func(p *played, r *Rollout) {
+			p.edit("n1", func(n *Node) { n.Profile = control.Profile{Parameters: map[string]string{"cluster_port": "8201"}} })
+			r.Target.Parameters = map[string]string{"cluster_port": "9201"}
+		}, "its cluster_port is 9201, and the cluster uses 8201"},
+		"an expired waiver": {3, func(_ *played, r *Rollout) { r.Target.Waivers = map[string]time.Time{"x": longAgo} }, "its waiver of x expired on 1999-12-31"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				p := newPlayed(t)
+			play(t, c.size, func(t *testing.T, p *played) {
 				r := p.rollout()
-				r.Replace = func(context.Context, Member) error { return c.replace(p) }
-				err := r.Run(t.Context())
-				if err == nil || !strings.Contains(err.Error(), c.want) {
-					t.Errorf("%v; want %s", err, c.want)
-				}
-				if got := p.did(); got != "remove n3" {
-					t.Errorf("it did %s", got)
+				c.spoil(p, r)
+				p.expect(r, c.want, "")
+				if record := p.Key(RecordPath); record != "{}" {
+					t.Errorf("it has left the record %s", record)
 				}
 			})
 		})
 	}
 }
 
-// A dead member of the old image goes first, although its agent says nothing and autopilot counts no failure more.
-func TestDeadMemberFirst(t *testing.T) {
-	p := newPlayed(t)
-	p.members[1].Healthy, p.members[1].Root, p.members[1].AgentError = false, "", errors.New("no route")
-	if err := p.rollout().Run(t.Context()); err != nil {
-		t.Fatal(err)
+func TestOlderPatchReleaseAndNewerStandbyAreAdmitted(t *testing.T) {
+	c := Cluster{Members: []Member{{ID: "n1", Active: true, Release: "1.21.4"}, {ID: "n2", Release: "2.0.1"}}}
+	if err := (Target{Release: "1.21.1"}).Admits(c); err != nil {
+		t.Error(err)
 	}
-	if got := p.did(); !strings.HasPrefix(got, "remove n2, replace n2, remove n3") {
-		t.Error(got)
+}
+
+// The first node that does not come up as it should is the last that is replaced.
+func TestStops(t *testing.T) {
+	joins := func(n Node) func(*played) error {
+		return func(p *played) error { p.next = &n; p.start(); return nil }
 	}
+	atOldAddress := func(n Node) func(*played) error {
+		return func(p *played) error { p.edit("n3", func(old *Node) { *old = n }); return nil }
+	}
+	for name, c := range map[string]struct {
+		replace func(*played) error
+		want    string
+	}{
+		"the command fails":   {func(*played) error { return errors.New("exit status 1") }, "n3 was removed from the cluster, but cannot be replaced: exit status 1"},
+		"nobody comes":        {func(*played) error { return nil }, "replacement of n3: no new node has joined (timed out after 1m0s)"},
+		"the old image":       {joins(Node{Root: oldRoot, Verdict: check.Pass}), "new1 has joined with the wrong image"},
+		"it fails":            {joins(Node{Root: newRoot, Verdict: check.Fail, Failed: []string{"x"}}), "new1 runs the new image and does not pass verification: x"},
+		"its agent is silent": {joins(Node{AgentError: errors.New("no route")}), "new1: no route"},
+		"it never votes": {func(p *played) error { p.start(); p.Change(func() { p.Server("new1").NonVoter = true }); return nil },
+			"new1 has joined, but is not a healthy voter yet"},
+		"its gate stays closed": {atOldAddress(Node{Root: newRoot, Verdict: check.Fail, Failed: []string{"y"}}),
+			"the node at n3 runs the new image and does not pass verification: y"},
+		"it passes and does not join": {atOldAddress(newNode), "the node at n3 passes verification, but has not joined yet"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			play(t, 3, func(t *testing.T, p *played) {
+				r := p.rollout()
+				r.Replace = func(context.Context, Member) error { return c.replace(p) }
+				p.expect(r, c.want, "remove n3")
+			})
+		})
+	}
+}
+
+func TestActiveNodeThatComesBackIsNotAskedForEver(t *testing.T) {
+	play(t, 3, func(t *testing.T, p *played) {
+		p.edit("n2", func(n *Node) { n.Root = newRoot })
+		p.edit("n3", func(n *Node) { n.Root = newRoot })
+		p.After = func(request string) error { p.Active = "n1"; return p.note(request) }
+		r := p.rollout()
+		r.Timeout = time.Hour
+		p.expect(r, "no other node has stayed active after 3 step-downs", "step down, step down, step down")
+	})
+}
+
+func TestRolloutWaitsForANodeThatHoldsTheLock(t *testing.T) {
+	play(t, 5, func(t *testing.T, p *played) {
+		lock := quorum.Key[map[string]string]{API: p, Path: quorum.LockPath}
+		if err := lock.Write(t.Context(), map[string]string{"holder": "n2"}); err != nil {
+			t.Fatal(err)
+		}
+		r := p.rollout()
+		r.Timeout = quorum.DefaultExpiry - time.Second
+		p.expect(r, "n2 is leaving", "")
+
+		// Nodes of earlier releases respect the lock only if its holder is a member.
+		r.Timeout, p.next = time.Minute, nil
+		p.expect(r, "no new node", "remove n5, replace n5")
+		if held := p.Key(quorum.LockPath); !strings.HasPrefix(held, `{"holder":"n5","by":"rollout `) {
+			t.Errorf("the lock is %s", held)
+		}
+	})
 }
 
 func TestCompareVersions(t *testing.T) {
@@ -208,42 +224,33 @@ func TestCompareVersions(t *testing.T) {
 	}
 }
 
-// inCloud is a cluster whose new machines take a while to boot and have new addresses. Packets to the old ones are dropped.
-type inCloud struct {
-	*played
-	replaced *Member
-	booted   time.Time
-}
+// inCloud is a cluster whose new machines have new addresses. Packets to the old ones are dropped.
+type inCloud struct{ *played }
 
-func (c *inCloud) Look(ctx context.Context) (Cluster, error) {
-	if c.replaced != nil && !time.Now().Before(c.booted) {
-		_ = c.replace(ctx, *c.replaced)
-		c.replaced = nil
+func (c inCloud) Node(ctx context.Context, host string) Node {
+	n := c.played.Node(ctx, host)
+	if n.AgentError != nil {
+		pause(ctx, time.Minute)
 	}
-	return c.played.Look(ctx)
+	return n
 }
 
-func (c *inCloud) Node(ctx context.Context, _ string) Member {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	<-ctx.Done()
-	return Member{AgentError: ctx.Err()}
-}
-
-// On the simulated clock of synctest, a rollout takes the sum of its boots.
+// On the simulated clock, a rollout takes no longer than its boots and its roll calls.
 func TestRunHasNoPauses(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const boot = 25 * time.Second
-		c := &inCloud{played: newPlayed(t)}
-		r := c.rollout()
-		r.Cluster, r.Interval, r.Timeout = c, time.Second, time.Hour
+	play(t, 3, func(t *testing.T, p *played) {
+		const boot, rollCall = 25 * time.Second, 10 * time.Second
+		r := p.rollout()
+		r.Cluster = inCloud{p}
 		r.Replace = func(_ context.Context, m Member) error {
-			c.replaced, c.booted = &m, time.Now().Add(boot)
+			p.destroy("replace", m)
+			time.AfterFunc(boot, func() {
+				p.Change(func() { p.Servers = append(p.Servers, quorumtest.Server{ID: m.ID + "b"}); p.agents[m.ID+"b"] = newNode })
+			})
 			return nil
 		}
 		started := time.Now()
-		if err := r.Run(t.Context()); err != nil || time.Since(started) != 3*boot {
-			t.Errorf("took %s, want %s: %v", time.Since(started), 3*boot, err)
+		if p.expect(r, "", allOfThree); time.Since(started) > 3*(boot+rollCall) {
+			t.Errorf("it took %s", time.Since(started))
 		}
 	})
 }

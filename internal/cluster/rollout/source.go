@@ -1,109 +1,66 @@
 package rollout
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
-	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
-	vault "github.com/hashicorp/vault/api"
+	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/vault"
 )
 
-// requestTimeout bounds one request to a server or an agent.
-const requestTimeout = 10 * time.Second
+const (
+	// requestTimeout bounds one request to a server or an agent.
+	requestTimeout = 10 * time.Second
+	// maxResponse bounds a server's response.
+	maxResponse       = 1 << 20
+	configurationPath = "sys/storage/raft/configuration"
+)
 
-// Source queries a real cluster. Client needs to reach any one member at first. Later requests also go to the hosts of the Raft addresses, so that the
-// rollout can replace that member too.
+// Source reaches a real cluster. Client needs to reach a load balancer or any one member. When that address fails, the hosts of the Raft addresses
+// are tried too, so that the rollout can replace that member. No request needs a particular member.
 type Source struct {
-	Client *vault.Client // with a token
-	Agents *http.Client  // for the agents' ports
+	Client *api.Client  // with a token
+	Agents *http.Client // for the agents' ports
 	// User and Password are for agents with basic auth (telemetry.basic_auth in node.hcl).
 	User, Password string
 	APIPort        int // of Vault or OpenBao
 	AgentPort      int
 
-	known   []string             // hosts of the members in the last response
-	failed  map[string]time.Time // when a request to an address last failed
 	reports report.Poller
+
+	mu      sync.Mutex
+	hosts   []string    // of the members
+	current *api.Client // that has served the last request; nil: none
 }
 
-type raftConfig struct {
-	Config struct {
-		Servers []struct {
-			NodeID  string `json:"node_id"`
-			Address string `json:"address"`
-			Leader  bool   `json:"leader"`
-			Voter   bool   `json:"voter"`
-		} `json:"servers"`
-	} `json:"config"`
-}
-
-type autopilotState struct {
-	Tolerance int `json:"failure_tolerance"`
-	Servers   map[string]struct {
-		Healthy bool `json:"healthy"`
-	} `json:"servers"`
-}
-
-// Look queries the cluster for its members, and each member's agent for its image and report. If an agent does not respond, its member has the error in
-// AgentError.
-func (s *Source) Look(ctx context.Context) (Cluster, error) {
-	var raft raftConfig
-	var autopilot autopilotState
-	if err := s.try(ctx, func(ctx context.Context, c *vault.Client) error {
-		if err := read(ctx, c, "sys/storage/raft/configuration", &raft); err != nil {
-			return err
-		}
-		return read(ctx, c, "sys/storage/raft/autopilot/state", &autopilot)
-	}); err != nil {
-		return Cluster{}, fmt.Errorf("cannot list the members: %w", err)
-	}
-	c := Cluster{Tolerance: autopilot.Tolerance, Members: make([]Member, len(raft.Config.Servers))}
-	s.known = s.known[:0]
-	var group sync.WaitGroup
-	for i, server := range raft.Config.Servers {
-		host, _, err := net.SplitHostPort(server.Address)
-		if err != nil || server.NodeID == "" {
-			return Cluster{}, fmt.Errorf("sys/storage/raft/configuration: member without id or address: %q at %q", server.NodeID, server.Address)
-		}
-		s.known = append(s.known, host)
-		c.Members[i] = Member{ID: server.NodeID, Host: host, Active: server.Leader, Voter: server.Voter, Healthy: autopilot.Servers[server.NodeID].Healthy}
-		group.Go(func() { s.agent(ctx, &c.Members[i]) })
-	}
-	group.Wait()
-	return c, ctx.Err()
-}
-
-// Node queries the agent at a host, which need not be a member.
-func (s *Source) Node(ctx context.Context, host string) Member {
-	m := Member{Host: host}
-	s.agent(ctx, &m)
-	return m
-}
-
-// agent fills in the fields that the node's agent reports.
-func (s *Source) agent(ctx context.Context, m *Member) {
-	document, err := s.report(ctx, m.Host)
+// Node queries the agent at a host.
+func (s *Source) Node(ctx context.Context, host string) Node {
+	d, err := s.report(ctx, host)
 	if err != nil {
-		m.AgentError = fmt.Errorf("cannot get the report of its agent: %w", err)
-		return
+		return Node{AgentError: fmt.Errorf("cannot get the report of its agent: %w", err)}
 	}
-	m.Root, m.Version, m.Verdict = document.Host.RootHash, document.Host.ImageVersion, document.Verdict
-	m.Image = document.Host.ImageID + " " + document.Host.ImageVersion
-	m.Failed = document.Blocking().IDs()
-	if document.Stage < control.StageRun && document.Verdict == check.Pass {
-		m.AgentError = errors.New("its agent has not verified the running server yet")
+	n := Node{
+		NodeID: d.Host.NodeID, Image: d.Host.ImageID + " " + d.Host.ImageVersion, Version: d.Host.ImageVersion, Root: d.Host.RootHash,
+		Config: d.Node.Config, Profile: d.Profile, Verdict: d.Verdict, Failed: d.Blocking().IDs(),
 	}
+	if d.Stage < control.StageRun && d.HostVerdict() == check.Pass {
+		n.AgentError = errors.New("its agent has not verified the running server yet")
+	}
+	return n
 }
 
 // report fetches the current report of the agent at a host.
@@ -121,62 +78,120 @@ func (s *Source) report(ctx context.Context, host string) (*report.Document, err
 	return document, err
 }
 
-// StepDown makes the active node step down.
-func (s *Source) StepDown(ctx context.Context, active Member) error {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	c, err := s.at(active.Host)
-	if err != nil {
+// Read sends a GET request. If the address in use has failed, it is repeated at another one.
+func (s *Source) Read(ctx context.Context, path string, out any) error {
+	body, err := s.do(ctx, http.MethodGet, path, nil)
+	if unserved(err) && ctx.Err() == nil && !errors.As(err, new(unreachable)) {
+		body, err = s.do(ctx, http.MethodGet, path, nil)
+	}
+	if err == nil && path == configurationPath {
+		s.learnHosts(ctx, body)
+	}
+	return decode(path, body, out, err)
+}
+
+// Write sends a PUT request, once. After an error it may have taken effect all the same.
+func (s *Source) Write(ctx context.Context, path string, request, out any) error {
+	body, err := s.do(ctx, http.MethodPut, path, request)
+	return decode(path, body, out, err)
+}
+
+func decode(path string, body []byte, out any, err error) error {
+	if err != nil || out == nil || len(body) == 0 {
 		return err
 	}
-	return c.Sys().StepDownWithContext(ctx)
+	if err := json.Unmarshal(body, out); err != nil {
+		return fmt.Errorf("%s: invalid response: %w", path, err)
+	}
+	return nil
 }
 
-// RemovePeer removes a member from the Raft configuration. After an error it may have been removed all the same: check with Look.
-func (s *Source) RemovePeer(ctx context.Context, m Member) error {
-	return s.try(ctx, func(ctx context.Context, c *vault.Client) error {
-		_, err := c.Logical().WriteWithContext(ctx, "sys/storage/raft/remove-peer", map[string]any{"server_id": m.ID})
-		return err
-	})
+// learnHosts notes the members' hosts from a Raft configuration.
+func (s *Source) learnHosts(ctx context.Context, configuration []byte) {
+	servers, _ := vault.Reader(func(_ context.Context, _ string, out any) error { return json.Unmarshal(configuration, out) }).RaftConfiguration(ctx)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.hosts = nil
+	for _, server := range servers {
+		if host, _, err := net.SplitHostPort(server.Address); err == nil {
+			s.hosts = append(s.hosts, host)
+		}
+	}
 }
 
-// try tries the request with one member after the other until one responds. Those that have failed come last: a machine that was destroyed
-// does not refuse connections, so that every request would begin with its timeout.
-func (s *Source) try(ctx context.Context, request func(context.Context, *vault.Client) error) error {
-	clients := []*vault.Client{s.Client}
-	for _, host := range s.known {
+// unserved reports whether an error is that of the address, and not the cluster's answer.
+func unserved(err error) bool {
+	status := vault.StatusCode(err)
+	return err != nil && (status < http.StatusBadRequest || status >= http.StatusInternalServerError)
+}
+
+func (s *Source) do(ctx context.Context, method, path string, request any) ([]byte, error) {
+	c, err := s.connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	body, err := send(ctx, c, method, path, request)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	// A member that has just been removed may still answer for a moment.
+	if s.current = c; unserved(err) || strings.HasSuffix(path, "/remove-peer") {
+		s.current = nil
+	}
+	return body, err
+}
+
+// unreachable is the error of Client's address when no other address serves requests either.
+type unreachable struct{ error }
+
+func (u unreachable) Unwrap() error { return u.error }
+
+// connect returns the client that has served the last request, or else the first that can list the members. It asks all addresses at once, because
+// a firewall or a machine that was destroyed does not refuse connections.
+func (s *Source) connect(ctx context.Context) (*api.Client, error) {
+	s.mu.Lock()
+	current, hosts := s.current, s.hosts
+	s.mu.Unlock()
+	if current != nil || len(hosts) == 0 {
+		return cmp.Or(current, s.Client), nil
+	}
+	clients := []*api.Client{s.Client}
+	for _, host := range hosts {
 		if c, err := s.at(host); err == nil {
 			clients = append(clients, c)
 		}
 	}
-	if s.failed == nil {
-		s.failed = map[string]time.Time{}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	type result struct {
+		client *api.Client
+		err    error
 	}
-	slices.SortStableFunc(clients, func(a, b *vault.Client) int { return s.failed[a.Address()].Compare(s.failed[b.Address()]) })
-	var failures []error
+	results := make(chan result, len(clients))
 	for _, c := range clients {
-		limited, cancel := context.WithTimeout(ctx, requestTimeout)
-		err := request(limited, c)
-		cancel()
-		if err == nil {
-			delete(s.failed, c.Address())
-			return nil
+		go func() {
+			_, err := send(ctx, c, http.MethodGet, configurationPath, nil)
+			results <- result{c, err}
+		}()
+	}
+	var failure error
+	for range clients {
+		r := <-results
+		if !unserved(r.err) {
+			return r.client, nil
 		}
-		if ctx.Err() != nil {
-			return context.Cause(ctx)
-		}
-		s.failed[c.Address()] = time.Now()
-		failures = append(failures, err)
-		var refused *vault.ResponseError
-		if errors.As(err, &refused) && refused.StatusCode == http.StatusForbidden {
-			break // the others would refuse it too
+		if r.client == s.Client {
+			failure = r.err
+			if vault.StatusCode(r.err) != 0 {
+				// It can be reached, so that it is worth asking again soon: the others may never respond.
+				time.AfterFunc(time.Second, cancel)
+			}
 		}
 	}
-	return errors.Join(failures...)
+	return nil, unreachable{failure}
 }
 
 // at returns a client for the API of one member.
-func (s *Source) at(host string) (*vault.Client, error) {
+func (s *Source) at(host string) (*api.Client, error) {
 	c, err := s.Client.CloneWithHeaders()
 	if err != nil {
 		return nil, err
@@ -186,17 +201,27 @@ func (s *Source) at(host string) (*vault.Client, error) {
 	return c, c.SetAddress("https://" + net.JoinHostPort(host, strconv.Itoa(s.APIPort)))
 }
 
-func read(ctx context.Context, c *vault.Client, path string, into any) error {
-	secret, err := c.Logical().ReadWithContext(ctx, path)
+// send returns the body of a successful response, or a [vault.ResponseError].
+func send(ctx context.Context, c *api.Client, method, path string, body any) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	request := c.NewRequest(method, "/v1/"+path)
+	if body != nil {
+		if err := request.SetJSONBody(body); err != nil {
+			return nil, err
+		}
+	}
+	//lint:ignore SA1019 The other methods hide the status of a response, or parse its numbers as text.
+	response, err := c.RawRequestWithContext(ctx, request)
+	if response != nil {
+		defer response.Body.Close()
+	}
+	var refused *api.ResponseError
+	if errors.As(err, &refused) {
+		return nil, &vault.ResponseError{Path: path, StatusCode: refused.StatusCode, Errors: strings.Join(strings.Fields(strings.Join(refused.Errors, "; ")), " ")}
+	}
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if secret == nil {
-		return fmt.Errorf("%s: no response data: the cluster must use integrated storage (Raft)", path)
-	}
-	text, err := json.Marshal(secret.Data)
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(text, into)
+	return io.ReadAll(io.LimitReader(response.Body, maxResponse))
 }

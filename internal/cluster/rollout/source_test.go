@@ -7,32 +7,57 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
+	"github.com/strongroom/strongroom/internal/node/nodetest"
 )
 
 // answers are pages by "HOST:PORT/path"; a host that has none of them refuses every connection.
 type answers map[string]string
 
+// site serves answers, and notes the requests.
+type site struct {
+	mu    sync.Mutex
+	pages answers
+	asked []string
+}
+
+func (s *site) serve(pages answers) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.pages = pages
+}
+
+func (s *site) requests() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Clone(s.asked)
+}
+
 // source asks these answers over TLS.
-func (a answers) source(t *testing.T, asked *[]string) *Source {
+func (a answers) source(t *testing.T) (*Source, *site) {
 	t.Helper()
+	s := &site{pages: a}
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		*asked = append(*asked, r.Method+" "+r.Host+r.URL.Path)
 		body, _ := io.ReadAll(r.Body)
-		if len(body) > 0 {
-			(*asked)[len(*asked)-1] += " " + string(body)
-		}
-		switch page := a[r.Host+r.URL.Path]; page {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.asked = append(s.asked, strings.TrimSpace(r.Method+" "+r.Host+r.URL.Path+" "+string(body)))
+		switch page := s.pages[r.Host+r.URL.Path]; page {
+		case "503":
+			w.WriteHeader(http.StatusServiceUnavailable)
 		case "":
 			w.WriteHeader(http.StatusNotFound)
 		case "403":
@@ -46,7 +71,9 @@ func (a answers) source(t *testing.T, asked *[]string) *Source {
 	}))
 	t.Cleanup(server.Close)
 	dial := func(ctx context.Context, network, address string) (net.Conn, error) {
-		for key := range a {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		for key := range s.pages {
 			if strings.HasPrefix(key, address+"/") {
 				return new(net.Dialer).DialContext(ctx, network, server.Listener.Addr().String())
 			}
@@ -61,27 +88,26 @@ func (a answers) source(t *testing.T, asked *[]string) *Source {
 		t.Fatal(err)
 	}
 	client.SetToken("s.test")
-	return &Source{Client: client, Agents: &http.Client{Transport: transport}, APIPort: 8200, AgentPort: 9810}
+	return &Source{Client: client, Agents: &http.Client{Transport: transport}, APIPort: 8200, AgentPort: 9810}, s
 }
 
 const (
-	configurationPath = "/v1/sys/storage/raft/configuration"
+	membersPath       = "/v1/sys/storage/raft/configuration"
 	autopilotPath     = "/v1/sys/storage/raft/autopilot/state"
 	configurationPage = `{"data": {"config": {"servers": [
 		{"node_id": "n1", "address": "n1.example:8201", "leader": true, "voter": true},
 		{"node_id": "n2", "address": "10.0.0.2:8201", "leader": false, "voter": true}]}}}`
-	autopilotPage = `{"data": {"failure_tolerance": 1, "servers": {"n1": {"healthy": true}, "n2": {"healthy": false}}}}`
+	autopilotPage = `{"data": {"failure_tolerance": 1, "servers": {"n1": {"healthy": true, "version": "1.21.1"}, "n2": {"healthy": false}}}}`
 )
 
-// A node's report is a real one; its agent that does not answer is told with the reason.
+// A node's report is a real one. An agent that does not answer is reported with the reason.
 func TestLook(t *testing.T) {
 	page, err := os.ReadFile("../../catalogue/report/testdata/fail.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var asked []string
-	s := answers{"lb:8200" + configurationPath: configurationPage, "lb:8200" + autopilotPath: autopilotPage, "n1.example:9810/report": string(page)}.source(t, &asked)
-	c, err := s.Look(t.Context())
+	s, _ := answers{"lb:8200" + membersPath: configurationPage, "lb:8200" + autopilotPath: autopilotPage, "n1.example:9810/report": string(page)}.source(t)
+	c, err := Look(t.Context(), s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,62 +121,86 @@ func TestLook(t *testing.T) {
 		t.Fatal(err)
 	}
 	n1, n2 := c.Members[0], c.Members[1]
-	if !n1.Active || !n1.Healthy || n1.Root != want.Host.Root || n1.Verdict != want.Verdict || n1.AgentError != nil {
+	if !n1.Active || !n1.Healthy || n1.Release != "1.21.1" || n1.Root != want.Host.Root || n1.Verdict != want.Verdict || n1.AgentError != nil {
 		t.Errorf("n1: %+v", n1)
 	}
-	if n2.Active || n2.Healthy || n2.AgentError == nil || !strings.Contains(n2.AgentError.Error(), "connection refused") || c.Tolerance != 1 {
-		t.Errorf("n2: %+v, tolerance %d", n2, c.Tolerance)
+	if n2.Active || n2.Healthy || n2.AgentError == nil || !strings.Contains(n2.AgentError.Error(), "connection refused") {
+		t.Errorf("n2: %+v", n2)
 	}
 }
 
-// When the address that was given answers no more, the members do.
-func TestLookAsksTheMembers(t *testing.T) {
-	pages := answers{"lb:8200" + configurationPath: configurationPage, "lb:8200" + autopilotPath: autopilotPage}
-	var asked []string
-	s := pages.source(t, &asked)
-	if _, err := s.Look(t.Context()); err != nil {
+func TestSourceTurnsToTheMembersWhenItsAddressFails(t *testing.T) {
+	s, site := answers{"lb:8200" + membersPath: configurationPage, "lb:8200" + autopilotPath: autopilotPage}.source(t)
+	if _, err := Look(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
-	for key, page := range pages {
-		delete(pages, key)
-		pages["10.0.0.2"+strings.TrimPrefix(key, "lb")] = page
-	}
-	if _, err := s.Look(t.Context()); err != nil {
+	site.serve(answers{"lb:8200" + membersPath: "503", "10.0.0.2:8200" + membersPath: configurationPage, "10.0.0.2:8200" + autopilotPath: autopilotPage})
+	if _, err := Look(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.RemovePeer(t.Context(), Member{ID: "n1"}); err == nil {
+	if err := s.Write(t.Context(), "sys/storage/raft/remove-peer", map[string]string{"server_id": "n1"}, nil); err == nil {
 		t.Error("nobody has removed the peer, and that is no error")
 	}
-	if want := `PUT 10.0.0.2:8200/v1/sys/storage/raft/remove-peer {"server_id":"n1"}`; !slices.Contains(asked, want) {
-		t.Errorf("%q; want %s", asked, want)
+	if want := `PUT 10.0.0.2:8200/v1/sys/storage/raft/remove-peer {"server_id":"n1"}`; !slices.Contains(site.requests(), want) {
+		t.Errorf("%q; want %s", site.requests(), want)
 	}
 }
 
-// Who may not ask is told so at once, and an agent that wants a password is told apart from one that is away.
-func TestLookRefused(t *testing.T) {
-	var asked []string
-	s := answers{"lb:8200" + configurationPath: "403"}.source(t, &asked)
-	if _, err := s.Look(t.Context()); err == nil || !strings.Contains(err.Error(), "permission denied") || len(asked) != 1 {
-		t.Errorf("%v after %q", err, asked)
+func TestSourceNeedsOnlyTheLoadBalancer(t *testing.T) {
+	pages := answers{"lb:8200" + membersPath: configurationPage, "lb:8200" + autopilotPath: autopilotPage, "lb:8200/v1/sys/step-down": "{}"}
+	s, site := pages.source(t)
+	for _, election := range []bool{false, true, false} {
+		if site.serve(pages); election {
+			site.serve(answers{"lb:8200" + membersPath: "503"})
+		}
+		if _, err := Look(t.Context(), s); (err != nil) != election {
+			t.Fatalf("election %t: %v", election, err)
+		}
 	}
-	s = answers{"lb:8200" + configurationPath: configurationPage, "lb:8200" + autopilotPath: autopilotPage, "n1.example:9810/report": "401"}.source(t, &asked)
-	c, err := s.Look(t.Context())
+	if err := s.Write(t.Context(), "sys/step-down", nil, nil); err != nil {
+		t.Error(err)
+	}
+}
+
+// A token that may not ask is told so at once, and an agent that wants a password is told apart from one that is away.
+func TestLookRefused(t *testing.T) {
+	s, site := answers{"lb:8200" + membersPath: "403"}.source(t)
+	if _, err := Look(t.Context(), s); err == nil || !strings.Contains(err.Error(), "permission denied") || len(site.requests()) != 1 {
+		t.Errorf("%v after %q", err, site.requests())
+	}
+	s, _ = answers{"lb:8200" + membersPath: configurationPage, "lb:8200" + autopilotPath: autopilotPage, "n1.example:9810/report": "401"}.source(t)
+	c, err := Look(t.Context(), s)
 	if err != nil || c.Members[0].AgentError == nil || !strings.Contains(c.Members[0].AgentError.Error(), "HTTP status 401") {
 		t.Errorf("%v, %+v", err, c.Members[0])
 	}
 }
 
-func TestFailedAddressComesLast(t *testing.T) {
-	var asked []string
-	s := answers{"lb:8200/other": "", "n1.example:8200" + configurationPath: configurationPage, "n1.example:8200" + autopilotPath: autopilotPage}.source(t, &asked)
-	s.known = []string{"n1.example"}
-	for range 2 {
-		asked = nil
-		if _, err := s.Look(t.Context()); err != nil {
+func TestEitherNameAcceptsTheHostOrTheClusterAndNothingElse(t *testing.T) {
+	ca := nodetest.NewCA(t, nodetest.Today())
+	for _, c := range []struct {
+		issuer     *nodetest.CA
+		name, want string
+	}{
+		{ca, "127.0.0.1", ""},
+		{ca, "vault.example.net", ""},
+		{ca, "other.example.net", "x509: cannot validate certificate for 127.0.0.1"},
+		{nodetest.NewCA(t, nodetest.Today()), "vault.example.net", "unknown authority"},
+	} {
+		pair, err := tls.X509KeyPair(c.issuer.Issue(nodetest.Today(), c.name))
+		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	if want := []string{"GET n1.example:8200" + configurationPath, "GET n1.example:8200" + autopilotPath}; !slices.Equal(asked, want) {
-		t.Errorf("%q; want %q", asked, want)
+		server := httptest.NewUnstartedServer(http.NotFoundHandler())
+		server.TLS, server.Config.ErrorLog = &tls.Config{Certificates: []tls.Certificate{pair}}, log.New(io.Discard, "", 0)
+		server.StartTLS()
+		client := http.Client{Transport: EitherName(&http.Transport{TLSClientConfig: &tls.Config{RootCAs: certificates.Pool(ca.PEM)}}, "vault.example.net")}
+		response, err := client.Get(server.URL)
+		if err == nil {
+			response.Body.Close()
+		}
+		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+			t.Errorf("a certificate for %s: %v; want %q", c.name, err, c.want)
+		}
+		server.Close()
 	}
 }

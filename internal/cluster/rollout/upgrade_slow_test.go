@@ -33,8 +33,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 )
 
-// release is a server's program and the root hash of the image that it stands for.
-type release struct{ binary, root string }
+// program is a server's program and the root hash of the image that it stands for.
+type program struct{ binary, root string }
 
 // TestUpgrade replaces three servers by those of the next release while a client writes and reads. Then a server of the old release may not join any more.
 func TestUpgrade(t *testing.T) {
@@ -51,12 +51,12 @@ func TestUpgrade(t *testing.T) {
 					t.Skipf("SKIPPED, NOTHING WAS PROVEN: %s_PREVIOUS_BINARY is not set, and %s %s cannot be downloaded: %s", variable, tt.product, tt.previous, out)
 				}
 			}
-			upgrade(t, tt.product == "openbao", release{from, oldRoot}, release{to, newRoot})
+			upgrade(t, tt.product == "openbao", program{from, oldRoot}, program{to, newRoot})
 		})
 	}
 }
 
-func upgrade(t *testing.T, openbao bool, from, to release) {
+func upgrade(t *testing.T, openbao bool, from, to program) {
 	f := newFleet(t, openbao)
 	first := f.start(from)
 	f.initialize(first)
@@ -112,19 +112,15 @@ type observed struct {
 	removed int
 }
 
-func (o *observed) StepDown(ctx context.Context, m Member) error {
-	if o.removed < 2 {
-		o.t.Errorf("%s steps down although standbys have the old release", m.ID)
+func (o *observed) Write(ctx context.Context, path string, body, out any) error {
+	if path == "sys/step-down" && o.removed < 2 {
+		o.t.Error("the active node steps down although standbys have the old release")
 	}
-	return o.Source.StepDown(ctx, m)
-}
-
-func (o *observed) RemovePeer(ctx context.Context, m Member) error {
-	if m.Active {
-		o.t.Errorf("%s is removed while it is the active node", m.ID)
+	err := o.Source.Write(ctx, path, body, out)
+	if err == nil && strings.HasSuffix(path, "/remove-peer") {
+		o.removed++
 	}
-	o.removed++
-	return o.Source.RemovePeer(ctx, m)
+	return err
 }
 
 // fleet is a cluster of servers on loopback. Each has an address of its own, and the same ports.
@@ -164,7 +160,7 @@ func (m *machine) url(port int) string {
 }
 
 // start starts a server with an empty disk.
-func (f *fleet) start(r release) *machine {
+func (f *fleet) start(r program) *machine {
 	t := f.t
 	m := &machine{dir: t.TempDir()}
 	f.mu.Lock()

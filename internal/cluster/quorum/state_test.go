@@ -1,11 +1,13 @@
-package cluster
+package quorum
 
 import (
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/vault"
 )
 
-func TestCheckQuorum(t *testing.T) {
+func TestCanLose(t *testing.T) {
 	const down = false
 	for name, c := range map[string]struct {
 		voters    string // upper case: healthy
@@ -27,11 +29,11 @@ func TestCheckQuorum(t *testing.T) {
 		"five, two down":                   {"ABCde", true, 0, "no quorum"},
 		"five, two down, one of them goes": {"aBCDe", down, 0, ""},
 	} {
-		voters := map[string]bool{}
+		s := State{Tolerance: c.tolerance}
 		for _, v := range c.voters {
-			voters[strings.ToLower(string(v))] = v < 'a'
+			s.Members = append(s.Members, Member{vault.RaftServer{ID: strings.ToLower(string(v)), Voter: true}, vault.AutopilotServer{Healthy: v < 'a'}})
 		}
-		err := CheckQuorum("a", c.running, voters, c.tolerance)
+		err := s.CanLose("a", c.running)
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}

@@ -1,0 +1,94 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
+	"github.com/strongroom/strongroom/internal/vault"
+)
+
+// RetireLockPath is the key of the lock by which one node at a time leaves a cluster.
+const RetireLockPath = quorum.LockPath
+
+const lockHint = "enable the engine, vault secrets enable -path=strongroom -version=2 kv, and give the agents' token the policy strongroom-agent (docs/cluster.md)"
+
+// activeNode sends requests with the agent's token through the local server, which forwards them.
+type activeNode struct{ j *Joiner }
+
+func (a activeNode) Read(ctx context.Context, path string, out any) error {
+	return forwarded(ctx, a.j.Limits.Pace, func(ctx context.Context) error { return a.j.server.Read(ctx, path, a.j.Session.Reveal(), out) })
+}
+
+func (a activeNode) Write(ctx context.Context, path string, body, out any) error {
+	return forwarded(ctx, a.j.Limits.Pace, func(ctx context.Context) error { return a.j.server.Write(ctx, path, a.j.Session.Reveal(), body, out) })
+}
+
+// departure returns this node's departure, which reports a step-down to done.
+func (j *Joiner) departure(done func(string)) *quorum.Departure {
+	return &quorum.Departure{
+		API: activeNode{j}, Member: j.Identity.NodeID, Tolerate: true, Expiry: j.Limits.Lock, Pace: 2 * j.Limits.Pace, Log: j.Log,
+		StepDown: func(ctx context.Context) error { return j.stepDownOnce(ctx, done) },
+	}
+}
+
+// depart makes one attempt to run act, which costs the cluster this voter.
+func (j *Joiner) depart(ctx context.Context, d *quorum.Departure, act func(context.Context) error) error {
+	if err := j.token(ctx); err != nil {
+		return failed("see docs/cluster.md for the agent's token", "removing a peer needs a token: %v", err)
+	}
+	return j.explain(d.Run(ctx, act))
+}
+
+// explain turns the errors of package quorum into refusals with a hint.
+func (j *Joiner) explain(err error) error {
+	var request *quorum.RequestError
+	switch {
+	case errors.As(err, new(quorum.UnsafeError)):
+		return &Refusal{Kind: ByQuorum, Final: true, Reason: err.Error(), hint: "add another voter first, or use --risk-quorum"}
+	case errors.As(err, new(quorum.LockedError)):
+		return &Refusal{Kind: ByLock, Reason: err.Error(),
+			hint: fmt.Sprintf("wait until that node has left, or %s after it stopped renewing the lock", j.Limits.Lock)}
+	case quorum.NoAccess(err):
+		return failed(lockHint, "%v", err)
+	case errors.As(err, &request):
+		return failed(tokenHint(err), "%v", err)
+	}
+	return err
+}
+
+// stepDownOnce steps down if this node is active.
+func (j *Joiner) stepDownOnce(ctx context.Context, done func(string)) error {
+	own, err := readState(ctx, j.server)
+	if err != nil || !own.active {
+		return nil //nolint:nilerr // the next request fails as well
+	}
+	did, err := j.stepDown(ctx)
+	if err == nil {
+		done(did)
+	}
+	return err
+}
+
+// removeSelf removes this node's peer, and returns when its own server reports it.
+func (j *Joiner) removeSelf(ctx context.Context) error {
+	failure := forwarded(ctx, j.Limits.Pace, func(ctx context.Context) error {
+		return j.server.Write(ctx, "sys/storage/raft/remove-peer", j.Session.Reveal(), map[string]string{"server_id": j.Identity.NodeID}, nil)
+	})
+	// The response may be lost, since the server that forwards it is the one that is removed: its state decides.
+	err := until(ctx, removedTimeout, j.Limits.Pace, j.Limits.Pace, func(ctx context.Context) (bool, error) {
+		now, err := readState(ctx, j.server)
+		if err != nil {
+			return false, err
+		}
+		return now.removed || failure == nil && (now.sealed || !j.lists(ctx)), nil
+	})
+	if err == nil {
+		return nil
+	}
+	if failure != nil {
+		err = failure
+	}
+	return failed("try again; the node is not marked as retired", "cannot remove this node's peer: %s", vault.Reason(err))
+}

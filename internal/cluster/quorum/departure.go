@@ -1,0 +1,180 @@
+package quorum
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"strings"
+	"time"
+)
+
+// LockPath is the key of the lock that every departure takes.
+const LockPath = "strongroom/data/retire"
+
+// DefaultExpiry is the time after which a lock that its holder does not renew is free again. Nodes and rollouts must agree on it.
+const DefaultExpiry = 20 * time.Second
+
+const (
+	// rollCallTimeout is twice the time after which autopilot itself reports a silent member.
+	rollCallTimeout = 20 * time.Second
+	// releaseTimeout bounds the release of the lock, which is also done after an interruption.
+	releaseTimeout = 5 * time.Second
+)
+
+// lock is the value at [LockPath]. It is free if it has no holder, if its holder is no longer a member, or if it has expired.
+type lock struct {
+	// Holder is the member that leaves, also if a rollout has taken the lock: nodes of earlier releases ignore a holder that is no member.
+	Holder string `json:"holder"`
+	By     string `json:"by,omitempty"`
+}
+
+// Departure takes one voter away from a cluster. Keep it between attempts, because it measures for how long another holder has not renewed the lock.
+type Departure struct {
+	API      API
+	Member   string // id of the member that leaves
+	By       string // who acts for it; empty: its own node
+	Tolerate bool   // as in [State.CanLose]
+	// StepDown is called under the lock if the member is the active node, and returns when another node is active.
+	StepDown func(context.Context) error
+	// Require is a further condition for each state of the cluster; nil: none.
+	Require func(State) error
+	// Unlocked leaves out the lock, for a rollout whose token cannot take it.
+	Unlocked bool
+	Expiry   time.Duration // of the lock
+	Pace     time.Duration // between two looks at the cluster
+	Log      *slog.Logger
+
+	key Key[lock]
+}
+
+// Run makes one attempt: it takes the lock, waits for fresh evidence that the cluster can lose the member, and calls act, which removes or stops it.
+// The context of act ends with the lock. An error of Run's own is an [UnsafeError], a [LockedError] or a [RequestError].
+func (d *Departure) Run(ctx context.Context, act func(context.Context) error) error {
+	s, err := Look(ctx, d.API)
+	if err != nil {
+		return err
+	}
+	if err := d.allows(s); err != nil {
+		return err
+	}
+	if err := d.take(ctx, s); err != nil {
+		return err
+	}
+	if err = d.callRoll(ctx); err == nil {
+		// This write fails if the lock has expired meanwhile and somebody else has taken it.
+		err = d.renew(ctx)
+	}
+	if err != nil {
+		if !errors.As(err, new(LockedError)) {
+			d.release(ctx)
+		}
+		return err
+	}
+	// From here on the member may be gone even if act fails, so the lock is not released. It ends with the membership, or it expires.
+	limited, cancel := context.WithDeadline(ctx, d.renewed().Add(d.Expiry))
+	defer cancel()
+	return act(limited)
+}
+
+func (d *Departure) allows(s State) error {
+	if d.Require != nil {
+		if err := d.Require(s); err != nil {
+			return err
+		}
+	}
+	return s.CanLose(d.Member, d.Tolerate)
+}
+
+// callRoll returns nil when the member is not the active node, every remaining voter has either been heard from or is known to be down, and those
+// that were heard from are enough.
+func (d *Departure) callRoll(ctx context.Context) error {
+	var (
+		call    rollCall
+		stepped bool
+	)
+	for end := time.Now().Add(rollCallTimeout); ; {
+		asked := time.Now()
+		s, err := Look(ctx, d.API)
+		if err != nil {
+			return err
+		}
+		call.observe(s, asked)
+		refusal := d.allows(s)
+		switch active := s.leader().ID == d.Member; {
+		case refusal != nil && !stepped:
+			return refusal
+		case refusal != nil:
+			// For some seconds after an election autopilot reports the other members as unhealthy.
+		case active && stepped:
+			return UnsafeError(d.Member + " has stepped down, and is the active node again")
+		case active:
+			if err := d.StepDown(ctx); err != nil {
+				return err
+			}
+			stepped, end = true, time.Now().Add(rollCallTimeout)
+		default:
+			present, silent := call.present(d.Member)
+			if len(silent) == 0 || time.Now().After(end) && d.allows(present) == nil {
+				return nil
+			}
+			refusal = UnsafeError("the cluster cannot lose " + d.Member + " yet: the active node has not heard from " + strings.Join(silent, ", "))
+		}
+		if time.Since(d.renewed()) > d.Expiry/4 {
+			if err := d.renew(ctx); err != nil {
+				return err
+			}
+		}
+		if refusal != nil && (time.Now().After(end) || sleep(ctx, d.Pace) != nil) {
+			return refusal
+		}
+	}
+}
+
+// take takes the lock if it is free.
+func (d *Departure) take(ctx context.Context, s State) error {
+	if d.Unlocked {
+		return nil
+	}
+	d.key.API, d.key.Name, d.key.Path, d.key.Pace = d.API, "the lock", LockPath, d.Pace
+	if err := d.key.Read(ctx); err != nil {
+		return err
+	}
+	held := d.key.Value
+	if _, isMember := s.Find(held.Holder); isMember && held != (lock{d.Member, d.By}) && time.Since(d.key.Since()) < d.Expiry {
+		if held.By != "" {
+			return LockedError(held.Holder + " is being removed by " + held.By)
+		}
+		return LockedError(held.Holder + " is leaving")
+	}
+	return d.renew(ctx)
+}
+
+func (d *Departure) renew(ctx context.Context) error {
+	if d.Unlocked {
+		return nil
+	}
+	err := d.key.Write(ctx, lock{d.Member, d.By})
+	if errors.Is(err, ErrChanged) {
+		return LockedError("another node took the lock first")
+	}
+	return err
+}
+
+func (d *Departure) renewed() time.Time {
+	if d.Unlocked {
+		return time.Now()
+	}
+	return d.key.Since()
+}
+
+// release lets the next departure begin at once.
+func (d *Departure) release(ctx context.Context) {
+	if d.Unlocked {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
+	defer cancel()
+	if err := d.key.Write(ctx, lock{}); err != nil {
+		d.Log.WarnContext(ctx, "cannot release the retirement lock: it expires by itself", "error", err)
+	}
+}

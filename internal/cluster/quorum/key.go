@@ -1,0 +1,101 @@
+package quorum
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/vault"
+)
+
+// ErrChanged is the error of a write to a [Key] that somebody else has written since it was read.
+var ErrChanged = errors.New("somebody else has written it")
+
+// catchUpTimeout bounds the wait for a server to have the version that was just written.
+const catchUpTimeout = 5 * time.Second
+
+// Key is an entry of the cluster's KV engine (version 2), whose check-and-set decides between two writers. It also serves as a lease that needs no
+// common clock: the holder writes it again and again, and the others measure for how long they have seen the same version.
+type Key[T any] struct {
+	API  API
+	Name string // for messages: "the lock"
+	Path string
+	Pace time.Duration // between two reads that wait for a version
+
+	Value   T   // as it was last read or written
+	version int // 0: it was never written
+	since   time.Time
+}
+
+// Since returns when the version was first read, or when its write was sent. A holder's lease therefore ends before anybody else thinks so.
+func (k *Key[T]) Since() time.Time { return k.since }
+
+// Read updates Value.
+func (k *Key[T]) Read(ctx context.Context) error {
+	value, version, err := k.get(ctx)
+	if err != nil {
+		return err
+	}
+	if version != k.version || k.since.IsZero() {
+		k.since = time.Now()
+	}
+	k.Value, k.version = value, version
+	return nil
+}
+
+func (k *Key[T]) get(ctx context.Context) (value T, version int, err error) {
+	var response struct {
+		Data struct {
+			Data     T `json:"data"`
+			Metadata struct {
+				Version int `json:"version"`
+			} `json:"metadata"`
+		} `json:"data"`
+	}
+	if err := k.API.Read(ctx, k.Path, &response); err != nil && !vault.IsNotFound(err) {
+		return value, 0, &RequestError{What: "read " + k.Name + " " + k.Path, Key: true, Err: err}
+	}
+	return response.Data.Data, response.Data.Metadata.Version, nil
+}
+
+// Write replaces the version that was last read or written, or returns [ErrChanged].
+func (k *Key[T]) Write(ctx context.Context, value T) error {
+	var response struct {
+		Data struct {
+			Version int `json:"version"`
+		} `json:"data"`
+	}
+	sent := time.Now()
+	err := k.API.Write(ctx, k.Path, map[string]any{"options": map[string]int{"cas": k.version}, "data": value}, &response)
+	switch {
+	case err != nil && strings.Contains(vault.Reason(err), "check-and-set parameter did not match"):
+		return ErrChanged
+	case err != nil:
+		return &RequestError{What: "write " + k.Name + " " + k.Path, Key: true, Err: err}
+	}
+	k.Value, k.version, k.since = value, response.Data.Version, sent
+	k.catchUp(ctx)
+	return nil
+}
+
+// catchUp waits until the server has the version that was written. A standby of OpenBao that answers reads compares the version of a write with its
+// own copy before it forwards the write, and would refuse the next one. If the wait fails, that write reports it.
+func (k *Key[T]) catchUp(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
+	defer cancel()
+	for {
+		if _, version, err := k.get(ctx); err != nil || version >= k.version || sleep(ctx, k.Pace) != nil {
+			return
+		}
+	}
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-time.After(d):
+		return nil
+	}
+}

@@ -1,0 +1,46 @@
+package rollout
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/vault/release"
+)
+
+// sharedPorts must be the same in all images of a cluster: a node's firewall lets it reach its peers only at its own ports, and a rollout looks for
+// all agents at one port.
+var sharedPorts = []string{"api_port", "cluster_port", "agent_port"}
+
+// Admits returns an error if a node of the target's image could not join the cluster.
+func (t Target) Admits(c Cluster) error {
+	cannot := func(hint, reason string, args ...any) error {
+		return hints.With(fmt.Errorf("a node of this image could not join: "+reason, args...), hint)
+	}
+	for _, id := range slices.Sorted(maps.Keys(t.Waivers)) {
+		if expires := t.Waivers[id]; !time.Now().Before(expires) {
+			return cannot("fix the control or renew the waiver, and bake the image again", "its waiver of %s expired on %s", id, expires.Format(time.DateOnly))
+		}
+	}
+	for _, m := range c.Members {
+		if !m.Active {
+			continue // a standby with a newer server does not stand in the way of going back
+		}
+		if t.Server != "" && m.Profile.Server != "" && t.Server != m.Profile.Server {
+			return cannot("bake the image with the cluster's server", "its server is %s, and the cluster runs %s", t.Server, m.Profile.Server)
+		}
+		own, ownKnown := release.Parse(t.Release)
+		if active, known := release.Parse(m.Release); ownKnown && known && own.Line().Before(active.Line()) {
+			return cannot("bake the image with that release or a newer one; to go back, restore a snapshot into a new cluster (docs/restore.md)",
+				"its server is release %s, which is older than %s of the active node %s", own, active, m.ID)
+		}
+		for _, name := range sharedPorts {
+			if own, theirs := t.Parameters[name], m.Profile.Parameters[name]; own != "" && theirs != "" && own != theirs {
+				return cannot("bake the image with the cluster's ports", "its %s is %s, and the cluster uses %s", name, own, theirs)
+			}
+		}
+	}
+	return nil
+}

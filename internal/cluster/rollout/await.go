@@ -1,0 +1,109 @@
+package rollout
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// await waits for a new member that runs the target, is a healthy voter and passes. A node that does not pass does not join; if it has the address
+// of the machine that it replaces, its agent is queried there for the reason.
+func (r *run) await(ctx context.Context, before Cluster, replaces *removed) error {
+	var failingSince time.Time
+	atOldAddress, stop := r.watchNode(ctx, replaces)
+	defer stop()
+	return r.until(ctx, func(_ context.Context, c Cluster) (string, error) {
+		m, joined := newcomer(before, c)
+		if joined {
+			stop() // Look has its report
+		} else {
+			if m.Node = atOldAddress(); m.Root != r.Target.Root || m.NodeID == replaces.ID {
+				return "no new node has joined", nil
+			}
+			m.ID = "the node at " + replaces.Host
+		}
+		switch {
+		case m.AgentError != nil:
+			return fmt.Sprintf("%s: %v", m.ID, m.AgentError), nil
+		case m.Root != r.Target.Root:
+			return "", fmt.Errorf("%s has joined with the wrong image: %s, root hash %s, want %s: update the image in what creates the machines", m.ID, describe(m), m.Root, r.Target.Root)
+		case joined && m.Config == "" && len(r.Target.Configs) > 0:
+			return "", fmt.Errorf("%s has joined, but its hostcheck is too old to report its node.hcl: use --all instead of --node-config", m.ID)
+		case joined && !r.Target.allowsConfig(m.Node):
+			return "", fmt.Errorf("%s has joined with another node.hcl than --node-config names: update node.hcl in what creates the machines", m.ID)
+		case !m.Passes():
+			if failingSince.IsZero() {
+				failingSince = time.Now()
+			}
+			if time.Since(failingSince) >= r.Settle {
+				return "", &failing{m}
+			}
+			return m.ID + " does not pass verification yet" + because(m.Failed), nil
+		case !joined:
+			return m.ID + " passes verification, but has not joined yet", nil
+		case !m.serves():
+			return m.ID + " has joined, but is not a healthy voter yet", nil
+		}
+		r.Print(fmt.Sprintf("%s (%s) has joined and passes verification", m.ID, describe(m)))
+		return "", nil
+	})
+}
+
+// watchNode queries the agent at a machine's address until stop is called; latest returns the last result. It does so in the background, because
+// in a cloud the new node has another address, and each request to the old one takes until its timeout.
+func (r *run) watchNode(ctx context.Context, at *removed) (latest func() Node, stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var last atomic.Pointer[Node]
+	last.Store(&Node{})
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		for again := at != nil; again; again = pause(ctx, r.Interval) {
+			last.Store(new(r.Cluster.Node(ctx, at.Host)))
+		}
+	})
+	return func() Node { return *last.Load() }, func() { cancel(); watching.Wait() }
+}
+
+// newcomer returns the new member, if there is one.
+func newcomer(before, now Cluster) (Member, bool) {
+	for _, m := range now.Members {
+		if _, known := before.find(m.ID); !known {
+			return m, true
+		}
+	}
+	return Member{}, false
+}
+
+// until queries the cluster until look returns nothing to wait for. The error of a timeout has the last reason.
+func (r *run) until(ctx context.Context, look func(context.Context, Cluster) (waitsFor string, err error)) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, r.Timeout, fmt.Errorf("timed out after %s", r.Timeout))
+	defer cancel()
+	for last := ""; ; {
+		c, err := Look(ctx, r.Cluster)
+		var waits string
+		if err != nil {
+			waits = err.Error()
+		} else if waits, err = look(ctx, c); err != nil || waits == "" {
+			return err
+		}
+		// After the timeout the previous reason is more useful than a cancelled request.
+		if waits != last && (ctx.Err() == nil || last == "") {
+			r.Print("waiting: " + waits)
+			last = waits
+		}
+		if !pause(ctx, r.Interval) {
+			return fmt.Errorf("%s (%w)", last, context.Cause(ctx))
+		}
+	}
+}
+
+// pause waits for d, and reports whether the context still lasts.
+func pause(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+	return ctx.Err() == nil
+}

@@ -1,0 +1,83 @@
+package rollout
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
+)
+
+// RecordPath is the key in which the cluster keeps the progress of an unfinished rollout, so that the next run finds it from any machine.
+const RecordPath = "strongroom/data/rollout"
+
+// progress is the value at [RecordPath]. It is empty after a rollout has finished.
+type progress struct {
+	Size    int      `json:"size,omitempty"`    // intended number of members
+	Spares  int      `json:"spares,omitempty"`  // machines that were added, and for which no old one has been removed yet
+	Old     []string `json:"old,omitempty"`     // see [Target.Old]
+	Removed *removed `json:"removed,omitempty"` // its peer is being removed, or the command for its machine has not succeeded yet
+	// Runner is the rollout that is running. It writes the key again and again, and loses it after [quorum.DefaultExpiry].
+	Runner string `json:"runner,omitempty"`
+}
+
+// removed is a former member.
+type removed struct {
+	ID   string `json:"id"`
+	Host string `json:"host"`
+}
+
+var errTakenOver = errors.New("another rollout has taken over, because this one could not renew " + RecordPath + " in time")
+
+// record is the progress of this run. It is safe for concurrent use.
+type record struct {
+	mu     sync.Mutex
+	key    quorum.Key[progress]
+	now    progress
+	stored bool // false: in memory only
+}
+
+func (r *record) get() progress {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.now
+}
+
+// update changes the progress and stores it. After an error the change stays in memory, and the next update stores it.
+func (r *record) update(ctx context.Context, change func(*progress)) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	runner := r.now.Runner
+	change(&r.now)
+	if !r.stored {
+		return nil
+	}
+	err := r.key.Write(ctx, r.now)
+	if !errors.Is(err, quorum.ErrChanged) {
+		return err
+	}
+	// It may have been a write of this run whose response was lost.
+	if err := r.key.Read(ctx); err != nil {
+		return err
+	}
+	if r.key.Value.Runner != runner {
+		r.stored = false
+		return errTakenOver
+	}
+	return r.key.Write(ctx, r.now)
+}
+
+// renew writes the record until the context ends, or until another rollout has taken it.
+func (r *record) renew(ctx context.Context) error {
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(quorum.DefaultExpiry / 4):
+		}
+		if err := r.update(ctx, func(*progress) {}); errors.Is(err, errTakenOver) {
+			return err
+		}
+	}
+}

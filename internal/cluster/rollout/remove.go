@@ -1,0 +1,91 @@
+package rollout
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
+	"github.com/strongroom/strongroom/internal/vault"
+)
+
+const (
+	// electionTimeout is for another node to become active after a step-down.
+	electionTimeout = 20 * time.Second
+	// maxStepDowns bounds the attempts of one run, each of which interrupts the clients.
+	maxStepDowns = 3
+)
+
+var errStaysActive = hints.With(fmt.Errorf("no other node has stayed active after %d step-downs", maxStepDowns), "read the server's log on the standbys")
+
+// remove makes one attempt to take a member out of the Raft configuration. The next look at the cluster shows whether it is gone.
+func (r *run) remove(ctx context.Context, c Cluster, old Member) (next step, waitsFor string, err error) {
+	d := &r.departure
+	// The spare of a single node does not give it a failure tolerance, which it did not have before either.
+	d.Member, d.Tolerate = old.ID, old.Healthy && r.Size > 1
+	d.StepDown = func(ctx context.Context) error { return r.stepDown(ctx, old) }
+	d.Require = func(s quorum.State) error {
+		if len(s.Members) != len(c.Members) {
+			return errors.New(members(len(s.Members)) + " now")
+		}
+		leaving, _ := s.Find(old.ID)
+		if !old.serves() && leaving.Voter && leaving.Healthy {
+			return errors.New(old.ID + " has come back")
+		}
+		for _, m := range s.Members {
+			if old.serves() && m.ID != old.ID && !(m.Voter && m.Healthy) {
+				return errors.New(m.ID + " is not a healthy voter")
+			}
+		}
+		return nil
+	}
+	removePeer := func(ctx context.Context) error {
+		if err := r.record.update(ctx, func(p *progress) { p.Removed = &removed{old.ID, old.Host} }); err != nil {
+			return err
+		}
+		r.Print(fmt.Sprintf("removing %s (%s) from the cluster", old.ID, describe(old)))
+		r.changed, r.removing = true, old.ID
+		if err := r.Cluster.Write(ctx, "sys/storage/raft/remove-peer", map[string]string{"server_id": old.ID}, nil); err != nil {
+			return fmt.Errorf("cannot remove %s from the cluster: %w", old.ID, err)
+		}
+		return nil
+	}
+	if err = d.Run(ctx, removePeer); quorum.NoAccess(err) && !d.Unlocked {
+		// Tokens with the policy of earlier releases keep working.
+		r.Print(fmt.Sprintf("warning: %v; let no node retire during this rollout (docs/upgrades.md)", err))
+		d.Unlocked = true
+		err = d.Run(ctx, removePeer)
+	}
+	switch {
+	case err == nil:
+		return func(context.Context) error { return nil }, "", nil
+	case vault.StatusCode(err) == http.StatusForbidden, errors.Is(err, errTakenOver), errors.Is(err, errStaysActive):
+		return nil, "", err
+	}
+	return nil, err.Error(), nil
+}
+
+// stepDown returns when another node than old is active. Any member forwards the request.
+func (r *run) stepDown(ctx context.Context, old Member) error {
+	if r.stepDowns++; r.stepDowns > maxStepDowns {
+		return errStaysActive
+	}
+	r.Print(old.ID + " is the active node: stepping down")
+	r.changed = true
+	if err := r.Cluster.Write(ctx, "sys/step-down", nil, nil); err != nil {
+		return fmt.Errorf("cannot make %s step down: %w", old.ID, err)
+	}
+	for end := time.Now().Add(electionTimeout); ; {
+		if s, err := quorum.Look(ctx, r.Cluster); err == nil {
+			if m, _ := s.Find(old.ID); !m.Leader {
+				return nil
+			}
+		}
+		if time.Now().After(end) || !pause(ctx, r.departure.Pace) {
+			return errors.New("no other node than " + old.ID + " has become active")
+		}
+	}
+}

@@ -1,0 +1,137 @@
+// Package rollouttarget reads what a rollout needs to know about an image from the output directory of its bake.
+package rollouttarget
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+	"golang.org/x/mod/module"
+
+	"github.com/strongroom/strongroom/internal/base/strictjson"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/catalogue/server"
+	"github.com/strongroom/strongroom/internal/cluster/rollout"
+	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/image/sbom"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/vault/release"
+)
+
+// proofName is the report that `imagebuild prove` leaves beside the image.
+const proofName = "report.json"
+
+type manifest struct {
+	Schema     string                  `json:"schema"`
+	Version    string                  `json:"version"`
+	RootHash   string                  `json:"root_hash"`
+	Profile    string                  `json:"profile"`
+	Parameters map[string]string       `json:"parameters"`
+	Binaries   []image.InstalledBinary `json:"binaries"`
+}
+
+// Read reads an image's manifest, given by its name or its directory, and the node.hcl files that its nodes may have. The SBOM and the report of
+// the proof are used if they lie beside the manifest and belong to the same image.
+func Read(name string, configs []string) (rollout.Target, error) {
+	if info, err := os.Stat(name); err == nil && info.IsDir() {
+		name = filepath.Join(name, image.ManifestName)
+	}
+	content, err := text.ReadFile(name)
+	if err != nil {
+		return rollout.Target{}, fmt.Errorf("read the image's manifest: %w", err)
+	}
+	var m manifest
+	if err := strictjson.Extensible(content, &m); err != nil {
+		return rollout.Target{}, fmt.Errorf("read the image's manifest %s: %w", name, err)
+	}
+	if m.Schema != image.ManifestSchema || m.RootHash == "" {
+		return rollout.Target{}, fmt.Errorf("%s is not an image manifest (%s)", name, image.ManifestSchema)
+	}
+	t := rollout.Target{Root: m.RootHash, Version: m.Version, Parameters: m.Parameters}
+	t.Server, _, _ = strings.Cut(m.Profile, "/")
+	for _, config := range configs {
+		digest, err := digestOf(config)
+		if err != nil {
+			return rollout.Target{}, fmt.Errorf("--node-config: %w", err)
+		}
+		t.Configs = append(t.Configs, digest)
+	}
+	dir := filepath.Dir(name)
+	t.Release = releaseInSBOM(filepath.Join(dir, sbom.CycloneDXName), t.Server, m.Binaries)
+	return t, addProof(&t, filepath.Join(dir, proofName))
+}
+
+// digestOf reads a node.hcl. A wrong file would make every node look outdated. Only its syntax is checked, because the image may have a newer
+// hostcheck with more keys.
+func digestOf(name string) (string, error) {
+	content, err := text.ReadFile(name)
+	if err != nil {
+		return "", err
+	}
+	file, diagnostics := hclsyntax.ParseConfig(content, name, hcl.InitialPos)
+	if diagnostics.HasErrors() {
+		return "", diagnostics
+	}
+	if !slices.ContainsFunc(file.Body.(*hclsyntax.Body).Blocks, func(b *hclsyntax.Block) bool { return b.Type == "cluster" }) {
+		return "", fmt.Errorf("%s is not a node.hcl: it has no cluster block", name)
+	}
+	return node.Digest(content), nil
+}
+
+// releaseInSBOM returns the version of the server's Go module; empty: unknown.
+func releaseInSBOM(name, product string, binaries []image.InstalledBinary) string {
+	p, err := server.Find(product)
+	if err != nil {
+		return ""
+	}
+	content, err := text.ReadFile(name)
+	if err != nil {
+		return ""
+	}
+	summary, _ := sbom.Read(content)
+	for _, c := range summary.Components {
+		for _, b := range binaries {
+			// A pseudo-version names some earlier tag. Builds of Vault 2 have one, since its tags do not fit the path of its module.
+			if _, valid := release.Parse(c.Version); valid && b.Path == p.Binary && c.Name == path.Base(b.Path) && c.SHA256 == b.SHA256 && !module.IsPseudoVersion(c.Version) {
+				return c.Version
+			}
+		}
+	}
+	return ""
+}
+
+// addProof adds what a booted node of the image has reported.
+func addProof(t *rollout.Target, name string) error {
+	f, err := os.Open(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("read the report of the image's proof: %w", err)
+	}
+	defer f.Close()
+	d, err := report.ReadJSON(f)
+	if err != nil || d.Host.RootHash != t.Root {
+		return nil //nolint:nilerr // another file of that name
+	}
+	if d.Node.ServerVersion != "" {
+		t.Release = d.Node.ServerVersion
+	}
+	t.Waivers = map[string]time.Time{}
+	for _, c := range d.Controls {
+		if c.Severity == control.Must && c.Waiver != nil && (c.Outcome == control.Waived || c.Outcome == control.Fail) {
+			t.Waivers[c.ID] = c.Waiver.Expires
+		}
+	}
+	return nil
+}
