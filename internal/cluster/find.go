@@ -26,7 +26,8 @@ type candidate struct {
 
 // client returns a client that shows certificate, where it is not nil.
 func (c candidate) client(certificate func() (*tls.Certificate, error)) *vault.Client {
-	return vault.New(vault.Options{Address: c.address, CAs: certificates.Pool([]byte(c.ca)), ServerName: c.serverName, Certificate: certificate, Timeout: changeTimeout})
+	return vault.New(vault.Options{Address: c.address, CAs: certificates.Pool([]byte(c.ca)), ServerName: c.serverName, Certificate: certificate,
+		Timeout: changeTimeout, AnyDateOnLoopback: true})
 }
 
 // hostPort splits the address, with the default port of https.

@@ -15,7 +15,7 @@ type Keeper struct {
 
 // Keeper returns one for the server at url, whose certificate is valid for name.
 func (s *Session) Keeper(url, name string, authorities *x509.CertPool) *Keeper {
-	return &Keeper{s, vault.New(vault.Options{Address: url, CAs: authorities, ServerName: name, Certificate: s.certificate, Timeout: changeTimeout})}
+	return &Keeper{s, vault.New(vault.Options{Address: url, CAs: authorities, ServerName: name, Certificate: s.certificate, Timeout: changeTimeout, AnyDateOnLoopback: true})}
 }
 
 // Keep logs in, or renews the token when that is due.

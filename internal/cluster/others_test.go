@@ -13,11 +13,16 @@ func TestOthers(t *testing.T) {
 	forEachProduct(t, func(t *testing.T, p product) {
 		w := newWorld(t, p, false)
 		own, other := w.add("own"), w.add("other").start().answering()
-		id := own.identity(own, other) // an address of this node itself is not asked
+		id := own.identity(own, other) // an address of this node itself does not have to respond
 		if initialized, err := Others(t.Context(), id, nil, nil); err != nil || len(initialized) > 0 {
 			t.Errorf("an empty one: %v, %v", initialized, err)
 		}
 		other.initialize()
+		balanced := own.identity(other)
+		balanced.APIAddr = other.url()
+		if initialized, err := Others(t.Context(), balanced, nil, nil); err != nil || len(initialized) != 1 {
+			t.Errorf("a cluster behind the load balancer that is this node's api_addr: %v, %v", initialized, err)
+		}
 		id.Join.Leaders = append(id.Join.Leaders, node.Leader{Address: "https://127.0.0.9:1"})
 		initialized, err := Others(t.Context(), id, nil, nil)
 		if !slices.Equal(initialized, []string{other.url()}) || err == nil || !strings.Contains(err.Error(), "https://127.0.0.9:1 refuses the connection") {

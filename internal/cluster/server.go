@@ -42,8 +42,9 @@ func (s *Server) Keep(ctx context.Context, session *Session) error {
 // Lock prevents a join of this node during its first start.
 func Lock(path string) (unlock func(), err error) { return lock(path) }
 
-// Others returns the addresses of the initialized servers among those of node.hcl's join block, other than this node. A server that cannot be
-// queried is an error, since it may have the cluster's data.
+// Others returns the addresses of the initialized servers among those of node.hcl's join block, for a node whose own server is not
+// initialized. A server that cannot be queried is an error, since it may have the cluster's data. The node's api_addr is queried too, because it
+// may be the load balancer of the whole cluster, but it does not have to respond.
 func Others(ctx context.Context, id node.Identity, resolver Resolver, discover Discover) (initialized []string, err error) {
 	if !Wanted(id) {
 		return nil, nil
@@ -57,13 +58,12 @@ func Others(ctx context.Context, id node.Identity, resolver Resolver, discover D
 	candidates, err := find(ctx, id, resolver, discover)
 	errs := []error{err}
 	for _, c := range candidates {
-		if c.address == strings.TrimSuffix(id.APIAddr, "/") {
-			continue
-		}
 		p := check(ctx, c, expectation{})
 		switch {
 		case p.state.initialized: // whatever else is wrong with it
 			initialized = append(initialized, c.address)
+		case c.address == strings.TrimSuffix(id.APIAddr, "/"):
+			// This node, or a load balancer that has no healthy server yet.
 		case p.client != nil && p.state.seal != "":
 			// Uninitialized, as this one.
 		default:

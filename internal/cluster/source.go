@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 
+	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -19,8 +20,12 @@ type Source struct {
 
 // NewSource returns a source. The address is a URL on loopback, and the certificate has to be valid for name. cas is PEM.
 func NewSource(address, name, cas string, certificate func() (*tls.Certificate, error), session *Session) *Source {
-	return &Source{candidate{address, name, cas}.client(certificate), session}
+	return &Source{vault.New(vault.Options{Address: address, CAs: certificates.Pool([]byte(cas)), ServerName: name, Certificate: certificate,
+		Timeout: changeTimeout, Connections: sourceConnections, AnyDateOnLoopback: true}), session}
 }
+
+// sourceConnections allows a download for each sink, and beside each the requests that check whether the server is waiting for it.
+const sourceConnections = 64
 
 // Standing is the state of the server.
 type Standing struct {
