@@ -93,7 +93,8 @@ const watchInterval = 500 * time.Millisecond
 //
 // The server holds its state lock for reading until it has sent the last byte (switchedLockHandleRequest in Vault's request_handling.go), and
 // only a closed connection ends that early. A step-down, a lost election, a seal, a restore and a shutdown all wait for that lock for writing,
-// and while they do, every new request waits too, sys/health included. So one test detects all of them, whoever asked.
+// and while they do, every new request waits too, sys/health included. So one test detects all of them, whoever asked. A change of autopilot's
+// configuration waits likewise for the lock of the Raft backend, and then blocks all writes and sys/leader.
 //
 // A copy on the local disk would not make this unnecessary: the partition is smaller than the server's, and a large snapshot takes minutes even
 // at full speed.

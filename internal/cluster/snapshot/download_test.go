@@ -148,7 +148,7 @@ func (u gatedUpload) Write(p []byte) (int, error) {
 	return u.stalledUpload.Write(p)
 }
 
-// The sink never accepts a byte, so the real server can only step down, and then seal itself, if the download is aborted.
+// The sink never accepts a byte, so the real server can only reconfigure autopilot, step down and seal itself if the download is aborted.
 func TestRealServerStepsDownAndSealsDespiteAHangingSink(t *testing.T) {
 	v := newWorld(t).start(1, nil)
 	root := v.initialize()
@@ -164,7 +164,11 @@ func TestRealServerStepsDownAndSealsDespiteAHangingSink(t *testing.T) {
 		}
 	}
 	token := v.limited(root)
-	for _, change := range []func() error{c.Sys().StepDown, c.Sys().Seal} {
+	reconfigure := func() error {
+		_, err := c.Logical().Write("sys/storage/raft/autopilot/configuration", map[string]any{"max_trailing_logs": 2000})
+		return err
+	}
+	for i, change := range []func() error{reconfigure, c.Sys().StepDown, c.Sys().Seal} {
 		v.leads()
 		before, err := v.source(token).Standing(t.Context())
 		if err != nil {
@@ -187,7 +191,7 @@ func TestRealServerStepsDownAndSealsDespiteAHangingSink(t *testing.T) {
 		}
 		nodetest.Eventually(t, "the server has changed its state", time.Minute, func() error {
 			now, err := v.source(token).Standing(t.Context())
-			if err == nil && sameTerm(before, now) {
+			if err == nil && i > 0 && sameTerm(before, now) {
 				err = errors.New("it is still active")
 			}
 			return err
