@@ -3,26 +3,11 @@ package lab
 import (
 	"bytes"
 	"net/netip"
-	"os"
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
 	"github.com/strongroom/strongroom/internal/lab/network"
 )
-
-// The agents' policy is the one of the documentation.
-func TestAgentPolicy(t *testing.T) {
-	text, err := os.ReadFile("../../docs/node-config.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, rest, begun := strings.Cut(string(text), "```hcl\n# strongroom-agent:")
-	policy, _, ended := strings.Cut(rest, "```")
-	if !begun || !ended || bootstrap.AgentPolicy != "# strongroom-agent:"+policy {
-		t.Error("internal/cluster/bootstrap/policies/strongroom-agent.hcl is not the policy of docs/node-config.md: run make generate")
-	}
-}
 
 func TestPeerOf(t *testing.T) {
 	peers := []Peer{{NodeID: "a", Address: "node-1.lab:8201"}, {NodeID: "b", Address: "10.0.2.66:8201", Voter: true}}

@@ -2,11 +2,9 @@ package bootstrap
 
 import (
 	"context"
-	"embed"
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -14,28 +12,6 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/vault"
 )
-
-//go:embed policies/*.hcl
-var policyFiles embed.FS
-
-// AgentPolicy is the policy of the agents. It is generated from docs/node-config.md.
-//
-//go:embed policies/strongroom-agent.hcl
-var AgentPolicy string
-
-// policyNames are the policies that every cluster gets.
-var policyNames = []string{"strongroom-admin", "strongroom-agent", "strongroom-break-glass", "strongroom-provisioner"}
-
-// snapshotPolicy is only written if node.hcl has a snapshot block.
-const snapshotPolicy = "strongroom-snapshot"
-
-// allPolicies are the policies that this cluster gets.
-func (r *run) allPolicies() []string {
-	if r.Identity.Snapshot == nil {
-		return policyNames
-	}
-	return append(slices.Clone(policyNames), snapshotPolicy)
-}
 
 // snapshot takes the first snapshot. It logs in with the node's certificate, so it also tests that later ones will work.
 func (r *run) snapshot(ctx context.Context) error {
@@ -78,13 +54,9 @@ func (r *run) auth(ctx context.Context) error {
 
 // policies writes the policies, and the cert roles that use them.
 func (r *run) policies(ctx context.Context) error {
-	for _, name := range r.allPolicies() {
-		text, err := policyFiles.ReadFile("policies/" + name + ".hcl")
-		if err != nil {
-			return err
-		}
-		path := "sys/policies/acl/" + name
-		if err := r.asRoot(ctx, http.MethodPut, path, map[string]string{"policy": string(text)}, nil); err != nil {
+	for _, p := range policiesFor(r.agentAuth().Mount) {
+		path := "sys/policies/acl/" + p.name
+		if err := r.asRoot(ctx, http.MethodPut, path, map[string]string{"policy": p.text}, nil); err != nil {
 			return err
 		}
 		var back struct {
@@ -95,8 +67,8 @@ func (r *run) policies(ctx context.Context) error {
 		if err := r.asRoot(ctx, http.MethodGet, path, nil, &back); err != nil {
 			return err
 		}
-		if back.Data.Policy != string(text) {
-			return fmt.Errorf("policy %s: read back something else than was written", name)
+		if back.Data.Policy != p.text {
+			return fmt.Errorf("policy %s: read back something else than was written", p.name)
 		}
 	}
 	if err := r.reached("policies: written"); err != nil {

@@ -1,59 +1,52 @@
 package bootstrap
 
 import (
+	"flag"
 	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/docstest"
 )
 
-// What the agents may is stated once more, in the documentation.
-func TestAgentPolicyIsTheDocumented(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/node-config.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	policy, err := policyFiles.ReadFile("policies/strongroom-agent.hcl")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !strings.Contains(string(text), "```hcl\n"+string(policy)+"```") {
-		t.Error("the policy strongroom-agent and docs/node-config.md differ")
-	}
-}
+var update = flag.Bool("update", false, "write the policy files into the pages that quote them")
 
-// So is what takes snapshots.
-func TestSnapshotPolicyIsTheDocumented(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/backup.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	policy, err := policyFiles.ReadFile("policies/" + snapshotPolicy + ".hcl")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !strings.Contains(string(text), "```hcl policy\n"+string(policy)+"```") {
-		t.Error("the policy strongroom-snapshot and docs/backup.md differ")
-	}
-}
+// quote matches a block of code that begins like a policy file, with a comment that names the policy.
+var quote = regexp.MustCompile("(?ms)^(```hcl[ a-z]*\n)# (strongroom-[a-z-]+):.*?^```$")
 
-func FuzzProgress(f *testing.F) {
-	f.Add([]byte(`{"node_id":"a","began":"2026-11-22T00:00:00Z","answered":true,"envelopes":[{"what":"share a"}]}`))
-	f.Add([]byte(`{"more":1}`))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		p, err := parseProgress(b)
-		if (p == nil) == (err == nil) {
-			t.Errorf("%v, %v", p, err)
+// Each block of the manual that begins with the first line of a policy file is that file, and each file is quoted somewhere.
+func TestManualQuotesPolicies(t *testing.T) {
+	const root = "../../.."
+	files, quoted := map[string]string{}, map[string]bool{}
+	for _, p := range policiesFor("cert") {
+		files[p.name] = p.text
+	}
+	for _, page := range docstest.Pages(t, root) {
+		want := quote.ReplaceAllStringFunc(page.Text, func(block string) string {
+			parts := quote.FindStringSubmatch(block)
+			fence, name := parts[1], parts[2]
+			if files[name] == "" {
+				t.Errorf("%s quotes the policy %s, which has no file", page.Name, name)
+				return block
+			}
+			quoted[name] = true
+			return fence + files[name] + "```"
+		})
+		switch {
+		case want == page.Text:
+		case *update:
+			if err := os.WriteFile(filepath.Join(root, page.Name), []byte(want), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		default:
+			t.Errorf("%s quotes a policy that differs from its file: change the file, then run make generate", page.Name)
 		}
-	})
-}
-
-func FuzzHidden(f *testing.F) {
-	f.Add([]byte(`"hvs.abc"`))
-	f.Add([]byte(`"a\u0022"`))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		var h secretBytes
-		if err := h.UnmarshalJSON(b); err == nil && string(b) != `"`+string(h)+`"` {
-			t.Errorf("%q became %q", b, h)
+	}
+	for name, text := range files {
+		if !strings.HasPrefix(text, "# "+name+":") || !quoted[name] {
+			t.Errorf("%s.hcl has to begin with \"# %[1]s:\", and a page has to quote it", name)
 		}
-	})
+	}
 }

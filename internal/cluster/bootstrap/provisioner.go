@@ -38,7 +38,15 @@ func (r *run) provisioner(ctx context.Context) error {
 			return err
 		}
 	}
+	if err := r.limitTokens(ctx, "system"); err != nil {
+		return err
+	}
 	return r.store(ctx, r.config.Provisioner.Sink, r.state.Wrapped.Envelope, true)
+}
+
+// limitTokens sets the longest life of tokens that the token store creates; "system" is max_lease_ttl of the server's configuration.
+func (r *run) limitTokens(ctx context.Context, longest string) error {
+	return r.asRoot(ctx, http.MethodPost, "sys/auth/token/tune", map[string]string{"max_lease_ttl": longest}, nil)
 }
 
 // isValid reports whether a token is still valid.
@@ -52,13 +60,19 @@ func (r *run) isValid(ctx context.Context, accessor string) bool {
 	return status != http.StatusForbidden && status != http.StatusNotFound && status != http.StatusBadRequest
 }
 
+// wrap creates the token. Its life begins now and not when it is unwrapped, so it gets the time to unwrap it and the time to work. The server would
+// silently cut that to its max_lease_ttl, which is therefore lifted for this one token. Only a periodic token can be renewed beyond that limit.
 func (r *run) wrap(ctx context.Context) error {
 	token, err := r.rootToken(ctx)
 	if err != nil {
 		return err
 	}
 	p := r.config.Provisioner
-	request := map[string]any{"policies": []string{"strongroom-provisioner"}, "no_default_policy": true, "ttl": p.TTL.String(),
+	life := (p.Wrap + p.TTL).String()
+	if err := r.limitTokens(ctx, life); err != nil {
+		return err
+	}
+	request := map[string]any{"policies": []string{"strongroom-provisioner"}, "no_default_policy": true, "period": life, "explicit_max_ttl": life,
 		"display_name": "strongroom-provisioner", "renewable": true}
 	headers := http.Header{"X-Vault-Wrap-Ttl": {fmt.Sprintf("%d", int64(p.Wrap/time.Second))}}
 	var raw json.RawMessage

@@ -33,9 +33,11 @@ import (
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
+	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -109,40 +111,19 @@ func (w *world) start(number int, seal string) *server {
 	if v.certificate, err = tls.X509KeyPair(cert, key); err != nil {
 		t.Fatal(err)
 	}
-	for name, content := range map[string][]byte{"tls.crt": cert, "tls.key": key, "ca.crt": w.ca.PEM} {
+	for _, name := range []string{"data", "tls"} {
+		if err := os.Mkdir(filepath.Join(v.dir, name), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for name, content := range map[string][]byte{"tls/tls.crt": cert, "tls/tls.key": key, "ca.crt": w.ca.PEM} {
 		if err := os.WriteFile(filepath.Join(v.dir, name), content, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := os.Mkdir(filepath.Join(v.dir, "data"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	storage := fmt.Sprintf("storage \"raft\" {\n path = \"%s/data\"\n node_id = %q\n performance_multiplier = 1\n}\n", v.dir, v.name)
-	if seal == "" && number == otherNumber {
-		storage = "storage \"inmem\" {}\n"
-	}
-	config := fmt.Sprintf("api_addr = %q\ncluster_addr = \"https://%s:%d\"\n%s"+
-		"listener \"tcp\" {\n address = \"%s:%d\"\n cluster_address = \"%s:%d\"\n tls_cert_file = \"%s/tls.crt\"\n tls_key_file = \"%s/tls.key\"\n}\n%s",
-		v.url(), v.ip, v.cluster, storage, v.ip, v.api, v.ip, v.cluster, v.dir, v.dir, seal)
-	if w.product == "openbao" && number != otherNumber {
-		// OpenBao has its devices from its configuration, which hostcheck configure writes.
-		for _, name := range []string{"file", "socket"} {
-			config += fmt.Sprintf("audit %q %q {\n options {\n", name, name)
-			for key, value := range w.device(v, name) {
-				config += fmt.Sprintf(" %s = %q\n", key, value)
-			}
-			config += " }\n}\n"
-		}
-	}
 	path := filepath.Join(v.dir, "server.hcl")
-	if err := os.WriteFile(path, []byte(config), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(v.config(number == otherNumber)+seal), 0o600); err != nil {
 		t.Fatal(err)
-	}
-	if w.product == "vault" {
-		config += "disable_mlock = true\n"
-		if err := os.WriteFile(path, []byte(config), 0o600); err != nil {
-			t.Fatal(err)
-		}
 	}
 	cmd := exec.Command(w.binary, "server", "-config="+path)
 	cmd.Env = []string{"HOME=" + v.dir, "PATH=/usr/bin:/bin"}
@@ -153,6 +134,32 @@ func (w *world) start(number int, seal string) *server {
 	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
 	nodetest.Eventually(w.t, v.name+" answers", time.Minute, func() error { _, err := v.server().State(context.Background()); return err })
 	return v
+}
+
+// config is what hostcheck configure writes on a node of the default image, but for its directories and addresses.
+func (v *server) config(other bool) string {
+	t := v.w.t
+	profile := checktest.Profile()
+	if v.w.product == "openbao" {
+		profile = checktest.OpenBaoProfile()
+	}
+	baked, err := configure.BakedFrom(checktest.Compile(t, profile).Profile.Parameters)
+	if err != nil {
+		t.Fatal(err)
+	}
+	baked.APIPort, baked.ClusterPort, baked.MemoryLock = v.api, v.cluster, false
+	product := checktest.Product(t, profile)
+	product.Run, product.Data = v.dir, filepath.Join(v.dir, "data")
+	id := node.Identity{NodeID: v.name, ClusterName: "test", APIAddr: v.url(), ClusterAddr: fmt.Sprintf("https://%s:%d", v.ip, v.cluster)}
+	id.Raft.PerformanceMultiplier = 1
+	if !other {
+		id.Audit = v.devices()
+	}
+	return strings.ReplaceAll(string(configure.ServerConfig(product, id, node.Seal{}, baked)), "[::]", v.ip)
+}
+
+func (v *server) devices() []node.AuditDevice {
+	return []node.AuditDevice{{Type: "file", Options: v.w.device(v, "file")}, {Type: "socket", Options: v.w.device(v, "socket")}}
 }
 
 func (v *server) url() string { return fmt.Sprintf("https://%s:%d", v.ip, v.api) }
@@ -243,9 +250,7 @@ func (v *server) machine() *machine {
 		}
 		b.Shares = append(b.Shares, node.BootstrapShare{Name: name, Age: m.holders[i].Recipient().String(), Sink: sink})
 	}
-	id := node.Identity{NodeID: v.name, ClusterName: "test", APIAddr: v.url(), CA: string(v.w.ca.PEM), Bootstrap: b, Audit: []node.AuditDevice{
-		{Type: "file", Options: v.w.device(v, "file")}, {Type: "socket", Options: v.w.device(v, "socket")},
-	}}
+	id := node.Identity{NodeID: v.name, ClusterName: "test", APIAddr: v.url(), CA: string(v.w.ca.PEM), Bootstrap: b, Audit: v.devices()}
 	m.options = Options{
 		Identity: id, Server: v.server(), Product: v.w.product,
 		Others: func(context.Context) ([]string, error) { return nil, nil }, Verify: func(context.Context) error { return nil },
@@ -359,6 +364,7 @@ func TestRealOpenBao(t *testing.T) { allOf(t, newWorld(t, "openbao", "OPENBAO_BI
 func allOf(t *testing.T, w *world) {
 	for name, test := range map[string]func(*testing.T, *world){
 		"each kill": survivesEachKill, "refusals": nothingIsInitialised, "crashes": crashes, "a race": onlyOneInitialises, "shamir and PGP": keyHoldersUnseal,
+		"roles": rolesDoWhatTheManualSays, "another mount": anotherMountIsProtected,
 	} {
 		t.Run(name, func(t *testing.T) {
 			inner := *w

@@ -69,13 +69,9 @@ func (r *run) finish(context.Context) error {
 	for _, l := range r.config.Logins {
 		report.Roles = append(report.Roles, Role{l.Name, policyOf(l.Policy), l.Names})
 	}
-	for _, name := range r.allPolicies() {
-		text, err := policyFiles.ReadFile("policies/" + name + ".hcl")
-		if err != nil {
-			return err
-		}
-		sum := sha256.Sum256(text)
-		report.Policies = append(report.Policies, Policy{name, hex.EncodeToString(sum[:])})
+	for _, p := range policiesFor(auth.Mount) {
+		sum := sha256.Sum256([]byte(p.text))
+		report.Policies = append(report.Policies, Policy{p.name, hex.EncodeToString(sum[:])})
 	}
 	for _, s := range r.state.Steps {
 		if s.Name == "revoke" {

@@ -1,56 +1,94 @@
-# strongroom-admin: looks after the cluster. It cannot read raw storage, make a root token, take an audit device away, or restore a snapshot.
-path "*" {
-  capabilities = ["create", "read", "update", "patch", "delete", "list"]
-}
-path "sys/audit" {
-  capabilities = ["read", "sudo"]
-}
-path "sys/audit/*" {
-  capabilities = ["deny"]
-}
-path "sys/raw" {
-  capabilities = ["deny"]
-}
-path "sys/raw/*" {
-  capabilities = ["deny"]
-}
-path "sys/generate-root/*" {
-  capabilities = ["deny"]
-}
-path "sys/generate-root-token/*" {
-  capabilities = ["deny"]
-}
-path "sys/rekey/*" {
-  capabilities = ["deny"]
-}
-path "sys/rekey-recovery-key/*" {
-  capabilities = ["deny"]
-}
-path "sys/rotate/root/*" {
-  capabilities = ["deny"]
-}
-path "sys/rotate/recovery/*" {
-  capabilities = ["deny"]
-}
-path "sys/storage/raft/snapshot" {
-  capabilities = ["deny"]
-}
-path "sys/storage/raft/snapshot-force" {
-  capabilities = ["deny"]
-}
-# What asks for more than the right to change.
-path "sys/auth/*" {
-  capabilities = ["create", "read", "update", "delete", "sudo"]
-}
-path "sys/leases/revoke-prefix/*" {
+# strongroom-admin: everything, except what the rules after the first one take away.
+path "*" { capabilities = ["create", "read", "update", "patch", "delete", "list", "sudo"] }
+
+# What needs the key holders, hides requests, or copies or replaces all data.
+path "sys/audit" { capabilities = ["read", "sudo"] }
+path "sys/audit/*" { capabilities = ["deny"] }
+path "sys/raw" { capabilities = ["deny"] }
+path "sys/raw/*" { capabilities = ["deny"] }
+path "sys/generate-root*" { capabilities = ["deny"] }
+path "sys/rekey*" { capabilities = ["deny"] }
+path "sys/rotate/root*" { capabilities = ["deny"] }
+path "sys/rotate/recovery*" { capabilities = ["deny"] }
+path "sys/storage/raft/snapshot*" { capabilities = ["deny"] }
+path "sys/replication/*" { capabilities = ["read"] }
+
+# The auth method with which agents, backups and administrators log in. Only its role for rollouts may be changed.
+path "sys/auth/cert" { capabilities = ["read", "sudo"] }
+path "sys/auth/cert/*" { capabilities = ["read", "sudo"] }
+path "sys/mounts/auth/cert" { capabilities = ["read"] }
+path "sys/mounts/auth/cert/*" { capabilities = ["read"] }
+path "auth/cert/*" { capabilities = ["read", "list"] }
+path "auth/cert/certs/rollout" { capabilities = ["create", "read", "update", "delete"] }
+path "sys/plugins/catalog/cert" { capabilities = ["read", "sudo"] }
+path "sys/plugins/catalog/auth/cert" { capabilities = ["read", "sudo"] }
+path "sys/plugins/pins/auth/cert" { capabilities = ["read"] }
+path "sys/remount" {
   capabilities = ["update", "sudo"]
+  denied_parameters = {
+    "from" = ["auth/cert", "auth/cert/*", "strongroom", "strongroom/*", "/*"]
+  }
 }
-path "sys/leases/lookup/*" {
-  capabilities = ["list", "sudo"]
+path "sys/quotas/rate-limit/*" {
+  capabilities = ["create", "read", "update", "delete", "list"]
+  denied_parameters = {
+    "path" = ["auth/cert", "auth/cert/*", "/*"]
+  }
 }
-path "auth/token/accessors/" {
-  capabilities = ["list", "sudo"]
+path "identity/mfa/login-enforcement/*" {
+  capabilities = ["create", "read", "update", "delete", "list"]
+  denied_parameters = {
+    "auth_method_types"     = ["cert"]
+    "auth_method_accessors" = ["auth_cert_*"]
+  }
 }
-path "sys/step-down" {
-  capabilities = ["update", "sudo"]
+# Each login belongs to an entity, by an alias. A disabled entity cannot log in; a deleted entity or alias is created again.
+path "identity/entity*" {
+  capabilities = ["create", "read", "update", "delete", "list"]
+  allowed_parameters = {
+    "disabled" = [false, "false"]
+    "*"        = []
+  }
 }
+
+# The engine with the lock for removals and the record of a rollout.
+path "sys/mounts/strongroom" { capabilities = ["read"] }
+path "sys/mounts/strongroom/*" { capabilities = ["read"] }
+path "strongroom/*" { capabilities = ["read", "list"] }
+path "strongroom/data/retire" { capabilities = ["create", "read", "update"] }
+path "strongroom/data/rollout" { capabilities = ["create", "read", "update"] }
+
+# The server ignores a slash in front of the name of a mount.
+path "sys/auth//*" { capabilities = ["deny"] }
+path "sys/mounts//*" { capabilities = ["deny"] }
+
+# The policies of Strongroom. The server trims a name and converts it to lower case after it has checked the path, so the
+# other spellings need rules too.
+path "sys/policies/acl/strongroom-*" { capabilities = ["read"] }
+path "sys/policies/acl/S*" { capabilities = ["read"] }
+path "sys/policies/acl/sT*" { capabilities = ["read"] }
+path "sys/policies/acl/stR*" { capabilities = ["read"] }
+path "sys/policies/acl/strO*" { capabilities = ["read"] }
+path "sys/policies/acl/stroN*" { capabilities = ["read"] }
+path "sys/policies/acl/stronG*" { capabilities = ["read"] }
+path "sys/policies/acl/strongR*" { capabilities = ["read"] }
+path "sys/policies/acl/strongrO*" { capabilities = ["read"] }
+path "sys/policies/acl/strongroO*" { capabilities = ["read"] }
+path "sys/policies/acl/strongrooM*" { capabilities = ["read"] }
+path "sys/policies/acl/ *" { capabilities = ["deny"] }
+path "sys/policies/acl//*" { capabilities = ["deny"] }
+path "sys/policies/acl/.*" { capabilities = ["deny"] }
+path "sys/policy/strongroom-*" { capabilities = ["read"] }
+path "sys/policy/S*" { capabilities = ["read"] }
+path "sys/policy/sT*" { capabilities = ["read"] }
+path "sys/policy/stR*" { capabilities = ["read"] }
+path "sys/policy/strO*" { capabilities = ["read"] }
+path "sys/policy/stroN*" { capabilities = ["read"] }
+path "sys/policy/stronG*" { capabilities = ["read"] }
+path "sys/policy/strongR*" { capabilities = ["read"] }
+path "sys/policy/strongrO*" { capabilities = ["read"] }
+path "sys/policy/strongroO*" { capabilities = ["read"] }
+path "sys/policy/strongrooM*" { capabilities = ["read"] }
+path "sys/policy/ *" { capabilities = ["deny"] }
+path "sys/policy//*" { capabilities = ["deny"] }
+path "sys/policy/.*" { capabilities = ["deny"] }

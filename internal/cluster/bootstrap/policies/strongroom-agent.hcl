@@ -17,10 +17,16 @@ path "sys/storage/raft/autopilot/configuration" {
 path "sys/storage/raft/autopilot/state" {
   capabilities = ["read"]
 }
+path "auth/token/lookup-self" {
+  capabilities = ["read"]
+}
 path "auth/token/renew-self" {
   capabilities = ["update"]
 }
-# The server's own metrics, at the agent's /metrics/server.
+path "auth/token/revoke-self" {
+  capabilities = ["update"]
+}
+# The server's own metrics: for the agent's /metrics/server, and to learn the number of tokens without listing them.
 path "sys/metrics" {
   capabilities = ["read"]
 }

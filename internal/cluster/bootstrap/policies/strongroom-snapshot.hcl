@@ -1,3 +1,5 @@
-path "sys/storage/raft/snapshot" {
-  capabilities = ["read"]
-}
+# strongroom-snapshot: what `hostcheck snapshot` asks.
+path "sys/storage/raft/snapshot" { capabilities = ["read"] }
+path "auth/token/lookup-self" { capabilities = ["read"] }
+path "auth/token/renew-self" { capabilities = ["update"] }
+path "auth/token/revoke-self" { capabilities = ["update"] }
