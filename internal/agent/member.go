@@ -37,7 +37,8 @@ func NewMember(credentials, addr string, session *cluster.Session, log *slog.Log
 		cas = x509.NewCertPool()
 	}
 	keeper := session.Keeper(addr, m.name, cas)
-	api := host.NewAPI(host.APIOptions{Address: addr, Authorities: cas, ServerName: m.name, Token: session})
+	api := host.NewAPI(host.APIOptions{Address: addr, Authorities: cas, ServerName: m.name, Token: session,
+		Sparing: true, Refused: session.Doubt, Now: session.Now})
 	return api, &member{api, session, keeper}
 }
 

@@ -31,14 +31,14 @@ import (
 
 // realServer is a Vault or OpenBao of the host's own, on loopback.
 type realServer struct {
-	t      *testing.T
+	t      testing.TB
 	addr   string // "https://127.0.0.1:…"
 	client *http.Client
 	token  string
 }
 
 // startServer starts the program that the environment names. Its port and the next are free.
-func startServer(t *testing.T, variable, ip, id string, creds node.Credentials) *realServer {
+func startServer(t testing.TB, variable, ip, id string, creds node.Credentials) *realServer {
 	t.Helper()
 	program := os.Getenv(variable)
 	if program == "" {

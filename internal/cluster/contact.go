@@ -22,7 +22,7 @@ func (j *Joiner) contact(ctx context.Context, own serverState) error {
 	defer cancel()
 	state, err := j.server.AutopilotState(ctx, j.Session.Reveal())
 	switch {
-	case vault.StatusCode(err) == http.StatusForbidden:
+	case vault.StatusCode(err) == http.StatusForbidden, vault.StatusCode(err) == http.StatusTooManyRequests:
 		return clusterPortOf(ctx, own)
 	case err != nil:
 		return failed(contactHint, "this node has no connection to the active node: %s", vault.Reason(err))
@@ -31,6 +31,43 @@ func (j *Joiner) contact(ctx context.Context, own serverState) error {
 		return failed("if it was removed, wipe the node's data partitions and start it with a new id", "the active node does not list this node (%s)", j.Identity.NodeID)
 	}
 	return nil
+}
+
+// followedLog is what a standby has seen of its Raft log while it is watched.
+type followedLog struct {
+	index     uint64 // committed at the last look
+	confirmed uint64 // committed when the active node last confirmed the contact
+	looks     int    // since then
+}
+
+// looksPerContact is after how many looks the active node is asked in any case: half an hour.
+const looksPerContact = 180
+
+// stillInContact is [Joiner.contact] for a member that is watched. The request of contact is audited, so it is only sent if the Raft log leaves a doubt.
+// A log that grows comes from an active node that lists this node. A log that has stopped may end with this node's removal, unless the active node has
+// confirmed the contact since.
+func (j *Joiner) stillInContact(ctx context.Context, own serverState, log *followedLog) error {
+	if own.active || own.reportsConnection {
+		return nil
+	}
+	limited, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	var now struct {
+		Index uint64 `json:"raft_committed_index"`
+	}
+	_ = j.server.Read(limited, "sys/leader", nil, &now) // without an index the active node is asked
+	grows := now.Index > log.index
+	log.index = now.Index
+	log.looks++
+	if now.Index > 0 && log.confirmed > 0 && (grows || now.Index == log.confirmed) && log.looks < looksPerContact && clusterPortOf(ctx, own) == nil {
+		return nil
+	}
+	err := j.contact(ctx, own)
+	log.confirmed, log.looks = now.Index, 0
+	if err != nil {
+		log.confirmed = 0
+	}
+	return err
 }
 
 // clusterPortOf tries the cluster port of the active node.

@@ -43,6 +43,7 @@ func TestContact(t *testing.T) {
 		"no active node":      {refusal("local node not active but active cluster node not found"), "this node has no connection to the active node"},
 		"removed":             {autopilotOf("node-2", "node-3"), "the active node does not list this node (node-1)"},
 		"may not read it":     {http.StatusForbidden, ""},
+		"over a rate limit":   {http.StatusTooManyRequests, ""},
 		"not yet, then there": {[]any{http.StatusServiceUnavailable, autopilotOf("node-1")}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -53,6 +54,15 @@ func TestContact(t *testing.T) {
 				t.Errorf("got %v, want %q", err, c.part)
 			}
 		})
+	}
+}
+
+func TestRateLimitDoesNotFailAMember(t *testing.T) {
+	own, id := openBaoStandby(t)
+	own.answers["sys/storage/raft/configuration"] = http.StatusTooManyRequests
+	own.answers["sys/storage/raft/autopilot/state"] = http.StatusTooManyRequests
+	if err := joinerOf(t, own, id, withAgentToken).Once(t.Context()); err != nil {
+		t.Error(err)
 	}
 }
 

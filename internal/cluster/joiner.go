@@ -72,6 +72,7 @@ type Joiner struct {
 	state     State // of this pass
 	failedAt  State // in which the last pass failed
 	restarted bool  // the server, once
+	vote      awaitedVote
 
 	mu     sync.Mutex
 	status Status

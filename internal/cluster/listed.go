@@ -60,6 +60,9 @@ func (j *Joiner) membership(ctx context.Context, p *pass) (next State, voter boo
 	if !j.Session.Possible() {
 		return Ready, false, nil
 	}
+	if time.Now().Before(j.vote.next) {
+		return "", false, notVoter()
+	}
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	if err := j.Session.Keep(ctx, j.server); err != nil && !j.Session.HasToken() {
@@ -73,6 +76,10 @@ func (j *Joiner) membership(ctx context.Context, p *pass) (next State, voter boo
 			j.Log.WarnContext(ctx, "cannot confirm the membership: the token may not list the members", "error", vault.Reason(err))
 			return Ready, false, nil
 		}
+		if vault.StatusCode(err) == http.StatusTooManyRequests { // a rate limit reaches all nodes at once
+			j.Log.WarnContext(ctx, "cannot confirm the membership: the request exceeds a rate limit", "error", vault.Reason(err))
+			return Ready, false, nil
+		}
 		return "", false, failed("", "cannot list the members: %s", vault.Reason(err))
 	}
 	i := slices.IndexFunc(members, func(m vault.RaftServer) bool { return m.ID == j.Identity.NodeID })
@@ -81,11 +88,34 @@ func (j *Joiner) membership(ctx context.Context, p *pass) (next State, voter boo
 		// OpenBao does not report itself as removed.
 		return "", false, refuse("if it was removed, wipe the node's data partitions and start it with a new id", "the active node does not list this node (%s)", j.Identity.NodeID)
 	case members[i].Voter:
+		j.vote = awaitedVote{}
 		return Ready, true, nil
 	case j.NonVoters && !p.promoted:
 		return Promote, false, nil // also after a crash between join and promotion
 	}
-	return "", false, failed("autopilot promotes it when it has been stable for server_stabilization_time", "this node is not a voter yet")
+	j.vote.missing(time.Now())
+	return "", false, notVoter()
+}
+
+func notVoter() error {
+	return failed("autopilot promotes it when it has been stable for server_stabilization_time", "this node is not a voter yet")
+}
+
+const (
+	// usualVoteTime is how long autopilot usually takes at most to make a node a voter.
+	usualVoteTime = 30 * time.Second
+	// slowestVoteInterval is between requests of a node that has been waiting for its vote for a long time.
+	slowestVoteInterval = time.Minute
+)
+
+// awaitedVote slows down the requests of a node that stays a non-voter, since each of them is in the audit log.
+type awaitedVote struct{ since, next time.Time }
+
+func (v *awaitedVote) missing(now time.Time) {
+	if v.since.IsZero() {
+		v.since = now
+	}
+	v.next = now.Add(patience(now.Sub(v.since)-usualVoteTime, 0, slowestVoteInterval))
 }
 
 // promote checks the running host once more and makes it a voter.
@@ -122,13 +152,14 @@ func (j *Joiner) markMember(own serverState) {
 // watch returns when this node is not a healthy member any more.
 func (j *Joiner) watch(ctx context.Context) {
 	misses := 0
+	var log followedLog
 	for {
 		j.sleep(ctx, watchInterval)
 		if ctx.Err() != nil {
 			return
 		}
 		own, err := readState(ctx, j.server)
-		if err == nil && own.initialized && !own.sealed && !own.removed && (own.active || own.leader != "" && own.healthy) && j.contact(ctx, own) == nil {
+		if err == nil && own.initialized && !own.sealed && !own.removed && (own.active || own.leader != "" && own.healthy) && j.stillInContact(ctx, own, &log) == nil {
 			misses = 0
 			j.update(func(s *Status) { s.Leader = own.leader })
 			continue

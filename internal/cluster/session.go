@@ -21,16 +21,22 @@ var ErrNoToken = errors.New("there is no agent token: neither the credential " +
 // Session is the agent's token: a credential, or the result of a login with the node's TLS certificate. It
 // is renewed after a third of its TTL, and replaced by a new login when renewal fails. It is safe for concurrent use.
 type Session struct {
+	// Now is the clock, which may be replaced before the first use.
+	Now func() time.Time
+
 	given       node.Secret
 	auth        func() *node.Auth
 	certificate func() (*tls.Certificate, error)
 
 	mu    sync.Mutex
 	token node.Secret
-	renew time.Time // zero: never
-	ends  time.Time // zero: unknown
-	wait  time.Time // no login before
-	last  error     // of the last login
+	renew time.Time     // zero: never
+	ends  time.Time     // zero: unknown
+	wait  time.Time     // no login before
+	last  error         // of the last login
+	ttl   time.Duration // of the token when it was last renewed
+	// refused is since when the server has refused every login or renewal; zero: it has not refused the last one.
+	refused time.Time
 }
 
 const (
@@ -40,6 +46,8 @@ const (
 	loginPace = 200 * time.Millisecond
 	// renewInterval is between failed renewals.
 	renewInterval = time.Minute
+	// longestInterval is between logins or renewals that the server has been refusing for a long time.
+	longestInterval = 5 * time.Minute
 	// notRenewableInterval is between renewals of a token that is not renewable: a login may have been reconfigured since.
 	notRenewableInterval = 24 * time.Hour
 )
@@ -50,7 +58,7 @@ func NewSession(given node.Secret, login func() *node.Auth, certificate func() (
 	if login == nil {
 		login = func() *node.Auth { return nil }
 	}
-	return &Session{given: given, auth: login, certificate: certificate}
+	return &Session{Now: time.Now, given: given, auth: login, certificate: certificate}
 }
 
 // Possible reports whether there is a token or a login.
@@ -89,7 +97,7 @@ func (s *Session) Keep(ctx context.Context, client *vault.Client) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now := time.Now()
+	now := s.Now()
 	auth := s.auth()
 	if auth != nil && (len(s.token.Reveal()) == 0 || !s.ends.IsZero() && now.After(s.ends)) {
 		return s.login(ctx, client, *auth)
@@ -97,7 +105,11 @@ func (s *Session) Keep(ctx context.Context, client *vault.Client) error {
 	if now.Before(s.renew) {
 		return nil
 	}
+	before := s.ttl
 	err := s.renewSelf(ctx, client)
+	if err == nil && auth != nil && s.ttl < before*9/10 { // it is near its maximum TTL, and would expire between two calls
+		return s.login(ctx, client, *auth)
+	}
 	if err != nil && auth != nil && vault.StatusCode(err) == http.StatusForbidden { // revoked, or the cluster was restored
 		return s.login(ctx, client, *auth)
 	}
@@ -111,8 +123,35 @@ func (s *Session) Forget() {
 	s.token = node.Secret{}
 }
 
+// Doubt has the next Keep renew the token, after the server has refused a request with it. Keep logs in if the token was revoked.
+func (s *Session) Doubt() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.refused.IsZero() {
+		s.renew = time.Time{}
+	}
+}
+
+// retryAt returns when to repeat a login or a renewal that has failed. Only refusals slow that down: they are in the audit log, and last until
+// somebody changes something.
+func (s *Session) retryAt(err error, usual time.Duration) time.Time {
+	now := s.Now()
+	if vault.StatusCode(err) == 0 || vault.NotForwarded(err) {
+		return now.Add(usual)
+	}
+	if s.refused.IsZero() {
+		s.refused = now
+	}
+	return now.Add(patience(now.Sub(s.refused), usual, longestInterval))
+}
+
+// patience returns the interval between audited requests for something that has not happened for some time: a quarter of that time, within bounds.
+func patience(waited, least, most time.Duration) time.Duration {
+	return min(max(waited/4, least), most)
+}
+
 func (s *Session) login(ctx context.Context, client *vault.Client, auth node.Auth) error {
-	now := time.Now()
+	now := s.Now()
 	if now.Before(s.wait) {
 		return s.last
 	}
@@ -131,6 +170,7 @@ func (s *Session) tryLogin(ctx context.Context, client *vault.Client, auth node.
 		return client.Write(ctx, "auth/"+mount+"/login", nil, map[string]string{"name": auth.Role}, &response)
 	})
 	if err != nil {
+		s.wait = s.retryAt(err, loginInterval)
 		return hints.With(fmt.Errorf("cannot log in by certificate at auth/%s as %s: %s", mount, auth.Role, vault.Reason(err)),
 			"the role has to exist, with the CA and the names of this node's certificate: docs/cluster.md")
 	}
@@ -153,7 +193,8 @@ type authResponse struct {
 
 func (s *Session) setTTL(a authResponse) {
 	ttl := time.Duration(a.Auth.Seconds) * time.Second
-	now := time.Now()
+	now := s.Now()
+	s.ttl, s.refused = ttl, time.Time{}
 	s.ends, s.renew = time.Time{}, now.Add(notRenewableInterval)
 	if ttl > 0 {
 		s.ends = now.Add(ttl)
@@ -166,7 +207,7 @@ func (s *Session) setTTL(a authResponse) {
 func (s *Session) renewSelf(ctx context.Context, client *vault.Client) error {
 	var response authResponse
 	if err := client.Write(ctx, "auth/token/renew-self", s.current().Reveal(), map[string]string{}, &response); err != nil {
-		s.renew = time.Now().Add(renewInterval)
+		s.renew = s.retryAt(err, renewInterval)
 		return fmt.Errorf("cannot renew the agent's token: %w", err)
 	}
 	s.setTTL(response)

@@ -23,18 +23,25 @@ type Row struct {
 	Took     time.Duration
 	Peer     string // another program for the same job, or the floor: the work that no program can avoid
 	PeerTook time.Duration
-	Goal     float64 // the highest ratio that meets it; 0: none
+	// Bytes and PeerBytes replace the durations in a row that compares sizes.
+	Bytes, PeerBytes int64
+	Goal             float64 // the highest ratio that meets it; 0: none
 }
 
 func (r Row) String() string {
-	ratio, goal := float64(r.Took)/float64(r.PeerTook), ""
+	own, peer, ratio, goal := duration(r.Took), duration(r.PeerTook), float64(r.Took)/float64(r.PeerTook), ""
+	if r.PeerBytes > 0 {
+		own, peer, ratio = megabytes(r.Bytes), megabytes(r.PeerBytes), float64(r.Bytes)/float64(r.PeerBytes)
+	}
 	if r.Goal > 0 {
 		if goal = fmt.Sprintf("%g: met", r.Goal); ratio > r.Goal {
 			goal = fmt.Sprintf("%g: **missed**", r.Goal)
 		}
 	}
-	return fmt.Sprintf("| %s | %s | %s | %s | %.2f | %s |", r.What, duration(r.Took), r.Peer, duration(r.PeerTook), ratio, goal)
+	return fmt.Sprintf("| %s | %s | %s | %s | %.2f | %s |", r.What, own, r.Peer, peer, ratio, goal)
 }
+
+func megabytes(n int64) string { return fmt.Sprintf("%.2f MB", float64(n)/1e6) }
 
 func duration(d time.Duration) string {
 	switch {
@@ -49,7 +56,7 @@ func duration(d time.Duration) string {
 // Report logs a row and adds it to the table. A missed goal is no failure, since speed depends on what else the machine does.
 func Report(b testing.TB, r Row) {
 	b.Helper()
-	if r.Took <= 0 || r.PeerTook <= 0 {
+	if (r.Took <= 0 || r.PeerTook <= 0) && (r.Bytes <= 0 || r.PeerBytes <= 0) {
 		b.Fatalf("%s: nothing was measured: %s beside %s", r.What, r.Took, r.PeerTook)
 	}
 	b.Log(r)

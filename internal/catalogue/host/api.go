@@ -3,17 +3,12 @@ package host
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"crypto/x509"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"slices"
 	"strconv"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/vault"
@@ -22,11 +17,14 @@ import (
 // API queries the server of this machine with the agent's token. It is made once and used for all runs of the
 // checks, and is safe for concurrent use. A nil API has no token.
 type API struct {
-	token  Token
-	client *vault.Client
+	token   Token
+	client  *vault.Client
+	sparing bool
+	refused func()
+	now     func() time.Time
 
-	mu      sync.Mutex
-	notRoot map[[sha256.Size]byte]bool // accessors of valid tokens without the root policy, which never changes
+	answers answers
+	search  rootSearch
 }
 
 // Token is a secret that is revealed only where it is sent.
@@ -39,22 +37,25 @@ type APIOptions struct {
 	ServerName  string            // expected in the certificate, since none names loopback
 	Pinned      *x509.Certificate // instead of Authorities and ServerName: the server's own certificate
 	Token       Token
+	// Sparing is for the agent, which runs the checks every few seconds on every node. Each request with a token adds
+	// some kilobytes to the audit log, so answers are reused, and only the active node searches for root tokens.
+	Sparing bool
+	Refused func()           // called when the server has refused the token; may be nil
+	Now     func() time.Time // nil: time.Now
 }
 
-const (
-	apiTimeout = 5 * time.Second // of a request
-	// maxTokens bounds the tokens that are looked up one by one.
-	maxTokens = 5000
-	// lookupTime bounds the lookups of one run; the next one continues.
-	lookupTime = 10 * time.Second
-)
+// apiTimeout bounds a request.
+const apiTimeout = 5 * time.Second
 
 // NewAPI returns a client. It sends no request before a check does.
 func NewAPI(o APIOptions) *API {
+	if o.Now == nil {
+		o.Now = time.Now
+	}
 	return &API{
-		token:   o.Token,
-		notRoot: map[[sha256.Size]byte]bool{},
-		client:  vault.New(vault.Options{Address: o.Address, CAs: o.Authorities, ServerName: o.ServerName, Pinned: o.Pinned, Timeout: apiTimeout}),
+		token: o.Token, sparing: o.Sparing, refused: o.Refused, now: o.Now,
+		client: vault.New(vault.Options{Address: o.Address, CAs: o.Authorities, ServerName: o.ServerName, Pinned: o.Pinned, Timeout: apiTimeout,
+			AnyDateOnLoopback: true}),
 	}
 }
 
@@ -73,6 +74,22 @@ func (a *API) Unsealed(ctx context.Context) error {
 		return ErrSealed
 	}
 	return nil
+}
+
+// leadership is the server's place in its cluster. Reading it needs no token and is not audited.
+type leadership struct {
+	HA    bool   `json:"ha_enabled"`
+	Self  bool   `json:"is_self"`
+	Since string `json:"active_time"`
+	Index uint64 `json:"raft_committed_index"` // 0: the storage is not Raft
+}
+
+func (l leadership) standby() bool { return l.HA && !l.Self }
+
+func (a *API) leadership(ctx context.Context) (leadership, error) {
+	var l leadership
+	err := a.client.Read(ctx, "sys/leader", nil, &l)
+	return l, err
 }
 
 // auditOptions are the options of an audit device that controls check; others may contain addresses.
@@ -136,93 +153,6 @@ func (a *API) authMethods(ctx context.Context) ([]AuthMethod, error) {
 	return methods, nil
 }
 
-// accessor refers to a token.
-type accessor struct{ namespace, value string }
-
-// accessors lists the tokens of all namespaces.
-func (a *API) accessors(ctx context.Context) ([]accessor, error) {
-	namespaces, err := a.namespaces(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var all []accessor
-	for _, namespace := range namespaces {
-		var list struct {
-			Data struct {
-				Keys []string `json:"keys"`
-			} `json:"data"`
-		}
-		err := a.read(ctx, namespace, "auth/token/accessors?list=true", &list)
-		if errors.Is(err, vault.ErrTooLarge) || len(all)+len(list.Data.Keys) > maxTokens {
-			return nil, fmt.Errorf("there are more than %d tokens, too many to look up", maxTokens)
-		}
-		if err != nil && !vault.IsNotFound(err) { // a namespace without tokens
-			return nil, err
-		}
-		for _, value := range list.Data.Keys {
-			all = append(all, accessor{namespace, value})
-		}
-	}
-	return all, nil
-}
-
-// tokens looks up every token once in its life. What does not fit into one run is left for the next, and until then
-// the result is an error.
-func (a *API) tokens(ctx context.Context) (Tokens, error) {
-	accessors, err := a.accessors(ctx)
-	if err != nil {
-		return Tokens{}, err
-	}
-	out := Tokens{Count: len(accessors), Roots: []string{}}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	living := map[[sha256.Size]byte]bool{}
-	began := time.Now()
-	for i, token := range accessors {
-		id := sha256.Sum256([]byte(token.value))
-		if a.notRoot[id] {
-			living[id] = true
-			continue
-		}
-		if time.Since(began) > lookupTime {
-			return Tokens{}, fmt.Errorf("%d of %d tokens are not looked up yet", len(accessors)-i, len(accessors))
-		}
-		name, root, err := a.lookUp(ctx, token)
-		switch {
-		case errors.Is(err, errExpired):
-			out.Count--
-		case err != nil:
-			return Tokens{}, err
-		case root:
-			out.Roots = append(out.Roots, token.namespace+name)
-		default:
-			a.notRoot[id], living[id] = true, true
-		}
-	}
-	a.notRoot = living
-	slices.Sort(out.Roots)
-	return out, nil
-}
-
-func (a *API) lookUp(ctx context.Context, token accessor) (name string, root bool, err error) {
-	var out struct {
-		Data struct {
-			Policies []string `json:"policies"`
-			Identity []string `json:"identity_policies"`
-			Name     string   `json:"display_name"`
-		} `json:"data"`
-	}
-	err = a.client.Do(ctx, vault.Request{Method: http.MethodPost, Path: "auth/token/lookup-accessor", Token: a.secret(), Namespace: token.namespace,
-		Body: map[string]string{"accessor": token.value}}, &out)
-	if err != nil {
-		if strings.Contains(vault.Reason(err), "invalid accessor") {
-			err = errExpired
-		}
-		return "", false, inNamespace(token.namespace, err)
-	}
-	return out.Data.Name, slices.Contains(out.Data.Policies, "root") || slices.Contains(out.Data.Identity, "root"), nil
-}
-
 func (a *API) autopilot(ctx context.Context) (Autopilot, error) {
 	var config struct {
 		Data struct {
@@ -278,5 +208,3 @@ func (a *API) autopilot(ctx context.Context) (Autopilot, error) {
 	}
 	return out, nil
 }
-
-var errExpired = errors.New("the token has expired")

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
@@ -26,9 +27,10 @@ func (s secret) Reveal() []byte { return []byte(s) }
 
 // vault is a server that knows the few paths which the agent asks.
 type vault struct {
-	mu      sync.Mutex
-	answers map[string]string // by path, after its namespace; "400 {…}" is another status
-	asked   []string
+	mu       sync.Mutex
+	answers  map[string]string // by path, after its namespace; "400 {…}" is another status
+	asked    []string
+	refusals int // that the client has reported
 }
 
 func (v *vault) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -40,7 +42,7 @@ func (v *vault) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		path += " " + strings.Split(string(b), `"`)[3]
 	}
 	v.asked = append(v.asked, path)
-	if want := map[bool]string{true: "", false: "hvs.agent"}[path == "sys/seal-status"]; r.Header.Get("X-Vault-Token") != want {
+	if want := map[bool]string{true: "", false: "hvs.agent"}[path == "sys/seal-status" || path == "sys/leader"]; r.Header.Get("X-Vault-Token") != want {
 		http.Error(w, `{"errors":["another token"]}`, http.StatusForbidden)
 		return
 	}
@@ -61,7 +63,7 @@ func (v *vault) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // apiOf starts the server and gives a client of it.
-func apiOf(t *testing.T, v *vault, token string) *host.API {
+func apiOf(t *testing.T, v *vault, token string, now func() time.Time) *host.API {
 	t.Helper()
 	ca := nodetest.NewCA(t, nodetest.Today())
 	cert, key := ca.Issue(nodetest.Today(), "vault-1.example.net")
@@ -76,15 +78,16 @@ func apiOf(t *testing.T, v *vault, token string) *host.API {
 	t.Cleanup(server.Close)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ca.PEM)
-	return host.NewAPI(host.APIOptions{Address: server.URL, Authorities: roots, ServerName: "vault-1.example.net", Token: secret(token)})
+	return host.NewAPI(host.APIOptions{Address: server.URL, Authorities: roots, ServerName: "vault-1.example.net", Token: secret(token),
+		Sparing: now != nil, Now: now, Refused: func() { v.refusals++ }})
 }
 
-// member gives hosts that ask a server, a new one for each run.
-func member(t *testing.T, v *vault, token string, memory *host.Memory) func() *host.LiveHost {
+// member gives hosts that ask a server, a new one for each run. With a clock their API is a sparing one.
+func member(t *testing.T, v *vault, token string, now func() time.Time) func() *host.LiveHost {
 	t.Helper()
-	api := apiOf(t, v, token)
+	api := apiOf(t, v, token, now)
 	return func() *host.LiveHost {
-		h, err := host.Live(host.LiveOptions{Root: t.TempDir(), API: api, Memory: memory})
+		h, err := host.Live(host.LiveOptions{Root: t.TempDir(), API: api})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -169,14 +172,14 @@ func TestAPIIsAskedSparingly(t *testing.T) {
 		t.Errorf("a token without root was looked up %d times", n)
 	}
 	v = unsealed()
-	open = member(t, v, "hvs.agent", &host.Memory{})
+	open = member(t, v, "hvs.agent", time.Now)
 	for range 3 {
 		if _, err := open().AuditDevices(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if n := strings.Count(strings.Join(v.asked, "\n"), "sys/audit"); n != 1 {
-		t.Errorf("with a memory it was asked %d times", n)
+		t.Errorf("a sparing API was asked %d times", n)
 	}
 	v.mu.Lock()
 	v.answers["sys/seal-status"] = `{"initialized":true,"sealed":true}`
@@ -222,7 +225,7 @@ func TestAPIThatCannotBeAsked(t *testing.T) {
 			if c.path != "" {
 				v.answers[c.path] = c.answer
 			}
-			tokens, err := member(t, v, c.token, &host.Memory{})().Tokens(t.Context())
+			tokens, err := member(t, v, c.token, nil)().Tokens(t.Context())
 			if err == nil || c.want != nil && !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.says) {
 				t.Errorf("%+v, %v", tokens, err)
 			}

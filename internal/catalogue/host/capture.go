@@ -70,6 +70,8 @@ var errorKinds = map[string]error{
 	"too-large":   ErrTooLarge,
 	"no-token":    ErrNoToken,
 	"sealed":      ErrSealed,
+	"standby":     ErrStandby,
+	"loading":     ErrLoading,
 }
 
 func recordError(err error) *recordedError {

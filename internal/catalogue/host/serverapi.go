@@ -55,6 +55,8 @@ type (
 var (
 	ErrNoToken = errors.New("no agent token is configured")
 	ErrSealed  = errors.New("the server is not unsealed")
+	ErrStandby = errors.New("this node is a standby, and the active node searches for root tokens")
+	ErrLoading = errors.New("the server has just become active, and may still be loading its tokens")
 )
 
 // AuditDevices answers ErrNotRunning.

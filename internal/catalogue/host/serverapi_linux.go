@@ -7,7 +7,7 @@ import (
 
 // AuditDevices implements Host.
 func (l *LiveHost) AuditDevices(ctx context.Context) ([]AuditDevice, error) {
-	v, err := askAPI(ctx, l, "AuditDevices", (*API).auditDevices)
+	v, err := askAPI(ctx, l, "AuditDevices", spared("AuditDevices", (*API).auditDevices))
 	return slices.Clone(v), err
 }
 
@@ -18,16 +18,16 @@ func (l *LiveHost) Tokens(ctx context.Context) (Tokens, error) {
 
 // AuthMethods implements Host.
 func (l *LiveHost) AuthMethods(ctx context.Context) ([]AuthMethod, error) {
-	v, err := askAPI(ctx, l, "AuthMethods", (*API).authMethods)
+	v, err := askAPI(ctx, l, "AuthMethods", spared("AuthMethods", (*API).authMethods))
 	return slices.Clone(v), err
 }
 
 // Autopilot implements Host.
 func (l *LiveHost) Autopilot(ctx context.Context) (Autopilot, error) {
-	return askAPI(ctx, l, "Autopilot", (*API).autopilot)
+	return askAPI(ctx, l, "Autopilot", spared("Autopilot", (*API).autopilot))
 }
 
-// askAPI asks once in a run, and not in every run where there is a memory.
+// askAPI asks once in a run.
 func askAPI[T any](ctx context.Context, l *LiveHost, method string, ask func(*API, context.Context) (T, error)) (T, error) {
 	var none T
 	if !l.api.HasToken() {
@@ -39,7 +39,7 @@ func askAPI[T any](ctx context.Context, l *LiveHost, method string, ask func(*AP
 		if _, err := l.unsealed.get(func() (struct{}, error) { return struct{}{}, l.api.Unsealed(ctx) }); err != nil {
 			return none, err
 		}
-		return remember(l.memory, method, func() (T, error) { return ask(l.api, ctx) })
+		return ask(l.api, ctx)
 	})
 	if err != nil {
 		return none, err

@@ -1,0 +1,217 @@
+package agent
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"log/slog"
+	"maps"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/benchtest"
+	"github.com/strongroom/strongroom/internal/catalogue/baseline"
+	"github.com/strongroom/strongroom/internal/catalogue/check"
+	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/server"
+	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/nodetest"
+)
+
+// auditedCluster is real servers with a file audit device, and the parts of their agents that send requests. The agents have the policy of the first
+// release. Their clock is the test's, so that an hour takes seconds.
+type auditedCluster struct {
+	t        testing.TB
+	servers  []*realServer
+	agents   []*auditedAgent
+	baseline *baseline.Baseline // the controls of stage member
+	log      string             // the audit log
+	read     int64              // bytes of it that are counted
+	mu       sync.Mutex
+	ahead    time.Duration // of the agents' clock
+}
+
+type auditedAgent struct {
+	*Agent
+	api      *host.API
+	material material
+	joiner   *cluster.Joiner
+}
+
+func (c *auditedCluster) now() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return time.Now().Add(c.ahead)
+}
+
+func newAuditedCluster(t testing.TB, nodes, tokens int) *auditedCluster {
+	c := &auditedCluster{t: t, log: filepath.Join(t.TempDir(), "audit.log"), baseline: checktest.Compile(t, checktest.Profile())}
+	c.baseline.Controls = slices.DeleteFunc(c.baseline.Controls, func(c control.Control) bool { return c.Stage != control.StageMember })
+	creds := nodetest.NewCA(t, nodetest.Today()).Credentials("", "vault.nodes.example.net", "127.0.0.1")
+	first := startServer(t, "VAULT_BINARY", "127.0.0.1", "node-0", creds)
+	key := first.initialize()
+	first.put("sys/unseal", map[string]string{"key": key}, nil)
+	first.until("it is active", func() bool { return first.code("") == http.StatusOK })
+	policy, err := os.ReadFile("../cluster/bootstrap/testdata/released/strongroom-agent.hcl")
+	if err != nil {
+		t.Fatal(err)
+	}
+	first.put("sys/policies/acl/strongroom-agent", map[string]string{"policy": string(policy)}, nil)
+	first.put("sys/auth/cert", map[string]string{"type": "cert"}, nil)
+	first.put("auth/cert/certs/strongroom-node", map[string]any{"certificate": string(creds.CA), "token_policies": "strongroom-agent",
+		"token_no_default_policy": true, "token_ttl": "1h", "token_max_ttl": "24h"}, nil)
+	createTokens(first, tokens)
+	c.servers = append(c.servers, first)
+	for i := 1; i < nodes; i++ {
+		s := startServer(t, "VAULT_BINARY", "127.0.0.1", fmt.Sprint("node-", i), creds)
+		s.put("sys/storage/raft/join", map[string]string{"leader_api_addr": first.addr, "leader_ca_cert": string(creds.CA)}, nil)
+		s.put("sys/unseal", map[string]string{"key": key}, nil)
+		c.servers = append(c.servers, s)
+	}
+	credentials := nodetest.WriteCredentials(t, creds)
+	for i, s := range c.servers {
+		id := node.Identity{NodeID: fmt.Sprint("node-", i), CA: string(creds.CA), APIAddr: s.addr, Join: node.Join{Leaders: []node.Leader{{Address: first.addr}}}}
+		c.agents = append(c.agents, c.startAgent(s, id, credentials))
+	}
+	first.put("sys/audit/file", map[string]any{"type": "file", "options": map[string]string{"file_path": c.log}}, nil)
+	c.grown()
+	return c
+}
+
+func createTokens(s *realServer, n int) {
+	const clients = 50
+	s.client.Transport.(*http.Transport).MaxIdleConnsPerHost = clients
+	var all sync.WaitGroup
+	for range clients {
+		all.Go(func() {
+			for range n / clients {
+				s.put("auth/token/create-orphan", map[string]any{"policies": []string{"default"}, "ttl": "24h"}, nil)
+			}
+		})
+	}
+	all.Wait()
+}
+
+// startAgent returns when the node is a voter. Its joiner keeps watching.
+func (c *auditedCluster) startAgent(s *realServer, id node.Identity, credentials string) *auditedAgent {
+	log := slog.New(slog.DiscardHandler)
+	session := cluster.NewSession(node.Secret{}, func() *node.Auth { return &node.Auth{Method: "cert", Mount: "cert", Role: "strongroom-node"} }, certificateOf(credentials))
+	session.Now = c.now
+	api, member := NewMember(credentials, s.addr, session, log)
+	o := JoinOptions(id, server.Products[0], s.addr, credentials, session, log)
+	passes := func(context.Context) error { return nil }
+	o.CheckBoot, o.CheckRun, o.Report, o.Restart = passes, passes, func(cluster.Status) {}, nil
+	o.StateDir, o.LockPath = c.t.TempDir(), filepath.Join(c.t.TempDir(), "lock")
+	a := &auditedAgent{&Agent{Options: Options{Member: member, Session: session, Log: log}}, api, readMaterial(credentials, log), cluster.New(o)}
+	var running sync.WaitGroup
+	running.Go(func() { a.joiner.Run(c.t.Context()) })
+	c.t.Cleanup(running.Wait)
+	nodetest.Eventually(c.t, id.NodeID+" is a voter", 15*time.Minute, func() error {
+		if status := a.joiner.Status(); status.State != cluster.Ready || !status.Voter {
+			return fmt.Errorf("%+v", status)
+		}
+		return nil
+	})
+	return a
+}
+
+// verify runs the controls of stage member, and returns the outcome of the one about root tokens.
+func (c *auditedCluster) verify(api *host.API, stage control.Stage) control.Outcome {
+	h, err := host.Live(host.LiveOptions{Root: filepath.Dir(c.log), API: api})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	defer h.Close()
+	results := check.Run(c.t.Context(), c.baseline, "", h, stage, check.Options{}).Controls
+	return results[slices.IndexFunc(results, func(r check.ControlResult) bool { return r.Control.ID == "api-root-tokens-none" })].Outcome
+}
+
+// run lets the agents work for some time, while Prometheus scrapes each /metrics/server once a minute. It returns what each has last said of root tokens.
+func (c *auditedCluster) run(d time.Duration) []control.Outcome {
+	outcomes := make([]control.Outcome, len(c.agents))
+	for passed := time.Duration(0); passed < d; passed += DefaultInterval {
+		began := time.Now()
+		for i, a := range c.agents {
+			outcomes[i] = c.verify(a.api, a.stage(c.t.Context()))
+			a.joiner.Retry() // its look at the server, every ten seconds
+			if passed%time.Minute == 0 {
+				nodetest.Eventually(c.t, "the metrics are scraped", time.Minute, func() error {
+					page, err := a.api.Metrics(c.t.Context())
+					if err != nil {
+						return err
+					}
+					defer page.Close()
+					_, err = io.Copy(io.Discard, page)
+					return err
+				})
+			}
+		}
+		c.mu.Lock()
+		c.ahead += DefaultInterval - time.Since(began)
+		c.mu.Unlock()
+	}
+	return outcomes
+}
+
+// grown returns by how many bytes the audit log has grown since the last call, and logs their paths.
+func (c *auditedCluster) grown() int64 {
+	all, err := os.ReadFile(c.log)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	added := all[c.read:]
+	c.read = int64(len(all))
+	sizes := map[string]int{}
+	for line := range bytes.Lines(added) {
+		var entry struct{ Request struct{ Path string } }
+		_ = json.Unmarshal(line, &entry)
+		sizes[entry.Request.Path] += len(line)
+	}
+	var parts []string
+	for _, path := range slices.Sorted(maps.Keys(sizes)) {
+		parts = append(parts, fmt.Sprint(path, " ", sizes[path]))
+	}
+	c.t.Logf("audit log: %d bytes: %s", len(added), strings.Join(parts, ", "))
+	return int64(len(added))
+}
+
+func TestAgentFindsRootTokenAndNoticesItsRevocation(t *testing.T) {
+	c := newAuditedCluster(t, 1, 50)
+	if got := c.run(time.Minute); got[0] != control.Fail {
+		t.Errorf("with the root token: %s", got)
+	}
+	c.servers[0].put("auth/token/revoke-self", nil, nil)
+	if got := c.run(6 * time.Minute); got[0] != control.Pass {
+		t.Errorf("after its revocation: %s", got)
+	}
+}
+
+// BenchmarkAuditLog measures all that the agents of five nodes add to the audit log of a cluster with 100,000 tokens, in their first hour and in their
+// second. For comparison it measures one round in which each node lists all tokens.
+func BenchmarkAuditLog(b *testing.B) {
+	c := newAuditedCluster(b, 5, 100_000)
+	for _, hour := range []string{"first", "second"} {
+		outcomes := c.run(time.Hour)
+		if !slices.Contains(outcomes, control.Fail) || slices.Contains(outcomes, control.Pass) {
+			b.Errorf("the cluster has a root token, and its nodes report %s", outcomes)
+		}
+		benchtest.Report(b, benchtest.Row{What: "audit log of five agents with 100,000 tokens, " + hour + " hour", Bytes: c.grown(),
+			Peer: "the limit", PeerBytes: 1e6, Goal: 1})
+	}
+	for i, a := range c.agents {
+		api := host.NewAPI(host.APIOptions{Address: c.servers[i].addr, Authorities: a.material.cas, ServerName: a.material.name, Token: a.Session})
+		c.verify(api, control.StageMember)
+	}
+	c.grown()
+}

@@ -1,0 +1,158 @@
+package host
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/vault"
+)
+
+// The server has no query for root tokens. The only complete search lists all accessors and looks up each of them, and
+// the server writes all of that to its audit log.
+const (
+	// maxTokens bounds the tokens that are looked up one by one.
+	maxTokens = 5000
+	// lookupTime bounds the lookups of one run; the next one continues.
+	lookupTime = 10 * time.Second
+	// requestBytes and accessorBytes are about what a request, and an accessor in a list, add to the audit log.
+	requestBytes, accessorBytes = 3000, 80
+)
+
+var (
+	errExpired       = errors.New("the token has expired")
+	errTooManyTokens = fmt.Errorf("there are more than %d tokens, too many to look up", maxTokens)
+)
+
+// accessor refers to a token.
+type accessor struct{ namespace, value string }
+
+func (t accessor) digest() [sha256.Size]byte { return sha256.Sum256([]byte(t.value)) }
+
+// rootToken is a token with the policy root.
+type rootToken struct {
+	accessor
+	name string
+}
+
+// rootSearch is the state of the search for root tokens.
+type rootSearch struct {
+	mu      sync.Mutex
+	notRoot map[[sha256.Size]byte]bool // accessors of valid tokens without the root policy, which never changes
+	left    []accessor                 // listed, and not looked up yet
+	roots   []rootToken
+	count   int
+	cost    int // bytes of audit log that the search has caused
+	schedule
+}
+
+// tokens searches all tokens for root tokens.
+func (a *API) tokens(ctx context.Context) (Tokens, error) {
+	a.search.mu.Lock()
+	defer a.search.mu.Unlock()
+	if a.sparing {
+		return a.tokensOfActive(ctx)
+	}
+	if err := a.listTokens(ctx); err != nil {
+		return Tokens{}, err
+	}
+	return a.lookUpTokens(ctx)
+}
+
+// listTokens begins a search: it lists the tokens of all namespaces. Each token is looked up once in its life.
+func (a *API) listTokens(ctx context.Context) error {
+	s := &a.search
+	s.cost = 0
+	namespaces, err := a.namespaces(ctx)
+	if err != nil {
+		return err
+	}
+	var all []accessor
+	for _, namespace := range namespaces {
+		var list struct {
+			Data struct {
+				Keys []string `json:"keys"`
+			} `json:"data"`
+		}
+		err := a.read(ctx, namespace, "auth/token/accessors?list=true", &list)
+		s.cost += 2*requestBytes + accessorBytes*len(list.Data.Keys)
+		if errors.Is(err, vault.ErrTooLarge) || len(all)+len(list.Data.Keys) > maxTokens {
+			return errTooManyTokens
+		}
+		if err != nil && !vault.IsNotFound(err) { // a namespace without tokens
+			return err
+		}
+		for _, value := range list.Data.Keys {
+			all = append(all, accessor{namespace, value})
+		}
+	}
+	known := s.notRoot
+	s.notRoot, s.left, s.roots, s.count = map[[sha256.Size]byte]bool{}, nil, nil, len(all)
+	for _, token := range all {
+		if known[token.digest()] {
+			s.notRoot[token.digest()] = true
+		} else {
+			s.left = append(s.left, token)
+		}
+	}
+	return nil
+}
+
+// lookUpTokens continues a search. What does not fit into one run is left for the next, and until then the result is an error.
+func (a *API) lookUpTokens(ctx context.Context) (Tokens, error) {
+	s := &a.search
+	for began := time.Now(); len(s.left) > 0; s.left = s.left[1:] {
+		if time.Since(began) > lookupTime {
+			return Tokens{}, fmt.Errorf("%d of %d tokens are not looked up yet", len(s.left), s.count)
+		}
+		token := s.left[0]
+		name, root, err := a.lookUp(ctx, token)
+		s.cost += requestBytes
+		switch {
+		case errors.Is(err, errExpired):
+			s.count--
+		case err != nil:
+			return Tokens{}, err
+		case root:
+			s.roots = append(s.roots, rootToken{token, token.namespace + name})
+		default:
+			s.notRoot[token.digest()] = true
+		}
+	}
+	s.left = nil
+	return Tokens{Count: s.count, Roots: s.rootNames()}, nil
+}
+
+func (s *rootSearch) rootNames() []string {
+	names := []string{}
+	for _, root := range s.roots {
+		names = append(names, root.name)
+	}
+	slices.Sort(names)
+	return names
+}
+
+func (a *API) lookUp(ctx context.Context, token accessor) (name string, root bool, err error) {
+	var out struct {
+		Data struct {
+			Policies []string `json:"policies"`
+			Identity []string `json:"identity_policies"`
+			Name     string   `json:"display_name"`
+		} `json:"data"`
+	}
+	err = a.client.Do(ctx, vault.Request{Method: http.MethodPost, Path: "auth/token/lookup-accessor", Token: a.secret(), Namespace: token.namespace,
+		Body: map[string]string{"accessor": token.value}}, &out)
+	if err != nil {
+		if strings.Contains(vault.Reason(err), "invalid accessor") {
+			err = errExpired
+		}
+		return "", false, inNamespace(token.namespace, err)
+	}
+	return out.Data.Name, slices.Contains(out.Data.Policies, "root") || slices.Contains(out.Data.Identity, "root"), nil
+}
