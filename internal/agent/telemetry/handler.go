@@ -69,9 +69,9 @@ func (e *Exporter) reports(log *slog.Logger) http.HandlerFunc {
 			http.Error(w, "the host has not been verified yet", http.StatusServiceUnavailable)
 			return
 		}
-		d = e.withJoin(d)
+		d = e.withNode(e.withJoin(d))
 		// The result of a verification never changes, so the tag need not cover its controls.
-		etag := fmt.Sprintf(`"%x"`, sha256.Sum256(fmt.Append(nil, d.Host, d.Started, d.Seconds, d.Stage, d.Verdict, d.Join)))
+		etag := fmt.Sprintf(`"%x"`, sha256.Sum256(fmt.Append(nil, d.Host, d.Started, d.Seconds, d.Stage, d.Verdict, d.Join, d.Node)))
 		w.Header().Set("ETag", etag)
 		if r.Header.Get("If-None-Match") == etag {
 			w.WriteHeader(http.StatusNotModified)

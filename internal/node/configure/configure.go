@@ -97,6 +97,7 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 	if err != nil {
 		return nil, err
 	}
+	id.ConfigDigest = node.Digest(document.Content)
 	o.warnClients(ctx, config, in)
 	if err := o.writeDocument(document); err != nil {
 		return nil, err

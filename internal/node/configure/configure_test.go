@@ -111,6 +111,8 @@ func TestRunWritesTheNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := node.Identity{
+		ConfigDigest: node.Digest(creds.Config),
+
 		NodeID: "30313233-3435-4637-b839-616263646566", ClusterName: "test",
 		APIAddr: "https://node.example:8200", ClusterAddr: "https://10.0.2.15:8201",
 		Seal: "shamir", CA: string(creds.CA), Raft: node.Raft{PerformanceMultiplier: 1}, Telemetry: node.Telemetry{DisableHostname: true},
