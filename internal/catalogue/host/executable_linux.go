@@ -46,7 +46,13 @@ func (d *Digests) of(fd int) (string, error) {
 		d.known[id] = m
 	}
 	d.mu.Unlock()
-	return m.get(func() (string, error) { return digest(fd) })
+	sum, err := m.get(func() (string, error) { return digest(fd) })
+	if err != nil { // storage that was away for a moment must not fail the host until the agent restarts
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		delete(d.known, id)
+	}
+	return sum, err
 }
 
 // digest reads with pread, so that concurrent reads of one descriptor do not interfere.
