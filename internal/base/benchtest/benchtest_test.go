@@ -10,13 +10,15 @@ import (
 func TestTable(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "figures.md")
 	t.Setenv(tableVariable, path)
-	Report(t, Row{"bake", 13 * time.Second, "floor", 10 * time.Second, 1.3})
-	Report(t, Row{"verify", 250 * time.Millisecond, "goss", 100 * time.Millisecond, 2})
-	Report(t, Row{"read", 1500 * time.Microsecond, "cat", 3 * time.Millisecond, 0})
+	Report(t, Row{What: "bake", Took: 13 * time.Second, Peer: "floor", PeerTook: 10 * time.Second, Goal: 1.3})
+	Report(t, Row{What: "verify", Took: 250 * time.Millisecond, Peer: "goss", PeerTook: 100 * time.Millisecond, Goal: 2})
+	Report(t, Row{What: "read", Took: 1500 * time.Microsecond, Peer: "cat", PeerTook: 3 * time.Millisecond})
+	Report(t, Row{What: "log", Bytes: 750_000, Peer: "limit", PeerBytes: 1e6, Goal: 1})
 	const want = header +
 		"| bake | 13.0 s | floor | 10.0 s | 1.30 | 1.3: met |\n" +
 		"| verify | 250 ms | goss | 100 ms | 2.50 | 2: **missed** |\n" +
-		"| read | 1.50 ms | cat | 3.00 ms | 0.50 |  |\n"
+		"| read | 1.50 ms | cat | 3.00 ms | 0.50 |  |\n" +
+		"| log | 0.75 MB | limit | 1.00 MB | 0.75 | 1: met |\n"
 	if got, err := os.ReadFile(path); err != nil || string(got) != want {
 		t.Errorf("got %v\n%s\nwant\n%s", err, got, want)
 	}

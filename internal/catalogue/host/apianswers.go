@@ -13,8 +13,8 @@ import (
 const (
 	// askInterval is how long an answer of the server is reused.
 	askInterval = 5 * time.Minute
-	// standbyInterval is how long a standby reuses an answer that has stayed the same for that long. The answers are
-	// those of the whole cluster, so the active node reports a change sooner.
+	// standbyInterval is how long a standby reuses an answer. The answers are those of the whole cluster, so the
+	// active node reports a change sooner.
 	standbyInterval = 30 * time.Minute
 	// methodsPerInterval is the number of auth methods for which the interval is extended once more: each of them adds
 	// about a kilobyte to the audit log.
@@ -43,7 +43,10 @@ func (r answer) lasts(standby bool) time.Duration {
 	}
 	interval := askInterval
 	if standby {
-		interval = min(max(steady, askInterval), standbyInterval)
+		interval = standbyInterval
+		if autopilot, ok := r.value.(Autopilot); ok && !autopilot.Healthy { // which usually passes, as after a join
+			interval = min(max(steady, askInterval), standbyInterval)
+		}
 	}
 	if methods, ok := r.value.([]AuthMethod); ok {
 		interval *= time.Duration(1 + len(methods)/methodsPerInterval)

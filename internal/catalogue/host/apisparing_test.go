@@ -59,6 +59,7 @@ func (a *agent) run(d time.Duration) (tokens host.Tokens, err error) {
 	for range max(d/time.Minute, 1) {
 		h := a.open()
 		_, _ = h.AuditDevices(a.t.Context())
+		_, _ = h.Autopilot(a.t.Context())
 		tokens, err = h.Tokens(a.t.Context())
 		a.now = a.now.Add(time.Minute)
 	}
@@ -173,8 +174,7 @@ func TestStandbyAsksLessAndDoesNotSearch(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	a.expectAsked("auth/token/accessors", 0, 0)
-	a.expectAsked("sys/audit", 5, 5)
-	_, _ = a.run(time.Hour)
+	a.expectAsked("sys/storage/raft/autopilot/state", 5, 5) // which is not healthy
 	a.expectAsked("sys/audit", 2, 2)
 	a.activeSince(a.now.Add(-time.Hour))
 	_, _ = a.run(time.Hour)
