@@ -15,6 +15,12 @@ parameters:
     description: >
       The maximum lifetime of tokens and leases, renewals included (the server's own default is 768h). A mount
       that needs more, such as a certificate authority, can be tuned to it.
+  - name: upload_timeout
+    type: duration
+    default: 2h
+    description: >
+      How long a client may take to send the body of a request (http_read_timeout; the server's own default is 30s).
+      A snapshot is restored in one request, so this limits its size: 2h are 9 GB at 10 Mbit/s.
 controls:
   - id: vault-config-single
     title: ${server.name} has exactly one configuration file
@@ -150,7 +156,8 @@ controls:
     guide: [E5]
     rationale: >
       Without limits on size, duration and JSON nesting, a client without a token can exhaust the node's memory.
-      A negative value disables most of them.
+      A negative value disables most of them. Only the time for a request's body is longer than the default
+      (upload_timeout), because a restore needs it; the TLS handshake and the headers still get ten seconds.
     fix: let hostcheck configure write the configuration
     resources:
       - vault_config:
@@ -167,10 +174,39 @@ controls:
             - listener.*.max_json_object_entry_count
             - listener.*.max_json_array_element_count
             - listener.*.max_json_token
-            - listener.*.http_read_timeout
             - listener.*.http_read_header_timeout
             - default_max_request_duration
-          absent_or: {listener.*.disable_request_limiter: "false", disable_printable_check: "false"}
+          absent_or:
+            listener.*.http_read_timeout: ${upload_timeout}
+            listener.*.disable_request_limiter: "false"
+            disable_printable_check: "false"
+
+  - id: vault-scratch-on-data
+    title: ${server.name}'s temporary directory is on its data partition, and is emptied at each start
+    severity: should
+    stage: boot
+    guide: [E8]
+    rationale: >
+      The server unpacks an uploaded snapshot into its temporary directory before it applies it, and /tmp holds
+      only 64 MiB. What a crash leaves there would take the room that the next attempt needs.
+    fix: remove the drop-in that overrides the setting
+    resources:
+      - file:
+          path: /usr/lib/strongroom/scratch.conf
+          mode: "0644"
+          uid: 0
+          gid: 0
+          content: |
+            # For systemd-tmpfiles, at each start of the server. It is not in tmpfiles.d, which is applied before encrypted partitions are mounted.
+            D ${server.data}/tmp 0700 ${server.account} ${server.account}
+      # "+" runs the command outside the sandbox, which allows no other program. With "-" its failure does not keep the server down.
+      - unit_property:
+          unit: ${server.unit}
+          name: scratch
+          section: Service
+          properties:
+            Environment: TMPDIR=${server.data}/tmp
+            ExecStartPre: -+/usr/bin/systemd-tmpfiles --remove --create /usr/lib/strongroom/scratch.conf
 
   - id: vault-debugging-off
     title: Debug logging, experiments and other debugging features of ${server.name} are off

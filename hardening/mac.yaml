@@ -92,7 +92,7 @@ controls:
               owner ${server.data}/** rwk,
               owner ${server.audit}/ r,
               owner ${server.audit}/** rwk,
-              # Private to the unit; snapshots are put together there.
+              # Private to the unit. Snapshots are unpacked below the data directory, where TMPDIR points.
               owner /tmp/ r,
               owner /tmp/** rwk,
 

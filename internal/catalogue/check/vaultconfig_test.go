@@ -62,6 +62,7 @@ func TestBrokenVaultConfigurationClosesTheGate(t *testing.T) {
 		"a proxy is believed":              {control: "vault-listener-believes-nobody", old: "  address =", new_: "  proxy_protocol_behavior = \"use_always\"\n  address ="},
 		"a header is believed":             {control: "vault-listener-believes-nobody", old: "  address =", new_: "  x_forwarded_for_authorized_addrs = \"0.0.0.0/0\"\n  address ="},
 		"requests of any size":             {control: "vault-requests-limited", old: "  address =", new_: "  max_request_size = -1\n  address ="},
+		"uploads without end":              {control: "vault-requests-limited", old: "  address =", new_: "  http_read_timeout = \"720h\"\n  address ="},
 		"requests without end":             {control: "vault-requests-limited", new_: `default_max_request_duration = "24h"`},
 		"metrics for everybody":            {control: "vault-endpoints-authenticated", old: "  address =", new_: "  telemetry {\n unauthenticated_metrics_access = true\n}\n  address ="},
 		"profiles for everybody":           {control: "vault-endpoints-authenticated", old: "  address =", new_: "  profiling {\n unauthenticated_pprof_access = true\n}\n  address ="},

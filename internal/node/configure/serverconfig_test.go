@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -50,7 +51,7 @@ var audited = func() node.Identity {
 	return id
 }()
 
-var baked = configure.Baked{TLSMinVersion: "tls12", DefaultLeaseTTL: "1h", MaxLeaseTTL: "24h", APIPort: 8200, ClusterPort: 8201, LogPort: 19532}
+var baked = configure.Baked{TLSMinVersion: "tls12", DefaultLeaseTTL: "1h", MaxLeaseTTL: "24h", UploadTimeout: "2h", APIPort: 8200, ClusterPort: 8201, LogPort: 19532}
 
 // parsed is node.hcl with one more block.
 func parsed(t *testing.T, product server.Product, block string) *node.Config {
@@ -128,7 +129,7 @@ func TestServerConfigQuoting(t *testing.T) {
 
 // With any parameters, the rendered configuration passes the controls of the catalogue.
 func TestServerConfigSatisfiesTheCatalogue(t *testing.T) {
-	others := map[string]string{"tls_min_version": "tls13", "default_lease_ttl": "15m", "max_lease_ttl": "72h", "api_port": "18200", "cluster_port": "18201", "agent_port": "19810"}
+	others := map[string]string{"tls_min_version": "tls13", "default_lease_ttl": "15m", "max_lease_ttl": "72h", "upload_timeout": "10m", "api_port": "18200", "cluster_port": "18201", "agent_port": "19810"}
 	locked := maps.Clone(others)
 	locked["memory_lock"] = "on"
 	type kase struct {
@@ -174,6 +175,25 @@ func TestServerConfigSatisfiesTheCatalogue(t *testing.T) {
 	}
 	if _, err := configure.BakedFrom(map[string]string{"memory_lock": "on"}); err == nil || !strings.Contains(err.Error(), "tls_min_version") {
 		t.Errorf("a baseline without parameters: %v", err)
+	}
+}
+
+// A node allows as much time for an upload as its baseline says. A baseline from before the parameter forbids the setting.
+func TestUploadTimeoutComesFromTheBaseline(t *testing.T) {
+	parameters := maps.Clone(checktest.Compile(t, checktest.Profile()).Profile.Parameters)
+	setting := func() []string {
+		with, err := configure.BakedFrom(parameters)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return regexp.MustCompile(`http_read\w+ *= *"\w+"`).FindAllString(string(configure.ServerConfig(vault, rendered, node.Seal{}, with)), -1)
+	}
+	if got := setting(); len(got) != 1 || !strings.HasPrefix(got[0], "http_read_timeout") || !strings.HasSuffix(got[0], `"2h"`) {
+		t.Errorf("by default: %q", got)
+	}
+	delete(parameters, "upload_timeout")
+	if got := setting(); got != nil {
+		t.Errorf("without the parameter: %q", got)
 	}
 }
 

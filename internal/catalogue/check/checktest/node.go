@@ -168,12 +168,17 @@ func defineUnit(t testing.TB, u host.Unit, r *resource.UnitDefinition) {
 			dropIns = append(dropIns, p)
 		}
 	}
-	arguments := strings.Fields(r.Command)
+	u.Properties["DropInPaths"], u.Properties["ExecStart"] = strings.Join(dropIns, " "), commandProperty(t, r.Command)
+}
+
+// commandProperty is a command line as D-Bus shows it.
+func commandProperty(t testing.TB, line string) string {
+	arguments := strings.Fields(line)
 	command, err := json.Marshal([][]any{{arguments[0], arguments, false, 0, 0, 0, 0, 0, 0, 0}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	u.Properties["DropInPaths"], u.Properties["ExecStart"] = strings.Join(dropIns, " "), string(command)
+	return string(command)
 }
 
 // installed adds what an installer leaves: a boot loader, a package manager, and modes of its own.
@@ -368,6 +373,8 @@ func Node(t testing.TB, b *baseline.Baseline) *hosttest.Host {
 						v = "futex read write"
 					case "CapabilityBoundingSet", "AmbientCapabilities":
 						v = strings.ToLower(v)
+					case "ExecStartPre":
+						v = commandProperty(t, strings.TrimLeft(v, "-+"))
 					}
 					u.Properties[k] = v
 				}

@@ -16,11 +16,12 @@ storage "raft" {
 }
 
 listener "tcp" {
-  address         = "[::]:8200"
-  cluster_address = "[::]:8201"
-  tls_cert_file   = "/run/vault/tls/tls.crt"
-  tls_key_file    = "/run/vault/tls/tls.key"
-  tls_min_version = "tls12"
+  address           = "[::]:8200"
+  cluster_address   = "[::]:8201"
+  tls_cert_file     = "/run/vault/tls/tls.crt"
+  tls_key_file      = "/run/vault/tls/tls.key"
+  tls_min_version   = "tls12"
+  http_read_timeout = "2h"
   custom_response_headers {
     default = {
       Strict-Transport-Security = ["max-age=31536000"]
