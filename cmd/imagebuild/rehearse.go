@@ -5,23 +5,28 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
 	"time"
 
+	"github.com/hashicorp/go-secure-stdlib/parseutil"
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/base/strictjson"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/rehearse"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
 type rehearseFlags struct {
 	identity, server, config, unsealKeys, canary, tokenFile, directory string
+	image, dataSize                                                    string
 	within                                                             time.Duration
 }
 
@@ -32,6 +37,9 @@ func newSnapshotRehearseCommand() *cobra.Command {
 		Short: "Restore a snapshot in a temporary server, and save the result beside it",
 		Long: `rehearse decrypts a snapshot, restores it in a temporary server on loopback, and waits until that server is unsealed, active, and has the
 cluster ID of the manifest. With --canary it also reads a secret. Of a directory it uses the newest archive.
+
+The restore is that of imagebuild snapshot restore, and the server has the request limits of a node. Name the nodes' image with --image and
+the size of their data partition with --data-size, and the rehearsal also fails if the archive would not fit there.
 
 The result is saved beside the archive as ARCHIVE.restored.json; the agent of the active node exports it as a metric. The exit status is 1
 if the archive could not be restored. After any other error no result is saved.
@@ -60,6 +68,8 @@ docs/restore.md has a unit for it. The server and its storage are removed at the
 	c.Flags().StringVar(&f.canary, "canary", "", "`PATH` of a secret that must exist, such as kv/canary")
 	c.Flags().StringVar(&f.tokenFile, "canary-token", "", "`FILE` with a token that may read it")
 	c.Flags().StringVar(&f.directory, "scratch", "", "`DIR` for the server's storage, best on a tmpfs (default $TMPDIR or /tmp)")
+	c.Flags().StringVar(&f.image, "image", "", "output `DIR` of the bake of the nodes' image, or its manifest.json (default: an image of this version)")
+	c.Flags().StringVar(&f.dataSize, "data-size", "", "`SIZE` of the data partition of a new node, such as 20GB")
 	c.Flags().DurationVar(&f.within, "within", 15*time.Minute, "timeout of the whole rehearsal")
 	return c
 }
@@ -75,7 +85,49 @@ func (f *rehearseFlags) check() error {
 	if f.within <= 0 {
 		wrong = append(wrong, errors.New("--within must be positive"))
 	}
+	if _, err := f.room(); err != nil {
+		wrong = append(wrong, err)
+	}
 	return errors.Join(wrong...)
+}
+
+// room parses --data-size. It returns 0 without the flag.
+func (f *rehearseFlags) room() (int64, error) {
+	if f.dataSize == "" {
+		return 0, nil
+	}
+	size, err := parseutil.ParseCapacityString(f.dataSize)
+	if err != nil || size < 1<<20 || size > math.MaxInt64 {
+		return 0, fmt.Errorf("--data-size: %q is not the size of a partition, such as 20GB or 512MiB", f.dataSize)
+	}
+	return int64(size), nil
+}
+
+// node describes the nodes whose limits apply.
+func (f *rehearseFlags) node() (n rehearse.Node, err error) {
+	if n.Room, err = f.room(); err != nil || f.image == "" {
+		return n, err
+	}
+	name := f.image
+	if info, err := os.Stat(name); err == nil && info.IsDir() {
+		name = filepath.Join(name, image.ManifestName)
+	}
+	content, err := text.ReadFile(name)
+	if err != nil {
+		return n, fmt.Errorf("read the image's manifest: %w", err)
+	}
+	var manifest struct {
+		Schema     string            `json:"schema"`
+		Parameters map[string]string `json:"parameters"`
+	}
+	if err := strictjson.Extensible(content, &manifest); err != nil {
+		return n, fmt.Errorf("read the image's manifest %s: %w", name, err)
+	}
+	if manifest.Schema != image.ManifestSchema || len(manifest.Parameters) == 0 {
+		return n, fmt.Errorf("%s is not an image manifest (%s) with parameters", name, image.ManifestSchema)
+	}
+	n.Parameters = manifest.Parameters
+	return n, nil
 }
 
 // maxSecrets is more than the size of any file with unseal keys, a token, or a seal stanza.
@@ -93,6 +145,9 @@ func (f *rehearseFlags) run(c *cobra.Command, path string) error {
 	}
 	o := rehearse.Options{Archive: path, Program: f.server, Canary: f.canary, Directory: f.directory, Timeout: f.within, Now: time.Now,
 		Print: func(line string) { c.Println(page.Printable(line)) }}
+	if o.Node, err = f.node(); err != nil {
+		return err
+	}
 	if f.identity != "" {
 		if o.Identities, err = snapshot.ReadIdentities(f.identity); err != nil {
 			return err

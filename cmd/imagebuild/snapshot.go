@@ -14,13 +14,13 @@ import (
 func newSnapshotCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "snapshot",
-		Short: "Verify snapshots of a cluster, and rehearse a restore",
-		Long: `snapshot verifies the archives that nodes have stored in their sinks. Run it where the private key of a recipient is, such as an
+		Short: "Verify and restore snapshots of a cluster, and rehearse a restore",
+		Long: `snapshot verifies and restores the archives that nodes have stored in their sinks. Run it where the private key of a recipient is, such as an
 operator's machine or a job; nodes do not have it. docs/restore.md describes how to restore a cluster.`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	c.AddCommand(newSnapshotVerifyCommand(), newSnapshotRehearseCommand())
+	c.AddCommand(newSnapshotVerifyCommand(), newSnapshotRestoreCommand(), newSnapshotRehearseCommand())
 	return c
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
 )
@@ -27,7 +28,8 @@ type Options struct {
 	UnsealKeys []node.Secret  // of the cluster, up to its threshold; only with seal shamir
 	Canary     string         // path of a secret to read from the restored server; empty: none
 	Token      node.Secret    // token of the cluster that may read the canary
-	Directory  string         // for the server's storage, which needs the size of the archive; empty: os.TempDir
+	Directory  string         // for the server's storage, which needs up to four times the size of the archive; empty: os.TempDir
+	Node       Node           // whose limits apply
 	Timeout    time.Duration  // timeout of the whole test
 	Print      func(string)
 	Now        func() time.Time
@@ -56,9 +58,9 @@ type run struct {
 	Options
 	known  snapshot.Checked
 	server *server
-	before string // id of the temporary cluster
+	limits limits
+	token  node.Secret // of the temporary cluster
 	out    snapshot.Rehearsal
-	needed int // threshold of unseal keys
 }
 
 // archiveError is an error caused by the archive, rather than by the test.
@@ -88,6 +90,9 @@ func (r *run) result(ctx context.Context, err error) (snapshot.Rehearsal, error)
 
 // prepare verifies the archive, and starts an empty server with the seal that the archive needs.
 func (r *run) prepare(ctx context.Context) (err error) {
+	if r.limits, err = r.Node.limits(); err != nil {
+		return err
+	}
 	var strange *age.NoIdentityMatchError
 	if r.known, err = snapshot.CheckFile(r.Archive, r.Identities); err != nil {
 		if errors.Is(err, os.ErrNotExist) || errors.Is(err, os.ErrPermission) || errors.As(err, &strange) || len(r.Identities) == 0 {
@@ -110,7 +115,7 @@ func (r *run) prepare(ctx context.Context) (err error) {
 	if m := r.known.Manifest; m != nil && m.Server != id {
 		return hints.With(fmt.Errorf("the snapshot is from %s, but %s is %s", m.Server, r.Program, id), "pass a binary of the same server with --server FILE")
 	}
-	if r.server, err = start(ctx, id, r.Program, r.Directory, r.Config); err != nil {
+	if r.server, err = start(ctx, id, r.Program, r.Directory, r.limits.listener, r.Config); err != nil {
 		return err
 	}
 	if err := r.initialize(ctx, *content); err != nil {
@@ -151,10 +156,11 @@ func (r *run) initialize(ctx context.Context, content snapshot.Content) error {
 		}
 	}
 	r.server.client.SetToken(made.RootToken)
+	r.token = node.NewSecret([]byte(made.RootToken))
 	if err := r.server.until(ctx, "does not become active", func() error {
 		health, err := r.serving(ctx)
 		if err == nil {
-			r.before, r.out.Version = health.ClusterID, health.Version
+			r.out.Version = health.Version
 		}
 		return err
 	}); err != nil {
@@ -191,40 +197,22 @@ func (r *run) sameKey(ctx context.Context, content snapshot.Content) error {
 	return nil
 }
 
-// restore restores the archive, and waits until the server is active with the restored data.
+// restore restores the archive as imagebuild snapshot restore does on a node, and reads the canary.
 func (r *run) restore(ctx context.Context) error {
-	archive, err := os.Open(r.Archive)
+	ctx, cancel := r.server.alive(ctx)
+	defer cancel()
+	restored, err := restore.Run(ctx, restore.Options{Archive: r.Archive, Identities: r.Identities, Address: r.server.client.Address(), Token: r.token,
+		Unseal: r.unseal, Patience: r.Timeout, Print: r.Print})
 	if err != nil {
-		return err
+		message, _ := hints.Split(err.Error()) // its hints are about a node
+		return hints.With(errors.New(message), r.server.log.last())
 	}
-	defer archive.Close()
-	content, err := snapshot.Decrypt(archive, r.Identities)
-	if err != nil {
-		return err
-	}
-	if err := r.server.client.Sys().RaftSnapshotRestoreWithContext(ctx, content, true); err != nil {
-		return hints.With(fmt.Errorf("the server rejects the archive: %w", err), r.server.log.last())
-	}
-	r.server.forget() // the token belonged to the overwritten cluster
-	if r.known.Content.Seal == "shamir" {
-		// The server seals itself after the restore, but keeps the key threshold of the temporary cluster until it restarts.
-		if err := r.server.until(ctx, "does not seal itself after the restore", func() error {
-			status, err := r.server.client.Sys().SealStatusWithContext(ctx)
-			if err == nil && !status.Sealed {
-				err = errors.New("it is still unsealed")
-			}
-			return err
-		}); err != nil {
-			return err
-		}
-		if err := r.server.restart(ctx); err != nil {
-			return err
-		}
-	}
-	if err := r.server.until(ctx, "does not become active after the restore", func() error { return r.isRestored(ctx) }); err != nil {
-		return err
-	}
+	r.out.Version, r.out.ClusterID = restored.Version, restored.ClusterID
 	r.Print(fmt.Sprintf("restored: version %s, cluster %s", r.out.Version, r.out.ClusterID))
+	r.Print(fmt.Sprintf("a node needs up to %s free on its data partition to restore this archive", restore.Size(restored.Room)))
+	if err := r.limits.allow(restored); err != nil {
+		return err
+	}
 	if r.Canary == "" {
 		return nil
 	}
@@ -241,45 +229,22 @@ func (r *run) restore(ctx context.Context) error {
 	return nil
 }
 
-// isRestored unseals the server if needed, and checks the cluster id. It is encrypted by the barrier, so it proves that the server can read the storage.
-func (r *run) isRestored(ctx context.Context) error {
-	sys := r.server.client.Sys()
-	if r.known.Content.Seal == "shamir" {
-		status, err := sys.SealStatusWithContext(ctx)
-		if err != nil {
-			return err
-		}
-		if status.Sealed {
-			if err := r.unseal(ctx); err != nil {
-				return err
-			}
-		}
-	}
-	health, err := r.serving(ctx)
-	if err != nil {
+// unseal enters the cluster's unseal keys. The server has sealed itself, but keeps the key threshold of the temporary cluster until it restarts.
+func (r *run) unseal(ctx context.Context) error {
+	r.server.forget() // the token belonged to the overwritten cluster
+	if err := r.server.restart(ctx); err != nil {
 		return err
 	}
-	if health.ClusterID == "" || health.ClusterID == r.before {
-		return errors.New("it still has the data of the temporary cluster")
-	}
-	r.out.Version, r.out.ClusterID = health.Version, health.ClusterID
-	if m := r.known.Manifest; m != nil && m.ClusterID != health.ClusterID {
-		return &permanentError{fmt.Errorf("the restored cluster has the id %s, want %s according to the manifest", health.ClusterID, m.ClusterID)}
-	}
-	return nil
-}
-
-// unseal enters the cluster's unseal keys.
-func (r *run) unseal(ctx context.Context) error {
+	needed := 0
 	for _, key := range r.UnsealKeys {
 		status, err := r.server.client.Sys().UnsealWithContext(ctx, string(key.Reveal()))
 		if err != nil {
-			return &permanentError{fmt.Errorf("wrong unseal keys for this snapshot: %w", err)}
+			return fmt.Errorf("wrong unseal keys for this snapshot: %w", err)
 		}
 		if !status.Sealed {
 			return nil
 		}
-		r.needed = status.T
+		needed = status.T
 	}
-	return &permanentError{fmt.Errorf("not enough unseal keys: %d required, got %d", r.needed, len(r.UnsealKeys))}
+	return fmt.Errorf("not enough unseal keys: %d required, got %d", needed, len(r.UnsealKeys))
 }

@@ -81,7 +81,7 @@ type backup struct {
 // backedUp starts a server, gives it a secret, and lays its snapshot encrypted into a directory, with a manifest.
 func backedUp(t *testing.T, product, seal string) backup {
 	t.Helper()
-	s, err := start(t.Context(), product, program(t, product), t.TempDir(), seal)
+	s, err := start(t.Context(), product, program(t, product), t.TempDir(), "", seal)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -249,7 +249,7 @@ func TestTail(t *testing.T) {
 func TestEnded(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := start(ctx, "vault", "/bin/true", t.TempDir(), ""); err == nil {
+	if _, err := start(ctx, "vault", "/bin/true", t.TempDir(), "", ""); err == nil {
 		t.Error("it started")
 	}
 }

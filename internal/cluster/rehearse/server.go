@@ -26,6 +26,7 @@ type server struct {
 	dir     string
 	cancel  context.CancelFunc
 	ended   chan struct{} // closed when the process has ended
+	crashed chan struct{} // closed when it has ended by itself
 }
 
 // product detects Vault or OpenBao by the output of the version command: "Vault v1.21.1 (…)", "OpenBao v2.6.0 …".
@@ -43,10 +44,10 @@ func product(ctx context.Context, program string) (id string, err error) {
 	return "", fmt.Errorf("%s is neither Vault nor OpenBao: %.60q", program, out)
 }
 
-// start starts the binary with its storage below dir, and waits until it responds. more is added to its configuration. The listener has no TLS, because
-// its traffic never leaves the machine.
-func start(ctx context.Context, product, program, dir, more string) (_ *server, err error) {
-	s := &server{program: program}
+// start starts the binary with its storage below dir, and waits until it responds. limits is added to its listener, and more to its configuration. The
+// listener has no TLS, because its traffic never leaves the machine.
+func start(ctx context.Context, product, program, dir, limits, more string) (_ *server, err error) {
+	s := &server{program: program, crashed: make(chan struct{})}
 	if s.dir, err = os.MkdirTemp(dir, "strongroom-rehearsal-"); err != nil {
 		return nil, err
 	}
@@ -60,11 +61,11 @@ func start(ctx context.Context, product, program, dir, more string) (_ *server, 
 		return nil, err
 	}
 	config := fmt.Sprintf("api_addr = \"http://%[1]s\"\ncluster_addr = \"https://%[2]s\"\nstorage \"raft\" {\n  path = %[3]q\n  node_id = \"rehearsal\"\n  performance_multiplier = 1\n}\n"+
-		"listener \"tcp\" {\n  address = %[1]q\n  cluster_address = %[2]q\n  tls_disable = true\n}\n%[4]s\n", ports[0], ports[1], filepath.Join(s.dir, "data"), more)
+		"listener \"tcp\" {\n  address = %[1]q\n  cluster_address = %[2]q\n  tls_disable = true\n%[5]s}\n%[4]s\n", ports[0], ports[1], filepath.Join(s.dir, "data"), more, limits)
 	if product == "vault" {
 		config += "disable_mlock = true\n" // removed in OpenBao
 	}
-	if err := errors.Join(os.Mkdir(filepath.Join(s.dir, "data"), 0o700), os.WriteFile(filepath.Join(s.dir, configFile), []byte(config), 0o600)); err != nil {
+	if err := errors.Join(os.MkdirAll(s.scratch(), 0o700), os.WriteFile(filepath.Join(s.dir, configFile), []byte(config), 0o600)); err != nil {
 		return nil, err
 	}
 	if s.client, err = api.NewClient(&api.Config{Address: "http://" + ports[0]}); err != nil {
@@ -77,10 +78,14 @@ func start(ctx context.Context, product, program, dir, more string) (_ *server, 
 
 const configFile = "server.hcl"
 
-// launch starts the process, and waits until it responds.
+// scratch is the server's temporary directory. As on a node it is below the storage, so stop deletes what an interrupted restore leaves there.
+func (s *server) scratch() string { return filepath.Join(s.dir, "data", "tmp") }
+
+// launch starts the process, and waits until it responds. The process outlives the context: stop ends it.
 func (s *server) launch(ctx context.Context) error {
-	running, cancel := context.WithCancel(ctx)
+	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	cmd := exec.CommandContext(running, s.program, "server", "-config="+filepath.Join(s.dir, configFile))
+	cmd.Env = append(os.Environ(), "TMPDIR="+s.scratch(), "TMP="+s.scratch()) // the second is for Windows
 	cmd.Stdout, cmd.Stderr = &s.log, &s.log
 	if err := cmd.Start(); err != nil {
 		cancel()
@@ -90,6 +95,9 @@ func (s *server) launch(ctx context.Context) error {
 	s.cancel, s.ended = cancel, ended
 	go func() {
 		_ = cmd.Wait() // the reason is in its log
+		if running.Err() == nil {
+			close(s.crashed)
+		}
 		close(ended)
 	}()
 	return s.until(ctx, "does not respond", func() error {
@@ -102,7 +110,27 @@ func (s *server) launch(ctx context.Context) error {
 func (s *server) restart(ctx context.Context) error {
 	s.cancel()
 	<-s.ended
-	return s.launch(ctx)
+	select {
+	case <-s.crashed:
+		return errExited
+	default:
+		return s.launch(ctx)
+	}
+}
+
+var errExited = errors.New("the temporary server has exited")
+
+// alive returns a context that ends when the process ends by itself.
+func (s *server) alive(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	go func() {
+		select {
+		case <-s.crashed:
+			cancel(errExited)
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, func() { cancel(nil) }
 }
 
 // forget removes token and namespace from the client, which it may also have from the user's environment.
@@ -122,31 +150,22 @@ func (s *server) stop() {
 
 const pace = 100 * time.Millisecond
 
-// until calls f until it returns nil or a final error, the context ends, or the process exits.
+// until calls f until it returns nil, the context ends, or the process exits.
 func (s *server) until(ctx context.Context, what string, f func() error) error {
 	for {
 		err := f()
 		if err == nil {
 			return nil
 		}
-		var final *permanentError
-		if errors.As(err, &final) {
-			return err
-		}
 		select {
 		case <-s.ended:
-			return hints.With(errors.New("the temporary server has exited"), s.log.last())
+			return hints.With(errExited, s.log.last())
 		case <-ctx.Done():
 			return hints.With(fmt.Errorf("the temporary server %s: %w", what, err), s.log.last())
 		case <-time.After(pace):
 		}
 	}
 }
-
-// permanentError is an error that a retry cannot fix.
-type permanentError struct{ error }
-
-func (f *permanentError) Unwrap() error { return f.error }
 
 // freePorts returns free addresses on loopback.
 func freePorts(count int) ([]string, error) {

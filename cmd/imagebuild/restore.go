@@ -1,0 +1,153 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	vault "github.com/hashicorp/vault/api"
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/cluster/restore"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/node"
+)
+
+type restoreFlags struct {
+	identity, overwrite, user, passwordFile string
+	agentPort                               int
+	ignoreRoom, awaitUnseal                 bool
+	patience                                time.Duration
+}
+
+func newSnapshotRestoreCommand() *cobra.Command {
+	var f restoreFlags
+	c := &cobra.Command{
+		Use:   "restore ARCHIVE",
+		Short: "Restore a snapshot into a cluster",
+		Long: `restore replaces all data of a cluster with an archive. It decrypts the archive while it sends it to the active node, and waits until the
+cluster serves the restored data. Nothing is written to this machine's disk.
+
+The server applies nothing unless the archive is complete, the target's seal can decrypt it, and no node reports too little free space. The
+target is normally a new cluster, right after vault operator init. A cluster that is in use is refused unless --overwrite names its id.
+The command can be interrupted and run again.
+
+It connects with Vault's environment variables: VAULT_ADDR (a node or the load balancer), VAULT_TOKEN (a root token), VAULT_CACERT and so
+on. It uses the same certificates for the agents, which report the free space. docs/restore.md has the whole procedure.`,
+		Example: `  imagebuild snapshot restore prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt
+  imagebuild snapshot restore prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt \
+      --overwrite 6f1c2a9e-5b7d-4c38-9e02-7d41a8c3b6f5`,
+		Args: func(c *cobra.Command, args []string) error {
+			if err := f.check(args); err != nil {
+				return &usageError{c.CommandPath(), err}
+			}
+			return nil
+		},
+		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args[0]) },
+	}
+	c.Flags().StringVar(&f.identity, "identity", "", "age identity `FILE` with the private key of a recipient")
+	c.Flags().StringVar(&f.overwrite, "overwrite", "", "`ID` of the target cluster, to replace its data although it is in use")
+	c.Flags().BoolVar(&f.ignoreRoom, "ignore-room", false, "do not ask the agents for the free space of the nodes")
+	c.Flags().BoolVar(&f.awaitUnseal, "await-unseal", false, "with seal shamir, wait until the key holders have unsealed the restored server, and confirm the result")
+	c.Flags().DurationVar(&f.patience, "patience", restore.DefaultPatience, "timeout of the wait for the server after the upload")
+	c.Flags().IntVar(&f.agentPort, "agent-port", 9810, "`PORT` of the agents")
+	c.Flags().StringVar(&f.user, "agent-user", "", "`USER` for the agents, if node.hcl has basic_auth")
+	c.Flags().StringVar(&f.passwordFile, "agent-password-file", "", "`FILE` with that user's password")
+	return c
+}
+
+// check reports all errors of the command line at once.
+func (f *restoreFlags) check(args []string) error {
+	var wrong []error
+	if len(args) != 1 {
+		wrong = append(wrong, fmt.Errorf("want one archive, got %d", len(args)))
+	}
+	if (f.user == "") != (f.passwordFile == "") {
+		wrong = append(wrong, errors.New("--agent-user and --agent-password-file require each other"))
+	}
+	if f.patience <= 0 {
+		wrong = append(wrong, fmt.Errorf("--patience: %s is not positive", f.patience))
+	}
+	if f.agentPort < 1 || f.agentPort > 65535 {
+		wrong = append(wrong, fmt.Errorf("--agent-port: %d is not a port", f.agentPort))
+	}
+	return errors.Join(wrong...)
+}
+
+const unsealNow = "restart the machine, and unseal it with the unseal keys of the archive's cluster"
+
+func (f *restoreFlags) run(c *cobra.Command, archive string) error {
+	o, err := f.options(archive)
+	if err != nil {
+		return err
+	}
+	var printing sync.Mutex
+	o.Print = func(line string) {
+		printing.Lock()
+		defer printing.Unlock()
+		c.PrintErrf("%s  %s\n", time.Now().UTC().Format(time.TimeOnly), page.Printable(line))
+	}
+	if f.awaitUnseal {
+		o.Unseal = func(context.Context) error {
+			o.Print("the server has sealed itself; " + unsealNow)
+			return nil
+		}
+	}
+	result, err := restore.Run(c.Context(), o)
+	if err != nil {
+		return err
+	}
+	id := page.Printable(result.ClusterID)
+	switch {
+	case !result.Sealed:
+		c.Printf("restored: the cluster %s is active, and its logins and tokens are those of the archive\n", id)
+	case id != "":
+		c.Printf("the server has taken the snapshot and sealed itself: %s\nvault status must then show the cluster id %s\n", unsealNow, id)
+	default:
+		c.Printf("the server has taken the snapshot and sealed itself: %s\n", unsealNow)
+	}
+	return nil
+}
+
+// options reads the files of the flags, and Vault's environment variables.
+func (f *restoreFlags) options(archive string) (o restore.Options, err error) {
+	o = restore.Options{Archive: archive, Overwrite: f.overwrite, Patience: f.patience}
+	if f.identity != "" {
+		if o.Identities, err = snapshot.ReadIdentities(f.identity); err != nil {
+			return o, err
+		}
+	}
+	if !f.ignoreRoom {
+		o.Agents = &restore.Agents{Port: f.agentPort, User: f.user}
+		if f.user != "" {
+			password, err := readLine(f.passwordFile)
+			if err != nil {
+				return o, fmt.Errorf("--agent-password-file: %w", err)
+			}
+			o.Agents.Password = node.NewSecret(password)
+		}
+	}
+	// Without Vault's default address: what is overwritten must have been named.
+	for _, name := range []string{vault.EnvVaultAddress, vault.EnvVaultToken} {
+		if strings.TrimSpace(os.Getenv(name)) == "" {
+			return o, hints.With(fmt.Errorf("connect to the cluster: %s is not set", name), "set VAULT_ADDR to the target, and VAULT_TOKEN to its root token: docs/restore.md")
+		}
+	}
+	config := vault.DefaultConfig()
+	if config.Error != nil {
+		return o, fmt.Errorf("connect to the cluster: %w", config.Error)
+	}
+	transport, ok := config.HttpClient.Transport.(*http.Transport)
+	if !ok {
+		return o, errors.New("connect to the cluster: the Vault client has an unsupported transport")
+	}
+	o.Address, o.Transport, o.Token = config.Address, transport, node.NewSecret([]byte(os.Getenv(vault.EnvVaultToken)))
+	return o, nil
+}

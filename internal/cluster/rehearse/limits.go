@@ -1,0 +1,62 @@
+package rehearse
+
+import (
+	"fmt"
+
+	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/restore"
+	"github.com/strongroom/strongroom/internal/node/configure"
+)
+
+// Node describes the node on which the archive would be restored.
+type Node struct {
+	Parameters map[string]string // of its image; nil: the catalogue's defaults
+	Room       int64             // size of its data partition; 0: unknown
+}
+
+// limits are what a node imposes on a restore.
+type limits struct {
+	listener string // settings of the server's listener
+	scratch  int64  // size of the server's temporary directory; 0: it is on the data partition
+	room     int64  // 0: unknown
+}
+
+// oldScratch is the size of /tmp, where the server unpacks a snapshot in images from before the parameter upload_timeout.
+const oldScratch = 64 << 20
+
+// limits derives the limits from the parameters, as hostcheck configure does on the node.
+func (n Node) limits() (limits, error) {
+	if n.Parameters == nil {
+		catalogue, err := hardening.Load()
+		if err != nil {
+			return limits{}, fmt.Errorf("load the catalogue: %w", err)
+		}
+		n.Parameters = map[string]string{}
+		for _, p := range catalogue.Parameters {
+			n.Parameters[p.Name] = p.Default
+		}
+	}
+	baked, err := configure.BakedFrom(n.Parameters)
+	if err != nil {
+		return limits{}, err
+	}
+	l := limits{listener: string(configure.ListenerLimits(baked)), room: n.Room}
+	if baked.UploadTimeout == "" {
+		l.scratch = oldScratch
+	}
+	return l, nil
+}
+
+// allow returns an error if a restore that has succeeded on this machine would not have fitted on a node.
+func (l limits) allow(r restore.Result) error {
+	if l.scratch > 0 && r.Unpacked > l.scratch {
+		return hints.With(fmt.Errorf("a node of this image cannot restore the archive: it unpacks to %s, and the server's temporary directory has %s",
+			restore.Size(r.Unpacked), restore.Size(l.scratch)), "bake the image again with this version of Strongroom")
+	}
+	if l.room > 0 && r.Room > l.room {
+		return hints.With(fmt.Errorf("a node cannot restore the archive: that needs up to %s, and its data partition has %s",
+			restore.Size(r.Room), restore.Size(l.room)), "give the nodes a larger disk")
+	}
+	return nil
+}

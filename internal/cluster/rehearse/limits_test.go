@@ -1,0 +1,35 @@
+package rehearse
+
+import (
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
+	"github.com/strongroom/strongroom/internal/cluster/restore"
+)
+
+func TestRehearsalHasTheLimitsOfTheNode(t *testing.T) {
+	today := checktest.Compile(t, checktest.Profile()).Profile.Parameters
+	brief, older := maps.Clone(today), maps.Clone(today)
+	brief["upload_timeout"] = "90s"
+	delete(older, "upload_timeout")
+	large := restore.Result{Unpacked: 70e6, Room: 300e6}
+	for name, c := range map[string]struct {
+		node              Node
+		listener, refusal string
+	}{
+		"the defaults":      {Node{}, `http_read_timeout = "2h"`, ""},
+		"an image":          {Node{Parameters: brief, Room: 300e6}, `http_read_timeout = "90s"`, ""},
+		"a small partition": {Node{Room: 299e6}, `http_read_timeout = "2h"`, "needs up to 300.0 MB, and its data partition has 299.0 MB"},
+		"an older image":    {Node{Parameters: older}, "", "unpacks to 70.0 MB, and the server's temporary directory has 67.1 MB"},
+	} {
+		l, err := c.node.limits()
+		if err != nil || strings.TrimSpace(l.listener) != c.listener {
+			t.Errorf("%s: the listener has %q, %v", name, l.listener, err)
+		}
+		if err := l.allow(large); (err == nil) != (c.refusal == "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
+			t.Errorf("%s: %v, want %q", name, err, c.refusal)
+		}
+	}
+}
