@@ -463,6 +463,26 @@ func TestRetireAfterAnElection(t *testing.T) {
 	}
 }
 
+func TestRetireEndsIfOnlyTheOtherMembersKnowOfTheRemoval(t *testing.T) {
+	own, leader, id := pair(t)
+	others := []object{{"node_id": "b", "address": "10.0.0.2:8201", "voter": true}, {"node_id": "c", "address": "10.0.0.3:8201", "voter": true}}
+	own.answers["sys/health"] = fakeHealth(true, false)
+	own.answers["sys/leader"] = object{"leader_address": leader.url}
+	own.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": append(others, object{"node_id": "node-1", "address": "10.0.0.1:8201", "voter": true})}}}
+	own.answers["sys/storage/raft/autopilot/state"] = threeAlive()
+	own.answers[RetireLockPath] = object{"data": object{"version": 1, "metadata": object{"version": 1}}}
+	own.answers["auth/token/renew-self"] = object{"auth": object{"lease_duration": 3600}}
+	own.answers["sys/storage/raft/remove-peer"] = object{}
+	own.after["sys/storage/raft/remove-peer"] = func() { own.answers["sys/health"] = http.StatusInternalServerError }
+	leader.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": others}}}
+	j := joinerOf(t, own, id, func(o *Options) {
+		o.Session, o.Limits.Lock = NewSession(node.NewSecret([]byte("hvs.agent")), nil, nil), time.Second
+	})
+	if err := j.Retire(t.Context(), now(func(string) {})); err != nil {
+		t.Error(err)
+	}
+}
+
 // An election while an OpenBao node joins costs it no pass, neither before the join nor before its promotion.
 func TestJoinDuringAnElection(t *testing.T) {
 	own, leader, id := pair(t)

@@ -108,8 +108,8 @@ func (j *Joiner) Retire(ctx context.Context, how Retirement) error {
 	if how.RiskQuorum {
 		err = j.forceRetire(ctx, how)
 	} else {
-		d := j.departure(how.Done)
-		err = j.retryFor(ctx, how.Wait, how.Waiting, func() error { return j.tryRetire(ctx, d) })
+		d, requested := j.departure(how.Done), false
+		err = j.retryFor(ctx, how.Wait, how.Waiting, func() error { return j.tryRetire(ctx, d, &requested) })
 	}
 	if err != nil {
 		return err
@@ -154,11 +154,22 @@ func (j *Joiner) retryFor(ctx context.Context, wait time.Duration, waiting func(
 	}
 }
 
-func (j *Joiner) tryRetire(ctx context.Context, d *quorum.Departure) error {
+// tryRetire makes one attempt. requested is set once an attempt has asked for the removal.
+func (j *Joiner) tryRetire(ctx context.Context, d *quorum.Departure, requested *bool) error {
 	if own, err := readState(ctx, j.server); err == nil && own.removed && !j.isListed(ctx, own) {
 		return nil // by the last attempt, whose response was lost
 	}
-	return j.depart(ctx, d, j.removeSelf)
+	err := j.depart(ctx, d, func(ctx context.Context) error {
+		*requested = true
+		return j.removeSelf(ctx)
+	})
+	if err != nil && *requested {
+		// A server may never learn of its removal, or hang while it seals itself. The other members know.
+		if listed, known := j.leaderLists(ctx, serverState{}); known && !listed {
+			return nil
+		}
+	}
+	return err
 }
 
 // lists reports whether the cluster still lists this node, or cannot be queried.
