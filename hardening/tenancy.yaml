@@ -38,8 +38,10 @@ controls:
             - strongroom-apparmor@.service
             - strongroom-data.service
             - strongroom-directories.service
+            - strongroom-grow.service
             - strongroom-kernel-lock.service
             - strongroom-open@.service
+            - strongroom-partitions.service
             - strongroom-recovery.service
             - strongroom-rotate.service
             - strongroom-rotate.timer

@@ -53,7 +53,7 @@ func TestPartitionsFit(t *testing.T) {
 			}
 		}
 		// The mount units name the partitions by these labels.
-		want := []string{"linux-generic strongroom-vault create", "linux-generic strongroom-audit create", "var strongroom-var create"}
+		want := []string{"linux-generic strongroom-audit create", "var strongroom-var create", "linux-generic strongroom-vault create"}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%d bytes, want, got:\n%s", c.size, diff)
 		}
@@ -127,7 +127,7 @@ func TestEncryptedPartitionsFit(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%d bytes, the second run: %v", c.size, err)
 		}
-		if diff := cmp.Diff([]string{"strongroom-var", "strongroom-vault", "strongroom-audit"}, append(first, second...)); diff != "" {
+		if diff := cmp.Diff([]string{"strongroom-var", "strongroom-audit", "strongroom-vault"}, append(first, second...)); diff != "" {
 			t.Errorf("%d bytes, want, got:\n%s", c.size, diff)
 		}
 		if state < 256<<20 || data < 768<<20 || c.size > 2<<30 && data < 3*state {

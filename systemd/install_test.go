@@ -14,7 +14,7 @@ func TestInstalledDiskGrows(t *testing.T) {
 	definitions := t.TempDir()
 	r := newRoot(t, "off")
 	files, err := filepath.Glob(r.at("/usr/lib/repart.d/*.conf"))
-	if err != nil || len(files) != 3 {
+	if err != nil || len(files) == 0 {
 		t.Fatalf("%q, %v", files, err)
 	}
 	for _, f := range files {

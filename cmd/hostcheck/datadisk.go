@@ -23,7 +23,7 @@ const signaturesFile = "/run/strongroom-data-disk.signatures"
 // dataDiskCommand has two halves, between which the unit runs wipefs: nothing here forks. Neither half writes to a disk:
 // systemd-repart does, and it runs only if the second half has left its arguments.
 func dataDiskCommand() *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use:    "data-disk find|judge",
 		Short:  "Find the disk for the data of a netbooted node (strongroom-data-disk.service)",
 		Long:   "data-disk finds the disk that the kernel argument " + datadisk.Argument + " selects, and checks whether systemd-repart may partition it.",
@@ -48,6 +48,28 @@ func dataDiskCommand() *cobra.Command {
 			}
 			if err != nil {
 				return &exit{exitFail, fmt.Errorf("data disk: %w", err)}
+			}
+			return nil
+		},
+	}
+	cmd.AddCommand(arrangeCommand())
+	return cmd
+}
+
+func arrangeCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:    "arrange",
+		Short:  "Match the partition definitions to the disk (strongroom-partitions.service)",
+		Long:   "arrange writes the definitions below /run that systemd-repart needs for the partitions that exist. It does not open a disk.",
+		Args:   cobra.NoArgs,
+		Hidden: true,
+		RunE: func(c *cobra.Command, _ []string) error {
+			decided, err := datadisk.Arrange("/")
+			if err != nil {
+				return &exit{exitFail, fmt.Errorf("cannot match the partition definitions to the disk: %w", err)}
+			}
+			if decided != "" {
+				fmt.Fprintf(c.ErrOrStderr(), "hostcheck: %s\n", decided)
 			}
 			return nil
 		},

@@ -139,7 +139,7 @@ func powerOff(t *testing.T, node *Node) {
 	}
 }
 
-// TestBoot boots the image as it was baked, twice on the same disk. The second boot lets the server do its work in the sandbox
+// TestBoot boots the image as it was baked, twice on the same disk, which is enlarged in between. The second boot lets the server do its work in the sandbox
 // that the image gives it: systemd's settings, the seccomp filter, the AppArmor profile, the firewall, the file systems. Whatever one of them takes away
 // that Vault needs shows as an error here, or in the kernel's log.
 func TestBoot(t *testing.T) {
@@ -249,8 +249,10 @@ func TestBoot(t *testing.T) {
 			t.Log(err)
 		}
 	})
+	sizes := filesystemSizes(t, node)
 	t.Run("the power button shuts down in order", func(t *testing.T) { powerOff(t, node) })
 	node.Close()
+	enlarge(t, config.Disk)
 
 	t.Run("a second boot is the same node", func(t *testing.T) {
 		node := start(t, config)
@@ -264,6 +266,7 @@ func TestBoot(t *testing.T) {
 		if again.Verdict != check.Pass {
 			t.Fatalf("%v", &VerdictError{again})
 		}
+		requireDataGrown(t, node, sizes)
 		underLoad(t, node)
 		powerOff(t, node)
 		requireUndisturbed(t, node, "vault")

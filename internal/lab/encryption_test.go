@@ -8,6 +8,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -66,24 +67,31 @@ func TestEncryptedData(t *testing.T) {
 		t.Fatalf("a data partition was created:\n%s", table)
 	}
 
-	// 2 and 3: created, and opened again.
+	// 2 and 3: created, and opened again on a disk that was enlarged.
 	config.OEMStrings = nil
 	config.Blocks = []string{fmt.Sprintf("recovery {\n  recipients = [%q]\n  deliver_to = [\"node\"]\n}\n", recipient.Recipient())}
-	for _, boot := range []string{"the first boot", "the second boot"} {
-		node = startConfigured(t, config)
-		document = verdictOf(t, node)
-		opened(t, boot, document)
-		turnOff(t, node)
-	}
+	node = startConfigured(t, config)
+	opened(t, "the first boot", verdictOf(t, node))
+	sizes := filesystemSizes(t, node)
+	turnOff(t, node)
+	enlarge(t, config.Disk)
+	node = startConfigured(t, config)
+	opened(t, "the second boot", verdictOf(t, node))
+	requireDataGrown(t, node, sizes)
+	sizes = filesystemSizes(t, node)
+	turnOff(t, node)
 	kept := raw(t, config.Disk)
 	recovered(t, kept, recipient)
 
-	// 4: the next image, signed with the same keys.
+	// 4: the next image, signed with the same keys, and the partitions in the order of earlier releases.
 	next := transplant(t, kept, encrypted("encrypted-next", &ours))
 	config.Disk = newDisk(t, next)
 	node = startConfigured(t, config)
 	document = verdictOf(t, node)
 	opened(t, "the next image", document)
+	if now := filesystemSizes(t, node); !maps.Equal(now, sizes) {
+		t.Errorf("the file systems had %v, and have %v", sizes, now)
+	}
 	turnOff(t, node)
 
 	// 5: an image with another PCR policy key, which the firmware boots.
@@ -270,12 +278,12 @@ func extent(t *testing.T, disk, label string) (start, size int64) {
 	return start * 512, size * 512
 }
 
-// transplant copies the data partitions of a disk to a disk with another image.
+// transplant copies the data partitions of a disk to a disk with another image, with the data before the audit log.
 func transplant(t *testing.T, disk, image string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "transplanted.raw")
 	output(t, "cp", "--sparse=always", image, path)
-	const room = 6 << 30
+	const room = 6<<30 + addedSpace
 	if err := os.Truncate(path, room); err != nil {
 		t.Fatal(err)
 	}

@@ -23,7 +23,7 @@ import (
 )
 
 // TestBootNetbootBIOS is TestBootNetboot without UEFI: iPXE in the ROM of the network card loads kernel, initrd and root. The second boot has the data of the
-// first.
+// first, on a disk that was enlarged.
 func TestBootNetbootBIOS(t *testing.T) {
 	t.Parallel()
 	dir, m := bundleOf(t)
@@ -33,10 +33,13 @@ func TestBootNetbootBIOS(t *testing.T) {
 	if first.Verdict != check.Pass || first.Host.RootHash != m.RootHash {
 		t.Errorf("root hash %s, %v", first.Host.RootHash, &VerdictError{first})
 	}
+	sizes := filesystemSizes(t, node)
 	powerOff(t, node)
 	node.Close()
+	enlarge(t, config.Extra[0])
 	node = start(t, config)
 	again := verdictOf(t, node)
+	requireDataGrown(t, node, sizes)
 	if again.Verdict != check.Pass || again.Host.NodeID == "" || again.Host.NodeID != first.Host.NodeID {
 		t.Errorf("node id %q, then %q; %v", first.Host.NodeID, again.Host.NodeID, &VerdictError{again})
 	}

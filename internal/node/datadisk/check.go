@@ -132,12 +132,12 @@ func (d disk) checkModifiable(disks []disk) error {
 		return errors.New("read-only disk")
 	}
 	for _, other := range disks {
-		if other.name != d.name && slices.ContainsFunc(other.partitions, func(l string) bool { return strings.HasPrefix(l, prefix) }) {
+		if other.name != d.name && slices.ContainsFunc(other.partitions, isOurs) {
 			return fmt.Errorf("%s has partitions of Strongroom too, and their names would be ambiguous", other.name)
 		}
 	}
 	for _, label := range d.partitions {
-		if !strings.HasPrefix(label, prefix) {
+		if !isOurs(label) {
 			return fmt.Errorf("it has a foreign partition %q", label)
 		}
 	}

@@ -99,12 +99,13 @@ func identifiers(root string) (map[string][]string, error) {
 	return ids, nil
 }
 
-// partitions returns the GPT names of the partitions, "" for those of other tables.
+// partitions returns the GPT names of the partitions by their number, "" for those of other tables.
 func partitions(dir, disk string) ([]string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err
 	}
+	slices.SortStableFunc(entries, func(a, b os.DirEntry) int { return len(a.Name()) - len(b.Name()) }) // sda9 before sda10
 	var names []string
 	for _, e := range entries {
 		if !strings.HasPrefix(e.Name(), disk) {

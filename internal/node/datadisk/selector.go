@@ -1,5 +1,6 @@
-// Package datadisk finds the disk for the data of a netbooted node, or for its installation, and checks that it may be modified. It only reads;
-// systemd-repart creates the partitions.
+// Package datadisk finds the disk for the data of a netbooted node, or for its installation, and checks that it may be modified. On every
+// immutable node it also matches the definitions of systemd-repart to the partitions that exist. It only reads disks; systemd-repart creates and
+// enlarges the partitions.
 package datadisk
 
 import (

@@ -1,0 +1,137 @@
+package datadisk
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// definitions are the directories from which one run of systemd-repart reads its definitions. A file hides those of the same name in later
+// directories, and an empty file defines nothing.
+type definitions struct {
+	runtime string   // for this boot
+	sources []string // the last is the directory of the image's own files
+}
+
+var (
+	everyBoot = definitions{"run/repart.d", []string{"etc/repart.d", "usr/local/lib/repart.d", "usr/lib/repart.d"}} // systemd-repart.service
+	encrypted = definitions{"run/strongroom/repart.d", []string{"usr/lib/strongroom/repart.d"}}                     // strongroom-data.service
+)
+
+// The definition of the data partition is 53-SERVER.conf, which sorts after all others: only the last partition of a disk can grow. Earlier releases
+// called it 50-SERVER.conf, and so put the partition first.
+const (
+	dataFirst       = "50-"
+	dataLast        = "53-"
+	auditDefinition = "51-audit.conf"
+)
+
+const comesFirst = "the data partition comes first on this disk: docs/disks.md"
+
+// keepExisting matches an encrypted partition. It has no label, file system or key, which only a new partition would need.
+const keepExisting = "[Partition]\nType=linux-generic\n"
+
+// Arrange writes the definitions below /run that systemd-repart needs for the partitions that this machine has, and returns what it has decided; "" if
+// the definitions of the image apply as they are. It does not open a disk.
+//
+// systemd-repart ignores labels: it matches the first partition of a type with the first definition of that type. The partitions for data and audit
+// log have the same type, so their definitions must be in the order of the disk.
+func Arrange(root string) (string, error) {
+	labels, err := ownPartitions(root)
+	if err != nil {
+		return "", err
+	}
+	for _, d := range []definitions{everyBoot, encrypted} {
+		found, _ := filepath.Glob(filepath.Join(root, d.sources[len(d.sources)-1], dataLast+"*.conf")) // the pattern is valid
+		for _, path := range found {
+			name := strings.TrimPrefix(filepath.Base(path), dataLast)
+			if _, err := os.Stat(filepath.Join(filepath.Dir(path), dataFirst+name)); err == nil { // not a partition that the site has added
+				return d.arrange(root, path, name, labels)
+			}
+		}
+	}
+	return "", nil
+}
+
+// arrange is Arrange for the directories with the definition of the data partition, which is at path. name is "SERVER.conf".
+func (d definitions) arrange(root, path, name string, labels []string) (string, error) {
+	data, audit := slices.Index(labels, prefix+strings.TrimSuffix(name, ".conf")), slices.Index(labels, prefix+"audit")
+	replaced, amended := d.customized(root, dataFirst+name)
+	switch {
+	case d.runtime == encrypted.runtime && audit >= 0 && data >= 0:
+		// strongroom-data.service has created both partitions and does not run again. systemd-repart.service enlarges the partition before
+		// it is unlocked, so that the mapping of LUKS has the new size too.
+		if data < audit {
+			return comesFirst, nil
+		}
+		return "the encrypted data partition gets the free space behind it", everyBoot.write(root, file{auditDefinition, keepExisting}, file{dataLast + name, keepExisting})
+	case replaced:
+		return "the image has its own " + dataFirst + name + ", which puts the data partition first", d.write(root, file{dataLast + name, ""})
+	case amended, data >= 0 && (audit < 0 || data < audit):
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return "", err
+		}
+		return comesFirst, d.write(root, file{dataLast + name, ""}, file{dataFirst + name, string(text)})
+	}
+	return "", nil
+}
+
+// customized reports whether a provisioner has replaced a definition that is empty in our overlay, or has added drop-ins for it.
+func (d definitions) customized(root, name string) (replaced, amended bool) {
+	for _, dir := range d.sources {
+		path := filepath.Join(root, dir, name)
+		if info, err := os.Stat(path); err == nil && info.Size() > 0 {
+			replaced = true
+		}
+		if _, err := os.Stat(path + ".d"); err == nil {
+			amended = true
+		}
+	}
+	return replaced, amended
+}
+
+type file struct{ name, text string }
+
+func (d definitions) write(root string, files ...file) error {
+	dir := filepath.Join(root, d.runtime)
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	for _, f := range files {
+		if err := os.WriteFile(filepath.Join(dir, f.name), []byte(f.text), 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ownPartitions returns the labels of the disk that has partitions of Strongroom, in the order of its table. It returns none if there are several such
+// disks, because it cannot know which of them systemd-repart will use. Unlike scan it needs nothing from udev, which runs at the same time.
+func ownPartitions(root string) ([]string, error) {
+	disks, err := os.ReadDir(filepath.Join(root, "sys/block"))
+	if err != nil {
+		return nil, fmt.Errorf("cannot list the disks: %w", err)
+	}
+	var own []string
+	for _, d := range disks {
+		labels, err := partitions(filepath.Join(root, "sys/block", d.Name()), d.Name())
+		switch {
+		case errors.Is(err, fs.ErrNotExist): // a device that is being added or removed
+		case err != nil:
+			return nil, fmt.Errorf("cannot list the partitions of %s: %w", d.Name(), err)
+		case !slices.ContainsFunc(labels, isOurs):
+		case own != nil:
+			return nil, nil
+		default:
+			own = labels
+		}
+	}
+	return own, nil
+}
+
+func isOurs(label string) bool { return strings.HasPrefix(label, prefix) }
