@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"time"
@@ -88,6 +89,8 @@ func (f *restoreFlags) run(c *cobra.Command, archive string) error {
 	if err != nil {
 		return err
 	}
+	// The program's own pages take 50 of the 64 MiB that a restore may occupy, and age allocates a buffer for each chunk.
+	defer debug.SetGCPercent(debug.SetGCPercent(50))
 	var printing sync.Mutex
 	o.Print = func(line string) {
 		printing.Lock()

@@ -1,0 +1,30 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestSnapshotCommandsNameWhatIsMissing(t *testing.T) {
+	for _, c := range []struct {
+		call, address, token string
+		code                 int
+		want                 string
+	}{
+		{"restore", "", "", exitUsage, "want one archive, got 0"},
+		{"restore a --agent-user me", "", "", exitUsage, "--agent-user and --agent-password-file require each other"},
+		{"restore a --patience 0s", "", "", exitUsage, "--patience: 0s is not positive"},
+		{"restore a", "", "token", exitFailure, "VAULT_ADDR is not set"},
+		{"restore a", "https://127.0.0.1:1", "", exitFailure, "VAULT_TOKEN is not set"},
+		{"restore .", "https://127.0.0.1:1", "token", exitFailure, "nothing was restored: . is not a regular file"},
+		{"restore restore.go", "https://127.0.0.1:1", "token", exitFailure, "nothing was restored: restore.go: invalid snapshot"},
+		{"rehearse a --server vault --data-size 20", "", "", exitUsage, `--data-size: "20" is not the size of a partition`},
+		{"rehearse restore.go --server vault --image .", "", "", exitFailure, "read the image's manifest"},
+	} {
+		t.Setenv("VAULT_ADDR", c.address)
+		t.Setenv("VAULT_TOKEN", c.token)
+		if code, stdout, stderr := cli(strings.Fields("snapshot " + c.call)...); code != c.code || stdout != "" || !strings.Contains(stderr, c.want) {
+			t.Errorf("%s: exit status %d, %q, %q; want %d and %q", c.call, code, stdout, stderr, c.code, c.want)
+		}
+	}
+}
