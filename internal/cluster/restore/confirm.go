@@ -46,7 +46,7 @@ func (r *run) confirm(ctx context.Context, uploadErr error) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, r.Patience, fmt.Errorf("no result within %s", r.Patience))
 	defer cancel()
 	settle := r.pace.settle
-	if vault.StatusCode(uploadErr) != 0 {
+	if fromServer(uploadErr) {
 		settle /= 10 // the server is done with the request
 	}
 	if uploadErr == nil {
@@ -62,6 +62,8 @@ func (r *run) confirm(ctx context.Context, uploadErr error) error {
 		switch {
 		case now == restored:
 			return r.checkID()
+		case now == old && time.Since(since) > settle && uploadErr != nil && !fromServer(uploadErr):
+			return unconfirmed(uploadErr)
 		case now == old && time.Since(since) > settle:
 			return unchanged(cmp.Or(uploadErr, hints.With(errors.New("the cluster still serves its old data"), "the server's log has the reason; then run the command again")))
 		case now != sealed || unsealing:
@@ -78,10 +80,14 @@ func (r *run) confirm(ctx context.Context, uploadErr error) error {
 				"its log has the reason, such as a full disk; restart the machine, and run the command again")
 		}
 		if ended := sleep(ctx, pollInterval); ended != nil {
-			return hints.With(fmt.Errorf("the server may have the whole archive, but the restore is not confirmed: %w", errors.Join(ended, err)),
-				"the server goes on by itself; run the command again to see which cluster it serves")
+			return unconfirmed(errors.Join(ended, err))
 		}
 	}
+}
+
+func unconfirmed(err error) error {
+	return hints.With(fmt.Errorf("the server may have the whole archive, but the restore is not confirmed: %w", err),
+		"if it has, it goes on by itself; run the command again, which reports a restore that has succeeded")
 }
 
 // look asks the node that has received the archive, and then whichever node is active.

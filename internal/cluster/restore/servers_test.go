@@ -147,6 +147,11 @@ func (s *process) initialise() *process {
 		s.key = made.Keys[0]
 		s.write("sys/unseal", map[string]any{"key": s.key})
 	}
+	s.awaitActive()
+	return s
+}
+
+func (s *process) awaitActive() {
 	nodetest.Eventually(s.w.t, "the server is active", time.Minute, func() error {
 		h, err := s.Health(s.w.t.Context())
 		if s.id, s.version = h.ClusterID, h.Version; err == nil && (h.Sealed || h.Standby) {
@@ -154,7 +159,6 @@ func (s *process) initialise() *process {
 		}
 		return err
 	})
-	return s
 }
 
 func (s *process) write(path string, body map[string]any) {

@@ -40,11 +40,11 @@ func (r *run) upload(ctx context.Context) (released bool, err error) {
 	}
 	for attempt := 1; ctx.Err() == nil; attempt++ {
 		released, err = r.send(ctx, approved)
-		status := vault.StatusCode(err)
-		if vault.NotForwarded(err) || status >= http.StatusBadRequest && status < http.StatusInternalServerError {
-			released = false // the server has said that it did not take the archive
+		// After an internal error the server may still apply the archive, for example if only its audit log has failed.
+		if fromServer(err) && (vault.NotForwarded(err) || vault.StatusCode(err) < http.StatusInternalServerError) {
+			released = false
 		}
-		if released || ctx.Err() == nil && (attempt == maxAttempts || status != 0 && !vault.NotForwarded(err)) {
+		if released || ctx.Err() == nil && (attempt == maxAttempts || fromServer(err) && !vault.NotForwarded(err)) {
 			return released, explain(err)
 		}
 		// A damaged file also breaks the upload. The verification names the reason, and ends the context.
@@ -62,14 +62,22 @@ func (r *run) upload(ctx context.Context) (released bool, err error) {
 	return false, context.Cause(ctx)
 }
 
+// fromServer reports whether an error is the server's own response, and not a broken connection or the response of a proxy.
+func fromServer(err error) bool {
+	response, ok := errors.AsType[*vault.ResponseError](err)
+	return ok && (response.Errors != "" || response.StatusCode == http.StatusTemporaryRedirect)
+}
+
 // explain adds the remedy to the errors that a node's limits cause.
 func explain(err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case strings.Contains(err.Error(), "/tmp/snapshot") && strings.Contains(err.Error(), "no space left"):
+	case strings.Contains(err.Error(), " /tmp/snapshot") && strings.Contains(err.Error(), "no space left"):
 		return hints.With(err, "the server's temporary directory is full; in images without the control vault-scratch-on-data it has only 64 MiB: docs/restore.md")
-	case vault.StatusCode(err) != 0 && strings.Contains(err.Error(), "i/o timeout"):
+	case strings.Contains(err.Error(), "no space left"):
+		return hints.With(err, "the node's data partition is full; give it a larger disk: docs/restore.md")
+	case fromServer(err) && strings.Contains(err.Error(), "i/o timeout"):
 		return hints.With(err, "the upload has exceeded the server's http_read_timeout; run the command closer to the node, or raise the parameter upload_timeout: docs/restore.md")
 	}
 	return err
