@@ -1,0 +1,247 @@
+package faults
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/cluster/restore"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/nodetest"
+)
+
+const (
+	stormLength = 40 * time.Second
+	summaryMark = "summary: "
+)
+
+// storm is what happens to a world. The world's lock guards its fields.
+type storm struct {
+	*world
+	addFirst, balancerOnly bool // how rollouts work
+	rolloutToken           string
+	calm                   chan struct{} // closed when all faults are to end
+	background             sync.WaitGroup
+
+	lastActive   *machine
+	skew         time.Duration
+	acknowledged []string
+	backups      []backup
+	backingUp    map[*machine]bool
+	rolled       bool // a rollout has been started
+	recorded     bool // an unfinished rollout has left the intended size in the cluster
+}
+
+type backup struct {
+	archive      string
+	acknowledged int // number of writes before it began
+}
+
+func scenario(t *testing.T, seed uint64) {
+	random := rand.New(rand.NewPCG(seed, 0))
+	s := &storm{
+		world:    newWorld(t, []int{5, 3}[seed%2], 1+random.IntN(2)),
+		addFirst: random.IntN(2) == 0, balancerOnly: random.IntN(2) == 0, calm: make(chan struct{}), backingUp: map[*machine]bool{},
+	}
+	s.onActive("the rollout has a token", func(m *machine) error {
+		var response struct {
+			Auth struct {
+				Token string `json:"client_token"`
+			}
+		}
+		err := m.api.Write(t.Context(), "auth/token/create", s.token, map[string]any{"policies": []string{"strongroom-rollout"}, "no_default_policy": true}, &response)
+		s.rolloutToken = response.Auth.Token
+		return err
+	})
+	writing, stopWriting := context.WithCancel(t.Context())
+	var writer sync.WaitGroup
+	writer.Go(func() { s.writeUntil(writing) })
+	s.awaitWrite()
+	s.awaitBackup()
+
+	s.blow(random)
+	s.settle()
+	s.awaitWrite()
+	stopWriting()
+	writer.Wait()
+
+	s.onActive("the writes can be listed", func(m *machine) error { return s.requireKeys("the cluster", m, s.acknowledged) })
+	s.restoreNewest()
+	s.locked(func() {
+		summary := fmt.Sprintf("%d members, %d writes", s.size, len(s.acknowledged))
+		for _, what := range slices.Sorted(maps.Keys(s.counts)) {
+			summary += fmt.Sprintf(", %d %s", s.counts[what], what)
+		}
+		t.Log(summaryMark + summary)
+	})
+}
+
+// blow starts faults and actions. Most faults are followed by an action within the seconds in which autopilot knows nothing of them.
+func (s *storm) blow(random *rand.Rand) {
+	between := func(least, most time.Duration) time.Duration {
+		return least + time.Duration(random.Int64N(int64(most-least)))
+	}
+	// The plan depends on the seed alone.
+	var at time.Duration
+	plan := func(events []event, pause time.Duration) {
+		e, choice, hitsActive, d := events[random.IntN(len(events))], random.IntN(60), random.IntN(5) == 0, between(5*time.Second, 18*time.Second)
+		s.background.Add(1)
+		time.AfterFunc(at, func() {
+			defer s.background.Done()
+			active := s.active()
+			s.locked(func() {
+				machines := s.existing()
+				m := machines[choice%len(machines)]
+				if s.lastActive = active; hitsActive && active != nil && !active.destroyed {
+					m = active
+				}
+				e(s, m, d)
+			})
+		})
+		at += pause
+	}
+	for at < stormLength {
+		switch n := random.IntN(10); {
+		case n < 5:
+			// Five members need two faults before a departure is dangerous.
+			for range 1 + random.IntN(s.size/2) {
+				plan(memberFaults, between(0, time.Second))
+			}
+			plan(actions, between(0, 2*time.Second))
+			plan(actions, between(5*time.Second, 12*time.Second))
+		case n < 7:
+			plan(otherFaults, between(0, 3*time.Second))
+		default:
+			plan(actions, between(0, 3*time.Second))
+		}
+	}
+	time.Sleep(at)
+}
+
+// after calls do with the world's lock after d, or when the storm ends.
+func (s *storm) after(d time.Duration, do func()) {
+	go func() {
+		select {
+		case <-time.After(d):
+		case <-s.calm:
+		}
+		s.locked(do)
+	}()
+}
+
+// settle ends all faults. Then the retirements must complete, the cluster must become whole, and a rollout that is run again must finish.
+func (s *storm) settle() {
+	s.locked(func() { s.note("the storm ends") })
+	close(s.calm)
+	s.background.Wait()
+	if s.rolled {
+		// The group may keep a spare whose old node has retired by itself. The rollout reports that.
+		ctx, cancel := context.WithTimeout(s.t.Context(), patience)
+		defer cancel()
+		var err error
+		for again := true; again && ctx.Err() == nil; again = err != nil {
+			if err = s.roll(ctx, 45*time.Second); err != nil && s.addFirst && strings.Contains(err.Error(), "remove the surplus") {
+				err = nil
+			}
+		}
+		if err != nil {
+			s.t.Fatalf("a rollout does not finish although nothing fails any more: %v", err)
+		}
+	}
+	s.awaitHealthy()
+}
+
+// writeUntil writes to one machine after the other.
+func (s *storm) writeUntil(ctx context.Context) {
+	for n := 0; ctx.Err() == nil; n++ {
+		var m *machine
+		s.locked(func() { machines := s.existing(); m = machines[n%len(machines)] })
+		if m == nil {
+			return
+		}
+		key := fmt.Sprint(n)
+		limited, cancel := context.WithTimeout(ctx, time.Second)
+		if m.api.Write(limited, "kv/"+key, s.token, map[string]int{"n": n}, nil) == nil {
+			s.locked(func() { s.acknowledged = append(s.acknowledged, key) })
+		}
+		cancel()
+		time.Sleep(100 * time.Millisecond)
+	}
+}
+
+func (s *storm) awaitWrite() {
+	var before, now int
+	s.locked(func() { before = len(s.acknowledged) })
+	nodetest.Eventually(s.t, "the cluster accepts a write", patience, func() error {
+		if s.locked(func() { now = len(s.acknowledged) }); now == before {
+			return errors.New("none is acknowledged")
+		}
+		return nil
+	})
+}
+
+func (s *storm) awaitBackup() {
+	s.onActive("there is a first backup", func(m *machine) (err error) {
+		s.locked(func() {
+			if s.lastActive = m; len(s.backups) == 0 {
+				backUp(s, m, 0)
+				err = errors.New("none is stored")
+			}
+		})
+		return err
+	})
+}
+
+// requireKeys fails the test if a server lacks one of the keys.
+func (s *storm) requireKeys(where string, m *machine, want []string) error {
+	have, err := keys(s.t.Context(), m, s.token)
+	if lost := slices.DeleteFunc(slices.Clone(want), func(key string) bool { return slices.Contains(have, key) }); err == nil && len(lost) > 0 {
+		s.t.Errorf("%s has lost %d of %d acknowledged writes: %s", where, len(lost), len(want), lost)
+	}
+	return err
+}
+
+// restoreNewest loses the whole cluster, and restores the newest backup into a new one.
+func (s *storm) restoreNewest() {
+	var m *machine
+	var newest backup
+	s.locked(func() {
+		for _, b := range s.backups {
+			if _, err := os.Stat(b.archive); err != nil {
+				s.t.Errorf("a backup is gone long before its retention ends: %v", err)
+			}
+		}
+		newest = slices.MaxFunc(s.backups, func(a, b backup) int { return cmp.Compare(a.acknowledged, b.acknowledged) })
+		s.desired = 0
+		for _, old := range s.existing() {
+			old.destroy()
+		}
+		m = s.create(newRoot)
+		m.startServer()
+	})
+	token := s.initialize(m)
+	_, err := restore.Run(s.t.Context(), restore.Options{
+		Archive: newest.archive, Identities: []age.Identity{s.key}, Address: m.url(8200), Token: node.NewSecret(token), Patience: patience,
+		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: certificates.Pool(s.ca.PEM), ServerName: clusterHost}},
+	})
+	if err != nil {
+		s.t.Fatalf("the newest backup does not restore: %v", err)
+	}
+	s.onActive("the restored writes can be listed", func(m *machine) error {
+		return s.requireKeys("the newest backup", m, s.acknowledged[:newest.acknowledged])
+	})
+}

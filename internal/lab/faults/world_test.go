@@ -1,0 +1,248 @@
+package faults
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/vault"
+)
+
+const (
+	// The addresses exist only in the namespaces of a seed. The test itself and the seal are at the hub.
+	subnet      = "10.99.0."
+	hub         = subnet + "1"
+	clusterHost = "vault.example.net"
+
+	worldDirectory = "/run/world"
+	bucket         = worldDirectory + "/bucket"
+	sinkMood       = worldDirectory + "/sink"
+
+	oldRoot, newRoot = "1.0", "2.0"
+	// patience is for whatever has to succeed while there is no fault, on a machine that may be very busy.
+	patience = 3 * time.Minute
+)
+
+// world is a cluster in an autoscaling group.
+type world struct {
+	t     *testing.T
+	ca    *nodetest.CA
+	key   *age.X25519Identity
+	size  int
+	token []byte // root
+	began time.Time
+
+	mu       sync.Mutex
+	over     bool
+	machines []*machine
+	desired  int  // number of machines that the group keeps
+	outage   bool // the group cannot start machines
+	voters   []string
+	events   []string
+	counts   map[string]int
+}
+
+func (w *world) locked(do func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.over {
+		do()
+	}
+}
+
+// must reports an error of the test's own machinery, from any goroutine.
+func (w *world) must(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func (w *world) shell(script string, arguments ...string) {
+	if out, err := exec.Command("sh", append([]string{"-c", script, "sh"}, arguments...)...).CombinedOutput(); err != nil {
+		w.must(fmt.Errorf("%s: %w (the test needs iproute2 and nftables): %s", script, err, out))
+	}
+}
+
+// note, count and existing expect the lock.
+func (w *world) note(format string, args ...any) {
+	w.events = append(w.events, fmt.Sprintf("%s %5.1f  ", time.Now().UTC().Format("15:04:05"), time.Since(w.began).Seconds())+fmt.Sprintf(format, args...))
+}
+
+func (w *world) count(what string) { w.counts[what]++ }
+
+func (w *world) existing() []*machine {
+	return slices.DeleteFunc(slices.Clone(w.machines), func(m *machine) bool { return m.destroyed })
+}
+
+// newWorld starts a cluster in which the first machines have an outdated image, and waits until all are voters.
+func newWorld(t *testing.T, size, outdated int) *world {
+	key, err := age.GenerateX25519Identity()
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := &world{t: t, ca: nodetest.NewCA(t, nodetest.Today()), key: key, size: size, desired: size, began: time.Now(), counts: map[string]int{}}
+	t.Cleanup(w.end)
+	w.shell(`mount -t tmpfs none /run && mkdir -p $1 $2 && ip link set lo up &&
+		ip link add name switch address 02:00:00:00:00:01 type bridge && ip address add $3/24 dev switch && ip link set dev switch up`, nodeDirectory, bucket, hub)
+	w.startSeal()
+	w.locked(func() {
+		for i := range size {
+			root := newRoot
+			if i < outdated {
+				root = oldRoot
+			}
+			w.create(root).boot()
+		}
+	})
+	first := w.machines[0]
+	w.token = w.initialize(first)
+	w.setUp(first)
+	w.awaitHealthy()
+	go w.keepGroup()
+	return w
+}
+
+func (w *world) startSeal() {
+	seal := exec.CommandContext(w.t.Context(), os.Getenv("VAULT_BINARY"), "server", "-dev", "-dev-root-token-id=seal", "-dev-no-store-token", "-dev-listen-address="+hub+":8200")
+	seal.Env = []string{"HOME=" + worldDirectory}
+	w.must(seal.Start())
+	client := vault.New(vault.Options{Address: "http://" + hub + ":8200", Timeout: time.Minute})
+	w.write(client, []byte("seal"), "sys/mounts/transit", map[string]any{"type": "transit"})
+	w.write(client, []byte("seal"), "transit/keys/unseal", map[string]any{})
+}
+
+// write repeats a request until it has succeeded, or an earlier attempt has.
+func (w *world) write(client *vault.Client, token []byte, path string, body map[string]any) {
+	nodetest.Eventually(w.t, "write "+path, patience, func() error {
+		if err := client.Write(w.t.Context(), path, token, body, nil); err != nil && !strings.Contains(err.Error(), "already in use") {
+			return err
+		}
+		return nil
+	})
+}
+
+// initialize returns the root token of a new cluster.
+func (w *world) initialize(m *machine) []byte {
+	var response struct {
+		Token string `json:"root_token"`
+	}
+	nodetest.Eventually(w.t, m.id+" is initialized", patience, func() error {
+		return m.api.Write(w.t.Context(), "sys/init", nil, map[string]any{"recovery_shares": 1, "recovery_threshold": 1}, &response)
+	})
+	return []byte(response.Token)
+}
+
+// setUp gives the cluster the engines, policies and logins that the bootstrap makes.
+func (w *world) setUp(m *machine) {
+	write := func(path string, body map[string]any) { w.write(m.api, w.token, path, body) }
+	write("sys/storage/raft/autopilot/configuration", map[string]any{"server_stabilization_time": "1s"})
+	write("sys/auth/cert", map[string]any{"type": "cert"})
+	for _, name := range []string{"strongroom-agent", "strongroom-snapshot", "strongroom-rollout"} {
+		policy, err := os.ReadFile("../../cluster/bootstrap/policies/" + name + ".hcl")
+		w.must(err)
+		write("sys/policies/acl/"+name, map[string]any{"policy": string(policy)})
+		write("auth/cert/certs/"+name, map[string]any{"certificate": string(w.ca.PEM), "token_policies": name, "token_no_default_policy": true, "token_ttl": "1h"})
+	}
+	write("sys/mounts/kv", map[string]any{"type": "kv"})
+	write("sys/mounts/strongroom", map[string]any{"type": "kv", "options": map[string]string{"version": "2"}})
+	write("strongroom/config", map[string]any{"cas_required": true, "max_versions": 1})
+}
+
+// keepGroup starts new machines while there are too few.
+func (w *world) keepGroup() {
+	for w.t.Context().Err() == nil {
+		time.Sleep(time.Second)
+		w.locked(func() {
+			if !w.outage && len(w.existing()) < w.desired {
+				m := w.create(newRoot)
+				w.note("%s is started", m.id)
+				m.boot()
+			}
+		})
+	}
+}
+
+// active returns the machine that says that it is the active node, or nil.
+func (w *world) active() *machine {
+	var machines []*machine
+	w.locked(func() { machines = w.existing() })
+	ctx, cancel := context.WithTimeout(w.t.Context(), 2*time.Second)
+	defer cancel()
+	found := make(chan *machine, len(machines))
+	for _, m := range machines {
+		go func() {
+			if h, err := m.api.Health(ctx); err != nil || !h.Initialized || h.Sealed || h.Standby {
+				m = nil
+			}
+			found <- m
+		}()
+	}
+	for range machines {
+		if m := <-found; m != nil {
+			return m
+		}
+	}
+	return nil
+}
+
+// onActive repeats a request at the active node until it succeeds.
+func (w *world) onActive(what string, request func(*machine) error) {
+	nodetest.Eventually(w.t, what, patience, func() error {
+		time.Sleep(200 * time.Millisecond)
+		if m := w.active(); m != nil {
+			return request(m)
+		}
+		return fmt.Errorf("no node is active")
+	})
+}
+
+// awaitHealthy waits until the group's machines are exactly the healthy voters, and none of them is leaving.
+func (w *world) awaitHealthy() {
+	w.onActive("all machines are healthy voters", func(active *machine) error {
+		state, err := active.api.AutopilotState(w.t.Context(), w.token)
+		w.locked(func() {
+			machines := w.existing()
+			for _, m := range machines {
+				if err == nil && (!state.Servers[m.id].Healthy || !slices.Contains(state.Voters, m.id) || m.leaving > 0) {
+					err = fmt.Errorf("%s is leaving (%d), or is no healthy voter: %+v", m.id, m.leaving, state)
+				}
+			}
+			if err == nil && (len(machines) != w.desired || len(state.Servers) != w.desired) {
+				err = fmt.Errorf("%d machines and %d members, want %d", len(machines), len(state.Servers), w.desired)
+			}
+		})
+		return err
+	})
+}
+
+// keys lists what the writer has stored in a cluster.
+func keys(ctx context.Context, m *machine, token []byte) ([]string, error) {
+	var response struct{ Data struct{ Keys []string } }
+	err := m.api.Do(ctx, vault.Request{Method: http.MethodGet, Path: "kv?list=true", Token: token}, &response)
+	return response.Data.Keys, err
+}
+
+func tail(lines []string, n int) string { return strings.Join(lines[max(0, len(lines)-n):], "\n") }
+
+// end prints what has happened if the test has failed. The processes end with the namespace.
+func (w *world) end() {
+	w.locked(func() {
+		if w.over = true; !w.t.Failed() {
+			return
+		}
+		for _, m := range w.machines {
+			w.t.Logf("the server's log of %s ends with:\n%s\nThe agent's log ends with:\n%s", m.id, tail(m.serverLog, 60), tail(m.agentLog, 20))
+		}
+		w.t.Logf("events:\n%s", strings.Join(w.events, "\n"))
+	})
+}
