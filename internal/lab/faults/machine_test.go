@@ -74,10 +74,9 @@ api_addr      = "https://%[1]s:8200"
 cluster_addr  = "https://%[1]s:8201"
 disable_mlock = true
 storage "raft" {
-  path                         = "%[2]s/data"
-  node_id                      = "%[3]s"
-  performance_multiplier       = 2
-  autopilot_reconcile_interval = "2500ms"
+  path                   = "%[2]s/data"
+  node_id                = "%[3]s"
+  performance_multiplier = 2
 }
 listener "tcp" {
   address       = "0.0.0.0:8200"
