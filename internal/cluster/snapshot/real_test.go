@@ -172,7 +172,7 @@ func TestRealVault(t *testing.T) {
 	}
 	empty(t, sink)
 	v.taken(token, k, sink)
-	if _, err := v.client(token).Auth().Token().LookupSelf(); err == nil {
+	if _, err := v.client(token).Sys().ListMounts(); err == nil {
 		t.Error("the token may do more than read a snapshot")
 	}
 }
