@@ -126,6 +126,9 @@ func (s *realServer) check(t *testing.T, b *baseline.Baseline, stage control.Sta
 	some := *b
 	some.Controls = slices.Clone(b.Controls)
 	some.Controls = slices.DeleteFunc(some.Controls, func(c control.Control) bool {
+		if c.ID == "vault-scratch-on-data" { // it needs systemd
+			return true
+		}
 		return !slices.Contains([]string{"api", "tls", "config"}, c.Family) && c.ID != "vault-listener-encrypted"
 	})
 	for i, c := range some.Controls {
