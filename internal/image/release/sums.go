@@ -1,27 +1,37 @@
 package release
 
 import (
-	"encoding/hex"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
 
-// findSum returns the first of names that is in the output of sha256sum. A file with two different digests is an error.
+// The lines of sha256sum, without and with --tag. In binary mode it writes a * in place of the second space, and it begins a line with a backslash if
+// the name has escapes.
+var (
+	plainSum  = regexp.MustCompile(`^\\?([0-9a-fA-F]{64})[ \t][ *]?(.+)$`)
+	taggedSum = regexp.MustCompile(`^\\?SHA(?:2-)?256 ?\((.+)\) ?= ?([0-9a-fA-F]{64})$`)
+	thisDir   = regexp.MustCompile(`^(\./+)+`)
+)
+
+// findSum returns the first of names that is in a list of checksums, which it reads as sha256sum -c does. A file with two different digests is an error.
 func findSum(text []byte, names []string) (name, sum string, err error) {
 	found := map[string]string{}
-	for i, line := range strings.Split(string(text), "\n") {
-		if line = strings.TrimSuffix(line, "\r"); line == "" {
+	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
+		if line = strings.TrimLeft(strings.TrimSuffix(line, "\r"), " \t"); line == "" || line[0] == '#' {
 			continue
 		}
-		digest, file, ok := strings.Cut(line, " ")
-		// In binary mode, sha256sum writes a * instead of the second space.
-		file = strings.TrimPrefix(strings.TrimPrefix(file, " "), "*")
-		raw, hexErr := hex.DecodeString(digest)
-		if !ok || hexErr != nil || len(raw) != 32 || file == "" {
+		var digest, file string
+		if m := plainSum.FindStringSubmatch(line); m != nil {
+			digest, file = m[1], m[2]
+		} else if m := taggedSum.FindStringSubmatch(line); m != nil {
+			file, digest = m[1], m[2]
+		} else {
 			return "", "", fmt.Errorf("line %d: want a SHA-256 and a file name", i+1)
 		}
+		file = thisDir.ReplaceAllString(file, "")
 		if !slices.Contains(names, file) {
 			continue
 		}
