@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -23,28 +24,30 @@ func Lapsed(now time.Time) func(Waiver) bool {
 	return func(w Waiver) bool { return !w.Covers(now) }
 }
 
-var day = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}$`)
-
-const moment = "2006-01-02T15:04:05Z"
+// expiry matches a date, or a time in UTC. Its groups are the date and the time in whole seconds.
+var expiry = regexp.MustCompile(`^([0-9]{4}-[0-9]{2}-[0-9]{2})(?:(T[0-9]{2}:[0-9]{2}:[0-9]{2})(?:\.[0-9]+)?(?:Z|\+00:00))?$`)
 
 // ParseExpiry parses the expiry of a waiver: a time in UTC (2027-01-31T12:00:00Z) or a date (2027-01-31), which includes the whole day in UTC. It
 // rejects other formats and time zones, so that the meaning is never ambiguous.
 func ParseExpiry(s string) (time.Time, error) {
-	layout := moment
-	if day.MatchString(s) {
-		layout = time.DateOnly
+	if m := expiry.FindStringSubmatch(s); m != nil {
+		if t, err := time.Parse(time.RFC3339, m[1]+cmp.Or(m[2], "T00:00:00")+"Z"); err == nil {
+			if m[2] == "" {
+				t = t.AddDate(0, 0, 1)
+			}
+			return Storable(t), nil
+		}
 	}
-	t, err := time.Parse(layout, s)
-	if err != nil || t.Format(layout) != s {
-		return time.Time{}, fmt.Errorf("%q is neither a time in UTC (2027-01-31T12:00:00Z) nor a date (2027-01-31)", s)
+	return time.Time{}, fmt.Errorf("%q is neither a time in UTC (2027-01-31T12:00:00Z) nor a date (2027-01-31)", s)
+}
+
+// Storable returns an expiry in UTC, and at the latest the last second that RFC 3339 can state. People write 9999-12-31 for "never", and that day
+// ends in a year of five digits.
+func Storable(t time.Time) time.Time {
+	if t = t.UTC(); t.Year() > 9999 {
+		return time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
 	}
-	if layout == time.DateOnly {
-		t = t.AddDate(0, 0, 1)
-	}
-	if t.Year() > 9999 {
-		return time.Time{}, errors.New("the year must have four digits")
-	}
-	return t.UTC(), nil
+	return t
 }
 
 // Valid checks that all fields are set.

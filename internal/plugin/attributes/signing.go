@@ -6,6 +6,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/base/signature"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/plugin/packer"
 )
 
@@ -27,9 +28,12 @@ func (b *SigningConfig) Check(wrong *packer.Errors) (validUntil time.Time) {
 	}
 	until, err := time.Parse(time.RFC3339, b.ValidUntil)
 	if err != nil {
-		wrong.Add("signing.valid_until", "%q is not an RFC 3339 time, such as 2027-06-30T00:00:00Z", b.ValidUntil)
+		until, err = control.ParseExpiry(b.ValidUntil)
 	}
-	return until.UTC()
+	if err != nil {
+		wrong.Add("signing.valid_until", "%q is not an RFC 3339 time, such as 2027-06-30T00:00:00Z, or a date", b.ValidUntil)
+	}
+	return control.Storable(until)
 }
 
 // CheckBaseline checks the block of a component that signs the baseline and writes no statement.
