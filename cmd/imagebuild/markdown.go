@@ -1,6 +1,8 @@
 package main
 
 import (
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/page"
@@ -9,10 +11,45 @@ import (
 // oneLine joins the lines of a folded text, and escapes what is not text: site controls are written by others.
 func oneLine(s string) string { return page.Printable(strings.Join(strings.Fields(s), " ")) }
 
-var markup = strings.NewReplacer("<", "&lt;", "](", `]\(`)
+var (
+	backticks = regexp.MustCompile("`+")
+	// markup matches what Markdown would not show as it is, and underscores within a word, which it does.
+	markup = regexp.MustCompile(`[\pL\pN]+(?:_+[\pL\pN]+)+|\]\(|&#?\w+;|[\\*_~<` + "`]")
+)
 
-// prose is a text in Markdown, without elements of HTML and links of its own.
-func prose(s string) string { return markup.Replace(oneLine(s)) }
+// prose is a text in Markdown that is shown as it was written. Its only markup is `inline code`.
+func prose(s string) string {
+	s = oneLine(s)
+	var b strings.Builder
+	done := 0
+	runs := backticks.FindAllStringIndex(s, -1)
+	for i, open := range runs {
+		if open[0] < done {
+			continue
+		}
+		if n := slices.IndexFunc(runs[i+1:], func(r []int) bool { return r[1]-r[0] == open[1]-open[0] }); n >= 0 {
+			end := runs[i+1+n][1]
+			b.WriteString(literal(s[done:open[0]]) + s[open[0]:end])
+			done = end
+		}
+	}
+	return page.Paragraph(b.String() + literal(s[done:]))
+}
+
+// literal escapes the markup within a line.
+func literal(s string) string {
+	return markup.ReplaceAllStringFunc(s, func(m string) string {
+		switch {
+		case m == "<":
+			return "&lt;"
+		case m == "](":
+			return `]\(`
+		case len(m) == 1, m[0] == '&':
+			return `\` + m
+		}
+		return m
+	})
+}
 
 // cell makes Markdown fit into a table.
 func cell(s string) string { return strings.ReplaceAll(s, "|", `\|`) }

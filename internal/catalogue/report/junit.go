@@ -159,10 +159,15 @@ func junitBody(c *Control, at time.Time) string {
 		fmt.Fprintf(&b, "%s\n", c.Waiver.sentence(c.Outcome, at))
 	}
 	if c.Rationale != "" {
-		fmt.Fprintf(&b, "why: %s\n", page.Printable(c.Rationale))
+		fmt.Fprintf(&b, "why: %s\n", indented(c.Rationale, "     "))
 	}
 	if c.Fix != "" {
-		fmt.Fprintf(&b, "hint: %s\n", page.Printable(c.Fix))
+		fmt.Fprintf(&b, "hint: %s\n", indented(c.Fix, "      "))
 	}
 	return b.String()
+}
+
+// indented keeps the lines of a text. All but the first are indented, so that none can pass for a fact.
+func indented(s, indent string) string {
+	return strings.ReplaceAll(page.PrintableLines(s), "\n", "\n"+indent)
 }

@@ -23,11 +23,8 @@ const oscalNS = homepage + "/ns/oscal"
 // a control that was checked is a finding, and what is wrong with it a risk: open with its remediation, or an
 // approved deviation with the waiver's end as its deadline. The same report always gives the same bytes.
 func WriteOSCAL(w io.Writer, d *Document) error {
-	// The standard's timestamps have four digits and begin in 1900.
-	for _, t := range append([]time.Time{d.Started}, waiverEnds(d)...) {
-		if year := t.UTC().Year(); year < 1970 || year > 2899 {
-			return fmt.Errorf("a time of the report is %s, which OSCAL cannot state", t.UTC().Format(time.RFC3339))
-		}
+	if !oscalCanState(d.Started) {
+		return fmt.Errorf("a time of the report is %s, which OSCAL cannot state", d.Started.UTC().Format(time.RFC3339))
 	}
 	e := json.NewEncoder(w)
 	e.SetEscapeHTML(false)
@@ -35,15 +32,8 @@ func WriteOSCAL(w io.Writer, d *Document) error {
 	return e.Encode(oscal.OscalModels{AssessmentResults: newAssessment(d).results()})
 }
 
-func waiverEnds(d *Document) []time.Time {
-	var list []time.Time
-	for i := range d.Controls {
-		if waiver := d.Controls[i].Waiver; waiver != nil {
-			list = append(list, waiver.Expires)
-		}
-	}
-	return list
-}
+// oscalCanState reports whether a time is within the years that the standard's timestamps allow.
+func oscalCanState(t time.Time) bool { return t.UTC().Year() >= 1970 && t.UTC().Year() <= 2899 }
 
 // assessment converts a report into OSCAL's terms.
 type assessment struct {
@@ -208,17 +198,20 @@ func (a *assessment) risk(c *Control) oscal.Risk {
 	details := []property{{"severity", string(c.Severity)}}
 	if c.Waiver != nil {
 		details = append(details, property{"waiver-owner", c.Waiver.Owner}, property{"waiver-reason", c.Waiver.Reason})
+		if !oscalCanState(c.Waiver.Expires) { // such as 9999-12-31: the risk has no deadline
+			details = append(details, property{"waiver-expires", c.Waiver.Expires.UTC().Format(time.RFC3339)})
+		}
 	}
 	risk := oscal.Risk{
-		UUID: a.uuid("risk", c.ID), Title: markdown(c.Title), Description: markdown(message(c)), Statement: markdown(cmp.Or(c.Rationale, c.Title)),
+		UUID: a.uuid("risk", c.ID), Title: markdown(c.Title), Description: markdown(message(c)), Statement: paragraphs(cmp.Or(c.Rationale, c.Title)),
 		Props: props(details...), Status: "open", RelatedObservations: a.related(c),
 	}
 	if c.Fix != "" {
-		risk.Remediations = &[]oscal.Response{{UUID: a.uuid("remedy", c.ID), Lifecycle: "recommendation", Title: "Remediation", Description: markdown(c.Fix)}}
+		risk.Remediations = &[]oscal.Response{{UUID: a.uuid("remedy", c.ID), Lifecycle: "recommendation", Title: "Remediation", Description: paragraphs(c.Fix)}}
 	}
 	if c.Outcome == control.Waived {
 		risk.Status = "deviation-approved"
-		if c.Waiver != nil {
+		if c.Waiver != nil && oscalCanState(c.Waiver.Expires) {
 			deadline := oscalTime(c.Waiver.Expires)
 			risk.Deadline = &deadline
 		}
@@ -264,7 +257,20 @@ func oscalTime(t time.Time) time.Time { return t.UTC().Truncate(time.Millisecond
 
 // markdown escapes text of the host where the standard expects Markdown, in which it could be a link or HTML.
 func markdown(s string) string {
-	return markdownEscaper.Replace(page.Printable(s))
+	return page.Paragraph(markdownEscaper.Replace(page.Printable(s)))
 }
 
-var markdownEscaper = strings.NewReplacer(`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "[", `\[`, "]", `\]`, "<", `\<`, ">", `\>`, "&", `\&`, "#", `\#`, "|", `\|`, "~", `\~`, "!", `\!`)
+// paragraphs is markdown for a text whose lines must stay apart, such as commands.
+func paragraphs(s string) string {
+	var list []string
+	for line := range strings.SplitSeq(s, "\n") {
+		if line = markdown(line); line != "" {
+			list = append(list, line)
+		}
+	}
+	return strings.Join(list, "\n\n")
+}
+
+// Beyond CommonMark, OSCAL has ~subscripts~, ^superscripts^, "quotations" and {{ insertions }}.
+var markdownEscaper = strings.NewReplacer(`\`, `\\`, "`", "\\`", "*", `\*`, "_", `\_`, "[", `\[`, "]", `\]`, "<", `\<`, ">", `\>`, "&", `\&`, "#", `\#`, "|", `\|`, "~", `\~`, "!", `\!`,
+	"^", `\^`, `"`, `\"`, "{", `\{`, "}", `\}`)

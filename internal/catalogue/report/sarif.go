@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/url"
 	"path"
+	"regexp"
 	"strings"
 	"time"
 
@@ -69,7 +70,7 @@ func WriteSARIF(w io.Writer, d *Document, all bool) error {
 		c := &d.Controls[i]
 		run.Tool.Driver.AddRule(sarifRule(c))
 		if c.Outcome == control.Unknown {
-			invocation.AddToolExecutionNotification(sarif.NewNotification().WithLevel(sarifLevel(c)).WithMessage(sarif.NewTextMessage(message(c))).
+			invocation.AddToolExecutionNotification(sarif.NewNotification().WithLevel(sarifLevel(c)).WithMessage(sarifMessage(message(c))).
 				WithAssociatedRule(sarif.NewReportingDescriptorReference().WithID(c.ID).WithIndex(i)))
 		}
 		if all || c.needsAttention() || c.Outcome == control.Waived {
@@ -89,11 +90,28 @@ func WriteSARIF(w io.Writer, d *Document, all bool) error {
 func sarifTime(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 
 func sarifText(text string) *sarif.MultiformatMessageString {
-	return sarif.NewMultiformatMessageString().WithText(page.Printable(text))
+	return sarif.NewMultiformatMessageString().WithText(sarifString(page.PrintableLines(text)))
+}
+
+func sarifMessage(text string) *sarif.Message { return sarif.NewTextMessage(sarifString(text)) }
+
+var (
+	sarifBraces   = strings.NewReplacer("{", "{{", "}", "}}")
+	sarifBrackets = strings.NewReplacer(`\`, `\\`, "[", `\[`, "]", `\]`)
+	sarifLinkLike = regexp.MustCompile(`\]\(|\\[\\\[\]]`)
+)
+
+// sarifString escapes a message string, in which {0} is a placeholder (3.11.5) and [text](target) a link (3.11.6). Brackets and backslashes are
+// escaped only where they could be taken for a link or an escape: not every viewer removes the escapes.
+func sarifString(text string) string {
+	if sarifLinkLike.MatchString(text) {
+		text = sarifBrackets.Replace(text)
+	}
+	return sarifBraces.Replace(text)
 }
 
 func sarifRule(c *Control) *sarif.ReportingDescriptor {
-	r := sarif.NewRule(c.ID).WithShortDescription(sarifText(c.Title)).
+	r := sarif.NewRule(c.ID).WithShortDescription(sarifText(page.Printable(c.Title))).
 		WithDefaultConfiguration(sarif.NewReportingConfiguration().WithLevel(sarifLevel(c))).
 		WithProperties(&sarif.PropertyBag{
 			Tags:       []string{"security", page.Printable(c.Family)},
@@ -116,7 +134,7 @@ func sarifLevel(c *Control) string {
 }
 
 func sarifResultOf(d *Document, c *Control, index int) sarifResult {
-	r := sarif.NewRuleResult(c.ID).WithRuleIndex(index).WithKind("fail").WithLevel(sarifLevel(c)).WithMessage(sarif.NewTextMessage(message(c))).
+	r := sarif.NewRuleResult(c.ID).WithRuleIndex(index).WithKind("fail").WithLevel(sarifLevel(c)).WithMessage(sarifMessage(message(c))).
 		WithPartialFingerprints(map[string]string{"strongroomControl/v1": identifier("fingerprint", d.Host.name(), c.ID)})
 	var facts []sarifFact
 	for i := range c.Observations {
@@ -149,11 +167,11 @@ func sarifResultOf(d *Document, c *Control, index int) sarifResult {
 	// The standard wants level none for every kind but fail. Unknown stays a failure here:
 	// a scanner that counts levels must not take it for a pass.
 	case control.Pass:
-		r.WithKind("pass").WithLevel(sarif.LevelNone).WithMessage(sarif.NewTextMessage(page.Printable(c.Title)))
+		r.WithKind("pass").WithLevel(sarif.LevelNone).WithMessage(sarifMessage(page.Printable(c.Title)))
 	case control.Pending:
-		r.WithKind("open").WithLevel(sarif.LevelNone).WithMessage(sarif.NewTextMessage(skipReason(c, d.Started)))
+		r.WithKind("open").WithLevel(sarif.LevelNone).WithMessage(sarifMessage(skipReason(c, d.Started)))
 	case control.NotApplicable:
-		r.WithKind("notApplicable").WithLevel(sarif.LevelNone).WithMessage(sarif.NewTextMessage(skipReason(c, d.Started)))
+		r.WithKind("notApplicable").WithLevel(sarif.LevelNone).WithMessage(sarifMessage(skipReason(c, d.Started)))
 	}
 	return sarifResult{r, suppressions}
 }

@@ -202,13 +202,14 @@ func (w *Waiver) sentence(o control.Outcome, at time.Time) string {
 	case o != control.Waived:
 		state = "unused waiver until"
 	}
-	return fmt.Sprintf("%s %s%s, by %s: %s", state, day(w.Expires), daysLeft(w.Expires.Sub(at)), page.Printable(w.Owner), page.Printable(w.Reason))
+	return fmt.Sprintf("%s %s%s, by %s: %s", state, day(w.Expires), daysLeft(at, w.Expires), page.Printable(w.Owner), page.Printable(w.Reason))
 }
 
 // daysLeft gives the time until a waiver expires in whole days; empty for one that has expired.
-func daysLeft(left time.Duration) string {
-	switch days := int(left / (24 * time.Hour)); {
-	case left <= 0:
+func daysLeft(at, end time.Time) string {
+	const perDay = 24 * 60 * 60 * 1000 // in milliseconds: a time.Duration ends at 292 years
+	switch days := (end.UnixMilli() - at.UnixMilli()) / perDay; {
+	case !at.Before(end):
 		return ""
 	case days == 0:
 		return " (its last day)"
