@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 const (
@@ -94,7 +95,7 @@ func runQuote(nonce attest.Hex, f attestFlags) ([]byte, error) {
 	if f.report == "-" {
 		report, err = io.ReadAll(io.LimitReader(os.Stdin, attest.MaxReport+1))
 	} else {
-		report, err = os.ReadFile(f.report)
+		report, err = text.ReadFile(f.report)
 	}
 	if err != nil {
 		return nil, hints.With(fmt.Errorf("cannot read the report: %w", err), "the gate writes "+telemetry.ReportPath+"; name another file with --report")
@@ -138,7 +139,7 @@ func attestReport(nonce attest.Hex, report []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if document.EventLog, err = os.ReadFile(eventLog); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if document.EventLog, err = text.ReadFile(eventLog); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("cannot read the firmware's event log: %w", err)
 	}
 	return document.Marshal()

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	promconfig "github.com/prometheus/common/config"
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/hardening"
@@ -108,11 +107,7 @@ func (f *fleetFlags) gather(ctx context.Context, args []string) (*fleet.Fleet, e
 	}
 	var transport http.RoundTripper
 	if f.httpConfig != "" {
-		config, _, err := promconfig.LoadHTTPConfigFile(f.httpConfig)
-		if err != nil {
-			return nil, fmt.Errorf("--http-config: %w", err)
-		}
-		if transport, err = promconfig.NewRoundTripperFromConfig(*config, "imagebuild"); err != nil {
+		if transport, err = httpTransport(f.httpConfig); err != nil {
 			return nil, fmt.Errorf("--http-config: %w", err)
 		}
 	}

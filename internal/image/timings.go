@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // TimingsName is the file with the duration of each step. It is not part of the manifest, which is reproducible.
@@ -43,7 +45,7 @@ func WriteTimings(dir string, steps []StepTime) error {
 
 // ReadTimings reads the file of WriteTimings. It returns nil if there is none.
 func ReadTimings(dir string) ([]StepTime, error) {
-	text, err := os.ReadFile(filepath.Join(dir, TimingsName))
+	content, err := text.ReadFile(filepath.Join(dir, TimingsName))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -51,7 +53,7 @@ func ReadTimings(dir string) ([]StepTime, error) {
 		return nil, fmt.Errorf("cannot read the bake's timings: %w", err)
 	}
 	var t timings
-	if err := json.Unmarshal(text, &t); err != nil || t.Schema != timingsSchema {
+	if err := json.Unmarshal(content, &t); err != nil || t.Schema != timingsSchema {
 		return nil, fmt.Errorf("cannot read the bake's timings: %s does not have schema %s", TimingsName, timingsSchema)
 	}
 	var steps []StepTime

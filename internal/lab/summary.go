@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/image"
 )
@@ -51,7 +52,7 @@ func ProveImage(ctx context.Context, dir string, o Options, w io.Writer) error {
 }
 
 func readManifest(path string) (*image.Result, error) {
-	content, err := os.ReadFile(path)
+	content, err := text.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, hints.With(fmt.Errorf("no image at %s", filepath.Dir(path)), "bake it with `packer build`, or name the output directory of a bake with --image")
 	}

@@ -63,7 +63,7 @@ func TestReadFile(t *testing.T) {
 	if got, err := ReadFile(path); err != nil || string(got) != "a\n" {
 		t.Errorf("%q, %v", got, err)
 	}
-	if err := os.Truncate(path, maxFile<<20+1); err != nil {
+	if err := os.Truncate(path, MaxFile+1); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := ReadFile(path); err == nil || err.Error() != path+": larger than 32 MiB" {

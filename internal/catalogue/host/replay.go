@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/strongroom/strongroom/internal/base/strictjson"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
 )
 
@@ -34,9 +35,12 @@ type recordedResult struct {
 	err   *recordedError
 }
 
+// MaxCapture is the size of the largest recording. That of a node has about 1 MiB, but it grows with processes, files and firewall sets.
+const MaxCapture = 256 << 20
+
 // Replay reads a recording. A call that was not recorded returns ErrNotRecorded.
 func Replay(r io.Reader) (*Recording, error) {
-	raw, err := io.ReadAll(r)
+	raw, err := text.ReadAll(r, MaxCapture)
 	if err != nil {
 		return nil, errBadCapture(err)
 	}

@@ -40,7 +40,7 @@ func (p Prometheus) Query(ctx context.Context, now time.Time, known map[string]C
 	if where.User != nil {
 		return nil, fmt.Errorf("the URL of Prometheus contains a password, which other processes can read: use --http-config instead")
 	}
-	client, err := api.NewClient(api.Config{Address: p.URL, RoundTripper: p.Client})
+	client, err := api.NewClient(api.Config{Address: p.URL, RoundTripper: limitedTransport{cmp.Or(p.Client, api.DefaultRoundTripper), maxResponse}})
 	if err != nil {
 		return nil, fmt.Errorf("cannot query Prometheus: %w", err)
 	}

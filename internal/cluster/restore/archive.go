@@ -14,6 +14,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 )
 
@@ -55,7 +56,7 @@ func openArchive(path string, identities []age.Identity) (_ *archive, err error)
 }
 
 func (a *archive) readManifest(path string) error {
-	content, err := os.ReadFile(path + ".json")
+	content, err := text.ReadFile(path + ".json")
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -14,6 +14,7 @@ import (
 
 	"google.golang.org/api/googleapi"
 
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cloud/apierror"
 	"github.com/strongroom/strongroom/internal/cloud/google"
 )
@@ -190,7 +191,7 @@ func (g *GCS) List(ctx context.Context) ([]Object, error) {
 				Size int64  `json:"size,string"`
 			} `json:"items"`
 		}
-		err = json.NewDecoder(response.Body).Decode(&page)
+		err = json.NewDecoder(text.Limit(response.Body, text.MaxFile)).Decode(&page)
 		response.Body.Close()
 		if err != nil {
 			return nil, fmt.Errorf("cannot parse the listing: %w", err)

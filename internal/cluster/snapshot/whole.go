@@ -54,7 +54,7 @@ func CheckFile(path string, identities []age.Identity) (Checked, error) {
 	if _, err := io.Copy(io.Discard, in); err != nil {
 		return out, err
 	}
-	manifest, err := os.ReadFile(path + manifestSuffix)
+	manifest, err := text.ReadFile(path + manifestSuffix)
 	if errors.Is(err, fs.ErrNotExist) {
 		if out.Content == nil {
 			return out, hints.With(fmt.Errorf("%s is encrypted and has no manifest", path), "decrypt it with --identity FILE, the private key of a recipient")

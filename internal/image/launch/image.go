@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // Architectures of images, as in the manifest.
@@ -141,16 +141,11 @@ func OpenImage(ctx context.Context, files []string, format string) (Image, error
 		if filepath.Base(name) != "manifest.json" {
 			continue
 		}
-		f, err := os.Open(name)
+		content, err := text.ReadFileUpTo(name, manifestLimit)
 		if err != nil {
 			return Image{}, err
 		}
-		defer f.Close()
-		text, err := io.ReadAll(io.LimitReader(f, manifestLimit))
-		if err != nil {
-			return Image{}, err
-		}
-		image, err := ParseManifest(text, filepath.Dir(name), format)
+		image, err := ParseManifest(content, filepath.Dir(name), format)
 		if err != nil {
 			return Image{}, err
 		}

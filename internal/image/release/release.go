@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/go-version"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // Request selects a release, its source and the keys that must have signed it.
@@ -204,11 +205,11 @@ func (s resolver) verify(l layout, sums, signature []byte) (archive, digest stri
 // cached returns a release from the cache if it is complete and valid.
 func (s resolver) cached(name string) (Release, error) {
 	l, dir := s.layout(name), s.cache.version(s.vendor.product, name)
-	sums, err := os.ReadFile(filepath.Join(dir, sumsName))
+	sums, err := text.ReadFile(filepath.Join(dir, sumsName))
 	if err != nil {
 		return Release{}, err
 	}
-	signature, err := os.ReadFile(filepath.Join(dir, signatureName))
+	signature, err := text.ReadFile(filepath.Join(dir, signatureName))
 	if err != nil {
 		return Release{}, err
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/sbom"
 )
@@ -77,11 +78,11 @@ func Describe(ctx context.Context, dir string, facts Facts) (Statement, error) {
 		digests[name] = subject.SHA256
 		s.Subjects = append(s.Subjects, subject)
 	}
-	text, err := os.ReadFile(filepath.Join(dir, measure.FileName))
+	content, err := text.ReadFile(filepath.Join(dir, measure.FileName))
 	if err != nil {
 		return Statement{}, fmt.Errorf("cannot read the measurements: %w", err)
 	}
-	measurements, err := measure.Parse(text)
+	measurements, err := measure.Parse(content)
 	if err != nil {
 		return Statement{}, err
 	}
@@ -111,11 +112,11 @@ func (m manifest) listed() []Subject {
 
 func readManifest(dir string) (manifest, error) {
 	var m manifest
-	text, err := os.ReadFile(filepath.Join(dir, ManifestName))
+	content, err := text.ReadFile(filepath.Join(dir, ManifestName))
 	if err != nil {
 		return m, fmt.Errorf("cannot read the manifest: %w", err)
 	}
-	if err := json.Unmarshal(text, &m); err != nil {
+	if err := json.Unmarshal(content, &m); err != nil {
 		return m, fmt.Errorf("cannot read the manifest: %w", err)
 	}
 	return m, nil

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/image/measure"
@@ -69,6 +70,9 @@ func Verify(ctx context.Context, dir string, o Options) (*Result, error) {
 	}
 	return VerifyText(ctx, dir, text, o)
 }
+
+// maxSBOM is the size of the largest SBOM, which grows with the packages of an image.
+const maxSBOM = 256 << 20
 
 func readStatement(dir string) ([]byte, error) {
 	f, err := os.Open(filepath.Join(dir, FileName))
@@ -326,12 +330,12 @@ func (v *verification) sboms() {
 		}
 		var wrong differs
 		wrong.compare("SHA-256", v.subject(name), want)
-		text, err := os.ReadFile(filepath.Join(v.dir, filepath.FromSlash(name)))
+		content, err := text.ReadFileUpTo(filepath.Join(v.dir, filepath.FromSlash(name)), maxSBOM)
 		if err != nil {
 			v.add("sbom "+name, Unknown, err.Error())
 			continue
 		}
-		summary, err := sbom.Read(text)
+		summary, err := sbom.Read(content)
 		if err != nil {
 			wrong = append(wrong, err.Error())
 		} else {
@@ -352,12 +356,12 @@ func (v *verification) sboms() {
 
 // measurements compares measurements.json with the copy in the statement.
 func (v *verification) measurements() {
-	text, err := os.ReadFile(filepath.Join(v.dir, measure.FileName))
+	content, err := text.ReadFile(filepath.Join(v.dir, measure.FileName))
 	if err != nil {
 		v.add("measurements", Unknown, err.Error())
 		return
 	}
-	got, err := measure.Parse(text)
+	got, err := measure.Parse(content)
 	if err != nil {
 		v.add("measurements", Fail, err.Error())
 		return

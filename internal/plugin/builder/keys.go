@@ -4,11 +4,11 @@ import (
 	"errors"
 	"io/fs"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/sign"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/measure"
@@ -74,12 +74,12 @@ func (b *SecureBootConfig) identity(spec *image.Spec, wrong *packer.Errors) *sec
 	if keyErr != nil {
 		wrong.Add("secure_boot.key", "%w", keyErr)
 	}
-	text, err := os.ReadFile(b.Certificate)
+	content, err := text.ReadFile(b.Certificate)
 	if err != nil {
 		wrong.Add("secure_boot.certificate", "%w", err)
 		return nil
 	}
-	certificate, err := secureboot.ParseCertificate(text)
+	certificate, err := secureboot.ParseCertificate(content)
 	if err != nil {
 		wrong.Add("secure_boot.certificate", "%s: %w", b.Certificate, err)
 		return nil
@@ -102,7 +102,7 @@ func (b *SecureBootConfig) firmware(wrong *packer.Errors) []measure.Firmware {
 		f := measure.Firmware{Name: name, SecureBoot: true}
 		found := false
 		for variable, value := range map[string]*[]byte{"PK": &f.PK, "KEK": &f.KEK, "db": &f.DB, "dbx": &f.DBX} {
-			content, err := os.ReadFile(filepath.Join(b.Firmware[name], variable+".esl"))
+			content, err := text.ReadFile(filepath.Join(b.Firmware[name], variable+".esl"))
 			switch {
 			case err == nil:
 				*value, found = content, true

@@ -6,7 +6,6 @@ package datasource
 import (
 	"cmp"
 	"context"
-	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"github.com/hashicorp/packer-plugin-sdk/template/config"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/image/release"
 	"github.com/strongroom/strongroom/internal/plugin/packer"
 )
@@ -121,13 +121,13 @@ func (c *Config) request() (release.Request, error) {
 		if path == "" {
 			return nil
 		}
-		text, err := os.ReadFile(path)
+		content, err := text.ReadFile(path)
 		if err != nil {
 			wrong.Add(attribute, "%w", err)
-		} else if len(text) == 0 {
+		} else if len(content) == 0 {
 			wrong.Add(attribute, "%s is empty", path)
 		}
-		return text
+		return content
 	}
 	packer.CheckQuoted(&wrong, "version", c.Version)
 	r := release.Request{

@@ -1,0 +1,54 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestFleetRefusesADiskAsItsHTTPConfiguration(t *testing.T) {
+	dir := t.TempDir()
+	disk, config := filepath.Join(dir, "disk.raw"), filepath.Join(dir, "http.yaml")
+	if err := os.WriteFile(disk, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Truncate(disk, 33<<20); err != nil {
+		t.Fatal(err)
+	}
+	refused := func(what, name string) {
+		// The address is invalid, so that nothing is ever asked.
+		if code, _, stderr := cli("fleet", "--prometheus", "none", "--http-config", name); code == 0 || !strings.Contains(stderr, disk+": larger than 32 MiB") {
+			t.Errorf("%s: exit code %d: %.200s", what, code, stderr)
+		}
+	}
+	refused("the file itself", disk)
+	for _, text := range []string{
+		"tls_config: {ca_file: disk.raw}", "basic_auth: {username: u, password_file: disk.raw}", "bearer_token_file: disk.raw",
+		"authorization: {credentials_file: disk.raw}", "http_headers: {X-Tenant: {files: [disk.raw]}}",
+	} {
+		if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		refused(text, config)
+	}
+}
+
+func TestProseStaysTextInMarkdown(t *testing.T) {
+	for text, want := range map[string]string{
+		"/etc/*.d/*.conf":         `/etc/\*.d/\*.conf`,
+		"__init__ in memory_lock": `\_\_init\_\_ in memory_lock`,
+		`\\server\.ssh`:           `\\\\server\\.ssh`,
+		"R&D, &copy; ~a~":         `R&D, \&copy; \~a\~`,
+		"run `ls <dir>/*` now":    "run `ls <dir>/*` now",
+		"a ` <b>":                 "a \\` &lt;b>",
+		"`` ` <b> `":              "\\`\\` ` <b> `",
+		"# of nodes":              `\# of nodes`,
+		"1. step":                 `1\. step`,
+		"[a]: b":                  `\[a]: b`,
+	} {
+		if got := prose(text); got != want {
+			t.Errorf("%q becomes %q, want %q", text, got, want)
+		}
+	}
+}

@@ -1,0 +1,26 @@
+package fleet
+
+import (
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/api"
+	prom "github.com/prometheus/client_golang/api/prometheus/v1"
+
+	"github.com/strongroom/strongroom/internal/base/text"
+)
+
+func TestAResponseOverTheLimitIsAnError(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(make([]byte, 101)) }))
+	defer server.Close()
+	client, err := api.NewClient(api.Config{Address: server.URL, RoundTripper: limitedTransport{server.Client().Transport, 100}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, _, _, err := prom.NewAPI(client).Query(t.Context(), "up", time.Now()); !errors.Is(err, text.TooLarge(100)) {
+		t.Errorf("got %v", err)
+	}
+}
