@@ -167,12 +167,24 @@ func (c *Catalogue) declare(what, name, at string) []error {
 	return nil
 }
 
+// oneLine joins the lines of a text that tables and reports show on one line, such as a title that is written as a block of YAML. A text of one line
+// stays as it is, and with it the digest of the baseline.
+func oneLine(s string) string {
+	if !strings.Contains(s, "\n") {
+		return s
+	}
+	return strings.Join(strings.Fields(s), " ")
+}
+
 func (t controlText) entry(file string, line int, family string) (entry, error) {
 	at := place(file, line)
 	e := entry{
-		file: file, line: line, id: t.ID, family: family, title: t.Title, severity: control.Severity(t.Severity),
-		guide: t.Guide, refs: t.Refs, rationale: strings.TrimSpace(t.Rationale), fix: strings.TrimSpace(t.Fix),
+		file: file, line: line, id: t.ID, family: family, title: oneLine(t.Title), severity: control.Severity(t.Severity),
+		guide: t.Guide, rationale: strings.TrimSpace(t.Rationale), fix: strings.TrimSpace(t.Fix),
 		when: map[string][]string{},
+	}
+	for _, ref := range t.Refs {
+		e.refs = append(e.refs, oneLine(ref))
 	}
 	var errs []error
 	complain := func(format string, args ...any) {
@@ -181,7 +193,7 @@ func (t controlText) entry(file string, line int, family string) (entry, error) 
 	if !control.ValidID(t.ID) {
 		complain("id: must be two or more lower-case words with hyphens (such as memory-swap-off)")
 	}
-	if t.Title == "" {
+	if e.title == "" {
 		complain("title is missing")
 	}
 	if e.severity != control.Must && e.severity != control.Should {

@@ -104,7 +104,10 @@ func digestOf(j []byte) string {
 
 // Decode reads a baseline that a user has saved, in any encoding of [text.UTF8]. The digest is that of the baseline as it was written.
 func Decode(r io.Reader) (*Baseline, string, error) {
-	raw, err := io.ReadAll(io.LimitReader(r, 2*maxSize+1)) // UTF-16 has twice the size
+	raw, err := text.ReadAll(r, 2*maxSize+2) // UTF-16 has twice the size, and a byte-order mark
+	if errors.As(err, new(text.TooLarge)) {
+		err = text.TooLarge(maxSize)
+	}
 	if err != nil {
 		return nil, "", fmt.Errorf("read baseline: %w", err)
 	}
@@ -118,7 +121,7 @@ func Decode(r io.Reader) (*Baseline, string, error) {
 // pass.
 func DecodeBytes(raw []byte) (*Baseline, string, error) {
 	if len(raw) > maxSize {
-		return nil, "", fmt.Errorf("read baseline: larger than %d MiB", maxSize>>20)
+		return nil, "", fmt.Errorf("read baseline: %w", text.TooLarge(maxSize))
 	}
 	doc, err := splitDocument(raw)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
+	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 )
 
@@ -92,6 +93,9 @@ func (b *Baseline) Overlay() (*overlay.Tree, error) {
 	j, err := b.JSON()
 	if err != nil {
 		return nil, err
+	}
+	if len(j) > host.MaxFile {
+		return nil, b.tooLarge(len(j))
 	}
 	return tree, tree.Add("baseline", overlay.File(Path, string(j)))
 }

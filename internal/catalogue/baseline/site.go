@@ -14,7 +14,7 @@ type File struct {
 	Content []byte
 }
 
-// ReadFiles reads files with a function such as os.ReadFile.
+// ReadFiles reads files with a function such as text.ReadFile.
 func ReadFiles(names []string, read func(string) ([]byte, error)) ([]File, error) {
 	files := make([]File, len(names))
 	var errs []error

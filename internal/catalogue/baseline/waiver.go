@@ -60,7 +60,7 @@ func ParseWaivers(file string, content []byte) (*Waivers, error) {
 	for i, line := range itemLines(root, "waivers") {
 		t := parsed.Waivers[i]
 		e := waiverEntry{line: line, expires: t.Expires, Waiver: control.Waiver{
-			Control: t.Control, Reason: strings.TrimSpace(t.Reason), Owner: strings.TrimSpace(t.Owner),
+			Control: t.Control, Reason: strings.TrimSpace(t.Reason), Owner: oneLine(strings.TrimSpace(t.Owner)),
 		}}
 		complain := func(err error) {
 			errs = append(errs, fmt.Errorf("%s: waiver for %q: %w", place(file, line), t.Control, err))
