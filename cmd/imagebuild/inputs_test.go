@@ -38,7 +38,7 @@ func TestProseStaysTextInMarkdown(t *testing.T) {
 	for text, want := range map[string]string{
 		"/etc/*.d/*.conf":         `/etc/\*.d/\*.conf`,
 		"__init__ in memory_lock": `\_\_init\_\_ in memory_lock`,
-		`\\server\.ssh`:           `\\\\server\\.ssh`,
+		`\\server\.ssh`:           `\\\server\\.ssh`,
 		"R&D, &copy; ~a~":         `R&D, \&copy; \~a\~`,
 		"run `ls <dir>/*` now":    "run `ls <dir>/*` now",
 		"a ` <b>":                 "a \\` &lt;b>",

@@ -13,8 +13,8 @@ func oneLine(s string) string { return page.Printable(strings.Join(strings.Field
 
 var (
 	backticks = regexp.MustCompile("`+")
-	// markup matches what Markdown would not show as it is, and underscores within a word, which it does.
-	markup = regexp.MustCompile(`[\pL\pN]+(?:_+[\pL\pN]+)+|\]\(|&#?\w+;|[\\*_~<` + "`]")
+	// markup matches what Markdown would not show as it is, and before that what it would: underscores within a word, a backslash before one.
+	markup = regexp.MustCompile(`[\pL\pN]+(?:_+[\pL\pN]+)+|\\[\pL\pN]|\]\(|&#?\w+;|[\\*_~<` + "`]")
 )
 
 // prose is a text in Markdown that is shown as it was written. Its only markup is `inline code`.
