@@ -133,7 +133,7 @@ func follow(t *testing.T, root, s map[string]any, typ reflect.Type, at string) {
 		for _, f := range reflect.VisibleFields(typ) {
 			name, options, _ := strings.Cut(f.Tag.Get("json"), ",")
 			members = append(members, name)
-			if options != "omitempty" {
+			if options != "omitempty" && options != "omitzero" {
 				required = append(required, name)
 			}
 			if p, ok := described[name].(map[string]any); ok {
