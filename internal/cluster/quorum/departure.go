@@ -85,47 +85,57 @@ func (d *Departure) allows(s State) error {
 	return s.CanLose(d.Member, d.Tolerate)
 }
 
-// callRoll returns nil when the member is not the active node, every remaining voter has either been heard from or is known to be down, and those
-// that were heard from are enough.
+// callRoll returns nil when every remaining voter has either been heard from or is known to be down, those that were heard from are enough, and
+// the member is not the active node. It steps down only then, because an election with a dead voter interrupts the clients for longer.
 func (d *Departure) callRoll(ctx context.Context) error {
 	var (
-		call    rollCall
-		stepped bool
+		call   rollCall
+		active bool
 	)
-	for end := time.Now().Add(rollCallTimeout); ; {
-		asked := time.Now()
-		s, err := Look(ctx, d.API)
-		if err != nil {
-			return err
+	err := d.await(ctx, func(s State, asked time.Time, late bool) (bool, error) {
+		if err := d.allows(s); err != nil {
+			return true, err
 		}
 		call.observe(s, asked)
-		refusal := d.allows(s)
-		switch active := s.leader().ID == d.Member; {
-		case refusal != nil && !stepped:
-			return refusal
-		case refusal != nil:
-			// For some seconds after an election autopilot reports the other members as unhealthy.
-		case active && stepped:
-			return UnsafeError(d.Member + " has stepped down, and is the active node again")
-		case active:
-			if err := d.StepDown(ctx); err != nil {
-				return err
-			}
-			stepped, end = true, time.Now().Add(rollCallTimeout)
-		default:
-			present, silent := call.present(d.Member)
-			if len(silent) == 0 || time.Now().After(end) && d.allows(present) == nil {
-				return nil
-			}
-			refusal = UnsafeError("the cluster cannot lose " + d.Member + " yet: the active node has not heard from " + strings.Join(silent, ", "))
+		active = s.leader().ID == d.Member
+		present, silent := call.present(d.Member)
+		if len(silent) == 0 || late && d.allows(present) == nil {
+			return true, nil
 		}
+		return false, UnsafeError("the cluster cannot lose " + d.Member + " yet: the active node has not heard from " + strings.Join(silent, ", "))
+	})
+	if err != nil || !active {
+		return err
+	}
+	if err := d.StepDown(ctx); err != nil {
+		return err
+	}
+	// A new active node reports a member as healthy only after a heartbeat in its own term, which takes some seconds.
+	return d.await(ctx, func(s State, _ time.Time, _ bool) (bool, error) {
+		if s.leader().ID == d.Member {
+			return true, UnsafeError(d.Member + " has stepped down, and is the active node again")
+		}
+		err := d.allows(s)
+		return err == nil, err
+	})
+}
+
+// await looks at the cluster and renews the lock until look is done, and returns its last error. The look after the timeout is the late one.
+func (d *Departure) await(ctx context.Context, look func(s State, asked time.Time, late bool) (done bool, err error)) error {
+	for end := time.Now().Add(rollCallTimeout); ; {
 		if time.Since(d.renewed()) > d.Expiry/4 {
 			if err := d.renew(ctx); err != nil {
 				return err
 			}
 		}
-		if refusal != nil && (time.Now().After(end) || sleep(ctx, d.Pace) != nil) {
-			return refusal
+		asked := time.Now()
+		s, err := Look(ctx, d.API)
+		if err != nil {
+			return err
+		}
+		late := asked.After(end)
+		if done, err := look(s, asked, late); done || late || sleep(ctx, d.Pace) != nil {
+			return err
 		}
 	}
 }

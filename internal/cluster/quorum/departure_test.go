@@ -52,10 +52,9 @@ func TestDepartureRefusesAfterARecentDeath(t *testing.T) {
 			for _, leaving := range []string{"a", "b"} {
 				atEveryPhase(t, three, func(t *testing.T, c *quorumtest.Cluster, at string) {
 					c.Server("c").Dies = time.Now().Add(-ago)
-					c.Server("b").Phase = 0
 					d := departure(c, leaving)
 					d.Unlocked = unlocked
-					d.StepDown = func(context.Context) error { c.Change(func() { c.Active = "b" }); return nil }
+					d.StepDown = func(context.Context) error { return errors.New("it steps down although a voter is dead") }
 					if err := d.Run(t.Context(), nothing); !errors.As(err, new(UnsafeError)) {
 						t.Errorf("%s, %s leaves %s after the death of c, unlocked %t: %v", at, leaving, ago, unlocked, err)
 					}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -13,21 +14,28 @@ import (
 // event is a fault or an action that begins at a machine, with the world's lock. It lasts for, or waits for at most, d.
 type event func(s *storm, m *machine, d time.Duration)
 
-// memberFaults spoil one machine.
-var memberFaults = []event{
+// deaths take a machine's vote away at once.
+var deaths = []event{
 	memberFault("killed", true, func(m *machine) { m.signal(syscall.SIGKILL) }, (*machine).boot),
 	memberFault("frozen", true, func(m *machine) { m.signal(syscall.SIGSTOP) }, func(m *machine) { m.signal(syscall.SIGCONT) }),
 	memberFault("cut off from the other members", true, func(m *machine) { m.drop("counter") }, func(m *machine) { m.drop("") }),
+}
+
+// memberFaults spoil one machine.
+var memberFaults = slices.Concat(deaths, []event{
 	// It goes on sending heartbeats, and can even be the active node.
 	memberFault("deaf at its cluster port", false, func(m *machine) { m.drop("tcp dport 8201") }, func(m *machine) { m.drop("") }),
 	memberFault("slow", false, stutter, func(m *machine) { m.signal(syscall.SIGCONT) }),
-}
+})
 
 // otherFaults spoil what the cluster depends on.
 var otherFaults = []event{sinkFault("slow"), sinkFault("frozen"), sinkFault("broken"), clockFault(10), clockFault(-10), outageFault}
 
-// actions are what Strongroom does. Those that take a voter away come twice as often.
-var actions = []event{retire, retire, terminate, drift, drift, rollOut, rollOut, stepDown, backUp, backUp}
+// departures take a voter away.
+var departures = []event{retire, drift, rollOut}
+
+// actions are all that Strongroom does.
+var actions = slices.Concat(departures, []event{terminate, drift, rollOut, stepDown, stepDown, backUp, backUp})
 
 func memberFault(name string, down bool, begin, heal func(*machine)) event {
 	return func(s *storm, m *machine, d time.Duration) {

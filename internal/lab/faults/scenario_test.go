@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	stormLength = 40 * time.Second
+	stormLength = 45 * time.Second
 	summaryMark = "summary: "
 )
 
@@ -35,6 +35,7 @@ type storm struct {
 	addFirst, balancerOnly bool // how rollouts work
 	rolloutToken           string
 	calm                   chan struct{} // closed when all faults are to end
+	planned                chan struct{} // closed when the last event of the plan has begun
 	background             sync.WaitGroup
 
 	lastActive   *machine
@@ -95,41 +96,59 @@ func (s *storm) blow(random *rand.Rand) {
 	between := func(least, most time.Duration) time.Duration {
 		return least + time.Duration(random.Int64N(int64(most-least)))
 	}
+	s.planned = make(chan struct{})
+	close(s.planned)
 	// The plan depends on the seed alone.
 	var at time.Duration
-	plan := func(events []event, pause time.Duration) {
-		e, choice, hitsActive, d := events[random.IntN(len(events))], random.IntN(60), random.IntN(5) == 0, between(5*time.Second, 18*time.Second)
-		s.background.Add(1)
+	plan := func(events []event, hitsActive bool, pause time.Duration) {
+		e, choice, d := events[random.IntN(len(events))], random.IntN(60), between(5*time.Second, 18*time.Second)
+		previous, done := s.planned, make(chan struct{})
+		s.planned = done
 		time.AfterFunc(at, func() {
-			defer s.background.Done()
+			defer close(done)
 			active := s.active()
+			<-previous
 			s.locked(func() {
-				machines := s.existing()
-				m := machines[choice%len(machines)]
-				if s.lastActive = active; hitsActive && active != nil && !active.destroyed {
-					m = active
-				}
-				e(s, m, d)
+				s.lastActive = active
+				e(s, s.choose(choice, hitsActive), d)
 			})
 		})
 		at += pause
 	}
+	sometimes := func() bool { return random.IntN(4) == 0 }
+	// It begins with the most dangerous moment: the cluster has just lost all the members that it can lose, and another one wants to leave.
+	for range s.size / 2 {
+		plan(deaths, false, 0)
+	}
+	at += between(100*time.Millisecond, 2*time.Second)
+	plan(departures, sometimes(), between(8*time.Second, 16*time.Second))
 	for at < stormLength {
 		switch n := random.IntN(10); {
 		case n < 5:
-			// Five members need two faults before a departure is dangerous.
 			for range 1 + random.IntN(s.size/2) {
-				plan(memberFaults, between(0, time.Second))
+				plan(memberFaults, sometimes(), between(0, time.Second))
 			}
-			plan(actions, between(0, 2*time.Second))
-			plan(actions, between(5*time.Second, 12*time.Second))
+			plan(actions, sometimes(), between(0, 2*time.Second))
+			plan(actions, sometimes(), between(3*time.Second, 10*time.Second))
 		case n < 7:
-			plan(otherFaults, between(0, 3*time.Second))
+			plan(otherFaults, false, between(0, 3*time.Second))
 		default:
-			plan(actions, between(0, 3*time.Second))
+			plan(actions, sometimes(), between(0, 3*time.Second))
 		}
 	}
 	time.Sleep(at)
+	<-s.planned
+}
+
+// choose returns the active node or one of the others, if possible one to which nothing is happening yet. It expects the lock.
+func (s *storm) choose(choice int, active bool) *machine {
+	machines := slices.DeleteFunc(s.existing(), func(m *machine) bool {
+		return m.fault != "" || m.leaving > 0 || m.stopped || (m == s.lastActive) != active
+	})
+	if len(machines) == 0 {
+		machines = s.existing()
+	}
+	return machines[choice%len(machines)]
 }
 
 // after calls do with the world's lock after d, or when the storm ends.

@@ -234,12 +234,10 @@ func keys(ctx context.Context, m *machine, token []byte) ([]string, error) {
 
 func tail(lines []string, n int) string { return strings.Join(lines[max(0, len(lines)-n):], "\n") }
 
-// end prints what has happened if the test has failed. The processes end with the namespace.
+// end prints what has happened, which the outer test shows after a failure. The processes end with the namespace.
 func (w *world) end() {
 	w.locked(func() {
-		if w.over = true; !w.t.Failed() {
-			return
-		}
+		w.over = true
 		for _, m := range w.machines {
 			w.t.Logf("the server's log of %s ends with:\n%s\nThe agent's log ends with:\n%s", m.id, tail(m.serverLog, 60), tail(m.agentLog, 20))
 		}
