@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"os"
 	"path/filepath"
@@ -208,17 +207,9 @@ func readSmall(path string) ([]byte, error) {
 	if path == "" {
 		return nil, nil
 	}
-	f, err := os.Open(path)
+	b, err := text.ReadFileUpTo(path, maxSecrets)
 	if err != nil {
 		return nil, err
-	}
-	defer f.Close()
-	b, err := io.ReadAll(io.LimitReader(f, maxSecrets+1))
-	if err != nil {
-		return nil, err
-	}
-	if len(b) > maxSecrets {
-		return nil, fmt.Errorf("%s is larger than %d bytes", path, maxSecrets)
 	}
 	if b, err = text.UTF8(b); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)

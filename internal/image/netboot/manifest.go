@@ -6,12 +6,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"regexp"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/strictjson"
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // Files with a fixed name; the names of all others contain their digest.
@@ -182,12 +182,9 @@ func readLimited(bundle fs.FS, name string) ([]byte, error) {
 		return nil, fmt.Errorf("cannot read the bundle: %w", err)
 	}
 	defer f.Close()
-	text, err := io.ReadAll(io.LimitReader(f, manifestLimit+1))
-	if err == nil && len(text) > manifestLimit {
-		err = fmt.Errorf("larger than %d MiB", manifestLimit>>20)
-	}
+	content, err := text.ReadAll(f, manifestLimit)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read %s: %w", name, err)
 	}
-	return text, nil
+	return content, nil
 }

@@ -14,6 +14,10 @@ func TestDatasourceConfigure(t *testing.T) {
 	if err := os.WriteFile(empty, nil, 0o644); err != nil {
 		t.Fatal(err)
 	}
+	disk := filepath.Join(t.TempDir(), "disk.raw")
+	if err := os.WriteFile(disk, make([]byte, 33<<20), 0o644); err != nil {
+		t.Fatal(err)
+	}
 	tests := map[string]struct {
 		config map[string]any
 		says   []string // nothing: it is right
@@ -25,6 +29,7 @@ func TestDatasourceConfigure(t *testing.T) {
 		"nothing":   {map[string]any{}, []string{"product: ", "version "}},
 		"values":    {map[string]any{"product": "consul", "version": "latest", "architecture": "x86_64", "mirror": "http://mirror"}, []string{"product: ", "version ", "architecture: ", "mirror: "}},
 		"files":     {map[string]any{"product": "vault", "version": "1.21.1", "key_file": "/nowhere", "mirror_ca": empty, "valid_at": "today"}, []string{"key_file: ", "mirror_ca: ", "valid_at: "}},
+		"a disk":    {map[string]any{"product": "vault", "version": "1.21.1", "key_file": disk}, []string{"key_file: " + disk + ": larger than 32 MiB"}},
 		"typo":      {map[string]any{"product": "vault", "version": "1.21.1", "colour": "red"}, []string{"colour"}},
 	}
 	for name, tt := range tests {
