@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
@@ -164,7 +165,7 @@ func verify(ctx context.Context, f verifyFlags) error {
 func openHost(ctx context.Context, f verifyFlags, stage control.Stage) (host.Host, func(), error) {
 	switch {
 	case f.capture != "":
-		raw, err := os.ReadFile(f.capture)
+		raw, err := text.ReadFileUpTo(f.capture, host.MaxCapture)
 		if err != nil {
 			return nil, nil, fmt.Errorf("cannot open capture: %w", err)
 		}

@@ -223,5 +223,9 @@ func send(ctx context.Context, c *api.Client, method, path string, body any) ([]
 	if err != nil {
 		return nil, err
 	}
-	return io.ReadAll(io.LimitReader(response.Body, maxResponse))
+	content, err := io.ReadAll(io.LimitReader(response.Body, maxResponse+1))
+	if len(content) > maxResponse {
+		return nil, fmt.Errorf("%s: %w", path, vault.ErrTooLarge)
+	}
+	return content, err
 }
