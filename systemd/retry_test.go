@@ -13,8 +13,9 @@ import (
 // A service that can use the network can fail because something outside is away, and nobody can log in to start it again.
 func TestServicesThatUseTheNetworkAreTriedAgain(t *testing.T) {
 	otherwise := map[string]string{
-		"hostcheck-leave.service":    "it runs at shutdown",
-		"strongroom-install.service": "the program repeats the download without a limit",
+		"hostcheck-leave.service":     "it runs at shutdown",
+		"strongroom-recovery.service": "the agent starts it again",
+		"strongroom-install.service":  "the program repeats the download without a limit",
 	}
 	seen := 0
 	err := filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {

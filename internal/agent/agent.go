@@ -89,27 +89,27 @@ type Options struct {
 // Agent is one running agent.
 type Agent struct {
 	Options
-	gate            gateFile
-	material        *renewable
-	phase           phase
-	since           time.Time // start of the phase
-	startError      once      // why the server cannot be started
-	tokenError      once      // renewing the agent's token
-	identityError   once      // reading the node's identity
-	auditError      once      // reading the audit log's file system
-	shippingError   once      // reading the backlog of log shipping
-	rootTokenError  once      // reading the counters of root tokens
-	newServer       once      // the server's version
-	joiner          *cluster.Joiner
-	snapshotsAt     time.Time // time of the exported result of hostcheck snapshot
-	passed          bool      // result of the last verification
-	configureFailed time.Time // since when hostcheck-configure.service is known to have failed
-	bootExported    bool
-	watchesCloud    bool // the cloud's lifecycle notices are watched
-	applied         appliedIdentity
-	access          telemetry.Access
-	verifyRequests  chan chan *report.Document // requests of the joiner to verify the host now
-	driftStop       driftStop
+	gate           gateFile
+	material       *renewable
+	phase          phase
+	since          time.Time // start of the phase
+	startError     once      // why the server cannot be started
+	tokenError     once      // renewing the agent's token
+	identityError  once      // reading the node's identity
+	auditError     once      // reading the audit log's file system
+	shippingError  once      // reading the backlog of log shipping
+	rootTokenError once      // reading the counters of root tokens
+	newServer      once      // the server's version
+	joiner         *cluster.Joiner
+	snapshotsAt    time.Time // time of the exported result of hostcheck snapshot
+	passed         bool      // result of the last verification
+	failedSince    time.Time // since when one of retriedUnits is known to have failed
+	bootExported   bool
+	watchesCloud   bool // the cloud's lifecycle notices are watched
+	applied        appliedIdentity
+	access         telemetry.Access
+	verifyRequests chan chan *report.Document // requests of the joiner to verify the host now
+	driftStop      driftStop
 	announcements
 	tasks    sync.WaitGroup
 	lastTick atomic.Int64

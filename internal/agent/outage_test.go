@@ -39,7 +39,14 @@ func TestFailedConfigurationIsTriedForAsLongAsItTakes(t *testing.T) {
 		m.tickFor(5 * time.Minute)
 		m.expect("a unit that runs or restarts itself is left alone", len(m.started) == 0)
 
-		m.configure.Active, m.host = "active", check.Pass
+		m.recovery = Unit{Load: "loaded", Active: "failed"}
+		m.tickFor(time.Minute)
+		m.expect("the recovery key waits for the configuration", len(m.started) == 0)
+		m.configure.Active = "active"
+		m.tickFor(time.Minute)
+		m.expect("the recovery key is tried next", slices.Equal(m.started, []string{recoveryUnit, recoveryUnit}))
+
+		m.started, m.recovery.Active, m.host = nil, "inactive", check.Pass
 		m.tick()
 		m.expect("the server is started after the success", slices.Equal(m.started, []string{"vault.service"}))
 	})

@@ -69,7 +69,7 @@ func (a *Agent) tick(ctx context.Context) time.Duration {
 		return a.Interval // an operator has stopped the server, or it crashes: systemd handles both
 	}
 	a.enter(closed)
-	a.retryConfigure(ctx)
+	a.retryFailed(ctx)
 	if fresh && last != nil {
 		return a.Interval // the gate has just run
 	}

@@ -26,6 +26,7 @@ type machine struct {
 	t           *testing.T
 	gate, vault Unit
 	configure   Unit
+	recovery    Unit
 	waiver      *report.Waiver // of the control that fails
 	unreachable error
 	started     []string
@@ -70,7 +71,7 @@ func (m *machine) State(_ context.Context, name string) (Unit, error) {
 	if m.unreachable != nil {
 		return Unit{}, m.unreachable
 	}
-	return map[string]Unit{gateUnit: m.gate, configureUnit: m.configure, m.agent.Server.Unit: m.vault}[name], nil
+	return map[string]Unit{gateUnit: m.gate, configureUnit: m.configure, recoveryUnit: m.recovery, m.agent.Server.Unit: m.vault}[name], nil
 }
 
 func (m *machine) Stop(_ context.Context, name string) error {
