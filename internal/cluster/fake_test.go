@@ -465,6 +465,7 @@ func TestRetireAfterAnElection(t *testing.T) {
 
 func TestRetireEndsIfOnlyTheOtherMembersKnowOfTheRemoval(t *testing.T) {
 	own, leader, id := pair(t)
+	id.Join.Leaders = nil // the addresses in node.hcl may be long gone
 	others := []object{{"node_id": "b", "address": "10.0.0.2:8201", "voter": true}, {"node_id": "c", "address": "10.0.0.3:8201", "voter": true}}
 	own.answers["sys/health"] = fakeHealth(true, false)
 	own.answers["sys/leader"] = object{"leader_address": leader.url}

@@ -108,7 +108,7 @@ func (j *Joiner) Retire(ctx context.Context, how Retirement) error {
 	if how.RiskQuorum {
 		err = j.forceRetire(ctx, how)
 	} else {
-		d, requested := j.departure(how.Done), false
+		d, requested := j.departure(how.Done), serverState{}
 		err = j.retryFor(ctx, how.Wait, how.Waiting, func() error { return j.tryRetire(ctx, d, &requested) })
 	}
 	if err != nil {
@@ -154,18 +154,22 @@ func (j *Joiner) retryFor(ctx context.Context, wait time.Duration, waiting func(
 	}
 }
 
-// tryRetire makes one attempt. requested is set once an attempt has asked for the removal.
-func (j *Joiner) tryRetire(ctx context.Context, d *quorum.Departure, requested *bool) error {
+// tryRetire makes one attempt. Once an attempt has asked for the removal, requested is the server's state from just before.
+func (j *Joiner) tryRetire(ctx context.Context, d *quorum.Departure, requested *serverState) error {
 	if own, err := readState(ctx, j.server); err == nil && own.removed && !j.isListed(ctx, own) {
 		return nil // by the last attempt, whose response was lost
 	}
 	err := j.depart(ctx, d, func(ctx context.Context) error {
-		*requested = true
+		own, err := readState(ctx, j.server)
+		if err != nil {
+			return failed("try again", "the local server does not respond: %s", vault.Reason(err))
+		}
+		*requested = own
 		return j.removeSelf(ctx)
 	})
-	if err != nil && *requested {
-		// A server may never learn of its removal, or hang while it seals itself. The other members know.
-		if listed, known := j.leaderLists(ctx, serverState{}); known && !listed {
+	if err != nil && requested.initialized {
+		// Vault 1.21 hangs for good if it learns of its removal while it forwards a request. The other members know the result.
+		if listed, known := j.leaderLists(ctx, *requested); known && !listed {
 			return nil
 		}
 	}

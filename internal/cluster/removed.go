@@ -37,6 +37,9 @@ func (j *Joiner) leaderLists(ctx context.Context, own serverState) (listed, know
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
 	candidates, _ := find(ctx, j.Identity, j.Resolver, j.Discover)
+	if own.leader != "" {
+		candidates = append(candidates, candidate{own.leader, j.Identity.Join.ServerName, j.Identity.CA})
+	}
 	leader, _ := choose(ctx, j.Identity, candidates, j.expected(own))
 	if leader == nil {
 		return false, false
