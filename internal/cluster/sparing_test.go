@@ -96,7 +96,7 @@ func TestOpenBaoStandbyAsksOnlyWhenItsLogLeavesADoubt(t *testing.T) {
 	}
 	own.answers[path] = autopilotOf("node-2")
 	_ = look(32) // the removal is the last entry that it receives
-	if look(32) == nil || look(32) == nil {
+	if first, second := look(32), look(32); first == nil || second == nil {
 		t.Error("the removal is not noticed, or not at each look")
 	}
 	own.answers[path] = autopilotOf("node-1", "node-2")

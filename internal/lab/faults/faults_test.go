@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,7 +13,7 @@ import (
 )
 
 const (
-	// seedsVariable selects the seeds: "17" or "1-100".
+	// seedsVariable selects the seeds: "17", "1-100" or "6,31-40".
 	seedsVariable = "STRONGROOM_FAULT_SEEDS"
 	// atOnceVariable is the number of seeds that run at the same time. Each needs about 600 MiB, and mostly waits.
 	atOnceVariable = "STRONGROOM_FAULTS_AT_ONCE"
@@ -39,20 +40,20 @@ func TestFaultsCostNeitherDataNorQuorum(t *testing.T) {
 	if os.Getenv("VAULT_BINARY") == "" {
 		t.Skip("SKIPPED, NOTHING WAS PROVEN: VAULT_BINARY is not set; `make test` sets it")
 	}
-	first, last, atOnce := 1, 3, 3
-	if seeds := os.Getenv(seedsVariable); seeds != "" {
-		from, to, isRange := strings.Cut(seeds, "-")
-		if first = number(t, seedsVariable, from); !isRange {
-			to = from
+	var selected []int
+	for part := range strings.SplitSeq(cmp.Or(os.Getenv(seedsVariable), "1-3"), ",") {
+		from, to, _ := strings.Cut(part, "-")
+		for seed := number(t, seedsVariable, from); seed <= number(t, seedsVariable, cmp.Or(to, from)); seed++ {
+			selected = append(selected, seed)
 		}
-		last = number(t, seedsVariable, to)
 	}
+	atOnce := 3
 	if n := os.Getenv(atOnceVariable); n != "" {
 		atOnce = number(t, atOnceVariable, n)
 	}
 	var seeds sync.WaitGroup
 	slots := make(chan struct{}, atOnce)
-	for seed := first; seed <= last; seed++ {
+	for _, seed := range selected {
 		slots <- struct{}{}
 		seeds.Go(func() {
 			defer func() { <-slots }()

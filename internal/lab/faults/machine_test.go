@@ -126,11 +126,15 @@ func (m *machine) play(role, argument string, ended func(output string)) {
 		} else {
 			output = append(output, line)
 		}
-		switch line {
-		case releasedLine:
+		switch {
+		case strings.Contains(line, restartLine) && !m.stopped && m.runs():
+			m.w.note("%s: the agent restarts the server", m.id)
+			_ = m.server.Kill() // it may have exited
+			m.startServer()
+		case line == releasedLine:
 			m.w.count("retirements")
 			m.destroy()
-		case stoppedLine:
+		case line == stoppedLine:
 			m.w.noteStop(m)
 		}
 	}, func() {

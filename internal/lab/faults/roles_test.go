@@ -41,6 +41,8 @@ const (
 	releasedLine = "the machine may end"
 	stoppedLine  = "the server is stopped"
 	storedLine   = "stored "
+	// The agent asks systemd to restart a server that has wrongly taken itself for removed, which happens on a busy machine.
+	restartLine = "restarting the server"
 )
 
 func play(role string) error {
