@@ -122,7 +122,7 @@ controls:
               /proc/sys/kernel/{hostname,osrelease,ostype,random/boot_id} r,
               /proc/sys/net/core/somaxconn r,
               # Its own; not "owner", since the kernel gives the files of a process that may not be dumped to root.
-              /proc/[0-9]*/{cgroup,cmdline,limits,mountinfo,mounts,stat,statm,status} r,
+              /proc/[0-9]*/{cgroup,cmdline,limits,mountinfo,mounts,net/netstat,stat,statm,status} r,
               /proc/[0-9]*/fd/ r,
               /sys/devices/system/{cpu,node}/ r,
               /sys/devices/system/{cpu,node}/** r,
