@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -33,6 +34,27 @@ func TestRealVaultRefusesAnotherKeyBeforeTheUpload(t *testing.T) {
 	_, err := r.run(t.Context())
 	fails(t, err, "nothing was restored", "the target's seal (transit) cannot decrypt the archive")
 	target.write("sys/mounts/kv", map[string]any{"type": "kv"})
+}
+
+func TestRealVaultUploadDoesNotWaitForARequestThatItBlocks(t *testing.T) {
+	w := newWorld(t, "VAULT_BINARY")
+	seal := w.seal("unseal")
+	archive := w.start(seal, "").initialise().fill(12, 256<<10).backUp()
+	r := w.start(seal, "").initialise().restoring(t, archive)
+	var dials atomic.Int32
+	r.Transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		if dials.Add(1) == 2 { // for the check of the key
+			<-t.Context().Done()
+		}
+		return new(net.Dialer).DialContext(ctx, network, address)
+	}
+	r.Print = func(line string) {
+		if strings.Contains(line, "could not be checked") {
+			t.Errorf("the upload has waited for the timeout of the check: %s", line)
+		}
+	}
+	_, err := r.run(t.Context())
+	must(t, err)
 }
 
 func TestRealVaultWithShamir(t *testing.T) {

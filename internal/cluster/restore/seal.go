@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -37,8 +38,11 @@ func (r *run) uploadPath() string {
 	return checkedPath
 }
 
-// approve returns nil once the whole archive is verified, and the target's seal is not known to be wrong.
-func (r *run) approve(ctx context.Context) error {
+// keyWait is how long the end of an upload waits for the check of the key. The server checks the key again before it applies the archive.
+const keyWait = 500 * time.Millisecond
+
+// approve calls release once the whole archive is verified, and the target's seal is not known to be wrong.
+func (r *run) approve(ctx context.Context, release func()) error {
 	checked, err := r.archive.verified(ctx)
 	if err != nil {
 		return err
@@ -46,11 +50,24 @@ func (r *run) approve(ctx context.Context) error {
 	if err := r.checkSealType(*checked.Content); err != nil {
 		return err
 	}
+	if !r.verifiesFirst() {
+		// An upload holds the server's state lock for reading. Once something waits to write, as happens seconds after an init, the server
+		// responds to nothing else until the upload ends.
+		defer time.AfterFunc(keyWait, release).Stop()
+	}
+	if err := r.checkKey(ctx, checked); err != nil {
+		return err
+	}
+	release()
+	return nil
+}
+
+func (r *run) checkKey(ctx context.Context, checked snapshot.Checked) error {
 	if len(checked.SealedSums) == 0 {
 		r.Print("warning: the archive is complete, but has no sealed checksums by which the seal's key could be checked")
 		return nil
 	}
-	err = r.tryKey(ctx, checked.SealedSums)
+	err := r.tryKey(ctx, checked.SealedSums)
 	switch reason := vault.Reason(err); {
 	case strings.Contains(reason, "failed checking integrity"):
 		r.keyFits = true

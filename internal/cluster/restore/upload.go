@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -29,11 +30,9 @@ func (r *run) upload(ctx context.Context) (released bool, err error) {
 	defer func() { cancel(nil); <-ended }()
 	go func() {
 		defer close(ended)
-		if err := r.approve(ctx); err != nil {
+		if err := r.approve(ctx, sync.OnceFunc(func() { close(approved) })); err != nil {
 			cancel(err)
-			return
 		}
-		close(approved)
 	}()
 	if r.verifiesFirst() {
 		<-ended
