@@ -78,7 +78,7 @@ func runInside(t *testing.T, seed int) {
 		t.Fatal(err)
 	}
 	test, _, _ := strings.Cut(t.Name(), "/")
-	arguments := []string{"--net", "--pid", "--fork", "--kill-child", "--mount-proc", self, "-test.run=^" + test + "$", "-test.v", "-test.timeout=15m"}
+	arguments := []string{"--net", "--pid", "--fork", "--kill-child", "--mount-proc", self, "-test.run=^" + test + "$", "-test.v", "-test.timeout=25m"}
 	if os.Geteuid() != 0 {
 		arguments = append([]string{"--map-root-user"}, arguments...)
 	}

@@ -169,7 +169,7 @@ func (s *storm) settle() {
 	s.background.Wait()
 	if s.rolled {
 		// The group may keep a spare whose old node has retired by itself. The rollout reports that.
-		ctx, cancel := context.WithTimeout(s.t.Context(), patience)
+		ctx, cancel := context.WithTimeout(s.t.Context(), 3*patience)
 		defer cancel()
 		var err error
 		for again := true; again && ctx.Err() == nil; again = err != nil {
@@ -253,10 +253,20 @@ func (s *storm) restoreNewest() {
 		m.startServer()
 	})
 	token := s.initialize(m)
-	_, err := restore.Run(s.t.Context(), restore.Options{
-		Archive: newest.archive, Identities: []age.Identity{s.key}, Address: m.url(8200), Token: node.NewSecret(token), Patience: patience,
+	options := restore.Options{
+		Archive: newest.archive, Identities: []age.Identity{s.key}, Address: m.url(8200), Token: node.NewSecret(token), Patience: time.Minute,
 		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: certificates.Pool(s.ca.PEM), ServerName: clusterHost}},
-	})
+	}
+	_, err := restore.Run(s.t.Context(), options)
+	if err != nil && strings.Contains(err.Error(), "no result within") {
+		// Vault 1.21 deadlocks if it stops its autopilot in the middle of an update. This is the remedy of the manual.
+		s.locked(func() {
+			s.count("servers that hung in a restore")
+			_ = m.server.Kill()
+			m.startServer()
+		})
+		_, err = restore.Run(s.t.Context(), options)
+	}
 	if err != nil {
 		s.t.Fatalf("the newest backup does not restore: %v", err)
 	}
