@@ -60,6 +60,10 @@ var busTexts = []struct {
 	{"SystemCallFilter", "~@unheard-of", nil, []string{"futex read"}},
 	{"SystemCallFilter", "~", nil, []string{"futex read", ""}},
 	{"SystemCallFilter", "read futex", nil, []string{"futex read"}},
+	{"Environment", "TMPDIR=/var/lib/vault/tmp", []string{"TMPDIR=/var/lib/vault/tmp", "A=b TMPDIR=/var/lib/vault/tmp"}, []string{"", "TMPDIR=/tmp", "TMPDIR=/var/lib/vault/tmp2"}},
+	{"ExecStartPre", "-+/usr/bin/systemd-tmpfiles --remove --create /usr/lib/strongroom/scratch.conf",
+		[]string{`[["/usr/bin/systemd-tmpfiles",["/usr/bin/systemd-tmpfiles","--remove","--create","/usr/lib/strongroom/scratch.conf"],true,0]]`},
+		[]string{"[]", `[["/usr/bin/systemd-tmpfiles",["/usr/bin/systemd-tmpfiles","--create","/usr/lib/strongroom/scratch.conf"],true,0]]`}},
 	{"LogRateLimitBurst", "100000000", []string{"100000000"}, []string{"10000", "0", ""}},
 	{"IPAddressDeny", "any", []string{"0.0.0.0/0 ::/0", "::/0 0.0.0.0/0"}, []string{"0.0.0.0/0", "::/0", "10.0.0.0/8", ""}},
 
