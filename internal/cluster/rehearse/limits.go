@@ -6,7 +6,7 @@ import (
 	"github.com/strongroom/strongroom/hardening"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
-	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/node"
 )
 
 // Node describes the node on which the archive would be restored.
@@ -37,12 +37,11 @@ func (n Node) limits() (limits, error) {
 			n.Parameters[p.Name] = p.Default
 		}
 	}
-	baked, err := configure.BakedFrom(n.Parameters)
-	if err != nil {
-		return limits{}, err
+	l, timeout := limits{room: n.Room}, n.Parameters[node.UploadTimeoutParameter]
+	for name, value := range node.ListenerLimits(timeout) {
+		l.listener += fmt.Sprintf("%s = %q\n", name, value)
 	}
-	l := limits{listener: string(configure.ListenerLimits(baked)), room: n.Room}
-	if baked.UploadTimeout == "" {
+	if timeout == "" {
 		l.scratch = oldScratch
 	}
 	return l, nil

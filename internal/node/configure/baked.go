@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"strconv"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/node"
 )
 
 // Baked are the parameters of the image's baseline that affect a node's files. The controls verify the same parameters.
@@ -42,7 +44,7 @@ func BakedFrom(parameters map[string]string) (Baked, error) {
 		TLSMinVersion:   parameters["tls_min_version"],
 		DefaultLeaseTTL: parameters["default_lease_ttl"],
 		MaxLeaseTTL:     parameters["max_lease_ttl"],
-		UploadTimeout:   parameters["upload_timeout"],
+		UploadTimeout:   parameters[node.UploadTimeoutParameter],
 		APIPort:         api,
 		ClusterPort:     cluster,
 		LogShipping:     parameters["log_shipping"] != "none",

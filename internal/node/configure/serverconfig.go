@@ -77,7 +77,10 @@ func listener(p server.Product, w *hclWriter, baked Baked) {
 	w.set("tls_cert_file", tlsCertPath(p))
 	w.set("tls_key_file", tlsKeyPath(p))
 	w.set("tls_min_version", baked.TLSMinVersion)
-	listenerLimits(w, baked)
+	limits := node.ListenerLimits(baked.UploadTimeout)
+	for _, name := range slices.Sorted(maps.Keys(limits)) {
+		w.set(name, limits[name])
+	}
 	w.block("custom_response_headers", nil, func() {
 		w.object("default", func() { w.set("Strict-Transport-Security", []string{"max-age=31536000"}) })
 	})
@@ -85,21 +88,6 @@ func listener(p server.Product, w *hclWriter, baked Baked) {
 		// The defaults since 2.5.0 and 2.5.3. Before, the second key is unknown, and generating a root token needs key shares alone.
 		w.set("disable_unauthed_rekey_endpoints", true)
 		w.set("disable_unauthed_generate_root_endpoints", true)
-	}
-}
-
-// ListenerLimits renders the settings of a node's listener that limit requests, for a server that is to behave like a node.
-func ListenerLimits(baked Baked) []byte {
-	w := &hclWriter{}
-	listenerLimits(w, baked)
-	return w.bytes()
-}
-
-// listenerLimits raises the one limit that ends a restore. The server exempts snapshots from max_request_size, it goes on reading one after
-// max_request_duration, it has no write timeout, and its idle timeout applies only between requests.
-func listenerLimits(w *hclWriter, baked Baked) {
-	if baked.UploadTimeout != "" { // an older baseline forbids the setting
-		w.set("http_read_timeout", baked.UploadTimeout)
 	}
 }
 
