@@ -484,6 +484,24 @@ func TestRetireEndsIfOnlyTheOtherMembersKnowOfTheRemoval(t *testing.T) {
 	}
 }
 
+func TestRetireOfAMemberWhoseServerHangsAsksTheOthers(t *testing.T) {
+	for other, removed := range map[string]bool{"b": true, "node-1": false} {
+		own, leader, id := pair(t)
+		own.answers["sys/health"] = http.StatusInternalServerError
+		leader.answers["auth/token/renew-self"] = object{"auth": object{"lease_duration": 3600}}
+		leader.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": []object{{"node_id": other, "address": "10.0.0.2:8201"}}}}}
+		j := joinerOf(t, own, id, func(o *Options) { o.Session = NewSession(node.NewSecret([]byte("hvs.agent")), nil, nil) })
+		// A node that has never been a member may be joining right now.
+		expectRefusal(t, j.Retire(t.Context(), now(func(string) {})), ByJoin, false, "the local server does not respond")
+		if err := j.marks.write(memberMark, mark{NodeID: "node-1", At: time.Now()}); err != nil {
+			t.Fatal(err)
+		}
+		if err := j.Retire(t.Context(), now(func(string) {})); (err == nil) != removed {
+			t.Errorf("the cluster lists %s: %v", other, err)
+		}
+	}
+}
+
 // An election while an OpenBao node joins costs it no pass, neither before the join nor before its promotion.
 func TestJoinDuringAnElection(t *testing.T) {
 	own, leader, id := pair(t)

@@ -94,6 +94,8 @@ func (j *Joiner) Retire(ctx context.Context, how Retirement) error {
 	}
 	own, err := readState(ctx, j.server)
 	switch {
+	case err != nil && j.wasRemoved(ctx):
+		return j.markRetired(how.Done, "it had been removed from the cluster")
 	case err != nil:
 		return failed("start the server, or remove the peer from another member: sys/storage/raft/remove-peer, server_id "+j.Identity.NodeID, "the local server does not respond: %s", vault.Reason(err))
 	case own.removed && !j.isListed(ctx, own):
@@ -174,6 +176,15 @@ func (j *Joiner) tryRetire(ctx context.Context, d *quorum.Departure, requested *
 		}
 	}
 	return err
+}
+
+// wasRemoved reports whether this node has been a member, and the active node no longer lists it. It does not need the local server.
+func (j *Joiner) wasRemoved(ctx context.Context) bool {
+	if member, err := j.marks.read(memberMark); err != nil || member == nil {
+		return false
+	}
+	listed, known := j.leaderLists(ctx, serverState{})
+	return known && !listed
 }
 
 // lists reports whether the cluster still lists this node, or cannot be queried.

@@ -38,10 +38,12 @@ type machine struct {
 
 func (m *machine) directory() string { return filepath.Join(worldDirectory, m.id) }
 
-// create makes a machine with an empty disk, whose node.hcl names all other machines.
+func addressOf(machine int) string { return fmt.Sprint(subnet, 10+machine) }
+
+// create makes a machine with an empty disk, whose node.hcl names all machines of the group.
 func (w *world) create(root string) *machine {
 	n := len(w.machines) + 1
-	m := &machine{w: w, id: fmt.Sprint("m", n), address: fmt.Sprint(subnet, 10+n), root: root}
+	m := &machine{w: w, id: fmt.Sprint("m", n), address: addressOf(n), root: root}
 	m.api = vault.New(vault.Options{Address: m.url(8200), CAs: certificates.Pool(w.ca.PEM), ServerName: clusterHost, Timeout: time.Minute, Connections: 8})
 	w.shell(`ip netns add $1 && ip link add $1 type veth peer name eth0 netns $1 && ip link set dev $1 master switch up &&
 		ip -n $1 address add $2/24 dev eth0 && ip -n $1 link set eth0 up && ip -n $1 link set lo up`, m.id, m.address)
@@ -50,8 +52,10 @@ func (w *world) create(root string) *machine {
 		Auth: &node.Auth{Method: "cert", Mount: "cert", Role: "strongroom-agent"}, Join: node.Join{ServerName: clusterHost},
 		Snapshot: &node.Snapshot{Recipients: []string{w.key.Recipient().String()}, Role: "strongroom-snapshot"}, Retire: []node.Retire{{Type: "aws"}},
 	}
-	for _, other := range append(w.existing(), m) {
-		id.Join.Leaders = append(id.Join.Leaders, node.Leader{Address: other.url(8200), ServerName: clusterHost})
+	for i := range max(n, w.size) {
+		if i >= n-1 || !w.machines[i].destroyed {
+			id.Join.Leaders = append(id.Join.Leaders, node.Leader{Address: "https://" + addressOf(i+1) + ":8200", ServerName: clusterHost})
+		}
 	}
 	identity, err := json.Marshal(id)
 	w.must(err)
