@@ -241,3 +241,16 @@ func TestSiteKeepsItsDefinitionOfTheDataPartition(t *testing.T) {
 		})
 	}
 }
+
+// systemd 257 refuses to run while /var asks for the padding that the encrypted partitions have taken. Older versions do not mind.
+func TestPaddingEndsOnceTheEncryptedPartitionsExist(t *testing.T) {
+	p := checktest.Profile()
+	p.Parameters = map[string]string{"data_encryption": "tpm"}
+	r, d := newRootOf(t, p), newDiskFile(t, smallDisk)
+	for boot, want := range []int{0, 1} {
+		d.boot(r)
+		if found, _ := filepath.Glob(r.at("/run/repart.d") + "/52-var.conf.d/*.conf"); len(found) != want {
+			t.Errorf("boot %d has the drop-ins %q for /var, want %d", boot+1, found, want)
+		}
+	}
+}

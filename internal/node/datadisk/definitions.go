@@ -35,6 +35,9 @@ const comesFirst = "the data partition comes first on this disk: docs/disks.md"
 // keepExisting matches an encrypted partition. It has no label, file system or key, which only a new partition would need.
 const keepExisting = "[Partition]\nType=linux-generic\n"
 
+// noPadding gives up the space that /var reserves for the encrypted partitions. Once these have taken it, systemd-repart 257 would fail for lack of it.
+var noPadding = file{"52-var.conf.d/60-no-padding.conf", "[Partition]\nPaddingWeight=0\nPaddingMinBytes=0\n"}
+
 // Arrange writes the definitions below /run that systemd-repart needs for the partitions that this machine has, and returns what it has decided; "" if
 // the definitions of the image apply as they are. It does not open a disk.
 //
@@ -66,9 +69,9 @@ func (d definitions) arrange(root, path, name string, labels []string) (string, 
 		// strongroom-data.service has created both partitions and does not run again. systemd-repart.service enlarges the partition before
 		// it is unlocked, so that the mapping of LUKS has the new size too.
 		if data < audit {
-			return comesFirst, nil
+			return comesFirst, everyBoot.write(root, noPadding)
 		}
-		return "the encrypted data partition gets the free space behind it", everyBoot.write(root, file{auditDefinition, keepExisting}, file{dataLast + name, keepExisting})
+		return "the encrypted data partition gets the free space behind it", everyBoot.write(root, noPadding, file{auditDefinition, keepExisting}, file{dataLast + name, keepExisting})
 	case replaced:
 		return "the image has its own " + dataFirst + name + ", which puts the data partition first", d.write(root, file{dataLast + name, ""})
 	case amended, data >= 0 && (audit < 0 || data < audit):
@@ -98,12 +101,12 @@ func (d definitions) customized(root, name string) (replaced, amended bool) {
 type file struct{ name, text string }
 
 func (d definitions) write(root string, files ...file) error {
-	dir := filepath.Join(root, d.runtime)
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
 	for _, f := range files {
-		if err := os.WriteFile(filepath.Join(dir, f.name), []byte(f.text), 0o644); err != nil {
+		path := filepath.Join(root, d.runtime, f.name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			return err
+		}
+		if err := os.WriteFile(path, []byte(f.text), 0o644); err != nil {
 			return err
 		}
 	}

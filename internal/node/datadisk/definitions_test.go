@@ -27,7 +27,7 @@ func TestArrangeUsesOnlyAnUnambiguousDisk(t *testing.T) {
 			if _, err := datadisk.Arrange(m.root); err != nil {
 				t.Fatal(err)
 			}
-			if written, _ := filepath.Glob(filepath.Join(m.root, "run/repart.d/*")); len(written) != c.written {
+			if written, _ := filepath.Glob(filepath.Join(m.root, "run/repart.d/*.conf")); len(written) != c.written {
 				t.Errorf("%q were written, want %d definitions", written, c.written)
 			}
 		})
