@@ -180,7 +180,7 @@ bench: deps plugin ## measure checks, bakes, boots, rollouts and snapshots besid
 		"$$(awk '/MemTotal/ { printf "%.0f GiB of memory", $$2 / 1048576 }' /proc/meminfo)"
 	@[[ ! -e '$(FIGURES)' ]] || cat '$(FIGURES)'
 
-##@ House
+##@ Maintenance
 
 .PHONY: generate
 generate: ## make the generated files again: HCL specs, builder reference, CONTROLS.md

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/hcl/v2/hcldec"
 
-	"github.com/strongroom/strongroom/internal/house/surface"
+	"github.com/strongroom/strongroom/internal/conventions/surface"
 	"github.com/strongroom/strongroom/internal/plugin"
 	"github.com/strongroom/strongroom/internal/plugin/datasource"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent"
-	"github.com/strongroom/strongroom/internal/house/surface"
+	"github.com/strongroom/strongroom/internal/conventions/surface"
 )
 
 // A package of the agent is updated on a running node: the new agent finds the identity that the old one wrote at the boot.

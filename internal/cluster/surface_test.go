@@ -3,7 +3,7 @@ package cluster
 import (
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/house/surface"
+	"github.com/strongroom/strongroom/internal/conventions/surface"
 )
 
 // Marks lie on the data partition, which outlives the images of a node.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
-	"github.com/strongroom/strongroom/internal/house/surface"
+	"github.com/strongroom/strongroom/internal/conventions/surface"
 )
 
 // A baseline lies on nodes for years, and hostcheck is newer or older than it: kinds keep their fields.

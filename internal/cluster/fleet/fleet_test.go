@@ -155,7 +155,7 @@ func TestFolderReadsWhatPeopleSave(t *testing.T) {
 }
 
 func BenchmarkGrowthOfFolder(b *testing.B) {
-	page, err := os.ReadFile("../../house/surface/testdata/data/report.json") // of a real node
+	page, err := os.ReadFile("../../conventions/surface/testdata/data/report.json") // of a real node
 	if err != nil {
 		b.Fatal(err)
 	}

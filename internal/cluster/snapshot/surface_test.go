@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/house/surface"
+	"github.com/strongroom/strongroom/internal/conventions/surface"
 )
 
 // Snapshots are restored years later: an old archive is found in its sink, decrypted and verified. Package rehearse restores the same one.

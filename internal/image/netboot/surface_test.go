@@ -3,7 +3,7 @@ package netboot
 import (
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/house/surface"
+	"github.com/strongroom/strongroom/internal/conventions/surface"
 )
 
 func TestOldManifest(t *testing.T) {

@@ -78,7 +78,7 @@ retire "aws" {
 }
 `
 
-// TestRecordData configures a node, and stores what it and its Vault have written: internal/house/surface/testdata/data/README.md.
+// TestRecordData configures a node, and stores what it and its Vault have written: internal/conventions/surface/testdata/data/README.md.
 func TestRecordData(t *testing.T) {
 	binary := os.Getenv("VAULT_BINARY")
 	if *record == "" || binary == "" {

@@ -3,7 +3,7 @@ package builder
 import (
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/house/surface"
+	"github.com/strongroom/strongroom/internal/conventions/surface"
 	"github.com/strongroom/strongroom/internal/image"
 )
 

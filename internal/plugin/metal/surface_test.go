@@ -3,7 +3,7 @@ package metal
 import (
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/house/surface"
+	"github.com/strongroom/strongroom/internal/conventions/surface"
 )
 
 func TestSurfaceOfTheArtifact(t *testing.T) {

@@ -1,4 +1,4 @@
-package house
+package conventions
 
 import (
 	"flag"
@@ -52,6 +52,6 @@ func TestHostcheckModules(t *testing.T) {
 		}
 	}
 	if wrong {
-		t.Log("when that is meant, after a look at what it costs (size, GODEBUG=inittrace=1, memory of verify and run): go test ./internal/house -run TestHostcheckModules -update")
+		t.Log("when that is meant, after a look at what it costs (size, GODEBUG=inittrace=1, memory of verify and run): go test ./internal/conventions -run TestHostcheckModules -update")
 	}
 }

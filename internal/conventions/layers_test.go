@@ -1,5 +1,6 @@
-// Package house holds the rules of the tree that no compiler knows, as tests.
-package house
+// Package conventions tests the rules of this repository that the compiler cannot check: the layers, the links in the
+// manual, the examples and the modules in hostcheck. Its subpackage surface tests the compatibility promises.
+package conventions
 
 import (
 	"encoding/json"
@@ -34,7 +35,7 @@ func layer(t *testing.T, name string) int {
 		return slices.Index(layers, "catalogue")
 	}
 	folder, _, _ := strings.Cut(rest, "/")
-	if folder == "house" {
+	if folder == "conventions" {
 		return -1
 	}
 	place := slices.Index(layers, folder)

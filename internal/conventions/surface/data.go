@@ -14,7 +14,7 @@ import (
 // Data is a file as a release wrote it: [First], or the one that its directory is named after. It never changes: what such a file holds, every later release reads.
 func Data(t testing.TB, name string) []byte {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(Root(t), "internal/house/surface/testdata/data", name))
+	text, err := os.ReadFile(filepath.Join(Root(t), "internal/conventions/surface/testdata/data", name))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +25,7 @@ func Data(t testing.TB, name string) []byte {
 func Directory(t testing.TB, name string) string {
 	t.Helper()
 	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS(filepath.Join(Root(t), "internal/house/surface/testdata/data", name))); err != nil {
+	if err := os.CopyFS(dir, os.DirFS(filepath.Join(Root(t), "internal/conventions/surface/testdata/data", name))); err != nil {
 		t.Fatal(err)
 	}
 	return dir

@@ -29,7 +29,7 @@ type Release struct {
 func Releases(t testing.TB) []Release {
 	t.Helper()
 	const suffix = ".tar.zst"
-	archives, err := filepath.Glob(filepath.Join(Root(t), "internal/house/surface/testdata/releases/*"+suffix))
+	archives, err := filepath.Glob(filepath.Join(Root(t), "internal/conventions/surface/testdata/releases/*"+suffix))
 	if err != nil || len(archives) == 0 {
 		t.Fatalf("no release is recorded: %v", err)
 	}

@@ -28,7 +28,7 @@ const Required = "required "
 // fixture what is new there; nothing takes a line away or changes it.
 func Keep(t testing.TB, kind string, now Promises) {
 	t.Helper()
-	file := filepath.Join(Root(t), "internal/house/surface/testdata", kind+".txt")
+	file := filepath.Join(Root(t), "internal/conventions/surface/testdata", kind+".txt")
 	text, err := os.ReadFile(file)
 	if err != nil && !(errors.Is(err, fs.ErrNotExist) && os.Getenv(appending) == "append") {
 		t.Fatal(err)
