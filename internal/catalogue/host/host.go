@@ -8,6 +8,7 @@ package host
 import (
 	"context"
 	"io/fs"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
 )
@@ -38,6 +39,8 @@ type Host interface {
 	// FileCapability is the extended attribute security.capability of a file in hex, or "" when it has
 	// none. It does not follow a symlink in the last element.
 	FileCapability(path string) (string, error)
+	// Metadata gives the access control list and the age of a file. It follows symlinks.
+	Metadata(path string) (Metadata, error)
 
 	// The methods below return ErrNotRunning on a tree.
 
@@ -155,8 +158,10 @@ type Process struct {
 	Dumpable       bool              `json:"dumpable"`      // PR_GET_DUMPABLE: its own account may trace and dump it; always true for processes of root
 	CoredumpFilter uint64            `json:"coredump_filter"`
 	OOMScoreAdjust int               `json:"oom_score_adjust"`
-	Arguments      []string          `json:"arguments"`   // with secrets redacted
-	Environment    []string          `json:"environment"` // names only, sorted
+	Arguments      []string          `json:"arguments"`           // with secrets redacted
+	Environment    []string          `json:"environment"`         // names only, sorted
+	Variables      map[string]string `json:"variables,omitempty"` // the values of those that are settings and not secrets
+	Started        time.Time         `json:"started,omitzero"`    // when it began to run its program
 }
 
 // Limit is one row of /proc/PID/limits.

@@ -76,10 +76,14 @@ func (l *LiveHost) surroundings(dir string, p *Process) error {
 		}
 		return nil
 	})
-	read("environ", func(b []byte) error { p.Environment = environmentNames(b, nil); return nil })
+	read("environ", func(b []byte) error {
+		p.Environment, p.Variables = environmentNames(b, nil), variableValues(splitZero(b))
+		return nil
+	})
 	if err != nil {
 		return err
 	}
+	p.Started = l.started(dir)
 	p.Namespaces = map[string]string{}
 	for _, kind := range namespaceKinds {
 		link, err := l.Lstat(dir + "/ns/" + kind)

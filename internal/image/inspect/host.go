@@ -116,6 +116,12 @@ func (t treeHost) Secrets(p string) (host.FileSecrets, error) {
 	return host.FindSecrets(r)
 }
 
+// Metadata implements host.Host. SquashFS cannot store access control lists.
+func (t treeHost) Metadata(p string) (host.Metadata, error) {
+	_, err := t.Stat(p)
+	return host.Metadata{ReadOnly: true}, err
+}
+
 // FileCapability implements host.Host.
 func (t treeHost) FileCapability(p string) (string, error) {
 	n, err := t.node(p, false)

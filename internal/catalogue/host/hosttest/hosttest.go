@@ -59,6 +59,7 @@ type Host struct {
 }
 
 type entry struct {
+	metadata   host.Metadata
 	info       host.FileInfo
 	content    []byte
 	capability string
@@ -202,6 +203,17 @@ func (h *Host) Lstat(p string) (host.FileInfo, error) {
 func (h *Host) Stat(p string) (host.FileInfo, error) {
 	e, err := h.lookup("stat", p, true)
 	return e.info, err
+}
+
+// SetMetadata gives a file that is there an access control list, a time or a read-only file system.
+func (h *Host) SetMetadata(p string, m host.Metadata) *Host {
+	return h.change(p, func(e *entry) { e.metadata = m })
+}
+
+// Metadata implements host.Host.
+func (h *Host) Metadata(p string) (host.Metadata, error) {
+	e, err := h.lookup("stat", p, true)
+	return e.metadata, err
 }
 
 // FileCapability implements host.Host.
