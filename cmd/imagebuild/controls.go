@@ -1,18 +1,11 @@
 package main
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
-	"io"
-	"strings"
-	"text/tabwriter"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/strongroom/strongroom/internal/catalogue/baseline"
-	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/reference"
 )
 
 func newControlsCommand() *cobra.Command {
@@ -45,7 +38,7 @@ canonical form. Its SHA-256 is the baseline digest in reports.`,
 			case markdown && json:
 				return &usageError{c.CommandPath(), errors.New("--markdown and --json are mutually exclusive")}
 			case markdown:
-				return writeReference(c.OutOrStdout(), b, catalogue)
+				return reference.WriteMarkdown(c.OutOrStdout(), b, catalogue)
 			case json:
 				canonical, err := b.JSON()
 				if err != nil {
@@ -54,58 +47,11 @@ canonical form. Its SHA-256 is the baseline digest in reports.`,
 				_, err = c.OutOrStdout().Write(canonical)
 				return err
 			}
-			return writeControlsTable(c.OutOrStdout(), b, catalogue.Parameters)
+			return reference.WriteTable(c.OutOrStdout(), b, catalogue.Parameters)
 		},
 	}
 	flags.register(c)
 	c.Flags().BoolVar(&markdown, "markdown", false, "write the reference, as in hardening/CONTROLS.md")
 	c.Flags().BoolVar(&json, "json", false, "write the baseline in canonical form")
 	return c
-}
-
-func writeControlsTable(w io.Writer, b *baseline.Baseline, parameters []baseline.Parameter) error {
-	digest, err := b.Digest()
-	if err != nil {
-		return err
-	}
-	must := 0
-	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(t, "CONTROL\tSEVERITY\tSTAGE\tGUIDE\tTITLE")
-	for _, c := range b.Controls {
-		if c.Severity == control.Must {
-			must++
-		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", c.ID, c.Severity, c.Stage, cmp.Or(strings.Join(c.Guide, " "), "-"), oneLine(c.Title))
-	}
-	if err := t.Flush(); err != nil {
-		return err
-	}
-	if len(parameters) > 0 {
-		fmt.Fprintln(w)
-		fmt.Fprintln(t, "PARAMETER\tVALUE\tTYPE\tVALUES\tDESCRIPTION")
-		for _, p := range parameters {
-			fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", p.Name, cmp.Or(oneLine(p.Shown(b.Profile.Parameters[p.Name])), "-"), p.Type, oneLine(p.Values()), oneLine(p.Description))
-		}
-		if err := t.Flush(); err != nil {
-			return err
-		}
-	}
-	if len(b.Waivers) > 0 {
-		fmt.Fprintln(w)
-		fmt.Fprintln(t, "WAIVED\tUNTIL\tOWNER\tREASON")
-		for _, waiver := range b.Waivers {
-			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", waiver.Control, waiver.Expires.Format(time.RFC3339), oneLine(waiver.Owner), oneLine(waiver.Reason))
-		}
-		if err := t.Flush(); err != nil {
-			return err
-		}
-	}
-	items := cover(b.Guide, b.Controls)
-	counts := map[string]int{}
-	for _, i := range items {
-		counts[i.class()]++
-	}
-	_, err = fmt.Fprintf(w, "\nguide: %d items, %d verified on the node (%d of them in part), %d by a procedure only\n%d controls, %d of them must pass for Vault to start; baseline %s\n",
-		len(items), counts[proven]+counts[provenInPart], counts[provenInPart], counts[byProcedure], len(b.Controls), must, digest)
-	return err
 }

@@ -50,22 +50,3 @@ func TestFleetRefusesADiskAsItsHTTPConfiguration(t *testing.T) {
 		refused(text, config)
 	}
 }
-
-func TestProseStaysTextInMarkdown(t *testing.T) {
-	for text, want := range map[string]string{
-		"/etc/*.d/*.conf":         `/etc/\*.d/\*.conf`,
-		"__init__ in memory_lock": `\_\_init\_\_ in memory_lock`,
-		`\\server\.ssh`:           `\\\server\\.ssh`,
-		"R&D, &copy; ~a~":         `R&D, \&copy; \~a\~`,
-		"run `ls <dir>/*` now":    "run `ls <dir>/*` now",
-		"a ` <b>":                 "a \\` &lt;b>",
-		"`` ` <b> `":              "\\`\\` ` <b> `",
-		"# of nodes":              `\# of nodes`,
-		"1. step":                 `1\. step`,
-		"[a]: b":                  `\[a]: b`,
-	} {
-		if got := prose(text); got != want {
-			t.Errorf("%q becomes %q, want %q", text, got, want)
-		}
-	}
-}

@@ -2,7 +2,9 @@
 //
 // The catalogue's text is hardening/*.yaml. baseline compiles it with a profile and parameters into a baseline (every
 // value resolved) and an overlay (the files that make it hold). check compares a host with the baseline, and report
-// writes the result for people and programs. One file of resource is one kind of desired state, with Render and Verify side
+// writes the result for people and programs. reference writes hardening/CONTROLS.md.
+//
+// One file of resource is one kind of desired state, with Render and Verify side
 // by side; control has the terms that all of them share, distribution and server what differs between Debian and RHEL,
 // Vault and OpenBao. host is the machine or image that is checked, and unitfile what systemd will make of an image's units.
 //

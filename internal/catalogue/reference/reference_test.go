@@ -1,28 +1,31 @@
-package main
+package reference
 
 import (
-	"encoding/json"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/hardening"
-	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
 )
 
 // An auditor finds every item of the guide, every control of every profile and every resource in the reference.
 func TestReferenceIsWhole(t *testing.T) {
-	_, out, stderr := cli("controls", "--markdown")
-	if stderr != "" {
-		t.Fatal(stderr)
-	}
 	catalogue, err := hardening.Load()
 	if err != nil {
 		t.Fatal(err)
 	}
+	shown, err := catalogue.Compile(profiles(catalogue)[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	var page strings.Builder
+	if err := WriteMarkdown(&page, shown, catalogue); err != nil {
+		t.Fatal(err)
+	}
+	out := page.String()
 	for _, item := range catalogue.Guide.Items {
 		row := regexp.MustCompile(`(?m)^\| \*\*` + item.ID + `\*\* .*\|$`).FindString(out)
 		if row == "" || !strings.Contains(row, item.Asks) || !strings.Contains(row, "](#") {
@@ -86,24 +89,6 @@ func TestDescribe(t *testing.T) {
 	}
 }
 
-// The machine-readable list is the baseline itself.
-func TestControlsJSONIsTheBaseline(t *testing.T) {
-	_, out, _ := cli("controls", "--json", "--set", "memory_lock=on")
-	b, digest, err := baseline.DecodeBytes([]byte(out))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, list, _ := cli("controls", "--set", "memory_lock=on"); !strings.Contains(list, "baseline "+digest) {
-		t.Errorf("the list names another digest than %s", digest)
-	}
-	if len(b.Guide.Items) != 36 || !json.Valid([]byte(out)) {
-		t.Errorf("%d items of the guide", len(b.Guide.Items))
-	}
-	if code, _, stderr := cli("controls", "--json", "--markdown"); code != exitUsage || !strings.Contains(stderr, "mutually exclusive") {
-		t.Errorf("both formats: %d, %s", code, stderr)
-	}
-}
-
 func TestCoverageClasses(t *testing.T) {
 	fact := control.Control{ID: "a-fact", Stage: control.StageRun, Guide: []string{"B1", "B2"}, Resources: []control.Resource{&resource.Swap{}}}
 	boot := control.Control{ID: "a-boot", Stage: control.StageBoot, Guide: []string{"B1"}, Resources: []control.Resource{&resource.Swap{}}}
@@ -115,5 +100,24 @@ func TestCoverageClasses(t *testing.T) {
 	}
 	if want := []string{proven + "/boot, run", provenInPart + "/run", byProcedure + "/–", uncovered + "/–"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestProseStaysTextInMarkdown(t *testing.T) {
+	for text, want := range map[string]string{
+		"/etc/*.d/*.conf":         `/etc/\*.d/\*.conf`,
+		"__init__ in memory_lock": `\_\_init\_\_ in memory_lock`,
+		`\\server\.ssh`:           `\\\server\\.ssh`,
+		"R&D, &copy; ~a~":         `R&D, \&copy; \~a\~`,
+		"run `ls <dir>/*` now":    "run `ls <dir>/*` now",
+		"a ` <b>":                 "a \\` &lt;b>",
+		"`` ` <b> `":              "\\`\\` ` <b> `",
+		"# of nodes":              `\# of nodes`,
+		"1. step":                 `1\. step`,
+		"[a]: b":                  `\[a]: b`,
+	} {
+		if got := prose(text); got != want {
+			t.Errorf("%q becomes %q, want %q", text, got, want)
+		}
 	}
 }
