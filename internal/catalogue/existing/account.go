@@ -7,16 +7,13 @@ import (
 	"path"
 	"slices"
 	"strings"
-
-	"github.com/strongroom/strongroom/internal/catalogue/control"
 )
 
 // ServerFound is the control whose observations name the servers.
 const ServerFound = "server-found"
 
 var serverFound = check{
-	id: ServerFound, title: "This host runs one Vault or OpenBao server", severity: control.Must, guide: []string{"B6"},
-	rationale: "Most recommendations can only be checked on a running server. A second server is another workload.",
+	id: ServerFound,
 	verify: func(r *run) {
 		const source, want = "/proc, systemd", "one Vault or OpenBao server"
 		if len(r.servers) == 0 {
@@ -54,8 +51,7 @@ const (
 const auditReader = "hostcheck-audit.service"
 
 var unprivileged = check{
-	id: "server-unprivileged", title: "The server runs as a dedicated unprivileged account", severity: control.Must, guide: []string{"B1"},
-	rationale: "An attacker who controls the server's process has the rights of its account.",
+	id: "server-unprivileged",
 	verify: func(r *run) {
 		processes, err := r.Processes()
 		if err != nil {

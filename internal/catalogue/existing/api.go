@@ -15,8 +15,7 @@ import (
 const needsToken = "needs a token in the variable VAULT_TOKEN: sudo --preserve-env=VAULT_TOKEN hostcheck verify"
 
 var rootTokens = check{
-	id: "root-tokens-none", title: "No root token exists", severity: control.Must, guide: []string{"B8"},
-	rationale: "A root token has all rights and does not expire. It is meant for the initial setup and for emergencies.",
+	id: "root-tokens-none",
 	verify: func(r *run) {
 		r.api(new(resource.RootTokens), "# the one in use: "+r.client()+" token revoke -self",
 			fmt.Sprintf("# others: %s list auth/token/accessors, %[1]s token lookup -accessor ACCESSOR, %[1]s token revoke -accessor ACCESSOR", r.client()))
@@ -24,8 +23,7 @@ var rootTokens = check{
 }
 
 var auditDevices = check{
-	id: "audit-devices-enabled", title: "Two audit devices record every request", severity: control.Must, guide: []string{"B10"},
-	rationale: "Without audit devices, access to secrets cannot be traced. With a single one, the server stops responding when that device fails.",
+	id: "audit-devices-enabled",
 	verify: func(r *run) {
 		if devices, err := r.AuditDevices(r.ctx); err == nil {
 			var names []string
@@ -72,8 +70,7 @@ func (r *run) auditFix() []string {
 }
 
 var lockout = check{
-	id: "user-lockout-on", title: "User lockout is enabled", severity: control.Must, guide: []string{"B9"},
-	rationale: "It limits password guessing, and is on by default.",
+	id: "user-lockout-on",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			off := ""

@@ -5,28 +5,27 @@ import (
 	"errors"
 	"io/fs"
 	"regexp"
+	"slices"
 	"strings"
 
+	catalogue "github.com/strongroom/strongroom/hardening/existing"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
+	"github.com/strongroom/strongroom/internal/catalogue/resource"
 )
 
 // Layout of the profile of a host that Strongroom did not make.
 const Layout = "existing"
 
-// check is one effect that the guide wants.
+// check verifies one effect that the guide wants. Its title, reason and severity are in hardening/existing.
 type check struct {
-	id        string
-	title     string
-	severity  control.Severity
-	guide     []string
-	rationale string
-	verify    func(*run)
+	id     string
+	verify func(*run)
 }
 
-// checks in the order of the guide.
+// checks has the code for each entry of the catalogue that is not a procedure.
 var checks = []check{
 	serverFound,
 	unprivileged, filesProtected,
@@ -41,18 +40,18 @@ var checks = []check{
 // Baseline returns the baseline for hosts that Strongroom did not make.
 func Baseline(guide control.Guide) *baseline.Baseline {
 	b := &baseline.Baseline{Guide: guide, Profile: control.Profile{Layout: Layout, Parameters: map[string]string{}}}
-	for i := range checks {
-		c := &checks[i]
-		b.Controls = append(b.Controls, control.Control{
-			ID: c.id, Family: Layout, Title: c.title, Severity: c.severity, Stage: control.StageBoot, Guide: c.guide, Rationale: c.rationale,
-			Resources: []control.Resource{&Effect{Name: c.id, check: c}},
-		})
-	}
-	for _, p := range procedures {
-		b.Controls = append(b.Controls, control.Control{
-			ID: p.Name, Family: Layout, Title: p.title, Severity: control.Should, Stage: control.StageImage, Guide: p.guide,
-			Rationale: "This cannot be verified on a host.", Resources: []control.Resource{&p.Procedure},
-		})
+	for _, entry := range catalogue.Checks() {
+		c := control.Control{
+			ID: entry.ID, Family: Layout, Title: entry.Title, Severity: control.Severity(entry.Severity),
+			Stage: control.StageBoot, Guide: entry.Guide, Rationale: entry.Rationale,
+		}
+		if i := slices.IndexFunc(checks, func(c check) bool { return c.id == entry.ID }); i >= 0 {
+			c.Resources = []control.Resource{&Effect{Name: entry.ID, check: &checks[i]}}
+		} else {
+			c.Stage = control.StageImage
+			c.Resources = []control.Resource{&resource.Procedure{Name: entry.ID, Reason: entry.Procedure}}
+		}
+		b.Controls = append(b.Controls, c)
 	}
 	return b
 }

@@ -6,13 +6,11 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/vault/config"
 )
 
 var peersVerified = check{
-	id: "tls-outgoing", title: "Connections to the storage and the seal use TLS with verification", severity: control.Must, guide: []string{"B3", "B15"},
-	rationale: "An attacker on the network could otherwise read the credentials of these connections, or change the data.",
+	id: "tls-outgoing",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			found := unverified(s.Config.Settings)

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/unitfile"
 )
@@ -17,8 +16,7 @@ import (
 const page = 4096
 
 var noCoreDumps = check{
-	id: "core-dumps-off", title: "Core dumps of the server are disabled", severity: control.Must, guide: []string{"B5"},
-	rationale: "A core dump contains the server's keys in plaintext. If core_pattern is a pipe, the kernel ignores the limit of the process.",
+	id: "core-dumps-off",
 	verify: func(r *run) {
 		const source, want = "/proc/sys/kernel/core_pattern", "no core dump"
 		b, err := r.ReadFile(source)
@@ -96,8 +94,7 @@ func limitText(v uint64) string {
 }
 
 var noCrashKernel = check{
-	id: "kernel-crash-dumps-off", title: "Kernel crash dumps are disabled", severity: control.Should, guide: []string{"B5"},
-	rationale: "kdump saves the memory of all processes after a kernel panic.",
+	id: "kernel-crash-dumps-off",
 	verify: func(r *run) {
 		const source, want = "/sys/kernel/kexec_crash_loaded", "no crash kernel"
 		b, err := r.ReadFile(source)

@@ -9,14 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
 var filesProtected = check{
-	id: "server-files-protected", title: "The server's account cannot write to its binary or its configuration", severity: control.Must, guide: []string{"B2"},
-	rationale: "An attacker who controls the server could otherwise replace them and stay. The vendors' packages make the server's account the owner of " +
-		"the configuration.",
+	id: "server-files-protected",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			if s.PID == 0 {
@@ -35,8 +32,7 @@ var filesProtected = check{
 }
 
 var pluginsProtected = check{
-	id: "plugins-protected", title: "The server's account cannot install plugins", severity: control.Must, guide: []string{"B18"},
-	rationale: "A plugin runs with all rights of the server.",
+	id: "plugins-protected",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			dir := s.Setting("plugin_directory")
@@ -153,8 +149,7 @@ func (r *run) needsToWrite(s *Server, dir string) bool {
 }
 
 var filesClosed = check{
-	id: "secret-files-closed", title: "Other accounts cannot read the server's private keys and environment files", severity: control.Must, guide: []string{"B20"},
-	rationale: "With the private key, another process can impersonate the server. Environment files often contain the credentials of the seal.",
+	id: "secret-files-closed",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			files := s.keyFiles()

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
 )
 
@@ -20,16 +19,13 @@ var strangers = map[bool]netip.Addr{true: netip.MustParseAddr("198.51.100.7"), f
 const unused = 49151
 
 var inboundDenied = check{
-	id: "firewall-inbound", title: "Inbound connections are denied by default", severity: control.Must, guide: []string{"B7"},
-	rationale: "A service that is started by mistake stays unreachable. The loaded rules are evaluated, whichever program wrote them: nft, iptables, ufw " +
-		"or firewalld.",
+	id:     "firewall-inbound",
 	verify: func(r *run) { r.firewall("input", r.inboundFix) },
 }
 
 var outboundDenied = check{
-	id: "firewall-outbound", title: "Outbound connections are denied by default", severity: control.Should, guide: []string{"B7"},
-	rationale: "This limits where a compromised server can send secrets.",
-	verify:    func(r *run) { r.firewall("output", r.outboundFix) },
+	id:     "firewall-outbound",
+	verify: func(r *run) { r.firewall("output", r.outboundFix) },
 }
 
 // firewall follows the first packet of a connection between this host and a stranger, to an unused port.

@@ -6,8 +6,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/strongroom/strongroom/internal/catalogue/control"
 )
 
 // secretCommand is a line of a history with a command that can have a secret in it. fish and zsh write a prefix.
@@ -17,8 +15,7 @@ var secretCommand = regexp.MustCompile(`(?m)^\s*(?:- cmd: |: \d+:\d+;)?\s*(?:sud
 const secretLine = `(vault|bao)\s+(login|operator|write|kv|token|unwrap|unseal)\b|(VAULT|BAO)_TOKEN=`
 
 var historiesClean = check{
-	id: "shell-history-clean", title: "Shell histories contain no commands with secrets of the server", severity: control.Must, guide: []string{"B12", "B21"},
-	rationale: "Anyone who can read the file or its backup has the tokens and secrets that were typed.",
+	id: "shell-history-clean",
 	verify: func(r *run) {
 		const want = "no vault login, write, kv, operator or token"
 		if _, err := r.ReadFile("/etc/passwd"); err != nil {
@@ -58,8 +55,7 @@ func (r *run) homes() []string {
 }
 
 var argumentsClean = check{
-	id: "arguments-secretless", title: "No token or unseal key is on a command line", severity: control.Must, guide: []string{"B21"},
-	rationale: "Every account can read the command lines of all processes.",
+	id: "arguments-secretless",
 	verify: func(r *run) {
 		processes, err := r.Processes()
 		if err != nil {

@@ -5,8 +5,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-
-	"github.com/strongroom/strongroom/internal/catalogue/control"
 )
 
 const sshdConfig = "/etc/ssh/sshd_config"
@@ -26,8 +24,7 @@ func (r *run) sshRuns() (bool, error) {
 }
 
 var noRemoteLogin = check{
-	id: "remote-login-absent", title: "The host has no SSH server", severity: control.Should, guide: []string{"E1"},
-	rationale: "The guide recommends to operate the server through its API only. While SSH is available, its settings are checked too.",
+	id: "remote-login-absent",
 	verify: func(r *run) {
 		runs, err := r.sshRuns()
 		if err != nil {
@@ -49,8 +46,7 @@ var sshSettings = []struct{ name, fallback, want string }{
 }
 
 var loginsHardened = check{
-	id: "ssh-hardened", title: "SSH accepts only public keys, and not for root", severity: control.Must, guide: []string{"E1"},
-	rationale: "Passwords can be guessed, and a login as root cannot be attributed to a person.",
+	id: "ssh-hardened",
 	verify: func(r *run) {
 		runs, err := r.sshRuns()
 		if err != nil {

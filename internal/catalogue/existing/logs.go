@@ -8,13 +8,11 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
 var logsManaged = check{
-	id: "logs-managed", title: "Logs are rotated and sent to another system", severity: control.Should, guide: []string{"B11"},
-	rationale: "A full disk stops the server, and an attacker can change logs that are only on this host.",
+	id: "logs-managed",
 	verify: func(r *run) {
 		r.running(func(s *Server) {
 			for _, log := range r.openLogs(s) {

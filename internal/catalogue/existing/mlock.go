@@ -3,13 +3,10 @@ package existing
 import (
 	"cmp"
 	"strings"
-
-	"github.com/strongroom/strongroom/internal/catalogue/control"
 )
 
 var lockingDecided = check{
-	id: "memory-locking-decided", title: "disable_mlock is set deliberately, and memory locking works if it is on", severity: control.Should, guide: []string{"E6", "E7"},
-	rationale: "For integrated storage the guide recommends disable_mlock = true and no swap, for other storage locked memory.",
+	id: "memory-locking-decided",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			if s.Product.ID == "openbao" {

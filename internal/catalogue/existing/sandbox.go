@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
@@ -25,8 +24,7 @@ var sandbox = []struct {
 const sandboxID = "server-sandboxed"
 
 var sandboxed = check{
-	id: sandboxID, title: "The systemd unit sandboxes the server", severity: control.Should, guide: []string{"E2"},
-	rationale: "This limits what a compromised server can do: write to system directories, read home directories, use devices, gain privileges.",
+	id: sandboxID,
 	verify: func(r *run) {
 		for _, s := range r.servers {
 			if s.Container != "" { // the runtime gives it file systems and devices of its own
@@ -99,8 +97,7 @@ func (r *run) sandboxFix(s *Server, unit host.Unit) []string {
 }
 
 var confined = check{
-	id: "server-confined", title: "AppArmor or SELinux confines the server", severity: control.Should, guide: []string{"E4"},
-	rationale: "Mandatory access control applies whatever the permissions of a file are, and to root too.",
+	id: "server-confined",
 	verify: func(r *run) {
 		r.running(func(s *Server) {
 			const enforcing = "/sys/fs/selinux/enforce"
@@ -132,8 +129,7 @@ var confined = check{
 var unconfinedDomains = []string{"", "unconfined_t", "unconfined_service_t", "initrc_t", "init_t", "spc_t", "kernel_t"}
 
 var limited = check{
-	id: "server-files-limit", title: "The limit of open files is high enough, but not unlimited", severity: control.Should, guide: []string{"E5"},
-	rationale: "Each connection needs a file descriptor: with a limit of 1024, a busy server rejects clients.",
+	id: "server-files-limit",
 	verify: func(r *run) {
 		r.running(func(s *Server) {
 			source, want := fmt.Sprintf("/proc/%d/limits open files", s.PID), "65536 or more, but a number"

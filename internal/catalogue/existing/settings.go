@@ -11,8 +11,7 @@ import (
 )
 
 var noPlainSecrets = check{
-	id: "config-secretless", title: "The configuration contains no plaintext secrets", severity: control.Must, guide: []string{"B16"},
-	rationale: "Anyone who can read the file, its backup or a bug report has the credentials of the seal or the storage.",
+	id: "config-secretless",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			r.resource(&resource.VaultConfig{Path: s.Paths[0], Also: s.Paths[1:], Name: "secretless", Secrets: secretNames}, control.StageBoot,
@@ -35,9 +34,7 @@ var overrides = map[string]string{
 }
 
 var oneConfiguration = check{
-	id: "config-deterministic", title: "Each setting is configured in one place", severity: control.Must, guide: []string{"B19"},
-	rationale: "The server merges the files of a directory in an undefined order, so that a restart can change which value applies. Environment variables " +
-		"override settings that the file still shows.",
+	id: "config-deterministic",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			files := s.configFiles()
@@ -61,8 +58,7 @@ var oneConfiguration = check{
 }
 
 var shortLeases = check{
-	id: "leases-short", title: "Default and maximum lease TTLs are at most 768h", severity: control.Should, guide: []string{"B23"},
-	rationale: "A leaked token can be used until it expires. Roles and mounts should set much shorter TTLs than the server's default of 768h.",
+	id: "leases-short",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			for _, name := range []string{"default_lease_ttl", "max_lease_ttl"} {
@@ -75,9 +71,7 @@ var shortLeases = check{
 }
 
 var strictTemplates = check{
-	id: "policy-templates-strict", title: "Slashes are denied in templated policy paths", severity: control.Should, guide: []string{"E12"},
-	rationale: "Otherwise an identity with a slash in its name can match another path than its own. Releases without the fix of CVE-2026-5006 ignore the " +
-		"setting.",
+	id: "policy-templates-strict",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			const name = "deny_slash_in_templated_paths"

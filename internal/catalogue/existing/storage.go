@@ -3,13 +3,11 @@ package existing
 import (
 	"errors"
 
-	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
 var storageClosed = check{
-	id: "storage-closed", title: "Other accounts cannot read the storage directory", severity: control.Must, guide: []string{"B15"},
-	rationale: "The data are encrypted, but their structure and size are not.",
+	id: "storage-closed",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			source := s.String() + " storage"
@@ -28,8 +26,7 @@ var storageClosed = check{
 }
 
 var ownPartition = check{
-	id: "storage-own-partition", title: "The storage directory is on its own partition", severity: control.Should, guide: []string{"E8"},
-	rationale: "Logs that fill the disk then do not stop the server, and its data cannot fill the system's partition.",
+	id: "storage-own-partition",
 	verify: func(r *run) {
 		mounts, err := r.Mounts()
 		if err != nil {

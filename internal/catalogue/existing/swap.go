@@ -7,14 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
 var notSwapped = check{
-	id: "memory-not-swapped", title: "The server's memory cannot be swapped to a readable disk", severity: control.Must, guide: []string{"B4"},
-	rationale: "Swapped pages can be read from the disk even after the server is sealed. No swap, locked memory, MemorySwapMax=0, encrypted swap and zram " +
-		"all prevent this.",
+	id: "memory-not-swapped",
 	verify: func(r *run) {
 		const source, want = "/proc/swaps", "no swap, or memory that cannot be swapped to a readable disk"
 		swaps, err := r.Swaps()

@@ -6,13 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
 var singleTenant = check{
-	id: "single-tenant", title: "The server is the only workload of this host", severity: control.Must, guide: []string{"B6"},
-	rationale: "Every other program adds to the attack surface. Services of the system, and agents for monitoring and logs, are accepted.",
+	id: "single-tenant",
 	verify: func(r *run) {
 		processes, err := r.Processes()
 		if err != nil {

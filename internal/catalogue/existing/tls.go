@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/serverconfig"
 	"github.com/strongroom/strongroom/internal/vault/config"
@@ -42,8 +41,7 @@ func (r *run) listeners(f func(s *Server, address string, seen host.TLSListener)
 }
 
 var encrypted = check{
-	id: "tls-only", title: "All listeners require TLS", severity: control.Must, guide: []string{"B3"},
-	rationale: "Without TLS, tokens can be read on the network. This also applies between a load balancer and the server.",
+	id: "tls-only",
 	verify: func(r *run) {
 		r.listeners(func(s *Server, address string, seen host.TLSListener) {
 			got := "refused"
@@ -66,8 +64,7 @@ var encrypted = check{
 }
 
 var certificateUsable = check{
-	id: "tls-certificate-usable", title: "The server's certificate is valid and names a host", severity: control.Must, guide: []string{"B3"},
-	rationale: "With an expired certificate, or one without names as in the vendors' packages, clients can only connect if they skip verification.",
+	id: "tls-certificate-usable",
 	verify: func(r *run) {
 		r.listeners(func(s *Server, address string, seen host.TLSListener) {
 			c := seen.Certificate
@@ -99,8 +96,7 @@ func (s *Server) renew() []string {
 }
 
 var hsts = check{
-	id: "tls-hsts", title: "The web interface sends Strict-Transport-Security", severity: control.Should, guide: []string{"B3"},
-	rationale: "Browsers then never try an unencrypted connection first.",
+	id: "tls-hsts",
 	verify: func(r *run) {
 		r.listeners(func(s *Server, address string, seen host.TLSListener) {
 			if !isTrue(s.Setting("ui")) {
@@ -122,8 +118,7 @@ var hsts = check{
 }
 
 var strongTLS = check{
-	id: "tls-strong", title: "Old TLS versions and weak cipher suites are disabled", severity: control.Must, guide: []string{"B17"},
-	rationale: "TLS 1.0 and 1.1 are broken. Without forward secrecy, recorded connections can be decrypted later with the server's key.",
+	id: "tls-strong",
 	verify: func(r *run) {
 		r.listeners(func(s *Server, address string, seen host.TLSListener) {
 			accepted, newest := []string{}, ""

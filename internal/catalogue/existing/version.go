@@ -11,8 +11,7 @@ import (
 )
 
 var supported = check{
-	id: "server-supported", title: "The server's release line still receives fixes", severity: control.Must, guide: []string{"B13"},
-	rationale: "Vulnerabilities that are found after the end of a release line are not fixed in it.",
+	id: "server-supported",
 	verify: func(r *run) {
 		r.running(func(s *Server) {
 			source, want := s.String()+", version", "a release line with fixes"
@@ -54,32 +53,8 @@ func (r *run) version(s *Server) (version, today string, err error) {
 	return "", "", fmt.Errorf("the server does not tell it: compare %s version with the vendor's releases", s.Binary)
 }
 
-var restarted = check{
-	id: "updates-active", title: "Installed updates are active", severity: control.Should, guide: []string{"B13"},
-	rationale: "A process keeps running the old code, with its vulnerabilities, until it is restarted.",
-	verify: func(r *run) {
-		r.running(func(s *Server) {
-			exe, err := r.Executable(s.PID)
-			source := fmt.Sprintf("/proc/%d/exe", s.PID)
-			if err != nil {
-				r.unknown(source, "the program on disk", err)
-				return
-			}
-			r.hold(!exe.Deleted, source, "the program on disk", map[bool]string{true: "a program that was replaced", false: exe.Path}[exe.Deleted], s.restart())
-		})
-		for _, file := range []string{"/run/reboot-required", "/run/needs_restarting"} {
-			if _, err := r.Stat(file); err == nil {
-				r.fail(file, "absent", "the kernel or a library was updated", "# reboot, while the server is a standby node")
-				return
-			}
-		}
-		r.pass("/run/reboot-required", "absent", "absent")
-	},
-}
-
 var clockSynchronised = check{
-	id: "clock-synchronised", title: "The system clock is synchronised", severity: control.Must, guide: []string{"B14"},
-	rationale: "Tokens, leases and certificates expire by the clock, and the clocks of a cluster must agree.",
+	id: "clock-synchronised",
 	verify: func(r *run) {
 		r.resource(&resource.Clock{MaxErrorMS: "1000"}, control.StageBoot, r.synchronise()...)
 	},

@@ -1,0 +1,347 @@
+# The checks that `hostcheck verify` runs on a host that Strongroom did not bake, in the order of the guide. Their code
+# is in internal/catalogue/existing. `same_as` names the control of baked hosts that means the same; a waiver or an alert
+# for either id covers both.
+checks:
+  - id: server-found
+    title: This host runs one Vault or OpenBao server
+    severity: must
+    guide: [B6]
+    rationale: >-
+      Most recommendations can only be checked on a running server. A second server is another workload.
+
+  - id: server-unprivileged
+    title: The server runs as a dedicated unprivileged account
+    severity: must
+    guide: [B1]
+    same_as: vault-service-account
+    rationale: >-
+      An attacker who controls the server's process has the rights of its account.
+
+  - id: server-files-protected
+    title: The server's account cannot write to its binary or its configuration
+    severity: must
+    guide: [B2]
+    same_as: vault-config-immutable
+    rationale: >-
+      An attacker who controls the server could otherwise replace them and stay. The vendors' packages make the
+      server's account the owner of the configuration.
+
+  - id: tls-only
+    title: All listeners require TLS
+    severity: must
+    guide: [B3]
+    same_as: tls-plaintext-refused
+    rationale: >-
+      Without TLS, tokens can be read on the network. This also applies between a load balancer and the server.
+
+  - id: tls-certificate-usable
+    title: The server's certificate is valid and names a host
+    severity: must
+    guide: [B3]
+    same_as: tls-certificate-valid
+    rationale: >-
+      With an expired certificate, or one without names as in the vendors' packages, clients can only connect if they
+      skip verification.
+
+  - id: tls-outgoing
+    title: Connections to the storage and the seal use TLS with verification
+    severity: must
+    guide: [B3, B15]
+    same_as: vault-seal-authenticated
+    rationale: >-
+      An attacker on the network could otherwise read the credentials of these connections, or change the data.
+
+  - id: tls-hsts
+    title: The web interface sends Strict-Transport-Security
+    severity: should
+    guide: [B3]
+    same_as: tls-headers-strict
+    rationale: >-
+      Browsers then never try an unencrypted connection first.
+
+  - id: memory-not-swapped
+    title: The server's memory cannot be swapped to a readable disk
+    severity: must
+    guide: [B4]
+    same_as: memory-swap-off
+    rationale: >-
+      Swapped pages can be read from the disk even after the server is sealed. No swap, locked memory,
+      MemorySwapMax=0, encrypted swap and zram all prevent this.
+
+  - id: core-dumps-off
+    title: Core dumps of the server are disabled
+    severity: must
+    guide: [B5]
+    same_as: memory-core-dumps-off
+    rationale: >-
+      A core dump contains the server's keys in plaintext. If core_pattern is a pipe, the kernel ignores the limit of
+      the process.
+
+  - id: kernel-crash-dumps-off
+    title: Kernel crash dumps are disabled
+    severity: should
+    guide: [B5]
+    same_as: memory-crash-kernel-absent
+    rationale: >-
+      kdump saves the memory of all processes after a kernel panic.
+
+  - id: single-tenant
+    title: The server is the only workload of this host
+    severity: must
+    guide: [B6]
+    same_as: tenancy-units-known
+    rationale: >-
+      Every other program adds to the attack surface. Services of the system, and agents for monitoring and logs, are
+      accepted.
+
+  - id: firewall-inbound
+    title: Inbound connections are denied by default
+    severity: must
+    guide: [B7]
+    same_as: network-default-deny
+    rationale: >-
+      A service that is started by mistake stays unreachable. The loaded rules are evaluated, whichever program wrote
+      them: nft, iptables, ufw or firewalld.
+
+  - id: firewall-outbound
+    title: Outbound connections are denied by default
+    severity: should
+    guide: [B7]
+    rationale: >-
+      This limits where a compromised server can send secrets.
+
+  - id: root-tokens-none
+    title: No root token exists
+    severity: must
+    guide: [B8]
+    same_as: api-root-tokens-none
+    rationale: >-
+      A root token has all rights and does not expire. It is meant for the initial setup and for emergencies.
+
+  - id: user-lockout-on
+    title: User lockout is enabled
+    severity: must
+    guide: [B9]
+    same_as: api-user-lockout-effective
+    rationale: >-
+      It limits password guessing, and is on by default.
+
+  - id: audit-devices-enabled
+    title: Two audit devices record every request
+    severity: must
+    guide: [B10]
+    same_as: api-audit-devices-two
+    rationale: >-
+      Without audit devices, access to secrets cannot be traced. With a single one, the server stops responding when
+      that device fails.
+
+  - id: logs-managed
+    title: Logs are rotated and sent to another system
+    severity: should
+    guide: [B11]
+    same_as: logs-shipped
+    rationale: >-
+      A full disk stops the server, and an attacker can change logs that are only on this host.
+
+  - id: shell-history-clean
+    title: Shell histories contain no commands with secrets of the server
+    severity: must
+    guide: [B12, B21]
+    same_as: shell-history-absent
+    rationale: >-
+      Anyone who can read the file or its backup has the tokens and secrets that were typed.
+
+  - id: server-supported
+    title: The server's release line still receives fixes
+    severity: must
+    guide: [B13]
+    rationale: >-
+      Vulnerabilities that are found after the end of a release line are not fixed in it.
+
+  - id: updates-active
+    title: Installed updates are active
+    severity: should
+    guide: [B13]
+    rationale: >-
+      A process keeps running the old code, with its vulnerabilities, until it is restarted.
+
+  - id: clock-synchronised
+    title: The system clock is synchronised
+    severity: must
+    guide: [B14]
+    rationale: >-
+      Tokens, leases and certificates expire by the clock, and the clocks of a cluster must agree.
+
+  - id: storage-closed
+    title: Other accounts cannot read the storage directory
+    severity: must
+    guide: [B15]
+    rationale: >-
+      The data are encrypted, but their structure and size are not.
+
+  - id: config-secretless
+    title: The configuration contains no plaintext secrets
+    severity: must
+    guide: [B16]
+    same_as: vault-config-secretless
+    rationale: >-
+      Anyone who can read the file, its backup or a bug report has the credentials of the seal or the storage.
+
+  - id: tls-strong
+    title: Old TLS versions and weak cipher suites are disabled
+    severity: must
+    guide: [B17]
+    same_as: tls-versions-new
+    rationale: >-
+      TLS 1.0 and 1.1 are broken. Without forward secrecy, recorded connections can be decrypted later with the
+      server's key.
+
+  - id: plugins-protected
+    title: The server's account cannot install plugins
+    severity: must
+    guide: [B18]
+    same_as: plugin-directory-protected
+    rationale: >-
+      A plugin runs with all rights of the server.
+
+  - id: config-deterministic
+    title: Each setting is configured in one place
+    severity: must
+    guide: [B19]
+    same_as: vault-config-single
+    rationale: >-
+      The server merges the files of a directory in an undefined order, so that a restart can change which value
+      applies. Environment variables override settings that the file still shows.
+
+  - id: secret-files-closed
+    title: Other accounts cannot read the server's private keys and environment files
+    severity: must
+    guide: [B20]
+    rationale: >-
+      With the private key, another process can impersonate the server. Environment files often contain the
+      credentials of the seal.
+
+  - id: arguments-secretless
+    title: No token or unseal key is on a command line
+    severity: must
+    guide: [B21]
+    same_as: process-secrets-absent
+    rationale: >-
+      Every account can read the command lines of all processes.
+
+  - id: leases-short
+    title: Default and maximum lease TTLs are at most 768h
+    severity: should
+    guide: [B23]
+    same_as: vault-leases-bounded
+    rationale: >-
+      A leaked token can be used until it expires. Roles and mounts should set much shorter TTLs than the server's
+      default of 768h.
+
+  - id: remote-login-absent
+    title: The host has no SSH server
+    severity: should
+    guide: [E1]
+    same_as: ssh-absent
+    rationale: >-
+      The guide recommends to operate the server through its API only. While SSH is available, its settings are
+      checked too.
+
+  - id: ssh-hardened
+    title: SSH accepts only public keys, and not for root
+    severity: must
+    guide: [E1]
+    rationale: >-
+      Passwords can be guessed, and a login as root cannot be attributed to a person.
+
+  - id: server-sandboxed
+    title: The systemd unit sandboxes the server
+    severity: should
+    guide: [E2]
+    same_as: vault-privileges-confined
+    rationale: >-
+      This limits what a compromised server can do: write to system directories, read home directories, use devices,
+      gain privileges.
+
+  - id: server-confined
+    title: AppArmor or SELinux confines the server
+    severity: should
+    guide: [E4]
+    same_as: vault-apparmor-confined
+    rationale: >-
+      Mandatory access control applies whatever the permissions of a file are, and to root too.
+
+  - id: server-files-limit
+    title: The limit of open files is high enough, but not unlimited
+    severity: should
+    guide: [E5]
+    rationale: >-
+      Each connection needs a file descriptor: with a limit of 1024, a busy server rejects clients.
+
+  - id: memory-locking-decided
+    title: disable_mlock is set deliberately, and memory locking works if it is on
+    severity: should
+    guide: [E6, E7]
+    same_as: memory-lock-decided
+    rationale: >-
+      For integrated storage the guide recommends disable_mlock = true and no swap, for other storage locked memory.
+
+  - id: storage-own-partition
+    title: The storage directory is on its own partition
+    severity: should
+    guide: [E8]
+    same_as: data-partitions-own
+    rationale: >-
+      Logs that fill the disk then do not stop the server, and its data cannot fill the system's partition.
+
+  - id: policy-templates-strict
+    title: Slashes are denied in templated policy paths
+    severity: should
+    guide: [E12]
+    same_as: vault-templates-strict
+    rationale: >-
+      Otherwise an identity with a slash in its name can match another path than its own. Releases without the fix of
+      CVE-2026-5006 ignore the setting.
+
+  # These recommendations concern people and other machines, so a host cannot show whether they are followed.
+  - id: users-offboarded
+    title: Off-boarded users lose their access
+    severity: should
+    guide: [B22]
+    rationale: This cannot be verified on a host.
+    procedure: >-
+      when somebody leaves: remove the group memberships, revoke the leases, delete the entity; the evidence is in the
+      audit log
+
+  - id: policies-minimal
+    title: Policies follow the principle of least privilege
+    severity: should
+    guide: [B24]
+    rationale: This cannot be verified on a host.
+    procedure: >-
+      review the policies: few wildcards, and no more than each client needs
+
+  - id: upgrades-immutable
+    title: Nodes are replaced instead of changed
+    severity: should
+    guide: [E3]
+    rationale: This cannot be verified on a host.
+    procedure: >-
+      replace a node by a new machine instead of changing it; imagebuild bakes images for that
+
+  - id: administration-namespaced
+    title: Daily administration uses a namespace below the root namespace
+    severity: should
+    guide: [E9]
+    rationale: This cannot be verified on a host.
+    procedure: >-
+      with Vault Enterprise, or OpenBao 2.3 and later, work in a namespace below the root one
+
+  - id: proxies-considered
+    title: Reverse and outbound proxies are used where they are needed
+    severity: should
+    guide: [E10, E11]
+    rationale: This cannot be verified on a host.
+    procedure: >-
+      a server that cannot be upgraded belongs behind an authenticating proxy, and outbound traffic through one that
+      restricts and logs it
