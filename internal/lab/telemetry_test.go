@@ -15,10 +15,11 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/lab/vm/vmtest"
 )
 
 // fakeNode is a node whose agent sends the given responses in order, and then repeats the last one. It calls requested with the number of each request.
-func fakeNode(t *testing.T, requested func(n int), answers ...string) (*vm.Fake, *Node) {
+func fakeNode(t *testing.T, requested func(n int), answers ...string) (*vmtest.Machine, *Node) {
 	t.Helper()
 	authority := newAuthority(t)
 	given := credentials(t, authority)
@@ -44,11 +45,7 @@ func fakeNode(t *testing.T, requested func(n int), answers ...string) (*vm.Fake,
 	server.TLS = &tls.Config{Certificates: []tls.Certificate{pair}}
 	server.StartTLS()
 	t.Cleanup(server.Close)
-	fake, err := vm.NewFake(t.TempDir(), map[int]string{PortTelemetry: server.Listener.Addr().String()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { fake.Close() })
+	fake := vmtest.New(t, map[int]string{PortTelemetry: server.Listener.Addr().String()})
 	fmt.Fprintln(fake.Console, "last words")
 	return fake, &Node{fake.Machine, Services{}.withDefaults(), authority.ClientTLS()}
 }

@@ -24,8 +24,8 @@ import (
 	bake "github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/plain"
 	"github.com/strongroom/strongroom/internal/lab/slots"
+	"github.com/strongroom/strongroom/internal/lab/stockdebian"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
 )
@@ -51,8 +51,8 @@ func exposeProxy(t *testing.T, segment *network.Network) string {
 	return fmt.Sprintf("http://%s:%d", network.Host, proxyPort)
 }
 
-// plainMachine boots a fresh machine with SSH, which ends with the test.
-func plainMachine(t *testing.T, suite, prepare string) (m *plain.Machine, image *plain.Image, proxy string) {
+// stockMachine boots a fresh machine with SSH, which ends with the test.
+func stockMachine(t *testing.T, suite, prepare string) (m *stockdebian.Machine, image *stockdebian.Image, proxy string) {
 	t.Helper()
 	release, err := slots.Acquire(t.Context(), 1)
 	if err != nil {
@@ -64,7 +64,7 @@ func plainMachine(t *testing.T, suite, prepare string) (m *plain.Machine, image 
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	image, err = plain.Bake(t.Context(), suite, dir, cache, slog.Default())
+	image, err = stockdebian.Bake(t.Context(), suite, dir, cache, slog.Default())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func plainMachine(t *testing.T, suite, prepare string) (m *plain.Machine, image 
 	}
 	t.Cleanup(func() { segment.Close() })
 	proxy = exposeProxy(t, segment)
-	if m, err = plain.Start(t.Context(), plain.Config{Image: image, Network: segment, Dir: dir, Prepare: quickInitrd + prepare, Log: slog.Default()}); err != nil {
+	if m, err = stockdebian.Start(t.Context(), stockdebian.Config{Image: image, Network: segment, Dir: dir, Prepare: quickInitrd + prepare, Log: slog.Default()}); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
@@ -88,7 +88,7 @@ func plainMachine(t *testing.T, suite, prepare string) (m *plain.Machine, image 
 }
 
 // harden runs Packer's null builder with the provisioner.
-func hardenMachine(t *testing.T, w plugintest.Workbench, m *plain.Machine, image *plain.Image, proxy, attributes string) (dir, out string, code int) {
+func hardenMachine(t *testing.T, w plugintest.Workbench, m *stockdebian.Machine, image *stockdebian.Image, proxy, attributes string) (dir, out string, code int) {
 	t.Helper()
 	host, port, err := net.SplitHostPort(m.Address())
 	if err != nil {
@@ -117,7 +117,7 @@ build {
     %s
   }
 }
-`, host, port, plain.User, image.KeyFile, w.Hostcheck, proxy, vault, attributes)
+`, host, port, stockdebian.User, image.KeyFile, w.Hostcheck, proxy, vault, attributes)
 	if err := os.WriteFile(filepath.Join(dir, "test.pkr.hcl"), []byte(text), 0o644); err != nil {
 		t.Fatal(err)
 	}
@@ -138,7 +138,7 @@ build {
 // starts, and nobody can log in.
 func TestHardenedMachineBoots(t *testing.T) {
 	w := plugintest.New(t)
-	m, image, proxy := plainMachine(t, "bookworm", plain.NoExec+plain.NoBash)
+	m, image, proxy := stockMachine(t, "bookworm", stockdebian.NoExec+stockdebian.NoBash)
 	dir, out, code := hardenMachine(t, w, m, image, proxy, "")
 	if code != 0 {
 		t.Fatalf("packer build ended with %d", code)
@@ -203,7 +203,7 @@ func TestHardenedMachineBoots(t *testing.T) {
 	if _, err := node.PowerOff(stopping); err != nil {
 		t.Fatal(err)
 	}
-	requireGone(t, m.Disk, "/home/"+plain.User, "/root/.ssh", "/etc/ssh", "/usr/sbin/sshd", "/usr/bin/sudo", "/var/lib/cloud")
+	requireGone(t, m.Disk, "/home/"+stockdebian.User, "/root/.ssh", "/etc/ssh", "/usr/sbin/sshd", "/usr/bin/sudo", "/var/lib/cloud")
 }
 
 // requireGone looks on the disk itself.
@@ -214,7 +214,7 @@ func requireGone(t *testing.T, disk *vm.Disk, paths ...string) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	for _, p := range paths {
-		out, err := exec.Command("debugfs", "-R", "stat "+p, fmt.Sprintf("%s?offset=%d", raw, plain.RootOffset)).CombinedOutput()
+		out, err := exec.Command("debugfs", "-R", "stat "+p, fmt.Sprintf("%s?offset=%d", raw, stockdebian.RootOffset)).CombinedOutput()
 		if err != nil || !strings.Contains(string(out), "File not found") {
 			t.Errorf("%s is on the disk: %v: %s", p, err, out)
 		}

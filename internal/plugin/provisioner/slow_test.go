@@ -13,13 +13,13 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
-	"github.com/strongroom/strongroom/internal/lab/plain"
+	"github.com/strongroom/strongroom/internal/lab/stockdebian"
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
 )
 
 // plant leaves on a machine what people and builds leave, as root.
 const plant = `
-ssh-keygen -q -t ed25519 -N '' -f /home/` + plain.User + `/.ssh/id_ed25519
+ssh-keygen -q -t ed25519 -N '' -f /home/` + stockdebian.User + `/.ssh/id_ed25519
 ssh-keygen -q -t ecdsa -m PEM -N '' -f /etc/ssl/private/site.pem
 printf 'hv''s.aB3dE5gHaB3dE5gHaB3dE5gH' >/root/.vault-token
 mkdir -p /root/.aws && printf '[default]\naws_access_key_id = AK''IAAB3DAB3DAB3DAB3D\n' >/root/.aws/credentials
@@ -30,7 +30,7 @@ mkdir -p /var/lib/cloud/instances/i-0 && printf '#cloud-config\npassword: hunter
 // planted is what is said of it, by control.
 var planted = map[string][]string{
 	"leaked-secrets-absent": {
-		"a private key (PEM) in /home/" + plain.User + "/.ssh/id_ed25519 (deleted by the shutdown, but still readable on the disk)",
+		"a private key (PEM) in /home/" + stockdebian.User + "/.ssh/id_ed25519 (deleted by the shutdown, but still readable on the disk)",
 		"a private key (PEM) in /etc/ssl/private/site.pem",
 		"a token of Vault or OpenBao in /root/.vault-token",
 		"an access key of AWS in /root/.aws/credentials",
@@ -46,7 +46,7 @@ var planted = map[string][]string{
 // that Packer itself has come in with is none of them.
 func TestSecretsOnARealMachine(t *testing.T) {
 	w := plugintest.New(t)
-	m, image, proxy := plainMachine(t, "bookworm", plant)
+	m, image, proxy := stockMachine(t, "bookworm", plant)
 	dir, out, code := hardenMachine(t, w, m, image, proxy, "")
 	if code == 0 {
 		t.Error("packer build succeeds")
@@ -97,7 +97,7 @@ func TestSecretsOnARealMachine(t *testing.T) {
 // A must control that cannot hold fails the build by its name, and the machine lets its user in as before, after a reboot too.
 func TestFailingControlLeavesTheMachineOpen(t *testing.T) {
 	w := plugintest.New(t)
-	m, image, proxy := plainMachine(t, "trixie", plain.AskPassword)
+	m, image, proxy := stockMachine(t, "trixie", stockdebian.AskPassword)
 	controls := filepath.Join(t.TempDir(), "site.yaml")
 	if err := os.WriteFile(controls, []byte(`family: site-test
 controls:
@@ -113,18 +113,18 @@ controls:
 `), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	_, out, code := hardenMachine(t, w, m, image, proxy, fmt.Sprintf("site_controls = [%q]\n    execute_command = \"echo '%s' | sudo -S env {{ .Vars }} sh {{ .Path }}\"", controls, plain.SudoPassword))
+	_, out, code := hardenMachine(t, w, m, image, proxy, fmt.Sprintf("site_controls = [%q]\n    execute_command = \"echo '%s' | sudo -S env {{ .Vars }} sh {{ .Path }}\"", controls, stockdebian.SudoPassword))
 	if code == 0 || !strings.Contains(out, "site-motd-absent (fail)") || !strings.Contains(out, "the activation is not armed") {
 		t.Errorf("packer build ended with %d", code)
 	}
 	// So that the test can order the reboot.
-	if _, err := m.Run(t.Context(), "sudo -S sh -c 'echo \""+plain.User+" ALL=(ALL) NOPASSWD: ALL\" >/etc/sudoers.d/91-test'", plain.SudoPassword+"\n"); err != nil {
+	if _, err := m.Run(t.Context(), "sudo -S sh -c 'echo \""+stockdebian.User+" ALL=(ALL) NOPASSWD: ALL\" >/etc/sudoers.d/91-test'", stockdebian.SudoPassword+"\n"); err != nil {
 		t.Fatal(err)
 	}
 	if err := m.Reboot(t.Context()); err != nil {
 		t.Fatalf("the machine does not come back: %v", err)
 	}
-	if got, err := m.Run(t.Context(), "systemctl is-active ssh.service; id -un", ""); err != nil || got != "active\n"+plain.User {
+	if got, err := m.Run(t.Context(), "systemctl is-active ssh.service; id -un", ""); err != nil || got != "active\n"+stockdebian.User {
 		t.Errorf("%q, %v", got, err)
 	}
 }

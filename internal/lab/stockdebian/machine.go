@@ -1,6 +1,6 @@
-// Package plain makes stock Debian machines, as a cloud or the installer provides them: an ext4 root, GRUB, an SSH server, and a build user with
-// sudo. The tests of the provisioner harden them.
-package plain
+// Package stockdebian makes stock Debian machines, as a cloud or the installer provides them: an ext4 root, GRUB, an SSH
+// server, and a build user with sudo. Tests harden them with the provisioner, and check them with `hostcheck verify`.
+package stockdebian
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package plain
+package stockdebian
 
 import (
 	"archive/tar"

@@ -1,6 +1,6 @@
 //go:build boot && slow
 
-package plain
+package stockdebian
 
 import (
 	"bytes"

@@ -1,0 +1,53 @@
+// Package vmtest provides a machine without QEMU, for the tests of code that waits for a machine.
+package vmtest
+
+import (
+	"encoding/json"
+	"io"
+	"log/slog"
+	"net"
+	"path/filepath"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/lab/vm"
+)
+
+// Machine is a machine whose guest is played by the test.
+type Machine struct {
+	*vm.Machine
+	Console io.Writer // the guest's serial console
+	qemu    net.Conn  // QEMU's end of the monitor
+}
+
+// New returns a running machine that ends with the test. Forwards maps its ports to addresses of the host.
+func New(t testing.TB, forwards map[int]string) *Machine {
+	t.Helper()
+	monitor, qemu := net.Pipe()
+	go acknowledge(qemu)
+	config := vm.Config{ConsoleLog: filepath.Join(t.TempDir(), "console.log"), Log: slog.New(slog.DiscardHandler)}
+	machine, console, err := vm.Attach(t.Context(), config, monitor, forwards)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { machine.Close() })
+	return &Machine{machine, console, qemu}
+}
+
+// acknowledge replies to every command of the monitor, and ends the connection after "quit".
+func acknowledge(qemu net.Conn) {
+	defer qemu.Close()
+	var command struct {
+		Execute string
+		ID      int
+	}
+	for commands := json.NewDecoder(qemu); command.Execute != "quit" && commands.Decode(&command) == nil; {
+		_ = json.NewEncoder(qemu).Encode(map[string]any{"id": command.ID, "return": struct{}{}})
+	}
+}
+
+// Stop ends the machine in the given way, and returns when it has stopped.
+func (m *Machine) Stop(how vm.Shutdown) {
+	_ = json.NewEncoder(m.qemu).Encode(map[string]any{"event": "SHUTDOWN", "data": how})
+	m.qemu.Close()
+	<-m.Done()
+}
