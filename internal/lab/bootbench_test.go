@@ -42,7 +42,7 @@ func BenchmarkBoot(b *testing.B) {
 			b.Fatal(err)
 		}
 		what := fmt.Sprintf("in a guest: boot to the verdict, processors: %d", vm.Config{Alone: true}.Processors())
-		benchtest.Report(b, benchtest.Row{What: what, Took: proof.Steps[0].Duration, Peer: "the goal", PeerTook: 40 * time.Second, Goal: 1})
+		benchtest.Report(b, benchtest.Row{What: what, Took: proof.Steps[0].Duration})
 	}
 }
 

@@ -58,11 +58,11 @@ func BenchmarkVerifyInGuest(b *testing.B) {
 		ours, theirs := got("facts")[0], got("goss-facts")[0]
 		for _, row := range []benchtest.Row{
 			{What: fmt.Sprintf("in a guest: `verify --stage boot`, %d facts", ours), Took: median("all"),
-				Peer: fmt.Sprintf("goss, %d facts", theirs), PeerTook: median("goss"), Goal: 2},
+				Peer: fmt.Sprintf("goss, %d facts", theirs), PeerTook: median("goss")},
 			{What: "in a guest: the same, per fact", Took: median("all") / time.Duration(ours),
-				Peer: "goss", PeerTook: median("goss") / time.Duration(theirs), Goal: 1},
+				Peer: "goss", PeerTook: median("goss") / time.Duration(theirs)},
 			{What: fmt.Sprintf("in a guest: `verify` of the %d resources that goss supports", resources), Took: median("same"),
-				Peer: "goss", PeerTook: median("goss"), Goal: 1},
+				Peer: "goss", PeerTook: median("goss")},
 		} {
 			benchtest.Report(b, row)
 		}

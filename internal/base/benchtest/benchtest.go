@@ -21,7 +21,7 @@ const header = "| | measured | beside | | ratio | goal |\n|---|---|---|---|---|-
 type Row struct {
 	What     string
 	Took     time.Duration
-	Peer     string // another program for the same job, or the floor: the work that no program can avoid
+	Peer     string // another program for the same job, or the work that no program can avoid; empty if there is none
 	PeerTook time.Duration
 	// Bytes and PeerBytes replace the durations in a row that compares sizes.
 	Bytes, PeerBytes int64
@@ -29,6 +29,9 @@ type Row struct {
 }
 
 func (r Row) String() string {
+	if r.Peer == "" {
+		return fmt.Sprintf("| %s | %s | | | | |", r.What, duration(r.Took))
+	}
 	own, peer, ratio, goal := duration(r.Took), duration(r.PeerTook), float64(r.Took)/float64(r.PeerTook), ""
 	if r.PeerBytes > 0 {
 		own, peer, ratio = megabytes(r.Bytes), megabytes(r.PeerBytes), float64(r.Bytes)/float64(r.PeerBytes)
@@ -56,7 +59,7 @@ func duration(d time.Duration) string {
 // Report logs a row and adds it to the table. A missed goal is no failure, since speed depends on what else the machine does.
 func Report(b testing.TB, r Row) {
 	b.Helper()
-	if (r.Took <= 0 || r.PeerTook <= 0) && (r.Bytes <= 0 || r.PeerBytes <= 0) {
+	if (r.Took <= 0 || r.Peer != "" && r.PeerTook <= 0) && (r.Bytes <= 0 || r.PeerBytes <= 0) {
 		b.Fatalf("%s: nothing was measured: %s beside %s", r.What, r.Took, r.PeerTook)
 	}
 	b.Log(r)
