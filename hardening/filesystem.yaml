@@ -4,8 +4,8 @@ parameters:
     type: string
     default: none
     one_of: [tpm, none]
-    when: {layout: [sealed], distribution: [debian/trixie]}
-    otherwise: only sealed images of Debian 13 support encrypted partitions
+    when: {layout: [immutable], distribution: [debian/trixie]}
+    otherwise: only immutable images of Debian 13 support encrypted partitions
     description: >
       tpm: the partitions for data and audit log are encrypted with LUKS2 on the first boot. The TPM unlocks them
       for images signed by the same maker, on this machine, with Secure Boot; node.hcl names who holds the
@@ -22,7 +22,7 @@ controls:
       instead of returning it. The root hash is part of the unified kernel image, where a boot loader cannot
       change it.
     fix: boot the unmodified image
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - mount: {point: /, options: [ro], verity: true}
       - kernel_argument: {name: root, value: /dev/mapper/root}
@@ -37,7 +37,7 @@ controls:
       A full audit log must not stop the database, and a full /var must not stop either of them. None of these
       partitions may contain executable programs or devices.
     fix: give the disk enough space for the partitions that systemd-repart creates on the first boot
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - mount:
           point: /var
@@ -84,7 +84,7 @@ controls:
       With nosuid the kernel ignores set-user-ID bits and file capabilities, whatever a package has installed;
       with nodev it ignores device nodes. Both apply to the verified root too.
     fix: ${layout.boot}
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - kernel_argument: {name: rootflags, value: "nosuid,nodev"}
       - mounts: {name: root-powerless, points: [/], options: [nosuid, nodev]}
@@ -98,7 +98,7 @@ controls:
       The root is read-only. The other writable file systems are in memory and lost on reboot, the kernel's own,
       or the three partitions. Any other writable mount is unexpected.
     fix: find the unit that mounts it (systemctl list-units --type=mount) and remove it from the image
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - mounts:
           name: writable-known
@@ -133,7 +133,7 @@ controls:
       Set-user-ID programs are then ignored everywhere that one could be created. For this reason the services of
       hostcheck need no RestrictSUIDSGID=.
     fix: mount it with nosuid
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - mounts: {name: writable-nosuid, writable: true, options: [nosuid]}
 
@@ -147,7 +147,7 @@ controls:
       Only programs of the verified root can run. systemd itself mounts /dev, /dev/shm and /run without noexec;
       with these lines in fstab, systemd-remount-fs adds it before any service starts.
     fix: mount it with noexec
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - file:
           path: /etc/fstab
@@ -171,7 +171,7 @@ controls:
       A device node that somebody creates gives access to the disk and bypasses the permissions of its file
       system.
     fix: mount it with nodev
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - mounts: {name: writable-nodev, writable: true, options: [nodev], except: [/dev, /dev/pts]}
 
@@ -184,7 +184,7 @@ controls:
       Separate mounts can still be directories of one file system, so that all are full when one is. The device
       numbers show this.
     fix: give the disk enough space for the partitions that systemd-repart creates on the first boot
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - mounts: {name: data-apart, points: [/, /var, "${server.data}", "${server.audit}"], apart: true}
 
@@ -261,7 +261,7 @@ controls:
       of ${server.name} set one; here the unit grants what is needed. The root file system does not store the
       attribute either.
     fix: remove the capability (setcap -r) in the provisioner that sets it
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - root_tree: {forbid: capability}
 
@@ -288,7 +288,7 @@ controls:
       The owner of a file can change its mode, so a service must not own what it runs or reads. A file whose owner
       has no account belongs to the next account that gets this ID.
     fix: change the owner to root (chown) in the provisioner or package that installs the file
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - root_tree: {forbid: owned-by-service}
       - root_tree: {forbid: owned-by-nobody}
@@ -300,7 +300,7 @@ controls:
     guide: [B6]
     rationale: The running system creates these in file systems of its own.
     fix: remove the file in the provisioner that creates it
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - root_tree: {forbid: special}
 
@@ -313,7 +313,7 @@ controls:
       Everything in the image is the same on every node. With state of cloud-init, later nodes would skip their
       setup; a database would be shared by all nodes, and logs would describe another machine.
     fix: remove the directory's contents at the end of the provisioner that writes them
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - pristine: {path: /var}
       - pristine: {path: /home}

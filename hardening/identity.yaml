@@ -212,6 +212,6 @@ controls:
       generated at boot would change each time. systemd of Debian 12 does not support the argument; in virtual
       machines it uses the firmware's ID by default.
     fix: ${layout.boot}
-    when: {layout: sealed, distribution: debian/trixie}
+    when: {layout: immutable, distribution: debian/trixie}
     resources:
       - kernel_argument: {name: systemd.machine_id, value: firmware}

@@ -26,8 +26,8 @@ parameters:
     type: string
     default: none
     one_of: [journal-upload, none]
-    when: {layout: [sealed]}
-    otherwise: only sealed images can include systemd-journal-upload
+    when: {layout: [immutable]}
+    otherwise: only immutable images can include systemd-journal-upload
     description: >
       journal-upload: the image contains systemd-journal-upload, which sends the journal, audit log included, over
       mutual TLS to the receiver in node.hcl (logs). none: the journal stays on the node.

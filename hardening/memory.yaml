@@ -167,7 +167,7 @@ controls:
       # On RHEL it is part of systemd; core_pattern and the masked socket keep it from being used.
       - when: {family: debian}
         absent: {path: /usr/lib/systemd/systemd-coredump}
-      - when: {layout: sealed}
+      - when: {layout: immutable}
         absent: {path: /usr/share/apport}
       # On an installed machine, packages of Debian install hooks for it in this directory.
       - when: {layout: installed}

@@ -34,7 +34,7 @@ controls:
       systemd starts every service with its own account. Nobody logs in, so nobody needs to switch to another
       account.
     fix: remove the package; Strongroom images remove the programs of the base system
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - programs_absent:
           name: privilege-tools
@@ -49,7 +49,7 @@ controls:
       The console is for the kernel's output only. If no getty is installed, none can be started, whether its unit
       is masked or not.
     fix: remove the package; Strongroom images remove the programs of the base system
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - programs_absent: {name: login-programs, programs: [getty, agetty, mgetty, mingetty, fbgetty, "*-greeter", lightdm, gdm, gdm3]}
 
@@ -126,11 +126,11 @@ controls:
       - programs_absent: {name: schedulers, programs: [cron, crond, crontab, anacron, at, atd, batch, fcron, fcrontab]}
       - absent: {path: /etc/crontab}
       # They have no effect without a cron daemon; on an installed machine, packages of the base system install them.
-      - when: {layout: sealed}
+      - when: {layout: immutable}
         absent: {path: /etc/cron.d}
-      - when: {layout: sealed}
+      - when: {layout: immutable}
         absent: {path: /etc/cron.daily}
-      - when: {layout: sealed}
+      - when: {layout: immutable}
         absent: {path: /etc/cron.hourly}
 
   - id: debuggers-absent
@@ -141,7 +141,7 @@ controls:
     rationale: An attacker on the node could use them to read ${server.name}'s memory or traffic.
     fix: remove the package
     resources:
-      - when: {layout: sealed}
+      - when: {layout: immutable}
         programs_absent: {name: debuggers, programs: [gdb, gdb-*, gdbserver, lldb, lldb-*, strace, strace-*, ltrace, gcore, perf, bpftrace, bpftool, tcpdump, tshark, dumpcap, "*-bpfcc", sysdig, valgrind, debugfs, dlv]}
       # debugfs is part of e2fsprogs, which is needed to check the root file system.
       - when: {layout: installed}
@@ -166,7 +166,7 @@ controls:
       noexec does not stop a script that is passed to an interpreter. The shell remains because units of the base
       system use it; the services of ${server.name} and hostcheck cannot run it.
     fix: remove the package
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - programs_absent: {name: interpreters, programs: [perl, perl5*, python, python2*, python3*, ruby, "ruby[0-9]*", lua, lua5*, luajit, luajit-*, node, nodejs, php, php-*, "php[0-9]*", tclsh, "tclsh[0-9]*", guile, guile-*, java, pwsh, expect, busybox]}
 
@@ -247,7 +247,7 @@ controls:
       - file: {path: /etc/systemd/system-generators/systemd-system-update-generator, target: /dev/null}
       - when: {layout: installed}
         file: {path: /etc/systemd/system-generators/cloud-init-generator, target: /dev/null}
-      - when: {layout: sealed}
+      - when: {layout: immutable}
         generators: {allow: [systemd-*-generator]}
       # The packages of an installed machine bring generators of their own.
       - when: {layout: installed}
@@ -262,7 +262,7 @@ controls:
       To upgrade, replace the node by one with a new image. Without a package manager nobody can install software
       on a running node instead.
     fix: ${layout.rebuild} with the software in it
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - absent: {path: /usr/bin/apt}
       - absent: {path: /usr/bin/apt-get}
@@ -368,9 +368,9 @@ controls:
     when: {family: debian}
     resources:
       # On an installed machine systemd-resolved depends on the package; its units are masked.
-      - when: {layout: sealed}
+      - when: {layout: immutable}
         absent: {path: /usr/bin/dbus-daemon}
-      - when: {layout: sealed}
+      - when: {layout: immutable}
         absent: {path: /usr/bin/dbus-broker}
       - unit_state: {name: dbus.socket, state: masked}
       - unit_state: {name: dbus.service, state: masked}
@@ -404,7 +404,7 @@ controls:
       A log without a size limit can fill a disk and stop the node. A log that is lost on reboot cannot explain
       why the node failed. The journal is on the /var partition.
     fix: remove other files in journald.conf.d
-    when: {layout: sealed}
+    when: {layout: immutable}
     resources:
       - file:
           path: /usr/lib/systemd/journald.conf.d/99-strongroom.conf

@@ -117,7 +117,7 @@ source "strongroom-image" "node" {
 build {
   sources = ["source.strongroom-image.node"]
 
-  # Provisioners run inside the tree, before it is sealed. A corporate CA, for example:
+  # Provisioners run inside the tree, before it becomes read-only. A corporate CA, for example:
   #
   # provisioner "file" {
   #   source      = "ca.pem"

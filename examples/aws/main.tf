@@ -110,7 +110,7 @@ resource "aws_autoscaling_group" "node" {
   vpc_zone_identifier = var.subnet_ids
   target_group_arns   = [aws_lb_target_group.api.arn]
 
-  # Not "ELB": that would destroy sealed nodes, with their data.
+  # Not "ELB": that would destroy nodes whose Vault is sealed, with their data.
   health_check_type   = "EC2"
   suspended_processes = ["AZRebalance"]
 

@@ -69,7 +69,7 @@ resource "azapi_resource" "nodes" {
       overprovision     = false
       # A new model is for new machines. `imagebuild rollout` replaces the others one by one.
       upgradePolicy = { mode = "Manual" }
-      # No automaticRepairsPolicy: it would destroy sealed nodes, with their data.
+      # No automaticRepairsPolicy: it would destroy nodes whose Vault is sealed, with their data.
 
       virtualMachineProfile = {
         userData = base64encode(templatefile("${path.module}/node.hcl.tftpl", {

@@ -23,7 +23,7 @@ var apparmorFeatures string
 // AppArmorFeatures returns the features file for apparmor_parser --features-file.
 func AppArmorFeatures() string { return apparmorFeatures }
 
-// compilePolicies compiles the AppArmor profiles of the overlay with the apparmor_parser of the tree, which Seal removes later.
+// compilePolicies compiles the AppArmor profiles of the overlay with the apparmor_parser of the tree, which Finalize removes later.
 func (a *Assembly) compilePolicies(ctx context.Context) error {
 	const features, config = "/tmp/apparmor.features", "/tmp/apparmor.conf"
 	for i, name := range AppArmorProfiles(a.spec.Overlay.Fragments()) {

@@ -39,7 +39,7 @@ func (a *Assembly) ApplyOverlay(ctx context.Context) error {
 		if err := a.box.run(a.Command(ctx, "systemd-sysusers")); err != nil {
 			return fmt.Errorf("cannot create the system accounts: %w", err)
 		}
-		// The distribution gives root and sync a shell. This happens here and not in Seal, so that the checks still find the shell of
+		// The distribution gives root and sync a shell. This happens here and not in Finalize, so that the checks still find the shell of
 		// an account that a provisioner adds.
 		if err := a.box.run(a.Command(ctx, "sed", "-i", `s#:[^:]*$#:/usr/sbin/nologin#`, "/etc/passwd")); err != nil {
 			return fmt.Errorf("cannot remove the login shells: %w", err)

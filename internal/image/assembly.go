@@ -19,7 +19,7 @@ import (
 )
 
 // Assembly is one bake in progress. Call each step once, in this order: BaseTree, ApplyOverlay, any number of Command, Upload and Download,
-// Seal, Inspect, LeakGate, RootFilesystem, Verity, Initrd, UnifiedKernel, Disk, Convert, Manifest, Publish. Call Close in any case.
+// Finalize, Inspect, LeakGate, RootFilesystem, Verity, Initrd, UnifiedKernel, Disk, Convert, Manifest, Publish. Call Close in any case.
 type Assembly struct {
 	spec    Spec
 	log     *slog.Logger

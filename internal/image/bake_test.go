@@ -93,7 +93,7 @@ func open(t *testing.T, spec Spec) *Assembly {
 func run(t *testing.T, a *Assembly) error {
 	t.Helper()
 	for _, step := range []func(context.Context) error{
-		a.BaseTree, a.ApplyOverlay, a.Seal, a.LeakGate, a.RootFilesystem, a.Verity, a.Initrd, a.UnifiedKernel, a.Disk, a.Convert, a.Manifest, a.Publish,
+		a.BaseTree, a.ApplyOverlay, a.Finalize, a.LeakGate, a.RootFilesystem, a.Verity, a.Initrd, a.UnifiedKernel, a.Disk, a.Convert, a.Manifest, a.Publish,
 	} {
 		if err := step(t.Context()); err != nil {
 			return err
@@ -181,7 +181,7 @@ func checkArtifacts(t *testing.T, r Result) {
 		t.Errorf("manifest has schema %q, root hash %q and %d packages", m.Schema, m.RootHash, len(m.Packages))
 	}
 	for _, p := range m.Packages {
-		if p.Name == "dpkg" && !p.Sealed || p.Name == "systemd" && (p.Sealed || p.Version == "" || p.Source != "systemd") {
+		if p.Name == "dpkg" && !p.BakeOnly || p.Name == "systemd" && (p.BakeOnly || p.Version == "" || p.Source != "systemd") {
 			t.Errorf("wrong entry %+v", p)
 		}
 	}
@@ -336,7 +336,7 @@ func tool(t *testing.T, argv ...string) string {
 	return string(out)
 }
 
-// checkRoot looks at the sealed tree as it is in the image.
+// checkRoot looks at the finished tree as it is in the image.
 func checkRoot(t *testing.T, r Result, cacheDir string) {
 	tree := filepath.Join(t.TempDir(), "tree")
 	tool(t, "unsquashfs", "-quiet", "-no-progress", "-dest", tree, extract(t, r, 1))
@@ -403,13 +403,13 @@ func checkRoot(t *testing.T, r Result, cacheDir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	had := map[string]bool{} // before the seal; an optional plug-in may lack its library from the start
+	had := map[string]bool{} // before Finalize; an optional plug-in may lack its library from the start
 	for name := range strings.Lines(tool(t, "tar", "--list", "--file", filepath.Join(cacheDir, "base-"+r.BaseKey+".tar"))) {
 		had[filepath.Base(strings.TrimSpace(name))] = true
 	}
 	for l, by := range need {
 		if had[l] && !have[l] {
-			t.Errorf("sealing took the library %s that %s needs", l, strings.Join(by, ", "))
+			t.Errorf("Finalize removed the library %s that %s needs", l, strings.Join(by, ", "))
 		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 const (
 	stepBaseTree       = "base tree"
 	stepOverlay        = "overlay"
-	stepSeal           = "seal"
+	stepFinalize       = "finalize"
 	stepLeakGate       = "leak gate"
 	stepRootFilesystem = "root filesystem"
 	stepVerity         = "verity"
@@ -138,7 +138,7 @@ func excludeHook() string {
 	return `printf '%s\n'` + options + ` >>"$1"/etc/dpkg/dpkg.cfg.d/99mmdebstrap && rm -rf` + extracted
 }
 
-// documentation holds the copyright files, which stay until Seal has made the SBOM.
+// documentation holds the copyright files, which stay until Finalize has made the SBOM.
 const documentation = "/usr/share/doc"
 
 // unwantedPaths are not installed.

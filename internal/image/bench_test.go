@@ -62,7 +62,7 @@ func bakeOnce(b *testing.B, spec image.Spec) image.Result {
 	ctx := b.Context()
 	must(b, a.BaseTree(ctx))
 	must(b, a.ApplyOverlay(ctx))
-	must(b, a.Seal(ctx))
+	must(b, a.Finalize(ctx))
 	must(b, a.LeakGate(ctx))
 	must(b, a.RootFilesystem(ctx))
 	must(b, a.Verity(ctx))

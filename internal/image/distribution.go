@@ -62,7 +62,7 @@ func sortedNames(names []string) []string {
 // Distributions lists the distributions that a Spec may name.
 func Distributions() []string { return slices.Sorted(maps.Keys(distributions)) }
 
-// bakeOnly are packages whose files Seal removes: the package manager, programs for maintainer scripts, the tools of the bake, Debian's
+// bakeOnly are packages whose files Finalize removes: the package manager, programs for maintainer scripts, the tools of the bake, Debian's
 // initrd generator, and dependencies that are not needed at run time. These are the D-Bus daemon, without which systemd-resolved works, and
 // the libtss2 backends for emulated TPMs with the udev rule that opens the TPM to another account.
 var bakeOnly = []string{

@@ -19,9 +19,9 @@ const allowHint = "to keep a finding in the image, allow it with an allow_leak b
 // mostLeaks limits the findings in an error.
 const mostLeaks = 20
 
-// LeakGate scans the sealed tree for secrets and leftovers of the build machine, and fails the bake if there are any.
+// LeakGate scans the finished tree for secrets and leftovers of the build machine, and fails the bake if there are any.
 func (a *Assembly) LeakGate(ctx context.Context) error {
-	return a.step(ctx, stepLeakGate, stepSeal, func(ctx context.Context) error {
+	return a.step(ctx, stepLeakGate, stepFinalize, func(ctx context.Context) error {
 		cache, err := leaks.OpenCache(a.cache.path(leakCache))
 		if err != nil {
 			return err

@@ -19,8 +19,8 @@ import (
 	"github.com/strongroom/strongroom/internal/image/leaks"
 )
 
-// sealed is the tree of a stock image, up to the leak gate.
-func sealed(t *testing.T, distribution string, allow []leaks.Allowance, plant map[string]string) *image.Assembly {
+// finalized is the tree of a stock image, up to the leak gate.
+func finalized(t *testing.T, distribution string, allow []leaks.Allowance, plant map[string]string) *image.Assembly {
 	t.Helper()
 	vault := os.Getenv("VAULT_BINARY")
 	if vault == "" {
@@ -69,7 +69,7 @@ func sealed(t *testing.T, distribution string, allow []leaks.Allowance, plant ma
 			// Of somebody else than root: not even the owner of an ordinary user's bake reads it from outside.
 			return a.Command(t.Context(), "sh", "-c", "chown daemon /srv/* 2>/dev/null || true").Run()
 		},
-		func() error { return a.Seal(t.Context()) },
+		func() error { return a.Finalize(t.Context()) },
 	} {
 		if err := step(); err != nil {
 			t.Fatal(err)
@@ -96,7 +96,7 @@ func lastStep(a *image.Assembly) image.StepTime { s := a.Result().Steps; return 
 func TestLeakGateOnStockImages(t *testing.T) {
 	for _, distribution := range image.Distributions() {
 		t.Run(distribution, func(t *testing.T) {
-			a := sealed(t, distribution, nil, nil)
+			a := finalized(t, distribution, nil, nil)
 			if err := a.LeakGate(t.Context()); err != nil {
 				t.Fatal(err)
 			}
@@ -109,7 +109,7 @@ func TestLeakGateOnStockImages(t *testing.T) {
 func TestLeakGateHolds(t *testing.T) {
 	token := "gh" + "p_" + "q7Rz0kV3nT8yW5uB2xC9eD4fG6hJ1mLpSaXi"
 	plant := map[string]string{"/srv/ci.conf": "url = https://example.com\ntoken = " + token + "\n", "/etc/machine-id.bak": "none\n"}
-	a := sealed(t, "debian/trixie", nil, plant)
+	a := finalized(t, "debian/trixie", nil, plant)
 	err := a.LeakGate(t.Context())
 	if err == nil {
 		t.Fatal("the gate let a token through")
@@ -130,11 +130,11 @@ func TestLeakGateHolds(t *testing.T) {
 	}
 
 	allow := []leaks.Allowance{{Path: "/srv/ci.conf", Kind: "github-pat", Reason: "a test's"}}
-	if err := sealed(t, "debian/trixie", allow, plant).LeakGate(t.Context()); err != nil {
+	if err := finalized(t, "debian/trixie", allow, plant).LeakGate(t.Context()); err != nil {
 		t.Errorf("with an allowance: %v", err)
 	}
 	unused := slices.Concat(allow, []leaks.Allowance{{Path: "/srv/ci.conf", Kind: "netrc", Reason: "a test's"}})
-	if err := sealed(t, "debian/trixie", unused, plant).LeakGate(t.Context()); err == nil || !strings.Contains(err.Error(), "allowance of netrc in /srv/ci.conf matches no finding") {
+	if err := finalized(t, "debian/trixie", unused, plant).LeakGate(t.Context()); err == nil || !strings.Contains(err.Error(), "allowance of netrc in /srv/ci.conf matches no finding") {
 		t.Errorf("with an allowance of nothing: %v", err)
 	}
 }

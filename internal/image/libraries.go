@@ -9,7 +9,7 @@ import (
 )
 
 // checkLibraries has the image's own dynamic loader resolve the shared libraries of the binaries, without running them. It belongs at the end of
-// Seal: a provisioner may bring a library, and one that only a package of the bake needed is gone by then.
+// Finalize: a provisioner may bring a library, and one that only a package of the bake needed is gone by then.
 func (a *Assembly) checkLibraries(ctx context.Context) error {
 	for _, b := range a.spec.Binaries {
 		loader, err := Interpreter(a.spec.Architecture, b.Source)

@@ -13,7 +13,7 @@ import (
 
 // A program whose library is missing ends the bake, but only after the provisioners: one of them may bring it.
 func TestMissingLibrary(t *testing.T) {
-	seal := func(provisioner string) error {
+	finalize := func(provisioner string) error {
 		spec := imagetest.Spec(t)
 		spec.Binaries = []image.Binary{{Source: imagetest.ProgramWithoutLibrary(t), Path: "/usr/bin/vault"}}
 		a, err := image.New(spec, slog.New(slog.DiscardHandler))
@@ -30,12 +30,12 @@ func TestMissingLibrary(t *testing.T) {
 		if out, err := a.Command(t.Context(), "sh", "-c", provisioner).CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}
-		return a.Seal(t.Context())
+		return a.Finalize(t.Context())
 	}
-	if err := seal("true"); err == nil || !strings.Contains(err.Error(), "/usr/bin/vault cannot start") || !strings.Contains(err.Error(), imagetest.MissingLibrary) {
+	if err := finalize("true"); err == nil || !strings.Contains(err.Error(), "/usr/bin/vault cannot start") || !strings.Contains(err.Error(), imagetest.MissingLibrary) {
 		t.Errorf("error %v, want the program and its library", err)
 	}
-	if err := seal("cd /usr/lib/x86_64-linux-gnu && cp libc.so.6 " + imagetest.MissingLibrary); err != nil {
+	if err := finalize("cd /usr/lib/x86_64-linux-gnu && cp libc.so.6 " + imagetest.MissingLibrary); err != nil {
 		t.Errorf("with the library: %v", err)
 	}
 }

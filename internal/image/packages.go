@@ -10,7 +10,7 @@ import (
 
 const packageFormat = `${binary:Package}\t${Version}\t${Architecture}\t${source:Package}\t${source:Version}\n`
 
-// listPackages records the installed packages before Seal removes dpkg's database.
+// listPackages records the installed packages before Finalize removes dpkg's database.
 func (a *Assembly) listPackages(ctx context.Context) error {
 	table, err := a.box.output(a.Command(ctx, "dpkg-query", "--show", "--showformat="+packageFormat))
 	if err != nil {
@@ -20,18 +20,18 @@ func (a *Assembly) listPackages(ctx context.Context) error {
 		return err
 	}
 	for i, p := range a.result.Packages {
-		a.result.Packages[i].Sealed = sealedAway(p.Name, a.spec.Packages)
+		a.result.Packages[i].BakeOnly = onlyForBake(p.Name, a.spec.Packages)
 	}
 	return nil
 }
 
-// sealPackages removes the files of the packages that only the bake needs. dpkg --remove would run maintainer scripts, which expect a running
+// removeBakePackages removes the files of the packages that only the bake needs. dpkg --remove would run maintainer scripts, which expect a running
 // system.
-func (a *Assembly) sealPackages(ctx context.Context) error {
-	var keep, seal []string
+func (a *Assembly) removeBakePackages(ctx context.Context) error {
+	var keep, remove []string
 	for _, p := range a.result.Packages {
-		if p.Sealed {
-			seal = append(seal, p.Name)
+		if p.BakeOnly {
+			remove = append(remove, p.Name)
 		} else {
 			keep = append(keep, p.Name)
 		}
@@ -40,14 +40,14 @@ func (a *Assembly) sealPackages(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	sealed, err := a.box.output(a.Command(ctx, append([]string{"dpkg-query", "--listfiles"}, seal...)...))
+	removed, err := a.box.output(a.Command(ctx, append([]string{"dpkg-query", "--listfiles"}, remove...)...))
 	if err != nil {
 		return err
 	}
-	return a.removePaths(ctx, pathsOnlyIn(string(sealed), string(kept)))
+	return a.removePaths(ctx, pathsOnlyIn(string(removed), string(kept)))
 }
 
-// removePaths removes files and empty directories. Other directories stay: another package uses them too, or sealedPaths has them.
+// removePaths removes files and empty directories. Other directories stay: another package uses them too, or removedPaths has them.
 func (a *Assembly) removePaths(ctx context.Context, paths []string) error {
 	var stderr bytes.Buffer
 	remove := a.Command(ctx, "xargs", "--null", "rm", "--force", "--dir", "--")
@@ -83,8 +83,8 @@ func parsePackages(table string) ([]Package, error) {
 	return out, nil
 }
 
-// sealedAway reports whether only the bake needs a package. Packages that the spec requests stay.
-func sealedAway(name string, requested []string) bool {
+// onlyForBake reports whether only the bake needs a package. Packages that the spec requests stay.
+func onlyForBake(name string, requested []string) bool {
 	if slices.ContainsFunc(requested, func(p string) bool { n, _, _ := strings.Cut(p, "="); return n == name }) {
 		return false
 	}

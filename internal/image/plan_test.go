@@ -256,16 +256,16 @@ func TestPackages(t *testing.T) {
 	if _, err := parsePackages("acpid 1 amd64\n"); err == nil {
 		t.Error("a table without columns was read")
 	}
-	if !sealedAway("dpkg", nil) || sealedAway("systemd", nil) || sealedAway("cpio", []string{"cpio=1"}) {
-		t.Error("the wrong packages are sealed away")
+	if !onlyForBake("dpkg", nil) || onlyForBake("systemd", nil) || onlyForBake("cpio", []string{"cpio=1"}) {
+		t.Error("the wrong packages are removed")
 	}
 }
 
 func TestPathsOnlyIn(t *testing.T) {
-	sealed := "/.\n/usr\n/usr/bin\n/usr/bin/dpkg\n/usr/share/dpkg\n/usr/share/dpkg/table\n\n/.\n/usr\n/usr/bin/apt\ndiverted by x to: /usr/bin/y\n"
+	removed := "/.\n/usr\n/usr/bin\n/usr/bin/dpkg\n/usr/share/dpkg\n/usr/share/dpkg/table\n\n/.\n/usr\n/usr/bin/apt\ndiverted by x to: /usr/bin/y\n"
 	kept := "/.\n/usr\n/usr/bin\n/usr/bin/cat\n"
 	want := []string{"/usr/share/dpkg/table", "/usr/share/dpkg", "/usr/bin/dpkg", "/usr/bin/apt"}
-	if got := pathsOnlyIn(sealed, kept); !slices.Equal(got, want) {
+	if got := pathsOnlyIn(removed, kept); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -68,14 +68,14 @@ type Partition struct {
 	Size  int64  `json:"size"`  // bytes
 }
 
-// Package is an installed package, recorded before Seal removes dpkg's database.
+// Package is an installed package, recorded before Finalize removes dpkg's database.
 type Package struct {
 	Name          string `json:"name"`
 	Version       string `json:"version"`
 	Architecture  string `json:"architecture"`
 	Source        string `json:"source"`
 	SourceVersion string `json:"source_version"`
-	Sealed        bool   `json:"sealed_away"` // only the bake needed it; its files are not in the image
+	BakeOnly      bool   `json:"sealed_away"` // only the bake needed it; its files are not in the image
 }
 
 // StepTime is the wall time of one step.

@@ -27,7 +27,7 @@ func (a *Assembly) writeSBOM(ctx context.Context) error {
 	for _, p := range a.result.Packages {
 		inventory.Packages = append(inventory.Packages, sbom.Package{
 			Name: p.Name, Version: p.Version, Architecture: p.Architecture, Source: p.Source, SourceVersion: p.SourceVersion,
-			License: licenses[p.Source], Tool: p.Sealed && !slices.Contains(bootChain, p.Name),
+			License: licenses[p.Source], Tool: p.BakeOnly && !slices.Contains(bootChain, p.Name),
 		})
 	}
 	for i, b := range a.spec.Binaries {

@@ -126,12 +126,12 @@ func TestNothingOfTheImageIsBakeOnly(t *testing.T) {
 	for name, d := range distributions {
 		for _, p := range d.runtime {
 			if slices.Contains(bakeOnly, p) {
-				t.Errorf("%s: %s is both in the image and sealed away", name, p)
+				t.Errorf("%s: %s is both in the image and removed", name, p)
 			}
 		}
 		for _, p := range d.bakeTime {
 			if !slices.Contains(bakeOnly, p) {
-				t.Errorf("%s: %s is there for the bake only, but not sealed away", name, p)
+				t.Errorf("%s: %s is there for the bake only, but not removed", name, p)
 			}
 		}
 	}

@@ -17,6 +17,9 @@ const TimingsName = "timings.json"
 
 const timingsSchema = "strongroom.timings/v1"
 
+// storedFinalize is the released name of stepFinalize in timings.json.
+const storedFinalize = "seal"
+
 type timings struct {
 	Schema string   `json:"schema"`
 	Steps  []timing `json:"steps"`
@@ -31,6 +34,9 @@ type timing struct {
 func WriteTimings(dir string, steps []StepTime) error {
 	t := timings{Schema: timingsSchema}
 	for _, s := range steps {
+		if s.Step == stepFinalize {
+			s.Step = storedFinalize
+		}
 		t.Steps = append(t.Steps, timing{s.Step, s.Duration.Seconds()})
 	}
 	text, err := json.MarshalIndent(t, "", " ")
@@ -58,6 +64,9 @@ func ReadTimings(dir string) ([]StepTime, error) {
 	}
 	var steps []StepTime
 	for _, s := range t.Steps {
+		if s.Step == storedFinalize {
+			s.Step = stepFinalize
+		}
 		steps = append(steps, StepTime{s.Step, time.Duration(s.Seconds * float64(time.Second))})
 	}
 	return steps, nil

@@ -1,6 +1,7 @@
 package image
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"testing"
@@ -14,9 +15,12 @@ func TestTimingsRoundTrip(t *testing.T) {
 	if got, err := ReadTimings(dir); err != nil || got != nil {
 		t.Errorf("no file: %v, %v", got, err)
 	}
-	want := []StepTime{{"base tree", 320 * time.Millisecond}, {"seal", 2 * time.Second}}
+	want := []StepTime{{"base tree", 320 * time.Millisecond}, {stepFinalize, 2 * time.Second}}
 	if err := WriteTimings(dir, want); err != nil {
 		t.Fatal(err)
+	}
+	if stored, err := os.ReadFile(filepath.Join(dir, TimingsName)); !bytes.Contains(stored, []byte(`"step": "seal"`)) {
+		t.Errorf("the file does not contain the released name of the step: %s, %v", stored, err)
 	}
 	got, err := ReadTimings(dir)
 	if err != nil {

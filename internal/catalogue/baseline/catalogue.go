@@ -357,6 +357,9 @@ func (c *Catalogue) impossibleValues(name string, values []string) []error {
 	i := slices.IndexFunc(c.Parameters, func(p Parameter) bool { return p.Name == name })
 	var errs []error
 	for _, value := range values {
+		if name == "layout" {
+			value = distribution.LayoutName(value)
+		}
 		if isField && !slices.Contains(known, value) {
 			errs = append(errs, fmt.Errorf("%s %q is not one of %s", name, value, strings.Join(known, ", ")))
 		} else if !isField && i >= 0 {
@@ -451,7 +454,7 @@ var profileFields = []string{"server", "platform", "layout", "distribution", "fa
 
 // profileValues returns the values of each profile field.
 func profileValues() map[string][]string {
-	values := map[string][]string{"server": Servers, "platform": Platforms, "layout": Layouts}
+	values := map[string][]string{"server": Servers, "platform": Platforms, "layout": distribution.LayoutNames()}
 	for _, d := range distribution.All() {
 		values["distribution"] = append(values["distribution"], d.ID)
 		if family := string(d.Family); !slices.Contains(values["family"], family) {

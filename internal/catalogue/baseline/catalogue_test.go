@@ -157,10 +157,10 @@ func TestImpossiblePairsAreRefused(t *testing.T) {
 	c, err := baseline.Parse(family("memory.yaml", good), nil)
 	must(t, err)
 	for pair, says := range map[[2]string]string{
-		{"sealed", "ubuntu/noble"}:    "layout \"sealed\" does not support distribution \"ubuntu/noble\"\n  hint: use one of debian/trixie, debian/bookworm, or layout \"installed\" for a machine with Ubuntu 24.04 LTS",
+		{"sealed", "ubuntu/noble"}:    "layout \"immutable\" does not support distribution \"ubuntu/noble\"\n  hint: use one of debian/trixie, debian/bookworm, or layout \"installed\" for a machine with Ubuntu 24.04 LTS",
 		{"sealed", "rhel/9"}:          `or layout "installed" for a machine with RHEL 9`,
 		{"installed", "debian/sid"}:   `"debian/sid" is not one of debian/trixie, debian/bookworm, ubuntu/resolute, ubuntu/noble, rhel/10, rhel/9, amazon/2023`,
-		{"floating", "debian/trixie"}: `layout "floating" is not one of sealed, installed`,
+		{"floating", "debian/trixie"}: `layout "floating" is not one of immutable, installed`,
 	} {
 		_, err := c.Compile(control.Profile{Server: "vault", Platform: "vm", Layout: pair[0], Distribution: pair[1]})
 		if err == nil || !strings.Contains(err.Error(), says) {

@@ -138,6 +138,7 @@ func (c *Catalogue) resolve(p control.Profile) (control.Profile, error) {
 	}
 	one("server", p.Server, Servers)
 	one("platform", p.Platform, Platforms)
+	p.Layout = distribution.StoredLayout(p.Layout)
 	_, err := distribution.Find(p.Layout, p.Distribution)
 	errs = append(errs, err)
 
@@ -175,7 +176,10 @@ func selects(when map[string][]string, p control.Profile) bool {
 		case "platform":
 			value = p.Platform
 		case "layout":
-			value = p.Layout
+			// A condition may spell the layout either way.
+			if value = p.Layout; !slices.Contains(allowed, value) {
+				value = distribution.LayoutName(value)
+			}
 		case "distribution":
 			value = p.Distribution
 		case "family":

@@ -23,7 +23,7 @@ type variables struct {
 
 // layoutVariables are remediations that depend on the layout: an image is baked again, a machine is hardened again.
 var layoutVariables = map[string]map[string]string{
-	distribution.Sealed: {
+	distribution.Immutable: {
 		"layout.rebuild": "rebuild the image",
 		"layout.boot":    "boot the image's own unified kernel image, which contains the kernel command line",
 	},

@@ -59,7 +59,7 @@ func (k Key) String() string { return k.Kind + ":" + k.Name }
 type Profile struct {
 	Server       string            `json:"server"`       // "vault", "openbao"
 	Platform     string            `json:"platform"`     // "cloud", "vm", "metal"
-	Layout       string            `json:"layout"`       // "sealed": built by Strongroom, with its own boot chain; "installed": hardened after another installer or builder
+	Layout       string            `json:"layout"`       // distribution.Immutable or distribution.Installed
 	Distribution string            `json:"distribution"` // "debian/trixie"
 	Parameters   map[string]string `json:"parameters"`   // all parameters, resolved
 }

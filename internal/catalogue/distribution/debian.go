@@ -41,7 +41,7 @@ var grub = Boot{DropIn: "/etc/default/grub.d/zz-strongroom.cfg", Command: []stri
 
 func trixie() Distribution {
 	return Distribution{
-		ID: "debian/trixie", Name: "Debian 13", Family: Debian, Layouts: []string{Sealed, Installed},
+		ID: "debian/trixie", Name: "Debian 13", Family: Debian, Layouts: []string{Immutable, Installed},
 		ReleaseIDs: []string{"debian"}, Version: "13",
 		Packages: Packages{Needed: append(slices.Clone(debianNeeded), "systemd-cryptsetup"), Compilers: debianCompilers, Forbidden: debianForbidden, Session: debianSession},
 		Boot:     grub, System: debianSystem,
@@ -51,7 +51,7 @@ func trixie() Distribution {
 
 func bookworm() Distribution {
 	return Distribution{
-		ID: "debian/bookworm", Name: "Debian 12", Family: Debian, Layouts: []string{Sealed, Installed},
+		ID: "debian/bookworm", Name: "Debian 12", Family: Debian, Layouts: []string{Immutable, Installed},
 		ReleaseIDs: []string{"debian"}, Version: "12",
 		Packages: Packages{Needed: append(slices.Clone(debianNeeded), "cryptsetup-bin"), Compilers: debianCompilers, Forbidden: debianForbidden, Session: debianSession},
 		Boot:     grub, System: debianSystem,
@@ -59,7 +59,7 @@ func bookworm() Distribution {
 	}
 }
 
-// debianUnits are units of an installed Debian that sealed images do not have.
+// debianUnits are units of an installed Debian that immutable images do not have.
 var debianUnits = []string{
 	// Keyboard layout and console font; run once at boot.
 	"console-setup.service", "keyboard-setup.service",
@@ -75,5 +75,5 @@ var debianUnits = []string{
 	"netplan-configure.service",
 }
 
-// debianAccounts are accounts of Debian packages that sealed images do not have.
+// debianAccounts are accounts of Debian packages that immutable images do not have.
 var debianAccounts = []string{"sshd", "_ssh", "tss", "uuidd", "systemd-coredump", "polkitd", "_dhcpcd", "dhcpcd", "tcpdump"}

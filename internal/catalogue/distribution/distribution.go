@@ -10,15 +10,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
-// Layouts of a node.
-const (
-	Sealed    = "sealed"    // built by Strongroom: dm-verity, a unified kernel image, no package manager
-	Installed = "installed" // hardened after another installer or builder; boot loader, initrd and packages come from the distribution
-)
-
-// Layouts lists the layouts.
-var Layouts = []string{Sealed, Installed}
-
 // Family is a group of distributions with the same package names and tools.
 type Family string
 
@@ -98,7 +89,7 @@ func All() []Distribution {
 func IDs(layout string) []string {
 	var out []string
 	for _, d := range All() {
-		if slices.Contains(d.Layouts, layout) {
+		if slices.Contains(d.Layouts, StoredLayout(layout)) {
 			out = append(out, d.ID)
 		}
 	}
@@ -107,8 +98,9 @@ func IDs(layout string) []string {
 
 // Find returns a distribution. It returns an error if the layout does not support it.
 func Find(layout, id string) (Distribution, error) {
+	layout = StoredLayout(layout)
 	if !slices.Contains(Layouts, layout) {
-		return Distribution{}, fmt.Errorf("layout %q is not one of %s", layout, strings.Join(Layouts, ", "))
+		return Distribution{}, fmt.Errorf("layout %q is not one of %s", layout, strings.Join(LayoutNames(), ", "))
 	}
 	known := strings.Join(IDs(layout), ", ")
 	all := All()
@@ -117,8 +109,8 @@ func Find(layout, id string) (Distribution, error) {
 	case i < 0:
 		return Distribution{}, fmt.Errorf("distribution %q is not one of %s", id, known)
 	case !slices.Contains(all[i].Layouts, layout):
-		return Distribution{}, hints.With(fmt.Errorf("layout %q does not support distribution %q", layout, id),
-			fmt.Sprintf("use one of %s, or layout %q for a machine with %s", known, all[i].Layouts[0], all[i].Name))
+		return Distribution{}, hints.With(fmt.Errorf("layout %q does not support distribution %q", LayoutName(layout), id),
+			fmt.Sprintf("use one of %s, or layout %q for a machine with %s", known, LayoutName(all[i].Layouts[0]), all[i].Name))
 	}
 	return all[i], nil
 }
@@ -143,7 +135,8 @@ func (d Distribution) Variables() map[string]string {
 	}
 }
 
-// Lists returns the list variables of the catalogue that depend on the distribution. They are empty in the sealed layout.
+// Lists returns the list variables of the catalogue that depend on the distribution. They are empty in the
+// immutable layout.
 func (d Distribution) Lists(layout string) map[string][]string {
 	var tenants Tenants
 	if layout == Installed {

@@ -59,7 +59,7 @@ func TestFindNamesTheWayOut(t *testing.T) {
 		"the other one":     {"sealed", "rhel/9", "debian/trixie, debian/bookworm"},
 		"unknown":           {"installed", "debian/sid", "debian/trixie, debian/bookworm, ubuntu/resolute, ubuntu/noble, rhel/10, rhel/9, amazon/2023"},
 		"unknown of sealed": {"sealed", "debian/sid", "not one of debian/trixie, debian/bookworm"},
-		"unknown layout":    {"floating", "debian/trixie", "sealed, installed"},
+		"unknown layout":    {"floating", "debian/trixie", "immutable, installed"},
 	} {
 		if _, err := distribution.Find(c.layout, c.id); err == nil || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s: got %v, want %q", name, err, c.says)

@@ -80,7 +80,7 @@ func (c Choice) Compile(catalogue *baseline.Catalogue) (*baseline.Baseline, *bas
 			all = append(all, &Error{attribute, err})
 		}
 	}
-	p := control.Profile{Layout: c.Layout, Distribution: c.Distribution}
+	p := control.Profile{Layout: distribution.StoredLayout(c.Layout), Distribution: c.Distribution}
 	var err error
 	// With a valid profile in the place of one that is not, the parameters can still be checked.
 	if p.Server, p.Platform, err = Parse(c.Profile); err != nil {
@@ -88,8 +88,10 @@ func (c Choice) Compile(catalogue *baseline.Catalogue) (*baseline.Baseline, *bas
 		p.Server, p.Platform = baseline.Servers[0], baseline.Platforms[0]
 	}
 	if _, err := distribution.Find(c.Layout, c.Distribution); err != nil {
-		add(Distribution, trimmed(err, "distribution "))
-		if !slices.Contains(baseline.Layouts, p.Layout) {
+		if slices.Contains(baseline.Layouts, p.Layout) {
+			add(Distribution, trimmed(err, "distribution "))
+		} else {
+			add(Layout, trimmed(err, "layout "))
 			p.Layout = baseline.Layouts[0]
 		}
 		p.Distribution = baseline.Distributions(p.Layout)[0]

@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 )
 
 // reference writes the catalogue as Markdown, for auditors: what becomes of each item of the guide, and then every
@@ -48,11 +49,11 @@ values; `+"`imagebuild controls`"+` lists the controls of any profile.
 * A failed control of severity **must** keeps the server down; **should** is only reported.
 * The **stage** is the first at which effective state is checked: *image*, the baked tree; *boot*, before the server starts;
   *run*, with the server's process; *member*, joined and unsealed. Files that a control renders are compared at every stage.
-* The **layout** of a node is `+"`sealed`"+`, an image of the builder, or `+"`installed`"+`, a machine of another builder or installer. Each control lists
+* The **layout** of a node is `+"`immutable`"+`, an image of the builder, or `+"`installed`"+`, a machine of another builder or installer. Each control lists
   the layouts and distributions that it applies to.
 * A control that could not be checked is *unknown*, and unknown never passes. A **procedure** cannot be verified on a host: it is reported as *not
   applicable* with its reason, and never as a pass.
-`, len(r.controls), code(b.Profile.Server+"/"+b.Profile.Platform), code(b.Profile.Layout), code(b.Profile.Distribution), len(b.Controls))
+`, len(r.controls), code(b.Profile.Server+"/"+b.Profile.Platform), code(distribution.LayoutName(b.Profile.Layout)), code(b.Profile.Distribution), len(b.Controls))
 	r.coverage()
 	r.WriteString(guaranteedLess)
 	family := ""
@@ -114,9 +115,9 @@ func profiles(catalogue *baseline.Catalogue) []control.Profile {
 	var out []control.Profile
 	for _, server := range baseline.Servers {
 		for _, layout := range baseline.Layouts {
-			for i, distribution := range baseline.Distributions(layout) {
+			for i, id := range baseline.Distributions(layout) {
 				for j, platform := range baseline.Platforms {
-					p := control.Profile{Server: server, Platform: platform, Layout: layout, Distribution: distribution}
+					p := control.Profile{Server: server, Platform: platform, Layout: layout, Distribution: id}
 					out = append(out, p)
 					if i > 0 || j > 0 {
 						continue
@@ -148,9 +149,9 @@ func (r *reference) on(which map[ground]bool) string {
 		switch len(named) {
 		case 0:
 		case len(all):
-			layouts = append(layouts, code(layout))
+			layouts = append(layouts, code(distribution.LayoutName(layout)))
 		default:
-			layouts = append(layouts, code(layout)+" on "+strings.Join(named, ", "))
+			layouts = append(layouts, code(distribution.LayoutName(layout))+" on "+strings.Join(named, ", "))
 		}
 	}
 	return strings.Join(layouts, "; ")

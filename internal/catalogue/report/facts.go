@@ -27,12 +27,12 @@ func (d *Document) title() string {
 // existing reports whether the host was checked by effects, because it has no baseline.
 func (d *Document) existing() bool { return d.Profile.Layout == existing.Layout }
 
-// profile describes what the baseline was compiled for.
-func (d *Document) profile() string {
+// profile describes what the baseline was compiled for. Programs get the stored value of the layout, people its name.
+func (d *Document) profile(layout string) string {
 	if d.existing() {
 		return "a host without a baseline"
 	}
-	return d.Profile.Server + "/" + d.Profile.Platform + ", " + d.Profile.Layout + ", " + d.Profile.Distribution
+	return d.Profile.Server + "/" + d.Profile.Platform + ", " + layout + ", " + d.Profile.Distribution
 }
 
 // property is one fact about a run as a whole.
@@ -53,7 +53,7 @@ func (d *Document) facts() []property {
 		{"platform", d.Host.Platform},
 		{"virtualization", d.Host.Virtualization},
 		{"baseline", d.Baseline},
-		{"profile", d.profile()},
+		{"profile", d.profile(d.Profile.Layout)},
 	}
 	if d.Join != nil {
 		all = append(all, property{"join", d.Join.State}, property{"join-reason", d.Join.Reason}, property{"join-hint", d.Join.Hint})

@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 )
 
 // WriteHTML writes a report as one self-contained page: it runs no script, and prints with all details expanded.
@@ -339,6 +340,9 @@ func identity(d *Document) []line {
 	for _, p := range d.facts() {
 		if l, known := names[p.name]; known {
 			l.value = p.value
+			if p.name == "profile" {
+				l.value = d.profile(distribution.LayoutName(d.Profile.Layout))
+			}
 			list = append(list, l)
 		} else if name, found := strings.CutPrefix(p.name, "parameter."); found {
 			parameters = append(parameters, name+" = "+p.value)

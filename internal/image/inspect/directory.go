@@ -35,9 +35,9 @@ type manifest struct {
 	Beside   []File            `json:"beside"`
 	Netboot  *netboot.Manifest `json:"netboot"`
 	Packages []struct {
-		Name    string `json:"name"`
-		Version string `json:"version"`
-		Sealed  bool   `json:"sealed_away"`
+		Name     string `json:"name"`
+		Version  string `json:"version"`
+		BakeOnly bool   `json:"sealed_away"`
 	} `json:"packages"`
 }
 
@@ -88,10 +88,10 @@ func (in *inspector) directory(ctx context.Context, dir string) error {
 	return ctx.Err()
 }
 
-// manifestPackages lists the packages that the bake installed and did not remove when it sealed the tree.
+// manifestPackages lists the packages that the bake installed and did not remove when it finalized the tree.
 func (in *inspector) manifestPackages(m manifest) {
 	for _, p := range m.Packages {
-		if !p.Sealed {
+		if !p.BakeOnly {
 			in.Root.Packages = append(in.Root.Packages, Package{p.Name, p.Version})
 		}
 	}

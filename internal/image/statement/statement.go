@@ -59,7 +59,7 @@ type Predicate struct {
 	Measurements measure.Statement `json:"measurements"`
 }
 
-// ReportName is the file with hostcheck's report on the sealed tree.
+// ReportName is the file with hostcheck's report on the finished tree.
 const ReportName = "image-report.json"
 
 // Lock is the lock file of a bake.

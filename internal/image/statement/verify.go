@@ -286,7 +286,7 @@ func (v *verification) lock(got *Lock) {
 	v.addDifferences("lock", wrong)
 }
 
-// report verifies that the report on the sealed tree is for this baseline and passes.
+// report verifies that the report on the finished tree is for this baseline and passes.
 func (v *verification) report() {
 	f, err := os.Open(filepath.Join(v.dir, ReportName))
 	if err != nil {

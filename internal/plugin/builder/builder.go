@@ -33,7 +33,7 @@ const (
 	varImageVersion   = "ImageVersion"
 	varBaselineDigest = "BaselineDigest"
 	varOverlayDigest  = "OverlayDigest"
-	varRootHash       = "RootHash" // for post-processors only: the root is sealed after the provisioners
+	varRootHash       = "RootHash" // for post-processors only: the root file system is made after the provisioners
 )
 
 // ConfigSpec describes the block `source "strongroom-image"`.

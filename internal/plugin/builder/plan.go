@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/packer-plugin-sdk/template/config"
 
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
+	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/leaks"
 	"github.com/strongroom/strongroom/internal/plugin/packer"
@@ -41,7 +42,7 @@ type bootPlan struct {
 }
 
 // layout is that of all images of this builder, which owns the disk and the boot chain.
-const layout = "sealed"
+const layout = distribution.Immutable
 
 func (c *Config) decode(raws ...any) error {
 	return config.Decode(c, &config.DecodeOpts{

@@ -13,7 +13,7 @@ import (
 )
 
 // stepManifest writes the artifacts and their manifest beside the output directory, and the
-// report on the sealed tree with them.
+// report on the finished tree with them.
 type stepManifest struct{ bake *bake }
 
 func (s *stepManifest) Run(ctx context.Context, state multistep.StateBag) multistep.StepAction {
@@ -29,7 +29,7 @@ func (s *stepManifest) write(ctx context.Context) error {
 	}
 	name := filepath.Join(s.bake.assembly.StagingDir(), imageReportName)
 	if err := os.WriteFile(name, s.bake.imageReport, 0o644); err != nil {
-		return fmt.Errorf("write the report on the sealed tree: %w", err)
+		return fmt.Errorf("write the report on the finished tree: %w", err)
 	}
 	if err := image.WriteTimings(s.bake.assembly.StagingDir(), s.bake.assembly.Result().Steps); err != nil {
 		return err

@@ -21,7 +21,7 @@ type bake struct {
 	assembly *image.Assembly
 	comm     *communicator
 
-	imageReport []byte   // of hostcheck on the sealed tree, JSON
+	imageReport []byte   // of hostcheck on the finished tree, JSON
 	made        []string // names of the files beside the disks, in the order of the artifact
 }
 
@@ -33,7 +33,7 @@ func (b *bake) steps() []multistep.Step {
 		&stepOverlay{assemble{b, "Applying the hardening overlay", (*image.Assembly).ApplyOverlay}},
 		&stepConnect{bake: b},
 		&commonsteps.StepProvision{},
-		&stepSeal{assemble{b, "Sealing the tree", (*image.Assembly).Seal}},
+		&stepFinalize{assemble{b, "Finalizing the tree", (*image.Assembly).Finalize}},
 		&stepVerify{bake: b},
 		&stepLeakGate{assemble{b, "Scanning for leaked secrets", (*image.Assembly).LeakGate}},
 		&stepRootFilesystem{assemble{b, "Making the root file system", (*image.Assembly).RootFilesystem}},
@@ -57,7 +57,7 @@ func (b *bake) steps() []multistep.Step {
 type (
 	stepBaseTree       struct{ assemble }
 	stepOverlay        struct{ assemble }
-	stepSeal           struct{ assemble }
+	stepFinalize       struct{ assemble }
 	stepLeakGate       struct{ assemble }
 	stepRootFilesystem struct{ assemble }
 	stepVerity         struct{ assemble }

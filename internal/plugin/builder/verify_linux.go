@@ -18,16 +18,16 @@ import (
 
 // Files of the artifact beside the disks and the manifest.
 const (
-	imageReportName = "image-report.json" // hostcheck on the sealed tree
+	imageReportName = "image-report.json" // hostcheck on the finished tree
 	nodeReportName  = "report.json"       // hostcheck on the node of the boot test
 	consoleName     = "console.log"       // serial console of that node
 )
 
-// stepVerify verifies the sealed tree against its baseline, with the hostcheck that is in the image.
+// stepVerify verifies the finished tree against its baseline, with the hostcheck that is in the image.
 type stepVerify struct{ bake *bake }
 
 func (s *stepVerify) Run(ctx context.Context, state multistep.StateBag) multistep.StepAction {
-	s.bake.ui.Say("Verifying the sealed tree...")
+	s.bake.ui.Say("Verifying the finished tree...")
 	return proceed(state, s.verify(ctx))
 }
 
@@ -44,14 +44,14 @@ func (s *stepVerify) verify(ctx context.Context) error {
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	failure := cmd.Run()
-	if err := packer.PrintReport(s.bake.ui, "the sealed tree", stdout.Bytes(), s.bake.plan.baselineDigest); err != nil {
+	if err := packer.PrintReport(s.bake.ui, "the finished tree", stdout.Bytes(), s.bake.plan.baselineDigest); err != nil {
 		if errors.Is(err, packer.ErrNoReport) {
 			err = errors.Join(err, failure, message(stderr.String()))
 		}
 		return err
 	}
 	if failure != nil {
-		return fmt.Errorf("verify the sealed tree: %w", errors.Join(failure, message(stderr.String())))
+		return fmt.Errorf("verify the finished tree: %w", errors.Join(failure, message(stderr.String())))
 	}
 	s.bake.imageReport, err = undated(stdout.Bytes(), s.bake.assembly.Epoch())
 	return err

@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// kernelFiles is what the unified kernel image needs from the tree, read before Seal removes it.
+// kernelFiles is what the unified kernel image needs from the tree, read before Finalize removes it.
 type kernelFiles struct {
 	release     string
 	osRelease   string
@@ -22,8 +22,8 @@ type kernelFiles struct {
 // commandLineDir holds the kernel arguments of the controls.
 const commandLineDir = "/usr/lib/strongroom/cmdline.d"
 
-// sealedPaths are removed recursively, whichever package they belong to.
-var sealedPaths = []string{
+// removedPaths are removed recursively, whichever package they belong to.
+var removedPaths = []string{
 	"/boot", "/vmlinuz", "/vmlinuz.old", "/initrd.img", "/initrd.img.old", // the kernel is in the unified kernel image
 	"/etc/apparmor", "/etc/apparmor.d", "/etc/apt", "/etc/dpkg", "/etc/debconf.conf", "/etc/kernel", "/etc/initramfs-tools", "/etc/dracut.conf", "/etc/dracut.conf.d",
 	"/etc/init.d", "/etc/rc0.d", "/etc/rc1.d", "/etc/rc2.d", "/etc/rc3.d", "/etc/rc4.d", "/etc/rc5.d", "/etc/rc6.d", "/etc/rcS.d",
@@ -49,10 +49,10 @@ var mountPoints = []string{"/dev", "/proc", "/run", "/sys", "/tmp"}
 // danglingPaths may have links to removed files, such as to the units of apt's timers.
 var danglingPaths = []string{"/etc/alternatives", "/etc/systemd", "/usr/bin", "/usr/sbin", "/usr/lib/systemd"}
 
-// Seal records the packages, extracts the kernel, and removes what must not be in an image: the package manager, caches, logs, documentation,
+// Finalize records the packages, extracts the kernel, and removes what must not be in an image: the package manager, caches, logs, documentation,
 // identities and set-id bits. Afterwards the tree is the root of the node.
-func (a *Assembly) Seal(ctx context.Context) error {
-	return a.step(ctx, stepSeal, stepOverlay, func(ctx context.Context) error {
+func (a *Assembly) Finalize(ctx context.Context) error {
+	return a.step(ctx, stepFinalize, stepOverlay, func(ctx context.Context) error {
 		if err := a.extractKernel(ctx); err != nil {
 			return fmt.Errorf("cannot extract the kernel: %w", err)
 		}
@@ -62,7 +62,7 @@ func (a *Assembly) Seal(ctx context.Context) error {
 		if err := a.writeSBOM(ctx); err != nil {
 			return fmt.Errorf("cannot write the SBOM: %w", err)
 		}
-		if err := a.sealPackages(ctx); err != nil {
+		if err := a.removeBakePackages(ctx); err != nil {
 			return fmt.Errorf("cannot remove the packages of the bake: %w", err)
 		}
 		if err := a.writeIdentity(ctx); err != nil {
@@ -71,7 +71,7 @@ func (a *Assembly) Seal(ctx context.Context) error {
 		find := func(start []string, expression ...string) error {
 			return a.box.run(a.Command(ctx, slices.Concat([]string{"find"}, start, []string{"-xdev"}, expression)...))
 		}
-		if err := a.box.run(a.Command(ctx, append([]string{"rm", "-rf", "--one-file-system", "--"}, sealedPaths...)...)); err != nil {
+		if err := a.box.run(a.Command(ctx, append([]string{"rm", "-rf", "--one-file-system", "--"}, removedPaths...)...)); err != nil {
 			return err
 		}
 		if err := a.box.run(a.Command(ctx, append([]string{"mkdir", "-p", "--"}, emptiedPaths...)...)); err != nil {
