@@ -3,26 +3,38 @@ package host
 import (
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/vault/backends"
 )
 
-// settingVariables are the variables whose values [Process] reveals, because they are settings and not secrets.
+// settingVariables are the variables whose values [Process] reveals, because they are settings and not secrets. The
+// variables that replace a setting of the configuration are in the table of package backends.
 var settingVariables = strings.Fields(`
-	GOTRACEBACK VAULT_DISABLE_USER_LOCKOUT BAO_DISABLE_USER_LOCKOUT VAULT_CONFIG_PATH BAO_CONFIG_PATH
-	VAULT_API_ADDR BAO_API_ADDR VAULT_UI BAO_UI VAULT_LICENSE_PATH VAULT_RAFT_PATH BAO_RAFT_PATH
-	GOOGLE_APPLICATION_CREDENTIALS AWS_SHARED_CREDENTIALS_FILE HOME`)
+	GOTRACEBACK VAULT_DISABLE_USER_LOCKOUT BAO_DISABLE_USER_LOCKOUT VAULT_CONFIG_PATH BAO_CONFIG_PATH HOME`)
+
+// VariableValue returns what checks may know of the value of a variable. It reports false for all but settings.
+func VariableValue(name, value string) (string, bool) {
+	ok := slices.Contains(settingVariables, name)
+	if !ok {
+		value, ok = backends.Reveal(name, value)
+	}
+	if !ok {
+		return "", false
+	}
+	return redactText(printable([]byte(value))), true
+}
 
 // variableValues returns the settings among the items "NAME=value" of an environment, or nil if there are none.
 func variableValues(items [][]byte) map[string]string {
 	var out map[string]string
-	for _, item := range items {
-		name, value, ok := strings.Cut(string(item), "=")
-		if _, repeated := out[name]; !ok || repeated || !slices.Contains(settingVariables, name) {
-			continue // A Go program sees the first of several assignments.
+	for _, item := range slices.Backward(items) { // A Go program sees the first of several assignments.
+		name, value, assigned := strings.Cut(string(item), "=")
+		if value, ok := VariableValue(name, value); ok && assigned {
+			if out == nil {
+				out = map[string]string{}
+			}
+			out[name] = value
 		}
-		if out == nil {
-			out = map[string]string{}
-		}
-		out[name] = redactText(printable([]byte(value)))
 	}
 	return out
 }

@@ -50,6 +50,24 @@ func Read(h host.Host, paths ...string) *Config {
 	})
 }
 
+// ReadArguments is Read for the -config arguments of a server in their real order. The settings lack what a later
+// argument replaces.
+func ReadArguments(h host.Host, paths ...string) *Config {
+	c := &Config{}
+	var all []*config.Settings
+	for _, p := range paths {
+		one := Read(h, p)
+		if one.Err != nil {
+			return one
+		}
+		c.Files, all = append(c.Files, one.Files...), append(all, one.Settings)
+	}
+	if !slices.Contains(all, nil) {
+		c.Settings = config.MergeInOrder(all...)
+	}
+	return c
+}
+
 // filesOf reads a file, or those of a directory that the server reads.
 func filesOf(h host.Host, p string) ([]File, error) {
 	content, err := h.ReadFile(p)

@@ -15,5 +15,6 @@
 //     are true if they are true in one file, lease durations are the longest ones, and every other setting is the one of the last file. The files of a directory
 //     have no defined order: it is that of the file system.
 //
-// Since the order is unknown, [Settings] keeps all values of a setting, and a requirement must hold for each of them.
+// Where the order is unknown, [Merge] keeps all values of a setting, and a requirement must hold for each of them.
+// [MergeInOrder] is for the -config arguments of a server, whose order is known.
 package config

@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -16,7 +17,11 @@ var oldNames = map[string]string{"backend": "storage", "ha_backend": "ha_storage
 // labelSettings lists the settings of a block that stand for its labels.
 var labelSettings = map[string][]string{"listener": {"type"}, "user_lockout": {"type"}, "audit": {"type", "path"}}
 
-// inExactCase are the blocks whose settings the servers read only if their names are in lower case.
+// camelCase are the only settings in the blocks of inExactCase whose names are not in lower case. They belong to the
+// storage azure.
+var camelCase = map[string]string{"accountname": "accountName", "accountkey": "accountKey", "testhost": "testHost"}
+
+// inExactCase are the blocks whose settings the servers read only if their names are in the documented letter case.
 var inExactCase = map[string]bool{"storage": true, "ha_storage": true, "seal": true, "service_registration": true}
 
 // inAnyCase are the settings whose values the servers read in any letter case.
@@ -26,6 +31,7 @@ var inAnyCase = map[string]bool{"log_format": true, "log_level": true, "log_requ
 type flattener struct {
 	content []byte
 	out     *Settings
+	open    *Block      // that is read
 	current token.Token // that is read, for errors
 	tooLong int         // the line of a name that is longer than the limit, after which nothing is read
 }
@@ -50,7 +56,7 @@ func (f *flattener) list(l *ast.ObjectList, above []string) {
 			names = append(names, f.text(key.Token))
 		}
 		if len(above) == 0 && len(names) > 0 {
-			names = f.block(names, item.Val)
+			names, f.open = f.block(names, item.Val), nil
 		}
 		if length(names) > maxName {
 			f.tooLong = f.line()
@@ -100,23 +106,36 @@ func (f *flattener) value(names []string, v ast.Node) {
 	case *ast.ObjectType:
 		name := dotted(names)
 		f.out.blocks[name]++
+		if len(names) > 0 && (len(names) == labels(names[0])+1 || f.open == nil && len(names) > labels(names[0])) {
+			f.open = f.out.addBlock(names)
+		}
 		if len(v.List.Items) == 0 {
-			f.out.add(name, Value{Ignored: ignored(names)})
+			f.add(names, "")
 		}
 		f.list(v.List, names)
 	case *ast.ListType:
 		if len(v.List) == 0 {
-			f.out.add(dotted(names), Value{Text: "[]", Ignored: ignored(names)})
+			f.add(names, "[]")
 		}
 		for _, element := range v.List {
 			f.value(names, element)
 		}
 	case *ast.LiteralType:
-		name, text := dotted(names), f.text(v.Token)
-		if inAnyCase[name] {
-			text = strings.ToLower(strings.TrimSpace(text))
-		}
-		f.out.add(name, Value{Text: text, Ignored: ignored(names)})
+		f.add(names, f.text(v.Token))
+	}
+}
+
+// add records a value, also in the block that is open.
+func (f *flattener) add(names []string, text string) {
+	name := dotted(names)
+	if inAnyCase[name] {
+		text = strings.ToLower(strings.TrimSpace(text))
+	}
+	v := Value{Text: text, Ignored: ignored(names)}
+	f.out.byName[name] = append(f.out.byName[name], v)
+	if f.open != nil && len(names) > labels(names[0])+1 {
+		inside := dotted(names[labels(names[0])+1:])
+		f.open.values[inside] = append(f.open.values[inside], v)
 	}
 }
 
@@ -159,7 +178,11 @@ func dotted(names []string) string {
 
 // ignored reports whether the server ignores a setting because of the letter case of its name.
 func ignored(names []string) bool {
-	return len(names) > 2 && inExactCase[names[0]] && names[2] != strings.ToLower(names[2])
+	if len(names) < 3 || !inExactCase[names[0]] {
+		return false
+	}
+	lower := strings.ToLower(names[2])
+	return names[2] != cmp.Or(camelCase[lower], lower)
 }
 
 // comments adds the comments of a file, without the characters that mark them.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -22,7 +23,90 @@ var longest = map[string]bool{
 	"default_lease_ttl": true, "default_max_request_duration": true, "max_lease_ttl": true, "remove_irrevocable_lease_after": true,
 }
 
-// Merge combines the settings of all files that a server reads. Comments and Twice belong to one file.
+// collected are the settings and blocks of which those of all files count.
+var collected = map[string]bool{
+	"audit": true, "experiments": true, "initialize": true, "kms_library": true, "listener": true, "observations": true,
+	"plugin": true, "seal": true, "user_lockout": true,
+}
+
+// MergeInOrder combines the settings of several -config arguments, whose order is known: a setting or a block of a
+// later argument replaces the one of an earlier argument, unless the server combines them.
+func MergeInOrder(arguments ...*Settings) *Settings {
+	if len(arguments) == 1 {
+		return arguments[0]
+	}
+	kept := make([]*Settings, len(arguments))
+	replaced := map[string]bool{}
+	for i, s := range slices.Backward(arguments) {
+		kept[i] = s.only(func(top string) bool { return !replaced[top] })
+		for name, values := range s.byName {
+			top := topOf(name)
+			unset := name == top && values[len(values)-1].Text == "" && s.blocks[name] == 0
+			if !unset && !collected[top] && !trueInOne[top] && !longest[top] {
+				replaced[top] = true
+			}
+		}
+	}
+	return Merge(kept...)
+}
+
+// Conflicts lists the settings and blocks to which two files give different values, of which the server uses one.
+func Conflicts(a, b *Settings) []string {
+	var out []string
+	inB := b.exclusive()
+	for name, x := range a.exclusive() {
+		if y, both := inB[name]; both && !maps.EqualFunc(x, y, sameValues) {
+			out = append(out, name)
+		}
+	}
+	slices.Sort(out)
+	return out
+}
+
+// exclusive groups the settings by what a configuration can contain only once: a top-level setting, a block that
+// replaces others as a whole, the lockout of a type of auth method, or the audit device at a path.
+func (s *Settings) exclusive() map[string]map[string][]Value {
+	out := map[string]map[string][]Value{}
+	for name, values := range s.byName {
+		parts := strings.Split(name, ".")
+		group := parts[0]
+		switch {
+		case group == "user_lockout" || group == "audit":
+			group = strings.Join(parts[:min(len(parts), len(labelSettings[group])+1)], ".")
+		case group == "observations" && !strings.HasSuffix(name, "list"):
+			group = name
+		case collected[group]:
+			continue
+		}
+		if out[group] == nil {
+			out[group] = map[string][]Value{}
+		}
+		out[group][name] = values
+	}
+	return out
+}
+
+func sameValues(a, b []Value) bool {
+	return slices.EqualFunc(a, b, func(x, y Value) bool { return x.Ignored == y.Ignored && Same(x.Text, y.Text) })
+}
+
+func topOf(name string) string {
+	top, _, _ := strings.Cut(name, ".")
+	return top
+}
+
+// only returns the settings and blocks whose top-level names are wanted.
+func (s *Settings) only(wanted func(top string) bool) *Settings {
+	out := &Settings{byName: maps.Clone(s.byName), blocks: maps.Clone(s.blocks), holders: maps.Clone(s.holders)}
+	maps.DeleteFunc(out.byName, func(name string, _ []Value) bool { return !wanted(topOf(name)) })
+	for _, numbers := range []map[string]int{out.blocks, out.holders} {
+		maps.DeleteFunc(numbers, func(name string, _ int) bool { return !wanted(topOf(name)) })
+	}
+	out.Blocks = slices.DeleteFunc(slices.Clone(s.Blocks), func(b *Block) bool { return !wanted(b.Kind) })
+	return out
+}
+
+// Merge combines the settings of files whose order is unknown. Comments and Twice belong to one file.
 func Merge(files ...*Settings) *Settings {
 	if len(files) == 1 {
 		return files[0]
@@ -38,6 +122,7 @@ func Merge(files ...*Settings) *Settings {
 				out.byName[name] = slices.Concat(before, values)
 			}
 		}
+		out.Blocks = append(out.Blocks, f.Blocks...)
 		for name, n := range f.blocks {
 			out.blocks[name] += n
 		}

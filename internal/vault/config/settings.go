@@ -12,6 +12,7 @@ import (
 type Settings struct {
 	Comments []Comment // of HCL; JSON has none
 	Twice    []string  // settings that a block has more than once, of which the last one counts
+	Blocks   []*Block  // at the top level, in the order of the files
 	byName   map[string][]Value
 	blocks   map[string]int // number of blocks with a name
 	holders  map[string]int // number of blocks that have a setting
@@ -24,7 +25,7 @@ func newSettings() *Settings {
 // Value is one value of a setting. A list has several, an empty block is "".
 type Value struct {
 	Text string
-	// Ignored means that the server does not read the setting, because its name is not in lower case.
+	// Ignored means that the server does not read the setting, because of the letter case of its name.
 	Ignored bool
 }
 
@@ -33,8 +34,6 @@ type Comment struct {
 	Line int // of its beginning
 	Text string
 }
-
-func (s *Settings) add(name string, v Value) { s.byName[name] = append(s.byName[name], v) }
 
 // All iterates over the settings by name.
 func (s *Settings) All() iter.Seq2[string, []Value] {
