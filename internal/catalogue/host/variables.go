@@ -10,7 +10,7 @@ import (
 // settingVariables are the variables whose values [Process] reveals, because they are settings and not secrets. The
 // variables that replace a setting of the configuration are in the table of package backends.
 var settingVariables = strings.Fields(`
-	GOTRACEBACK VAULT_DISABLE_USER_LOCKOUT BAO_DISABLE_USER_LOCKOUT VAULT_CONFIG_PATH BAO_CONFIG_PATH HOME`)
+	GOTRACEBACK VAULT_DISABLE_USER_LOCKOUT BAO_DISABLE_USER_LOCKOUT VAULT_CONFIG_PATH BAO_CONFIG_PATH HOME PATH`)
 
 // VariableValue returns what checks may know of the value of a variable. It reports false for all but settings.
 func VariableValue(name, value string) (string, bool) {

@@ -197,3 +197,6 @@ func isOn(text string) bool {
 	on, _ := config.Bool(text)
 	return on
 }
+
+// Known reports whether the table contains a type of block: "storage" and "consul".
+func Known(kind, label string) bool { return rowOf(kind, label) != nil }

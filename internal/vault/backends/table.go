@@ -74,7 +74,7 @@ var table = []backend{
 	// Storage.
 	{kinds: "storage", source: "vault: command/commands.go",
 		types: "file file_transactional inmem inmem_ha inmem_transactional inmem_transactional_ha"},
-	{kinds: "storage", types: "pebbledb", source: "openbao: a directory on the host, like file"},
+	{kinds: "storage", types: "pebbledb", source: "openbao: release 2.7, in place of file"},
 	{kinds: "storage", types: "raft", source: "vault: physical/raft; openbao docs: storage/raft", connect: raft,
 		settings: []setting{
 			{name: "path", override: "VAULT_RAFT_PATH"},
