@@ -154,3 +154,5 @@ func list(names []string, none string) string {
 	}
 	return cmp.Or(strings.Join(names, ", "), none)
 }
+
+var handOver = []string{"/bin/chown", "-R"}

@@ -86,7 +86,7 @@ var serverChanges = []change{
 	{"server-files-limit", "unlimited", openFiles(host.NoLimit), control.Fail, "got unlimited"},
 	{"server-files-limit", "not in /proc", func(m *machine) { delete(m.process.Limits, "Max open files") }, control.Unknown, "no such limit"},
 
-	{"memory-locking-decided", "not set, not locked", configured("disable_mlock = true\n", ""), control.Fail, "echo 'disable_mlock = true' >> /etc/vault.d/vault.hcl"},
+	{"memory-locking-decided", "not set, not locked", configured("disable_mlock = true\n", ""), control.Fail, "|| echo 'disable_mlock = true' >> /etc/vault.d/vault.hcl"},
 	{"memory-locking-decided", "not set, but locked", both(configured("disable_mlock = true\n", ""), func(m *machine) { m.process.VmLckKB = 1 << 20 }), control.Pass, "is locked"},
 	{"memory-locking-decided", "other storage, not locked", both(configured("disable_mlock = true\n", ""), configured(`storage "raft"`, `storage "file"`)), control.Fail, "LimitMEMLOCK=infinity"},
 	{"memory-locking-decided", "denied", deniedFile("/etc/vault.d"), control.Unknown, "permission denied"},

@@ -168,7 +168,12 @@ func (r *run) running(f func(*Server)) {
 	}
 }
 
-func needsStart(s *Server) string { return "needs a running server: systemctl start " + s.Unit }
+func needsStart(s *Server) string {
+	if s.Unit == "" {
+		return "needs a running server: start it through " + s.Supervisor
+	}
+	return "needs a running server: systemctl start " + s.Unit
+}
 
 // configured calls f for each server whose configuration can be read.
 func (r *run) configured(f func(*Server)) {

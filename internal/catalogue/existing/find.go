@@ -1,14 +1,15 @@
 package existing
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"path"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 
@@ -19,18 +20,25 @@ import (
 
 // Server is a Vault or OpenBao server on a host, as somebody has installed it.
 type Server struct {
-	Product   server.Product
-	PID       int    // 0: it does not run
-	Unit      string // that has started it, or would; "" without one
-	Container string // "docker", "podman", …: the runtime, if it is in a container
-	Binary    string // path as the server sees it
-	Dev       bool   // started with -dev
+	Product    server.Product
+	PID        int      // 0: it does not run
+	Unit       string   // its own unit, which has started it or would; "" without one
+	Supervisor string   // what starts it instead, together with other programs: "supervisord", "cron"
+	Container  string   // "docker", "podman", …: the runtime, if it is in a container
+	Binary     string   // path as the server sees it
+	Arguments  []string // its command line
+	Dev        bool     // started with -dev
 
 	Process host.Process         // if it runs
 	Config  *serverconfig.Config // nil without a -config argument
 	Paths   []string             // of the configuration, on the host
-	dir     string               // in which relative paths are
-	files   fileMapper
+
+	dir           string // in which relative paths are
+	files         fileMapper
+	main          bool     // it is the main process of its unit
+	next          string   // the program that its unit would start now
+	scripts       []string // that start it, with the files of its supervisor
+	readOnlyFiles []string // of the configuration
 }
 
 // String names the server in a report.
@@ -41,6 +49,8 @@ func (s *Server) String() string {
 		name = s.Unit
 	case s.Container != "":
 		name += " in a " + s.Container + " container"
+	case s.Supervisor != "":
+		name += " under " + s.Supervisor
 	}
 	if s.PID == 0 {
 		return name + " (stopped)"
@@ -54,7 +64,8 @@ type Found struct {
 	Err     error
 }
 
-// Find looks for servers that run, and for units of servers that are stopped. The result is shared by all checks of a run.
+// Find looks for servers that run, and for those that a unit or a supervisor would start. The result is shared by all
+// checks of a run.
 func Find(ctx context.Context, h host.Host) Found {
 	return host.Derive(h, "servers", func(h host.Host) Found {
 		processes, err := h.Processes()
@@ -63,7 +74,7 @@ func Find(ctx context.Context, h host.Host) Found {
 		}
 		var out Found
 		for _, p := range processes {
-			if _, ok := productOf(p.Name); !ok {
+			if !mayBeServer(h, p) {
 				continue
 			}
 			s, err := running(h, p.PID)
@@ -71,11 +82,21 @@ func Find(ctx context.Context, h host.Host) Found {
 				return Found{Err: fmt.Errorf("process %d (%s): %w", p.PID, p.Name, err)}
 			}
 			if s != nil {
+				s.findStarter(ctx, h, processes)
 				out.Servers = append(out.Servers, s)
 			}
 		}
-		for _, s := range stopped(ctx, h) {
-			if !slices.ContainsFunc(out.Servers, func(have *Server) bool { return have.Unit == s.Unit }) {
+		for _, s := range stoppedUnits(ctx, h) {
+			// A unit may be left over for a server that now runs in another way.
+			if !slices.ContainsFunc(out.Servers, func(have *Server) bool {
+				return have.Unit == s.Unit || have.PID != 0 && slices.Equal(have.Paths, s.Paths)
+			}) {
+				out.Servers = append(out.Servers, s)
+			}
+		}
+		if len(out.Servers) == 0 {
+			for _, s := range supervised(h) {
+				s.read(h)
 				out.Servers = append(out.Servers, s)
 			}
 		}
@@ -83,9 +104,21 @@ func Find(ctx context.Context, h host.Host) Found {
 	})
 }
 
-var programName = regexp.MustCompile(`^(vault|bao|openbao)([-_.]?v?[0-9].*)?$`)
+// mayBeServer looks at the name of a process and of its program. They differ if it was started through a link.
+func mayBeServer(h host.Host, p host.ProcessSummary) bool {
+	if mentionsServer(p.Name) {
+		return true
+	}
+	link, _ := h.Lstat("/proc/" + pidText(p.PID) + "/exe")
+	return mentionsServer(path.Base(link.Target))
+}
 
-// productOf recognises a server by the name of its program, also with a version in it: vault-1.21.1.
+func pidText(pid int) string { return strconv.Itoa(pid) }
+
+// programName matches what packages and people call the program: vault-1.21.1, vault_ent, bao.real, .vault-wrapped.
+var programName = regexp.MustCompile(`^\.*(vault|bao|openbao)(v?[0-9].*|[-_.+].*)?$`)
+
+// productOf recognises a server by the name of its program.
 func productOf(program string) (server.Product, bool) {
 	m := programName.FindStringSubmatch(path.Base(program))
 	if m == nil {
@@ -108,14 +141,15 @@ func running(h host.Host, pid int) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := fromArguments(p.Arguments)
+	if len(p.Arguments) < 2 || p.Arguments[1] != "server" {
+		return nil, nil
+	}
+	exe, _ := h.Executable(pid) // Without it, the command line names the program.
+	s := fromArguments(p.Arguments, exe.Path)
 	if s == nil {
 		return nil, nil
 	}
 	s.PID, s.Process = pid, p
-	if exe, err := h.Executable(pid); err == nil {
-		s.Binary = exe.Path
-	}
 	s.Unit, s.Container = owner(p.ControlGroup)
 	if files, own := containerFiles(h, pid); own || s.Container != "" {
 		s.files = files
@@ -129,25 +163,34 @@ func running(h host.Host, pid int) (*Server, error) {
 	return s, nil
 }
 
-// fromArguments reads a command line: vault server -config=/etc/vault.d.
-func fromArguments(arguments []string) *Server {
+// devFlags are the flags that start a server in dev mode.
+var devFlags = []string{
+	"dev", "dev-consul", "dev-four-cluster", "dev-ha", "dev-leased-kv", "dev-three-node", "dev-tls", "dev-transactional",
+}
+
+// fromArguments reads a command line such as "vault server -config=/etc/vault.d". program is the file that really runs,
+// if that is known: a link named vault may lead to OpenBao.
+func fromArguments(arguments []string, program string) *Server {
 	if len(arguments) < 2 || arguments[1] != "server" {
 		return nil
 	}
-	product, ok := productOf(arguments[0])
+	product, ok := productOf(program)
 	if !ok {
-		return nil
+		if product, ok = productOf(arguments[0]); !ok {
+			return nil
+		}
 	}
-	s := &Server{Product: product, Binary: arguments[0]}
+	s := &Server{Product: product, Binary: cmp.Or(program, arguments[0]), Arguments: arguments}
 	for i, a := range arguments {
 		name, value, assigned := strings.Cut(a, "=")
-		switch strings.TrimLeft(name, "-") {
-		case "config":
+		switch flag := strings.TrimLeft(name, "-"); {
+		case flag == name:
+		case flag == "config":
 			if !assigned && i+1 < len(arguments) {
 				value = arguments[i+1]
 			}
 			s.Paths = append(s.Paths, value)
-		case "dev", "dev-tls", "dev-three-node":
+		case slices.Contains(devFlags, flag):
 			s.Dev = s.Dev || !assigned || isTrue(value)
 		}
 	}
@@ -161,6 +204,11 @@ func (s *Server) read(h host.Host) {
 	}
 	if len(s.Paths) > 0 {
 		s.Config = serverconfig.Read(h, s.Paths...)
+	}
+	for _, file := range s.configFiles() {
+		if m, _ := h.Metadata(file); m.ReadOnly {
+			s.readOnlyFiles = append(s.readOnlyFiles, file)
+		}
 	}
 }
 
@@ -193,7 +241,11 @@ func (s *Server) Storage() (kind, dir string) {
 	if parts := strings.Split(s.Config.Settings.Below("storage"), "."); len(parts) > 1 {
 		kind = parts[1]
 	}
-	if p := s.Setting("storage." + kind + ".path"); p != "" && (kind == "raft" || kind == "file" || kind == "pebbledb") {
+	p := s.Setting("storage." + kind + ".path")
+	if kind == "raft" {
+		p = cmp.Or(s.Process.Variables[s.Product.EnvPrefix+"RAFT_PATH"], p)
+	}
+	if p != "" && (kind == "raft" || kind == "file" || kind == "pebbledb") {
 		dir = s.OnHost(p)
 	}
 	return kind, dir
@@ -215,41 +267,4 @@ func owner(group string) (unit, container string) {
 		}
 	}
 	return unit, container
-}
-
-// stopped lists the units of servers that do not run. Names other than the vendors' are found while systemd has the unit loaded.
-func stopped(ctx context.Context, h host.Host) []*Server {
-	names := []string{"vault.service", "openbao.service"}
-	if units, err := h.Units(ctx); err == nil {
-		for _, u := range units {
-			if strings.HasSuffix(u.Name, ".service") && (strings.Contains(u.Name, "vault") || strings.Contains(u.Name, "bao")) && !slices.Contains(names, u.Name) {
-				names = append(names, u.Name)
-			}
-		}
-	}
-	var out []*Server
-	for _, name := range names {
-		u, err := h.Unit(ctx, name)
-		if err != nil || u.LoadState != "loaded" || u.ActiveState == "active" {
-			continue
-		}
-		s := fromArguments(command(u.Properties["ExecStart"]))
-		if s == nil {
-			continue
-		}
-		s.Unit, s.dir = name, strings.TrimPrefix(u.Properties["WorkingDirectory"], "!") // "!": may be missing
-		s.read(h)
-		out = append(out, s)
-	}
-	return out
-}
-
-// command reads the arguments of the property ExecStart: a list of path, arguments and more, as JSON.
-func command(property string) []string {
-	var commands [][]json.RawMessage
-	var arguments []string
-	if json.Unmarshal([]byte(property), &commands) != nil || len(commands) == 0 || len(commands[0]) < 2 || json.Unmarshal(commands[0][1], &arguments) != nil {
-		return nil
-	}
-	return arguments
 }

@@ -1,28 +1,59 @@
 package existing
 
 import (
-	"fmt"
+	"path"
 	"regexp"
 	"strings"
 	"unicode"
 )
 
-// A fix is a shell script. Its commands can be copied as they are, and what only a person can decide is a comment. No command restarts the server, which
-// may be sealed afterwards, or closes the way by which the operator is logged in.
+// A fix is a shell script. Its commands can be pasted as they are, also twice, and what only a person can decide is a
+// comment. No command restarts the server, which may be sealed afterwards, takes anything from other users of the host,
+// or closes the way by which the operator is logged in.
 
-// dropIn returns the commands that change settings of a server's unit, which take effect when the server is restarted.
+// unsure turns a fix into comments, below the reason why a person has to look at it first.
+func unsure(reason string, fix ...string) []string {
+	out := []string{"# " + oneLine(reason)}
+	for line := range strings.Lines(strings.Join(fix, "\n")) {
+		out = append(out, "# "+strings.TrimPrefix(strings.TrimSuffix(line, "\n"), "# "))
+	}
+	return out
+}
+
+// dropIn returns the commands that change settings of a server's unit. They take effect at the server's next start.
 func (r *run) dropIn(s *Server, settings ...string) []string {
+	all := oneLine(strings.Join(settings, ", "))
 	switch {
 	case s.Container != "":
-		return []string{"# create the container again, with the equivalent of " + strings.Join(settings, ", ")}
+		return []string{"# create the container again, with the equivalent of " + all}
+	case s.Unit == "" && s.Supervisor != "":
+		return []string{"# start the server by a systemd service of its own instead of " + s.Supervisor + ", with " + all}
 	case s.Unit == "" && r.check.id != sandboxID:
-		return []string{"# in the service of " + sandboxID + ": " + strings.Join(settings, ", ")}
+		return []string{"# in the service of " + sandboxID + ": " + all}
 	case s.Unit == "":
-		return []string{"# start the server by a systemd service with " + strings.Join(settings, ", ")}
+		return []string{"# start the server by a systemd service with " + all}
+	case r.readOnly("/etc/systemd/system"): // as on NixOS
+		return []string{"# in the system's configuration, give " + quote(s.Unit) + " these settings: " + all, s.restart()}
 	}
 	dir := "/etc/systemd/system/" + s.Unit + ".d"
 	file := dir + "/" + r.check.id + ".conf" // one for each check, so that no fix replaces another
-	return []string{"mkdir -p " + quote(dir), write(file, append([]string{"[Service]"}, settings...)...), "systemctl daemon-reload", s.restart()}
+	content := append([]string{"[Service]"}, settings...)
+	return []string{"mkdir -p " + quote(dir), write(file, content...), "systemctl daemon-reload", s.restart()}
+}
+
+// restrict is dropIn for settings that take rights away. They apply to all programs of the unit, and hostcheck knows
+// only what the server needs.
+func (r *run) restrict(s *Server, settings ...string) []string {
+	if other := r.otherProgram(s); other != "" {
+		return unsure("first check that "+other+" works with these settings:", r.dropIn(s, settings...)...)
+	}
+	return r.dropIn(s, settings...)
+}
+
+// readOnly reports whether a file is on a file system that is mounted read-only.
+func (r *run) readOnly(file string) bool {
+	m, _ := r.Metadata(file)
+	return m.ReadOnly
 }
 
 // write returns the command that writes a file. Unlike a here-document it works with an indentation, as in a report.
@@ -35,6 +66,8 @@ func (s *Server) restart() string {
 	how := "# restart the server, standby nodes first"
 	if s.Unit != "" {
 		how += ": systemctl restart " + quote(s.Unit)
+	} else if s.Supervisor != "" {
+		how += ", through " + s.Supervisor
 	}
 	if s.Config != nil && s.Config.Settings != nil && s.Config.Settings.Below("seal") == "" {
 		how += ", then unseal it"
@@ -42,42 +75,18 @@ func (s *Server) restart() string {
 	return how
 }
 
-// reload is the command with which a server reads its certificates and response headers again, and opens its log files again.
+// reload is the command with which a server reads its certificates and response headers again, and opens its log files
+// again. It signals the server alone, also after a restart: SIGHUP ends a shell, and makes a supervisor restart all its
+// programs.
 func (s *Server) reload() string {
-	if s.Unit == "" || s.Container != "" {
-		return "pkill -HUP -x " + quote(s.Process.Name) // also right for the next process, in a file
+	if s.Unit != "" && s.Container == "" && s.main {
+		return "systemctl kill --signal=HUP --kill-who=main " + quote(s.Unit)
 	}
-	return "systemctl kill --signal=HUP --kill-who=main " + quote(s.Unit)
-}
-
-// set returns the commands that write a setting into the configuration: "ui = false", or in a block "listener.tcp" "tls_min_version = ...". sed does so
-// where the file has the usual form; otherwise a comment says what belongs where.
-func (s *Server) set(block, setting string) []string {
-	files := s.configFiles()
-	manual := []string{"# in " + quote(files...) + ":", "# " + setting}
-	if block != "" {
-		manual[0] = "# in each listener \"tcp\" of " + quote(files...) + ":"
+	program := "(vault|bao)[^ /]*"
+	if _, usual := productOf(s.Arguments[0]); !usual {
+		program = regexp.QuoteMeta(path.Base(s.Arguments[0]))
 	}
-	if len(files) != 1 || strings.HasPrefix(strings.TrimSpace(string(s.Config.Files[0].Content)), "{") {
-		return manual
-	}
-	file, content := quote(files...), string(s.Config.Files[0].Content)
-	words := strings.Fields(setting)
-	key, assigned := words[0], words[1] == "="
-	present := regexp.MustCompile(`(?m)^\s*` + key + `\s*[={]`).MatchString(content)
-	switch {
-	case present && assigned:
-		return []string{fmt.Sprintf(`sed -i 's|^\(\s*\)%s\s*=.*|\1%s|' %s`, key, setting, file)}
-	case present:
-		return manual
-	case block == "" && strings.HasSuffix(content, "\n"):
-		return []string{fmt.Sprintf("echo '%s' >> %s", setting, file)}
-	case block == "":
-		return []string{fmt.Sprintf("printf '\\n%%s\\n' '%s' >> %s", setting, file)}
-	case regexp.MustCompile(`(?m)^\s*listener\s+"tcp"\s*\{\s*$`).MatchString(content):
-		return []string{fmt.Sprintf(`sed -i '/^\s*listener\s\+"tcp"\s*{\s*$/a \  %s' %s`, setting, file)}
-	}
-	return manual
+	return "pkill -HUP -f " + quote("^[^ ]*"+program+" server( |$)")
 }
 
 // configFiles lists the files of the configuration.
@@ -123,6 +132,19 @@ func (r *run) install(name string) string {
 		}
 	}
 	return "# install " + name
+}
+
+// needs returns the command that installs the package with a program, or nothing if the host has the program.
+func (r *run) needs(program, debian, others string) []string {
+	for _, dir := range []string{"/usr/bin/", "/usr/sbin/", "/bin/", "/sbin/", "/run/current-system/sw/bin/"} {
+		if r.exists(dir + program) {
+			return nil
+		}
+	}
+	if r.exists("/usr/bin/apt-get") {
+		return []string{r.install(debian)}
+	}
+	return []string{r.install(others)}
 }
 
 // service returns the first of some units that the host has, since distributions name them differently.

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"unicode"
 
+	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
 )
 
@@ -43,6 +44,7 @@ func FuzzFiles(f *testing.F) {
 		if p := files.onHost("/vault/config"); !path.IsAbs(p) {
 			t.Errorf("%q is not a path", p)
 		}
-		fromArguments(command(property))
+		launchOf(hosttest.New(), host.Unit{Properties: map[string]string{"ExecStart": property, "Environment": property}})
+		launchReader{hosttest.New(), map[string]string{}}.inText(property, 0)
 	})
 }

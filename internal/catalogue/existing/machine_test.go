@@ -91,6 +91,7 @@ func hardened() *machine {
 			Arguments: []string{"/usr/bin/vault", "server", "-config=/etc/vault.d/vault.hcl"},
 		},
 		unit: map[string]string{
+			"MainPID":       "700",
 			"ExecStart":     `[["/usr/bin/vault",["/usr/bin/vault","server","-config=/etc/vault.d/vault.hcl"],false]]`,
 			"ProtectSystem": "full", "ProtectHome": "read-only", "PrivateTmp": "yes", "PrivateDevices": "yes", "NoNewPrivileges": "yes", "EnvironmentFiles": "[]",
 		},
@@ -114,6 +115,9 @@ func (m *machine) host(t *testing.T) *hosttest.Host {
 	processes := m.others
 	if m.process.PID != 0 {
 		m.SetProcess(m.process)
+		if m.process.Name == "bao" {
+			m.SetExecutable(m.process.PID, host.Executable{Path: "/usr/bin/bao", OnDisk: true}, "")
+		}
 		processes = append(processes, host.ProcessSummary{PID: m.process.PID, Parent: 1, Name: m.process.Name, UID: m.process.UIDs[1], ControlGroup: m.process.ControlGroup})
 	}
 	active := map[bool]string{true: "active", false: "inactive"}[m.process.PID != 0 && m.process.ControlGroup == group]

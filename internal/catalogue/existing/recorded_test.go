@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 )
 
-// TestRecorded replays real machines with real servers. The tests of internal/lab/plain set them up. A check that reads something new finds no answer in the
+// TestRecorded replays real machines with real servers. The tests of internal/lab/stockdebian set them up. A check that reads something new finds no answer in the
 // recordings: then those tests, with -record, make them again.
 func TestRecorded(t *testing.T) {
 	guide, err := hardening.Guide()
