@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"crypto/tls"
 	"fmt"
 	"log/slog"
 	"os"
@@ -11,11 +10,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent"
-	"github.com/strongroom/strongroom/internal/base/httpclient"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/cloud/discover"
-	"github.com/strongroom/strongroom/internal/cloud/identity"
+	"github.com/strongroom/strongroom/internal/cloud/secretstore"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -66,23 +64,22 @@ func firstStart(ctx context.Context) error {
 	server, certificate := agent.LocalServer(id, "https://127.0.0.1:"+own.apiPort, credentials)
 	metadata := own.metadata(log)
 	references := agent.ReferenceReader(id, credentials)
-	references.Secret = secretStores(metadata).Read
+	references.Secret = secretstore.New(metadata).Read
 	token, err := node.ReadToken(credentials, node.CredentialBootstrapToken)
 	if err != nil {
 		return err
 	}
 	finder := &discover.Finder{Metadata: metadata}
-	clouds := bootstrap.Clouds{HTTP: httpclient.New(&tls.Config{MinVersion: tls.VersionTLS12}, cloudTime, 1), Metadata: metadata}
 	var locks bootstrap.LockStore
 	if id.Bootstrap.LockStore != nil {
-		if locks, err = openLockStore(*id.Bootstrap.LockStore, references, metadata); err != nil {
+		if locks, err = bootstrap.OpenLockStore(*id.Bootstrap.LockStore, references, metadata); err != nil {
 			return err
 		}
 	}
 	var first func(context.Context) error
 	var backups []snapshot.Sink
 	if id.Snapshot != nil {
-		if backups, err = openSinks(id.Snapshot.Sinks, references, metadata); err != nil {
+		if backups, err = snapshot.OpenSinks(id.Snapshot.Sinks, references, metadata); err != nil {
 			return err
 		}
 		first = func(ctx context.Context) error { return takeSnapshot(ctx, false) }
@@ -104,24 +101,8 @@ func firstStart(ctx context.Context) error {
 			}
 			return nil
 		},
-		References: references, Clouds: clouds, Snapshot: first, Backups: backups, StateDir: cluster.DefaultStateDir,
+		References: references, Clouds: bootstrap.Clouds(metadata), Snapshot: first, Backups: backups, StateDir: cluster.DefaultStateDir,
 		Directory: node.BootstrapDirectory, KeyPath: bootstrap.KeyPath, LockPath: cluster.DefaultLockPath, LockStore: locks,
 		Print: func(line string) { fmt.Println(line) }, Now: time.Now, Limits: bootstrap.DefaultLimits,
 	})
 }
-
-// openLockStore opens the lock_store of node.hcl: any type of snapshot sink that has conditional writes, which a directory has not.
-func openLockStore(s node.SnapshotSink, references node.Reader, metadata identity.Metadata) (bootstrap.LockStore, error) {
-	sink, err := openSink(s, references, metadata)
-	if err != nil {
-		return nil, fmt.Errorf("lock_store: %w", err)
-	}
-	store, ok := sink.(bootstrap.LockStore)
-	if !ok {
-		return nil, fmt.Errorf("lock_store: %s does not support conditional writes", s.Name())
-	}
-	return store, nil
-}
-
-// cloudTime bounds one request to a cloud's secret store.
-const cloudTime = 30 * time.Second

@@ -9,14 +9,13 @@ import (
 	"os"
 	"time"
 
-	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
-	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
-	"github.com/strongroom/strongroom/internal/cloud/identity"
+	"github.com/strongroom/strongroom/internal/cloud"
+	"github.com/strongroom/strongroom/internal/cloud/secretstore"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/issue"
@@ -79,9 +78,9 @@ func configureOptions() (configure.Options, error) {
 		return none, fmt.Errorf("cannot use the baseline: %w", err)
 	}
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
-	metadata := &node.Sources{Root: "/", MetadataEgress: baked.MetadataEgress, Log: log}
+	metadata := &cloud.Machine{Root: "/", MetadataEgress: baked.MetadataEgress, Log: log}
 	issuer := issue.Client{
-		Instance: instance{metadata},
+		Metadata: metadata,
 		OnRetry:  func(err error) { log.Warn("cannot get the node's certificate yet, retrying", "error", err) },
 		Now:      time.Now,
 		Account:  issue.AccountPath,
@@ -95,31 +94,11 @@ func configureOptions() (configure.Options, error) {
 		Accept:      configure.AcceptAddresses,
 		Resolve:     configure.Resolver{Proc: "/proc"}.Resolve,
 		Issue:       issuer.Certificate,
-		Secret:      secretStores(metadata).Read,
+		Secret:      secretstore.New(metadata).Read,
 		Now:         time.Now,
 		Random:      rand.Reader,
 		Log:         log,
 	}, nil
-}
-
-// instance proves to an issuer which instance of a cloud this machine is.
-type instance struct{ metadata identity.Metadata }
-
-func (i instance) AWS(ctx context.Context) (aws.Credentials, error) {
-	return identity.AWS(i.metadata).Retrieve(ctx)
-}
-
-func (i instance) Google(ctx context.Context, audience string) (string, error) {
-	return identity.GoogleIdentityToken(ctx, i.metadata, audience)
-}
-
-func (i instance) Azure(ctx context.Context, resource, clientID string) (issue.AzureInstance, error) {
-	vm, err := identity.AzureInstance(ctx, i.metadata)
-	if err != nil {
-		return issue.AzureInstance{}, err
-	}
-	token, err := identity.Azure(i.metadata, clientID).GetToken(ctx, policy.TokenRequestOptions{Scopes: []string{resource + "/.default"}})
-	return issue.AzureInstance{Token: token.Token, SubscriptionID: vm.SubscriptionID, ResourceGroup: vm.ResourceGroup, Name: vm.Name, ScaleSet: vm.ScaleSet}, err
 }
 
 func configureNode(ctx context.Context, o configure.Options) error {

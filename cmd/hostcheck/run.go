@@ -22,8 +22,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
+	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/discover"
-	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
@@ -95,7 +95,7 @@ func runAgent(ctx context.Context) error {
 		Session:       session,
 		Identity:      node.IdentityPath,
 		Discover:      own.discover(log),
-		Cloud:         own.cloud(log),
+		Cloud:         agent.CloudNotices(own.metadata(log)),
 		Server:        own.server,
 		Units:         units,
 		BootTimes:     units.BootTimes,
@@ -148,16 +148,9 @@ func (b baked) discover(log *slog.Logger) cluster.Discover {
 	return f.Find
 }
 
-// cloud gives the client for the lifecycle notices of a retire block.
-func (b baked) cloud(log *slog.Logger) func(node.Retire) lifecycle.Cloud {
-	return func(block node.Retire) lifecycle.Cloud {
-		return lifecycle.New(block, b.metadata(log), &discover.Finder{Metadata: b.metadata(log)})
-	}
-}
-
-// metadata gives a client of the instance's metadata service, which is not safe for concurrent use.
-func (b baked) metadata(log *slog.Logger) *node.Sources {
-	return &node.Sources{Root: "/", MetadataEgress: b.metadataEgress, Log: log}
+// metadata is this machine, with the metadata services that its firewall allows.
+func (b baked) metadata(log *slog.Logger) *cloud.Machine {
+	return &cloud.Machine{Root: "/", MetadataEgress: b.metadataEgress, Log: log}
 }
 
 // thisNode reads the parameters from the host's baseline. If that fails, the gate keeps the server down anyway; the agent logs it and

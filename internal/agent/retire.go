@@ -6,6 +6,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cloud"
+	"github.com/strongroom/strongroom/internal/cloud/all"
 	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
@@ -13,6 +15,20 @@ import (
 
 // maxDelay is the longest time that a cloud delays the termination of a machine: 48 hours, on EC2 Auto Scaling.
 const maxDelay = 48 * time.Hour
+
+// noticeTimeout bounds one request to the API that delays a termination.
+const noticeTimeout = 5 * time.Second
+
+// CloudNotices returns the function for [Options.Cloud] on a node. That gives nil for a block that names no cloud.
+func CloudNotices(metadata cloud.Metadata) func(node.Retire) lifecycle.Cloud {
+	return func(block node.Retire) lifecycle.Cloud {
+		source := all.Providers().Lifecycles().Find(block.Type)
+		if source == nil {
+			return nil
+		}
+		return source.Open(cloud.NewInstance(metadata, noticeTimeout), block.Options)
+	}
+}
 
 // watchCloud starts, once, to watch the lifecycle notices of the cloud in a retire block. It does so even if the host does not pass: such a node has to
 // be removed too.

@@ -12,6 +12,7 @@ import (
 	"github.com/coreos/go-systemd/v22/journal"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
+	"github.com/strongroom/strongroom/internal/cloud/all"
 	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
@@ -51,7 +52,7 @@ func TestHeeds(t *testing.T) {
 			},
 		}}
 		a.watchCloud(ctx, node.Identity{NodeID: "a"})
-		id := node.Identity{NodeID: "a", Retire: []node.Retire{{Type: node.RetireShutdown}, {Type: node.RetireAzure}}}
+		id := node.Identity{NodeID: "a", Retire: []node.Retire{{Type: node.RetireShutdown}, {Type: "azure"}}}
 		a.watchCloud(ctx, id)
 		a.watchCloud(ctx, id) // the identity was renewed
 		if got := strings.Join(asked, " "); got != "shutdown azure" {
@@ -71,4 +72,15 @@ func TestHeeds(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestCloudNoticesAreOnlyForClouds(t *testing.T) {
+	if c := CloudNotices(nil)(node.Retire{Type: node.RetireShutdown}); c != nil {
+		t.Errorf("the shutdown has the client %T", c)
+	}
+	for _, label := range all.Providers().Lifecycles().Labels() {
+		if CloudNotices(nil)(node.Retire{Type: label}) == nil {
+			t.Errorf("%s has no client", label)
+		}
+	}
 }

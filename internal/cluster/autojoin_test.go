@@ -10,27 +10,28 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/cloud/discover/discovertest"
+	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
+	"github.com/strongroom/strongroom/internal/cloud/discover"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
 const autoJoin = "provider=aws tag_key=strongroom tag_value=prod"
 
 // inAWS has two instances in a region: the one that asks, and the one at 10.0.0.2.
-func inAWS(own string) *discovertest.AWS {
+func inAWS(own string) *cloudtest.AWS {
 	tag := map[string]string{"strongroom": "prod"}
-	return &discovertest.AWS{Region: "eu-central-1", Domain: "amazonaws.com", Own: own, Role: "nodes", Instances: []discovertest.EC2{
+	return &cloudtest.AWS{Region: "eu-central-1", Domain: "amazonaws.com", Own: own, Role: "nodes", Instances: []cloudtest.EC2{
 		{ID: "i-1", Tags: tag, Private: "10.0.0.1"}, {ID: "i-2", Tags: tag, Private: "10.0.0.2"},
 	}}
 }
 
 // asks has the joiner find members through a region. Its private network is this machine's loopback: 10.0.0.2 is 127.0.0.2 when wide,
 // and else everybody is 127.0.0.1.
-func asks(t *testing.T, aws *discovertest.AWS, api http.Handler, wide bool) func(*Options) {
-	n := discovertest.NewNetwork(t)
+func asks(t *testing.T, aws *cloudtest.AWS, api http.Handler, wide bool) func(*Options) {
+	n := cloudtest.NewNetwork(t)
 	n.Metadata(aws.Metadata())
-	n.Serve("ec2.eu-central-1.amazonaws.com", n.CA, api)
-	finder := n.Finder(node.AWS)
+	n.Serve("ec2.eu-central-1.amazonaws.com", api)
+	finder := &discover.Finder{Metadata: n.Machine("aws"), HTTP: n.Client()}
 	return func(o *Options) {
 		o.Discover = func(ctx context.Context, config string) ([]string, error) {
 			found, err := finder.Find(ctx, config)
@@ -74,7 +75,7 @@ func TestJoinByAutoJoin(t *testing.T) {
 	api := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if busy > 0 {
 			busy--
-			discovertest.EC2Refusal(w, http.StatusServiceUnavailable, "RequestLimitExceeded")
+			cloudtest.EC2Refusal(w, http.StatusServiceUnavailable, "RequestLimitExceeded")
 			return
 		}
 		aws.API().ServeHTTP(w, r)

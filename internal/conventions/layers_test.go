@@ -21,7 +21,7 @@ const module = "github.com/strongroom/strongroom/"
 
 // layers are the folders below internal/, from the top down. A package may import its own layer and those
 // below it, so that whoever changes one only has to think of those above. docs/development.md has the picture.
-var layers = []string{"plugin", "lab", "image", "agent", "cluster", "cloud", "node", "catalogue", "vault", "base"}
+var layers = []string{"plugin", "lab", "image", "agent", "cluster", "node", "cloud", "catalogue", "vault", "base"}
 
 // layer is the place of a package in that list. Programs and tools stand above all (-1); the catalogue's own data,
 // hardening and systemd, stands with its code.

@@ -7,6 +7,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/cloud"
+	"github.com/strongroom/strongroom/internal/cloud/all"
 )
 
 // BootstrapDirectory is for the results of initializing a cluster. Volumes for key shares are mounted below it.
@@ -77,7 +80,7 @@ type Autopilot struct {
 
 // BootstrapSink is the destination of one secret.
 type BootstrapSink struct {
-	Type    string            `json:"type"` // "file", "vault", "transit", "aws_secrets_manager", "gcp_secret_manager", "azure_key_vault"
+	Type    string            `json:"type"` // "file", "vault", "transit", or the label of a cloud's secret store
 	Options map[string]string `json:"options"`
 	Token   Reference         `json:"token,omitempty"`
 	CA      Reference         `json:"ca,omitempty"`
@@ -140,17 +143,30 @@ type bootstrapSinkSpec struct {
 	Endpoint   string `hcl:"endpoint,optional"`
 }
 
-// bootstrapSinks are the supported sinks with their keys.
-var bootstrapSinks = []struct {
+// bootstrapSinkType is a supported sink with its keys.
+type bootstrapSinkType struct {
 	name               string
 	required, optional []string
-}{
-	{"file", []string{"path"}, nil},
-	{"vault", []string{"address", "path", "token"}, []string{"mount", "namespace", "server_name", "ca"}},
-	{"transit", []string{"address", "key", "path", "token"}, []string{"mount", "namespace", "server_name", "ca"}},
-	{"aws_secrets_manager", []string{"name", "region"}, []string{"endpoint"}},
-	{"gcp_secret_manager", []string{"name", "project"}, []string{"endpoint"}},
-	{"azure_key_vault", []string{"name", "vault_name"}, nil},
+}
+
+func bootstrapSinkTypes() []bootstrapSinkType {
+	types := []bootstrapSinkType{
+		{"file", []string{"path"}, nil},
+		{"vault", []string{"address", "path", "token"}, []string{"mount", "namespace", "server_name", "ca"}},
+		{"transit", []string{"address", "key", "path", "token"}, []string{"mount", "namespace", "server_name", "ca"}},
+	}
+	for _, store := range all.Providers().SecretStores() {
+		t := bootstrapSinkType{name: store.Label}
+		for _, k := range store.Keys {
+			if k.Required {
+				t.required = append(t.required, k.Name)
+			} else {
+				t.optional = append(t.optional, k.Name)
+			}
+		}
+		types = append(types, t)
+	}
+	return types
 }
 
 const maxShares = 20
@@ -208,7 +224,7 @@ func checkLockStore(block locator, errs *ConfigErrors) *SnapshotSink {
 	if len(blocks) != 1 || len(blocks[0].labels) != 1 {
 		return nil // reported elsewhere
 	}
-	store, ok := storeOf("lock_store", blocks[0], sinkTypes[1:], errs)
+	store, ok := storeOf("lock_store", blocks[0], sinkTypes()[1:], errs)
 	if !ok {
 		return nil
 	}
@@ -275,6 +291,7 @@ func checkSink(at locator, specs []bootstrapSinkSpec, errs *ConfigErrors) Bootst
 		return BootstrapSink{}
 	}
 	spec, block := specs[0], blocks.at(0)
+	bootstrapSinks := bootstrapSinkTypes()
 	i := 0
 	var names []string
 	for i = range bootstrapSinks {
@@ -320,17 +337,13 @@ func checkSink(at locator, specs []bootstrapSinkSpec, errs *ConfigErrors) Bootst
 		}
 		sink.checkServer(block, spec, "transit", []string{"mount", "namespace"}, errs)
 	default:
-		if problem := endpointProblem(spec.Endpoint); block.isString("endpoint") && problem != "" {
-			errs.add(block.attribute("endpoint"), "for example \"https://secretsmanager-fips.us-east-1.amazonaws.com\"", "endpoint: %s", problem)
-		}
-		// They become parts of a URL. Key Vault accepts letters, digits and dashes only, Google also underscores, AWS paths.
-		for _, name := range []string{"name", "region", "project", "vault_name"} {
-			text := sink.Options[name]
-			plain := spec.Type == "azure_key_vault" || name != "name"
-			if block.isString(name) && (!apiName(text, spec.Type == "aws_secrets_manager" && name == "name") || plain && strings.ContainsAny(text, "._")) {
-				errs.add(block.attribute(name), "use letters, digits and dashes", "%s: invalid name %q", name, text)
+		written := cloud.Options{} // with the empty values, which are mistakes
+		for name := range block.body.Attributes {
+			if block.isString(name) {
+				written[name] = sink.Options[name]
 			}
 		}
+		checkWithCloud(block, all.Providers().SecretStores().Find(spec.Type).Block, written, errs)
 	}
 	return sink
 }
@@ -384,12 +397,9 @@ func (s BootstrapSink) Name() string {
 		return "vault:" + s.Options["address"] + "/" + path.Join(s.Options["namespace"], s.Options["mount"], s.Options["path"])
 	case "transit":
 		return "transit:" + s.Options["address"] + "/" + path.Join(s.Options["namespace"], s.Options["mount"], s.Options["key"]) + ":" + s.Options["path"]
-	case "aws_secrets_manager":
-		return s.Type + ":" + s.Options["region"] + "/" + s.Options["name"]
-	case "gcp_secret_manager":
-		return s.Type + ":" + s.Options["project"] + "/" + s.Options["name"]
-	case "azure_key_vault":
-		return s.Type + ":" + s.Options["vault_name"] + "/" + s.Options["name"]
+	}
+	if store := all.Providers().SecretStores().Find(s.Type); store != nil {
+		return s.Type + ":" + strings.Join(store.Place(s.Options), "/")
 	}
 	return ""
 }

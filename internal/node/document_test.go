@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/cloud/all"
 )
 
 // The reference names every key, seal, device and credential, and its example is good.
@@ -46,14 +48,15 @@ func TestDocument(t *testing.T) {
 			keys = append(keys, o.name)
 		}
 	}
-	for _, sink := range sinkTypes {
+	for _, sink := range sinkTypes() {
 		for _, o := range sink.options {
 			keys = append(keys, o.name)
 		}
 	}
-	for _, r := range retireTypes {
-		keys = append(keys, r.name)
-		for _, o := range r.options {
+	keys = append(keys, RetireShutdown)
+	for _, r := range all.Providers().Lifecycles() {
+		keys = append(keys, r.Label)
+		for _, o := range optionsOf(r.Block) {
 			keys = append(keys, o.name)
 		}
 	}

@@ -3,6 +3,8 @@ package node
 import (
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/cloud/all"
 )
 
 // VaultIssuer is the PKI secrets engine of another Vault or OpenBao.
@@ -17,7 +19,7 @@ type VaultIssuer struct {
 
 // IssuerAuth is the login to the issuer, as this instance of a cloud.
 type IssuerAuth struct {
-	Method  string            // "aws", "gcp", "azure"
+	Method  string            // the label of a cloud's login
 	Options map[string]string // "mount", "role", and those of the method
 }
 
@@ -34,22 +36,6 @@ type vaultIssuerSpec struct {
 type issuerAuthSpec struct {
 	Method string   `hcl:"method,label"`
 	Rest   struct{} `hcl:",remain"`
-}
-
-// issuerMethods are the auth methods that accept the identity of an instance. The options have the names of Vault Agent's auto-auth.
-var issuerMethods = []struct {
-	name    string
-	options []option
-}{
-	{"aws", []option{
-		{name: "role", required: true}, {name: "mount", usual: "aws"},
-		{name: "region", usual: "us-east-1"}, {name: "header_value"},
-	}},
-	{"gcp", []option{{name: "role", required: true}, {name: "mount", usual: "gcp"}}},
-	{"azure", []option{
-		{name: "role", required: true}, {name: "mount", usual: "azure"},
-		{name: "resource", kind: kindEndpoint, usual: "https://management.azure.com/"}, {name: "client_id"},
-	}},
 }
 
 // A timer renews the certificate after two thirds of its life. The last third must allow some attempts, up to an hour apart.
@@ -79,22 +65,21 @@ func (s vaultIssuerSpec) check(block locator, errs *ConfigErrors) *VaultIssuer {
 }
 
 func (s issuerAuthSpec) check(issuer locator, errs *ConfigErrors) IssuerAuth {
-	var names []string
-	for _, method := range issuerMethods {
-		if method.name == s.Method {
-			block := issuer.block("auth")
-			auth := IssuerAuth{s.Method, parseOptions("auth "+s.Method, block, method.options, errs).text}
-			for _, name := range []string{"mount", "role"} {
-				if block.isString(name) && !apiName(auth.Options[name], name == "mount") {
-					errs.add(block.attribute(name), "use letters, digits, dots, dashes and underscores", "%s: invalid name %q", name, auth.Options[name])
-				}
-			}
-			return auth
+	logins := all.Providers().Logins()
+	login := logins.Find(s.Method)
+	if login == nil {
+		if issuer.count("auth") == 1 { // its absence has been reported
+			errs.add(issuer.label("auth"), "use one of "+strings.Join(logins.Labels(), ", "), "unsupported auth method %q", s.Method)
 		}
-		names = append(names, method.name)
+		return IssuerAuth{}
 	}
-	if issuer.count("auth") == 1 { // its absence has been reported
-		errs.add(issuer.label("auth"), "use one of "+strings.Join(names, ", "), "unsupported auth method %q", s.Method)
+	block := issuer.block("auth")
+	auth := IssuerAuth{s.Method, parseOptions("auth "+s.Method, block, optionsOf(login.Block), errs).text}
+	for _, name := range []string{"mount", "role"} {
+		if block.isString(name) && !apiName(auth.Options[name], name == "mount") {
+			errs.add(block.attribute(name), "use letters, digits, dots, dashes and underscores", "%s: invalid name %q", name, auth.Options[name])
+		}
 	}
-	return IssuerAuth{}
+	checkWithCloud(block, login.Block, auth.Options, errs)
+	return auth
 }

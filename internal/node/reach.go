@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/hashicorp/hcl/v2"
+
+	"github.com/strongroom/strongroom/internal/cloud/all"
 )
 
 // checkReach finds addresses in node.hcl that its firewall block does not allow. Host names are not resolved, so only addresses are checked.
@@ -45,12 +47,13 @@ func checkReach(c *Config, at locator, errs *ConfigErrors) {
 		}
 	}
 	for i, r := range c.Retire {
-		if r.Type != RetireAWS {
+		source := all.Providers().Lifecycles().Find(r.Type)
+		if source == nil || source.API == "" {
 			continue // needs only the metadata service
 		}
 		block := at.blocks("retire").at(i)
 		if len(c.Firewall.Egress) == 0 {
-			errs.add(at.start("retire"), "add the networks of EC2 Auto Scaling's API to firewall.egress (docs/cluster.md)", "retire \"aws\": firewall.egress is empty")
+			errs.add(at.start("retire"), "add the networks of "+source.API+"'s API to firewall.egress (docs/cluster.md)", "retire %q: firewall.egress is empty", r.Type)
 		} else if endpoint := r.Options["endpoint"]; endpoint != "" {
 			checkAddress(Host(endpoint), "egress", c.Firewall.Egress, block.attribute("endpoint"), errs)
 		}

@@ -27,7 +27,7 @@ type Reader struct {
 	Timeout     time.Duration     // of one https reference; 0: 15 s
 	Fetcher     Fetcher
 	// Secret reads from the secret stores of clouds. Nil: they are not available.
-	Secret func(context.Context, Reference) ([]byte, error)
+	Secret func(ctx context.Context, reference string) ([]byte, error)
 }
 
 // Read returns the value, of at most limit bytes. Errors contain the reference and never the value.
@@ -44,7 +44,7 @@ func (r Reader) Read(ctx context.Context, ref Reference, limit int64) ([]byte, e
 		if b, err = r.fetch(ctx, target, limit); err != nil {
 			return nil, err
 		}
-	case StoreAWS, StoreGoogle, StoreAzure:
+	case inSecretStore:
 		b, err = r.secret(ctx, ref, limit)
 	default:
 		return nil, errors.New("invalid reference")
@@ -96,7 +96,7 @@ func (r Reader) secret(ctx context.Context, ref Reference, limit int64) ([]byte,
 	}
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.Timeout, referenceTimeout))
 	defer cancel()
-	b, err := r.Secret(ctx, ref)
+	b, err := r.Secret(ctx, string(ref))
 	if err == nil && int64(len(b)) > limit {
 		err = fmt.Errorf("larger than %d bytes", limit)
 	}

@@ -2,10 +2,10 @@ package node
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
+
+	"github.com/strongroom/strongroom/internal/cloud/all"
 )
 
 // Reference is the location of a value, so that the value itself is in no configuration:
@@ -21,38 +21,8 @@ import (
 //	https://VAULT.vault.azure.net/secrets/NAME           …/VERSION
 type Reference string
 
-// Secret stores, as [Reference.Split] returns them.
-const (
-	StoreAWS    = "aws"
-	StoreGoogle = "google"
-	StoreAzure  = "azure"
-)
-
-// storeNames are compiled on first use, like hostname.
-var storeNames = sync.OnceValue(func() map[string]*regexp.Regexp {
-	return map[string]*regexp.Regexp{
-		StoreAWS:    regexp.MustCompile(`^arn:aws[a-z-]*:secretsmanager:[a-z0-9-]+:[0-9]{12}:secret:[A-Za-z0-9/_+=.@-]{1,512}$`),
-		StoreGoogle: regexp.MustCompile(`^projects/[a-z0-9][a-z0-9.:-]{1,99}/secrets/[A-Za-z0-9_-]{1,255}(/versions/[a-z0-9-]{1,63})?$`),
-		StoreAzure:  regexp.MustCompile(`^https://[A-Za-z0-9-]{3,24}\.vault\.(azure\.net|azure\.cn|usgovcloudapi\.net)/secrets/[A-Za-z0-9-]{1,127}(/[0-9a-f]{32})?$`),
-	}
-})
-
-// store returns the secret store that a text names, or "".
-func store(text string) string {
-	kind := ""
-	switch {
-	case strings.HasPrefix(text, "arn:"):
-		kind = StoreAWS
-	case strings.HasPrefix(text, "projects/"):
-		kind = StoreGoogle
-	case strings.HasPrefix(text, "https://") && strings.Contains(text, ".vault."):
-		kind = StoreAzure
-	}
-	if kind == "" || !storeNames()[kind].MatchString(text) {
-		return ""
-	}
-	return kind
-}
+// inSecretStore is the kind of a reference to the secret store of a cloud.
+const inSecretStore = "secret"
 
 // References of the TLS material when node.hcl has no tls block.
 const (
@@ -70,7 +40,7 @@ func ParseReference(text string) (r Reference, problem, hint string) {
 
 // parseReference parses a reference of a block that has credentials of its own.
 func parseReference(text string, credentials []string) (r Reference, problem, hint string) {
-	if store(text) != "" {
+	if all.Providers().SecretStoreOf(text) != nil {
 		return Reference(text), "", ""
 	}
 	switch kind, rest, _ := strings.Cut(text, ":"); kind {
@@ -98,8 +68,8 @@ func unprintable(c rune) bool { return c < ' ' || c == 0x7f }
 
 // Split returns the kind of a valid reference and its target: the name of a credential or of a secret, a path or a URL.
 func (r Reference) Split() (kind, target string) {
-	if kind := store(string(r)); kind != "" {
-		return kind, string(r)
+	if all.Providers().SecretStoreOf(string(r)) != nil {
+		return inSecretStore, string(r)
 	}
 	kind, target, _ = strings.Cut(string(r), ":")
 	if kind == "https" {

@@ -1,14 +1,15 @@
 package node
 
-import "slices"
+import (
+	"slices"
+	"strings"
 
-// Sources of termination notices.
-const (
-	RetireAWS      = "aws"      // a lifecycle hook of EC2 Auto Scaling
-	RetireGCP      = "gcp"      // preemption, or a graceful shutdown
-	RetireAzure    = "azure"    // a scheduled event
-	RetireShutdown = "shutdown" // systemd: the machine is powered off, not rebooted
+	"github.com/strongroom/strongroom/internal/cloud"
+	"github.com/strongroom/strongroom/internal/cloud/all"
 )
+
+// RetireShutdown is the source of termination notices that needs no cloud: systemd powers the machine off.
+const RetireShutdown = "shutdown"
 
 // Retire is a retire block: a source of termination notices, after which the node is removed from its cluster.
 type Retire struct {
@@ -21,45 +22,37 @@ type retireSpec struct {
 	Rest struct{} `hcl:",remain"`
 }
 
-var retireTypes = []struct {
-	name    string
-	options []option
-}{
-	{RetireAWS, []option{{name: "group", required: true}, {name: "hook", required: true}, {name: "endpoint", kind: kindEndpoint}}},
-	{RetireGCP, nil},
-	{RetireAzure, nil},
-	{RetireShutdown, nil},
-}
-
 // checkRetire returns the blocks in the order of the file: at most one cloud, and the shutdown.
 func checkRetire(at locator, errs *ConfigErrors) []Retire {
 	var out []Retire
-	cloud := ""
+	sources := all.Providers().Lifecycles()
+	chosen := ""
 	for _, block := range at.blocks("retire") {
 		if len(block.labels) != 1 {
 			continue // reported by the decoder
 		}
 		name := block.labels[0]
-		i := slices.IndexFunc(retireTypes, func(t struct {
-			name    string
-			options []option
-		}) bool {
-			return t.name == name
-		})
+		source := sources.Find(name)
 		switch {
-		case i < 0:
-			errs.add(block.label0(), "use one of aws, gcp, azure, shutdown", "unsupported retire source %q", name)
+		case source == nil && name != RetireShutdown:
+			errs.add(block.label0(), "use one of "+strings.Join(append(sources.Labels(), RetireShutdown), ", "), "unsupported retire source %q", name)
 			continue
 		case slices.ContainsFunc(out, func(r Retire) bool { return r.Type == name }):
 			errs.add(block.label0(), "remove one of them", "duplicate retire block %q", name)
 			continue
-		case name != RetireShutdown && cloud != "":
-			errs.add(block.label0(), "keep the cloud that the machine runs in", "retire %q and retire %q are mutually exclusive", name, cloud)
+		case name != RetireShutdown && chosen != "":
+			errs.add(block.label0(), "keep the cloud that the machine runs in", "retire %q and retire %q are mutually exclusive", name, chosen)
 			continue
 		case name != RetireShutdown:
-			cloud = name
+			chosen = name
 		}
-		out = append(out, Retire{name, parseOptions("retire "+name, block.locator, retireTypes[i].options, errs).text})
+		var keys cloud.Block
+		if source != nil {
+			keys = source.Block
+		}
+		options := parseOptions("retire "+name, block.locator, optionsOf(keys), errs).text
+		checkWithCloud(block.locator, keys, options, errs)
+		out = append(out, Retire{name, options})
 	}
 	return out
 }

@@ -1,11 +1,15 @@
 package node
 
 import (
+	"maps"
 	"path"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/cloud"
+	"github.com/strongroom/strongroom/internal/cloud/all"
 )
 
 // SnapshotDirectory is for snapshots on the node itself. A volume may be mounted there.
@@ -32,7 +36,7 @@ type Snapshot struct {
 
 // SnapshotSink is a destination of archives.
 type SnapshotSink struct {
-	Type       string               `json:"type"` // "file", "s3", "gcs", "azblob"
+	Type       string               `json:"type"` // "file", or the label of a cloud's object store
 	Options    map[string]string    `json:"options,omitempty"`
 	References map[string]Reference `json:"references,omitempty"` // credentials
 	// Server is the host in the endpoint if another sink has the same bucket elsewhere.
@@ -61,29 +65,13 @@ type sinkType struct {
 	options []option
 }
 
-// sinkTypes are the supported sinks. The first one is not shared among nodes.
-var sinkTypes = []sinkType{
-	{"file", []option{{name: "directory", usual: SnapshotDirectory}}},
-	{"s3", []option{
-		{name: "bucket", required: true},
-		{name: "region", usual: "us-east-1"},
-		{name: "prefix"},
-		{name: "endpoint", kind: kindEndpoint},
-		{name: "path_style", kind: kindBool},
-		{name: "storage_class"},
-		{name: "access_key", kind: kindSnapshotSecret},
-		{name: "secret_key", kind: kindSnapshotSecret},
-		{name: "session_token", kind: kindSnapshotSecret},
-	}},
-	{"gcs", []option{{name: "bucket", required: true}, {name: "prefix"}, {name: "endpoint", kind: kindEndpoint}}},
-	{"azblob", []option{
-		{name: "account", required: true},
-		{name: "container", required: true},
-		{name: "prefix"},
-		{name: "endpoint_suffix", usual: "blob.core.windows.net"},
-		{name: "endpoint", kind: kindEndpoint},
-		{name: "client_id"},
-	}},
+// sinkTypes returns the supported sinks. The first one is not shared among nodes.
+func sinkTypes() []sinkType {
+	types := []sinkType{{"file", []option{{name: "directory", usual: SnapshotDirectory}}}}
+	for _, store := range all.Providers().ObjectStores() {
+		types = append(types, sinkType{store.Label, optionsOf(store.Block)})
+	}
+	return types
 }
 
 // check returns nil without the block.
@@ -144,7 +132,7 @@ func checkSinks(at, snapshot locator, errs *ConfigErrors) []SnapshotSink {
 		if len(block.labels) != 1 {
 			continue // reported by the decoder
 		}
-		sink, ok := storeOf("sink", block, sinkTypes, errs)
+		sink, ok := storeOf("sink", block, sinkTypes(), errs)
 		if !ok {
 			continue
 		}
@@ -192,66 +180,34 @@ func (s SnapshotSink) check(block locator, errs *ConfigErrors) {
 	if p := o["prefix"]; p != "" && (!apiName(strings.TrimSuffix(p, "/"), true) || !strings.HasSuffix(p, "/")) {
 		errs.add(block.attribute("prefix"), "for example \"vault/prod-eu1/\"", "prefix: %q is not a path with a trailing slash", p)
 	}
-	switch s.Type {
-	case "gcs":
-		if b := o["bucket"]; b != "" && !bucketName(strings.ReplaceAll(b, "_", "-")) {
-			errs.add(block.attribute("bucket"), "use 3 to 63 lowercase letters, digits, dots, dashes and underscores", "invalid bucket name %q", b)
-		}
-	case "azblob":
-		if a := o["account"]; a != "" && (len(a) < 3 || len(a) > 24 || strings.Trim(a, "abcdefghijklmnopqrstuvwxyz0123456789") != "") {
-			errs.add(block.attribute("account"), "use 3 to 24 lowercase letters and digits", "invalid storage account name %q", a)
-		}
-		if c := o["container"]; c != "" && (!bucketName(c) || strings.Contains(c, ".")) {
-			errs.add(block.attribute("container"), "use 3 to 63 lowercase letters, digits and dashes", "invalid container name %q", c)
-		}
-		if !slices.Contains(azureBlobSuffixes, o["endpoint_suffix"]) {
-			errs.add(block.attribute("endpoint_suffix"), "use one of "+strings.Join(azureBlobSuffixes, ", ")+", or set endpoint", "unsupported endpoint_suffix %q", o["endpoint_suffix"])
-		}
-		if c := o["client_id"]; c != "" && !apiName(c, false) {
-			errs.add(block.attribute("client_id"), "use the client id of a managed identity, a UUID", "invalid client_id %q", c)
-		}
-	case "file":
-		d := o["directory"]
-		if path.Clean(d) != d || d != SnapshotDirectory && !strings.HasPrefix(d, SnapshotDirectory+"/") {
-			errs.add(block.attribute("directory"), "mount the volume there: hostcheck cannot write anywhere else", "directory must be %s or below it", SnapshotDirectory)
-		}
-	case "s3":
-		if b := o["bucket"]; b != "" && !bucketName(b) {
-			errs.add(block.attribute("bucket"), "use 3 to 63 lowercase letters, digits, dots and dashes", "invalid bucket name %q", b)
-		}
-		if r := o["region"]; !apiName(r, false) {
-			errs.add(block.attribute("region"), "for example \"eu-central-1\"", "invalid region %q", r)
-		}
-		_, access := s.References["access_key"]
-		_, secret := s.References["secret_key"]
-		_, session := s.References["session_token"]
-		if access != secret || session && !access {
-			errs.add(block.body.SrcRange, "set both, or neither to use the role of the instance", "sink s3: access_key and secret_key must be set together")
-		}
+	if store := all.Providers().ObjectStores().Find(s.Type); store != nil {
+		checkWithCloud(block, store.Block, s.AllOptions(), errs)
+		return
+	}
+	d := o["directory"]
+	if path.Clean(d) != d || d != SnapshotDirectory && !strings.HasPrefix(d, SnapshotDirectory+"/") {
+		errs.add(block.attribute("directory"), "mount the volume there: hostcheck cannot write anywhere else", "directory must be %s or below it", SnapshotDirectory)
 	}
 }
 
-// azureBlobSuffixes are for the public cloud, US Government and China.
-var azureBlobSuffixes = []string{"blob.core.windows.net", "blob.core.usgovcloudapi.net", "blob.core.chinacloudapi.cn"}
+// AllOptions returns the options together with the references, as the store's provider expects them.
+func (s SnapshotSink) AllOptions() cloud.Options {
+	o := cloud.Options{}
+	maps.Copy(o, s.Options)
+	for key, reference := range s.References {
+		o[key] = string(reference)
+	}
+	return o
+}
 
 // Name identifies the sink in metrics and messages.
 func (s SnapshotSink) Name() string {
-	o := s.Options
-	if s.Type == "file" {
-		return "file:" + o["directory"]
-	}
-	place := []string{o["bucket"], o["prefix"]}
-	if s.Type == "azblob" {
-		place = []string{o["account"], o["container"], o["prefix"]}
+	place := []string{s.Options["directory"]}
+	if store := all.Providers().ObjectStores().Find(s.Type); store != nil {
+		place = store.Place(s.Options)
 	}
 	if s.Server != "" {
 		place = append([]string{s.Server}, place...)
 	}
 	return s.Type + ":" + strings.Join(place, "/")
-}
-
-// bucketName reports whether a name is valid in S3 and compatible stores.
-func bucketName(name string) bool {
-	return len(name) >= 3 && len(name) <= 63 && strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789.-") == "" &&
-		!strings.ContainsAny(name[:1]+name[len(name)-1:], ".-") && !strings.Contains(name, "..")
 }

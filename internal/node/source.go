@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/cloud"
 )
 
 // Document is an unparsed node.hcl.
@@ -36,7 +37,7 @@ type Sources struct {
 	Fetcher        Fetcher
 	Log            *slog.Logger
 
-	service *metadataService // cached, with its token
+	machine *cloud.Machine // kept for its session token
 }
 
 // findTimeout is less than TimeoutStartSec= of hostcheck-configure.service, so that the unit fails with a reason of its own and the boot

@@ -15,6 +15,9 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/fetch/fetchtest"
+	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 )
 
 // nodeHCL is enough for a source, which does not parse it.
@@ -24,17 +27,17 @@ const nodeHCL = "cluster {\n  name = \"test\"\n}\n"
 type machine struct {
 	Sources
 	t    *testing.T
-	net  *wire
+	net  *fetchtest.Wire
 	logs *bytes.Buffer
 }
 
 func newMachine(t *testing.T) *machine {
 	t.Helper()
-	m := &machine{t: t, net: newWire(), logs: &bytes.Buffer{}}
+	m := &machine{t: t, net: fetchtest.NewWire(), logs: &bytes.Buffer{}}
 	m.Sources = Sources{
 		Root: t.TempDir(), Credentials: t.TempDir(),
 		MetadataEgress: []netip.Prefix{netip.MustParsePrefix("169.254.169.254/32"), netip.MustParsePrefix("fd00:ec2::254/128")},
-		Fetcher:        Fetcher{Dial: m.net.dial, Lookup: lookup("config.example", "192.0.2.1")},
+		Fetcher:        Fetcher{Dial: m.net.Dial, Lookup: fetchtest.Lookup("config.example", "192.0.2.1")},
 		Log:            slog.New(slog.NewTextHandler(m.logs, nil)),
 	}
 	m.put("proc/cmdline", "console=ttyS0 quiet\n")
@@ -60,14 +63,14 @@ func (m *machine) dmi(fields ...string) {
 	}
 }
 
-func (m *machine) on(p Platform) {
+func (m *machine) on(p string) {
 	m.t.Helper()
 	switch p {
-	case AWS:
+	case "aws":
 		m.dmi("sys_vendor", "Amazon EC2", "product_name", "m7i.large", "product_uuid", "ec2f0a5c-1111-2222-3333-444455556666")
-	case GCP:
+	case "gcp":
 		m.dmi("sys_vendor", "Google", "product_name", "Google Compute Engine")
-	case Azure:
+	case "azure":
 		m.dmi("sys_vendor", "Microsoft Corporation", "product_name", "Virtual Machine", "chassis_asset_tag", "7783-7084-3265-9085-8269-3286-77")
 	}
 }
@@ -86,76 +89,6 @@ func (m *machine) expect(source, content, wantErr string) {
 
 const metadataAddress = "169.254.169.254:80"
 
-// amazon is the Instance Metadata Service, version 2.
-type amazon struct {
-	mu       sync.Mutex
-	userData string // "": none
-	ttl      int    // requests that a token is good for; 0: any number
-	tokens   int
-	used     int
-}
-
-func (a *amazon) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if r.URL.Path == "/latest/api/token" {
-		if r.Method != http.MethodPut || r.Header.Get("X-aws-ec2-metadata-token-ttl-seconds") == "" || r.Header.Get("X-Forwarded-For") != "" {
-			w.WriteHeader(http.StatusBadRequest)
-			return
-		}
-		a.tokens++
-		a.used = 0
-		w.Header().Set("X-aws-ec2-metadata-token-ttl-seconds", r.Header.Get("X-aws-ec2-metadata-token-ttl-seconds"))
-		fmt.Fprintf(w, "token-%d", a.tokens)
-		return
-	}
-	a.used++
-	if r.Header.Get("X-aws-ec2-metadata-token") != fmt.Sprintf("token-%d", a.tokens) || a.ttl > 0 && a.used > a.ttl {
-		w.WriteHeader(http.StatusUnauthorized)
-		return
-	}
-	switch {
-	case r.URL.Path == "/latest/user-data" && a.userData != "":
-		fmt.Fprint(w, a.userData)
-	case r.URL.Path == "/latest/meta-data/instance-id":
-		fmt.Fprint(w, "i-0123456789abcdef0")
-	default:
-		w.WriteHeader(http.StatusNotFound)
-	}
-}
-
-func google(attribute string) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Metadata-Flavor", "Google")
-		switch {
-		case r.Header.Get("Metadata-Flavor") != "Google", r.Host != "metadata.google.internal" && r.Host != "169.254.169.254":
-			w.WriteHeader(http.StatusForbidden)
-		case r.URL.Path == "/computeMetadata/v1/instance/attributes/strongroom-node-hcl" && attribute != "":
-			fmt.Fprint(w, attribute)
-		case r.URL.Path == "/computeMetadata/v1/instance/id":
-			fmt.Fprint(w, "4520031799277581759")
-		default:
-			w.WriteHeader(http.StatusNotFound)
-		}
-	}
-}
-
-func microsoft(userData string) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		q := r.URL.Query()
-		switch {
-		case r.Header.Get("Metadata") != "true", q.Get("api-version") < "2021-01-01", q.Get("format") != "text":
-			w.WriteHeader(http.StatusBadRequest)
-		case r.URL.Path == "/metadata/instance/compute/userData":
-			fmt.Fprint(w, userData)
-		case r.URL.Path == "/metadata/instance/compute/vmId":
-			fmt.Fprint(w, "02aab8a4-74ef-476e-8182-f6d2ba4166a6")
-		default:
-			w.WriteHeader(http.StatusNotFound)
-		}
-	}
-}
-
 func status(code int) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(code) }
 }
@@ -172,61 +105,97 @@ func TestSources(t *testing.T) {
 		"nothing":          {wantErr: "node.hcl not found"},
 		"no credentials":   {prepare: func(m *machine) { m.Credentials = "" }, wantErr: "node.hcl not found"},
 		"credential":       {prepare: func(m *machine) { credential(m, nodeHCL) }, source: "strongroom.node.hcl"},
-		"credential first": {prepare: func(m *machine) { credential(m, nodeHCL); m.on(AWS); m.net.silent(metadataAddress) }, source: "strongroom.node.hcl"},
+		"credential first": {prepare: func(m *machine) { credential(m, nodeHCL); m.on("aws"); m.net.Silent(metadataAddress) }, source: "strongroom.node.hcl"},
 		"empty credential": {prepare: func(m *machine) { credential(m, "\n"); onDisk(m, nodeHCL) }, wantErr: "credential strongroom.node.hcl is empty"},
 		"huge credential": {prepare: func(m *machine) { credential(m, strings.Repeat("#", 64<<10+1)) },
 			wantErr: "cannot read credential strongroom.node.hcl: larger than 65536 bytes"},
 
-		"aws":                   {prepare: func(m *machine) { aws(m, &amazon{userData: nodeHCL}); onDisk(m, "other") }, source: "aws-user-data", network: true},
-		"aws without user data": {prepare: func(m *machine) { aws(m, &amazon{}); onDisk(m, nodeHCL) }, source: ConfigPath, network: true},
-		"aws turned off":        {prepare: func(m *machine) { m.on(AWS); m.net.hosts[metadataAddress] = serve(status(403)); onDisk(m, nodeHCL) }, source: ConfigPath, network: true},
+		"aws":                   {prepare: func(m *machine) { aws(m, &cloudtest.AWSUserData{UserData: nodeHCL}); onDisk(m, "other") }, source: "aws-user-data", network: true},
+		"aws without user data": {prepare: func(m *machine) { aws(m, &cloudtest.AWSUserData{}); onDisk(m, nodeHCL) }, source: ConfigPath, network: true},
+		"aws turned off": {prepare: func(m *machine) {
+			m.on("aws")
+			m.net.Hosts[metadataAddress] = fetchtest.Serve(status(403))
+			onDisk(m, nodeHCL)
+		}, source: ConfigPath, network: true},
 		"aws over IPv6": {prepare: func(m *machine) {
-			m.on(AWS)
-			m.net.hosts["[fd00:ec2::254]:80"] = serve((&amazon{userData: nodeHCL}).ServeHTTP)
+			m.on("aws")
+			m.net.Hosts["[fd00:ec2::254]:80"] = fetchtest.Serve((&cloudtest.AWSUserData{UserData: nodeHCL}).ServeHTTP)
 		}, source: "aws-user-data", network: true},
 		"aws over IPv6 beside a hole": {prepare: func(m *machine) {
-			m.on(AWS)
-			m.net.swallowed(metadataAddress)
-			m.net.hosts["[fd00:ec2::254]:80"] = serve((&amazon{userData: nodeHCL}).ServeHTTP)
+			m.on("aws")
+			m.net.Swallowed(metadataAddress)
+			m.net.Hosts["[fd00:ec2::254]:80"] = fetchtest.Serve((&cloudtest.AWSUserData{UserData: nodeHCL}).ServeHTTP)
 		}, source: "aws-user-data", network: true},
-		"aws not admitted": {prepare: func(m *machine) { aws(m, &amazon{userData: nodeHCL}); m.MetadataEgress = nil; onDisk(m, nodeHCL) }, source: ConfigPath},
-		"aws hangs":        {prepare: func(m *machine) { m.on(AWS); m.net.silent(metadataAddress); onDisk(m, nodeHCL) }, wantErr: "cannot read node.hcl from the metadata service of aws", network: true},
-		"aws swallows":     {prepare: func(m *machine) { m.on(AWS); m.net.swallowed(metadataAddress); onDisk(m, nodeHCL) }, wantErr: "no response within 5s", network: true},
-		"aws refuses":      {prepare: func(m *machine) { m.on(AWS); onDisk(m, nodeHCL) }, wantErr: "connection refused", network: true},
-		"aws drips":        {prepare: func(m *machine) { m.on(AWS); m.net.hosts[metadataAddress] = serve(drips(1)) }, wantErr: "incomplete response", network: true},
-		"aws breaks":       {prepare: func(m *machine) { m.on(AWS); m.net.hosts[metadataAddress] = serve(status(500)); onDisk(m, nodeHCL) }, wantErr: "cannot get a session token: HTTP status 500", network: true},
-		"aws redirects":    {prepare: func(m *machine) { m.on(AWS); m.net.hosts[metadataAddress] = serve(redirect(1)) }, wantErr: "redirects are not followed", network: true},
-		"aws huge":         {prepare: func(m *machine) { aws(m, &amazon{userData: strings.Repeat("#", 64<<10+1)}) }, wantErr: "larger than 65536 bytes", network: true},
-		"aws cloud-config": {prepare: func(m *machine) { aws(m, &amazon{userData: "#cloud-config\nusers: []\n"}); onDisk(m, nodeHCL) },
+		"aws not admitted": {prepare: func(m *machine) {
+			aws(m, &cloudtest.AWSUserData{UserData: nodeHCL})
+			m.MetadataEgress = nil
+			onDisk(m, nodeHCL)
+		}, source: ConfigPath},
+		"aws hangs":    {prepare: func(m *machine) { m.on("aws"); m.net.Silent(metadataAddress); onDisk(m, nodeHCL) }, wantErr: "cannot read node.hcl from the metadata service of aws", network: true},
+		"aws swallows": {prepare: func(m *machine) { m.on("aws"); m.net.Swallowed(metadataAddress); onDisk(m, nodeHCL) }, wantErr: "no response within 5s", network: true},
+		"aws refuses":  {prepare: func(m *machine) { m.on("aws"); onDisk(m, nodeHCL) }, wantErr: "connection refused", network: true},
+		"aws drips":    {prepare: func(m *machine) { m.on("aws"); m.net.Hosts[metadataAddress] = fetchtest.Serve(fetchtest.Drips) }, wantErr: "incomplete response", network: true},
+		"aws breaks": {prepare: func(m *machine) {
+			m.on("aws")
+			m.net.Hosts[metadataAddress] = fetchtest.Serve(status(500))
+			onDisk(m, nodeHCL)
+		}, wantErr: "cannot get a session token: HTTP status 500", network: true},
+		"aws redirects": {prepare: func(m *machine) { m.on("aws"); m.net.Hosts[metadataAddress] = fetchtest.Serve(fetchtest.Redirect) }, wantErr: "redirects are not followed", network: true},
+		"aws huge":      {prepare: func(m *machine) { aws(m, &cloudtest.AWSUserData{UserData: strings.Repeat("#", 64<<10+1)}) }, wantErr: "larger than 65536 bytes", network: true},
+		"aws cloud-config": {prepare: func(m *machine) {
+			aws(m, &cloudtest.AWSUserData{UserData: "#cloud-config\nusers: []\n"})
+			onDisk(m, nodeHCL)
+		},
 			wantErr: `aws-user-data is not a node.hcl: it is user data for cloud-init ("#cloud-config")`, network: true},
 
-		"gcp":                   {prepare: func(m *machine) { m.on(GCP); m.net.hosts[metadataAddress] = serve(google(nodeHCL)) }, source: "gcp-attribute-strongroom-node-hcl", network: true},
-		"gcp without attribute": {prepare: func(m *machine) { m.on(GCP); m.net.hosts[metadataAddress] = serve(google("")); onDisk(m, nodeHCL) }, source: ConfigPath, network: true},
-		"gcp impostor":          {prepare: func(m *machine) { m.on(GCP); m.net.hosts[metadataAddress] = serve(status(404)); onDisk(m, nodeHCL) }, wantErr: "is not the metadata service", network: true},
-		"gcp hangs":             {prepare: func(m *machine) { m.on(GCP); m.net.silent(metadataAddress); onDisk(m, nodeHCL) }, wantErr: "cannot read node.hcl from the metadata service of gcp", network: true},
+		"gcp": {prepare: func(m *machine) {
+			m.on("gcp")
+			m.net.Hosts[metadataAddress] = fetchtest.Serve(cloudtest.GCPUserData(nodeHCL))
+		}, source: "gcp-attribute-strongroom-node-hcl", network: true},
+		"gcp without attribute": {prepare: func(m *machine) {
+			m.on("gcp")
+			m.net.Hosts[metadataAddress] = fetchtest.Serve(cloudtest.GCPUserData(""))
+			onDisk(m, nodeHCL)
+		}, source: ConfigPath, network: true},
+		"gcp impostor": {prepare: func(m *machine) {
+			m.on("gcp")
+			m.net.Hosts[metadataAddress] = fetchtest.Serve(status(404))
+			onDisk(m, nodeHCL)
+		}, wantErr: "is not the metadata service", network: true},
+		"gcp hangs": {prepare: func(m *machine) { m.on("gcp"); m.net.Silent(metadataAddress); onDisk(m, nodeHCL) }, wantErr: "cannot read node.hcl from the metadata service of gcp", network: true},
 
-		"azure":                   {prepare: func(m *machine) { m.on(Azure); m.net.hosts[metadataAddress] = serve(microsoft(b64)) }, source: "azure-user-data", network: true},
-		"azure without user data": {prepare: func(m *machine) { m.on(Azure); m.net.hosts[metadataAddress] = serve(microsoft("")); onDisk(m, nodeHCL) }, source: ConfigPath, network: true},
-		"azure not encoded":       {prepare: func(m *machine) { m.on(Azure); m.net.hosts[metadataAddress] = serve(microsoft(nodeHCL)) }, wantErr: "invalid base64", network: true},
+		"azure": {prepare: func(m *machine) {
+			m.on("azure")
+			m.net.Hosts[metadataAddress] = fetchtest.Serve(cloudtest.AzureUserData(b64))
+		}, source: "azure-user-data", network: true},
+		"azure without user data": {prepare: func(m *machine) {
+			m.on("azure")
+			m.net.Hosts[metadataAddress] = fetchtest.Serve(cloudtest.AzureUserData(""))
+			onDisk(m, nodeHCL)
+		}, source: ConfigPath, network: true},
+		"azure not encoded": {prepare: func(m *machine) {
+			m.on("azure")
+			m.net.Hosts[metadataAddress] = fetchtest.Serve(cloudtest.AzureUserData(nodeHCL))
+		}, wantErr: "invalid base64", network: true},
 		"azure twice encoded": {prepare: func(m *machine) {
-			m.on(Azure)
-			m.net.hosts[metadataAddress] = serve(microsoft(base64.StdEncoding.EncodeToString([]byte(b64))))
+			m.on("azure")
+			m.net.Hosts[metadataAddress] = fetchtest.Serve(cloudtest.AzureUserData(base64.StdEncoding.EncodeToString([]byte(b64))))
 		}, wantErr: "it is base64\n  hint: encode it once less", network: true},
 		"azure asleep": {prepare: func(m *machine) {
-			m.on(Azure)
-			m.net.hosts[metadataAddress] = serve(inTurn(status(410), status(429), microsoft(b64)))
+			m.on("azure")
+			m.net.Hosts[metadataAddress] = fetchtest.Serve(inTurn(status(410), status(429), cloudtest.AzureUserData(b64)))
 		}, source: "azure-user-data", network: true},
-		"azure hangs": {prepare: func(m *machine) { m.on(Azure); m.net.silent(metadataAddress); onDisk(m, nodeHCL) }, wantErr: "cannot read node.hcl from the metadata service of azure", network: true},
+		"azure hangs": {prepare: func(m *machine) { m.on("azure"); m.net.Silent(metadataAddress); onDisk(m, nodeHCL) }, wantErr: "cannot read node.hcl from the metadata service of azure", network: true},
 
 		// Hyper-V outside of Azure, QEMU, a board: no metadata service is used, even if there is one.
 		"hyper-v": {prepare: func(m *machine) {
 			m.dmi("sys_vendor", "Microsoft Corporation", "product_name", "Virtual Machine", "chassis_asset_tag", "7783-7084")
-			m.net.hosts[metadataAddress] = serve(microsoft(b64))
+			m.net.Hosts[metadataAddress] = fetchtest.Serve(cloudtest.AzureUserData(b64))
 			onDisk(m, nodeHCL)
 		}, source: ConfigPath},
 		"qemu": {prepare: func(m *machine) {
 			m.dmi("sys_vendor", "QEMU")
-			m.net.hosts[metadataAddress] = serve((&amazon{userData: "x"}).ServeHTTP)
+			m.net.Hosts[metadataAddress] = fetchtest.Serve((&cloudtest.AWSUserData{UserData: "x"}).ServeHTTP)
 			onDisk(m, nodeHCL)
 		}, source: ConfigPath},
 		"board": {prepare: func(m *machine) {
@@ -264,7 +233,7 @@ func TestSources(t *testing.T) {
 				if took := time.Since(begin); took > 30*time.Second {
 					t.Errorf("took %v", took)
 				}
-				if network := m.net.dials() > 0; network != c.network {
+				if network := m.net.Dials() > 0; network != c.network {
 					t.Errorf("connected to the network: %t", network)
 				}
 			})
@@ -286,9 +255,9 @@ func credential(m *machine, content string) {
 
 func onDisk(m *machine, content string) { m.put(ConfigPath, content) }
 
-func aws(m *machine, a *amazon) {
-	m.on(AWS)
-	m.net.hosts[metadataAddress] = serve(a.ServeHTTP)
+func aws(m *machine, a *cloudtest.AWSUserData) {
+	m.on("aws")
+	m.net.Hosts[metadataAddress] = fetchtest.Serve(a.ServeHTTP)
 }
 
 // inTurn passes each request to the next handler, and all further ones to the last.
@@ -307,20 +276,20 @@ func inTurn(list ...http.HandlerFunc) http.HandlerFunc {
 // An expired token is renewed once; a service that accepts none is an error.
 func TestSourcesRenewToken(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m, service := newMachine(t), &amazon{userData: nodeHCL, ttl: 1}
+		m, service := newMachine(t), &cloudtest.AWSUserData{UserData: nodeHCL, TTL: 1}
 		aws(m, service)
 		m.expect("aws-user-data", nodeHCL, "")
 		if got, err := m.Machine(t.Context()); err != nil || got.Instance != "i-0123456789abcdef0" {
 			t.Errorf("got %+v, %v", got, err)
 		}
-		if service.tokens != 2 {
-			t.Errorf("%d tokens, want 2", service.tokens)
+		if service.Tokens != 2 {
+			t.Errorf("%d tokens, want 2", service.Tokens)
 		}
 	})
 	synctest.Test(t, func(t *testing.T) {
 		m := newMachine(t)
-		m.on(AWS)
-		m.net.hosts[metadataAddress] = serve(func(w http.ResponseWriter, r *http.Request) {
+		m.on("aws")
+		m.net.Hosts[metadataAddress] = fetchtest.Serve(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method != http.MethodPut {
 				w.WriteHeader(http.StatusUnauthorized)
 			}
@@ -334,8 +303,8 @@ func TestSourcesRenewToken(t *testing.T) {
 func TestSourcesLogNothingSecret(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMachine(t)
-		m.on(AWS)
-		m.net.hosts[metadataAddress] = serve(func(w http.ResponseWriter, r *http.Request) {
+		m.on("aws")
+		m.net.Hosts[metadataAddress] = fetchtest.Serve(func(w http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodPut {
 				fmt.Fprint(w, "hush-token")
 				return
@@ -357,12 +326,18 @@ func TestMachine(t *testing.T) {
 		want    string
 		wantErr string
 	}{
-		"aws":            {prepare: func(m *machine) { aws(m, &amazon{}) }, want: "aws i-0123456789abcdef0"},
-		"gcp":            {prepare: func(m *machine) { m.on(GCP); m.net.hosts[metadataAddress] = serve(google("")) }, want: "gcp 4520031799277581759"},
-		"azure":          {prepare: func(m *machine) { m.on(Azure); m.net.hosts[metadataAddress] = serve(microsoft("")) }, want: "azure 02aab8a4-74ef-476e-8182-f6d2ba4166a6"},
-		"aws turned off": {prepare: func(m *machine) { m.on(AWS); m.net.hosts[metadataAddress] = serve(status(403)) }, want: "firmware ec2f0a5c-1111-2222-3333-444455556666"},
-		"aws hangs":      {prepare: func(m *machine) { m.on(AWS); m.net.silent(metadataAddress) }, wantErr: "cannot read the instance id from the metadata service of aws"},
-		"no name": {prepare: func(m *machine) { m.on(GCP); m.net.hosts[metadataAddress] = serve(wrongName) },
+		"aws": {prepare: func(m *machine) { aws(m, &cloudtest.AWSUserData{}) }, want: "aws i-0123456789abcdef0"},
+		"gcp": {prepare: func(m *machine) {
+			m.on("gcp")
+			m.net.Hosts[metadataAddress] = fetchtest.Serve(cloudtest.GCPUserData(""))
+		}, want: "gcp 4520031799277581759"},
+		"azure": {prepare: func(m *machine) {
+			m.on("azure")
+			m.net.Hosts[metadataAddress] = fetchtest.Serve(cloudtest.AzureUserData(""))
+		}, want: "azure 02aab8a4-74ef-476e-8182-f6d2ba4166a6"},
+		"aws turned off": {prepare: func(m *machine) { m.on("aws"); m.net.Hosts[metadataAddress] = fetchtest.Serve(status(403)) }, want: "firmware ec2f0a5c-1111-2222-3333-444455556666"},
+		"aws hangs":      {prepare: func(m *machine) { m.on("aws"); m.net.Silent(metadataAddress) }, wantErr: "cannot read the instance id from the metadata service of aws"},
+		"no name": {prepare: func(m *machine) { m.on("gcp"); m.net.Hosts[metadataAddress] = fetchtest.Serve(wrongName) },
 			wantErr: `invalid id "../../etc/passwd"`},
 		"board":         {prepare: func(m *machine) { m.dmi("sys_vendor", "Dell Inc.", "product_uuid", strings.ToUpper(board)) }, want: "firmware " + board},
 		"zeros":         {prepare: func(m *machine) { m.dmi("product_uuid", "00000000-0000-0000-0000-000000000000") }},
@@ -370,7 +345,7 @@ func TestMachine(t *testing.T) {
 		"default":       {prepare: func(m *machine) { m.dmi("product_uuid", "03000200-0400-0500-0006-000700080009") }},
 		"not settable":  {prepare: func(m *machine) { m.dmi("product_uuid", "Not Settable") }},
 		"no tables":     {},
-		"not permitted": {prepare: func(m *machine) { m.on(AWS); m.MetadataEgress = nil }, want: "firmware ec2f0a5c-1111-2222-3333-444455556666"},
+		"not permitted": {prepare: func(m *machine) { m.on("aws"); m.MetadataEgress = nil }, want: "firmware ec2f0a5c-1111-2222-3333-444455556666"},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -461,11 +436,11 @@ func TestSourceURL(t *testing.T) {
 		"empty CA file": {prepare: func(m *machine) { lease(m, "2", option(url)); m.put(ConfigServerCAPath, "# none\n\n") }, wantErr: "the image has no CA certificate for the server"},
 		"another CA": {prepare: func(m *machine) {
 			lease(m, "2", option(url))
-			other, _, _ := certificate(m.t, time.Now(), time.Now().Add(time.Hour), "config.example")
+			other, _, _ := fetchtest.Certificate(m.t, time.Now(), time.Now().Add(time.Hour), "config.example")
 			m.put(ConfigServerCAPath, string(other))
 			onDisk(m, nodeHCL)
 		}, wantErr: "untrusted server certificate"},
-		"server hangs": {prepare: func(m *machine) { lease(m, "2", option(url)); m.net.silent("192.0.2.1:443"); onDisk(m, nodeHCL) }, wantErr: "no response within 5s"},
+		"server hangs": {prepare: func(m *machine) { lease(m, "2", option(url)); m.net.Silent("192.0.2.1:443"); onDisk(m, nodeHCL) }, wantErr: "no response within 5s"},
 		"empty document": {prepare: func(m *machine) { lease(m, "2", option("https://config.example/empty")); onDisk(m, nodeHCL) },
 			wantErr: "https://config.example/empty is empty"},
 		"a page": {prepare: func(m *machine) { lease(m, "2", option("https://config.example/page")); onDisk(m, nodeHCL) },
@@ -477,9 +452,9 @@ func TestSourceURL(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				m := newMachine(t)
-				cert, key, _ := certificate(t, time.Now().Add(-time.Hour), time.Now().Add(time.Hour), "config.example")
+				cert, key, _ := fetchtest.Certificate(t, time.Now().Add(-time.Hour), time.Now().Add(time.Hour), "config.example")
 				m.put(ConfigServerCAPath, string(cert))
-				m.net.https(t, "192.0.2.1:443", cert, key, func(w http.ResponseWriter, r *http.Request) {
+				m.net.HTTPS(t, "192.0.2.1:443", cert, key, func(w http.ResponseWriter, r *http.Request) {
 					switch r.URL.RequestURI() {
 					case "/node.hcl?token=hush":
 						fmt.Fprint(w, nodeHCL)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/cloud/all"
 	"github.com/strongroom/strongroom/internal/conventions/surface"
 )
 
@@ -71,19 +72,20 @@ func labels(spec reflect.Type) map[string][]option {
 			out[t.name] = t.options
 		}
 	case reflect.TypeFor[sinkSpec]():
-		for _, t := range sinkTypes {
+		for _, t := range sinkTypes() {
 			out[t.name] = t.options
 		}
 	case reflect.TypeFor[retireSpec]():
-		for _, t := range retireTypes {
-			out[t.name] = t.options
+		for _, t := range all.Providers().Lifecycles() {
+			out[t.Label] = optionsOf(t.Block)
 		}
+		out[RetireShutdown] = nil
 	case reflect.TypeFor[issuerAuthSpec]():
-		for _, m := range issuerMethods {
-			out[m.name] = m.options
+		for _, m := range all.Providers().Logins() {
+			out[m.Label] = optionsOf(m.Block)
 		}
 	case reflect.TypeFor[bootstrapSinkSpec]():
-		for _, t := range bootstrapSinks {
+		for _, t := range bootstrapSinkTypes() {
 			for _, name := range t.required {
 				out[t.name] = append(out[t.name], option{name: name, required: true})
 			}

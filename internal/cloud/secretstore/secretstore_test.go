@@ -1,30 +1,25 @@
 package secretstore
 
 import (
-	"context"
-	"crypto/tls"
 	"io"
-	"net"
 	"net/http"
-	"net/http/httptest"
+	"net/url"
+	"strconv"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
-	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"golang.org/x/oauth2"
-
-	"github.com/strongroom/strongroom/internal/base/certificates"
-	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/cloud"
+	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 )
 
-type managedIdentity struct{}
-
-func (managedIdentity) GetToken(_ context.Context, o policy.TokenRequestOptions) (azcore.AccessToken, error) {
-	return azcore.AccessToken{Token: o.Scopes[0], ExpiresOn: time.Now().Add(time.Hour)}, nil
+// scopedMetadata gives tokens that tell the stores which provider has issued them, and for which resource.
+func scopedMetadata(platform, path string) (int, string) {
+	token := platform
+	if _, resource, ok := strings.Cut(path, "resource="); ok {
+		token, _ = url.QueryUnescape(resource)
+	}
+	status, content := metadata(platform, path)
+	return status, strings.Replace(content, `"token"`, strconv.Quote(token), 1)
 }
 
 // The stores, by the requests and responses of their references:
@@ -51,19 +46,19 @@ func stores(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("X-Amzn-Errortype", "AccessDeniedException")
 			reply(400, `{"__type":"AccessDeniedException","Message":"not authorized"}`)
 		}
-	case r.Host == "secretmanager.googleapis.com" && authorization == "Bearer google":
+	case r.Host == "secretmanager.googleapis.com" && authorization == "Bearer gcp":
 		switch r.URL.Path {
 		case "/v1/projects/p-1/secrets/key/versions/latest:access", "/v1/projects/p-1/secrets/key/versions/7:access":
 			reply(200, `{"name":"projects/1/secrets/key/versions/7","payload":{"data":"a2V5"}}`)
 		case "/v1/projects/p-1/secrets/large/versions/latest:access":
-			reply(200, `{"payload":{"data":"`+strings.Repeat("a2V5", maxResponse/4)+`"}}`)
+			reply(200, `{"payload":{"data":"`+strings.Repeat("a2V5", 1<<20/4)+`"}}`)
 		default:
 			reply(403, `{"error":{"code":403,"message":"Permission denied","status":"PERMISSION_DENIED"}}`)
 		}
 	case r.Host == "nodes.vault.azure.net" && authorization == "": // the client learns the scope from the challenge
 		w.Header().Set("WWW-Authenticate", `Bearer authorization="https://login.microsoftonline.com/0", resource="https://vault.azure.net"`)
 		reply(401, `{}`)
-	case r.Host == "nodes.vault.azure.net" && authorization == "Bearer https://vault.azure.net/.default":
+	case r.Host == "nodes.vault.azure.net" && authorization == "Bearer https://vault.azure.net":
 		if strings.TrimSuffix(r.URL.Path, "/") == "/secrets/key" {
 			reply(200, `{"value":"key","id":"https://nodes.vault.azure.net/secrets/key/0123456789abcdef0123456789abcdef"}`)
 			return
@@ -75,34 +70,13 @@ func stores(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestRead(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	pair, err := tls.X509KeyPair(ca.Issue(nodetest.Today(), "secretsmanager.eu-central-1.amazonaws.com", "secretmanager.googleapis.com", "nodes.vault.azure.net"))
-	if err != nil {
-		t.Fatal(err)
+	n := cloudtest.NewNetwork(t)
+	for _, host := range []string{
+		"secretsmanager.eu-central-1.amazonaws.com", "secretmanager.googleapis.com", "nodes.vault.azure.net",
+	} {
+		n.Serve(host, http.HandlerFunc(stores))
 	}
-	server := httptest.NewUnstartedServer(http.HandlerFunc(stores))
-	server.TLS = &tls.Config{Certificates: []tls.Certificate{pair}}
-	server.StartTLS()
-	defer server.Close()
-	client := Client{
-		HTTP: &http.Client{Transport: &http.Transport{
-			TLSClientConfig: &tls.Config{RootCAs: certificates.Pool(ca.PEM)},
-			DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
-				return new(net.Dialer).DialContext(ctx, network, server.Listener.Addr().String())
-			},
-		}},
-		AWS: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
-			return aws.Credentials{AccessKeyID: "id", SecretAccessKey: "secret"}, nil
-		}),
-		Google: oauth2.StaticTokenSource(&oauth2.Token{AccessToken: "google"}),
-		Azure:  managedIdentity{},
-	}
-	if _, err := (node.Reader{}).Read(t.Context(), "projects/p-1/secrets/key", 3); err == nil || !strings.Contains(err.Error(), "this block cannot refer to the secret store") {
-		t.Errorf("a reader without stores: %v", err)
-	}
-	if _, err := (node.Reader{Secret: client.Read}).Read(t.Context(), "projects/p-1/secrets/key", 2); err == nil || !strings.Contains(err.Error(), "larger than 2 bytes") {
-		t.Errorf("a value that is too large: %v", err)
-	}
+	client := open(cloud.Instance{Metadata: cloudtest.MetadataFunc(scopedMetadata), HTTP: n.Client()})
 	const arn = "arn:aws:secretsmanager:eu-central-1:123456789012:secret:"
 	for text, want := range map[string]string{
 		arn + "tls/key-AbCdEf":                        "",
@@ -111,20 +85,15 @@ func TestRead(t *testing.T) {
 		"projects/p-1/secrets/key":                    "",
 		"projects/p-1/secrets/key/versions/7":         "",
 		"projects/p-1/secrets/other":                  "Permission denied\n  hint: grant the instance's service account",
-		"projects/p-1/secrets/large":                  ": invalid response",
+		"projects/p-1/secrets/large":                  "invalid response",
 		"https://nodes.vault.azure.net/secrets/key":   "",
 		"https://nodes.vault.azure.net/secrets/other": "HTTP status 403: Forbidden: no\n  hint: grant the instance's managed identity",
 	} {
-		ref, problem, _ := node.ParseReference(text)
-		if problem != "" {
-			t.Errorf("%s %s", text, problem)
-			continue
-		}
-		got, err := node.Reader{Secret: client.Read}.Read(t.Context(), ref, 3)
+		got, err := client.Read(t.Context(), text)
 		switch {
 		case want == "" && (err != nil || string(got) != "key"):
 			t.Errorf("%s: %q, %v", text, got, err)
-		case want != "" && (err == nil || !strings.Contains(err.Error(), "cannot read "+text) || !strings.Contains(err.Error(), want)):
+		case want != "" && (err == nil || !strings.Contains(err.Error(), want)):
 			t.Errorf("%s: %v, want an error with %q", text, err, want)
 		}
 	}

@@ -34,8 +34,8 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
+	"github.com/strongroom/strongroom/internal/cloud/aws"
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
@@ -784,7 +784,7 @@ func bucketFor(t *testing.T) func(*machine) {
 	server := httptest.NewServer(gofakes3.New(backend).Server())
 	t.Cleanup(server.Close)
 	return func(m *machine) {
-		m.options.LockStore = &snapshot.S3{Bucket: "start", Prefix: "prod/", Client: snapshot.NewS3Client(s3.Options{
+		m.options.LockStore = &aws.Bucket{Bucket: "start", Prefix: "prod/", Client: aws.NewS3Client(s3.Options{
 			BaseEndpoint: &server.URL, UsePathStyle: true, Region: "eu-central-1", Credentials: credentials.NewStaticCredentialsProvider("AKID", "secret", ""),
 		})}
 	}

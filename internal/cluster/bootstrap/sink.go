@@ -10,22 +10,16 @@ import (
 	"path/filepath"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cloud"
+	"github.com/strongroom/strongroom/internal/cloud/all"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
 // Sink stores one secret.
-type Sink interface {
-	// Read returns the current content.
-	Read(ctx context.Context) (Content, error)
-	// Write replaces the content that Read has returned, and fails if it has changed since, as far as the store can tell.
-	Write(ctx context.Context, content []byte, over Content) error
-}
+type Sink = cloud.Secret
 
 // Content is the content of a sink.
-type Content struct {
-	Content []byte // nil: empty
-	Version string // assigned by the store; empty if there is no content
-}
+type Content = cloud.Content
 
 // maxContent bounds an envelope.
 const maxContent = 256 << 10
@@ -39,12 +33,9 @@ func (r *run) open(ctx context.Context, s node.BootstrapSink) (Sink, error) {
 		return r.openVault(ctx, s)
 	case "transit":
 		return r.openTransit(ctx, s)
-	case "aws_secrets_manager":
-		return r.Clouds.aws(s.Options), nil
-	case "gcp_secret_manager":
-		return r.Clouds.google(s.Options), nil
-	case "azure_key_vault":
-		return r.Clouds.azure(ctx, s.Options)
+	}
+	if store := all.Providers().SecretStores().Find(s.Type); store != nil {
+		return store.Open(ctx, r.Clouds, s.Options)
 	}
 	return nil, fmt.Errorf("%s: unsupported type of sink", s.Name())
 }

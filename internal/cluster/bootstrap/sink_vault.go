@@ -80,7 +80,7 @@ func (k *kv) Read(ctx context.Context) (Content, error) {
 	case err != nil:
 		return Content{}, fmt.Errorf("%s", vault.Reason(err))
 	}
-	return Content{[]byte(a.Data.Data[kvField]), fmt.Sprint(a.Data.Metadata.Version)}, nil
+	return Content{Content: []byte(a.Data.Data[kvField]), Version: fmt.Sprint(a.Data.Metadata.Version)}, nil
 }
 
 func (k *kv) Write(ctx context.Context, content []byte, over Content) error {

@@ -18,6 +18,8 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
+
+	"github.com/strongroom/strongroom/internal/cloud/azure"
 )
 
 // blobs is a small Blob service.
@@ -137,14 +139,14 @@ func (b *blobs) list(w http.ResponseWriter, q url.Values) {
 	fmt.Fprintf(w, "</Blobs><NextMarker>%s</NextMarker></EnumerationResults>", next)
 }
 
-func (b *blobs) sink(token string) *AzureBlob {
+func (b *blobs) sink(token string) *azure.Bucket {
 	client, err := container.NewClient(b.URL+"/backup", azureToken(token), &container.ClientOptions{ClientOptions: azcore.ClientOptions{
 		Transport: b.Client(), Retry: policy.RetryOptions{RetryDelay: time.Millisecond, MaxRetryDelay: time.Millisecond},
 	}})
 	if err != nil {
 		panic(err)
 	}
-	return &AzureBlob{SinkName: "azblob:acct/backup/vault/prod/", Client: client, Prefix: "vault/prod/", PartSize: testPart}
+	return &azure.Bucket{SinkName: "azblob:acct/backup/vault/prod/", Client: client, Prefix: "vault/prod/", PartSize: testPart}
 }
 
 type azureToken string

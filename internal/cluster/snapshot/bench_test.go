@@ -21,6 +21,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/base/benchtest"
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster"
 )
 
@@ -187,8 +188,10 @@ type gigabitUpload struct {
 	part []byte
 }
 
-func (u *gigabitUpload) Write(p []byte) (int, error) { return writeParts(&u.part, 0, p, u.send) }
-func (u *gigabitUpload) Commit() error               { return errors.Join(u.send(), u.Upload.Commit()) }
+func (u *gigabitUpload) Write(p []byte) (int, error) {
+	return objectstore.WriteParts(&u.part, 0, p, u.send)
+}
+func (u *gigabitUpload) Commit() error { return errors.Join(u.send(), u.Upload.Commit()) }
 
 func (u *gigabitUpload) send() error {
 	sent := time.After(time.Duration(len(u.part)) * perByte)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 )
@@ -73,7 +74,7 @@ func (s *locking) change(to cluster.Standing) time.Duration {
 }
 
 func TestStepDownAbortsTheDownload(t *testing.T) {
-	archive, k := largeArchive(t, 2*defaultPart), key(t)
+	archive, k := largeArchive(t, 2*objectstore.DefaultPart), key(t)
 	elected := leads()
 	elected.Since = "later"
 	for name, after := range map[string]cluster.Standing{"standby": {Unsealed: true}, "sealed": {}, "elected again": elected} {
@@ -105,7 +106,7 @@ func TestStepDownAbortsTheDownload(t *testing.T) {
 }
 
 func TestSlowServerIsBackedUpInALaterAttempt(t *testing.T) {
-	archive, k := largeArchive(t, 2*defaultPart), key(t)
+	archive, k := largeArchive(t, 2*objectstore.DefaultPart), key(t)
 	synctest.Test(t, func(t *testing.T) {
 		source := &locking{archive: archive, standing: leads(), slow: 4500 * time.Millisecond}
 		_, err := taker(t, source, k, trickling{File{t.TempDir()}, time.Second}).Run(t.Context(), false)
@@ -117,7 +118,7 @@ func TestSlowServerIsBackedUpInALaterAttempt(t *testing.T) {
 
 // The archive is complete once it is downloaded, however long the sink needs for its end.
 func TestStepDownAfterTheDownloadKeepsTheBackup(t *testing.T) {
-	archive, k := largeArchive(t, defaultPart/4), key(t)
+	archive, k := largeArchive(t, objectstore.DefaultPart/4), key(t)
 	synctest.Test(t, func(t *testing.T) {
 		source := &locking{archive: archive, standing: leads()}
 		time.AfterFunc(30*time.Second, func() { source.change(cluster.Standing{Unsealed: true}) })

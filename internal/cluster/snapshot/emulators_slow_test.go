@@ -18,12 +18,14 @@ import (
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
-	"github.com/aws/aws-sdk-go-v2/aws"
+	sdk "github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
-	"github.com/strongroom/strongroom/internal/cloud/google"
+	"github.com/strongroom/strongroom/internal/cloud/aws"
+	"github.com/strongroom/strongroom/internal/cloud/azure"
+	"github.com/strongroom/strongroom/internal/cloud/gcp"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 )
@@ -78,18 +80,18 @@ func start(t *testing.T, tool string, arguments ...string) *emulator {
 }
 
 // lockedBucket returns a bucket that keeps each version of an object for a day.
-func lockedBucket(t *testing.T, versitygw *emulator) *S3 {
+func lockedBucket(t *testing.T, versitygw *emulator) *aws.Bucket {
 	t.Helper()
-	s := &S3{SinkName: "s3:backup/vault/prod/", Bucket: "backup", Prefix: "vault/prod/", PartSize: realPart, Client: NewS3Client(s3.Options{
-		HTTPClient: versitygw.http, BaseEndpoint: aws.String("https://" + versitygw.address), UsePathStyle: true, Region: "us-east-1",
+	s := &aws.Bucket{SinkName: "s3:backup/vault/prod/", Bucket: "backup", Prefix: "vault/prod/", PartSize: realPart, Client: aws.NewS3Client(s3.Options{
+		HTTPClient: versitygw.http, BaseEndpoint: sdk.String("https://" + versitygw.address), UsePathStyle: true, Region: "us-east-1",
 		Credentials: credentials.NewStaticCredentialsProvider("AKID", "secret", ""),
 	})}
-	if _, err := s.Client.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: &s.Bucket, ObjectLockEnabledForBucket: aws.Bool(true)}); err != nil {
+	if _, err := s.Client.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: &s.Bucket, ObjectLockEnabledForBucket: sdk.Bool(true)}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.Client.PutObjectLockConfiguration(t.Context(), &s3.PutObjectLockConfigurationInput{Bucket: &s.Bucket, ObjectLockConfiguration: &types.ObjectLockConfiguration{
 		ObjectLockEnabled: types.ObjectLockEnabledEnabled,
-		Rule:              &types.ObjectLockRule{DefaultRetention: &types.DefaultRetention{Mode: types.ObjectLockRetentionModeCompliance, Days: aws.Int32(1)}},
+		Rule:              &types.ObjectLockRule{DefaultRetention: &types.DefaultRetention{Mode: types.ObjectLockRetentionModeCompliance, Days: sdk.Int32(1)}},
 	}}); err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +134,7 @@ func TestFakeGCSServer(t *testing.T) {
 		t.Fatalf("create the bucket: %v, %v", response, err)
 	}
 	response.Body.Close()
-	testStore(t, &GCS{SinkName: "gcs:backup/vault/prod/", Client: google.NewClient(e.http, token("ya29.token"), 2), Endpoint: "https://" + e.address,
+	testStore(t, &gcp.Bucket{SinkName: "gcs:backup/vault/prod/", Client: gcp.NewClient(e.http, token("ya29.token"), 2), Endpoint: "https://" + e.address,
 		Bucket: "backup", Prefix: "vault/prod/", PartSize: realPart}, realPart)
 }
 
@@ -145,7 +147,7 @@ func TestAzurite(t *testing.T) {
 	if _, err := client.Create(t.Context(), nil); err != nil {
 		t.Fatalf("%v: %s", err, e.output)
 	}
-	testStore(t, &AzureBlob{SinkName: "azblob:devstoreaccount1/backup/vault/prod/", Client: client, Prefix: "vault/prod/", PartSize: realPart}, realPart)
+	testStore(t, &azure.Bucket{SinkName: "azblob:devstoreaccount1/backup/vault/prod/", Client: client, Prefix: "vault/prod/", PartSize: realPart}, realPart)
 }
 
 // managedIdentityToken returns a JWT without a signature, which Azurite does not verify.

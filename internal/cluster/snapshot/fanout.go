@@ -5,6 +5,8 @@ import (
 	"errors"
 	"slices"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 )
 
 // branch is the way of an archive from the download to one sink. Either side ends it early by cancelling it with the reason.
@@ -20,7 +22,7 @@ type branch struct {
 
 // newBranch returns a branch that holds one part, so the next part is ready when the sink has accepted one.
 func newBranch(ctx context.Context) *branch {
-	b := &branch{name: make(chan string, 1), chunks: make(chan []byte, defaultPart/chunkSize)}
+	b := &branch{name: make(chan string, 1), chunks: make(chan []byte, objectstore.DefaultPart/chunkSize)}
 	b.ctx, b.cancel = context.WithCancelCause(ctx)
 	return b
 }

@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster"
 )
 
@@ -40,7 +41,7 @@ func (u stalledUpload) Write(p []byte) (int, error) {
 
 // While a sink is busy the download goes on, by one part and no more.
 func TestDownloadRunsOnePartAhead(t *testing.T) {
-	archive, k := largeArchive(t, 3*defaultPart), key(t)
+	archive, k := largeArchive(t, 3*objectstore.DefaultPart), key(t)
 	synctest.Test(t, func(t *testing.T) {
 		download := newCounter()
 		source := &server{standing: []cluster.Standing{leads()}, open: func() (io.ReadCloser, error) {
@@ -49,8 +50,8 @@ func TestDownloadRunsOnePartAhead(t *testing.T) {
 		sink := stalled{File{t.TempDir()}, make(chan struct{})}
 		go func() {
 			synctest.Wait()
-			if got := download.size; got < defaultPart*9/10 || got > defaultPart*11/10 {
-				t.Errorf("downloaded %d bytes, want about %d", got, defaultPart)
+			if got := download.size; got < objectstore.DefaultPart*9/10 || got > objectstore.DefaultPart*11/10 {
+				t.Errorf("downloaded %d bytes, want about %d", got, objectstore.DefaultPart)
 			}
 			close(sink.resume)
 		}()
@@ -63,7 +64,7 @@ func TestDownloadRunsOnePartAhead(t *testing.T) {
 
 // The archive is larger than the queues, so that the failure comes during the download. synctest fails if a goroutine is left.
 func TestSinkFailsHalfway(t *testing.T) {
-	source, k := &server{archive: largeArchive(t, 2*defaultPart), standing: []cluster.Standing{leads()}}, key(t)
+	source, k := &server{archive: largeArchive(t, 2*objectstore.DefaultPart), standing: []cluster.Standing{leads()}}, key(t)
 	synctest.Test(t, func(t *testing.T) {
 		full, good := &trouble{File: File{t.TempDir()}, room: 1 << 20}, File{t.TempDir()}
 		for _, sinks := range [][]Sink{{full}, {full, good}} {
@@ -109,7 +110,7 @@ func (mute) List(ctx context.Context) ([]Object, error) {
 }
 
 func TestSlowSinkCostsTheOthersNothing(t *testing.T) {
-	source, k := &server{archive: largeArchive(t, 2*defaultPart), standing: []cluster.Standing{leads()}}, key(t)
+	source, k := &server{archive: largeArchive(t, 2*objectstore.DefaultPart), standing: []cluster.Standing{leads()}}, key(t)
 	for name, c := range map[string]struct {
 		slow    Sink
 		failure string // empty: the slow sink gets an archive too
@@ -152,7 +153,7 @@ func TestSlowSinkCostsTheOthersNothing(t *testing.T) {
 }
 
 func TestSinksOfOneSpeedShareADownload(t *testing.T) {
-	source, k := &server{archive: largeArchive(t, 2*defaultPart), standing: []cluster.Standing{leads()}}, key(t)
+	source, k := &server{archive: largeArchive(t, 2*objectstore.DefaultPart), standing: []cluster.Standing{leads()}}, key(t)
 	synctest.Test(t, func(t *testing.T) {
 		r, err := taker(t, source, k, trickling{File{t.TempDir()}, time.Second}, trickling{File{t.TempDir()}, time.Second}).Run(t.Context(), false)
 		if err != nil || r.Sinks[0].Archive != r.Sinks[1].Archive {

@@ -65,7 +65,7 @@ func (f File) List(context.Context) ([]Object, error) {
 		if err != nil {
 			return nil, err
 		}
-		out = append(out, Object{e.Name(), info.Size()})
+		out = append(out, Object{Name: e.Name(), Size: info.Size()})
 	}
 	return out, nil
 }

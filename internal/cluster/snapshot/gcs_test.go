@@ -17,11 +17,11 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"github.com/strongroom/strongroom/internal/cloud/google"
+	"github.com/strongroom/strongroom/internal/cloud/gcp"
 )
 
-// googlePart is the smallest part of a resumable upload: https://docs.cloud.google.com/storage/docs/performing-resumable-uploads
-const googlePart = 256 << 10
+// gcsPart is the smallest part of a resumable upload: https://docs.cloud.google.com/storage/docs/performing-resumable-uploads
+const gcsPart = 256 << 10
 
 // fakeGCS is a small Cloud Storage with the rules of resumable uploads.
 type fakeGCS struct {
@@ -177,10 +177,10 @@ func (g *fakeGCS) list(w http.ResponseWriter, q url.Values) {
 	_ = json.NewEncoder(w).Encode(page)
 }
 
-func (g *fakeGCS) sink(text string) *GCS {
+func (g *fakeGCS) sink(text string) *gcp.Bucket {
 	client := g.Client()
 	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	return &GCS{SinkName: "gcs:backup/vault/prod/", Client: google.NewClient(client, token(text), 2), Endpoint: g.URL, Bucket: "backup", Prefix: "vault/prod/", PartSize: googlePart}
+	return &gcp.Bucket{SinkName: "gcs:backup/vault/prod/", Client: gcp.NewClient(client, token(text), 2), Endpoint: g.URL, Bucket: "backup", Prefix: "vault/prod/", PartSize: gcsPart}
 }
 
 func token(text string) oauth2.TokenSource {
@@ -189,7 +189,7 @@ func token(text string) oauth2.TokenSource {
 
 func TestGCS(t *testing.T) {
 	g := newFakeGCS(t)
-	testStore(t, g.sink("ya29.token"), googlePart)
+	testStore(t, g.sink("ya29.token"), gcsPart)
 	if len(g.sessions) > 0 {
 		t.Errorf("%d uploads are unfinished", len(g.sessions))
 	}
@@ -199,9 +199,9 @@ func TestGCS(t *testing.T) {
 func TestGCSContinues(t *testing.T) {
 	g := newFakeGCS(t)
 	busy := 2
-	g.accepts = googlePart
+	g.accepts = gcsPart
 	s := g.sink("ya29.token")
-	s.PartSize = 2 * googlePart
+	s.PartSize = 2 * gcsPart
 	g.before = func(w http.ResponseWriter, r *http.Request) bool {
 		if busy > 0 && r.Method == http.MethodPut {
 			busy--
@@ -210,7 +210,7 @@ func TestGCSContinues(t *testing.T) {
 		}
 		return true
 	}
-	content := random(5*googlePart + 1)
+	content := random(5*gcsPart + 1)
 	if err := put(t.Context(), s, "large", content); err != nil || busy != 0 || g.accepts != 0 || !bytes.Equal(g.objects["vault/prod/large"], content) {
 		t.Errorf("%d bytes, %v", len(g.objects["vault/prod/large"]), err)
 	}
@@ -226,7 +226,7 @@ func TestGCSFails(t *testing.T) {
 		}
 		return true
 	}
-	if err := put(t.Context(), g.sink("ya29.token"), "large", random(3*googlePart)); err == nil || !strings.Contains(err.Error(), "HTTP status 503") || strings.Contains(err.Error(), "upload_id") {
+	if err := put(t.Context(), g.sink("ya29.token"), "large", random(3*gcsPart)); err == nil || !strings.Contains(err.Error(), "HTTP status 503") || strings.Contains(err.Error(), "upload_id") {
 		t.Errorf("got %v", err)
 	}
 	if len(g.objects) > 0 || len(g.sessions) > 0 {

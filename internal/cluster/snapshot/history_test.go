@@ -58,7 +58,7 @@ func (s *inMemory) List(context.Context) (out []Object, _ error) {
 		return nil, errors.New("access denied")
 	}
 	for name, content := range s.objects {
-		out = append(out, Object{name, int64(len(content))})
+		out = append(out, Object{Name: name, Size: int64(len(content))})
 	}
 	return out, nil
 }

@@ -16,6 +16,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
+
+	"github.com/strongroom/strongroom/internal/cloud/aws"
 )
 
 const testPart = 64 << 10
@@ -67,8 +69,8 @@ func s3Response(w http.ResponseWriter, status int, code, message string) {
 	_, _ = io.WriteString(w, `<?xml version="1.0"?><Error><Code>`+code+`</Code><Message>`+message+`</Message></Error>`)
 }
 
-func (b *bucket) sink() *S3 {
-	return &S3{SinkName: "s3:backup/vault/prod/", Bucket: "backup", Prefix: "vault/prod/", PartSize: testPart, Client: NewS3Client(s3.Options{
+func (b *bucket) sink() *aws.Bucket {
+	return &aws.Bucket{SinkName: "s3:backup/vault/prod/", Bucket: "backup", Prefix: "vault/prod/", PartSize: testPart, Client: aws.NewS3Client(s3.Options{
 		HTTPClient: b.Client(), BaseEndpoint: &b.URL, UsePathStyle: true, Region: "eu-central-1",
 		Credentials: credentials.NewStaticCredentialsProvider("AKID", "secret", ""),
 		Retryer:     retry.NewStandard(func(o *retry.StandardOptions) { o.MaxBackoff = time.Millisecond }),
@@ -76,7 +78,7 @@ func (b *bucket) sink() *S3 {
 }
 
 // unfinishedUploads returns the number of multipart uploads that were neither completed nor aborted.
-func unfinishedUploads(t testing.TB, s *S3) int {
+func unfinishedUploads(t testing.TB, s *aws.Bucket) int {
 	t.Helper()
 	uploads, err := s.Client.ListMultipartUploads(t.Context(), &s3.ListMultipartUploadsInput{Bucket: &s.Bucket})
 	if err != nil {
@@ -171,7 +173,7 @@ func TestS3Endpoint(t *testing.T) {
 		if c.endpoint != "" {
 			options.BaseEndpoint, options.UsePathStyle = &c.endpoint, true
 		}
-		if err := put(t.Context(), &S3{Bucket: c.bucket, Client: NewS3Client(options)}, "x", nil); err != nil || got != c.want {
+		if err := put(t.Context(), &aws.Bucket{Bucket: c.bucket, Client: aws.NewS3Client(options)}, "x", nil); err != nil || got != c.want {
 			t.Errorf("%s, %s: %s, %v, want %s", c.region, c.bucket, got, err, c.want)
 		}
 	}

@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -12,24 +11,19 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster"
 )
 
-// store is a sink with conditional writes.
-type store interface {
-	Sink
-	PutNew(ctx context.Context, name string, content []byte) error
-}
-
 // testStore does everything that hostcheck does with a store. An archive has several parts of this size.
-func testStore(t *testing.T, s store, part int) {
+func testStore(t *testing.T, s objectstore.Bucket, part int) {
 	t.Run("backup", func(t *testing.T) { testBackup(t, s, part) })
 	t.Run("interrupted upload", func(t *testing.T) { testInterrupted(t, s, part) })
 	t.Run("conditional write", func(t *testing.T) { testPutNew(t, s) })
 }
 
 // testBackup takes archives, reads them back, and deletes the oldest.
-func testBackup(t *testing.T, s store, part int) {
+func testBackup(t *testing.T, s objectstore.Bucket, part int) {
 	source := &server{archive: largeArchive(t, 2*part+part/2), standing: []cluster.Standing{leads()}}
 	k := key(t)
 	tk := taker(t, source, k, s)
@@ -62,7 +56,7 @@ func testBackup(t *testing.T, s store, part int) {
 	}
 }
 
-func testInterrupted(t *testing.T, s store, part int) {
+func testInterrupted(t *testing.T, s objectstore.Bucket, part int) {
 	before := list(t, s)
 	u, err := s.Create(t.Context(), "interrupted")
 	if err != nil {
@@ -81,7 +75,7 @@ func testInterrupted(t *testing.T, s store, part int) {
 }
 
 // testPutNew checks that of several concurrent writers exactly one succeeds, and that its content stays.
-func testPutNew(t *testing.T, s store) {
+func testPutNew(t *testing.T, s objectstore.Bucket) {
 	const writers = 8
 	var winner atomic.Value
 	done := make(chan error)

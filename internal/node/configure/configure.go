@@ -36,7 +36,7 @@ type Options struct {
 	// Issue has a certificate issued that is valid for all names, for a new key. The reader trusts the cluster's CAs too.
 	Issue func(ctx context.Context, issuer node.Issuer, reader node.Reader, names []string) (cert []byte, key node.Secret, err error)
 	// Secret reads from the secret stores of clouds.
-	Secret func(context.Context, node.Reference) ([]byte, error)
+	Secret func(context.Context, string) ([]byte, error)
 	// Release reads the version of a server's program; nil: release.OfProgram.
 	Release func(path string) (release.Version, error)
 	Now     func() time.Time

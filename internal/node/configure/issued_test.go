@@ -10,14 +10,14 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"net/http"
+	"net/url"
 	"os"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/issue"
@@ -108,16 +108,21 @@ func (a authority) token(audience string) string {
 	return text + "." + base64.RawURLEncoding.EncodeToString(ed25519.Sign(a.signer, []byte(text)))
 }
 
-func (a authority) AWS(context.Context) (aws.Credentials, error) {
-	return aws.Credentials{AccessKeyID: "id", SecretAccessKey: "secret"}, nil
-}
-
-func (a authority) Google(_ context.Context, audience string) (string, error) {
-	return a.token(audience), nil
-}
-
-func (a authority) Azure(_ context.Context, resource, _ string) (issue.AzureInstance, error) {
-	return issue.AzureInstance{Token: a.token(resource), SubscriptionID: "s", ResourceGroup: "g", Name: "vault_0", ScaleSet: "vault"}, nil
+// metadata is the metadata service of an instance whose tokens the server accepts.
+func (a authority) metadata(platform, path string) (int, string) {
+	_, text, _ := strings.Cut(path, "?")
+	query, _ := url.ParseQuery(text)
+	switch {
+	case platform == "gcp":
+		return http.StatusOK, a.token(query.Get("audience"))
+	case query.Has("resource"):
+		return http.StatusOK, `{"access_token":"` + a.token(query.Get("resource")) + `","expires_on":"1893456000"}`
+	case platform == "azure":
+		return http.StatusOK, `{"subscriptionId":"s","resourceGroupName":"g","name":"vault_0","vmScaleSetName":"vault","resourceId":"r"}`
+	case strings.HasSuffix(path, "/security-credentials/"):
+		return http.StatusOK, "vault"
+	}
+	return http.StatusOK, `{"Code":"Success","AccessKeyId":"id","SecretAccessKey":"secret","Expiration":"2100-01-01T00:00:00Z"}`
 }
 
 // machine is a node that trusts the server, whose name leads to it.
@@ -131,7 +136,7 @@ func (a authority) machine(t *testing.T, method, role string) configure.Options 
 	o.RootCAs = certificates.Pool(a.keeper.ca)
 	o.Issue = func(ctx context.Context, issuer node.Issuer, reader node.Reader, names []string) ([]byte, node.Secret, error) {
 		issuer.Vault.Address = a.address
-		return issue.Client{Instance: a, Now: o.Now}.Certificate(ctx, issuer, reader, names)
+		return issue.Client{Metadata: cloudtest.MetadataFunc(a.metadata), Now: o.Now}.Certificate(ctx, issuer, reader, names)
 	}
 	return o
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -28,8 +29,8 @@ const (
 
 // Client requests certificates.
 type Client struct {
-	Instance Instance
-	OnRetry  func(error) // gets each error that is followed by another attempt; may be nil
+	Metadata cloud.Metadata // proves to an issuer which instance of a cloud this machine is
+	OnRetry  func(error)    // gets each error that is followed by another attempt; may be nil
 	Now      func() time.Time
 	Account  string // file for the ACME account, on no disk: AccountPath
 }

@@ -3,49 +3,17 @@ package issue
 import (
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"net/http"
 	"net/http/httptest"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
-
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 )
-
-// The auth method aws sends the signed request to STS, which accepts the signature for its own region and these headers only.
-func TestCallerIdentity(t *testing.T) {
-	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	for region, url := range map[string]string{
-		"us-east-1": "https://sts.amazonaws.com/", "eu-central-1": "https://sts.eu-central-1.amazonaws.com/",
-		"cn-north-1": "https://sts.cn-north-1.amazonaws.com.cn/", "us-gov-west-1": "https://sts.us-gov-west-1.amazonaws.com/",
-	} {
-		login, err := signCallerIdentity(t.Context(), aws.Credentials{AccessKeyID: "ID", SecretAccessKey: "secret", SessionToken: "session"}, "node", region, "vault.example", now)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var headers http.Header
-		if err := json.Unmarshal(login.Headers, &headers); err != nil {
-			t.Fatal(err)
-		}
-		if string(login.URL) != url || login.Method != http.MethodPost || string(login.Body) != "Action=GetCallerIdentity&Version=2011-06-15" || login.Role != "node" {
-			t.Errorf("%s: %s %s %s as %s", region, login.Method, login.URL, login.Body, login.Role)
-		}
-		want := `^AWS4-HMAC-SHA256 Credential=ID/20260102/` + region + `/sts/aws4_request, SignedHeaders=content-length;content-type;host;x-amz-date;x-amz-security-token;x-vault-aws-iam-server-id, Signature=[0-9a-f]{64}$`
-		if !regexp.MustCompile(want).MatchString(headers.Get("Authorization")) || headers.Get("X-Vault-AWS-IAM-Server-ID") != "vault.example" {
-			t.Errorf("%s: %v", region, headers)
-		}
-	}
-}
-
-type google struct{ Instance }
-
-func (google) Google(context.Context, string) (string, error) { return "jwt", nil }
 
 // Errors that end by themselves are retried; the last one is reported.
 func TestRetries(t *testing.T) {
@@ -76,7 +44,7 @@ func TestRetries(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			retries := 0
-			client := Client{Instance: google{}, OnRetry: func(error) { retries++ }, Now: time.Now}
+			client := Client{Metadata: cloudtest.Always("jwt"), OnRetry: func(error) { retries++ }, Now: time.Now}
 			issuer := node.Issuer{Vault: &node.VaultIssuer{Address: server.URL, Mount: "pki", Role: "node", Auth: node.IssuerAuth{Method: "gcp", Options: map[string]string{"mount": "gcp", "role": "node"}}}}
 			_, _, err = client.Certificate(ctx, issuer, node.Reader{RootCAs: certificates.Pool(ca.PEM)}, []string{"node.example"})
 			if err == nil || retries == 0 {

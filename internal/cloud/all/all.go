@@ -1,0 +1,18 @@
+// Package all lists the platforms that nodes can run on.
+package all
+
+import (
+	"github.com/strongroom/strongroom/internal/cloud"
+	"github.com/strongroom/strongroom/internal/cloud/aws"
+	"github.com/strongroom/strongroom/internal/cloud/azure"
+	"github.com/strongroom/strongroom/internal/cloud/gcp"
+)
+
+// Providers returns every platform. A new one is one more line here.
+func Providers() cloud.Providers {
+	return cloud.Providers{
+		aws.Provider(),
+		gcp.Provider(),
+		azure.Provider(),
+	}
+}

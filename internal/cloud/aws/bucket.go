@@ -1,0 +1,183 @@
+package aws
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	sdk "github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/aws/smithy-go"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
+)
+
+// Bucket is a bucket in Amazon S3 or a compatible store. A small object is written in one request, a larger one by a multipart upload, which is invisible
+// until it is completed.
+type Bucket struct {
+	SinkName     string
+	Client       *s3.Client // from [NewS3Client]
+	Bucket       string
+	Prefix       string // of the keys; empty, or ends with a slash
+	StorageClass types.StorageClass
+	PartSize     int // 0: 8 MiB, which allows archives up to 78 GiB
+}
+
+// NewS3Client returns a client whose writes have an MD5 checksum. Buckets with Object Lock require a checksum, and this is the only one that all
+// compatible stores know: some refuse the SDK's default, CRC32 in a trailer.
+func NewS3Client(o s3.Options) *s3.Client {
+	o.RequestChecksumCalculation = sdk.RequestChecksumCalculationWhenRequired
+	o.ResponseChecksumValidation = sdk.ResponseChecksumValidationWhenRequired
+	o.APIOptions = append(o.APIOptions, smithyhttp.AddContentChecksumMiddleware)
+	return s3.New(o)
+}
+
+// Name implements [objectstore.Store].
+func (s *Bucket) Name() string { return s.SinkName }
+
+// storeError describes an error of the SDK.
+func storeError(err error) error {
+	denied := "grant the role or the access key the permissions in docs/backup.md"
+	var response smithy.APIError
+	if errors.As(err, &response) {
+		switch response.ErrorCode() {
+		case "NoSuchKey":
+			return objectstore.ErrNotFound
+		case "PreconditionFailed", "ConditionalRequestConflict":
+			return fmt.Errorf("%w: %s", objectstore.ErrExists, response.ErrorCode())
+		case "InvalidObjectState":
+			denied = "set a storage_class whose objects can be read at once, such as STANDARD_IA or GLACIER_IR"
+		case "PermanentRedirect", "AuthorizationHeaderMalformed":
+			return hints.With(describe(err, "", ""), "the bucket is in another region or at another endpoint: set region or endpoint in the sink")
+		}
+		if strings.Contains(strings.ToLower(response.ErrorMessage()), "object lock") {
+			return fmt.Errorf("%w: %s", objectstore.ErrRetained, response.ErrorMessage())
+		}
+	}
+	return describe(err, denied, "create the bucket; hostcheck does not")
+}
+
+// upload buffers one part.
+type upload struct {
+	s     *Bucket
+	ctx   context.Context //nolint:containedctx // For the lifetime of one upload.
+	key   string
+	part  []byte  // bytes that are not sent yet
+	id    *string // of the multipart upload; nil: not started
+	parts []types.CompletedPart
+}
+
+// Create implements [objectstore.Store].
+func (s *Bucket) Create(ctx context.Context, name string) (objectstore.Upload, error) {
+	return &upload{s: s, ctx: ctx, key: s.Prefix + name}, nil
+}
+
+func (u *upload) Write(p []byte) (int, error) {
+	return objectstore.WriteParts(&u.part, u.s.PartSize, p, u.send)
+}
+
+// send uploads part. The first call starts the multipart upload.
+func (u *upload) send() error {
+	if u.id == nil {
+		begun, err := u.s.Client.CreateMultipartUpload(u.ctx, &s3.CreateMultipartUploadInput{
+			Bucket: &u.s.Bucket, Key: &u.key, ContentType: sdk.String(objectstore.ContentType), StorageClass: u.s.StorageClass,
+		})
+		if err != nil {
+			return fmt.Errorf("cannot start the upload: %w", storeError(err))
+		}
+		u.id = begun.UploadId
+	}
+	number := int32(len(u.parts) + 1)
+	sent, err := u.s.Client.UploadPart(u.ctx, &s3.UploadPartInput{
+		Bucket: &u.s.Bucket, Key: &u.key, UploadId: u.id, PartNumber: &number, Body: bytes.NewReader(u.part),
+	})
+	if err != nil {
+		return fmt.Errorf("part %d: %w", number, storeError(err))
+	}
+	u.parts = append(u.parts, types.CompletedPart{ETag: sent.ETag, PartNumber: &number})
+	u.part = u.part[:0]
+	return nil
+}
+
+// Commit implements [objectstore.Upload].
+func (u *upload) Commit() error {
+	if u.id == nil {
+		return u.s.put(u.ctx, &s3.PutObjectInput{Key: &u.key, StorageClass: u.s.StorageClass}, u.part)
+	}
+	if len(u.part) > 0 {
+		if err := u.send(); err != nil {
+			return err
+		}
+	}
+	_, err := u.s.Client.CompleteMultipartUpload(u.ctx, &s3.CompleteMultipartUploadInput{
+		Bucket: &u.s.Bucket, Key: &u.key, UploadId: u.id, MultipartUpload: &types.CompletedMultipartUpload{Parts: u.parts},
+	})
+	if err != nil {
+		return fmt.Errorf("cannot complete the upload: %w", storeError(err))
+	}
+	u.id = nil
+	return nil
+}
+
+// Abort implements [objectstore.Upload].
+func (u *upload) Abort() {
+	if u.id == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(u.ctx), objectstore.MaxAbort)
+	defer cancel()
+	if _, err := u.s.Client.AbortMultipartUpload(ctx, &s3.AbortMultipartUploadInput{Bucket: &u.s.Bucket, Key: &u.key, UploadId: u.id}); err == nil {
+		u.id = nil
+	}
+}
+
+func (s *Bucket) put(ctx context.Context, in *s3.PutObjectInput, content []byte) error {
+	in.Bucket, in.ContentType, in.Body = &s.Bucket, sdk.String(objectstore.ContentType), bytes.NewReader(content)
+	_, err := s.Client.PutObject(ctx, in)
+	return storeError(err)
+}
+
+// PutNew implements [objectstore.Bucket].
+func (s *Bucket) PutNew(ctx context.Context, name string, content []byte) error {
+	return s.put(ctx, &s3.PutObjectInput{Key: sdk.String(s.Prefix + name), IfNoneMatch: sdk.String("*")}, content)
+}
+
+// List implements [objectstore.Store].
+func (s *Bucket) List(ctx context.Context) ([]objectstore.Object, error) {
+	var out []objectstore.Object
+	pages := s3.NewListObjectsV2Paginator(s.Client, &s3.ListObjectsV2Input{Bucket: &s.Bucket, Prefix: &s.Prefix, Delimiter: sdk.String("/")})
+	for pages.HasMorePages() {
+		page, err := pages.NextPage(ctx)
+		if err != nil {
+			return nil, storeError(err)
+		}
+		for _, o := range page.Contents {
+			out = append(out, objectstore.Object{Name: strings.TrimPrefix(sdk.ToString(o.Key), s.Prefix), Size: sdk.ToInt64(o.Size)})
+		}
+	}
+	return out, nil
+}
+
+// Open implements [objectstore.Store].
+func (s *Bucket) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+	response, err := s.Client.GetObject(ctx, &s3.GetObjectInput{Bucket: &s.Bucket, Key: sdk.String(s.Prefix + name)})
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, storeError(err))
+	}
+	return response.Body, nil
+}
+
+// Remove implements [objectstore.Store]. In a bucket with versions, Object Lock included, the store keeps the object as an old version.
+func (s *Bucket) Remove(ctx context.Context, name string) error {
+	_, err := s.Client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &s.Bucket, Key: sdk.String(s.Prefix + name)})
+	if err = storeError(err); errors.Is(err, objectstore.ErrNotFound) {
+		return nil
+	}
+	return err
+}

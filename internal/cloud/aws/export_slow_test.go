@@ -1,0 +1,5 @@
+//go:build slow
+
+package aws
+
+var ThisInstance = thisInstance

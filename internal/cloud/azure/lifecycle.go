@@ -1,0 +1,129 @@
+package azure
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/cloud"
+	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
+)
+
+func retirement() *cloud.Lifecycle {
+	return &cloud.Lifecycle{
+		Block: cloud.Block{Label: Name},
+		Open:  func(i cloud.Instance, _ cloud.Options) lifecycle.Cloud { return &notices{metadata: i.Metadata} },
+	}
+}
+
+// notices are those of Azure. Reference: "Scheduled Events for Linux VMs". The first request enables the service for the machine.
+type notices struct {
+	metadata cloud.Metadata
+	name     string // of the machine
+}
+
+const (
+	eventsPath = "/metadata/scheduledevents?api-version=2020-07-01"
+	namePath   = "/metadata/instance/compute/name" + asText
+)
+
+// event is a scheduled event, for this machine or for others of its scale set.
+type event struct {
+	ID        string   `json:"EventId"`
+	Type      string   `json:"EventType"`
+	Resources []string `json:"Resources"`
+	NotBefore string   `json:"NotBefore"` // empty: it has started
+}
+
+func parseEvents(content []byte) ([]event, error) {
+	var document struct {
+		Incarnation *int64  `json:"DocumentIncarnation"`
+		Events      []event `json:"Events"`
+	}
+	if err := json.Unmarshal(content, &document); err != nil {
+		return nil, fmt.Errorf("cannot parse the scheduled events: %w", err)
+	}
+	if document.Incarnation == nil {
+		return nil, errors.New("cannot parse the scheduled events: missing DocumentIncarnation")
+	}
+	return document.Events, nil
+}
+
+func (a *notices) Poll(ctx context.Context) (lifecycle.Notice, error) {
+	if a.name == "" {
+		name, err := pollRequired(ctx, a.metadata, namePath, "the name of this machine")
+		if err != nil {
+			return lifecycle.Notice{}, err
+		}
+		a.name = name
+	}
+	content, err := pollRequired(ctx, a.metadata, eventsPath, "the scheduled events")
+	if err != nil {
+		return lifecycle.Notice{}, err
+	}
+	events, err := parseEvents([]byte(content))
+	if err != nil {
+		return lifecycle.Notice{}, err
+	}
+	return a.mostSevere(events), nil
+}
+
+// mostSevere ignores a restart if the machine is terminated as well.
+func (a *notices) mostSevere(events []event) lifecycle.Notice {
+	var out lifecycle.Notice
+	for _, e := range events {
+		if !slices.ContainsFunc(e.Resources, func(name string) bool { return strings.EqualFold(name, a.name) }) {
+			continue
+		}
+		action := lifecycle.None
+		switch e.Type {
+		case "Terminate", "Preempt":
+			action = lifecycle.Terminate
+		case "Reboot", "Redeploy":
+			action = lifecycle.Restart
+		}
+		if action > out.Action {
+			out = lifecycle.Notice{Action: action, Reason: strings.TrimSpace("Azure has scheduled for this machine: " + e.Type + " " + e.NotBefore), ID: e.ID}
+		}
+	}
+	return out
+}
+
+// Extend does nothing: the scale set defines the time, five to fifteen minutes.
+func (a *notices) Extend(context.Context, lifecycle.Notice) error { return nil }
+
+func (a *notices) Release(ctx context.Context, n lifecycle.Notice) error {
+	type start struct {
+		ID string `json:"EventId"`
+	}
+	document, err := json.Marshal(map[string][]start{"StartRequests": {{n.ID}}})
+	if err != nil {
+		return err
+	}
+	status, err := a.metadata.PostMetadata(ctx, metadataService, eventsPath, document)
+	if err == nil && status != http.StatusOK {
+		err = fmt.Errorf("metadata service: HTTP status %d", status)
+	}
+	return err
+}
+
+// poll reads a document of the metadata service, and returns "" if there is none.
+func poll(ctx context.Context, metadata cloud.Metadata, path string) (string, error) {
+	return cloud.Entry{Service: metadataService, Path: path}.Poll(ctx, metadata)
+}
+
+// pollRequired reads a metadata document that every instance has.
+func pollRequired(ctx context.Context, metadata cloud.Metadata, path, what string) (string, error) {
+	text, err := poll(ctx, metadata, path)
+	if err == nil && text == "" {
+		err = errors.New("metadata service: not found")
+	}
+	if err != nil {
+		return "", fmt.Errorf("cannot get %s: %w", what, err)
+	}
+	return text, nil
+}

@@ -1,0 +1,62 @@
+package azure
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
+	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
+
+	"github.com/strongroom/strongroom/internal/base/names"
+	"github.com/strongroom/strongroom/internal/cloud"
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
+)
+
+// blobSuffixes are for the public cloud, US Government and China.
+var blobSuffixes = []string{"blob.core.windows.net", "blob.core.usgovcloudapi.net", "blob.core.chinacloudapi.cn"}
+
+func objectStore() *cloud.ObjectStore {
+	return &cloud.ObjectStore{
+		Block: cloud.Block{Label: "azblob", Check: checkBucket, Keys: []cloud.Key{
+			{Name: "account", Required: true},
+			{Name: "container", Required: true},
+			{Name: "prefix"},
+			{Name: "endpoint_suffix", Default: blobSuffixes[0]},
+			{Name: "endpoint", Kind: cloud.EndpointKey},
+			{Name: "client_id"},
+		}},
+		Place: func(o cloud.Options) []string { return []string{o["account"], o["container"], o["prefix"]} },
+		Open:  openBucket,
+	}
+}
+
+func checkBucket(o cloud.Options) []cloud.Problem {
+	var p cloud.Problems
+	const lettersAndDigits = "abcdefghijklmnopqrstuvwxyz0123456789"
+	if a := o["account"]; a != "" && (len(a) < 3 || len(a) > 24 || strings.Trim(a, lettersAndDigits) != "") {
+		p.Add("account", "use 3 to 24 lowercase letters and digits", "invalid storage account name %q", a)
+	}
+	if c := o["container"]; c != "" && (!cloud.IsBucketName(c) || strings.Contains(c, ".")) {
+		p.Add("container", "use 3 to 63 lowercase letters, digits and dashes", "invalid container name %q", c)
+	}
+	if s := o["endpoint_suffix"]; !slices.Contains(blobSuffixes, s) {
+		p.Add("endpoint_suffix", "use one of "+strings.Join(blobSuffixes, ", ")+", or set endpoint",
+			"unsupported endpoint_suffix %q", s)
+	}
+	if c := o["client_id"]; c != "" && !names.IsName(c) {
+		p.Add("client_id", "use the client id of a managed identity, a UUID", "invalid client_id %q", c)
+	}
+	return p
+}
+
+func openBucket(instance cloud.Instance, c cloud.BucketConfig) (objectstore.Bucket, error) {
+	o := c.Options
+	service := cmp.Or(strings.TrimSuffix(o["endpoint"], "/"), "https://"+o["account"]+"."+o["endpoint_suffix"])
+	client, err := container.NewClient(service+"/"+o["container"], credentials(instance.Metadata, o["client_id"]),
+		&container.ClientOptions{ClientOptions: azcore.ClientOptions{Transport: instance.HTTP}})
+	if err != nil {
+		return nil, err
+	}
+	return &Bucket{SinkName: c.Name, Client: client, Prefix: o["prefix"]}, nil
+}

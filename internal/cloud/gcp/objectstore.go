@@ -1,0 +1,43 @@
+package gcp
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/cloud"
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
+)
+
+func objectStore() *cloud.ObjectStore {
+	return &cloud.ObjectStore{
+		Block: cloud.Block{Label: "gcs", Check: checkBucket, Keys: []cloud.Key{
+			{Name: "bucket", Required: true},
+			{Name: "prefix"},
+			{Name: "endpoint", Kind: cloud.EndpointKey},
+		}},
+		Place: func(o cloud.Options) []string { return []string{o["bucket"], o["prefix"]} },
+		Open:  openBucket,
+	}
+}
+
+func checkBucket(o cloud.Options) []cloud.Problem {
+	var p cloud.Problems
+	if b := o["bucket"]; b != "" && !cloud.IsBucketName(strings.ReplaceAll(b, "_", "-")) {
+		p.Add("bucket", "use 3 to 63 lowercase letters, digits, dots, dashes and underscores", "invalid bucket name %q", b)
+	}
+	return p
+}
+
+// bucketRetries take up to 15 s together.
+const bucketRetries = 4
+
+func openBucket(instance cloud.Instance, c cloud.BucketConfig) (objectstore.Bucket, error) {
+	o := c.Options
+	return &Bucket{
+		SinkName: c.Name,
+		Client:   NewClient(instance.HTTP, credentials(instance.Metadata), bucketRetries),
+		Endpoint: strings.TrimSuffix(cmp.Or(o["endpoint"], "https://storage.googleapis.com"), "/"),
+		Bucket:   o["bucket"],
+		Prefix:   o["prefix"],
+	}, nil
+}

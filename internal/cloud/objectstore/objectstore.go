@@ -1,0 +1,56 @@
+// Package objectstore is the interface of a store for large files, and what its implementations share.
+package objectstore
+
+import (
+	"context"
+	"errors"
+	"io"
+	"time"
+)
+
+// Store holds objects. Names of objects have no slash.
+type Store interface {
+	Name() string // for messages and metrics; no secret
+	// Create starts an upload. The object is invisible until Commit.
+	Create(ctx context.Context, name string) (Upload, error)
+	// List returns the objects, in any order.
+	List(ctx context.Context) ([]Object, error)
+	Open(ctx context.Context, name string) (io.ReadCloser, error)
+	Remove(ctx context.Context, name string) error
+}
+
+// Bucket is a store that several nodes share, so that it can also hold a lock.
+type Bucket interface {
+	Store
+	// PutNew creates a small object. It fails with [ErrExists] if it exists; of several concurrent calls one succeeds.
+	PutNew(ctx context.Context, name string, content []byte) error
+}
+
+// Upload is an object that is being written.
+type Upload interface {
+	io.Writer
+	Commit() error // makes the object visible and durable
+	Abort()        // deletes what was written, if the store can be reached
+}
+
+// Object is something in a store.
+type Object struct {
+	Name string
+	Size int64
+}
+
+var (
+	// ErrNotFound is returned if an object does not exist.
+	ErrNotFound = errors.New("not found")
+	// ErrExists is returned if an object exists already.
+	ErrExists = errors.New("it exists already")
+	// ErrRetained is returned if the store does not delete an object yet.
+	ErrRetained = errors.New("protected by the retention rules of the store")
+)
+
+const (
+	// ContentType is the media type of every object.
+	ContentType = "application/octet-stream"
+	// MaxAbort bounds the cleanup after a failed upload.
+	MaxAbort = 30 * time.Second
+)
