@@ -53,6 +53,21 @@ func (p *Page) Close() error {
 // Raw writes constant HTML without escaping.
 func (p *Page) Raw(part string) { p.out.WriteString(part) }
 
+// Write writes HTML that html/template has escaped, for the pages that only imagebuild writes. Like Put, it makes
+// control characters and those that change the direction of text visible.
+func (p *Page) Write(escaped []byte) (int, error) {
+	for rest := escaped; len(rest) > 0; {
+		r, size := utf8.DecodeRune(rest)
+		if r == '\n' || r != utf8.RuneError && strconv.IsPrint(r) {
+			p.out.Write(rest[:size])
+		} else {
+			p.out.WriteString(Printable(string(rest[:size])))
+		}
+		rest = rest[size:]
+	}
+	return len(escaped), nil // Close reports a write error
+}
+
 // Put writes HTML with the arguments in place of %s and %d, in text or in quoted attributes. Arguments are escaped for both;
 // control characters and those that change the direction of text are made visible.
 func (p *Page) Put(format string, args ...any) {

@@ -1,4 +1,5 @@
-// Package fleet collects the state of many nodes, from Prometheus or from saved reports, and renders it as an HTML page.
+// Package fleet collects the state of many nodes, from Prometheus or from saved reports,
+// and writes it as HTML or JSON.
 package fleet
 
 import (
@@ -14,28 +15,30 @@ import (
 
 // Fleet is the state of many nodes at one moment, with their drift before.
 type Fleet struct {
-	Source string        // "Prometheus at https://prometheus.example"
-	Since  time.Time     // start of the history, UTC
-	At     time.Time     // end of the history, and time of the nodes' state, UTC
-	Step   time.Duration // resolution of the history
-	Nodes  []Node
+	Source string        `json:"source"` // "Prometheus at https://prometheus.example"
+	Since  time.Time     `json:"since"`  // start of the history, UTC
+	At     time.Time     `json:"at"`     // end of the history, and time of the nodes' state, UTC
+	Step   time.Duration `json:"-"`      // resolution of the history
+	Nodes  []Node        `json:"nodes"`
 	// Controls are those of all nodes' baselines. One that is not in the local catalogue has only its ID.
-	Controls []Control
-	Spans    []Span   // times of drift
-	Brief    []Brief  // drift shorter than Step
-	Skipped  []string // files of the directory that are not reports
+	Controls []Control `json:"controls"`
+	Spans    []Span    `json:"spans,omitzero"`   // times of drift
+	Brief    []Brief   `json:"brief,omitzero"`   // drift shorter than Step
+	Skipped  []string  `json:"skipped,omitzero"` // files of the directory that are not reports
 }
 
 // Brief is drift that was too short to be sampled.
 type Brief struct {
-	Node, Control string
-	Times         int
+	Node    string `json:"node"`
+	Control string `json:"control"`
+	Times   int    `json:"times"`
 }
 
 // Control is a control of the nodes' baselines.
 type Control struct {
-	ID, Title string
-	Severity  control.Severity // empty: unknown
+	ID       string           `json:"id"`
+	Title    string           `json:"title,omitzero"`
+	Severity control.Severity `json:"severity,omitzero"` // empty: unknown
 }
 
 // Verdicts of a node. Silent means that its agent cannot be reached.
@@ -48,20 +51,20 @@ const (
 
 // Node is a node of the fleet.
 type Node struct {
-	Name         string // Raft node id, or another name if that is unknown
-	Cluster      string
-	Verdict      string
-	Stage        string
-	Join         string // state of its join; empty: no join block
-	Image        string
-	ImageVersion string
-	RootHash     string
-	Baseline     string
-	Verified     time.Time
-	GateClosed   bool
-	Problem      string // why the node's report cannot be read; only the name is known then
+	Name         string    `json:"name"` // Raft node id, or another name if that is unknown
+	Cluster      string    `json:"cluster"`
+	Verdict      string    `json:"verdict"`
+	Stage        string    `json:"stage,omitzero"`
+	Join         string    `json:"join,omitzero"` // state of its join; empty: no join block
+	Image        string    `json:"image,omitzero"`
+	ImageVersion string    `json:"image_version,omitzero"`
+	RootHash     string    `json:"root_hash,omitzero"`
+	Baseline     string    `json:"baseline,omitzero"`
+	Verified     time.Time `json:"verified,omitzero"`
+	GateClosed   bool      `json:"gate_closed"`
+	Problem      string    `json:"problem,omitzero"` // why the report cannot be read
 	// Outcomes are by control id. Controls that pass on every node may be missing.
-	Outcomes map[string]control.Outcome
+	Outcomes map[string]control.Outcome `json:"outcomes,omitzero"`
 }
 
 // NotReports lists the skipped files in one sentence. It is empty if there are none.
@@ -88,9 +91,11 @@ func needsAttention(o control.Outcome) bool {
 
 // Span is a time in which a control failed or was unknown on a node, or in which the node's agent was down (then Control is empty).
 type Span struct {
-	Node, Control string
-	Outcome       control.Outcome
-	From, To      time.Time // To is Fleet.At if it lasts
+	Node    string          `json:"node"`
+	Control string          `json:"control,omitzero"`
+	Outcome control.Outcome `json:"outcome"`
+	From    time.Time       `json:"from"`
+	To      time.Time       `json:"to"` // To is Fleet.At if it lasts
 }
 
 // rank sorts verdicts by urgency. It is -1 for an unknown one.

@@ -5,210 +5,179 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
-
-	"github.com/strongroom/strongroom/internal/base/page"
 )
 
-// timeline shows the drift: first by control, which makes a wave across the fleet visible, then by node.
-func (p *fleetPage) timeline() {
-	f := p.f
-	if len(f.Spans)+len(f.Brief) == 0 {
-		p.Section("drift", "Drift", "No drift since "+when(f.Since)+".")
-		p.Raw("</section>\n")
-		return
-	}
-	p.Section("drift", "Drift", fmt.Sprintf("Controls that failed or were unknown between %s and %s.", moment(f.Since), moment(f.At)))
-	p.waves()
-	p.lanes()
-	if len(f.Brief) > 0 {
-		p.Put("<h3 class=\"part\">Short drift</h3>\n<p class=\"lead\">Too short for the timeline: over within %s.</p>\n<ul class=\"brief\">\n", f.Step)
-		for _, b := range f.Brief {
-			p.Put("<li><span class=\"names\">%s</span> <code>%s</code> %s</li>\n", b.Node, b.Control, page.Plural(b.Times, "time", "times"))
-		}
-		p.Raw("</ul>\n")
-	}
-	p.Raw("</section>\n")
+const (
+	axisWidth  = 1000 // of the viewBox of each drawing
+	axisLabels = 5
+	waveSlots  = 200 // resolution of a wave
+	markWidth  = 4   // the least width of a mark, so that it stays visible
+	shownLanes = 25  // further nodes are folded
+	shownSpans = 3   // further controls beside a lane are folded
+)
+
+// timeline shows the drift first by control, which makes a wave across the fleet visible, and then by node.
+type timeline struct {
+	*Fleet
+	Axis          []string
+	Waves         []wave
+	Shown, Folded lanes
 }
 
-// ticks is the number of labels on the axis.
-const ticks = 5
-
-func (p *fleetPage) axis(first, last string) {
-	p.Put("<thead><tr><th class=\"who\" scope=\"col\">%s</th><th class=\"span\" scope=\"col\"><span class=\"axis\">", first)
-	layout := "15:04"
-	if p.f.At.Sub(p.f.Since) > 24*time.Hour {
-		layout = "Jan 2 15:04"
+func (f *Fleet) timeline() timeline {
+	t := timeline{Fleet: f, Waves: f.waves()}
+	for i := range time.Duration(axisLabels) {
+		t.Axis = append(t.Axis, f.clock(f.Since.Add(f.At.Sub(f.Since)/(axisLabels-1)*i)))
 	}
-	for i := range ticks {
-		p.Put("<span>%s</span>", p.f.Since.Add(p.f.At.Sub(p.f.Since)/(ticks-1)*time.Duration(i)).UTC().Format(layout))
-	}
-	p.Put("</span></th><th class=\"said\" scope=\"col\">%s</th></tr></thead>\n<tbody>\n", last)
+	shown, folded := fold(f.lanes(), shownLanes)
+	t.Shown, t.Folded = lanes{t.Axis, shown}, lanes{t.Axis, folded}
+	return t
 }
 
-// place returns the position of a time on the axis, from 0 to 1000.
-func (p *fleetPage) place(t time.Time) float64 {
-	whole := p.f.At.Sub(p.f.Since)
+// fold splits a list into its first n elements and the rest.
+func fold[T any](list []T, n int) (shown, folded []T) {
+	n = min(n, len(list))
+	return list[:n], list[n:]
+}
+
+// clock formats a time of the history, with its day if the history is longer than one.
+func (f *Fleet) clock(t time.Time) string {
+	if f.At.Sub(f.Since) > 24*time.Hour {
+		return t.UTC().Format("Jan 2 15:04")
+	}
+	return t.UTC().Format("15:04")
+}
+
+// place returns the position of a time on the axis.
+func (f *Fleet) place(t time.Time) float64 {
+	whole := f.At.Sub(f.Since)
 	if whole <= 0 {
 		return 0
 	}
-	return min(1000, max(0, 1000*float64(t.Sub(p.f.Since))/float64(whole)))
+	return min(axisWidth, max(0, axisWidth*float64(t.Sub(f.Since))/float64(whole)))
 }
 
-func number(x float64) string { return strconv.FormatFloat(x, 'f', 1, 64) }
+// lasts reports whether a span has not ended yet.
+func (f *Fleet) lasts(s Span) bool { return !s.To.Before(f.At) }
 
-// waves shows for each control on how many nodes it did not pass.
-func (p *fleetPage) waves() {
-	const slots = 200
-	byControl := map[string][]Span{}
-	for _, s := range p.f.Spans {
-		byControl[s.Control] = append(byControl[s.Control], s)
+func groupSpans(spans []Span, key func(Span) string) map[string][]Span {
+	groups := map[string][]Span{}
+	for _, s := range spans {
+		groups[key(s)] = append(groups[key(s)], s)
 	}
-	type wave struct {
-		control string
-		high    [slots]int
-		peak    int
-		nodes   map[string]bool
-		lasting int
-	}
+	return groups
+}
+
+func spanControl(s Span) string { return s.Control }
+func spanNode(s Span) string    { return s.Node }
+
+// wave shows on how many nodes a control did not pass over time.
+type wave struct {
+	Control       string
+	Bars          []bar
+	Peak, Lasting int // the most nodes at one time, and the nodes now
+	nodes         int // at any time
+}
+
+// bar is a rectangle in a drawing that is 100 high.
+type bar struct{ X, Y, Width, Height float64 }
+
+func (f *Fleet) waves() []wave {
 	var waves []wave
-	for id, spans := range byControl {
-		w := wave{control: id, nodes: map[string]bool{}}
+	for id, spans := range groupSpans(f.Spans, spanControl) {
+		w := wave{Control: id, nodes: len(groupSpans(spans, spanNode))}
+		var counts [waveSlots]int
 		for _, s := range spans {
-			w.nodes[s.Node] = true
-			if !s.To.Before(p.f.At) {
-				w.lasting++
+			if f.lasts(s) {
+				w.Lasting++
 			}
-			from := min(slots-1, int(p.place(s.From)*slots/1000))
-			for i := from; i < max(from+1, int(p.place(s.To)*slots/1000)); i++ {
-				w.high[i]++
+			from := min(waveSlots-1, int(f.place(s.From)*waveSlots/axisWidth))
+			for i := from; i < max(from+1, int(f.place(s.To)*waveSlots/axisWidth)); i++ {
+				counts[i]++
 			}
 		}
-		w.peak = slices.Max(w.high[:])
+		w.Peak = slices.Max(counts[:])
+		const slot = float64(axisWidth) / waveSlots
+		for i, n := range counts {
+			switch height := 100 * float64(n) / float64(w.Peak); {
+			case n == 0:
+			case i > 0 && n == counts[i-1]:
+				w.Bars[len(w.Bars)-1].Width += slot
+			default:
+				w.Bars = append(w.Bars, bar{slot * float64(i), 100 - height, slot, height})
+			}
+		}
 		waves = append(waves, w)
 	}
 	slices.SortFunc(waves, func(a, b wave) int {
-		return cmp.Or(cmp.Compare(b.lasting, a.lasting), cmp.Compare(len(b.nodes), len(a.nodes)), cmp.Compare(a.control, b.control))
+		return cmp.Or(cmp.Compare(b.Lasting, a.Lasting), cmp.Compare(b.nodes, a.nodes), cmp.Compare(a.Control, b.Control))
 	})
-	p.Raw("<div class=\"scroll\"><table class=\"time waves\">\n")
-	p.axis("Control", "Nodes")
-	for _, w := range waves {
-		tone := Fail
-		if w.control == "" {
-			tone = Silent
-		}
-		p.Put("<tr><th scope=\"row\"><code>%s</code></th><td><svg class=\"wave %s\" viewBox=\"0 0 1000 100\" preserveAspectRatio=\"none\" aria-hidden=\"true\" focusable=\"false\">",
-			cmp.Or(w.control, "agent down"), tone)
-		for i := 0; i < slots; {
-			j := i
-			for j < slots && w.high[j] == w.high[i] {
-				j++
-			}
-			if w.high[i] > 0 {
-				high := 100 * float64(w.high[i]) / float64(w.peak)
-				p.Put(`<rect x="%s" y="%s" width="%s" height="%s"/>`, number(1000*float64(i)/slots), number(100-high), number(1000*float64(j-i)/slots), number(high))
-			}
-			i = j
-		}
-		p.Put("</svg></td><td>%d at most", w.peak)
-		if w.lasting > 0 {
-			p.Put(", %d now", w.lasting)
-		} else {
-			p.Raw(", none now")
-		}
-		p.Raw("</td></tr>\n")
-	}
-	p.Raw("</tbody></table></div>\n")
+	return waves
 }
 
-// maxLanes is how many nodes are shown without a fold.
-const maxLanes = 25
-
-// lanes shows the drift of each node.
-func (p *fleetPage) lanes() {
-	byNode := map[string][]Span{}
-	for _, s := range p.f.Spans {
-		byNode[s.Node] = append(byNode[s.Node], s)
-	}
-	names := slices.SortedFunc(maps.Keys(byNode), func(a, b string) int {
-		lasting := func(n string) int {
-			if slices.ContainsFunc(byNode[n], func(s Span) bool { return !s.To.Before(p.f.At) }) {
-				return 0
-			}
-			return 1
-		}
-		return cmp.Or(cmp.Compare(lasting(a), lasting(b)), natural(a, b))
-	})
-	if len(names) == 0 {
-		return
-	}
-	draw := func(names []string) {
-		p.Raw("<div class=\"scroll\"><table class=\"time lanes\">\n")
-		p.axis("Node", "Drift")
-		for _, n := range names {
-			p.lane(n, byNode[n])
-		}
-		p.Raw("</tbody></table></div>\n")
-	}
-	p.Raw("<h3 class=\"part\">By node</h3>\n")
-	draw(names[:min(maxLanes, len(names))])
-	if len(names) > maxLanes {
-		p.Put("<details class=\"more\"><summary>%s</summary>\n", page.Plural(len(names)-maxLanes, "other node", "other nodes"))
-		draw(names[maxLanes:])
-		p.Raw("</details>\n")
-	}
+// lanes is a table with the drift of several nodes.
+type lanes struct {
+	Axis  []string
+	Lanes []lane
 }
 
-// namedControls is how many controls are named beside a lane.
-const namedControls = 3
+type lane struct {
+	Node          string
+	Marks         []mark
+	Shown, Folded []string // one description for each control
+	lasting       bool
+}
 
-func (p *fleetPage) lane(name string, spans []Span) {
-	p.Put("<tr><th scope=\"row\">%s</th><td><svg class=\"lane\" viewBox=\"0 0 1000 10\" preserveAspectRatio=\"none\" aria-hidden=\"true\" focusable=\"false\">", name)
+// mark is one span in a lane.
+type mark struct {
+	Tone, Title string
+	X, Width    float64
+}
+
+// lanes returns the drift of each node, beginning with the nodes on which it lasts.
+func (f *Fleet) lanes() []lane {
+	var list []lane
+	for node, spans := range groupSpans(f.Spans, spanNode) {
+		list = append(list, f.lane(node, spans))
+	}
+	slices.SortFunc(list, func(a, b lane) int {
+		return cmp.Or(first(a.lasting, b.lasting), natural(a.Node, b.Node), cmp.Compare(a.Node, b.Node))
+	})
+	return list
+}
+
+func (f *Fleet) lane(node string, spans []Span) lane {
+	l := lane{Node: node, lasting: slices.ContainsFunc(spans, f.lasts)}
 	for _, s := range spans {
 		tone := s.Outcome.String()
 		if s.Control == "" {
 			tone = Silent
 		}
-		x := p.place(s.From)
-		p.Put(`<rect class="%s" x="%s" y="0" width="%s" height="10"><title>%s</title></rect>`, tone, number(min(x, 996)), number(max(4, p.place(s.To)-x)), p.sentence(s))
+		x := f.place(s.From)
+		l.Marks = append(l.Marks, mark{tone, f.describeSpan(s), min(x, axisWidth-markWidth), max(markWidth, f.place(s.To)-x)})
 	}
-	p.Raw("</svg></td><td>")
-	what := map[string][]Span{}
-	for _, s := range spans {
-		what[s.Control] = append(what[s.Control], s)
-	}
+	byControl := groupSpans(spans, spanControl)
 	var lines []string
-	for _, id := range slices.Sorted(maps.Keys(what)) {
-		list := what[id]
-		line := p.sentence(list[len(list)-1])
+	for _, id := range slices.Sorted(maps.Keys(byControl)) {
+		list := byControl[id]
+		line := f.describeSpan(list[len(list)-1])
 		if len(list) > 1 {
 			line += fmt.Sprintf(", %d times", len(list))
 		}
 		lines = append(lines, line)
 	}
-	for _, l := range lines[:min(namedControls, len(lines))] {
-		p.Put("<span class=\"said\">%s</span>", l)
-	}
-	if len(lines) > namedControls {
-		p.Put("<details class=\"more\"><summary>%d more</summary>%s</details>", len(lines)-namedControls, strings.Join(lines[namedControls:], "; "))
-	}
-	p.Raw("</td></tr>\n")
+	l.Shown, l.Folded = fold(lines, shownSpans)
+	return l
 }
 
-func (p *fleetPage) sentence(s Span) string {
-	layout := "15:04"
-	if p.f.At.Sub(p.f.Since) > 24*time.Hour {
-		layout = "Jan 2 15:04"
+func (f *Fleet) describeSpan(s Span) string {
+	from, to := "from "+f.clock(s.From), "to "+f.clock(s.To)
+	if !s.From.After(f.Since) {
+		from = "from before"
 	}
-	what := cmp.Or(s.Control, "agent down")
-	begins := "from " + s.From.Format(layout)
-	if !s.From.After(p.f.Since) {
-		begins = "from before"
+	if f.lasts(s) {
+		to = "until now"
 	}
-	if !s.To.Before(p.f.At) {
-		return what + " " + begins + " until now"
-	}
-	return what + " " + begins + " to " + s.To.Format(layout)
+	return cmp.Or(s.Control, "agent down") + " " + from + " " + to
 }
