@@ -33,12 +33,12 @@ func attestCommand() *cobra.Command {
 	var f attestFlags
 	cmd := &cobra.Command{
 		Use:   "attest",
-		Short: "Attest a report with the TPM",
-		Long: `attest has the TPM sign a quote over its PCRs, a nonce from the verifier, and the digest of a report. The output
-is a JSON document (strongroom.attestation/v1), which "imagebuild verify-attest" verifies on another machine.
+		Short: "Have the TPM sign the state of this node",
+		Long: `attest asks the TPM to sign its PCR values, a nonce that the verifier chose, and the digest of a report. It writes a
+JSON document (strongroom.attestation/v1), which you verify on another machine with "imagebuild verify-attest".
 
-The attestation key is derived from the TPM's endorsement seed: it is the same every time, and nothing is
-stored. Pin its public key, which --print-key prints, when you enrol the node.`,
+The TPM derives the attestation key from its endorsement seed, so the key is the same every time and nothing needs to
+be stored. When you enrol the node, print the public key with --print-key and keep it for the verifier.`,
 		Example: `  hostcheck attest --nonce "$(openssl rand -hex 32)" --output attestation.json
   hostcheck verify --stage run --format json | hostcheck attest --nonce $NONCE --report -
   hostcheck attest --print-key`,

@@ -20,10 +20,12 @@ func captureCommand() *cobra.Command {
 	var stageName, root, path, output string
 	cmd := &cobra.Command{
 		Use:   "capture",
-		Short: "Record what a verification reads on this host, to replay it elsewhere",
-		Long: `capture runs a verification and records everything that it reads: for a bug report, or to examine a
-node from another machine with "hostcheck verify --capture FILE". Private keys, tokens and password
-hashes are redacted before the recording is written; review it before you share it.`,
+		Short: "Record the state of this host, to verify it on another machine",
+		Long: `capture runs a verification and records everything that the verification reads. Attach the recording to a bug
+report, or examine it on another machine with "hostcheck verify --capture FILE".
+
+Private keys, tokens and password hashes are redacted before the recording is written. Review the file before you
+share it.`,
 		Example: "  hostcheck capture --stage boot --output node-1.json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -24,3 +24,5 @@ func TestCommandReference(t *testing.T) {
 func TestCompletion(t *testing.T) {
 	program.Completes(t, map[string]string{"verify --stage": "member", "verify --format": "sarif"})
 }
+
+func TestEveryCommandIsInAGroup(t *testing.T) { docstest.Grouped(t, root()) }

@@ -23,14 +23,14 @@ func joinCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "join",
 		Short: "Join this node to its cluster",
-		Long: `join verifies the host, waits for the local server, finds and checks the cluster's active node, has the
-server join, and waits until the cluster lists this node. It prints each step, and is safe to interrupt
-and run again.
+		Long: `join adds this node to its cluster. It verifies the host, waits for the local server, finds the cluster's active node
+and checks it, tells the server to join, and waits until the cluster lists this node. It prints each step. You can
+interrupt it and run it again.
 
-You rarely need it: where node.hcl has a join block, the agent (hostcheck run) joins by itself.
+You rarely need this command, because the agent joins by itself if node.hcl contains a join block.
 
-docs/cluster.md explains every refusal. Exit code 3: this host does not pass verification; 4: the node could
-not join.`,
+The exit code is 3 if this host does not pass verification, and 4 if the node could not join. docs/cluster.md explains
+every reason for a refusal.`,
 		Example: `  hostcheck join
   hostcheck join --timeout 30m`,
 		Args: cobra.NoArgs,

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/version"
@@ -64,21 +65,23 @@ func code(err error, interrupted bool) int {
 func root() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "hostcheck",
-		Short: "Verify that this host matches the baseline of its image",
-		Long: `hostcheck verifies a host against the baseline in its image. It reads the effective state of the
-kernel, systemd, nftables and the Vault or OpenBao process, not their configuration files.
+		Short: "Check the hardening of a Vault or OpenBao host",
+		Long: `hostcheck checks that a Vault or OpenBao host is hardened. It reads the state that is in effect in the kernel,
+systemd, nftables and the server's process, rather than trusting configuration files. To check a host, run
+"sudo hostcheck verify".
 
-On a node, systemd runs it: as the gate that must pass before the server starts, and as the agent
-that watches the node afterwards. To check a host by hand, start with "hostcheck verify".
+On a node that Strongroom built, systemd also runs hostcheck in two roles. As the gate, it compares the node with the
+baseline of its image, and keeps the server from starting if a must control fails. As the agent, it watches the node
+while the server runs.
 
 Exit codes:
-  0    success; for verify: no must control failed or is unknown
-  1    a must control failed, or the command failed
-  2    no must control failed, but at least one is unknown: its state could not be read
-  3    join: refused, because this host does not pass verification
-  4    join: the node could not join the cluster
-  64   usage error
-  130  interrupted`,
+  0    The command succeeded. For verify, no must control failed or is unknown.
+  1    A must control failed, or the command failed.
+  2    No must control failed, but at least one could not be checked.
+  3    join refused to join, because this host does not pass verification.
+  4    join could not join the cluster.
+  64   The command line is invalid.
+  130  The command was interrupted.`,
 		// A unit that lost its command must not look like a gate that has passed.
 		RunE: func(*cobra.Command, []string) error {
 			return &exit{exitUsage, hints.With(errors.New("no command"), "hostcheck --help lists the commands")}
@@ -88,7 +91,14 @@ Exit codes:
 		SilenceUsage:  true,
 	}
 	cmd.CompletionOptions.HiddenDefaultCmd = true
-	cmd.AddCommand(verifyCommand(), explainCommand(), captureCommand(), configureCommand(), runCommand(), joinCommand(), leaveCommand(), bootstrapCommand(), attestCommand(), attestServiceCommand(), clockCommand(), auditCommand(), dataDiskCommand(), installCommand(), recoveryCommand(), snapshotCommand(), versionCommand())
+	commandline.Group(cmd, "Commands for people, to examine a host",
+		verifyCommand(), explainCommand(), captureCommand(), attestCommand())
+	commandline.Group(cmd, "Commands for people, to operate a node", joinCommand(), leaveCommand(), snapshotCommand())
+	commandline.Group(cmd, "Commands that systemd runs",
+		configureCommand(), runCommand(), bootstrapCommand(), recoveryCommand())
+	// These serve one unit each, and are hidden from the help.
+	cmd.AddCommand(attestServiceCommand(), clockCommand(), auditCommand(), dataDiskCommand(), installCommand())
+	cmd.AddCommand(versionCommand())
 	return cmd
 }
 
@@ -96,8 +106,8 @@ func versionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Print the version, as --version does",
-		Long: `version prints the version of this program. A build of a commit without a release names the commit:
-0.1.0-dev+gabc1234.`,
+		Long: `version prints the version of this program. If the program was not built from a release, the version includes the
+commit, as in 0.1.0-dev+gabc1234.`,
 		Example: `  hostcheck version`,
 		Args:    cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -105,9 +115,4 @@ func versionCommand() *cobra.Command {
 			return err
 		},
 	}
-}
-
-// complete registers the values of a flag for shell completion.
-func complete(c *cobra.Command, flag string, values ...string) {
-	_ = c.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag, which the tests would find
 }

@@ -13,12 +13,12 @@ func recoveryCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "recovery",
 		Short: "Create and deliver the recovery key of the encrypted data partitions",
-		Long: `recovery creates the LUKS recovery key, which unlocks the data partitions when the TPM cannot. It encrypts the
-key to the age recipients in node.hcl, delivers it to the places named there, and reads it back. Only then
-systemd-repart creates the encrypted partitions. recovery itself writes to no disk.
+		Long: `recovery creates the LUKS recovery key, which unlocks the data partitions when the TPM cannot. It encrypts the key to
+the age recipients in node.hcl, delivers it to the places that node.hcl names, and reads it back. systemd-repart
+creates the encrypted partitions only after that has succeeded. The command itself does not write to any disk.
 
-It fails if the key could not be delivered, and if the machine cannot protect the partitions: Secure Boot is
-off, there is no TPM 2.0, or the image has no signed PCR policy.
+It fails if the key could not be delivered. It also fails if the machine cannot protect the partitions, because Secure
+Boot is off, there is no TPM 2.0, or the image has no signed PCR policy.
 
 systemd runs it as strongroom-recovery.service, on the first boot only.`,
 		Example: `  hostcheck recovery               # what strongroom-recovery.service runs`,

@@ -36,17 +36,17 @@ const ownUnit = "hostcheck.service"
 func runCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "run",
-		Short: "Run the agent: watch this node, serve health and metrics",
-		Long: `run is the agent of a node. systemd runs it as hostcheck.service, from boot to shutdown. It
+		Short: "Run the agent, which watches this node and serves its health and metrics",
+		Long: `run is the agent of a node. systemd runs it as hostcheck.service from boot to shutdown. The agent:
 
-  - serves /livez, /healthz, /metrics and /report on port 9810 (agent_port of the baseline), also while the
+  - serves /livez, /healthz, /metrics and /report on port 9810, or on the baseline's agent_port, even while the
     gate keeps the server down
-  - verifies the host again and again, and reports drift to the journal and the metrics
-  - has systemd configure the node again after a failure, and start the server when a host that failed the
-    gate passes again
-  - joins the node to its cluster, if node.hcl has a join block
+  - verifies the host continuously, and reports drift in the journal and the metrics
+  - asks systemd to configure the node again after a failure, and to start the server once a host that failed
+    the gate passes
+  - joins the node to its cluster, if node.hcl contains a join block
 
-docs/monitoring.md documents the endpoints and metrics.`,
+docs/monitoring.md documents the endpoints and the metrics.`,
 		Example: `  hostcheck run                    # what hostcheck.service runs
   journalctl -u hostcheck          # the agent's log`,
 		Args: cobra.NoArgs,

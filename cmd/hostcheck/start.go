@@ -7,12 +7,14 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+
+	"github.com/strongroom/strongroom/internal/base/commandline"
 )
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop) // a second signal ends the process whatever it waits for
-	err := root().ExecuteContext(ctx)
+	err := commandline.Execute(ctx, root())
 	interrupted := ctx.Err() != nil
 	stop()
 	os.Exit(code(err, interrupted))

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
@@ -44,24 +45,29 @@ type verifyFlags struct {
 func verifyCommand() *cobra.Command {
 	var f verifyFlags
 	cmd := &cobra.Command{
-		Use:   "verify",
-		Short: "Verify a host, a root directory or a capture",
-		Long: `verify checks a host and prints a report. It changes nothing, and connects to nothing outside the host.
+		Use:        "verify",
+		SuggestFor: []string{"audit", "check", "scan", "status"},
+		Short:      "Check a host and print a report",
+		Long: `verify checks a host and prints a report. It changes nothing, and connects to nothing outside the host. Run it as
+root, because only root can read the firewall and systemd's private socket. A control whose state cannot be read is
+reported as unknown, which never counts as a pass.
 
-On a host that Strongroom did not make, run it without flags. It finds the Vault or OpenBao server and
-reports by item of the production hardening guide what is met, what is not with the commands that mend
-it, and what it could not tell. With a token in $VAULT_TOKEN it also checks root tokens and audit devices.
+On a host that Strongroom did not build, run it without flags. It finds the Vault or OpenBao server and goes through
+the production hardening guide. For each item it reports whether the host meets it, and shows the commands that fix
+the host if it does not. If $VAULT_TOKEN contains a token, it also checks root tokens and audit devices.
 
-On a node of a Strongroom image it checks the host against the baseline in the image. The stage selects which controls apply. Each includes the ones before it:
+On a node that Strongroom built, it checks the host against the baseline of its image. The stage selects the controls,
+and each stage includes the stages before it:
 
-  --stage image   the files of a root directory in which nothing runs (with --root)
-  --stage boot    this machine before the server starts: what the gate checks
-  --stage run     this machine with Vault or OpenBao running
-  --stage member  this machine as an unsealed member of its cluster; queries the server's API with the
+  --stage image   checks the files of a root directory in which nothing runs; use it with --root
+  --stage boot    checks this machine before the server starts, as the gate does
+  --stage run     checks this machine while the server runs
+  --stage member  checks this machine as an unsealed member of its cluster, and queries the server's API with the
                   token in $CREDENTIALS_DIRECTORY/strongroom.agent.token
 
-Run it as root: only root can read the firewall and systemd's private socket. A control whose state
-cannot be read is unknown, and unknown never passes.`,
+The gate runs verify with --publish. The command then also writes the report to ` + telemetry.ReportPath + ` and to
+the journal, and prints only the controls that do not pass. It exits with 0 if the only failures are of a kind that
+reaches all nodes at the same time, such as an expired waiver.`,
 		Example: `  sudo hostcheck verify
   hostcheck verify --format json --output report.json
   hostcheck verify --stage image --root ./tree
@@ -75,16 +81,16 @@ cannot be read is unknown, and unknown never passes.`,
 		},
 	}
 	cmd.Flags().StringVar(&f.stage, "stage", "boot", "check the controls up to `STAGE`: image, boot, run or member")
-	complete(cmd, "stage", "image", "boot", "run", "member")
+	commandline.Complete(cmd, "stage", "image", "boot", "run", "member")
 	cmd.Flags().StringVar(&f.root, "root", "/", "`DIR` that is the root directory of the host")
 	cmd.Flags().StringVar(&f.baseline, "baseline", "", "read the baseline from `FILE` instead of the host's "+baseline.Path)
 	cmd.Flags().StringVar(&f.capture, "capture", "", "verify the recording in `FILE`, made by hostcheck capture, instead of this machine")
-	cmd.Flags().StringVar(&f.format, "format", "text", "`FORMAT` of the report: "+report.FormatNames())
-	complete(cmd, "format", strings.Split(report.FormatNames(), ", ")...)
-	cmd.Flags().StringVar(&f.output, "output", "", "write the report to `FILE` (atomically) instead of standard output")
-	cmd.Flags().StringVar(&f.waivers, "waivers", "", "`FILE` with the failures that the owner of a host without a baseline accepts")
-	cmd.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "include the controls that pass: their facts (text), or a result each (sarif)")
-	cmd.Flags().BoolVar(&f.publish, "publish", false, "as the gate does, also write the report to "+telemetry.ReportPath+" and the journal, print only what does not pass, and exit with 0 if that is only what reaches all nodes at once, such as an expired waiver")
+	cmd.Flags().StringVar(&f.format, "format", "text", "write the report in this `FORMAT`: "+report.FormatNames())
+	commandline.Complete(cmd, "format", strings.Split(report.FormatNames(), ", ")...)
+	cmd.Flags().StringVarP(&f.output, "output", "o", "", "write the report to `FILE` (atomically) instead of standard output")
+	cmd.Flags().StringVar(&f.waivers, "waivers", "", "on a host without a baseline, accept the failures that `FILE` lists")
+	cmd.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "also show the controls that pass (formats text and sarif)")
+	cmd.Flags().BoolVar(&f.publish, "publish", false, "act as the gate, and publish the report for the agent and the journal")
 	return cmd
 }
 

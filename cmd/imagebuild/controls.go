@@ -1,45 +1,47 @@
 package main
 
 import (
-	"errors"
-
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/catalogue/reference"
 )
 
 func newControlsCommand() *cobra.Command {
 	var flags profileFlags
-	var markdown, json bool
+	var format *string
 	c := &cobra.Command{
 		Use:   "controls",
 		Short: "List the controls of a profile",
-		Long: `controls lists the controls of a profile: what hostcheck verifies on a node.
+		Long: `controls lists the controls of a profile, which are the checks that hostcheck runs on a node, and the parameters that
+you can set.
 
-A failed control of severity "must" keeps Vault down; one of severity "should" is only
-reported. The stage is the first at which effective state is checked: image (the baked
-tree), boot (before Vault), run (Vault's process), member (joined and unsealed).
+If a control of severity "must" fails, the server does not start. If a control of severity "should" fails, hostcheck
+only reports it. The stage of a control is the first moment at which it can be checked:
 
-With --json it writes the baseline as it is installed on a node: every value resolved, in
-canonical form. Its SHA-256 is the baseline digest in reports.`,
+  image   in the files of the image, during the bake
+  boot    on the node, before the server starts
+  run     while the server runs
+  member  once the server has joined its cluster and is unsealed
+
+With --format json, the command writes the baseline exactly as it is installed on a node. The SHA-256 of that output
+is the baseline digest that reports show. With --format markdown, it writes the full reference of every control.`,
 		Example: `  imagebuild controls
   imagebuild controls --profile vault/cloud --set memory_lock=off
   imagebuild controls --layout installed --distribution ubuntu/noble
   imagebuild controls --controls controls/site.yaml --waivers waivers.yaml
-  imagebuild controls --json | jq '.controls[] | select(.severity == "must").id'
-  imagebuild controls --markdown > hardening/CONTROLS.md`,
+  imagebuild controls --format json | jq '.controls[] | select(.severity == "must").id'
+  imagebuild controls --format markdown > CONTROLS.md`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			b, catalogue, err := flags.compile(c)
 			if err != nil {
 				return err
 			}
-			switch {
-			case markdown && json:
-				return &usageError{c.CommandPath(), errors.New("--markdown and --json are mutually exclusive")}
-			case markdown:
+			switch *format {
+			case "markdown":
 				return reference.WriteMarkdown(c.OutOrStdout(), b, catalogue)
-			case json:
+			case commandline.JSON:
 				canonical, err := b.JSON()
 				if err != nil {
 					return err
@@ -51,7 +53,6 @@ canonical form. Its SHA-256 is the baseline digest in reports.`,
 		},
 	}
 	flags.register(c)
-	c.Flags().BoolVar(&markdown, "markdown", false, "write the reference, as in hardening/CONTROLS.md")
-	c.Flags().BoolVar(&json, "json", false, "write the baseline in canonical form")
+	format = formatFlag(c, []string{commandline.Text, commandline.JSON, "markdown"}, "markdown", commandline.JSON)
 	return c
 }

@@ -8,21 +8,25 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/image/inspect"
 )
 
 func newDiffCommand() *cobra.Command {
-	var format, output string
+	var format *string
+	var output string
 	c := &cobra.Command{
 		Use:   "diff A B",
-		Short: "Compare two images, without root, mount or boot",
-		Long: `diff compares the disks of two images, in any format that inspect supports, or the first disks of two output directories. It compares
-contents: a qcow2 of a disk is identical to the raw disk.
+		Short: "Show the differences between two images",
+		Long: `diff compares the disks of two images. A and B are disks in any format that inspect supports, or output directories of
+bakes. Only the contents count, so a qcow2 file is identical to the raw disk that it was converted from. The command
+needs no root privileges, and it neither mounts nor boots the images.
 
-It reports the first different byte, with partition, file and the control that owns the file, the first different byte of every other
-part of the disk, packages that were added, removed or changed, the controls whose files differ, and the files.
+It reports where each part of the disk first differs, which packages were added, removed or changed, which files
+differ, and which controls own those files. The JSON output has the schema ` + inspect.DiffSchema + `.
 
-The exit status is 0 if the disks are identical, 1 if they differ, 2 if they could not be compared, 64 for a usage error.`,
+The exit status is 0 if the disks are identical, 1 if they differ, 2 if they could not be compared, and 64 for a usage
+error.`,
 		Example: `  imagebuild diff out/monday out/tuesday
   imagebuild diff --format json a/disk.raw b/disk.qcow2 | jq .packages`,
 		Args: func(c *cobra.Command, args []string) error {
@@ -32,9 +36,6 @@ The exit status is 0 if the disks are identical, 1 if they differ, 2 if they cou
 			return nil
 		},
 		RunE: func(c *cobra.Command, args []string) error {
-			if format != "text" && format != "json" {
-				return &usageError{c.CommandPath(), fmt.Errorf("--format: %q is neither text nor json", format)}
-			}
 			if output != "" {
 				if err := atomicfile.CheckWritable(output); err != nil {
 					return err
@@ -44,18 +45,12 @@ The exit status is 0 if the disks are identical, 1 if they differ, 2 if they cou
 			if err != nil {
 				return &verdictError{exitUnknown, fmt.Errorf("compare: %w", err)}
 			}
-			out := c.OutOrStdout()
-			write := func(w io.Writer) error {
-				if format == "json" {
+			err = writeTo(c, output, func(w io.Writer) error {
+				if *format == commandline.JSON {
 					return inspect.WriteJSON(w, d)
 				}
-				return inspect.WriteDiffText(w, d, output == "" && wantsColor(out))
-			}
-			if output != "" {
-				err = atomicfile.Write(output, 0o644, write)
-			} else {
-				err = write(out)
-			}
+				return inspect.WriteDiffText(w, d, wantsColor(w))
+			})
 			if err != nil {
 				return err
 			}
@@ -65,8 +60,7 @@ The exit status is 0 if the disks are identical, 1 if they differ, 2 if they cou
 			return nil
 		},
 	}
-	c.Flags().StringVar(&format, "format", "text", "`FORMAT` to write: text, json ("+inspect.DiffSchema+")")
-	complete(c, "format", "text", "json")
-	c.Flags().StringVar(&output, "output", "", "write to `FILE` atomically, instead of standard output")
+	format = formatFlag(c, textOrJSON)
+	outputFlag(c, &output)
 	return c
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/hardening"
-	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/cluster/fleet"
 )
 
@@ -20,21 +20,27 @@ type fleetFlags struct {
 	prometheus, httpConfig, job string
 	cluster, output             string
 	window                      time.Duration
+	format                      *string
 }
 
 func newFleetCommand() *cobra.Command {
 	var f fleetFlags
 	c := &cobra.Command{
 		Use:   "fleet (--prometheus URL | DIR)",
-		Short: "Show all nodes on one page: failures first, images, baselines, drift",
-		Long: `fleet writes one self-contained HTML page about many nodes: it loads nothing, runs no script, and can be printed.
+		Short: "Show the state of all nodes on one page",
+		Long: `fleet writes one HTML page about many nodes. The page shows the failures first, then the drift over time, and the
+images and baselines that each cluster runs. It loads nothing from the network, runs no script, and can be printed.
+--format json writes the same facts for a program.
 
-With --prometheus it queries a Prometheus that scrapes the agents (docs/monitoring.md) for the current state of the nodes, and for failures
-within --window. With DIR it reads every report (*.json, of "hostcheck verify --format json" or a node's /report) below the directory: a
-subdirectory is a cluster, the newest report of a node is its current state, and older ones are its history. A report that cannot
-be read is on the page too; other files are named on standard error.
+With --prometheus, the command queries a Prometheus server that scrapes the agents, as docs/monitoring.md describes. It
+asks for the current state of the nodes and for the failures within --window.
 
-The exit status is 0 whatever the state of the nodes.`,
+With DIR, it reads every report (*.json) below the directory. Reports come from "hostcheck verify --format json" and
+from /report on a node's telemetry port. Each subdirectory is a cluster. A node's newest report is its current state,
+and its older reports are its history. A report that cannot be read appears on the page as a problem. Files that are not
+reports are listed on standard error.
+
+The exit status is 0 whatever the state of the nodes is.`,
 		Example: `  imagebuild fleet --prometheus https://prometheus.example.net:9090 --output fleet.html
   imagebuild fleet --prometheus https://prometheus.example.net:9090 --http-config prometheus-client.yml --cluster prod-eu1 --window 168h --output fleet.html
   imagebuild fleet --output fleet.html reports/`,
@@ -54,18 +60,20 @@ The exit status is 0 whatever the state of the nodes.`,
 					return fmt.Errorf("no node reports the cluster %q", f.cluster)
 				}
 			}
-			if f.output == "" {
-				return fleet.WriteHTML(c.OutOrStdout(), found)
+			write := fleet.WriteHTML
+			if *f.format == commandline.JSON {
+				write = fleet.WriteJSON
 			}
-			return atomicfile.Write(f.output, 0o644, func(w io.Writer) error { return fleet.WriteHTML(w, found) })
+			return writeTo(c, f.output, func(w io.Writer) error { return write(w, found) })
 		},
 	}
 	c.Flags().StringVar(&f.prometheus, "prometheus", "", "`URL` of a Prometheus that scrapes the agents")
 	c.Flags().StringVar(&f.httpConfig, "http-config", "", "`FILE` with credentials and TLS settings, in the format of promtool's --http.config.file")
 	c.Flags().StringVar(&f.job, "job", "strongroom", "`NAME` of the job that scrapes the agents")
 	c.Flags().DurationVar(&f.window, "window", 24*time.Hour, "how far back to query Prometheus for failures")
-	c.Flags().StringVar(&f.cluster, "cluster", "", "only the nodes of the cluster `NAME`")
-	c.Flags().StringVar(&f.output, "output", "", "write to `FILE` atomically, instead of standard output")
+	c.Flags().StringVar(&f.cluster, "cluster", "", "show only the nodes of the cluster `NAME`")
+	outputFlag(c, &f.output)
+	f.format = formatFlag(c, []string{"html", commandline.JSON})
 	return c
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/image/inspect"
 	"github.com/strongroom/strongroom/internal/image/leaks"
@@ -32,7 +33,8 @@ type verdictError struct {
 }
 
 type inspectFlags struct {
-	format, output         string
+	format                 *string
+	output                 string
 	certificates           []string
 	allowedLeaks           []string
 	rootHash, measurements string
@@ -42,16 +44,22 @@ func newInspectCommand() *cobra.Command {
 	var f inspectFlags
 	c := &cobra.Command{
 		Use:   "inspect IMAGE",
-		Short: "Show and verify an image, without root, mount or boot",
-		Long: `inspect shows the contents of an image and verifies them: both copies of the partition table, the EFI system partition, the unified
-kernel image with its signature, the whole dm-verity hash tree of the root, and the root against its own baseline (hostcheck's stage
-image). Nothing is mounted, started or written.
+		Short: "Show and verify the contents of an image without booting it",
+		Long: `inspect shows the contents of an image and verifies them. It needs no root privileges, and it does not mount, boot or
+change the image. It checks:
 
-IMAGE is a disk (raw, qcow2, vmdk, fixed vhd, raw.tar.gz), a unified kernel image, a netboot bundle, or the output directory of a
-bake, whose files are then compared with its manifest. Disks of other tools are inspected too; what cannot be checked is reported as
-unknown.
+  - both copies of the partition table, and the EFI system partition
+  - the unified kernel image and its signature
+  - the whole dm-verity hash tree of the root file system
+  - the root file system against its own baseline, as hostcheck does at the stage image
 
-The exit status is 0 if every check passes, 1 if one fails, 2 if something could not be checked, 64 for a usage error.`,
+IMAGE is a disk (raw, qcow2, vmdk, fixed vhd or raw.tar.gz), a unified kernel image, a netboot bundle, or the output
+directory of a bake. The files of an output directory are also compared with its manifest. You can inspect a disk that
+another tool made; whatever cannot be checked there is reported as unknown. The JSON output has the schema
+` + inspect.Schema + `.
+
+The exit status is 0 if every check passes, 1 if a check fails, 2 if a check could not be run, and 64 for a usage
+error.`,
 		Example: `  imagebuild inspect out/image
   imagebuild inspect out/image/disk.qcow2 --certificate out/image/secure-boot/db.cer
   imagebuild inspect --format json disk.raw | jq '.checks[] | select(.verdict != "pass")'`,
@@ -78,7 +86,7 @@ The exit status is 0 if every check passes, 1 if one fails, 2 if something could
 			if err != nil {
 				return &verdictError{exitUnknown, fmt.Errorf("inspect: %w", err)}
 			}
-			if err := f.write(c.OutOrStdout(), i); err != nil {
+			if err := writeTo(c, f.output, func(w io.Writer) error { return f.write(w, i) }); err != nil {
 				return err
 			}
 			switch i.Verdict {
@@ -90,9 +98,8 @@ The exit status is 0 if every check passes, 1 if one fails, 2 if something could
 			return &verdictError{exitUnknown, errors.New("not everything could be checked")}
 		},
 	}
-	c.Flags().StringVar(&f.format, "format", "text", "`FORMAT` to write: text, json ("+inspect.Schema+")")
-	complete(c, "format", "text", "json")
-	c.Flags().StringVar(&f.output, "output", "", "write to `FILE` atomically, instead of standard output")
+	f.format = formatFlag(c, textOrJSON)
+	outputFlag(c, &f.output)
 	c.Flags().StringArrayVar(&f.certificates, "certificate", nil, "`FILE` with a trusted certificate for the kernel's signature: PEM, DER, or a signature list (db.esl); can be repeated")
 	c.Flags().StringArrayVar(&f.allowedLeaks, "allow-leak", nil, "allow a finding of the secret scan, as `PATH:KIND[:FINGERPRINT]`; can be repeated")
 	c.Flags().StringVar(&f.rootHash, "root-hash", "", "expected dm-verity root hash, as `HEX`")
@@ -104,9 +111,6 @@ The exit status is 0 if every check passes, 1 if one fails, 2 if something could
 func (f *inspectFlags) options() (inspect.Options, error) {
 	var o inspect.Options
 	var mistakes []error
-	if f.format != "text" && f.format != "json" {
-		mistakes = append(mistakes, fmt.Errorf("--format: %q is neither text nor json", f.format))
-	}
 	for _, name := range f.certificates {
 		list, err := readCertificates(name)
 		if err != nil {
@@ -193,15 +197,9 @@ func readCertificates(name string) ([]*x509.Certificate, error) {
 // certificateList begins an EFI_SIGNATURE_LIST of X.509 certificates.
 var certificateList = []byte{0xa1, 0x59, 0xc0, 0xa5, 0xe4, 0x94, 0xa7, 0x4a, 0x87, 0xb5, 0xab, 0x15, 0x5c, 0x2b, 0xf0, 0x72}
 
-func (f *inspectFlags) write(out io.Writer, i *inspect.Inspection) error {
-	write := func(w io.Writer) error {
-		if f.format == "json" {
-			return inspect.WriteJSON(w, i)
-		}
-		return inspect.WriteText(w, i, f.output == "" && wantsColor(out))
+func (f *inspectFlags) write(w io.Writer, i *inspect.Inspection) error {
+	if *f.format == commandline.JSON {
+		return inspect.WriteJSON(w, i)
 	}
-	if f.output != "" {
-		return atomicfile.Write(f.output, 0o644, write)
-	}
-	return write(out)
+	return inspect.WriteText(w, i, wantsColor(w))
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/lab/supervisor"
@@ -27,27 +27,22 @@ func newLabCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "lab",
 		Short: "Run a cluster of virtual machines from a baked image, and inject faults",
-		Long: `lab boots nodes from an image on an isolated network that needs no root, passes each its credentials, waits for
-its verdict, and lets the nodes join one cluster. Then you can inject faults: power cuts, network cuts, replaced
-nodes.
+		Long: `lab runs a test cluster of virtual machines on this host. It boots the nodes from an image on an isolated network,
+gives each node its credentials, and waits until the nodes have passed their checks and formed a cluster. You can then
+cut a node's power, disconnect it, or replace it. The lab needs no root privileges.
 
-A supervisor in the background keeps it running until "lab down"; nodes end with the supervisor. A node boots in
-seconds with /dev/kvm, and in minutes without, because QEMU then emulates the processor.`,
-		Example: `  imagebuild lab up --image out/image                     three nodes, unsealed by the lab
-  imagebuild lab up --seal transit --vault-binary vault   auto-unseal by another Vault on this host
-  imagebuild lab status                                   node, verdict, Raft role, addresses
+A background process keeps the lab running until you run "imagebuild lab down". A node boots in seconds with /dev/kvm.
+Without it, QEMU emulates the processor and a boot takes minutes.`,
+		Example: `  imagebuild lab up out/image                             # three nodes, unsealed by the lab
+  imagebuild lab up --seal transit --vault-binary vault   # auto-unseal by another Vault on this host
+  imagebuild lab status                                   # verdicts, Raft roles and addresses
   eval "$(imagebuild lab env)"; vault operator raft list-peers
   imagebuild lab kill node-1; imagebuild lab start node-1
   imagebuild lab down`,
-		Args: func(c *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return &usageError{c.CommandPath(), fmt.Errorf("unknown command %q", args[0])}
-			}
-			return nil
-		},
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	c.PersistentFlags().StringVar(&dir, "state", "", "`directory` of the lab's state: sockets, disks, consoles (default $XDG_STATE_HOME/strongroom/lab)")
+	c.PersistentFlags().StringVar(&dir, "state", "", "`DIR` for the lab's sockets, disks and consoles (default $XDG_STATE_HOME/strongroom/lab)")
 	// where is the state directory, as the flag or the default has it.
 	where := func() (string, error) {
 		if dir != "" {
@@ -60,10 +55,10 @@ seconds with /dev/kvm, and in minutes without, because QEMU then emulates the pr
 		newLabStatusCommand(where),
 		newLabEnvCommand(where),
 		newLabLogCommand(where),
-		labVerb(where, supervisor.Kill, "kill NODE", "Cut the power of a node; its disk stays", ""),
+		labVerb(where, supervisor.Kill, "kill NODE", "Cut the power of a node", "The node keeps its disk, and \"lab start\" boots it again."),
 		labVerb(where, supervisor.Start, "start NODE", "Boot a node again from its disk", "It waits for the node's verdict."),
 		labVerb(where, supervisor.PowerOff, "poweroff NODE", "Press the power button of a node, and wait for its shutdown", "An active node steps down first."),
-		labVerb(where, supervisor.Cut, "cut NODE", "Disconnect a node from the network", "The link stays up, and packets are dropped. `lab heal` reconnects it."),
+		labVerb(where, supervisor.Cut, "cut NODE", "Disconnect a node from the network", "The link stays up, and packets are dropped. \"lab heal\" reconnects the node."),
 		labVerb(where, supervisor.Heal, "heal [NODE]", "Reconnect a node to the network, or all nodes", ""),
 		labVerb(where, supervisor.Replace, "replace NODE", "Replace a node with a new one", "The old node is killed and removed from the cluster. The new one has an empty disk and another node ID."),
 		newLabDownCommand(where),
@@ -74,19 +69,21 @@ seconds with /dev/kvm, and in minutes without, because QEMU then emulates the pr
 
 func newLabUpCommand(where func() (string, error)) *cobra.Command {
 	var o lab.ClusterOptions
+	var format *string
 	c := &cobra.Command{
-		Use:   "up",
+		Use:   "up [IMAGE]",
 		Short: "Start a cluster, and wait until its nodes have joined",
-		Long: `up boots the nodes, initialises the first one whose verdict is pass, and waits until the others have joined.
+		Long: `up boots the nodes, initialises the first node that passes its checks, and waits until the others have joined it.
+IMAGE is the output directory of a bake, out/image by default.
 
-With --seal shamir the lab has the only unseal key and unseals every node. With --seal transit another Vault on
-this host, outside of the cluster, is the seal; its storage is in memory and ends with the lab.
+With --seal shamir, the lab keeps the only unseal key and unseals every node. With --seal transit, it starts another
+Vault on this host to act as the seal. That Vault keeps its data in memory and ends with the lab.
 
-If interrupted (Ctrl-C), it removes the lab. If nodes do not pass or do not join, the lab keeps running for
-inspection: see "lab status" and "lab log NODE".`,
-		Example: `  imagebuild lab up --image out/image --nodes 3
+If you interrupt the command, it removes the lab. If a node does not pass or does not join, the lab keeps running so
+that you can examine it with "imagebuild lab status" and "imagebuild lab log NODE".`,
+		Example: `  imagebuild lab up out/image --nodes 3
   imagebuild lab up --seal transit --vault-binary /usr/bin/vault`,
-		Args: noArguments,
+		Args: optionalImage(&o.Image),
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := checkLab(c, &o); err != nil {
 				return err
@@ -109,17 +106,18 @@ inspection: see "lab status" and "lab log NODE".`,
 			if failing := status.Failing(); err == nil && len(failing) > 0 {
 				err = hints.With(fmt.Errorf("the verdict of %s is not pass", strings.Join(failing, ", ")), "see its report, or `imagebuild lab log "+failing[0]+"`")
 			}
-			return errors.Join(lab.WriteStatus(c.OutOrStdout(), *status), err)
+			return errors.Join(writeLabStatus(c, status, *format), err)
 		},
 	}
-	c.Flags().StringVar(&o.Image, "image", "out/image", "output `directory` of the bake")
+	c.Flags().StringVar(&o.Image, "image", "out/image", "output `DIR` of the bake; the same as the argument IMAGE")
+	format = formatFlag(c, textOrJSON)
 	c.Flags().IntVar(&o.Nodes, "nodes", 3, "number of nodes")
 	c.Flags().StringVar(&o.Seal, "seal", lab.SealShamir, "seal of the cluster: shamir or transit")
 	c.Flags().StringVar(&o.VaultBinary, "vault-binary", "", "Vault program for --seal transit (default $VAULT_BINARY, or vault in PATH)")
 	c.Flags().IntVar(&o.MemoryMiB, "memory", 1536, "memory of each node in MiB")
 	c.Flags().IntVar(&o.CPUs, "cpus", 2, "processors of each node; always 1 without KVM")
 	c.Flags().IntVar(&o.Boots, "boots", 0, "number of nodes that boot at once (default all with KVM, one per processor without)")
-	c.Flags().DurationVar(&o.Timeout, "timeout", 15*time.Minute, "timeout of each node for its verdict, and for its join")
+	c.Flags().DurationVar(&o.Timeout, "timeout", 15*time.Minute, "how long each node may take to pass its checks, and then to join")
 	return c
 }
 
@@ -168,38 +166,40 @@ func checkLab(c *cobra.Command, o *lab.ClusterOptions) error {
 }
 
 func newLabStatusCommand(where func() (string, error)) *cobra.Command {
-	var asJSON bool
+	var format *string
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show nodes, verdicts, Raft roles and addresses",
 		Long: `status queries every node for its report, and the active node for the members of the cluster. The addresses are on
 this host's loopback interface; their certificates are issued by the lab's own CA (see "lab env").`,
 		Example: `  imagebuild lab status
-  imagebuild lab status --json`,
+  imagebuild lab status --format json`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			reply, err := queryLab(c, where, supervisor.Status, "", io.Discard)
 			if err != nil {
 				return err
 			}
-			if asJSON {
-				encoder := json.NewEncoder(c.OutOrStdout())
-				encoder.SetIndent("", "  ")
-				return encoder.Encode(reply.Status)
-			}
-			return lab.WriteStatus(c.OutOrStdout(), *reply.Status)
+			return writeLabStatus(c, reply.Status, *format)
 		},
 	}
-	c.Flags().BoolVar(&asJSON, "json", false, "write JSON")
+	format = formatFlag(c, textOrJSON, commandline.JSON)
 	return c
+}
+
+func writeLabStatus(c *cobra.Command, status *lab.Status, format string) error {
+	if format == commandline.JSON {
+		return commandline.WriteJSON(c.OutOrStdout(), status)
+	}
+	return lab.WriteStatus(c.OutOrStdout(), *status)
 }
 
 func newLabEnvCommand(where func() (string, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:   "env",
 		Short: "Print the environment of a Vault client for this lab, root token included",
-		Long: `env prints VAULT_ADDR (of the active node), VAULT_CACERT and VAULT_TOKEN as shell commands. The token is the root token of
-the lab's cluster.`,
+		Long: `env prints shell commands that point the Vault CLI at the lab. They set VAULT_ADDR to the active node, VAULT_CACERT to
+the lab's CA, and VAULT_TOKEN to the root token of the lab's cluster.`,
 		Example: `  eval "$(imagebuild lab env)"; vault status`,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -222,8 +222,8 @@ func newLabLogCommand(where func() (string, error)) *cobra.Command {
 	return &cobra.Command{
 		Use:   "log NODE",
 		Short: "Print the serial console of a node since its last start",
-		Long: `log prints the output of firmware, kernel and units, and the reason if the gate stays closed. It does not follow the
-console.`,
+		Long: `log prints what the firmware, the kernel and systemd have written to a node's serial console. If the gate keeps the
+server down, the reason is there too. The command prints the console once and does not follow it.`,
 		Example: `  imagebuild lab log node-1 | tail`,
 		Args:    oneNode,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -325,7 +325,7 @@ func queryLab(c *cobra.Command, where func() (string, error), verb supervisor.Ve
 // hintNoLab adds the directory and a hint to the error that there is no lab.
 func hintNoLab(err error, dir string) error {
 	if errors.Is(err, supervisor.ErrNoLab) {
-		return hints.With(fmt.Errorf("%w in %s", err, dir), "`imagebuild lab up --image out/image`")
+		return hints.With(fmt.Errorf("%w in %s", err, dir), "`imagebuild lab up out/image`")
 	}
 	return err
 }

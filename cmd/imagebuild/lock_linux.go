@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"log/slog"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/lock"
@@ -33,6 +35,7 @@ type lockFlags struct {
 	packages                                packageLists
 	programs                                []string
 	hardware                                bool
+	format                                  *string
 }
 
 func newLockCommand() *cobra.Command {
@@ -40,16 +43,16 @@ func newLockCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "lock [FILE]",
 		Short: "Compare a lock file with the package archive, and update it",
-		Long: `lock resolves the packages of an image as of today, and lists the differences to its lock file:
-added, removed, upgraded. FILE is the builder's lock_file, strongroom.lock by default. With
---update it replaces the file; with --check a difference is exit status 1.
+		Long: `lock looks up the current versions of an image's packages, and lists those that were added, removed or upgraded since
+the lock file was written. FILE is the builder's lock_file, strongroom.lock by default. With --update, the command
+replaces the file. With --check, it exits with status 1 if there is a difference.
 
-Distribution, packages and programs are those of the lock file, unless a flag changes them, and
-so is source_date_epoch, unless --snapshot or $SOURCE_DATE_EPOCH is set.`,
-		Example: `  imagebuild lock                                          what an update would change
-  imagebuild lock --check                                  the same, for CI
+The distribution, the packages and the programs come from the lock file, unless a flag changes them. The lock file's
+source_date_epoch is kept too, unless you set --snapshot or $SOURCE_DATE_EPOCH.`,
+		Example: `  imagebuild lock                                          # what an update would change
+  imagebuild lock --check                                  # the same, for CI
   imagebuild lock --update
-  imagebuild lock --update --packages tcpdump,strace       after the template has changed
+  imagebuild lock --update --packages tcpdump,strace       # after the template has changed
   imagebuild lock --update --program /usr/bin/vault=/usr/local/bin/vault`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) > 1 {
@@ -73,11 +76,12 @@ so is source_date_epoch, unless --snapshot or $SOURCE_DATE_EPOCH is set.`,
 	c.Flags().StringVar(&f.distribution, "distribution", "debian/trixie", "distribution of the image")
 	c.Flags().Var(&f.packages, "packages", "additional packages, as in the template's attribute packages")
 	c.Flags().BoolVar(&f.hardware, "hardware", false, "use the kernel for physical machines, as the profiles vault/metal and openbao/metal do")
-	c.Flags().StringArrayVar(&f.programs, "program", nil, "a program of the image, as `path=file` with its path in the image and the local file; path= removes it; can be repeated")
+	c.Flags().StringArrayVar(&f.programs, "program", nil, "a program of the image, as `PATH=FILE` with its path in the image and the local file; PATH= removes it; can be repeated")
 	c.Flags().StringVar(&f.mirror, "mirror", "", "`URL` of the package archive, as in the template")
 	c.Flags().StringVar(&f.securityMirror, "security-mirror", "", "`URL` of the archive with security updates, or none, as in the template")
-	c.Flags().StringVar(&f.snapshot, "snapshot", "", "a `timestamp` of the snapshot archive, such as 20260131T000000Z")
-	c.Flags().StringVar(&f.cacheAt, "cache-directory", "", "`directory` of the builder's cache")
+	c.Flags().StringVar(&f.snapshot, "snapshot", "", "`TIMESTAMP` of the snapshot archive, such as 20260131T000000Z")
+	c.Flags().StringVar(&f.cacheAt, "cache-directory", "", "`DIR` of the builder's cache")
+	f.format = formatFlag(c, textOrJSON)
 	return c
 }
 
@@ -119,12 +123,9 @@ func (f *lockFlags) run(c *cobra.Command, path string) error {
 		fmt.Fprintln(c.ErrOrStderr(), "warning:", warning)
 	}
 	changes := lock.Diff(old, fresh)
-	for _, change := range changes {
-		if !missing {
-			fmt.Fprintln(c.OutOrStdout(), change)
-		}
+	if err := f.print(c.OutOrStdout(), path, changes, missing); err != nil {
+		return err
 	}
-	fmt.Fprintf(c.OutOrStdout(), "%s: %s\n", path, lock.Summary(changes))
 	switch {
 	case f.update && (len(changes) > 0 || fresh.HasSecurityUpdates() != old.HasSecurityUpdates()):
 		if err := fresh.Write(path); err != nil {
@@ -134,6 +135,24 @@ func (f *lockFlags) run(c *cobra.Command, path string) error {
 		return hints.With(fmt.Errorf("%s is out of date", path), "imagebuild lock --update "+path)
 	}
 	return nil
+}
+
+// print lists the changes. As text, a new lock file gets only the summary.
+func (f *lockFlags) print(w io.Writer, path string, changes []lock.Change, missing bool) error {
+	if *f.format == commandline.JSON {
+		return commandline.WriteJSON(w, struct {
+			Schema  string        `json:"schema"`
+			File    string        `json:"file"`
+			Changes []lock.Change `json:"changes"`
+		}{"strongroom.lock-changes/v1", path, append([]lock.Change{}, changes...)})
+	}
+	if !missing {
+		for _, change := range changes {
+			fmt.Fprintln(w, change)
+		}
+	}
+	_, err := fmt.Fprintf(w, "%s: %s\n", path, lock.Summary(changes))
+	return err
 }
 
 // spec is the image to resolve the packages of.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/version"
 	"github.com/strongroom/strongroom/internal/plugin"
@@ -47,10 +48,13 @@ func run(args []string, stdout, stderr io.Writer) int {
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	if err := root.ExecuteContext(ctx); err != nil {
+	if err := commandline.Execute(ctx, root); err != nil {
 		fmt.Fprintf(stderr, "imagebuild: %s\n", page.PrintableLines(err.Error()))
 		if ctx.Err() != nil {
 			return exitInterrupted
+		}
+		if errors.As(err, new(*commandline.Mistake)) {
+			return exitUsage
 		}
 		var usage *usageError
 		if errors.As(err, &usage) {
@@ -78,33 +82,34 @@ func newRootCommand() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "imagebuild",
 		Short: "Bake hardened, single-tenant golden images for Vault",
-		Long: `imagebuild renders the hardening catalogue into golden images for Vault.
+		Long: `imagebuild makes hardened, immutable images for Vault and OpenBao, examines them, and operates the clusters that run
+them.
 
-Images are baked by Packer: this program, installed as packer-plugin-strongroom, is the
-builder strongroom-image. The commands below show what an image contains without baking
-it, and verify, boot and roll out images. The same profile gives the same bytes everywhere.`,
-		Example: `  imagebuild controls                           list the controls of a profile
-  imagebuild overlay --output overlay.tar       write the files of the hardening as a tar
-  packer build packer/local.pkr.hcl             bake an image
-  imagebuild prove --image out/image            boot it and show the report of the node
-  imagebuild lab up --image out/image           boot three nodes and form a cluster
-  imagebuild inspect out/image                  verify it without booting it
-  imagebuild report --format html --output report.html out/image/report.json`,
+To bake an image, run "packer build". Installed as packer-plugin-strongroom, this program is the Packer builder
+strongroom-image. The commands below cover everything before and after the bake.
+
+A command that works on an image takes the output directory of the bake as its argument. A command that prints a
+result takes --format, for example --format json.`,
+		Example: `  imagebuild controls                  # list the controls of a profile
+  packer build packer/local.pkr.hcl    # bake an image
+  imagebuild inspect out/image         # verify the image without booting it
+  imagebuild prove out/image           # boot the image and show the node's report
+  imagebuild lab up out/image          # boot three nodes and form a cluster
+  imagebuild report out/image --format html --output report.html`,
 		Version:       programVersion,
 		SilenceErrors: true,
 		SilenceUsage:  true,
-		Args: func(c *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return &usageError{c.CommandPath(), fmt.Errorf("unknown command %q", args[0])}
-			}
-			return nil
-		},
-		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
+		RunE:          func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	root.CompletionOptions.HiddenDefaultCmd = true
 	root.SetVersionTemplate("imagebuild {{.Version}}\n")
-	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error { return &usageError{c.CommandPath(), err} })
-	root.AddCommand(newControlsCommand(), newOverlayCommand(), newProveCommand(), newLabCommand(), newNetbootCommand(), newReportCommand(), newMetalCommand(), newLockCommand(), newInspectCommand(), newDiffCommand(), newVerifyCommand(), newVerifyAttestCommand(), newSnapshotCommand(), newRolloutCommand(), newFleetCommand(), newVersionCommand())
+	commandline.Group(root, "Build images",
+		newControlsCommand(), newLockCommand(), newOverlayCommand(), newMetalCommand(), newNetbootCommand())
+	commandline.Group(root, "Examine images and reports",
+		newInspectCommand(), newVerifyCommand(), newDiffCommand(), newProveCommand(), newLabCommand(), newReportCommand())
+	commandline.Group(root, "Operate clusters",
+		newFleetCommand(), newRolloutCommand(), newSnapshotCommand(), newVerifyAttestCommand())
+	root.AddCommand(newVersionCommand())
 	return root
 }
 
@@ -112,8 +117,8 @@ func newVersionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Print the version, as --version does",
-		Long: `version prints the version of this program. A build of a commit without a release names the commit:
-0.1.0-dev+gabc1234.`,
+		Long: `version prints the version of this program. If the program was not built from a release, the version includes the
+commit, as in 0.1.0-dev+gabc1234.`,
 		Example: `  imagebuild version`,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -121,17 +126,4 @@ func newVersionCommand() *cobra.Command {
 			return err
 		},
 	}
-}
-
-// noArguments makes positional arguments a usage error.
-func noArguments(c *cobra.Command, args []string) error {
-	if len(args) > 0 {
-		return &usageError{c.CommandPath(), fmt.Errorf("unexpected argument %q", args[0])}
-	}
-	return nil
-}
-
-// complete registers the values of a flag for shell completion.
-func complete(c *cobra.Command, flag string, values ...string) {
-	_ = c.RegisterFlagCompletionFunc(flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)) // fails for a flag that is not there: the tests complete each
 }

@@ -30,14 +30,19 @@ func newMetalCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "metal",
 		Short: "Write an unattended installation of a node on a physical machine",
-		Long: `metal writes a directory for an HTTPS server: the configuration of the distribution's
-installer (preseed for Debian, kickstart for the RHEL family, autoinstall for Ubuntu), the
-script that it runs at the end, the overlay, the programs, and a manifest. With --sign-key
-it also writes a detached OpenPGP signature of the manifest (manifest.json.sig) for gpgv.`,
+		Long: `metal prepares the unattended installation of a node on a physical machine. It writes a directory that you serve over
+HTTPS, which contains:
+
+  - the installer's configuration: a preseed file for Debian, a kickstart file for the RHEL family, or an
+    autoinstall file for Ubuntu
+  - the script that hardens the machine at the end of the installation
+  - the overlay, the programs, and a manifest of all files
+
+With --sign-key, it also writes a detached OpenPGP signature of the manifest (manifest.json.sig), which gpgv can verify.`,
 		Example: `  imagebuild metal --distribution debian/trixie --url https://srv.example/node \
     --disk /dev/disk/by-id/ata-SERIAL --server /usr/local/bin/vault --image-version 1.4.0
   imagebuild metal check preseed.cfg`,
-		Args: noArguments,
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			flags.Layout = distribution.Installed
 			d, err := distribution.Find(distribution.Installed, flags.Distribution)
@@ -115,9 +120,9 @@ it also writes a detached OpenPGP signature of the manifest (manifest.json.sig) 
 	flags.register(c)
 	_ = c.Flags().MarkDeprecated("layout", "the layout of these machines is always installed") // fails for a flag that is not there
 	key.register(c)
-	c.Flags().StringVarP(&output, "output", "o", "metal", "`directory` to write")
+	c.Flags().StringVarP(&output, "output", "o", "metal", "`DIR` to write")
 	c.Flags().StringVar(&config.URL, "url", "", "URL that the directory will be served at: https://host/path")
-	c.Flags().StringVar(&ca, "ca", "", "`file` with the CA certificates to verify that server with, PEM (default those of the installer)")
+	c.Flags().StringVar(&ca, "ca", "", "PEM `FILE` with the CA certificates for --url (default: the CAs that the installer trusts)")
 	c.Flags().StringVar(&config.Disk, "disk", "", "the disk to install on: /dev/disk/by-id/NAME")
 	c.Flags().BoolVar(&config.Overwrite, "overwrite", false, "install on that disk even if it is not empty")
 	c.Flags().StringVar(&config.Source, "source", "", "URL of the packages: a mirror of Debian, or the BaseOS repository of the RHEL family")
@@ -127,8 +132,8 @@ it also writes a detached OpenPGP signature of the manifest (manifest.json.sig) 
 	c.Flags().StringSliceVar(&network.Nameserver, "nameserver", nil, "DNS servers")
 	c.Flags().StringVar(&name, "image-name", "strongroom", "IMAGE_ID in os-release")
 	c.Flags().StringVar(&version, "image-version", "", "IMAGE_VERSION in os-release")
-	c.Flags().StringVar(&serverBinary, "server", "", "the server's `program`: vault or bao")
-	c.Flags().StringVar(&hostcheckBinary, "hostcheck", "", "the hostcheck `program` (default the one beside or inside this program, or in PATH)")
+	c.Flags().StringVar(&serverBinary, "server", "", "the server's `PROGRAM`: vault or bao")
+	c.Flags().StringVar(&hostcheckBinary, "hostcheck", "", "the hostcheck `PROGRAM` (default the one beside or inside this program, or in PATH)")
 	return c
 }
 

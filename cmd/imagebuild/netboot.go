@@ -20,14 +20,9 @@ func newNetbootCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "netboot",
 		Short: "Test a netboot bundle",
-		Long: `netboot is for bundles of the builder's format netboot, which machines boot over the network. docs/netboot.md describes
-them, and how to boot them with UEFI firmware and iPXE.`,
-		Args: func(c *cobra.Command, args []string) error {
-			if len(args) > 0 {
-				return &usageError{c.CommandPath(), fmt.Errorf("unknown command %q", args[0])}
-			}
-			return nil
-		},
+		Long: `netboot works on the bundle that a bake writes for the format netboot, from which machines boot over the network.
+docs/netboot.md describes the bundle, and how to boot it with UEFI firmware and iPXE.`,
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	c.AddCommand(newNetbootServeCommand())
@@ -39,11 +34,11 @@ func newNetbootServeCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "serve DIR",
 		Short: "Serve a netboot bundle over HTTP for a test",
-		Long: `serve verifies the files of a bundle against its manifest, and serves them, and no others, until it is interrupted.
-It logs each request to standard error. It uses HTTP without TLS: Secure Boot and dm-verity, or the signatures in
-boot.ipxe, protect what a machine boots.
+		Long: `serve verifies the files of a bundle against its manifest, and then serves only those files until you interrupt it.
+DIR is the bundle or the output directory of the bake. Each request is logged to standard error.
 
-In production use a web server of your own: docs/netboot.md.`,
+The server uses HTTP without TLS. Secure Boot and dm-verity, or the signatures in boot.ipxe, protect what a machine
+boots. In production, use your own web server, as docs/netboot.md describes.`,
 		Example: `  imagebuild netboot serve out/image/netboot
   imagebuild netboot serve --listen 192.0.2.1:8080 out/image/netboot`,
 		Args: func(c *cobra.Command, args []string) error {
@@ -57,7 +52,7 @@ In production use a web server of your own: docs/netboot.md.`,
 			return serveNetboot(c.Context(), args[0], address, log)
 		},
 	}
-	c.Flags().StringVar(&address, "listen", address, "`address` and port to listen on; other machines cannot reach a loopback address")
+	c.Flags().StringVar(&address, "listen", address, "`ADDRESS` and port to listen on; other machines cannot reach a loopback address")
 	return c
 }
 

@@ -20,16 +20,15 @@ func newOverlayCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "overlay",
 		Short: "Write the hardening of a profile as a tar, with digest and signature",
-		Long: `overlay writes the files that hardening adds to an image as a tar: drop-ins, units, the
-firewall, and the baseline that hostcheck verifies. The programs are not included.
+		Long: `overlay writes a tar archive of the files that harden a node: the systemd units and drop-ins, the firewall, and the
+baseline that hostcheck verifies. The archive does not include the server or hostcheck.
 
-The tar is deterministic: the same profile gives the same bytes on every machine and at
-any time. Its SHA-256 is printed, written beside it (.sha256), and recorded in the
-manifest of every image as overlay_sha256. With a name that ends in .zst the tar is
-compressed, and checksum and signature are those of the compressed file.
+The same profile gives the same bytes on every machine and at any time. The command prints the archive's SHA-256 and
+saves it beside the archive (.sha256). The manifest of an image records the same value as overlay_sha256. If the file
+name ends in .zst, the archive is compressed, and the checksum and the signature cover the compressed file.
 
-With --sign-key it also writes a detached OpenPGP signature (.sig) for gpgv. The signature
-is deterministic too. Without it, the signature of a replaced tar is removed.`,
+With --sign-key, the command also writes a detached OpenPGP signature (.sig), which gpgv can verify and which is
+reproducible too. Without --sign-key, it removes the signature of an archive that it replaces.`,
 		Example: `  imagebuild overlay --output overlay.tar
   imagebuild overlay --layout installed --output overlay.tar.zst --sign-key builder.key
   imagebuild overlay --layout installed --distribution debian/bookworm --output overlay.tar
@@ -70,7 +69,7 @@ is deterministic too. Without it, the signature of a replaced tar is removed.`,
 	}
 	flags.register(c)
 	key.register(c)
-	c.Flags().StringVarP(&output, "output", "o", "overlay.tar", "`file` to write, - for standard output")
+	c.Flags().StringVarP(&output, "output", "o", "overlay.tar", "write to `FILE`; - is standard output")
 	return c
 }
 
@@ -78,8 +77,8 @@ is deterministic too. Without it, the signature of a replaced tar is removed.`,
 type keyFlags struct{ key, passphrase string }
 
 func (f *keyFlags) register(c *cobra.Command) {
-	c.Flags().StringVar(&f.key, "sign-key", "", "`file` with one OpenPGP secret key, as gpg --export-secret-keys writes it")
-	c.Flags().StringVar(&f.passphrase, "sign-passphrase-file", "", "`file` with the passphrase of that key")
+	c.Flags().StringVar(&f.key, "sign-key", "", "`FILE` with one OpenPGP secret key, as gpg --export-secret-keys writes it")
+	c.Flags().StringVar(&f.passphrase, "sign-passphrase-file", "", "`FILE` with the passphrase of that key")
 }
 
 // signer is nil without a key.

@@ -9,8 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
+	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/profile"
 )
 
@@ -18,13 +20,18 @@ import (
 type profileFlags struct{ profile.Choice }
 
 func (f *profileFlags) register(c *cobra.Command) {
-	c.Flags().StringVar(&f.Profile, "profile", "vault/vm", "server and platform")
-	c.Flags().StringVar(&f.Layout, "layout", baseline.Layouts[0], "sealed: an image of strongroom-image; installed: a machine of another builder or installer")
-	c.Flags().StringVar(&f.Distribution, "distribution", "debian/trixie", "distribution of the node")
-	c.Flags().Var(setFlag{&f.Parameters}, "set", "`name=value` of a parameter; can be repeated")
-	c.Flags().StringArrayVar(&f.SiteControls, "controls", nil, "`file` with controls of your own; can be repeated")
-	c.Flags().StringVar(&f.NodeConfigCA, "node-config-ca", "", "`file` with the CA certificates that nodes trust when they fetch node.hcl, PEM")
-	c.Flags().StringVar(&f.Waivers, "waivers", "", "`file` with waivers")
+	c.Flags().StringVar(&f.Profile, "profile", "vault/vm",
+		"`SERVER/PLATFORM`, where the server is vault or openbao and the platform is cloud, vm or metal")
+	c.Flags().StringVar(&f.Layout, "layout", distribution.Immutable,
+		"`LAYOUT` of the node: immutable for an image that Strongroom bakes, installed for a machine that it hardens")
+	commandline.PreferDefault(c, "layout", distribution.LayoutName(distribution.Immutable))
+	commandline.Complete(c, "layout", distribution.LayoutNames()...)
+	c.Flags().StringVar(&f.Distribution, "distribution", "debian/trixie", "Linux `DISTRIBUTION` of the node")
+	c.Flags().Var(setFlag{&f.Parameters}, "set", "set a parameter, as `NAME=VALUE`; can be repeated")
+	c.Flags().StringArrayVar(&f.SiteControls, "controls", nil, "add your own controls from `FILE`; can be repeated")
+	c.Flags().StringVar(&f.NodeConfigCA, "node-config-ca", "",
+		"PEM `FILE` with the CA certificates that nodes trust when they fetch node.hcl")
+	c.Flags().StringVar(&f.Waivers, "waivers", "", "`FILE` with waivers, which accept the failure of a control until a date")
 }
 
 // flagOf names the flag for an attribute, where that is not the attribute's name.

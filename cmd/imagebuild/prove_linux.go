@@ -13,42 +13,52 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/lab"
 )
 
 func newProveCommand() *cobra.Command {
 	var dir string
+	var format *string
 	var options lab.Options
 	c := &cobra.Command{
-		Use:   "prove",
+		Use:   "prove [IMAGE]",
 		Short: "Boot a baked image and show what the node reports",
-		Long: `prove boots an image with UEFI firmware in QEMU, on a temporary copy of its disk, with a temporary
-certificate authority. It fetches the report of the running node from its telemetry port, prints it,
-and presses the power button.
+		Long: `prove boots an image in QEMU with UEFI firmware, prints the report of the running node, and shuts the node down. The
+node runs on a temporary copy of the disk and gets its certificates from a temporary CA. IMAGE is the output directory
+of a bake, out/image by default.
 
-It fails unless the node boots, every must control passes, and the node shuts down cleanly. The
-report is saved beside the image as report.json, the serial console as console.log. It takes seconds
-with /dev/kvm, and a minute or two without, because QEMU then emulates the processor.`,
-		Example: `  imagebuild prove --image out/image`,
-		Args:    noArguments,
+The command fails unless the node boots, passes every must control, and shuts down cleanly. It saves the report as
+report.json and the serial console as console.log in the image's directory. With any format but text, the summary of
+the boot goes to standard error, so that standard output contains only the report.
+
+A boot takes seconds with /dev/kvm. Without it, QEMU emulates the processor and needs a minute or two.`,
+		Example: `  imagebuild prove out/image
+  imagebuild prove out/image --format junit > junit.xml`,
+		Args: optionalImage(&dir),
 		RunE: func(c *cobra.Command, _ []string) error {
 			options.Log = slog.New(slog.NewTextHandler(c.ErrOrStderr(), &slog.HandlerOptions{ReplaceAttr: withoutTime}))
 			// The report of an earlier boot must not be taken for this one's.
-			node := filepath.Join(dir, "report.json")
+			node := filepath.Join(dir, nodeReportName)
 			if err := os.Remove(node); err != nil && !errors.Is(err, fs.ErrNotExist) {
 				return fmt.Errorf("remove the report of an earlier boot: %w", err)
 			}
 			var summary bytes.Buffer
 			err := lab.ProveImage(c.Context(), dir, options, &summary)
-			out := c.OutOrStdout()
-			return errors.Join(err, printReport(out, node), writeAll(out, summary.Bytes()))
+			printed := printReport(c.OutOrStdout(), node, report.Format(*format))
+			summaryTo := c.ErrOrStderr()
+			if *format == commandline.Text {
+				summaryTo = c.OutOrStdout()
+			}
+			return errors.Join(err, printed, writeAll(summaryTo, summary.Bytes()))
 		},
 	}
-	c.Flags().StringVar(&dir, "image", "out/image", "output `directory` of the bake")
+	c.Flags().StringVar(&dir, "image", "out/image", "output `DIR` of the bake; the same as the argument IMAGE")
+	format = formatFlag(c, reportFormats())
 	c.Flags().IntVar(&options.MemoryMiB, "memory", 2048, "memory of the machine in MiB")
 	c.Flags().IntVar(&options.CPUs, "cpus", 2, "processors of the machine; without KVM, a QEMU older than 8.1 emulates only one")
-	c.Flags().DurationVar(&options.Timeout, "timeout", 10*time.Minute, "timeout until the node's verdict")
+	c.Flags().DurationVar(&options.Timeout, "timeout", 10*time.Minute, "how long to wait for the node's verdict")
 	return c
 }
 
@@ -61,7 +71,7 @@ func withoutTime(groups []string, a slog.Attr) slog.Attr {
 }
 
 // printReport prints the node's report, if there is one.
-func printReport(out io.Writer, name string) error {
+func printReport(out io.Writer, name string, format report.Format) error {
 	if _, err := os.Stat(name); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -69,7 +79,7 @@ func printReport(out io.Writer, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := report.Write(out, document, report.Text, report.Options{Color: wantsColor(out)}); err != nil {
+	if err := report.Write(out, document, format, report.Options{Color: wantsColor(out)}); err != nil || format != report.Text {
 		return err
 	}
 	return writeAll(out, []byte("\n"))

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-secure-stdlib/parseutil"
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/strictjson"
@@ -27,6 +28,7 @@ type rehearseFlags struct {
 	identity, server, config, unsealKeys, canary, tokenFile, directory string
 	image, dataSize                                                    string
 	within                                                             time.Duration
+	format                                                             *string
 }
 
 func newSnapshotRehearseCommand() *cobra.Command {
@@ -34,17 +36,21 @@ func newSnapshotRehearseCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "rehearse FILE|DIRECTORY --server PROGRAM",
 		Short: "Restore a snapshot in a temporary server, and save the result beside it",
-		Long: `rehearse decrypts a snapshot, restores it in a temporary server on loopback, and waits until that server is unsealed, active, and has the
-cluster ID of the manifest. With --canary it also reads a secret. Of a directory it uses the newest archive.
+		Long: `rehearse proves that a backup can be restored. It restores the snapshot in a temporary server on the loopback
+interface, and waits until that server is unsealed, is active, and has the cluster ID that the manifest states. With
+--canary, it also reads a secret. If you name a directory, it uses the newest archive there.
 
-The restore is that of imagebuild snapshot restore, and the server has the request limits of a node. Name the nodes' image with --image and
-the size of their data partition with --data-size, and the rehearsal also fails if the archive would not fit there.
+The rehearsal restores in the same way as "imagebuild snapshot restore", and the server has the request limits of a
+node. If you name the nodes' image with --image and the size of their data partition with --data-size, the rehearsal
+also fails if the archive would not fit on a node.
 
-The result is saved beside the archive as ARCHIVE.restored.json; the agent of the active node exports it as a metric. The exit status is 1
-if the archive could not be restored. After any other error no result is saved.
+The result is saved beside the archive as ARCHIVE.restored.json, and the agent of the active node exports it as a
+metric. --format json prints the same document. The exit status is 1 if the archive could not be restored. If the
+rehearsal fails for any other reason, no result is saved.
 
-A restored server acts like the real one: it revokes leases in the real databases. Run this where only the seal's key can be reached:
-docs/restore.md has a unit for it. The server and its storage are removed at the end.`,
+A restored server acts like the real one, and revokes leases in your real databases. Run this command where the network
+reaches only the seal's key; docs/restore.md has a systemd unit that does so. The temporary server and its storage are
+removed at the end.`,
 		Example: `  imagebuild snapshot rehearse /srv/backup --identity key.txt --server /usr/bin/vault --config seal.hcl
   imagebuild snapshot rehearse prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt --server /usr/bin/vault \
       --config seal.hcl --canary kv/canary --canary-token token.txt`,
@@ -70,6 +76,7 @@ docs/restore.md has a unit for it. The server and its storage are removed at the
 	c.Flags().StringVar(&f.image, "image", "", "output `DIR` of the bake of the nodes' image, or its manifest.json (default: an image of this version)")
 	c.Flags().StringVar(&f.dataSize, "data-size", "", "`SIZE` of the data partition of a new node, such as 20GB")
 	c.Flags().DurationVar(&f.within, "within", 15*time.Minute, "timeout of the whole rehearsal")
+	f.format = formatFlag(c, textOrJSON)
 	return c
 }
 
@@ -142,8 +149,12 @@ func (f *rehearseFlags) run(c *cobra.Command, path string) error {
 			return err
 		}
 	}
+	progress := c.Println
+	if *f.format == commandline.JSON {
+		progress = c.PrintErrln
+	}
 	o := rehearse.Options{Archive: path, Program: f.server, Canary: f.canary, Directory: f.directory, Timeout: f.within, Now: time.Now,
-		Print: func(line string) { c.Println(page.Printable(line)) }}
+		Print: func(line string) { progress(page.Printable(line)) }}
 	if o.Node, err = f.node(); err != nil {
 		return err
 	}
@@ -181,7 +192,11 @@ func (f *rehearseFlags) run(c *cobra.Command, path string) error {
 		return err
 	}
 	sink := snapshot.File{Directory: filepath.Dir(path)}
-	return errors.Join(err, snapshot.WriteRehearsal(c.Context(), sink, result))
+	err = errors.Join(err, snapshot.WriteRehearsal(c.Context(), sink, result))
+	if *f.format == commandline.JSON {
+		err = errors.Join(err, commandline.WriteJSON(c.OutOrStdout(), result))
+	}
+	return err
 }
 
 // unsealLabel begins the lines in which vault operator init prints the keys.

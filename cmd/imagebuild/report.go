@@ -4,14 +4,17 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/image/statement"
 )
 
 func newReportCommand() *cobra.Command {
@@ -20,12 +23,14 @@ func newReportCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "report FILE",
 		Short: "Show a saved report, or convert it for a CI server or an auditor",
-		Long: `report reads a JSON report and writes it in another format. A report comes from
-"hostcheck verify --format json", from a node's telemetry port as /report, or from a bake, which leaves
-image-report.json beside the image, and report.json once the image has been booted. "-" is standard input.
+		Long: `report reads a JSON report and writes it in another format. Reports come from "hostcheck verify --format json" and
+from /report on a node's telemetry port. "-" reads standard input.
 
-The exit status is 0 for every verdict.`,
-		Example: `  imagebuild report out/image/report.json
+FILE may also be the output directory of a bake. The command then reads report.json, the report of the booted node, or
+image-report.json if the image has not been booted yet.
+
+The exit status is 0 whatever the report's verdict is.`,
+		Example: `  imagebuild report out/image
   imagebuild report --format html --output report.html out/image/report.json
   imagebuild report --format junit - < report.json > junit.xml`,
 		Args: func(c *cobra.Command, args []string) error {
@@ -39,23 +44,37 @@ The exit status is 0 for every verdict.`,
 			if err != nil {
 				return &usageError{c.CommandPath(), err}
 			}
-			document, err := openReport(c.InOrStdin(), args[0])
+			document, err := openReport(c.InOrStdin(), reportOfImage(args[0]))
 			if err != nil {
 				return err
 			}
-			if output != "" {
-				return atomicfile.Write(output, 0o644, func(w io.Writer) error { return report.Write(w, document, f, options) })
-			}
-			out := c.OutOrStdout()
-			options.Color = wantsColor(out)
-			return report.Write(out, document, f, options)
+			return writeTo(c, output, func(w io.Writer) error {
+				options.Color = wantsColor(w)
+				return report.Write(w, document, f, options)
+			})
 		},
 	}
-	c.Flags().StringVar(&format, "format", "text", "`FORMAT` to write: "+report.FormatNames())
-	complete(c, "format", strings.Split(report.FormatNames(), ", ")...)
-	c.Flags().StringVar(&output, "output", "", "write to `FILE` atomically, instead of standard output")
-	c.Flags().BoolVarP(&options.Verbose, "verbose", "v", false, "include controls that pass: observations (text), results (sarif)")
+	c.Flags().StringVar(&format, "format", "text", "write the report in this `FORMAT`: "+report.FormatNames())
+	commandline.Complete(c, "format", reportFormats()...)
+	outputFlag(c, &output)
+	c.Flags().BoolVarP(&options.Verbose, "verbose", "v", false, "also show the controls that pass (formats text and sarif)")
 	return c
+}
+
+func reportFormats() []string { return strings.Split(report.FormatNames(), ", ") }
+
+// nodeReportName is the report of the booted node in the output directory of a bake.
+const nodeReportName = "report.json"
+
+// reportOfImage returns the most telling report in the output directory of a bake, and any other name unchanged.
+func reportOfImage(name string) string {
+	if name == "-" || !exists(filepath.Join(name, image.ManifestName)) {
+		return name
+	}
+	if booted := filepath.Join(name, nodeReportName); exists(booted) {
+		return booted
+	}
+	return filepath.Join(name, statement.ReportName)
 }
 
 // openReport reads a report from a file, or from in when the name is "-".

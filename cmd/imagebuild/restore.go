@@ -14,6 +14,7 @@ import (
 	vault "github.com/hashicorp/vault/api"
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
@@ -26,6 +27,7 @@ type restoreFlags struct {
 	agentPort                               int
 	ignoreRoom, awaitUnseal                 bool
 	patience                                time.Duration
+	format                                  *string
 }
 
 func newSnapshotRestoreCommand() *cobra.Command {
@@ -33,15 +35,17 @@ func newSnapshotRestoreCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "restore ARCHIVE",
 		Short: "Restore a snapshot into a cluster",
-		Long: `restore replaces all data of a cluster with an archive. It decrypts the archive while it sends it to the active node, and waits until the
-cluster serves the restored data. Nothing is written to this machine's disk.
+		Long: `restore replaces all data of a cluster with the data in an archive. It decrypts the archive while it sends it to the
+active node, and waits until the cluster serves the restored data. It writes nothing to this machine's disk, and you can
+interrupt it and run it again.
 
-The server applies nothing unless the archive is complete, the target's seal can decrypt it, and no node reports too little free space. The
-target is normally a new cluster, right after vault operator init. A cluster that is in use is refused unless --overwrite names its id.
-The command can be interrupted and run again.
+The target is normally a new cluster, right after "vault operator init". To restore into a cluster that is in use, name
+its id with --overwrite. The cluster stays unchanged if the archive is incomplete, if the cluster's seal cannot decrypt
+it, or if a node reports too little free space.
 
-It connects with Vault's environment variables: VAULT_ADDR (a node or the load balancer), VAULT_TOKEN (a root token), VAULT_CACERT and so
-on. It uses the same certificates for the agents, which report the free space. docs/restore.md has the whole procedure.`,
+The command connects with Vault's environment variables. Set VAULT_ADDR to a node or the load balancer, VAULT_TOKEN to a
+root token, and VAULT_CACERT if needed. It uses the same certificates to ask the agents for their free space.
+docs/restore.md describes the whole procedure.`,
 		Example: `  imagebuild snapshot restore prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt
   imagebuild snapshot restore prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt \
       --overwrite 6f1c2a9e-5b7d-4c38-9e02-7d41a8c3b6f5`,
@@ -57,10 +61,11 @@ on. It uses the same certificates for the agents, which report the free space. d
 	c.Flags().StringVar(&f.overwrite, "overwrite", "", "`ID` of the target cluster, to replace its data although it is in use")
 	c.Flags().BoolVar(&f.ignoreRoom, "ignore-room", false, "do not ask the agents for the free space of the nodes")
 	c.Flags().BoolVar(&f.awaitUnseal, "await-unseal", false, "with seal shamir, wait until the key holders have unsealed the restored server, and confirm the result")
-	c.Flags().DurationVar(&f.patience, "patience", restore.DefaultPatience, "timeout of the wait for the server after the upload")
+	c.Flags().DurationVar(&f.patience, "patience", restore.DefaultPatience, "how long to wait for the server after the upload")
 	c.Flags().IntVar(&f.agentPort, "agent-port", 9810, "`PORT` of the agents")
 	c.Flags().StringVar(&f.user, "agent-user", "", "`USER` for the agents, if node.hcl has basic_auth")
 	c.Flags().StringVar(&f.passwordFile, "agent-password-file", "", "`FILE` with that user's password")
+	f.format = formatFlag(c, textOrJSON)
 	return c
 }
 
@@ -106,6 +111,13 @@ func (f *restoreFlags) run(c *cobra.Command, archive string) error {
 	result, err := restore.Run(c.Context(), o)
 	if err != nil {
 		return err
+	}
+	if *f.format == commandline.JSON {
+		return commandline.WriteJSON(c.OutOrStdout(), struct {
+			Schema    string `json:"schema"`
+			ClusterID string `json:"cluster_id,omitempty"`
+			Sealed    bool   `json:"sealed"` // the server waits for the unseal keys of the archive's cluster
+		}{"strongroom.restore/v1", result.ClusterID, result.Sealed})
 	}
 	id := page.Printable(result.ClusterID)
 	switch {

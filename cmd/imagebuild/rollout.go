@@ -11,13 +11,12 @@ import (
 	"os"
 	"os/exec"
 	"strconv"
-	"strings"
-	"text/tabwriter"
 	"time"
 
 	vault "github.com/hashicorp/vault/api"
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/rollout"
@@ -31,6 +30,7 @@ type rolloutFlags struct {
 	configs                   []string
 	all                       bool
 	add                       string
+	format                    *string
 }
 
 const (
@@ -45,32 +45,37 @@ func newRolloutCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "rollout --image DIR [-- COMMAND [ARG]...]",
 		Short: "Replace the nodes of a cluster with a new image, one by one",
-		Long: `rollout replaces the nodes of a cluster that run another image: standbys first, the oldest version first, and the active node last,
-after it has stepped down. With --node-config it also replaces nodes whose node.hcl is outdated, and with --all every node.
+		Long: `rollout replaces every node of a cluster that does not run IMAGE, which is the output directory of a bake or its
+manifest.json. It replaces the standbys first, beginning with the oldest version. The active node steps down and is
+replaced last. With --node-config, it also replaces nodes whose node.hcl is outdated. With --all, it replaces every
+node.
 
-For each node it takes the cluster's retirement lock, waits until the active node has heard from the remaining voters, removes the node from
-the Raft configuration, runs COMMAND, and waits for a new member that runs the image, is a voter, is healthy and passes its own verification.
-It stops at the first node that does not. It refuses an image whose server could not join before it changes anything.
+Without COMMAND, it only prints the nodes and the order in which it would replace them. With COMMAND, it first checks
+that the image's server can join the cluster. Then it does the following for each node, and stops at the first failure:
 
-COMMAND destroys the node's machine and starts another one from the image. Its environment has STRONGROOM_NODE_ID, STRONGROOM_NODE_HOST and
-STRONGROOM_IMAGE_VERSION. Without COMMAND the nodes and their order are printed, and nothing is changed.
+  1. It takes the cluster's retirement lock, and waits until the active node has heard from the remaining voters.
+  2. It removes the node from the Raft configuration.
+  3. It runs COMMAND, which must destroy the node's machine and start a new one from the image. COMMAND gets
+     STRONGROOM_NODE_ID, STRONGROOM_NODE_HOST and STRONGROOM_IMAGE_VERSION in its environment.
+  4. It waits for a new member that runs the image, is a healthy voter, and passes its own verification.
 
-With --add each new node joins before an old one is removed, so the cluster never has fewer voters than it should. The shell command of --add
-starts one machine; its environment has STRONGROOM_IMAGE_VERSION, and in STRONGROOM_SIZE the number of machines with the new one. COMMAND then
-only destroys a machine.
+With --add, each new node joins before an old one is removed, so the cluster never has too few voters. The shell command
+of --add starts one machine, and COMMAND only destroys one. The --add command gets STRONGROOM_IMAGE_VERSION, and in
+STRONGROOM_SIZE the number of machines including the new one.
 
-The cluster keeps the progress and the intended size. After a failure or an interruption, run the same command again: it continues, and
-removes no healthy node while one is missing.
+The cluster stores the rollout's progress and its intended size. After a failure or an interruption, run the same
+command again. It continues where it stopped, and it does not remove a healthy node while another node is missing.
 
-It connects to the cluster with Vault's environment variables: VAULT_ADDR, VAULT_TOKEN, VAULT_CACERT, VAULT_CLIENT_CERT and so on. It uses the same
-CA certificates and client certificate for the agents. A node's certificate must be valid for its own address or for the cluster's name, which is
-VAULT_TLS_SERVER_NAME or else the host of VAULT_ADDR.`,
-		Example: `  imagebuild rollout --image out/image
-  imagebuild rollout --image out/image -- sh -c 'aws autoscaling terminate-instance-in-auto-scaling-group \
+The command connects with Vault's environment variables, such as VAULT_ADDR, VAULT_TOKEN, VAULT_CACERT and
+VAULT_CLIENT_CERT, and uses the same certificates for the agents. A node's certificate must be valid either for the
+node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or else the host of VAULT_ADDR.`,
+		Example: `  imagebuild rollout out/image
+  imagebuild rollout out/image -- sh -c 'aws autoscaling terminate-instance-in-auto-scaling-group \
       --instance-id "${STRONGROOM_NODE_ID%-*}" --no-should-decrement-desired-capacity'
-  imagebuild rollout --image out/image --node-config node.hcl --add ./add.sh -- ./destroy.sh`,
+  imagebuild rollout out/image --node-config node.hcl --add ./add.sh -- ./destroy.sh`,
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := f.check(c, args); err != nil {
+			args, err := f.check(c, args)
+			if err != nil {
 				return &usageError{c.CommandPath(), err}
 			}
 			target, err := rollouttarget.Read(f.image, f.configs)
@@ -82,7 +87,7 @@ VAULT_TLS_SERVER_NAME or else the host of VAULT_ADDR.`,
 				return err
 			}
 			if len(args) == 0 {
-				return printPlan(c.Context(), c.OutOrStdout(), source, target, f.all)
+				return printPlan(c.Context(), c.OutOrStdout(), source, target, f.all, *f.format)
 			}
 			r := &rollout.Rollout{
 				Cluster: source, Target: target, All: f.all, Size: f.size, Timeout: f.patience, Settle: rolloutSettle, Interval: rolloutPace,
@@ -103,12 +108,14 @@ VAULT_TLS_SERVER_NAME or else the host of VAULT_ADDR.`,
 			return r.Run(c.Context())
 		},
 	}
-	c.Flags().StringVar(&f.image, "image", "", "output `DIR` of the bake, or its manifest.json")
-	c.Flags().IntVar(&f.size, "size", 0, "intended number of members; 0: that of an unfinished rollout, or else as many as now")
+	commandline.PreferUse(c, "rollout IMAGE [flags] [-- COMMAND [ARG]...]")
+	f.format = formatFlag(c, textOrJSON)
+	c.Flags().StringVar(&f.image, "image", "", "output `DIR` of the bake; the same as the argument IMAGE")
+	c.Flags().IntVar(&f.size, "size", 0, "intended number of members (default: the size that an unfinished rollout stored, or else the current size)")
 	c.Flags().StringArrayVar(&f.configs, "node-config", nil, "also replace nodes that have booted with another node.hcl than this `FILE`; repeat it if the nodes have different ones")
 	c.Flags().BoolVar(&f.all, "all", false, "replace every node, whatever it runs")
 	c.Flags().StringVar(&f.add, "add", "", "shell `COMMAND` that starts a spare machine, so that each new node joins before an old one is removed")
-	c.Flags().DurationVar(&f.patience, "patience", 20*time.Minute, "timeout of each wait: for a new node, or for a healthy cluster")
+	c.Flags().DurationVar(&f.patience, "patience", 20*time.Minute, "how long to wait for each new node, and for the cluster to become healthy")
 	c.Flags().IntVar(&f.apiPort, "api-port", 8200, "`PORT` of the servers' API")
 	c.Flags().IntVar(&f.agentPort, "agent-port", 9810, "`PORT` of the agents")
 	c.Flags().StringVar(&f.user, "agent-user", "", "`USER` for the agents, if node.hcl has basic_auth")
@@ -116,14 +123,23 @@ VAULT_TLS_SERVER_NAME or else the host of VAULT_ADDR.`,
 	return c
 }
 
-// check reports all errors of the command line at once.
-func (f *rolloutFlags) check(c *cobra.Command, args []string) error {
-	var mistakes []error
-	if f.image == "" {
-		mistakes = append(mistakes, errors.New("--image is required"))
+// check takes the image from the arguments and returns COMMAND. It reports all errors of the command line at once.
+func (f *rolloutFlags) check(c *cobra.Command, args []string) (command []string, _ error) {
+	if at := c.ArgsLenAtDash(); at >= 0 {
+		args, command = args[:at], args[at:]
 	}
-	if at := c.ArgsLenAtDash(); len(args) > 0 && at != 0 {
+	var mistakes []error
+	if len(args) > 0 && !c.Flags().Changed("image") {
+		f.image, args = args[0], args[1:]
+	}
+	if f.image == "" {
+		mistakes = append(mistakes, errors.New("name the image, as an argument or with --image"))
+	}
+	if len(args) > 0 {
 		mistakes = append(mistakes, fmt.Errorf("unexpected argument %q: write COMMAND after --", args[0]))
+	}
+	if len(command) > 0 && *f.format != commandline.Text {
+		mistakes = append(mistakes, fmt.Errorf("--format %s is for the plan: leave out COMMAND or --format", *f.format))
 	}
 	if (f.user == "") != (f.passwordFile == "") {
 		mistakes = append(mistakes, errors.New("--agent-user and --agent-password-file require each other"))
@@ -139,7 +155,7 @@ func (f *rolloutFlags) check(c *cobra.Command, args []string) error {
 			mistakes = append(mistakes, fmt.Errorf("%s: %d is not a port", flag, port))
 		}
 	}
-	return errors.Join(mistakes...)
+	return command, errors.Join(mistakes...)
 }
 
 // source connects to the cluster with Vault's environment variables.
@@ -176,54 +192,6 @@ func (f *rolloutFlags) source() (*rollout.Source, error) {
 		s.User, s.Password = f.user, string(password)
 	}
 	return s, nil
-}
-
-// printPlan shows what a rollout would do.
-func printPlan(ctx context.Context, w io.Writer, source *rollout.Source, target rollout.Target, all bool) error {
-	c, err := rollout.Look(ctx, source)
-	if err != nil {
-		return err
-	}
-	if all {
-		target.Old = c.IDs()
-	}
-	order := map[string]int{}
-	for i, m := range c.Order(target) {
-		order[m.ID] = i + 1
-	}
-	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "NODE\tHOST\tROLE\tIMAGE\tVERDICT\tREPLACED")
-	for _, m := range c.Members {
-		role, verdict, when := "standby", string(m.Verdict), "no: runs "+target.Version
-		switch {
-		case m.Active:
-			role = "active"
-		case !m.Voter:
-			role = "non-voter"
-		}
-		if !m.Healthy {
-			role += ", not healthy"
-		}
-		if m.AgentError != nil {
-			verdict = m.AgentError.Error()
-		}
-		if place, outdated := order[m.ID]; outdated {
-			when = fmt.Sprint(place)
-			if why := target.Outdated(m); why != rollout.ForImage {
-				when += ": " + why
-			}
-		} else if m.Root != target.Root {
-			when = "unknown"
-		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", page.Printable(m.ID), page.Printable(m.Host), role, page.Printable(strings.TrimSpace(m.Image)), page.Printable(verdict), when)
-	}
-	if err := table.Flush(); err != nil {
-		return err
-	}
-	if err := target.Admits(c); err != nil && len(order) > 0 {
-		fmt.Fprintf(w, "\nThe rollout would be refused: %s\n", err)
-	}
-	return nil
 }
 
 // replaceBy runs the user's command for one node.

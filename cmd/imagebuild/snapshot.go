@@ -7,6 +7,7 @@ import (
 	"filippo.io/age"
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 )
@@ -15,10 +16,12 @@ func newSnapshotCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "snapshot",
 		Short: "Verify and restore snapshots of a cluster, and rehearse a restore",
-		Long: `snapshot verifies and restores the archives that nodes have stored in their sinks. Run it where the private key of a recipient is, such as an
-operator's machine or a job; nodes do not have it. docs/restore.md describes how to restore a cluster.`,
-		Args: noArguments,
-		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
+		Long: `snapshot verifies and restores the backups that the nodes have stored. The backups are encrypted and the nodes do not
+have the private key, so run these commands where the key is, such as on an operator's machine. docs/restore.md
+describes how to restore a cluster.`,
+		Args:       cobra.NoArgs,
+		SuggestFor: []string{"backup"},
+		RunE:       func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	c.AddCommand(newSnapshotVerifyCommand(), newSnapshotRestoreCommand(), newSnapshotRehearseCommand())
 	return c
@@ -26,11 +29,13 @@ operator's machine or a job; nodes do not have it. docs/restore.md describes how
 
 func newSnapshotVerifyCommand() *cobra.Command {
 	var identity string
+	var format *string
 	c := &cobra.Command{
 		Use:   "verify FILE",
 		Short: "Verify that a snapshot is complete",
-		Long: `verify checks a snapshot against its own checksums, and against the manifest beside it (FILE.json) if there is one. An encrypted
-snapshot requires the identity of a recipient (--identity); without it only the manifest is checked. Nothing is written.`,
+		Long: `verify checks a snapshot against its own checksums, and against its manifest (FILE.json) if there is one. To check the
+contents of an encrypted snapshot, name the private key with --identity. Without the key, the command only compares the
+file with its manifest. It writes no files.`,
 		Example: `  imagebuild snapshot verify prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt`,
 		Args: func(c *cobra.Command, args []string) error {
 			if len(args) != 1 {
@@ -50,10 +55,14 @@ snapshot requires the identity of a recipient (--identity); without it only the 
 			if err != nil {
 				return err
 			}
+			if *format == commandline.JSON {
+				return printCheckedJSON(c, args[0], known)
+			}
 			return printChecked(c, args[0], known)
 		},
 	}
 	c.Flags().StringVar(&identity, "identity", "", "age identity `FILE` with the private key of a recipient")
+	format = formatFlag(c, textOrJSON)
 	return c
 }
 
@@ -71,4 +80,18 @@ func printChecked(c *cobra.Command, path string, known snapshot.Checked) error {
 		c.Printf("a restore requires the seal's key %s\n", page.Printable(content.KeyID))
 	}
 	return nil
+}
+
+func printCheckedJSON(c *cobra.Command, path string, known snapshot.Checked) error {
+	content := known.Content
+	if content == nil {
+		content = &known.Manifest.Content
+	}
+	return commandline.WriteJSON(c.OutOrStdout(), struct {
+		Schema          string            `json:"schema"`
+		Archive         string            `json:"archive"`
+		ContentVerified bool              `json:"content_verified"` // false: the content is what the manifest states
+		MatchesManifest bool              `json:"matches_manifest"` // false: there is no manifest
+		Content         *snapshot.Content `json:"content"`
+	}{"strongroom.snapshot-check/v1", path, known.Content != nil, known.Manifest != nil, content})
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/base/text"
@@ -17,18 +18,22 @@ import (
 )
 
 func newVerifyCommand() *cobra.Command {
-	var keyFile, transit, statementFile, format string
+	var keyFile, transit, statementFile string
+	var format *string
 	c := &cobra.Command{
 		Use:   "verify IMAGE|DIR",
 		Short: "Check an image against the signed statement of its bake",
-		Long: `verify checks the output directory of a bake against the statement in it (` + statement.FileName + `): the signature, the
-digest of every file, that no file is missing or was added, and that root hash, baseline, report, SBOMs, measurements and lock file
-match the statement. IMAGE is one file of such a directory: then only that file and the statement are checked.
+		Long: `verify checks that the output directory of a bake is the one that was signed. It verifies the signature of the
+statement (` + statement.FileName + `) and the digest of every file, and it fails if a file is missing or was added. It
+also compares the root hash, the baseline, the report, the SBOMs, the measurements and the lock file with the statement.
+If you name a single file of the directory, only that file and the statement are checked.
 
-The key is a public key in a PEM file, or one of Vault's transit secrets engine, which is fetched from the server (VAULT_ADDR,
-VAULT_TOKEN, …). With --key no network is used.
+Name the trusted key with --key or --transit. With --key, the command does not use the network. With --transit, it
+fetches the public key from Vault's transit secrets engine, using VAULT_ADDR, VAULT_TOKEN and Vault's other environment
+variables. The JSON output has the schema ` + statement.Schema + `.
 
-The exit status is 0 if every check passes, 1 if one fails, 2 if something could not be checked, 64 for a usage error.`,
+The exit status is 0 if every check passes, 1 if a check fails, 2 if a check could not be run, and 64 for a usage
+error.`,
 		Example: `  imagebuild verify out/image --key strongroom.pub.pem
   imagebuild verify disk.qcow2 --statement statement.dsse.json --key strongroom.pub.pem
   imagebuild verify out/image --transit vault:transit/strongroom --format json`,
@@ -39,9 +44,6 @@ The exit status is 0 if every check passes, 1 if one fails, 2 if something could
 			return nil
 		},
 		RunE: func(c *cobra.Command, args []string) error {
-			if format != "text" && format != "json" {
-				return &usageError{c.CommandPath(), fmt.Errorf("--format: %q is neither text nor json", format)}
-			}
 			if (keyFile == "") == (transit == "") {
 				return &usageError{c.CommandPath(), errors.New("exactly one of --key and --transit is required")}
 			}
@@ -62,7 +64,7 @@ The exit status is 0 if every check passes, 1 if one fails, 2 if something could
 				return &verdictError{exitUnknown, err}
 			}
 			write := statement.WriteText
-			if format == "json" {
+			if *format == commandline.JSON {
 				write = statement.WriteJSON
 			}
 			if err := write(c.OutOrStdout(), result); err != nil {
@@ -80,8 +82,7 @@ The exit status is 0 if every check passes, 1 if one fails, 2 if something could
 	c.Flags().StringVar(&keyFile, "key", "", "`FILE` with the trusted public key, PEM")
 	c.Flags().StringVar(&transit, "transit", "", "trusted key of a transit secrets engine, as `vault:MOUNT/KEY`")
 	c.Flags().StringVar(&statementFile, "statement", "", "`FILE` with the statement, if it is not beside the image")
-	c.Flags().StringVar(&format, "format", "text", "`FORMAT` of the result: text or json ("+statement.Schema+")")
-	complete(c, "format", "text", "json")
+	format = formatFlag(c, textOrJSON)
 	return c
 }
 

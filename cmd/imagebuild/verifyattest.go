@@ -2,7 +2,6 @@ package main
 
 import (
 	"crypto"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/image/appraise"
 	"github.com/strongroom/strongroom/internal/image/measure"
@@ -22,7 +22,7 @@ import (
 type verifyAttestFlags struct {
 	nonce, key, certificate, authorities, measurements, report string
 	pcrs                                                       []string
-	json                                                       bool
+	format                                                     *string
 }
 
 // errNotAttested is reported in full on standard output.
@@ -33,14 +33,18 @@ func newVerifyAttestCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "verify-attest FILE",
 		Short: "Verify the TPM attestation of a node",
-		Long: `verify-attest reads an attestation, from "hostcheck attest" or from /attest on a node's telemetry port, and compares it
-with the expected values: the nonce that you sent, the attestation key of the node's TPM, and the PCR values of the image
-(measurements.json beside it). "-" is standard input.
+		Long: `verify-attest checks that a node booted the expected image, using an attestation that the node's TPM signed. FILE
+comes from "hostcheck attest" or from /attest on the node's telemetry port. "-" reads standard input.
 
-It checks the key, its signature over the PCRs, the nonce, the digest of the report, the report's verdict and root hash, and each PCR with
-an expected value. The exit status is 0 if every check passes, 1 if one fails, 64 for a usage error.
+The command checks that:
 
-The key is pinned when the node is enrolled (--ak), or certified by a CA (--ak-certificate, --ca).`,
+  - the attestation key is the one you pinned (--ak), or one that your CA certified (--ak-certificate and --ca)
+  - the key signed the PCR values, the nonce that you sent, and the digest of the node's report
+  - the report passes and names the expected root hash
+  - each PCR has the value in the image's measurements.json, or the value that you set with --pcr
+
+The JSON output has the schema ` + appraise.Schema + `. The exit status is 0 if every check passes, 1 if a check fails,
+and 64 for a usage error.`,
 		Example: `  NONCE=$(openssl rand -hex 32)
   curl --cacert ca.pem "https://node-1:9810/attest?nonce=$NONCE" > attestation.json
   imagebuild verify-attest attestation.json --nonce $NONCE --ak node-1.ak.pem --measurements out/image/measurements.json`,
@@ -63,11 +67,12 @@ The key is pinned when the node is enrolled (--ak), or certified by a CA (--ak-c
 			if err != nil {
 				return err
 			}
-			write := appraise.WriteText
-			if f.json {
-				write = writeAppraisal
+			if *f.format == commandline.JSON {
+				err = commandline.WriteJSON(c.OutOrStdout(), result)
+			} else {
+				err = appraise.WriteText(c.OutOrStdout(), result)
 			}
-			if err := write(c.OutOrStdout(), result); err != nil {
+			if err != nil {
 				return err
 			}
 			if !result.Pass {
@@ -83,7 +88,7 @@ The key is pinned when the node is enrolled (--ak), or certified by a CA (--ak-c
 	c.Flags().StringVar(&f.measurements, "measurements", "", "`FILE` with the PCR values of the image (measurements.json)")
 	c.Flags().StringArrayVar(&f.pcrs, "pcr", nil, "expected value of a PCR, as `INDEX=HEX`, in addition to or instead of the image's; can be repeated")
 	c.Flags().StringVar(&f.report, "report", "", "`FILE` with the report, instead of the one in the attestation")
-	c.Flags().BoolVar(&f.json, "json", false, "write JSON ("+appraise.Schema+")")
+	f.format = formatFlag(c, textOrJSON, commandline.JSON)
 	return c
 }
 
@@ -188,10 +193,4 @@ func openAttestation(in io.Reader, name string) (*attest.Document, error) {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	return document, nil
-}
-
-func writeAppraisal(w io.Writer, result *appraise.Result) error {
-	encoder := json.NewEncoder(w)
-	encoder.SetIndent("", "  ")
-	return encoder.Encode(result)
 }

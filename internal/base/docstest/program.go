@@ -42,3 +42,13 @@ func (p Program) Completes(t *testing.T, words map[string]string) {
 		}
 	}
 }
+
+// Grouped requires that the help of a program lists each of its commands in a group, except the version.
+func Grouped(t testing.TB, root *cobra.Command) {
+	t.Helper()
+	for _, c := range root.Commands() {
+		if c.GroupID == "" && !c.Hidden && c.Name() != "version" {
+			t.Errorf("%s is in no group of the help: add it with commandline.Group", c.CommandPath())
+		}
+	}
+}

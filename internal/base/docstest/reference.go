@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/base/commandline"
 )
 
 // CheckReference holds a page of the reference to be what the commands of a program say of themselves, or writes it.
@@ -25,6 +27,7 @@ func CheckReference(t testing.TB, root *cobra.Command, file string, update bool)
 }
 
 func reference(root *cobra.Command) string {
+	commandline.PrepareHelp(root)
 	var b strings.Builder
 	fmt.Fprintf(&b, "<!-- Made from the program's own commands: make generate. -->\n\n# %s: commands\n", root.Name())
 	block := func(text string) {
@@ -56,10 +59,24 @@ func reference(root *cobra.Command) string {
 			b.WriteString("\nFlags:\n")
 			block(flags)
 		}
+		writeGroups(&b, c)
 		for _, child := range c.Commands() {
 			visit(child)
 		}
 	}
 	visit(root)
 	return b.String()
+}
+
+// writeGroups links the commands below c, in the groups of its help.
+func writeGroups(b *strings.Builder, c *cobra.Command) {
+	for _, group := range c.Groups() {
+		fmt.Fprintf(b, "\n%s\n\n", group.Title)
+		for _, child := range c.Commands() {
+			if child.GroupID == group.ID && !child.Hidden {
+				anchor := strings.ReplaceAll(child.CommandPath(), " ", "-")
+				fmt.Fprintf(b, "* [`%s`](#%s): %s.\n", child.Name(), anchor, child.Short)
+			}
+		}
+	}
 }

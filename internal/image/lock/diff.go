@@ -28,10 +28,12 @@ var kinds = []Kind{Added, Removed, Upgraded, Downgraded, Rebuilt, Changed}
 
 // Change is one difference between two locks.
 type Change struct {
-	Kind     Kind
-	Name     string // of the package, the path of the program, or the field
-	Old, New string // versions, values, or digests of a rebuilt package
-	Package  bool
+	Kind Kind   `json:"kind"`
+	Name string `json:"name"` // of the package, the path of the program, or the field
+	// Old and New are versions, values, or the digests of a rebuilt package.
+	Old     string `json:"old,omitempty"`
+	New     string `json:"new,omitempty"`
+	Package bool   `json:"package"`
 }
 
 func (c Change) String() string {

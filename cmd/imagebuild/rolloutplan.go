@@ -1,0 +1,110 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/cluster/rollout"
+)
+
+// rolloutPlan is what a rollout would do.
+type rolloutPlan struct {
+	Schema       string        `json:"schema"`
+	ImageVersion string        `json:"image_version"`
+	Nodes        []plannedNode `json:"nodes"`
+	Refusal      string        `json:"refusal,omitempty"` // why the rollout would be refused
+}
+
+type plannedNode struct {
+	ID         string `json:"id"`
+	Host       string `json:"host"`
+	Role       string `json:"role"`
+	Healthy    bool   `json:"healthy"`
+	Image      string `json:"image,omitempty"`
+	RunsTarget bool   `json:"runs_target"`
+	Verdict    string `json:"verdict,omitempty"`
+	AgentError string `json:"agent_error,omitempty"`
+	Order      int    `json:"order,omitempty"`  // the node's place among those that are replaced, from 1
+	Reason     string `json:"reason,omitempty"` // why the node is replaced
+}
+
+// printPlan shows what a rollout would do.
+func printPlan(ctx context.Context, w io.Writer, source *rollout.Source, target rollout.Target, all bool, format string) error {
+	c, err := rollout.Look(ctx, source)
+	if err != nil {
+		return err
+	}
+	if all {
+		target.Old = c.IDs()
+	}
+	plan := planOf(c, target)
+	if format == commandline.JSON {
+		return commandline.WriteJSON(w, plan)
+	}
+	return plan.writeText(w)
+}
+
+func planOf(c rollout.Cluster, target rollout.Target) rolloutPlan {
+	plan := rolloutPlan{Schema: "strongroom.rollout-plan/v1", ImageVersion: target.Version}
+	order := map[string]int{}
+	for i, m := range c.Order(target) {
+		order[m.ID] = i + 1
+	}
+	for _, m := range c.Members {
+		n := plannedNode{
+			ID: m.ID, Host: m.Host, Role: "standby", Healthy: m.Healthy, Image: strings.TrimSpace(m.Image),
+			RunsTarget: m.Root == target.Root, Verdict: string(m.Verdict), Order: order[m.ID],
+		}
+		switch {
+		case m.Active:
+			n.Role = "active"
+		case !m.Voter:
+			n.Role = "non-voter"
+		}
+		if m.AgentError != nil {
+			n.AgentError = m.AgentError.Error()
+		}
+		if n.Order > 0 {
+			n.Reason = target.Outdated(m)
+		}
+		plan.Nodes = append(plan.Nodes, n)
+	}
+	if err := target.Admits(c); err != nil && len(order) > 0 {
+		plan.Refusal = err.Error()
+	}
+	return plan
+}
+
+func (p rolloutPlan) writeText(w io.Writer) error {
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(table, "NODE\tHOST\tROLE\tIMAGE\tVERDICT\tREPLACED")
+	for _, n := range p.Nodes {
+		if !n.Healthy {
+			n.Role += ", not healthy"
+		}
+		when := "unknown"
+		switch {
+		case n.Order > 0:
+			when = strconv.Itoa(n.Order)
+			if n.Reason != rollout.ForImage {
+				when += ": " + n.Reason
+			}
+		case n.RunsTarget:
+			when = "no: runs " + p.ImageVersion
+		}
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\t%s\n", page.Printable(n.ID), page.Printable(n.Host), n.Role,
+			page.Printable(n.Image), page.Printable(cmp.Or(n.AgentError, n.Verdict)), when)
+	}
+	if err := table.Flush(); err != nil || p.Refusal == "" {
+		return err
+	}
+	_, err := fmt.Fprintf(w, "\nThe rollout would be refused: %s\n", p.Refusal)
+	return err
+}
