@@ -16,6 +16,7 @@ func coverage(g control.Guide, results []ControlResult) []GuideResult {
 		r := GuideResult{Item: item}
 		var checked []control.Outcome
 		var procedures, waiting []string
+		incomplete := false
 		for _, c := range results {
 			if !slices.Contains(c.Control.Guide, item.ID) {
 				continue
@@ -28,6 +29,7 @@ func coverage(g control.Guide, results []ControlResult) []GuideResult {
 			checked = append(checked, c.Outcome)
 			if c.Outcome == control.Pending {
 				waiting = append(waiting, c.Control.ID)
+				incomplete = incomplete || control.Incomplete(c.Observations)
 			}
 		}
 		switch {
@@ -38,6 +40,9 @@ func coverage(g control.Guide, results []ControlResult) []GuideResult {
 			}
 			if r.Outcome == control.Pass && len(waiting) > 0 {
 				procedures = append(procedures, "not checked yet: "+strings.Join(waiting, ", "))
+			}
+			if incomplete && (r.Outcome == control.Pass || r.Outcome == control.Waived) {
+				r.Outcome = control.Pending
 			}
 		case len(procedures) > 0:
 			r.Outcome = control.NotApplicable

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -74,6 +75,9 @@ type Observation struct {
 	Source   string // "/proc/sys/kernel/kptr_restrict", "org.freedesktop.systemd1 vault.service LimitCORE"
 	Err      error  // why Outcome is Unknown
 	Fix      string // what mends this finding, if it says more than the control's: commands, one per line
+	// Needed marks a pending observation without which the control does not pass. The parts that wait for a later stage
+	// of a baked node are not marked: the node is verified again at that stage.
+	Needed bool
 }
 
 // Layer is the kind of state that was checked.
@@ -120,13 +124,22 @@ func (o *Outcome) UnmarshalText(b []byte) error {
 }
 
 // Worst returns the outcome of a control from its observations. Fail outranks unknown, because it is certain; unknown outranks the others, because
-// it may hide a failure.
+// it may hide a failure. A pass outranks a pending observation, unless that is needed.
 func Worst(obs []Observation) Outcome {
 	outcomes := make([]Outcome, len(obs))
 	for i, o := range obs {
 		outcomes[i] = o.Outcome
 	}
-	return WorstOutcome(outcomes)
+	worst := WorstOutcome(outcomes)
+	if worst == Pass && Incomplete(obs) {
+		return Pending
+	}
+	return worst
+}
+
+// Incomplete reports whether a needed observation is pending.
+func Incomplete(obs []Observation) bool {
+	return slices.ContainsFunc(obs, func(o Observation) bool { return o.Outcome == Pending && o.Needed })
 }
 
 // WorstOutcome is [Worst] for outcomes, such as those of all controls for an item of the guide.

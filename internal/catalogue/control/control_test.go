@@ -130,3 +130,20 @@ func TestKeyText(t *testing.T) {
 		t.Errorf("key is written %s, %v", b, err)
 	}
 }
+
+func TestAPassOutranksOnlyWhatIsNotNeeded(t *testing.T) {
+	later, needed := control.Observation{Outcome: control.Pending}, control.Observation{Outcome: control.Pending, Needed: true}
+	for _, c := range []struct {
+		pending     control.Observation
+		other, want control.Outcome
+	}{
+		{later, control.Pass, control.Pass},
+		{needed, control.Pass, control.Pending},
+		{needed, control.Unknown, control.Unknown},
+		{needed, control.Fail, control.Fail},
+	} {
+		if got := control.Worst([]control.Observation{c.pending, {Outcome: c.other}}); got != c.want {
+			t.Errorf("%+v beside %s is %s, want %s", c.pending, c.other, got, c.want)
+		}
+	}
+}

@@ -85,11 +85,12 @@ func writeByGuide(w io.Writer, d *Document, o Options) error {
 	return err
 }
 
-// answer is the outcome of an item. An item is not met while one of its must controls waits for a token or a running server.
+// answer is the outcome of an item. The reports of earlier releases say that an item passes while one of its controls
+// waits for a token or a running server, but such an item is not met.
 func answer(g GuideItem, controls map[string]*Control) control.Outcome {
 	if g.Outcome == control.Pass && slices.ContainsFunc(g.Controls, func(id string) bool {
 		c := controls[id]
-		return c != nil && c.Severity == control.Must && c.Outcome == control.Pending
+		return c != nil && c.Outcome == control.Pending
 	}) {
 		return control.Pending
 	}
@@ -111,6 +112,9 @@ func (c *Control) missing() string {
 	out := ""
 	for _, o := range c.Observations {
 		text := cmp.Or(o.Got, o.Want)
+		if c.Outcome != control.Pass && (o.Outcome == control.Pass || o.Outcome == control.NotApplicable) {
+			continue
+		}
 		if o.Error == existing.NeedsRoot {
 			text = o.Error
 		} else if o.Outcome != control.Pending {
