@@ -1,67 +1,71 @@
 package existing
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
-	"encoding/pem"
+	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
-	"github.com/strongroom/strongroom/internal/catalogue/serverconfig"
 )
 
-// Access returns how to query the API of a server on this very host: by its own listener, and trusting the certificate that its configuration names, so that
-// a token goes nowhere else. Without a listener that has TLS it uses one on this host's loopback address.
+// Access returns a client for the API of a running server. The token goes to a socket of the server's own process and
+// nowhere else: to one that presents a certificate of the configuration, or else to one without TLS.
 func (s *Server) Access(h host.Host, token host.Token) (*host.API, error) {
-	if s.PID == 0 || s.Config == nil || s.Config.Settings == nil {
-		return nil, fmt.Errorf("%s: its configuration is needed to use the token", s)
+	if s.PID == 0 {
+		return nil, fmt.Errorf("%s: it has to run for the token to be used", s)
 	}
-	certificates, err := s.certificates(h)
-	if err != nil {
-		return nil, err
-	}
-	plain := ""
-	for _, address := range serverconfig.Addresses(s.Config.Settings) {
-		seen, err := h.TLSListener(context.Background(), address, "")
-		if err != nil {
-			return nil, err
-		}
-		if seen.Plaintext != 0 {
-			plain = address
+	open := s.openListeners(context.Background(), h)
+	options := host.APIOptions{Token: token, NetworkOf: s.foreignNetwork(h)}
+	why := open.err
+	for _, l := range open.all {
+		err := l.answersRequests()
+		if err == nil && l.seen.Plaintext != 0 {
+			options.Address = cmp.Or(options.Address, "http://"+l.address)
 			continue
 		}
-		i := slices.IndexFunc(certificates, func(c *x509.Certificate) bool {
-			return seen.Certificate != nil && c.Subject.String() == seen.Certificate.Subject && c.NotAfter.Equal(seen.Certificate.NotAfter)
-		})
-		if i >= 0 {
-			return host.NewAPI(host.APIOptions{Address: "https://" + address, Pinned: certificates[i], Token: token}), nil
+		if err == nil {
+			if options.Pinned, err = s.configuredCertificate(h, l); err == nil {
+				options.Address = "https://" + l.address
+				return host.NewAPI(options), nil
+			}
 		}
+		why = cmp.Or(why, fmt.Errorf("%s: %w", l.name, err))
 	}
-	if plain == "" {
-		return nil, fmt.Errorf("%s has no TCP listener with the certificate of its configuration: reload it", s)
+	if options.Address == "" {
+		return nil, fmt.Errorf("%s: %w", s, cmp.Or(why, errors.New("no TCP listener")))
 	}
-	return host.NewAPI(host.APIOptions{Address: "http://" + plain, Token: token}), nil
+	return host.NewAPI(options), nil
 }
 
-// certificates reads the certificates of the listeners.
-func (s *Server) certificates(h host.Host) ([]*x509.Certificate, error) {
-	var out []*x509.Certificate
-	for _, v := range s.Config.Settings.Values("listener.tcp.tls_cert_file") {
-		file := s.OnHost(v.Text)
-		text, err := h.ReadFile(file)
-		if err != nil {
-			return nil, fmt.Errorf("read the server's certificate: %w", err)
-		}
-		block, _ := pem.Decode(text)
-		if block == nil {
-			return nil, fmt.Errorf("%s has no certificate in PEM", file)
-		}
-		leaf, err := x509.ParseCertificate(block.Bytes)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", file, err)
-		}
-		out = append(out, leaf)
+// answersRequests returns why the checks cannot send their requests to a listener, or nil if they can.
+func (l listener) answersRequests() error {
+	switch {
+	case l.err != nil:
+		return l.err
+	case l.seen.Health.Error != "":
+		return fmt.Errorf("it does not answer requests, as when it requires a client certificate: %s", l.seen.Health.Error)
+	case l.seen.Health.Status == 400:
+		return errors.New("it rejects requests that do not come from its load balancer")
+	case l.block.setting("chroot_namespace") != "":
+		return errors.New("it serves only one namespace")
 	}
-	return out, nil
+	return nil
+}
+
+// configuredCertificate returns the certificate of the configuration that a listener presents.
+func (s *Server) configuredCertificate(h host.Host, l listener) (*x509.Certificate, error) {
+	var unreadable error
+	for _, b := range s.listenerBlocks() {
+		if b.setting("tls_cert_file") == "" {
+			continue
+		}
+		c, err := s.certificate(h, b)
+		if err == nil && presents(l, c) {
+			return c, nil
+		}
+		unreadable = cmp.Or(unreadable, err)
+	}
+	return nil, cmp.Or(unreadable, errors.New("no TCP listener with the certificate of the configuration: reload the server"))
 }

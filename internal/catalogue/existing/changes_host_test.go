@@ -9,7 +9,7 @@ import (
 
 // hostChanges are the rows of TestChanges for the checks of listeners, of the API and of the host.
 var hostChanges = []change{
-	{"tls-only", "plaintext", func(m *machine) { m.listener.Plaintext = 200 }, control.Fail, "tls_disable = false"},
+	{"tls-only", "plaintext", both(plaintext, inListener("tls_disable = true")), control.Fail, "tls_disable = false"},
 	{"tls-only", "plain address", configured("https://vault", "http://vault"), control.Fail, "sed -i"},
 	{"tls-only", "plain cluster address, which servers read as https", configured("ui = true", "cluster_addr = \"http://vault.example.net:8201\""), control.Pass, ""},
 	{"tls-only", "no response", denied("TLSListener"), control.Unknown, "permission denied"},
@@ -18,7 +18,7 @@ var hostChanges = []change{
 	{"tls-certificate-usable", "no names", func(m *machine) { m.listener.Certificate.DNSNames = nil }, control.Fail, "openssl req -new -key /opt/vault/tls/tls.key"},
 	{"tls-certificate-usable", "expired", func(m *machine) { m.listener.Certificate.NotAfter = m.listener.Checked.Add(-time.Hour) }, control.Fail, "to 2026-12-20"},
 	{"tls-certificate-usable", "not valid yet", func(m *machine) { m.listener.Certificate.NotBefore = m.listener.Checked.Add(time.Hour) }, control.Fail, "from 2026-12-20"},
-	{"tls-certificate-usable", "no handshake", func(m *machine) { m.listener.Certificate = nil }, control.Fail, "see tls-only"},
+	{"tls-certificate-usable", "no handshake", func(m *machine) { m.listener.Certificate = nil }, control.Fail, "refuses every client"},
 	{"tls-certificate-usable", "no response", denied("TLSListener"), control.Unknown, "permission denied"},
 
 	{"tls-hsts", "not set", func(m *machine) { m.listener.Health.HSTS = "" }, control.Fail, "custom_response_headers {"},
@@ -30,7 +30,7 @@ var hostChanges = []change{
 	{"tls-strong", "TLS 1.0", func(m *machine) { m.listener.Versions[0].Accepted = true }, control.Fail, `tls_min_version = "tls12"`},
 	{"tls-strong", "weak suite", func(m *machine) { m.listener.WeakSuite = "TLS_RSA_WITH_AES_128_CBC_SHA" }, control.Fail, "remove tls_cipher_suites"},
 	{"tls-strong", "weak key", func(m *machine) { m.listener.Certificate.KeyType, m.listener.Certificate.KeyBits = "RSA", 1024 }, control.Fail, "another key"},
-	{"tls-strong", "no handshake", func(m *machine) { m.listener.Versions = nil }, control.Fail, "see tls-only"},
+	{"tls-strong", "no handshake", func(m *machine) { m.listener.Versions = nil }, control.Fail, "refuses every client"},
 	{"tls-strong", "no response", denied("TLSListener"), control.Unknown, "permission denied"},
 
 	{"memory-not-swapped", "partition", withSwap("/dev/sda5", "partition"), control.Fail, "swapoff /dev/sda5\nsystemctl mask"},
@@ -125,13 +125,12 @@ var hostChanges = []change{
 
 	{"audit-devices-enabled", "none", withDevices(), control.Fail, "install -d -o vault -g vault -m 700 /var/log/vault\nvault audit enable file file_path=/var/log/vault/audit.log"},
 	{"audit-devices-enabled", "raw", withDevices(host.AuditDevice{Path: "a/", Type: "file", Options: map[string]string{"log_raw": "true"}}, host.AuditDevice{Path: "b/", Type: "file"}), control.Fail, "without log_raw"},
-	{"audit-devices-enabled", "two", withDevices(host.AuditDevice{Path: "a/", Type: "file"}, host.AuditDevice{Path: "b/", Type: "file"}), control.Pass, ""},
 	{"audit-devices-enabled", "denied", func(m *machine) { m.api = errDenied }, control.Unknown, "permission denied"},
 
 	{"server-supported", "old", onlyVersion("1.18.3"), control.Fail, "since 1.19 was released"},
 	{"server-supported", "unclear", onlyVersion("1.20.16+ent"), control.Unknown, "ask the vendor"},
 	{"server-supported", "client certificates, Debian's package", both(onlyVersion(""), func(m *machine) {
-		m.File("/var/lib/dpkg/status", "Package: a\nVersion: 1\n\nPackage: vault\nStatus: x\nVersion: 2.2.0-1\n\n")
+		m.File("/var/lib/dpkg/status", "Package: a\nVersion: 1\n\nPackage: vault\nStatus: install ok installed\nVersion: 2.2.0-1\n\n")
 	}), control.Pass, "2.2.0-1"},
 	{"server-supported", "client certificates", onlyVersion(""), control.Unknown, "compare /usr/bin/vault version"},
 

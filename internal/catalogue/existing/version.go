@@ -3,10 +3,8 @@ package existing
 import (
 	"fmt"
 	"strings"
+	"time"
 
-	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/resource"
-	"github.com/strongroom/strongroom/internal/catalogue/serverconfig"
 	"github.com/strongroom/strongroom/internal/vault/release"
 )
 
@@ -30,48 +28,28 @@ var supported = check{
 	},
 }
 
-// version returns a server's version, and the day. A listener that requires client certificates does not tell it, but Debian's list of packages may.
+// version returns a running server's version and the day. A listener may hide the version or require a client
+// certificate, but Debian's list of packages tells it too, as long as the server runs the package's program.
 func (r *run) version(s *Server) (version, today string, err error) {
-	if s.Config != nil && s.Config.Settings != nil {
-		for _, address := range serverconfig.Addresses(s.Config.Settings) {
-			seen, err := r.TLSListener(r.ctx, address, "")
-			if err != nil {
-				continue
-			}
-			if today = seen.Checked.Format("2006-01-02"); seen.Health.Version != "" {
-				return seen.Health.Version, today, nil
-			}
+	for _, l := range s.openListeners(r.ctx, r.Host).all {
+		if l.err != nil {
+			continue
+		}
+		if today = l.seen.Checked.Format(time.DateOnly); l.seen.Health.Version != "" {
+			return l.seen.Health.Version, today, nil
 		}
 	}
-	packages, _ := r.ReadFile("/var/lib/dpkg/status")
-	for entry := range strings.SplitSeq(string(packages), "\n\n") {
-		if _, rest, ok := strings.Cut(entry, "\nVersion: "); ok && strings.HasPrefix(entry, "Package: "+s.Product.ID+"\n") && s.Binary == s.Product.Binary {
-			version, _, _ = strings.Cut(rest, "\n")
-			return version, today, nil
+	if exe, err := r.Executable(s.PID); err == nil && exe.OnDisk && exe.Path == s.Product.Binary && s.Container == "" {
+		packages, _ := r.ReadFile("/var/lib/dpkg/status")
+		for entry := range strings.SplitSeq(string(packages), "\n\n") {
+			name, _, _ := strings.Cut(entry, "\n")
+			_, rest, ok := strings.Cut(entry, "\nVersion: ")
+			ours := name == "Package: "+s.Product.ID || name == "Package: "+s.Product.ID+"-enterprise"
+			if ok && ours && strings.Contains(entry, " ok installed\n") {
+				version, _, _ = strings.Cut(rest, "\n")
+				return version, today, nil
+			}
 		}
 	}
 	return "", "", fmt.Errorf("the server does not tell it: compare %s version with the vendor's releases", s.Binary)
-}
-
-var clockSynchronised = check{
-	id: "clock-synchronised",
-	verify: func(r *run) {
-		r.resource(&resource.Clock{MaxErrorMS: "1000"}, control.StageBoot, r.synchronise()...)
-	},
-}
-
-// synchronise starts the time service that the host has, or installs one.
-func (r *run) synchronise() []string {
-	unit := r.service("chrony.service", "chronyd.service", "ntpsec.service", "ntpd.service", "systemd-timesyncd.service")
-	if unit == "" {
-		install := r.install("chrony")
-		if strings.HasPrefix(install, "apt-get") { // which starts it
-			return []string{install}
-		}
-		return []string{install, "systemctl enable --now chronyd"}
-	}
-	if r.active(unit) {
-		return []string{"# " + unit + " runs: check that it reaches its time servers"}
-	}
-	return []string{"systemctl enable --now " + unit}
 }

@@ -2,13 +2,17 @@ package host
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/vault"
@@ -37,6 +41,7 @@ type APIOptions struct {
 	ServerName  string            // expected in the certificate, since none names loopback
 	Pinned      *x509.Certificate // instead of Authorities and ServerName: the server's own certificate
 	Token       Token
+	NetworkOf   int // the process in whose network namespace Address is; 0: this one
 	// Sparing is for the agent, which runs the checks every few seconds on every node. Each request with a token adds
 	// some kilobytes to the audit log, so answers are reused, and only the active node searches for root tokens.
 	Sparing bool
@@ -52,10 +57,16 @@ func NewAPI(o APIOptions) *API {
 	if o.Now == nil {
 		o.Now = time.Now
 	}
+	var dial func(context.Context, string, string) (net.Conn, error)
+	if o.NetworkOf != 0 {
+		dial = func(ctx context.Context, _, address string) (net.Conn, error) {
+			return dialInNetworkOf(ctx, o.NetworkOf, address)
+		}
+	}
 	return &API{
 		token: o.Token, sparing: o.Sparing, refused: o.Refused, now: o.Now,
 		client: vault.New(vault.Options{Address: o.Address, CAs: o.Authorities, ServerName: o.ServerName, Pinned: o.Pinned, Timeout: apiTimeout,
-			AnyDateOnLoopback: true}),
+			AnyDateOnLoopback: true, Dial: dial}),
 	}
 }
 
@@ -114,9 +125,28 @@ func (a *API) auditDevices(ctx context.Context) ([]AuditDevice, error) {
 				d.Options[name] = value
 			}
 		}
+		switch options := out.Data[path].Options; d.Type {
+		case "file":
+			if _, set := options["file_path"]; !set && options["path"] != "" { // the option's old name
+				d.Options["file_path"] = options["path"]
+			}
+		case "socket":
+			d.Receiver = receiver(cmp.Or(options["socket_type"], "tcp"), options["address"])
+		case "http":
+			d.Receiver = receiver("http", options["uri"])
+		}
 		devices = append(devices, d)
 	}
 	return devices, nil
+}
+
+// receiver returns the value of [AuditDevice.Receiver].
+func receiver(network, address string) string {
+	name, _, _ := net.SplitHostPort(address)
+	if strings.HasPrefix(network, "unix") || name == "localhost" || net.ParseIP(name).IsLoopback() {
+		return network + " " + address
+	}
+	return fmt.Sprintf("%s receiver %.4x", network, sha256.Sum256([]byte(address)))
 }
 
 // authMethods reads those of all namespaces.
@@ -135,6 +165,7 @@ func (a *API) authMethods(ctx context.Context) ([]AuthMethod, error) {
 						Disabled bool  `json:"user_lockout_disable"`
 						Attempts int64 `json:"user_lockout_threshold"`
 						Seconds  int64 `json:"user_lockout_duration"`
+						Reset    int64 `json:"user_lockout_counter_reset_duration"`
 					} `json:"user_lockout_config"`
 				} `json:"config"`
 			} `json:"data"`
@@ -145,7 +176,7 @@ func (a *API) authMethods(ctx context.Context) ([]AuthMethod, error) {
 		for _, path := range slices.Sorted(maps.Keys(out.Data)) {
 			m := AuthMethod{Path: namespace + path, Type: out.Data[path].Type}
 			if l := out.Data[path].Config.Lockout; l != nil {
-				m.Lockout = &Lockout{Disabled: l.Disabled, Attempts: l.Attempts, Seconds: l.Seconds}
+				m.Lockout = &Lockout{Disabled: l.Disabled, Attempts: l.Attempts, Seconds: l.Seconds, ResetSeconds: l.Reset}
 			}
 			methods = append(methods, m)
 		}

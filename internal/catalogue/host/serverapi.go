@@ -3,6 +3,8 @@ package host
 import (
 	"context"
 	"errors"
+	"path"
+	"strings"
 )
 
 // Answers that the server's API gives to the agent's token. None of them holds a secret: no token, no
@@ -14,6 +16,9 @@ type (
 		Type string `json:"type"` // "file", "syslog", "socket"
 		// Options are those of file_path, mode, log_raw, hmac_accessor, prefix, filter, exclude and fallback that are set.
 		Options map[string]string `json:"options"`
+		// Receiver is where a device of type socket or http sends its records. One on this host is given as
+		// "unix /run/audit.sock" or "tcp 127.0.0.1:9090", any other only as a digest of its address.
+		Receiver string `json:"receiver,omitempty"`
 	}
 
 	// Tokens is what is known of all living tokens.
@@ -34,6 +39,8 @@ type (
 		Disabled bool  `json:"disabled"`
 		Attempts int64 `json:"attempts"` // 0: not tuned
 		Seconds  int64 `json:"seconds"`  // locked for so long; 0: not tuned
+		// ResetSeconds is the time after which failed attempts are forgotten; 0: not tuned.
+		ResetSeconds int64 `json:"reset_seconds,omitempty"`
 	}
 
 	// Autopilot is the configuration and the state of the cluster's autopilot.
@@ -50,6 +57,12 @@ type (
 		Voters               int      `json:"voters"`
 	}
 )
+
+// Discards reports whether the device is configured to throw its records away.
+func (d AuditDevice) Discards() bool {
+	file := strings.TrimSpace(d.Options["file_path"])
+	return d.Type == "file" && (strings.EqualFold(file, "discard") || path.Clean(file) == "/dev/null")
+}
 
 // Reasons why the API was not asked. Its facts have not come yet then, and that is no failure.
 var (

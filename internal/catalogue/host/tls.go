@@ -3,6 +3,7 @@ package host
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"crypto/ed25519"
@@ -17,6 +18,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -41,6 +43,25 @@ type TLSListener struct {
 	// with which Go's servers refuse counts as a refusal.
 	Plaintext int    `json:"plaintext"`
 	Health    Health `json:"health"`
+	// HungUp is the reason of the first handshake that the server neither accepted nor refused with an alert. Such a
+	// handshake proves nothing: a listener that admits only its load balancer ends all of them in this way.
+	HungUp string `json:"hung_up,omitempty"`
+}
+
+// SpeaksTLS reports whether the server has accepted a handshake, or refused one with an alert.
+func (l TLSListener) SpeaksTLS() bool {
+	return slices.ContainsFunc(l.Versions, func(v TLSVersion) bool {
+		return v.Accepted || strings.HasPrefix(v.Reason, remoteError)
+	})
+}
+
+// InNetworkOf returns the argument of [Host.TLSListener] for an address in the network namespace of a process. With
+// pid 0 it is the address itself.
+func InNetworkOf(pid int, address string) string {
+	if pid == 0 {
+		return address
+	}
+	return address + "@" + strconv.Itoa(pid)
 }
 
 // TLSVersion is the result of a handshake that offered one version only.
@@ -63,6 +84,8 @@ type Certificate struct {
 	KeyBits    int       `json:"key_bits"`
 	Signature  string    `json:"signature"` // "ECDSA-SHA256"
 	SelfSigned bool      `json:"self_signed"`
+	// IssuerNotAfter is when the issuer's certificate expires, if the server has sent it along.
+	IssuerNotAfter time.Time `json:"issuer_not_after,omitzero"`
 }
 
 // Covers returns an error when the certificate is not valid for a host name or an address.
@@ -126,6 +149,7 @@ func probeTLS(ctx context.Context, address string, caCertificates []byte) (TLSLi
 		v := TLSVersion{Version: strings.TrimPrefix(tls.VersionName(version), "TLS "), Accepted: hand.state != nil}
 		if hand.state == nil {
 			v.Reason = hand.refusal
+			seen.HungUp = cmp.Or(seen.HungUp, hand.hungUp())
 		} else {
 			v.Suite = tls.CipherSuiteName(hand.state.CipherSuite)
 			seen.setCertificate(hand.state.PeerCertificates, roots)
@@ -136,6 +160,7 @@ func probeTLS(ctx context.Context, address string, caCertificates []byte) (TLSLi
 	if err != nil {
 		return TLSListener{}, err
 	}
+	seen.HungUp = cmp.Or(seen.HungUp, weak.hungUp())
 	if weak.state != nil {
 		seen.WeakSuite = tls.CipherSuiteName(weak.state.CipherSuite)
 	}
@@ -145,6 +170,10 @@ func probeTLS(ctx context.Context, address string, caCertificates []byte) (TLSLi
 	}
 	if seen.Plaintext = plain.Status; seen.Plaintext != 0 {
 		seen.Health = plain
+		return seen, nil
+	}
+	if seen.Certificate == nil { // Further handshakes would only fill the server's log.
+		seen.Health.Error = noModernVersion
 		return seen, nil
 	}
 	seen.Health = requestHealth(ctx, address)
@@ -158,6 +187,11 @@ func (l *TLSListener) setCertificate(chain []*x509.Certificate, roots *x509.Cert
 	}
 	leaf := chain[0]
 	l.Certificate = describeCertificate(leaf)
+	for _, c := range chain[1:] {
+		if bytes.Equal(c.RawSubject, leaf.RawIssuer) && c.NotAfter.After(l.Certificate.IssuerNotAfter) {
+			l.Certificate.IssuerNotAfter = c.NotAfter.UTC()
+		}
+	}
 	if roots == nil {
 		return
 	}
@@ -229,6 +263,14 @@ type handshake struct {
 	refusal string
 }
 
+// hungUp returns why a handshake ended without an answer, or "" if the server accepted it or sent an alert.
+func (h handshake) hungUp() string {
+	if strings.HasPrefix(h.refusal, remoteError) {
+		return ""
+	}
+	return h.refusal
+}
+
 // shake offers one version. use, when there is one, gets the connection of a handshake that succeeded.
 //
 // A server that requires a client certificate ends the handshake only after it has negotiated a version and sent its own
@@ -281,9 +323,14 @@ func isTimeout(err error) bool {
 	return errors.As(err, &timeout) && timeout.Timeout() || errors.Is(err, os.ErrDeadlineExceeded)
 }
 
-func dial(ctx context.Context, address string) (net.Conn, error) {
-	dialer := net.Dialer{Timeout: tlsTimeout}
-	conn, err := dialer.DialContext(ctx, "tcp", address)
+// dial connects to an address, which may be one of [InNetworkOf].
+func dial(ctx context.Context, address string) (conn net.Conn, err error) {
+	address, process, _ := strings.Cut(address, "@")
+	if pid, _ := strconv.Atoi(process); pid != 0 {
+		conn, err = dialInNetworkOf(ctx, pid, address)
+	} else {
+		conn, err = (&net.Dialer{Timeout: tlsTimeout}).DialContext(ctx, "tcp", address)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -328,8 +375,10 @@ func requestHealth(ctx context.Context, address string) Health {
 			return h
 		}
 	}
-	return Health{Error: "the server supports neither TLS 1.3 nor TLS 1.2"}
+	return Health{Error: noModernVersion}
 }
+
+const noModernVersion = "the server supports neither TLS 1.3 nor TLS 1.2"
 
 func readHealth(conn net.Conn, address string) Health {
 	response, body, err := get(conn, address)
@@ -348,6 +397,7 @@ func describeHealth(response *http.Response, body []byte) Health {
 }
 
 func get(conn net.Conn, address string) (*http.Response, []byte, error) {
+	address, _, _ = strings.Cut(address, "@")
 	if _, err := fmt.Fprintf(conn, "GET /v1/sys/health HTTP/1.1\r\nHost: %s\r\nUser-Agent: hostcheck\r\nConnection: close\r\n\r\n", address); err != nil {
 		return nil, nil, err
 	}

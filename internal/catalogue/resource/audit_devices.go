@@ -60,12 +60,17 @@ func (a *AuditDevices) Verify(ctx context.Context, h host.Host, stage control.St
 	}
 	if a.Devices > 0 {
 		kinds := map[string]bool{}
-		got := "none"
+		got, recording := "none", 0
 		for _, d := range devices {
+			if d.Discards() {
+				got = join(got, "none", d.Path+" (discards its records)")
+				continue
+			}
 			kinds[d.Type] = true
+			recording++
 			got = join(got, "none", d.Path+" ("+d.Type+")")
 		}
-		o.check(source, fmt.Sprintf("at least %d devices of %d types", a.Devices, max(a.Kinds, 1)), got, len(devices) >= a.Devices && len(kinds) >= a.Kinds)
+		o.check(source, fmt.Sprintf("at least %d devices of %d types", a.Devices, max(a.Kinds, 1)), got, recording >= a.Devices && len(kinds) >= a.Kinds)
 		return o.out
 	}
 	if len(devices) == 0 {

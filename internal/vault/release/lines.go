@@ -28,6 +28,10 @@ var lines = map[string][]line{
 // linesRevision is the day on which the table was complete.
 const linesRevision = "2026-12-20"
 
+// linesOutdated is the day after which the table no longer tells which line is the newest. Both projects release several
+// lines a year.
+const linesOutdated = "2027-12-20"
+
 // newest is the newest release line of a product that the tables of this package cover.
 func newest(product string) Version { return lines[product][len(lines[product])-1].number }
 
@@ -40,6 +44,8 @@ func Supported(product, version, today string) (ok, known bool, why string) {
 	table, last := lines[product], newest(product)
 	i := slices.IndexFunc(table, func(l line) bool { return l.number == v.Line() })
 	switch enterprise := strings.Contains(version, "+ent"); {
+	case !v.Line().Before(last) && today > linesOutdated:
+		return false, false, "the table in hostcheck is of " + linesRevision + ", and newer lines have appeared since: update hostcheck"
 	case last.Before(v.Line()):
 		return true, true, "newer than the table in hostcheck, of " + linesRevision
 	case last == v.Line():

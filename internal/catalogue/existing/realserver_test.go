@@ -1,0 +1,221 @@
+//go:build linux
+
+package existing_test
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/existing"
+	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/node/nodetest"
+)
+
+// oneProcess is this machine with a single process and no units, so that the checks see no server of another test.
+type oneProcess struct {
+	host.Host
+	pid int
+}
+
+func (h oneProcess) Processes() ([]host.ProcessSummary, error) {
+	all, err := h.Host.Processes()
+	return slices.DeleteFunc(all, func(p host.ProcessSummary) bool { return p.PID != h.pid }), err
+}
+
+// isolatedVault is a real server in a network namespace of its own, with files in dir.
+type isolatedVault struct {
+	t       *testing.T
+	program string
+	dir     string
+	process *os.Process
+}
+
+// startIsolatedVault starts a server with Raft and some listeners, in which DIR stands for its directory.
+func startIsolatedVault(t *testing.T, listeners string) *isolatedVault {
+	if os.Geteuid() != 0 {
+		t.Skip("SKIPPED, NOTHING WAS PROVEN: a network namespace needs root")
+	}
+	v := &isolatedVault{t: t, program: os.Getenv("VAULT_BINARY"), dir: t.TempDir()}
+	if v.program == "" {
+		v.program = nodetest.Tool(t, "vault")
+	}
+	v.issue(nodetest.Validity{From: time.Now().Add(-time.Minute), Until: time.Now().Add(160 * time.Hour)})
+	v.configure(listeners)
+	var log nodetest.Log
+	server := exec.Command("sh", "-c", `ip link set lo up && exec "$0" server -config="$1"`, v.program, v.dir+"/vault.hcl")
+	server.Env, server.Stdout, server.Stderr = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + v.dir}, &log, &log
+	server.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
+	if err := server.Start(); err != nil {
+		t.Fatal(err)
+	}
+	v.process = server.Process
+	t.Cleanup(func() {
+		_ = server.Process.Kill()
+		_ = server.Wait()
+		if t.Failed() {
+			t.Log(log.String())
+		}
+	})
+	nodetest.Eventually(t, "the server has started", time.Minute, func() error {
+		if !strings.Contains(log.String(), "server started") {
+			return errors.New("not yet")
+		}
+		return nil
+	})
+	return v
+}
+
+func (v *isolatedVault) write(name, content string) {
+	if err := os.WriteFile(filepath.Join(v.dir, name), []byte(strings.ReplaceAll(content, "DIR", v.dir)), 0o600); err != nil {
+		v.t.Fatal(err)
+	}
+}
+
+func (v *isolatedVault) issue(valid nodetest.Validity) {
+	certificate, key := nodetest.NewCA(v.t, valid).Issue(valid, "vault.example", "127.0.0.1")
+	for name, content := range map[string][]byte{"tls.crt": certificate, "tls.key": key} {
+		if err := os.WriteFile(filepath.Join(v.dir, name), content, 0o600); err != nil {
+			v.t.Fatal(err)
+		}
+	}
+}
+
+func (v *isolatedVault) configure(listeners string) {
+	v.write("vault.hcl", `disable_mlock = true
+ui = true
+api_addr = "https://127.0.0.1:8200"
+cluster_addr = "https://127.0.0.1:8201"
+storage "raft" {
+  path = "DIR"
+  performance_multiplier = 1
+}
+`+listeners)
+}
+
+// run runs the server's client in the server's network namespace.
+func (v *isolatedVault) run(token string, arguments ...string) (string, error) {
+	client := exec.Command("nsenter", append([]string{fmt.Sprintf("--net=/proc/%d/ns/net", v.process.Pid), v.program}, arguments...)...)
+	client.Env = []string{"HOME=" + v.dir, "VAULT_ADDR=https://127.0.0.1:8200", "VAULT_SKIP_VERIFY=1", "VAULT_TOKEN=" + token}
+	out, err := client.CombinedOutput()
+	if err != nil {
+		err = fmt.Errorf("%w: %s", err, out)
+	}
+	return string(out), err
+}
+
+func (v *isolatedVault) must(token string, arguments ...string) string {
+	v.t.Helper()
+	out, err := v.run(token, arguments...)
+	if err != nil {
+		v.t.Fatal(err)
+	}
+	return out
+}
+
+// unseal initializes the server and returns its root token.
+func (v *isolatedVault) unseal() string {
+	out := v.must("", "operator", "init", "-key-shares=1", "-key-threshold=1")
+	after := func(label string) string {
+		_, rest, _ := strings.Cut(out, label)
+		return strings.Fields(rest)[0]
+	}
+	v.must("", "operator", "unseal", after("Unseal Key 1:"))
+	root := after("Initial Root Token:")
+	nodetest.Eventually(v.t, "the server is active", time.Minute, func() error {
+		_, err := v.run(root, "secrets", "list")
+		return err
+	})
+	return root
+}
+
+// expect runs a check, with a token if one is given, and returns what it says.
+func (v *isolatedVault) expect(check, secret string, want control.Outcome, finds string) string {
+	v.t.Helper()
+	open := func(api *host.API) host.Host {
+		live, err := host.Live(host.LiveOptions{API: api})
+		if err != nil {
+			v.t.Fatal(err)
+		}
+		v.t.Cleanup(func() { live.Close() })
+		return oneProcess{live, v.process.Pid}
+	}
+	h := open(nil)
+	if secret != "" {
+		found := existing.Find(v.t.Context(), h)
+		if len(found.Servers) == 0 {
+			v.t.Fatal(cmp.Or(found.Err, errors.New("no server")))
+		}
+		api, err := found.Servers[0].Access(h, token(secret))
+		if err != nil {
+			v.t.Fatal(err)
+		}
+		h = open(api)
+	}
+	found := verify(v.t, controls(v.t)[check], h)
+	if got := control.Worst(found); got != want || !strings.Contains(text(found), finds) {
+		v.t.Errorf("%s is %s, want %s with %q:\n%s", check, got, want, finds, text(found))
+	}
+	return text(found)
+}
+
+func tlsListener(address, settings string) string {
+	return fmt.Sprintf("listener \"tcp\" {\n  address = %q\n  tls_cert_file = \"DIR/tls.crt\"\n  tls_key_file = \"DIR/tls.key\"\n  %s\n}\n",
+		address, settings)
+}
+
+func TestUnlikeListenersOfARealServer(t *testing.T) {
+	t.Parallel()
+	sound := tlsListener("0.0.0.0:8200", "") + tlsListener("127.0.0.1:8300", "tls_require_and_verify_client_cert = true")
+	v := startIsolatedVault(t, sound+
+		tlsListener(`{{ GetAllInterfaces | include "type" "ipv4" | attr "address" }}:8400`, "tls_disable = true")+
+		tlsListener("127.0.0.1:8500", `tls_min_version = "tls10"`)+
+		tlsListener("127.0.0.1:8600", "proxy_protocol_behavior = \"deny_unauthorized\"\nproxy_protocol_authorized_addrs = \"127.0.0.9\""))
+
+	said := v.expect("tls-only", "", control.Fail, "fail 127.0.0.1:8400, request without TLS")
+	for _, part := range []string{"pass 0.0.0.0:8200", "pass 127.0.0.1:8300", "~tls_disable = false~1", "unknown TLS handshake with 127.0.0.1:8600"} {
+		if !strings.Contains(said, part) {
+			t.Errorf("tls-only does not say %q:\n%s", part, said)
+		}
+	}
+	v.expect("tls-strong", "", control.Fail, "fail 127.0.0.1:8500, TLS 1.0, 1.1 and weak cipher suites: got TLS 1.0, TLS 1.1")
+	v.expect("tls-hsts", "", control.Fail, "pass 127.0.0.1:8300, Strict-Transport-Security: got the server's default")
+
+	v.configure(sound)
+	v.expect("tls-only", "", control.Fail, "a reload does not close a listener")
+}
+
+func TestAuditAndLockoutOfARealServer(t *testing.T) {
+	t.Parallel()
+	v := startIsolatedVault(t, tlsListener("127.0.0.1:8300", "tls_require_and_verify_client_cert = true")+tlsListener("0.0.0.0:8200", ""))
+	root := v.unseal()
+	for _, check := range []string{"tls-only", "tls-strong", "tls-certificate-usable", "tls-hsts"} { // with the cluster's ports open
+		v.expect(check, "", control.Pass, "")
+	}
+
+	const audit = "audit-devices-enabled"
+	v.must(root, "audit", "enable", "-path=a", "file", "path="+v.dir+"/a.log")
+	v.must(root, "audit", "enable", "-path=b", "file", "file_path=discard")
+	v.expect(audit, root, control.Fail, "b/ discards its records")
+	v.must(root, "audit", "enable", "-path=c", "file", "file_path="+v.dir+"/c.log")
+	v.expect(audit, root, control.Pass, "")
+	if err := os.Remove(v.dir + "/c.log"); err != nil {
+		t.Fatal(err)
+	}
+	v.expect(audit, root, control.Fail, "c.log (deleted)")
+
+	v.must(root, "auth", "enable", "userpass")
+	v.expect("user-lockout-on", "", control.Pending, "needs a token")
+	v.expect("user-lockout-on", root, control.Pass, "")
+	v.must(root, "auth", "tune", "-user-lockout-counter-reset-duration=1s", "userpass")
+	v.expect("user-lockout-on", root, control.Fail, "got 1 s")
+}
