@@ -8,36 +8,42 @@ package attributes
 
 // Hardening is embedded in the configuration of each component that hardens.
 type Hardening struct {
-	// The version of the image: `IMAGE_VERSION` in its os-release, a label of every node's metrics, and
-	// what `imagebuild rollout` compares. Lower-case letters, digits, `.`, `_` and `-`. In quotes: to Packer, `1.10` without them is the number 1.1.
+	// The version of the image. It becomes `IMAGE_VERSION` in os-release and a label of every
+	// node's metrics, and `imagebuild rollout` compares it. It may contain lower-case letters, digits, `.`, `_` and
+	// `-`. Always quote it, because Packer reads an unquoted `1.10` as the number 1.1.
 	ImageVersion string `mapstructure:"image_version" required:"true"`
-	// The name of the image: `IMAGE_ID` in its os-release. Defaults to `strongroom`.
+	// The name of the image, which becomes `IMAGE_ID` in os-release. Defaults to `strongroom`.
 	ImageName string `mapstructure:"image_name"`
 	// Installs HashiCorp Vault. Exactly one of `vault` and `openbao` is required.
 	Vault *ServerConfig `mapstructure:"vault"`
 	// Installs OpenBao.
 	OpenBao *ServerConfig `mapstructure:"openbao"`
 
-	// What the image is hardened for, as `SERVER/PLATFORM`: `vault` or `openbao`, and `vm`,
-	// `cloud` or `metal`. Defaults to the server of the block above on `vm`.
+	// The profile to harden for, in the form `SERVER/PLATFORM`. The server is `vault` or `openbao`, and
+	// the platform is `vm`, `cloud` or `metal`. Defaults to the installed server on `vm`.
 	Profile string `mapstructure:"profile"`
-	// Parameters of the hardening catalogue, by name. `imagebuild controls` lists them with their defaults.
+	// Values for the [parameters of the controls](controls.md#set-a-parameter).
+	// `imagebuild controls` lists the parameters and their defaults.
 	Parameters map[string]string `mapstructure:"parameters"`
-	// A PEM file with CA certificates. A node trusts them, and no others, when it fetches its node.hcl from an HTTPS
-	// URL. Without them it fetches from no URL. See docs/node-config.md.
+	// The path of a PEM file with CA certificates. A node trusts only these CAs when it
+	// [fetches node.hcl](node-config.md#how-the-node-gets-it) from an HTTPS URL. Without this attribute, the node
+	// refuses every such URL.
 	NodeConfigCA string `mapstructure:"node_config_ca"`
-	// Files with controls of your own, which are applied and verified like the catalogue's. See
-	// docs/controls.md.
+	// The paths of files with
+	// [controls of your own](controls.md#add-controls-of-your-own), which are applied and verified like the built-in
+	// controls.
 	SiteControls []string `mapstructure:"site_controls"`
-	// A file with waivers: controls that may fail until a date, with a reason and an owner. An expired waiver is an
-	// error. See docs/controls.md.
+	// The path of a file with [waivers](controls.md#waive-a-control), each of which allows a control to
+	// fail until a date. An expired waiver fails the build.
 	Waivers string `mapstructure:"waivers"`
-	// Path of the hostcheck program to install. Defaults to the one embedded in a released plugin; a plugin built from
-	// source looks beside itself, then in `PATH`. It must be static (`CGO_ENABLED=0`).
+	// The path of the hostcheck binary to install, which must be statically linked (`CGO_ENABLED=0`).
+	// By default, the plugin uses a hostcheck in its own directory, then the copy that a released plugin contains, and
+	// then a hostcheck in `PATH`.
 	Hostcheck string `mapstructure:"hostcheck"`
 
-	// Signs the baseline that hostcheck verifies the node against. The builder also signs a statement about all files of the
-	// artifact (docs/image-verification.md). Without the block neither is signed.
+	// Signs the baseline against which hostcheck verifies the node. The builder also signs a
+	// [statement about the files of the artifact](image-verification.md#sign-a-bake). Without this block, nothing is
+	// signed.
 	Signing *SigningConfig `mapstructure:"signing"`
 
 	hostcheckDigest, serverLinking string // once the programs were read
@@ -45,20 +51,22 @@ type Hardening struct {
 
 // ServerConfig is the block `vault` or `openbao`.
 type ServerConfig struct {
-	// Path of the server's program, `vault` or `bao`: a Linux binary, for amd64 unless the image is for arm64. It may be
-	// linked dynamically against libraries that the machine has; its sandbox then lets it load them (docs/security-model.md).
+	// The path of the Linux binary `vault` or `bao`, for the architecture of the image. The binary may
+	// be linked dynamically against libraries that the machine contains. Its [sandbox](security-model.md#sandbox) then
+	// allows it to load them.
 	Binary string `mapstructure:"binary" required:"true"`
-	// Its SHA-256 in hex, such as the data source `strongroom-release` returns (docs/release.md). The build fails if the
-	// binary has another one. Without it the binary is not verified.
+	// The SHA-256 of the binary in hexadecimal, as the [release data source](release.md) returns it. The
+	// build fails if the binary has a different digest. Without this attribute, the binary is not verified.
 	SHA256 string `mapstructure:"sha256"`
 }
 
 // SigningConfig is the block `signing`.
 type SigningConfig struct {
-	// The private key, Ed25519 or ECDSA on P-256: the path of a PEM file without a passphrase, or a key of the transit secrets engine
-	// of Vault or OpenBao, as `vault:MOUNT/KEY`. Server and token come from the environment (`VAULT_ADDR`, `VAULT_TOKEN`,
-	// `VAULT_CACERT`, `VAULT_NAMESPACE`); the token is never logged or stored in an artifact.
+	// The private key, which must be Ed25519 or ECDSA on P-256. Give either the path of a PEM file without
+	// a passphrase, or `vault:MOUNT/KEY` for a
+	// [key in the transit secrets engine](image-verification.md#keep-the-key-in-vault) of Vault or OpenBao.
 	Key string `mapstructure:"key" required:"true"`
-	// When the signed statement expires, such as `2027-06-30T00:00:00Z`. Defaults to never. Only for the builder.
+	// The time at which the signed statement expires, such as `2027-06-30T00:00:00Z`. By default it
+	// never expires. Only the builder accepts this attribute.
 	ValidUntil string `mapstructure:"valid_until"`
 }

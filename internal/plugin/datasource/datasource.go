@@ -28,42 +28,46 @@ import (
 type Config struct {
 	common.PackerConfig `mapstructure:",squash"`
 
-	// The server: `vault` or `openbao`.
+	// The server to download, `vault` or `openbao`.
 	Product string `mapstructure:"product" required:"true"`
-	// A version, such as `1.21.1`, or a constraint, such as `~> 1.21.0` or `>= 1.20.0, < 1.22.0`: the newest release that
-	// matches. Prereleases, and editions with a suffix such as `+ent`, need their exact version.
+	// An exact version such as `1.21.1`, or a constraint such as `~> 1.21.0` or `>= 1.20.0, < 1.22.0`.
+	// A constraint selects the newest release that matches. Prereleases and editions with a suffix, such as `+ent`,
+	// require an exact version.
 	Version string `mapstructure:"version" required:"true"`
-	// The architecture of the image: `amd64` (default) or `arm64`.
+	// The architecture of the image, `amd64` or `arm64`. Defaults to `amd64`.
 	Architecture string `mapstructure:"architecture"`
-	// An HTTPS URL of a mirror, with the file names of the vendor's site. Defaults to that site.
+	// The HTTPS URL of a [mirror](#use-a-mirror). Defaults to the vendor's site.
 	Mirror string `mapstructure:"mirror"`
-	// A PEM file with the CA certificates to verify the mirror with, instead of the system's.
+	// The path of a PEM file with the CA certificates that verify the mirror. Defaults to the
+	// system's CAs.
 	MirrorCA string `mapstructure:"mirror_ca"`
-	// A file with OpenPGP public keys, armored or binary, instead of the vendor's. Requires `fingerprints`.
+	// The path of a file with OpenPGP public keys, armored or binary, to use instead of the vendor's
+	// key. It requires `fingerprints`.
 	KeyFile string `mapstructure:"key_file"`
-	// Fingerprints of the trusted primary keys, 40 hex digits each, with or without spaces. Defaults to the vendor's.
+	// The fingerprints of the trusted primary keys. Each has 40 hexadecimal digits, with
+	// or without spaces. Defaults to the fingerprint of the vendor's key.
 	Fingerprints []string `mapstructure:"fingerprints"`
-	// The time at which key and signature must be valid, such as `2026-03-01T00:00:00Z`. Defaults to now. Set it to accept an old release whose
-	// key has expired since.
+	// The time at which the key and the signature must be valid, such as `2026-03-01T00:00:00Z`. Set
+	// it to accept an old release whose key has since expired. Defaults to the current time.
 	ValidAt string `mapstructure:"valid_at"`
-	// The cache for releases. Defaults to `release` in `$STRONGROOM_CACHE`, or else to
-	// `strongroom/release` in the user's cache directory.
+	// The cache for releases. Defaults to `$STRONGROOM_CACHE/release` if that variable is set,
+	// and otherwise to `strongroom/release` in the user's cache directory.
 	CacheDirectory string `mapstructure:"cache_directory"`
-	// Uses the cache alone: a constraint selects among the cached releases, and a release that is not there is an error.
+	// If `true`, the data source [uses only the cache](#work-offline).
 	Offline bool `mapstructure:"offline"`
-	// Timeout of the whole operation. Defaults to `10m`.
+	// The time limit for the whole operation. Defaults to `10m`.
 	Timeout time.Duration `mapstructure:"timeout"`
 }
 
 // Output are the attributes that a template reads.
 type Output struct {
-	// Path of the binary in the cache, for `binary` of the builder's block `vault` or `openbao`.
+	// The path of the binary in the cache. Use it for `binary` in the `vault` or `openbao` block.
 	Path string `mapstructure:"path"`
 	// The selected version, such as `1.21.1`.
 	Version string `mapstructure:"version"`
-	// SHA-256 of the binary in hex, for `sha256` of the same block.
+	// The SHA-256 of the binary in hexadecimal. Use it for `sha256` in the same block.
 	SHA256 string `mapstructure:"sha256"`
-	// `vault` or `openbao`, as configured.
+	// The configured product, `vault` or `openbao`.
 	Product string `mapstructure:"product"`
 }
 

@@ -14,28 +14,34 @@ import (
 type Config struct {
 	common.PackerConfig `mapstructure:",squash"`
 
-	// Name of the launch template; on Azure, of the scale set; on Google Cloud, the beginning of the instance template's name. Defaults to the name
-	// of the image, or to that of the build if another builder made the image. Post-processors with the same name and region update one template.
+	// The name of the launch template on AWS, the name of the scale set on Azure, or the prefix
+	// of the instance template's name on Google Cloud. Post-processors with the same name and region update the same
+	// template. Defaults to the name of the image, or to the name of the build if another builder made the image.
 	TemplateName string `mapstructure:"template_name"`
-	// Packer keeps this one for itself, as the name of the post-processor in its messages: use `template_name`.
+	// Packer uses this attribute to name the post-processor in its messages. To name the template, set
+	// `template_name`.
 	Name string `mapstructure:"name"`
-	// `true` (default) writes the requests as files and sends nothing. `false` calls the provider.
+	// If `true`, the post-processor [writes its requests to files](#dry-run) and sends nothing. Set
+	// it to `false` to call the cloud. Defaults to `true`.
 	DryRun config.Trilean `mapstructure:"dry_run"`
-	// The directory for the files of a dry run. Defaults to `launch-template-aws` (or `-gcp`, `-azure`) in the directory of the image, or
-	// to `output-BUILD-launch-template-aws` if the image is not a file. Files of an earlier dry run are replaced, so two post-processors for one
-	// provider need different directories.
+	// The directory for the files of a dry run. Files of an earlier dry run are replaced, so
+	// two post-processors for the same cloud need different directories. Defaults to `launch-template-CLOUD` in the
+	// directory of the image, where `CLOUD` is `aws`, `gcp` or `azure`. If the image is not a file, it defaults to
+	// `output-BUILD-launch-template-CLOUD`.
 	OutputDirectory string `mapstructure:"output_directory"`
-	// Path of a node.hcl that every node gets as user data or metadata: cluster to join, seal, firewall. An invalid file is an error, and so is
-	// anything in it that looks like a secret. Without it the nodes need another source: docs/node-config.md.
+	// The path of a node.hcl that every node receives as user data or metadata. The build fails if
+	// the file is invalid or contains anything that looks like a secret. Without this attribute, the nodes need
+	// [another source](node-config.md#how-the-node-gets-it) for node.hcl.
 	NodeConfig string `mapstructure:"node_config"`
-	// Additional tags (labels on Google Cloud) of the created resources and of the nodes. `auto_join` finds the nodes by one of them on AWS.
+	// Additional tags for the created resources and the nodes. On Google Cloud they become labels.
+	// On AWS, `auto_join` finds the nodes by one of these tags.
 	Tags map[string]string `mapstructure:"tags"`
 
-	// For Amazon EC2. Exactly one of `aws`, `gcp` and `azure` is required.
+	// Selects Amazon EC2. Exactly one of `aws`, `gcp` and `azure` is required.
 	AWS *AWSConfig `mapstructure:"aws"`
-	// For Compute Engine.
+	// Selects Google Compute Engine.
 	GCP *GCPConfig `mapstructure:"gcp"`
-	// For Azure.
+	// Selects Azure.
 	Azure *AzureConfig `mapstructure:"azure"`
 
 	ctx interpolate.Context
@@ -43,87 +49,101 @@ type Config struct {
 
 // AWSConfig is the block `aws`.
 type AWSConfig struct {
-	// The region, such as `eu-central-1`. AMIs and launch templates are regional: use one post-processor for each region.
+	// The region, such as `eu-central-1`. AMIs and launch templates are regional, so use one
+	// post-processor for each region.
 	Region string `mapstructure:"region" required:"true"`
-	// IDs of the security groups of the nodes. The nodes get no public IP address. Without them there is no launch template, only the AMI.
+	// The IDs of the nodes' security groups. Without them, the post-processor
+	// creates only the AMI and no launch template.
 	SecurityGroupIDs []string `mapstructure:"security_group_ids"`
-	// A Nitro instance type for the architecture of the image, such as `m7i.large`. Without it the launch template has none, and the autoscaling group
-	// must set it.
+	// A Nitro instance type for the architecture of the image, such as `m7i.large`. If you omit
+	// it, the autoscaling group must set the type.
 	InstanceType string `mapstructure:"instance_type"`
-	// Name or ARN of the instance profile of the nodes, for `auto_join` and the seal `awskms`. Defaults to none.
+	// The name or ARN of the nodes' instance profile, which `auto_join` and the seal `awskms`
+	// need. By default, the nodes have none.
 	InstanceProfile string `mapstructure:"instance_profile"`
-	// ARN of the KMS key that encrypts snapshot and disks. Defaults to the default key of the account. An autoscaling group needs
-	// [permission to use it](#permissions-for-kms_key_id).
+	// The ARN of the KMS key that encrypts the snapshot and the disks. An autoscaling group needs
+	// [permission to use it](#permissions-for-kms_key_id). Defaults to the account's default key.
 	KMSKeyID string `mapstructure:"kms_key_id"`
-	// Size of the root disk in GiB, at least that of the image (default). The first boot creates the partitions for the
-	// server's data, `audit` and `var` in the free space.
+	// The size of the root disk in GiB. It defaults to the size of the image and cannot be
+	// smaller. The first boot creates the [data partitions](disks.md#partitions) in the free space.
 	VolumeSize int `mapstructure:"volume_size"`
-	// `true` requests dedicated hardware (tenancy `dedicated`).
+	// If `true`, the nodes run on dedicated hardware (tenancy `dedicated`).
 	DedicatedTenancy bool `mapstructure:"dedicated_tenancy"`
-	// Name of a Systems Manager parameter to store the AMI ID in, for `resolve:ssm:NAME`.
+	// The name of a Systems Manager parameter in which to store the AMI's ID, for use with
+	// `resolve:ssm:NAME`.
 	SSMParameter string `mapstructure:"ssm_parameter"`
-	// Path of a file with the UEFI variables of the AMI, such as Secure Boot keys, as `python-uefivars` writes them in base64.
+	// The path of a file with the AMI's UEFI variables, such as Secure Boot keys, in the base64
+	// format that `python-uefivars` writes.
 	UEFIData string `mapstructure:"uefi_data"`
 }
 
 // GCPConfig is the block `gcp`.
 type GCPConfig struct {
-	// Project ID.
+	// The ID of the project.
 	Project string `mapstructure:"project" required:"true"`
-	// A Cloud Storage bucket to upload the disk to. The object is removed after the import.
+	// The Cloud Storage bucket to which the disk is uploaded. The object is deleted after the import.
 	Bucket string `mapstructure:"bucket" required:"true"`
 	// A machine type that supports vTPM and gVNIC, such as `n2-standard-2`.
 	MachineType string `mapstructure:"machine_type" required:"true"`
-	// The network of the nodes. Set it or `subnetwork`. The nodes get no public IP address.
+	// The nodes' network. Set either this attribute or `subnetwork`.
 	Network string `mapstructure:"network"`
-	// The subnetwork of the nodes, such as `projects/p/regions/europe-west3/subnetworks/s`.
+	// The nodes' subnetwork, such as `projects/p/regions/europe-west3/subnetworks/s`.
 	Subnetwork string `mapstructure:"subnetwork"`
-	// Network tags of the nodes, for firewall rules and `auto_join`.
+	// The nodes' network tags, which firewall rules and `auto_join` can refer to.
 	NetworkTags []string `mapstructure:"network_tags"`
-	// E-mail address of the service account of the nodes, for `auto_join` and the seal `gcpckms`. Defaults to none.
+	// The email address of the nodes' service account, which `auto_join` and the seal `gcpckms`
+	// need. By default, the nodes have none.
 	ServiceAccount string `mapstructure:"service_account"`
-	// The Cloud KMS key that encrypts image and disks: `projects/…/locations/…/keyRings/…/cryptoKeys/…`. Defaults to Google-managed keys.
+	// The Cloud KMS key that encrypts the image and the disks, as
+	// `projects/…/locations/…/keyRings/…/cryptoKeys/…`. Defaults to keys that Google manages.
 	KMSKey string `mapstructure:"kms_key"`
-	// Storage location of the image, such as `europe-west3`. Defaults to Google's choice.
+	// The storage location of the image, such as `europe-west3`. By default, Google chooses
+	// it.
 	StorageLocation string `mapstructure:"storage_location"`
-	// Type of the root disk, such as `pd-ssd`. Defaults to `pd-balanced`, or to `hyperdisk-balanced` for machine series without Persistent Disk, such as
-	// N4 and C4.
+	// The type of the root disk, such as `pd-ssd`. Defaults to `pd-balanced`, or to
+	// `hyperdisk-balanced` for machine series that do not support Persistent Disk, such as N4 and C4.
 	DiskType string `mapstructure:"disk_type"`
-	// Size of the root disk in GiB. Defaults to the size of the image. The first boot creates the partitions for the server's data, `audit` and `var` in
-	// the free space.
+	// The size of the root disk in GiB. It defaults to the size of the image and cannot be
+	// smaller. The first boot creates the [data partitions](disks.md#partitions) in the free space.
 	DiskSize int `mapstructure:"disk_size"`
-	// Enables Secure Boot of Shielded VM. The builder must sign the kernel image (`secure_boot`) with a key that the firmware trusts.
+	// If `true`, enables Secure Boot in Shielded VM. The builder's `secure_boot` block must sign
+	// the kernel image with a key that the firmware trusts.
 	SecureBoot bool `mapstructure:"secure_boot"`
 }
 
 // AzureConfig is the block `azure`.
 type AzureConfig struct {
-	// Subscription ID.
+	// The ID of the subscription.
 	SubscriptionID string `mapstructure:"subscription_id" required:"true"`
-	// Resource group of the gallery and the scale set.
+	// The resource group of the gallery and the scale set.
 	ResourceGroup string `mapstructure:"resource_group" required:"true"`
 	// The Azure region, such as `germanywestcentral`.
 	Location string `mapstructure:"location" required:"true"`
-	// An existing Azure Compute Gallery.
+	// The name of an existing Azure Compute Gallery.
 	Gallery string `mapstructure:"gallery" required:"true"`
-	// The image definition in the gallery. It is created if it does not exist. An existing one must be specialized, of generation 2 and of the
-	// security type `TrustedLaunch`, and for VM sizes from v6 on have the feature `DiskControllerTypes=SCSI,NVMe`.
+	// The image definition in the gallery, which is created if it does not exist. An existing
+	// definition must be specialized, of generation 2, and of the security type `TrustedLaunch`. For VM sizes from v6
+	// onwards, it must also have the feature `DiskControllerTypes=SCSI,NVMe`.
 	ImageDefinition string `mapstructure:"image_definition" required:"true"`
-	// The version in the gallery, such as `1.4.0`. Defaults to the version of the image, if it has this form.
+	// The image version in the gallery, such as `1.4.0`. Defaults to the version of the image
+	// if that has the same form.
 	GalleryVersion string `mapstructure:"gallery_version"`
 	// A VM size that supports Trusted Launch and encryption at host, such as `Standard_D2s_v5`.
 	VMSize string `mapstructure:"vm_size" required:"true"`
-	// ID of the subnet of the nodes. The nodes get no public IP address.
+	// The ID of the nodes' subnet.
 	SubnetID string `mapstructure:"subnet_id" required:"true"`
-	// ID of a network security group, in addition to that of the subnet.
+	// The ID of a network security group that applies in addition to the subnet's
+	// group.
 	NetworkSecurityGroupID string `mapstructure:"network_security_group_id"`
-	// ID of a user-assigned managed identity of the nodes, for `auto_join` and the seal `azurekeyvault`. Defaults to none.
+	// The ID of a user-assigned managed identity for the nodes, which `auto_join` and the seal
+	// `azurekeyvault` need. By default, the nodes have none.
 	IdentityID string `mapstructure:"identity_id"`
-	// ID of a disk encryption set. Defaults to platform-managed keys.
+	// The ID of a disk encryption set. Defaults to keys that the platform manages.
 	DiskEncryptionSetID string `mapstructure:"disk_encryption_set_id"`
-	// Size of the root disk in GiB. Defaults to the size of the image. The first boot creates the partitions for the server's data, `audit` and `var` in
-	// the free space.
+	// The size of the root disk in GiB. It defaults to the size of the image and cannot be
+	// smaller. The first boot creates the [data partitions](disks.md#partitions) in the free space.
 	DiskSize int `mapstructure:"disk_size"`
-	// Enables Secure Boot of Trusted Launch. The builder must sign the kernel image (`secure_boot`) with a key that the firmware trusts.
+	// If `true`, enables Secure Boot in Trusted Launch. The builder's `secure_boot` block must
+	// sign the kernel image with a key that the firmware trusts.
 	SecureBoot bool `mapstructure:"secure_boot"`
 }

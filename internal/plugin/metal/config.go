@@ -16,25 +16,29 @@ type Config struct {
 	common.PackerConfig  `mapstructure:",squash"`
 	attributes.Hardening `mapstructure:",squash"`
 
-	// The distribution to install: `debian/trixie`, `debian/bookworm`, `ubuntu/resolute`, `ubuntu/noble`, `rhel/10` or `rhel/9`. It determines the file for the installer:
-	// preseed, autoinstall or kickstart.
+	// The distribution to install: `debian/trixie`, `debian/bookworm`, `ubuntu/resolute`,
+	// `ubuntu/noble`, `rhel/10` or `rhel/9`. It determines whether the answer file is a preseed, an autoinstall or a
+	// kickstart.
 	Distribution string `mapstructure:"distribution" required:"true"`
-	// The URL that the directory will be served at: `https://host/path`.
+	// The HTTPS URL at which you will serve the output directory.
 	URL string `mapstructure:"url" required:"true"`
-	// The disk to install on: `/dev/disk/by-id/NAME`. Other disks are left alone.
+	// The disk to install on, as `/dev/disk/by-id/NAME`. Other disks are not modified.
 	Disk string `mapstructure:"disk" required:"true"`
-	// `true` overwrites data on that disk. Without it the installation fails if the disk is not empty.
+	// If `true`, the installer overwrites any data on the disk. By default, the installation fails
+	// if the disk is not empty.
 	Overwrite bool `mapstructure:"overwrite"`
-	// A PEM file with the CA certificates to verify that server with. Defaults to those of the installer. Debian's and Ubuntu's installers accept about
-	// 100 KB.
+	// The path of a PEM file with the CA certificates that verify the server at `url`. The installers of
+	// Debian and Ubuntu accept about 100 KB of certificates. Defaults to the CAs that the installer trusts.
 	CA string `mapstructure:"ca"`
-	// URL of the packages: a mirror of Debian (by default `https://deb.debian.org/debian`), or the BaseOS repository, which is required for the RHEL family.
+	// The URL of the packages. For Debian, it is a mirror and defaults to
+	// `https://deb.debian.org/debian`. For the RHEL family, it is the BaseOS repository and is required.
 	Source string `mapstructure:"source"`
-	// URL of a proxy for packages, without a password.
+	// The URL of a proxy for downloading packages. It must not contain a password.
 	Proxy string `mapstructure:"proxy"`
-	// A static address. Defaults to DHCP.
+	// Configures a static address. By default, the machine uses DHCP.
 	Network *NetworkConfig `mapstructure:"network"`
-	// The directory to write. Defaults to `output-BUILD-metal`.
+	// The directory to write. Defaults to `output-NAME-metal`, where `NAME` is the name of the
+	// build.
 	OutputDirectory string `mapstructure:"output_directory"`
 
 	ctx interpolate.Context
@@ -42,10 +46,10 @@ type Config struct {
 
 // NetworkConfig is the block `network`.
 type NetworkConfig struct {
-	// IPv4 address with prefix length, such as `192.0.2.10/24`.
+	// The IPv4 address with its prefix length, such as `192.0.2.10/24`.
 	Address string `mapstructure:"address" required:"true"`
-	// The default gateway, in that network.
+	// The default gateway, which must be in the same network.
 	Gateway string `mapstructure:"gateway" required:"true"`
-	// DNS servers.
+	// The addresses of the DNS servers.
 	Nameservers []string `mapstructure:"nameservers" required:"true"`
 }

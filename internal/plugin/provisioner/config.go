@@ -25,20 +25,21 @@ type Config struct {
 	common.PackerConfig  `mapstructure:",squash"`
 	attributes.Hardening `mapstructure:",squash"`
 
-	// The command line that runs a script on the machine as root. `{{ .Path }}` is the script, `{{ .Vars }}` the environment
-	// variables, as `NAME='value'`. Scripts are read by a shell and not executed, so the folder may be mounted
-	// `noexec`. Defaults to `{{ .Vars }} sh {{ .Path }}` for the user root, and to
-	// `sudo -n env {{ .Vars }} sh {{ .Path }}` for others. If sudo requires a password:
-	// `echo '${var.password}' | sudo -S env {{ .Vars }} sh {{ .Path }}`, with a variable that is `sensitive`.
+	// The command that runs a script on the machine as root. `{{ .Path }}` is the path of the
+	// script, and `{{ .Vars }}` expands to the environment variables in the form `NAME='value'`. Defaults to
+	// `{{ .Vars }} sh {{ .Path }}` for the user root, and to `sudo -n env {{ .Vars }} sh {{ .Path }}` for other users.
+	// See [Sudo with a password](#sudo-with-a-password).
 	ExecuteCommand string `mapstructure:"execute_command"`
-	// Environment variables of the scripts, as `NAME=value`: a proxy for the package manager, for example. `PACKER_BUILD_NAME` and
-	// `PACKER_BUILDER_TYPE` are always set.
+	// Environment variables for the scripts in the form `NAME=value`, such as a proxy
+	// for the package manager. `PACKER_BUILD_NAME` and `PACKER_BUILDER_TYPE` are always set.
 	EnvironmentVars []string `mapstructure:"environment_vars"`
-	// A folder on the machine for uploads, with space for both programs. Defaults to the first of `/var/tmp`, `/tmp` and the
-	// home directory that the user can write to. Uploads go to a temporary directory in it, which is removed at the end.
+	// The directory on the machine that receives uploads. It needs space for both programs, and
+	// may be mounted `noexec`. The provisioner creates a temporary directory in it and removes that at the end.
+	// Defaults to the first of `/var/tmp`, `/tmp` and the home directory that the user can write to.
 	RemoteFolder string `mapstructure:"remote_folder"`
-	// Path of hostcheck's report on this machine, JSON. Defaults to `NAME-report.json` with the name of the build: in `output-NAME` if the
-	// builder created that directory, or else in the working directory.
+	// The path on the build machine at which hostcheck's JSON report is saved. Defaults to
+	// `NAME-report.json`, where `NAME` is the name of the build. That file is placed in `output-NAME` if the builder
+	// has created this directory, and otherwise in the working directory.
 	Report string `mapstructure:"report"`
 
 	ctx interpolate.Context
