@@ -26,7 +26,7 @@ func TestReferenceOfKindsIsFresh(t *testing.T) {
 			t.Errorf("no section for %s", kind.Name)
 		}
 	}
-	for _, want := range []string{"| `optional` | `true` or `false` |", "| `require` | map of texts |", "The fields of `inbound`:"} {
+	for _, want := range []string{"| `optional` | `true` or `false` |", "| `require` | map of strings |", "A block in `inbound` has"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the reference lacks %q", want)
 		}

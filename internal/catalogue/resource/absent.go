@@ -13,7 +13,7 @@ import (
 // Absent is a path that must not exist, such as a daemon, a tool or a key. It is not deleted; instead the image fails at
 // stage image.
 type Absent struct {
-	Path string `yaml:"path" json:"path"` // absolute path
+	Path string `yaml:"path" json:"path"` // the absolute path
 }
 
 func (a *Absent) Key() control.Key { return control.Key{Kind: "absent", Name: a.Path} }

@@ -15,9 +15,9 @@ import (
 // Account is an entry of the account database. The name "*" stands for all accounts: none has a usable password or a login
 // shell, and only root has user ID 0.
 type Account struct {
-	Name string `yaml:"name" json:"name"`           // account name, or "*"
-	UID  int    `yaml:"uid" json:"uid,omitempty"`   // user and group ID
-	Home string `yaml:"home" json:"home,omitempty"` // home directory
+	Name string `yaml:"name" json:"name"`           // the name of the account, or "*"
+	UID  int    `yaml:"uid" json:"uid,omitempty"`   // the user and group ID
+	Home string `yaml:"home" json:"home,omitempty"` // the home directory
 	// Description is the GECOS field.
 	Description string `yaml:"description" json:"description,omitempty"`
 }

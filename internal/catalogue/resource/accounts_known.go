@@ -15,7 +15,7 @@ import (
 // AccountsKnown is the complete account database: only the listed accounts exist, each with an ID of its own, and groups have no
 // additional members.
 type AccountsKnown struct {
-	Users []string `yaml:"users" json:"users"` // all allowed accounts
+	Users []string `yaml:"users" json:"users"` // the names of all allowed accounts
 	// Members are the groups that may have additional members.
 	Members []string `yaml:"members" json:"members,omitempty"`
 }

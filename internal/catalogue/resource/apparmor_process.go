@@ -15,7 +15,7 @@ import (
 type AppArmorProcess struct {
 	// Unit is the service whose main process is checked; "self" is the running hostcheck process.
 	Unit    string `yaml:"unit" json:"unit"`
-	Profile string `yaml:"profile" json:"profile"` // name of the profile
+	Profile string `yaml:"profile" json:"profile"` // the name of the profile
 }
 
 func (p *AppArmorProcess) Key() control.Key {

@@ -20,8 +20,8 @@ import (
 // from it when the image is baked. A unit loads the policy before any service starts. The names of both files contain the digest
 // of the source, so that a policy compiled from another source is never loaded.
 type AppArmorProfile struct {
-	Name   string `yaml:"name" json:"name"`     // of the profile, as declared in the source
-	Source string `yaml:"source" json:"source"` // apparmor.d(5), without includes
+	Name   string `yaml:"name" json:"name"`     // the name that the source declares
+	Source string `yaml:"source" json:"source"` // the profile in apparmor.d(5) syntax, without includes
 }
 
 // AppArmorDir contains the sources and compiled policies: NAME.profile and NAME.policy.

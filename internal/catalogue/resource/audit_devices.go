@@ -15,7 +15,7 @@ import (
 
 // AuditDevices are the enabled audit devices and their options, as reported by the server's API.
 type AuditDevices struct {
-	Name string `yaml:"name" json:"name"` // unique
+	Name string `yaml:"name" json:"name"` // a unique name for this resource
 	// Devices is the minimum number of audit devices, Kinds the minimum number of different types.
 	Devices int `yaml:"devices" json:"devices,omitempty"`
 	Kinds   int `yaml:"kinds" json:"kinds,omitempty"`

@@ -14,7 +14,7 @@ import (
 
 // Autopilot is the state and the configuration of Raft autopilot.
 type Autopilot struct {
-	Name string `yaml:"name" json:"name"` // unique
+	Name string `yaml:"name" json:"name"` // a unique name for this resource
 	// Healthy requires that all servers are healthy.
 	Healthy bool `yaml:"healthy" json:"healthy,omitempty"`
 	// MinQuorum requires cleanup_dead_servers, and a min_quorum of at least this value.

@@ -12,7 +12,7 @@ import (
 
 // Clock requires a synchronised kernel clock with a limited error.
 type Clock struct {
-	MaxErrorMS string `yaml:"max_error_ms" json:"max_error_ms"` // milliseconds
+	MaxErrorMS string `yaml:"max_error_ms" json:"max_error_ms"` // the largest allowed error in milliseconds
 }
 
 func (c *Clock) Key() control.Key { return control.Key{Kind: "clock", Name: "synchronised"} }

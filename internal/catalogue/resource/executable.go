@@ -15,9 +15,9 @@ import (
 // baseline contains one. In an image the digest of the file is checked, on a node that of the running executable. Before the process
 // runs, a node does not read the file, because it is large and the gate must be fast.
 type Executable struct {
-	Unit   string `yaml:"unit" json:"unit"`               // a service
-	Path   string `yaml:"path" json:"path"`               // absolute path
-	SHA256 string `yaml:"sha256" json:"sha256,omitempty"` // hex; if empty, the digest is not checked
+	Unit   string `yaml:"unit" json:"unit"`               // the name of the service
+	Path   string `yaml:"path" json:"path"`               // the absolute path of the program
+	SHA256 string `yaml:"sha256" json:"sha256,omitempty"` // the digest in hex; if empty, it is not checked
 }
 
 var sha256Hex = regexp.MustCompile(`^[0-9a-f]{64}$`)

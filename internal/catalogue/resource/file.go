@@ -15,12 +15,12 @@ import (
 // File is a file with its content, mode and owner. Without content, only mode and owner are checked, for a file that comes from a
 // package or another source.
 type File struct {
-	Path    string `yaml:"path" json:"path"`                 // absolute path
-	Mode    string `yaml:"mode" json:"mode"`                 // octal: "0644"
-	UID     int    `yaml:"uid" json:"uid"`                   // numeric, as in the image
-	GID     int    `yaml:"gid" json:"gid"`                   // numeric, as in the image
-	Content string `yaml:"content" json:"content,omitempty"` // rendered unchanged
-	Target  string `yaml:"target" json:"target,omitempty"`   // makes it a symbolic link
+	Path    string `yaml:"path" json:"path"`                 // the absolute path
+	Mode    string `yaml:"mode" json:"mode"`                 // the mode in octal, such as "0644"
+	UID     int    `yaml:"uid" json:"uid"`                   // the owner's numeric ID in the image
+	GID     int    `yaml:"gid" json:"gid"`                   // the group's numeric ID in the image
+	Content string `yaml:"content" json:"content,omitempty"` // the content, which is written unchanged
+	Target  string `yaml:"target" json:"target,omitempty"`   // if set, the file is a symbolic link to this target
 	// Runtime marks a file that exists only on a running node (below /run), not in an image.
 	Runtime bool `yaml:"runtime" json:"runtime,omitempty"`
 }

@@ -27,8 +27,8 @@ type Firewall struct {
 // Opening is an allowed connection.
 type Opening struct {
 	Protocol string `yaml:"protocol" json:"protocol"`       // "tcp" or "udp"; empty with a set means any protocol
-	Port     int    `yaml:"port" json:"port,omitempty"`     // destination port
-	Source   int    `yaml:"source" json:"source,omitempty"` // source port, if the protocol requires one (DHCP)
+	Port     int    `yaml:"port" json:"port,omitempty"`     // the destination port
+	Source   int    `yaml:"source" json:"source,omitempty"` // the source port, for protocols such as DHCP
 	// Peer is the name of a set, an address or a CIDR; empty means any peer.
 	Peer string `yaml:"peer" json:"peer,omitempty"`
 	// Peers allows each address or CIDR of the list; an empty list allows none.

@@ -17,8 +17,8 @@ import (
 // HomeTraces requires that files such as shell histories and credentials are in no home directory: in none of /etc/passwd, not in
 // /root, and not below /home, where directories of deleted accounts may remain.
 type HomeTraces struct {
-	Name  string   `yaml:"name" json:"name"`   // of the group, such as "credentials"
-	Files []string `yaml:"files" json:"files"` // relative to the home directory
+	Name  string   `yaml:"name" json:"name"`   // a name for the group of files, such as "credentials"
+	Files []string `yaml:"files" json:"files"` // the paths, relative to the home directory
 }
 
 func (t *HomeTraces) Key() control.Key { return control.Key{Kind: "home_traces", Name: t.Name} }

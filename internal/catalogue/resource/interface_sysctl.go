@@ -20,8 +20,8 @@ import (
 // interfaces start with the value of "default". The same value is therefore set for all, default and every interface.
 type InterfaceSysctl struct {
 	Family string `yaml:"family" json:"family"` // "ipv4" or "ipv6"
-	Name   string `yaml:"name" json:"name"`     // "rp_filter"
-	Value  string `yaml:"value" json:"value"`   // as shown in /proc/sys
+	Name   string `yaml:"name" json:"name"`     // the parameter, such as "rp_filter"
+	Value  string `yaml:"value" json:"value"`   // the value as /proc/sys shows it
 }
 
 var interfaceSysctlName = regexp.MustCompile(`^[a-z0-9_]+$`)

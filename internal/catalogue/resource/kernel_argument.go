@@ -12,12 +12,12 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 )
 
-// KernelArgument is an argument on the kernel command line. In the sealed layout the rendered arguments are embedded in the unified
-// kernel image, where a boot loader cannot change them. On an installed machine the distribution's boot loader must be configured to
-// pass them (docs/hosts.md).
+// KernelArgument is an argument on the kernel command line. In the immutable layout, the arguments are embedded in the
+// unified kernel image, where a boot loader cannot change them. On an installed machine, the distribution's boot loader
+// must be configured to pass them (docs/hosts.md).
 type KernelArgument struct {
-	Name  string `yaml:"name" json:"name"`             // "lockdown"
-	Value string `yaml:"value" json:"value,omitempty"` // empty for an argument without a value
+	Name  string `yaml:"name" json:"name"`             // the argument, such as "lockdown"
+	Value string `yaml:"value" json:"value,omitempty"` // its value; empty if it has none
 	// Proof is a file that shows whether the argument has taken effect: /proc/cmdline also contains arguments that the kernel does not
 	// support.
 	Proof *KernelProof `yaml:"proof" json:"proof,omitempty"`
@@ -25,8 +25,8 @@ type KernelArgument struct {
 
 // KernelProof is a file in /sys or /proc that must contain a text.
 type KernelProof struct {
-	Path     string `yaml:"path" json:"path"`         // file below /sys or /proc
-	Contains string `yaml:"contains" json:"contains"` // text that the file must contain
+	Path     string `yaml:"path" json:"path"`         // a file below /sys or /proc
+	Contains string `yaml:"contains" json:"contains"` // the text that the file must contain
 }
 
 // CommandLineDir contains the files from which the kernel command line is assembled when an image is baked.

@@ -14,7 +14,7 @@ import (
 
 // KernelArgumentsAbsent is a group of arguments that must not be on the kernel command line.
 type KernelArgumentsAbsent struct {
-	Name string `yaml:"name" json:"name"` // of the group: "weakening"
+	Name string `yaml:"name" json:"name"` // a name for the group of arguments, such as "weakening"
 	// Words are patterns (path.Match). Without "=" a pattern matches the name of an argument, with any value ("init"); with "=" it
 	// matches name and value ("mitigations=off*").
 	Words []string `yaml:"words" json:"words"`

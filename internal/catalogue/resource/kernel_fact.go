@@ -18,11 +18,11 @@ import (
 // Words are separated by white space or commas; the words of a directory are the names of its entries. Set exactly one of Is, Has,
 // Lacks and Empty.
 type KernelFact struct {
-	Path  string   `yaml:"path" json:"path"`             // "/sys/kernel/kexec_crash_loaded"
-	Is    string   `yaml:"is" json:"is,omitempty"`       // the whole content, with single spaces
+	Path  string   `yaml:"path" json:"path"`             // the file, such as "/sys/kernel/kexec_crash_loaded"
+	Is    string   `yaml:"is" json:"is,omitempty"`       // the required content, with single spaces
 	Has   []string `yaml:"has" json:"has,omitempty"`     // words that must be present
-	Lacks []string `yaml:"lacks" json:"lacks,omitempty"` // patterns (path.Match) of words that must not be present
-	Empty bool     `yaml:"empty" json:"empty,omitempty"` // no words
+	Lacks []string `yaml:"lacks" json:"lacks,omitempty"` // patterns of words that must not be present
+	Empty bool     `yaml:"empty" json:"empty,omitempty"` // requires that there are no words
 	// Optional accepts kernels without the file, because they do not have the feature.
 	Optional bool `yaml:"optional" json:"optional,omitempty"`
 }

@@ -15,7 +15,7 @@ import (
 
 // KernelModule is a kernel module that must be loaded, or that cannot be loaded.
 type KernelModule struct {
-	Name  string `yaml:"name" json:"name"`   // as in /proc/modules
+	Name  string `yaml:"name" json:"name"`   // the name as /proc/modules shows it
 	State string `yaml:"state" json:"state"` // "loaded" or "blocked"
 }
 

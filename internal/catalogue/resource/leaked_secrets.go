@@ -21,7 +21,7 @@ import (
 // searched, and if there are more files or bytes than the limits, the result is unknown. Files that the shutdown at the end of a
 // build removes count as well, because their blocks remain readable on the disk.
 type LeakedSecrets struct {
-	Places     []string `yaml:"places" json:"places"`                               // directories to search, with subdirectories
+	Places     []string `yaml:"places" json:"places"`                               // directories to search recursively
 	PassedOver []string `yaml:"passed_over,omitempty" json:"passed_over,omitempty"` // files and directories to skip
 	Allowed    []string `yaml:"allowed,omitempty" json:"allowed,omitempty"`         // files that may contain secrets
 	Before     string   `yaml:"before,omitempty" json:"before,omitempty"`           // directory with the files that the simulated shutdown has removed, each at its original path

@@ -23,7 +23,7 @@ import (
 // A compromised node can forge this result. It is an early indication that the measurements belong to another image, or that the image
 // was booted differently. Rely on an attestation that another machine verifies.
 type Measured struct {
-	Credential string `yaml:"credential" json:"credential"` // "strongroom.measurements"
+	Credential string `yaml:"credential" json:"credential"` // its name, such as "strongroom.measurements"
 }
 
 func (m *Measured) Key() control.Key { return control.Key{Kind: "measured", Name: m.Credential} }

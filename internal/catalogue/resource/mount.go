@@ -14,9 +14,9 @@ import (
 // Mount is a mount point with its required mount options. With What it is also rendered as a mount unit; without it, only the state is
 // checked, and the kernel, systemd or a generator mounts it.
 type Mount struct {
-	Point   string   `yaml:"point" json:"point"`               // mount point
-	What    string   `yaml:"what" json:"what,omitempty"`       // "/dev/disk/by-partlabel/vault"
-	FSType  string   `yaml:"fstype" json:"fstype,omitempty"`   // type of the file system
+	Point   string   `yaml:"point" json:"point"`               // the mount point
+	What    string   `yaml:"what" json:"what,omitempty"`       // the source, such as "/dev/disk/by-partlabel/vault"
+	FSType  string   `yaml:"fstype" json:"fstype,omitempty"`   // the type of the file system
 	Options []string `yaml:"options" json:"options,omitempty"` // required mount options
 	// Verity requires a dm-verity device.
 	Verity bool `yaml:"verity" json:"verity,omitempty"`

@@ -15,15 +15,15 @@ import (
 // Mounts is a rule for all mounts of a node, or for some of them. Points and Writable select the mounts; the other fields are
 // requirements for each.
 type Mounts struct {
-	Name     string   `yaml:"name" json:"name"`                   // of the rule: "writable-known"
-	Points   []string `yaml:"points" json:"points,omitempty"`     // mount points, which must exist; empty selects all mounts
+	Name     string   `yaml:"name" json:"name"`                   // a name for the rule, such as "writable-known"
+	Points   []string `yaml:"points" json:"points,omitempty"`     // mount points that must exist; empty selects all
 	Writable bool     `yaml:"writable" json:"writable,omitempty"` // selects only writable mounts
 
-	Only      []string `yaml:"only" json:"only,omitempty"`           // patterns (path.Match) of allowed mount points
+	Only      []string `yaml:"only" json:"only,omitempty"`           // patterns of the allowed mount points
 	Options   []string `yaml:"options" json:"options,omitempty"`     // required mount options
-	Except    []string `yaml:"except" json:"except,omitempty"`       // mount points without required options
-	Apart     bool     `yaml:"apart" json:"apart,omitempty"`         // each on a different device
-	Encrypted bool     `yaml:"encrypted" json:"encrypted,omitempty"` // each on a LUKS device
+	Except    []string `yaml:"except" json:"except,omitempty"`       // mount points that need not have those options
+	Apart     bool     `yaml:"apart" json:"apart,omitempty"`         // requires a different device for each mount
+	Encrypted bool     `yaml:"encrypted" json:"encrypted,omitempty"` // requires a LUKS device for each mount
 }
 
 func (m *Mounts) Key() control.Key { return control.Key{Kind: "mounts", Name: m.Name} }

@@ -15,7 +15,7 @@ import (
 // OpenFiles requires that only the processes of one unit have files in a directory open. Files that are mapped into memory but closed
 // are not found: this would require reading the maps of every process.
 type OpenFiles struct {
-	Directory string `yaml:"directory" json:"directory"` // absolute path
+	Directory string `yaml:"directory" json:"directory"` // the absolute path of the directory
 	Unit      string `yaml:"unit" json:"unit"`           // the only service that may have files in it open
 }
 

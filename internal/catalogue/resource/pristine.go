@@ -16,7 +16,7 @@ import (
 // Pristine is a path that must be absent or empty in the image, because all nodes would share its content, such as a machine ID, a key or
 // state of the build machine. A running node writes to it, so only the image is checked.
 type Pristine struct {
-	Path string `yaml:"path" json:"path"` // absolute path
+	Path string `yaml:"path" json:"path"` // the absolute path
 	// Names are patterns (path.Match) of files in the directory that must not exist; if empty, the directory must be empty.
 	Names []string `yaml:"names" json:"names,omitempty"`
 }

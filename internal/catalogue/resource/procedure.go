@@ -13,7 +13,7 @@ import (
 // Procedure is a recommendation of the guide for people or other machines, which no check on a host can verify. Reports list it as not
 // applicable, with the reason. A control with a procedure has no other resources.
 type Procedure struct {
-	Name   string `yaml:"name" json:"name"`     // unique: off-boarding
+	Name   string `yaml:"name" json:"name"`     // a unique name, such as "off-boarding"
 	Reason string `yaml:"reason" json:"reason"` // what to do, and where to find the evidence
 }
 

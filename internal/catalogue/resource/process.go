@@ -20,8 +20,8 @@ import (
 // Process contains requirements for a unit's main process. They are checked on the process itself, which keeps the settings that it was
 // started with when its unit changes. Nothing is rendered; other resources configure the unit.
 type Process struct {
-	Unit string `yaml:"unit" json:"unit"` // a service
-	Name string `yaml:"name" json:"name"` // unique for the unit
+	Unit string `yaml:"unit" json:"unit"` // the name of the service
+	Name string `yaml:"name" json:"name"` // a name that is unique among the unit's resources
 
 	// Account is the account of all four user and group IDs. There are no supplementary groups.
 	Account string `yaml:"account" json:"account,omitempty"`

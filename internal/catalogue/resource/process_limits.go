@@ -17,9 +17,9 @@ import (
 // ProcessLimits are the resource limits of a unit's main process. They are rendered as Limit…= settings and verified on the process
 // itself, which keeps the limits that it was started with when its unit changes.
 type ProcessLimits struct {
-	Unit   string            `yaml:"unit" json:"unit"`               // a service
-	Name   string            `yaml:"name" json:"name"`               // unique for the unit
-	Limits map[string]string `yaml:"limits" json:"limits,omitempty"` // core, memlock, nofile or nproc: a number or "infinity"
+	Unit   string            `yaml:"unit" json:"unit"`               // the name of the service
+	Name   string            `yaml:"name" json:"name"`               // a name that is unique for the unit
+	Limits map[string]string `yaml:"limits" json:"limits,omitempty"` // a number or "infinity" for core, memlock, nofile or nproc
 	// Confined requires that all four user IDs are unprivileged, and that no_new_privs and a seccomp filter are set.
 	Confined bool `yaml:"confined" json:"confined,omitempty"`
 }

@@ -14,8 +14,8 @@ import (
 
 // ProgramsAbsent is a group of programs that must not be installed, in any of the usual directories for programs.
 type ProgramsAbsent struct {
-	Name     string   `yaml:"name" json:"name"`         // of the group, such as "debuggers"
-	Programs []string `yaml:"programs" json:"programs"` // patterns (path.Match) of file names
+	Name     string   `yaml:"name" json:"name"`         // a name for the group of programs, such as "debuggers"
+	Programs []string `yaml:"programs" json:"programs"` // patterns of file names
 }
 
 // programDirs are the usual directories for programs. Without merged /usr the first two are separate directories.

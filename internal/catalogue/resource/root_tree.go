@@ -15,9 +15,9 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 )
 
-// RootTree is a rule for all files of the image. They are checked once, when the image is baked. In the sealed layout the result still
-// applies on a node, because the root is read-only and verified (root-verity); on an installed machine it describes the state after the
-// build.
+// RootTree is a rule for all files of the image. They are checked once, when the image is baked. In the immutable
+// layout, the result still applies on a node, because the root is read-only and verified (root-verity). On an installed
+// machine, it describes the state after the build.
 type RootTree struct {
 	Forbid string `yaml:"forbid" json:"forbid"` // "set-id", "capability", "writable-by-all", "owned-by-nobody", "owned-by-service" or "special"
 }

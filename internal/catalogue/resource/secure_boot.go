@@ -11,7 +11,7 @@ import (
 
 // SecureBoot requires that UEFI Secure Boot is enabled.
 type SecureBoot struct {
-	State string `yaml:"state" json:"state"` // "on"
+	State string `yaml:"state" json:"state"` // the required state, which is always "on"
 }
 
 func (s *SecureBoot) Key() control.Key { return control.Key{Kind: "secure_boot", Name: s.State} }

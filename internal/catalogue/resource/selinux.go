@@ -14,8 +14,8 @@ import (
 // SELinux requires enforcing mode and, if a unit is set, that its main process runs in a certain domain. The policy comes from
 // the distribution, so nothing is rendered.
 type SELinux struct {
-	Unit   string `yaml:"unit" json:"unit,omitempty"`     // a service; empty checks only the kernel
-	Domain string `yaml:"domain" json:"domain,omitempty"` // type of the process, such as "vault_t"
+	Unit   string `yaml:"unit" json:"unit,omitempty"`     // a service; if empty, only the kernel is checked
+	Domain string `yaml:"domain" json:"domain,omitempty"` // the type of its process, such as "vault_t"
 }
 
 const (

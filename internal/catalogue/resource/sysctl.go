@@ -18,8 +18,8 @@ import (
 // Sysctl is a kernel parameter. It is rendered as a file in sysctl.d, and verified in /proc/sys and against other files that would
 // override it at the next boot.
 type Sysctl struct {
-	Name  string `yaml:"name" json:"name"`   // "kernel.kptr_restrict"
-	Value string `yaml:"value" json:"value"` // as shown in /proc/sys
+	Name  string `yaml:"name" json:"name"`   // the parameter, such as "kernel.kptr_restrict"
+	Value string `yaml:"value" json:"value"` // the value as /proc/sys shows it
 	// Optional accepts kernels without the parameter, because they do not have the feature.
 	Optional bool `yaml:"optional" json:"optional,omitempty"`
 }

@@ -21,9 +21,9 @@ import (
 // TLSListener contains requirements for all TLS listeners in the server's configuration, checked by TLS handshakes over loopback. Several
 // resources can check different aspects of a listener and share its handshakes.
 type TLSListener struct {
-	Config      string `yaml:"config" json:"config"`           // path of the server's configuration, with the addresses of listeners
-	Authorities string `yaml:"authorities" json:"authorities"` // path of the trusted CA certificates, PEM
-	Name        string `yaml:"name" json:"name"`               // unique for the configuration
+	Config      string `yaml:"config" json:"config"`           // the path of the server's configuration
+	Authorities string `yaml:"authorities" json:"authorities"` // the path of the trusted CAs in PEM format
+	Name        string `yaml:"name" json:"name"`               // a name that is unique for the configuration
 
 	// MinVersion is the minimum TLS version: "tls12" or "tls13". Older versions must be rejected.
 	MinVersion string `yaml:"min_version" json:"min_version,omitempty"`

@@ -23,8 +23,8 @@ import (
 // UnitDefinition requires that a unit consists of the files in the baseline, and of no others, and starts the given command. A drop-in can
 // replace the command or add a condition, and systemd then starts the units that require it as if it had done its work.
 type UnitDefinition struct {
-	Unit    string `yaml:"unit" json:"unit"`       // a service
-	Command string `yaml:"command" json:"command"` // the value of ExecStart=; a drop-in of the baseline may add arguments
+	Unit    string `yaml:"unit" json:"unit"`       // the name of the service
+	Command string `yaml:"command" json:"command"` // ExecStart=, to which a stated drop-in may add arguments
 	// Files are the SHA-256 digests of the unit file and its drop-ins, by path. They are taken from the overlay when the baseline is compiled, with
 	// the drop-ins of other controls.
 	Files map[string]string `yaml:"files" json:"files,omitempty"`

@@ -17,10 +17,10 @@ import (
 // has loaded, so that another drop-in that overrides it is found. Settings that systemd shows in another form, such as percentages,
 // conditions and bind mounts, are looked up in the files that it has loaded.
 type UnitProperty struct {
-	Unit       string            `yaml:"unit" json:"unit"`             // unit name, such as "vault.service"
-	Name       string            `yaml:"name" json:"name"`             // of the drop-in, such as "sandbox"
-	Section    string            `yaml:"section" json:"section"`       // "Unit", "Service", "Socket"
-	Properties map[string]string `yaml:"properties" json:"properties"` // settings with their values, as in a unit file
+	Unit       string            `yaml:"unit" json:"unit"`             // the unit, such as "vault.service"
+	Name       string            `yaml:"name" json:"name"`             // the name of the drop-in, such as "sandbox"
+	Section    string            `yaml:"section" json:"section"`       // "Unit", "Service", "Socket" or "Mount"
+	Properties map[string]string `yaml:"properties" json:"properties"` // the settings, written as in a unit file
 }
 
 var (

@@ -14,7 +14,7 @@ import (
 
 // UnitState requires that a systemd unit is active or masked.
 type UnitState struct {
-	Name  string `yaml:"name" json:"name"`   // unit name, such as "ssh.service"
+	Name  string `yaml:"name" json:"name"`   // the unit, such as "ssh.service"
 	State string `yaml:"state" json:"state"` // "active" or "masked"
 	// WantedBy is the target or unit that starts an active unit. Leave it empty if something else does.
 	WantedBy string `yaml:"wanted_by" json:"wanted_by,omitempty"`

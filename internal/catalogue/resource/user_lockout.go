@@ -14,9 +14,9 @@ import (
 // UserLockout requires that the tuning of auth methods does not disable or weaken user lockout. Without tuning the server's configuration
 // applies, which vault_config checks.
 type UserLockout struct {
-	Types    []string `yaml:"types" json:"types"`       // auth methods with user lockout: approle, ldap, userpass
-	Attempts int64    `yaml:"attempts" json:"attempts"` // maximum lockout threshold
-	Seconds  int64    `yaml:"seconds" json:"seconds"`   // minimum lockout duration
+	Types    []string `yaml:"types" json:"types"`       // the auth methods to check: approle, ldap or userpass
+	Attempts int64    `yaml:"attempts" json:"attempts"` // the highest allowed lockout threshold
+	Seconds  int64    `yaml:"seconds" json:"seconds"`   // the shortest allowed lockout duration
 }
 
 // Key implements control.Resource.

@@ -26,8 +26,8 @@ import (
 // listeners, the requirements apply to each. They also apply to each value of a setting that several files contain, except where the server
 // itself combines the values, whatever the order of the files.
 type VaultConfig struct {
-	Path string `yaml:"path" json:"path"` // absolute path of a file, or of a directory of which the server reads all .hcl and .json files
-	Name string `yaml:"name" json:"name"` // unique for the path
+	Path string `yaml:"path" json:"path"` // the absolute path of a file, or of a directory of .hcl and .json files
+	Name string `yaml:"name" json:"name"` // a name that is unique for the path
 	// Also lists further files and directories, if the server is started with several -config arguments.
 	Also []string `yaml:"also" json:"also,omitempty"`
 	// Require maps required settings to their values.

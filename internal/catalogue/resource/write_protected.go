@@ -16,7 +16,7 @@ import (
 // WriteProtected is a path that only root can change or replace. The file or directory itself, and all directories and links on its path,
 // must belong to root and must not be writable by others: write permission for a parent directory is enough to replace a file.
 type WriteProtected struct {
-	Path string `yaml:"path" json:"path"` // absolute path
+	Path string `yaml:"path" json:"path"` // the absolute path
 	// Below applies the same requirement to everything in the directory, recursively.
 	Below bool `yaml:"below" json:"below,omitempty"`
 	// Runtime marks a path that exists only on a running node (below /run), not in an image.
