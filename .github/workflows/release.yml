@@ -1,8 +1,5 @@
-# A tag vX.Y.Z becomes a draft release that `packer init` can install once it is published. Packer looks for it in the
-# repository packer-plugin-strongroom of the same owner, which needs a first commit and nothing else.
-#
-# Secrets: GPG_PRIVATE_KEY (armored) and GPG_PASSPHRASE of the key that signs the checksums; RELEASE_TOKEN, which may write the
-# contents of that repository.
+# Turns a tag vX.Y.Z into a draft release, if `make check` passes. "Publish a release" in docs/development.md lists the
+# repository and the secrets that this workflow needs.
 name: release
 
 on:
@@ -13,15 +10,29 @@ permissions:
   contents: read
 
 jobs:
+  check:
+    uses: ./.github/workflows/check.yml
+
   release:
-    runs-on: ubuntu-latest
+    needs: check
+    runs-on: ubuntu-24.04
+    # `make release` requires Debian's packages, and installs them only as root.
+    container: buildpack-deps:bookworm
     steps:
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
+      # The runner's user owns the checkout, and the version comes from git.
+      - name: Trust the checkout
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
+      - name: Install the Debian packages
+        run: |
+          apt-get update
+          apt-get install --yes --no-install-recommends gh
+          make deps
       - name: Check what is generated, and the plugin
         run: |
           make check-generated

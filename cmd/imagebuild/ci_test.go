@@ -16,7 +16,7 @@ func TestRecipesForCI(t *testing.T) {
 		t.Fatalf("recipes %q (%v)", recipes, err)
 	}
 	workflows, err := filepath.Glob("../../.github/workflows/*.yml")
-	if err != nil || len(workflows) != 1 {
+	if err != nil || len(workflows) == 0 {
 		t.Fatalf("workflows %q (%v)", workflows, err)
 	}
 	for _, name := range append(recipes, workflows...) {

@@ -1,0 +1,33 @@
+# Runs the linters and the unit tests on pull requests and on the main branch. release.yml calls it before a release.
+name: check
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+  workflow_call:
+
+permissions:
+  contents: read
+
+jobs:
+  check:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    # The tests expect Debian 12 and root, because they create namespaces, mounts and firewall rules. The job has a
+    # virtual machine of its own and no secrets.
+    container:
+      image: buildpack-deps:bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      # The runner's user owns the checkout, and the job runs as root.
+      - name: Trust the checkout
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - run: make deps
+      - run: make check
