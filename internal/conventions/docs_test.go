@@ -96,7 +96,8 @@ func TestSnippets(t *testing.T) {
 				err = json.Unmarshal([]byte(b.Text), new(any))
 			case "sh", "bash", "shell":
 				_, err = syntax.NewParser().Parse(strings.NewReader(b.Text), p.Name)
-			case "ini", "haproxy", "text", "": // commands, which the programs' own tests read; pictures; what a test beside its subject runs
+			case "ini", "haproxy", "mermaid", "text", "":
+				// These are diagrams, or commands and configurations that the tests of their programs read.
 				continue
 			default:
 				t.Errorf("%s:%d: nobody looks at code in %q", p.Name, b.Line, b.Language)
