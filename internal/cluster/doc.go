@@ -1,7 +1,19 @@
-// Package cluster brings a node into its Raft cluster and takes it out: `hostcheck join` and `hostcheck leave`. It is also the
-// layer of a cluster's life: bootstrap (the first start), snapshot and rehearse (backup and restore), rollout (a new image, node by
-// node), quorum (when a cluster can lose a voter) and fleet (all nodes on one page).
+// Package cluster joins a node to its Raft cluster and removes it again. The agent and the commands `hostcheck join`
+// and `hostcheck leave` use it.
 //
-// Join and leave are explicit state machines over the server's API. Each step reads the state from the servers and stores
-// none, so that after a crash at any point the next run resumes with the right step. docs/cluster.md has the diagram.
+// A join is a state machine, whose table of steps is in joiner.go:
+//
+//	gate → api → local → find → prove → judge → join → unseal → listed → ready
+//
+// A node that is already a member skips from local to unseal or listed. On OpenBao, listed leads through promote once.
+// Each step reads the current state from the servers, and every attempt begins at gate, so a join can be interrupted
+// at any point. The section "States" of docs/cluster.md describes each state.
+//
+// The packages below this one cover the rest of a cluster's life:
+//
+//   - bootstrap initialises a new cluster.
+//   - snapshot takes backups, restore restores them, and rehearse tests a restore in a temporary server.
+//   - rollout replaces the nodes with those of a new image, one at a time.
+//   - quorum determines when a cluster can lose a voter.
+//   - fleet shows all nodes on one page.
 package cluster

@@ -4,27 +4,45 @@ package release
 type Change struct {
 	Product string // "vault", "openbao"
 	Since   Version
-	What    string // in the server
-	Here    string // what follows from it for a node
+	What    string // a sentence about the server
+	Here    string // a sentence about its effect on a node
 }
 
 // Changes that code depends on.
 var (
-	StaticSeal   = Change{"openbao", Version{2, 4, 0}, "has `seal \"static\"`", "an older one refuses to start with it, so `hostcheck configure` does"}
-	WithoutJSONx = Change{"openbao", Version{2, 5, 0}, "writes audit logs in JSON only", "`format = \"jsonx\"` is an error"}
-	SealPlugins  = Change{"openbao", Version{2, 7, 0}, "has the seals `awskms`, `azurekeyvault`, `gcpckms` and `ocikms` as plugins", "the image needs the seal's plugin"}
+	StaticSeal = Change{"openbao", Version{2, 4, 0},
+		"`seal \"static\"` is available.",
+		"`hostcheck configure` refuses this seal with an older release, which would not start."}
+	WithoutJSONx = Change{"openbao", Version{2, 5, 0},
+		"Audit logs are written in JSON only.",
+		"`format = \"jsonx\"` is an error in node.hcl."}
+	SealPlugins = Change{"openbao", Version{2, 7, 0},
+		"The seals `awskms`, `azurekeyvault`, `gcpckms` and `ocikms` are plugins.",
+		"The image must contain the seal's plugin."}
 )
 
 // Changes is the table, by product and release. docs/cluster.md shows it.
 var Changes = []Change{
-	{"vault", Version{1, 20, 0}, "starts with Raft only if `disable_mlock` is set", "it is always set, by the image's `memory_lock`"},
-	{"vault", Version{2, 0, 0}, "requires a token to rekey and to generate a root token", "policy `strongroom-break-glass`"},
-	{"vault", Version{2, 0, 0}, "refuses requests whose path has `//`, `/./` or `/../`, as the last patch releases before it do", "sends none"},
-	{"vault", Version{2, 1, 0}, "refuses a configuration that sets a key twice", "none does"},
+	{"vault", Version{1, 20, 0},
+		"Raft storage requires an explicit `disable_mlock`.",
+		"The node always sets it, according to the image's parameter `memory_lock`."},
+	{"vault", Version{2, 0, 0},
+		"Rekeying and generating a root token require a token.",
+		"Log in with the policy `strongroom-break-glass` first."},
+	{"vault", Version{2, 0, 0},
+		"Request paths that contain `//`, `/./` or `/../` are refused, as in the last patch releases before 2.0.",
+		"The node sends no such request."},
+	{"vault", Version{2, 1, 0},
+		"A configuration that sets a key twice is refused.",
+		"The generated configuration sets each key once."},
 	StaticSeal,
-	{"openbao", Version{2, 5, 0}, "answers reads on standbys", "off, unless `raft` has `standby_reads`"},
+	{"openbao", Version{2, 5, 0},
+		"Standbys answer read requests themselves.",
+		"This is disabled unless the `raft` block sets `standby_reads`."},
 	WithoutJSONx,
-	{"openbao", Version{2, 6, 0}, "generates root tokens at `sys/generate-root-token`, with a login", "raises the same alarm"},
+	{"openbao", Version{2, 6, 0},
+		"Root tokens are generated at `sys/generate-root-token`, after a login.",
+		"The alert for root tokens covers this path too."},
 	SealPlugins,
 }
 
