@@ -44,7 +44,7 @@ func TestSandboxDocument(t *testing.T) {
 
 func exposureTable() string {
 	var b strings.Builder
-	b.WriteString("\n| unit | exposure | bar |\n|---|---|---|\n")
+	b.WriteString("\n| Unit | Exposure | Limit |\n|---|---|---|\n")
 	for _, e := range exposures {
 		fmt.Fprintf(&b, "| `%s`%s | %.1f | %.1f |\n", e.unit, lockNote(e), e.known, e.bar)
 	}
@@ -56,7 +56,7 @@ func exposureTable() string {
 			units[key] = append(units[key], "`"+strings.TrimSuffix(e.unit, ".service")+"`"+lockNote(e))
 		}
 	}
-	b.WriteString("\n| point that stays | units | reason |\n|---|---|---|\n")
+	b.WriteString("\n| Setting | Units | Reason |\n|---|---|---|\n")
 	for _, key := range slices.SortedFunc(maps.Keys(units), func(a, b [2]string) int { return slices.Compare(a[:], b[:]) }) {
 		of := strings.Join(units[key], ", ")
 		of = strings.ReplaceAll(of, "`vault`, `vault` with memory_lock=on", "`vault`")
