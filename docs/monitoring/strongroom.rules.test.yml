@@ -48,7 +48,7 @@ tests:
           - exp_labels: {severity: critical, instance: n2}
             exp_annotations:
               summary: "n2 keeps its server down: the gate is closed"
-              description: "It did not pass at boot. A new node of the same image would not either: look at the report before replacing it."
+              description: "The node failed verification at boot. A new node from the same image may fail too, so read the report before you replace it."
       - {alertname: StrongroomDrift, eval_time: 8m}
       - alertname: StrongroomDrift
         eval_time: 12m
@@ -56,7 +56,7 @@ tests:
           - exp_labels: {severity: warning, instance: n3, check: memory-swap-off}
             exp_annotations:
               summary: memory-swap-off has drifted on n3
-              description: "It passed and then did not. Nobody can log in to an immutable node: find out what changed it before the node is replaced."
+              description: "The control has stopped passing. Nobody can log in to an immutable node, so find out what changed it before you replace the node."
       - {alertname: StrongroomDrift, eval_time: 40m}
       - {alertname: StrongroomMixedBaselines, eval_time: 3h}
       - alertname: StrongroomMixedBaselines
@@ -65,7 +65,7 @@ tests:
           - exp_labels: {severity: warning, cluster: eu}
             exp_annotations:
               summary: 2 baselines in the cluster eu
-              description: "Its nodes are not judged alike: a rollout has stopped half way, or a node came from another image."
+              description: "The nodes are verified against different baselines. A rollout has stopped halfway, or a node was started from another image."
 
   # One cluster whose nodes have one baseline: silence.
   - interval: 1m
@@ -92,8 +92,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, hostcheck_join_state: ready}
             exp_annotations:
-              summary: n1 is no member of its cluster
-              description: "It has been in one state of its join for more than ten minutes. The reason is in its report, and docs/cluster.md says what each means."
+              summary: n1 has not joined its cluster
+              description: "The node has been in the same join state for more than ten minutes. Its report contains the reason, which docs/cluster.md explains."
 
   # A node that its cluster cannot lose, one that went in time, and one that is not to go.
   - interval: 1m
@@ -108,8 +108,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, hostcheck_retire_state: leaving}
             exp_annotations:
-              summary: n1 is to go, and cannot (leaving)
-              description: "The cluster cannot lose it, its server does not answer, or the cloud does not. The journal has the reason, and docs/cluster.md says what each state means."
+              summary: n1 cannot complete or watch for its retirement (leaving)
+              description: "The cluster cannot lose the node, or its server or the cloud does not respond. The journal contains the reason, and docs/cluster.md explains each state."
 
   # An agent that is away, one that hangs, and one that works.
   - interval: 1m
@@ -125,9 +125,9 @@ tests:
         eval_time: 12m
         exp_alerts:
           - exp_labels: {severity: critical, job: strongroom, instance: n1}
-            exp_annotations: {summary: The agent of n1 says nothing, description: "It is not reached, or has not judged its node for five minutes."}
+            exp_annotations: {summary: The agent of n1 is not reporting, description: "The agent is unreachable, or has not verified its node for five minutes."}
           - exp_labels: {severity: critical, job: strongroom, instance: n2}
-            exp_annotations: {summary: The agent of n2 says nothing, description: "It is not reached, or has not judged its node for five minutes."}
+            exp_annotations: {summary: The agent of n2 is not reporting, description: "The agent is unreachable, or has not verified its node for five minutes."}
 
   # Ends two weeks and a minute, and two weeks less a minute, from the beginning.
   - interval: 1m
@@ -141,13 +141,13 @@ tests:
         eval_time: 2m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, check: ssh-absent}
-            exp_annotations: {summary: "The waiver for ssh-absent ends within two weeks, or has ended", description: "From then on the control fails and no new node can join. Members keep serving. A waiver is part of the image: bake another one."}
+            exp_annotations: {summary: "The waiver for ssh-absent expires within two weeks, or has expired", description: "After that date the control fails and no new node can join. Members keep serving. A waiver is part of the image, so bake a new image."}
       - {alertname: StrongroomCertificateEnds, eval_time: 1m}
       - alertname: StrongroomCertificateEnds
         eval_time: 2m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, certificate: node}
-            exp_annotations: {summary: The node certificate of n1 ends within two weeks}
+            exp_annotations: {summary: The node certificate of n1 expires within two weeks}
 
   - interval: 1m
     input_series:
@@ -160,8 +160,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
             exp_annotations:
-              summary: "The licence of Vault Enterprise on n1 ends within a month, or has ended"
-              description: "Releases that are newer than its end do not start. After its termination date no server unseals again."
+              summary: "The licence of Vault Enterprise on n1 expires within a month, or has expired"
+              description: "Releases that were built after the expiry date do not start. After the termination date, no server can be unsealed."
 
   # The active node changes, and the figure with it. Another cluster is well, and hides nothing.
   - interval: 1m
@@ -176,7 +176,7 @@ tests:
         eval_time: 18m
         exp_alerts:
           - exp_labels: {severity: critical, cluster: eu}
-            exp_annotations: {summary: The cluster eu survives no further failure, description: "Autopilot's failure tolerance has been 0 for ten minutes. Replace nothing before it is 1 again."}
+            exp_annotations: {summary: The cluster eu cannot survive another failure, description: "Autopilot's failure tolerance has been 0 for ten minutes. Do not remove a healthy node until it is 1 again."}
 
   # The leader's sinks: one has had no backup since the beginning, the other one gets one every hour; a node that led before knows of an older one. A
   # second cluster leads without any. The last rehearsal from one sink failed; what a node that leads no more says of it does not count.
@@ -209,8 +209,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: n3}
             exp_annotations:
-              summary: "n3 leads its cluster, and there is no backup of it"
-              description: "No sink of its node.hcl holds an archive that counts. The journal of hostcheck-snapshot.service says why."
+              summary: "n3 is the active node, and has found no backup of its cluster"
+              description: "No sink in its node.hcl contains a verified archive of this cluster. The journal of hostcheck-snapshot.service says why."
       - {alertname: StrongroomRestoreFailed, eval_time: 9h}
       - alertname: StrongroomRestoreFailed
         eval_time: 12h
@@ -218,7 +218,7 @@ tests:
           - exp_labels: {severity: critical, cluster: eu, sink: "s3:b"}
             exp_annotations:
               summary: "The last rehearsal of a restore of eu from s3:b has failed"
-              description: "The backup may be worth nothing. The word beside the archive (ARCHIVE.restored.json) has the reason."
+              description: "The backup may be unusable. The result next to the archive (ARCHIVE.restored.json) contains the reason."
 
   # No date in the future silences the alert: neither that of the active node (s3:a), nor that of a former one (s3:b, s3:c), not even once it has
   # arrived (s3:d). Nor does it raise the alert for a sink with a recent backup (s3:e).
@@ -410,7 +410,7 @@ tests:
           - exp_labels: {severity: warning, instance: n1}
             exp_annotations:
               summary: The audit partition of n1 is nearly full
-              description: "The server goes on while its other audit device works. Files are put aside by size: audit_rotate_size times audit_rotate_keep must fit."
+              description: "The server keeps working as long as its other audit device does. The partition must hold all rotated files. See docs/logs.md."
 
   # One device fails on one node, both on another.
   - interval: 1m
@@ -427,15 +427,15 @@ tests:
         eval_time: 8m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
-            exp_annotations: {summary: An audit device of n1 fails, description: "The other one has taken the entries, so the server goes on. Its own log names the device; docs/logs.md has what to do."}
+            exp_annotations: {summary: An audit device of n1 fails, description: "The other device has recorded the entries, so the server keeps working. Its log names the device. See docs/logs.md."}
       - {alertname: StrongroomAuditSinkFails, eval_time: 20m}
       - alertname: StrongroomAuditBlocked
         eval_time: 8m
         exp_alerts:
           - exp_labels: {severity: critical, instance: n2}
-            exp_annotations: {summary: "n2 refuses requests, because no audit device takes an entry", description: "All devices fail at once: docs/logs.md has what to do."}
+            exp_annotations: {summary: "n2 refuses requests, because all audit devices fail", description: "Restart the machine, so that another node becomes active. See docs/logs.md."}
           - exp_labels: {severity: critical, instance: n3}
-            exp_annotations: {summary: "n3 refuses requests, because no audit device takes an entry", description: "All devices fail at once: docs/logs.md has what to do."}
+            exp_annotations: {summary: "n3 refuses requests, because all audit devices fail", description: "Restart the machine, so that another node becomes active. See docs/logs.md."}
 
   # The active node's file is silent, a standby's is by right.
   - interval: 1m
@@ -452,7 +452,7 @@ tests:
           - exp_labels: {severity: warning, instance: n1}
             exp_annotations:
               summary: Nothing is written to the audit file of n1
-              description: "It is active, and its agent alone asks it every five minutes. Either the device fails, or the server has missed that its file was put aside."
+              description: "The node is active, so it should log at least the requests of its agent. Either the device fails, or the server has not reopened the file after a rotation."
 
   # A root token is used on one node, made on another. The counter of a third was already there.
   - interval: 1m
@@ -468,9 +468,9 @@ tests:
         eval_time: 6m
         exp_alerts:
           - exp_labels: {severity: critical, instance: n1}
-            exp_annotations: {summary: A root token was used or made on n1, description: "Path, address and request id: journalctl MESSAGE_ID=e1a7c40d5b7f4c0f8d3b6a92f0c85e77 where the journal is. Nobody who expected it: seal the cluster, then look."}
+            exp_annotations: {summary: A root token was used or created on n1, description: "To see the path, address and request id, run journalctl MESSAGE_ID=e1a7c40d5b7f4c0f8d3b6a92f0c85e77 on the log receiver. If nobody expected this, seal the cluster and investigate."}
           - exp_labels: {severity: critical, instance: n2}
-            exp_annotations: {summary: A root token was used or made on n2, description: "Path, address and request id: journalctl MESSAGE_ID=e1a7c40d5b7f4c0f8d3b6a92f0c85e77 where the journal is. Nobody who expected it: seal the cluster, then look."}
+            exp_annotations: {summary: A root token was used or created on n2, description: "To see the path, address and request id, run journalctl MESSAGE_ID=e1a7c40d5b7f4c0f8d3b6a92f0c85e77 on the log receiver. If nobody expected this, seal the cluster and investigate."}
       - {alertname: StrongroomRootTokenUsed, eval_time: 30m}
 
   # A watch that stopped, and one that reads what it cannot understand.
@@ -486,9 +486,9 @@ tests:
         eval_time: 12m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
-            exp_annotations: {summary: Nobody sees a root token in the audit log of n1, description: "hostcheck-audit.service does not run, or the file device has another format than json."}
+            exp_annotations: {summary: Root tokens cannot be detected in the audit log of n1, description: "hostcheck-audit.service is not running, or the file device does not use the format json."}
           - exp_labels: {severity: warning, instance: n3}
-            exp_annotations: {summary: Nobody sees a root token in the audit log of n3, description: "hostcheck-audit.service does not run, or the file device has another format than json."}
+            exp_annotations: {summary: Root tokens cannot be detected in the audit log of n3, description: "hostcheck-audit.service is not running, or the file device does not use the format json."}
 
   # A receiver that is away, one that keeps up, one that comes back in time, and one that never was.
   - interval: 1m
@@ -506,6 +506,6 @@ tests:
         eval_time: 20m
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1}
-            exp_annotations: {summary: The journal of n1 does not leave it, description: 'It waits on the node, at most journal_size of it: hostcheck_journal_backlog_entries. The receiver is away, or strongroom-ship.service does not run.'}
+            exp_annotations: {summary: The journal of n1 is not being shipped, description: 'The receiver is unavailable, or strongroom-ship.service is not running. Entries wait on the node until the journal exceeds journal_size. See hostcheck_journal_backlog_entries.'}
           - exp_labels: {severity: warning, instance: n4}
-            exp_annotations: {summary: The journal of n4 does not leave it, description: 'It waits on the node, at most journal_size of it: hostcheck_journal_backlog_entries. The receiver is away, or strongroom-ship.service does not run.'}
+            exp_annotations: {summary: The journal of n4 is not being shipped, description: 'The receiver is unavailable, or strongroom-ship.service is not running. Entries wait on the node until the journal exceeds journal_size. See hostcheck_journal_backlog_entries.'}

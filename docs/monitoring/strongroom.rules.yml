@@ -29,52 +29,52 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} keeps its server down: the gate is closed"
-          description: "It did not pass at boot. A new node of the same image would not either: look at the report before replacing it."
+          description: "The node failed verification at boot. A new node from the same image may fail too, so read the report before you replace it."
       - alert: StrongroomDrift
         expr: increase(hostcheck_drift_total[15m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.check }} has drifted on {{ $labels.instance }}"
-          description: "It passed and then did not. Nobody can log in to an immutable node: find out what changed it before the node is replaced."
+          description: "The control has stopped passing. Nobody can log in to an immutable node, so find out what changed it before you replace the node."
       - alert: StrongroomJoinStuck
         expr: hostcheck_join_state{hostcheck_join_state="ready"} == 0 and on (instance) time() - hostcheck_join_since_timestamp_seconds > 600
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is no member of its cluster"
-          description: "It has been in one state of its join for more than ten minutes. The reason is in its report, and docs/cluster.md says what each means."
+          summary: "{{ $labels.instance }} has not joined its cluster"
+          description: "The node has been in the same join state for more than ten minutes. Its report contains the reason, which docs/cluster.md explains."
       - alert: StrongroomRetirementHeld
         expr: hostcheck_retire_state{hostcheck_retire_state=~"blind|leaving|retired"} == 1
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} is to go, and cannot ({{ $labels.hostcheck_retire_state }})"
-          description: "The cluster cannot lose it, its server does not answer, or the cloud does not. The journal has the reason, and docs/cluster.md says what each state means."
+          summary: "{{ $labels.instance }} cannot complete or watch for its retirement ({{ $labels.hostcheck_retire_state }})"
+          description: "The cluster cannot lose the node, or its server or the cloud does not respond. The journal contains the reason, and docs/cluster.md explains each state."
       - alert: StrongroomAgentSilent
         expr: up{job="strongroom"} == 0 or time() - hostcheck_last_run_timestamp_seconds > 300
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "The agent of {{ $labels.instance }} says nothing"
-          description: "It is not reached, or has not judged its node for five minutes."
+          summary: "The agent of {{ $labels.instance }} is not reporting"
+          description: "The agent is unreachable, or has not verified its node for five minutes."
       - alert: StrongroomWaiverEnds
         expr: hostcheck_waiver_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "The waiver for {{ $labels.check }} ends within two weeks, or has ended"
-          description: "From then on the control fails and no new node can join. Members keep serving. A waiver is part of the image: bake another one."
+          summary: "The waiver for {{ $labels.check }} expires within two weeks, or has expired"
+          description: "After that date the control fails and no new node can join. Members keep serving. A waiver is part of the image, so bake a new image."
       - alert: StrongroomCertificateEnds
         expr: hostcheck_tls_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} ends within two weeks"
+          summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within two weeks"
       - alert: StrongroomLicenseEnds
         # Vault Enterprise alone has this figure, among the server's own metrics.
         expr: vault_core_license_expiration_time_epoch - time() < 30 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "The licence of Vault Enterprise on {{ $labels.instance }} ends within a month, or has ended"
-          description: "Releases that are newer than its end do not start. After its termination date no server unseals again."
+          summary: "The licence of Vault Enterprise on {{ $labels.instance }} expires within a month, or has expired"
+          description: "Releases that were built after the expiry date do not start. After the termination date, no server can be unsealed."
 
   # The audit partition has its alert in the next group. It and /var have no forecast, because rotation frees them again and again.
   - name: strongroom-disks
@@ -125,34 +125,34 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The audit partition of {{ $labels.instance }} is nearly full"
-          description: "The server goes on while its other audit device works. Files are put aside by size: audit_rotate_size times audit_rotate_keep must fit."
+          description: "The server keeps working as long as its other audit device does. The partition must hold all rotated files. See docs/logs.md."
       - alert: StrongroomAuditSinkFails
         # Of the active node alone, and only with a token: docs/monitoring.md. OpenBao has no such figure.
         expr: increase(vault_audit_sink_failure[5m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "An audit device of {{ $labels.instance }} fails"
-          description: "The other one has taken the entries, so the server goes on. Its own log names the device; docs/logs.md has what to do."
+          description: "The other device has recorded the entries, so the server keeps working. Its log names the device. See docs/logs.md."
       - alert: StrongroomAuditBlocked
         expr: increase(vault_audit_log_request_failure[5m]) > 0 or increase(vault_audit_log_response_failure[5m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} refuses requests, because no audit device takes an entry"
-          description: "All devices fail at once: docs/logs.md has what to do."
+          summary: "{{ $labels.instance }} refuses requests, because all audit devices fail"
+          description: "Restart the machine, so that another node becomes active. See docs/logs.md."
       - alert: StrongroomAuditFileSilent
         expr: time() - hostcheck_audit_file_written_timestamp_seconds > 1800 and on (instance) vault_core_active == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "Nothing is written to the audit file of {{ $labels.instance }}"
-          description: "It is active, and its agent alone asks it every five minutes. Either the device fails, or the server has missed that its file was put aside."
+          description: "The node is active, so it should log at least the requests of its agent. Either the device fails, or the server has not reopened the file after a rotation."
 
       - alert: StrongroomRootTokenUsed
         expr: increase(hostcheck_root_token_uses_total[15m]) > 0 or increase(hostcheck_root_token_made_total[15m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "A root token was used or made on {{ $labels.instance }}"
-          description: "Path, address and request id: journalctl MESSAGE_ID=e1a7c40d5b7f4c0f8d3b6a92f0c85e77 where the journal is. Nobody who expected it: seal the cluster, then look."
+          summary: "A root token was used or created on {{ $labels.instance }}"
+          description: "To see the path, address and request id, run journalctl MESSAGE_ID=e1a7c40d5b7f4c0f8d3b6a92f0c85e77 on the log receiver. If nobody expected this, seal the cluster and investigate."
       - alert: StrongroomJournalNotShipped
         expr: >
           hostcheck_journal_newest_timestamp_seconds - on (instance) hostcheck_journal_shipped_timestamp_seconds > 60
@@ -160,15 +160,15 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "The journal of {{ $labels.instance }} does not leave it"
-          description: 'It waits on the node, at most journal_size of it: hostcheck_journal_backlog_entries. The receiver is away, or strongroom-ship.service does not run.'
+          summary: "The journal of {{ $labels.instance }} is not being shipped"
+          description: 'The receiver is unavailable, or strongroom-ship.service is not running. Entries wait on the node until the journal exceeds journal_size. See hostcheck_journal_backlog_entries.'
       - alert: StrongroomAuditUnwatched
         expr: time() - hostcheck_audit_watched_timestamp_seconds > 120 or increase(hostcheck_audit_unreadable_lines_total[15m]) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Nobody sees a root token in the audit log of {{ $labels.instance }}"
-          description: "hostcheck-audit.service does not run, or the file device has another format than json."
+          summary: "Root tokens cannot be detected in the audit log of {{ $labels.instance }}"
+          description: "hostcheck-audit.service is not running, or the file device does not use the format json."
 
   - name: strongroom-cluster-alerts
     rules:
@@ -179,7 +179,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} baselines in the cluster {{ $labels.cluster }}"
-          description: "Its nodes are not judged alike: a rollout has stopped half way, or a node came from another image."
+          description: "The nodes are verified against different baselines. A rollout has stopped halfway, or a node was started from another image."
       - alert: StrongroomToleranceLow
         # The active node alone has this figure, and only with a token: docs/monitoring.md. Clusters are told apart by the agent on the same
         # instance; a node whose agent says no cluster counts for itself.
@@ -187,8 +187,8 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "The cluster {{ $labels.cluster }} survives no further failure"
-          description: "Autopilot's failure tolerance has been 0 for ten minutes. Replace nothing before it is 1 again."
+          summary: "The cluster {{ $labels.cluster }} cannot survive another failure"
+          description: "Autopilot's failure tolerance has been 0 for ten minutes. Do not remove a healthy node until it is 1 again."
       - alert: StrongroomSnapshotOld
         # The active node has listed the sink, so its answer comes first; a former one shows what it knew when it was active. A date in the future
         # counts as 0, because it would otherwise silence this alert until it arrives.
@@ -211,8 +211,8 @@ groups:
         for: 2h
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} leads its cluster, and there is no backup of it"
-          description: "No sink of its node.hcl holds an archive that counts. The journal of hostcheck-snapshot.service says why."
+          summary: "{{ $labels.instance }} is the active node, and has found no backup of its cluster"
+          description: "No sink in its node.hcl contains a verified archive of this cluster. The journal of hostcheck-snapshot.service says why."
       - alert: StrongroomSnapshotFailing
         # This needs no date, and also covers a sink that has never had a backup.
         expr: hostcheck_snapshot_run_failed == 1 or (hostcheck_snapshot_failed == 1 and on (instance) hostcheck_snapshot_active == 1)
@@ -234,4 +234,4 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The last rehearsal of a restore of {{ $labels.cluster }} from {{ $labels.sink }} has failed"
-          description: "The backup may be worth nothing. The word beside the archive (ARCHIVE.restored.json) has the reason."
+          description: "The backup may be unusable. The result next to the archive (ARCHIVE.restored.json) contains the reason."

@@ -69,7 +69,8 @@ func TestCardinality(t *testing.T) {
 	_, with, _ := count()
 	text := documentation(t, "monitoring.md")
 	var most, sink int
-	if m := regexp.MustCompile(`\| a node besides \| (\d+) at most without snapshots, and (\d+) more for each sink \|`).FindStringSubmatch(text); m != nil {
+	stated := regexp.MustCompile(`at most (\d+) other series\. Backups add 4 series, and (\d+) more for each sink`)
+	if m := stated.FindStringSubmatch(strings.Join(strings.Fields(text), " ")); m != nil {
 		fmt.Sscan(m[1], &most)
 		fmt.Sscan(m[2], &sink)
 	}
