@@ -7,11 +7,16 @@ MAKEFLAGS   += --no-builtin-rules
 
 CACHE   := $(or $(STRONGROOM_CACHE),$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/strongroom)
 VERSION := $(shell tools/version)
-PACKER  := $(shell tools/build --path packer)
+
+# The tools that are downloaded instead of compiled, where that is possible. A tool's path depends on where it came
+# from, so it is looked up in each recipe, after the prerequisites have got the tool.
+PREBUILT := packer
+TOOL      = PREBUILT='$(PREBUILT)' tools/build
+PACKER    = $(shell $(TOOL) --path packer)
 
 # The server of the image, vault or openbao, and its program: yours, or the one that `make tools` gets.
 SERVER         ?= vault
-VAULT_BINARY   ?= $(shell tools/build --path vault)
+VAULT_BINARY   ?= $(shell $(TOOL) --path vault)
 OPENBAO_BINARY ?= $(if $(filter openbao,$(SERVER)),$(shell tools/build --path openbao))
 SERVER_BINARY  ?= $(if $(filter openbao,$(SERVER)),$(OPENBAO_BINARY),$(VAULT_BINARY))
 OUTPUT         ?= out/image
@@ -54,9 +59,9 @@ build: ## build bin/imagebuild, bin/hostcheck and bin/packer-plugin-strongroom
 	@ln -f bin/imagebuild bin/packer-plugin-strongroom
 
 .PHONY: tools
-tools: ## build Packer and Vault from their pinned Go modules, unless they are in PATH or in the cache; with SERVER=openbao also download OpenBao
-	@tools/build packer $(if $(filter $(shell tools/build --path vault),$(VAULT_BINARY) $(SERVER_BINARY)),vault) \
-		$(if $(filter $(shell tools/build --path openbao),$(SERVER_BINARY)),openbao)
+tools: packer-tool ## get Packer and build Vault, unless they are in PATH or in the cache; with SERVER=openbao also download OpenBao
+	@$(if $(filter $(shell $(TOOL) --path vault),$(VAULT_BINARY) $(SERVER_BINARY)),$(TOOL) vault && $(TOOL) --source vault)
+	@$(TOOL) $(if $(filter $(shell tools/build --path openbao),$(SERVER_BINARY)),openbao)
 
 .PHONY: plugin
 plugin: build tools # the plugin for our own bakes and tests, with hostcheck beside it
@@ -65,10 +70,13 @@ plugin: build tools # the plugin for our own bakes and tests, with hostcheck bes
 	@$(PACKER) plugins install --path bin/packer-plugin-strongroom $(PLUGIN_SOURCE) >/dev/null
 	@install -m 755 bin/hostcheck '$(PACKER_PLUGIN_PATH)/$(PLUGIN_SOURCE)/hostcheck'
 
+.PHONY: packer-tool
+packer-tool:
+	@$(TOOL) packer
+	@$(TOOL) --source packer
+
 .PHONY: plugin-install
-plugin-install: export OFFICIAL_RELEASES := yes
-plugin-install: ## install the plugin where your own Packer looks for it (PACKER=packer)
-	@tools/build packer
+plugin-install: packer-tool ## install the plugin where your own Packer looks for it (PACKER=packer)
 	@tools/plugin .build/plugin
 	@$(USERS_PACKER) $(PACKER) plugins install --path .build/plugin/imagebuild $(PLUGIN_SOURCE)
 	@# Scripts written for the first release look for it in our cache.
@@ -77,9 +85,14 @@ plugin-install: ## install the plugin where your own Packer looks for it (PACKER
 
 ##@ Image
 
+# The downloads run while the plugin is compiled.
+.PHONY: image-plugin
+image-plugin: image-deps
+	@$(MAKE) --no-print-directory --jobs 2 PREBUILT='$(PREBUILT)' plugin
+
 .PHONY: image
-image: export OFFICIAL_RELEASES := yes
-image: image-deps plugin ## bake the golden image, boot it, and print what the node reports
+image: PREBUILT := packer vault
+image: image-plugin ## bake the golden image, boot it, and print what the node reports
 	@mkdir -p '$(dir $(OUTPUT))'
 	$(PACKER) build -force -var 'server=$(SERVER)' -var 'server_binary=$(SERVER_BINARY)' -var 'output_directory=$(OUTPUT)' packer/local.pkr.hcl
 	@$(MAKE) --no-print-directory image-proof
@@ -117,10 +130,11 @@ lint: ## format, vet, staticcheck, and the types of imagebuild on macOS and Wind
 		if [[ -n $$unformatted ]]; then echo "not formatted (gofmt -w): $$unformatted" >&2; exit 1; fi
 	$(GO) vet ./...
 	$(GO) vet -tags bake,boot,slow ./...
-	$(GO) vet -tags boot,install ./internal/lab
+	$(GO) vet -tags boot,install,record ./internal/lab
 	@tools/build staticcheck
 	$$(tools/build --path staticcheck) -tags bake,boot,slow ./...
 	$(GO) run ./tools/typecheck ./cmd/imagebuild darwin/arm64 windows/amd64
+	$(GO) run ./tools/typecheck ./cmd/hostcheck linux/arm64
 	@! grep -rn 'could not find type' --include='*.hcl2spec.go' . || { echo 'a field of the configuration has a type that HCL cannot carry' >&2; exit 1; }
 
 .PHONY: check-generated
@@ -135,25 +149,32 @@ plugin-check: build ## packer-sdc's own check of the plugin
 	@cd bin && "$$(../tools/build --path packer-sdc)" plugin-check packer-plugin-strongroom
 
 # Tests with real programs: Packer, the server, virtual machines.
-PROOF    := STRONGROOM_PACKER='$(PACKER)' VAULT_BINARY='$(VAULT_BINARY)' OPENBAO_BINARY="$${OPENBAO_BINARY:-$(OPENBAO_BINARY)}" $(GO) test -count 1
-MACHINES := internal/lab internal/plugin/provisioner
-# Those that take minutes begin first, so that none of them is left to run alone.
-LONGEST  := ./internal/cluster ./internal/image ./internal/plugin ./internal/plugin/builder ./internal/image/harden
+PROOF     = STRONGROOM_PACKER='$(PACKER)' VAULT_BINARY='$(VAULT_BINARY)' OPENBAO_BINARY="$${OPENBAO_BINARY:-$(OPENBAO_BINARY)}" $(GO) test -count 1
+# Prints a line for each package and ends with the slowest and the skipped tests. It fails on a skip that is not allowed.
+REPORT   := tee .build/test.json | $(GO) run ./tools/testreport tools/allowed-skips
+# lint has run go vet already.
+QUICK     = $(PROOF) -json -vet=off -tags bake,boot -timeout 40m
+MACHINES := internal/lab
+# Those that take minutes begin first, so that none of them is left to run alone. Packages that mostly wait for Raft
+# alternate with packages that bake.
+LONGEST  := ./internal/image ./internal/cluster ./internal/lab/faults ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin ./internal/image/harden
 
 .PHONY: test
-test: deps plugin lint check-generated ## everything: checks, real bakes, boots in QEMU
-	@tools/build packer-gob nfpm
-	@# Machines come last, and by themselves: their boots and their Raft have deadlines. Both packages share the processors (internal/lab/slots).
-	$(PROOF) -tags bake,boot -p 2 -timeout 30m $$($(GO) list $(LONGEST) ./... | grep -v $(MACHINES:%=-e '/%$$'))
-	$(PROOF) -tags bake,boot -p 2 -timeout 60m $(MACHINES:%=./%)
+test: deps plugin lint check-generated ## the checks, the unit tests, real bakes, and boots of a node and of a cluster in QEMU
+	@# Machines come last, and by themselves: their boots and their Raft have deadlines.
+	@mkdir -p .build; { status=0; \
+		$(QUICK) -p 3 -parallel 4 $$($(GO) list $(LONGEST) ./... | grep -v '/$(MACHINES)$$') || status=1; \
+		$(QUICK) ./$(MACHINES) || status=1; \
+		exit $$status; } | $(REPORT)
 
 .PHONY: test-slow
-test-slow: deps plugin ## make test, and what takes too long for it: the other distribution, memory locked
+test-slow: PREBUILT :=
+test-slow: deps plugin ## all tests, also those that take too long for make test: rarer boots, the other distribution, releases
 	@tools/deps slow
 	@tools/build otelcol packer-gob nfpm packer-plugin-amazon packer-plugin-googlecompute packer-plugin-vsphere versitygw fake-gcs-server azurite ec2-metadata-mock
 	@# Where OpenBao's site cannot be reached, its tests are skipped.
-	export OPENBAO_BINARY="$${OPENBAO_BINARY:-$$(tools/build openbao >&2 && tools/build --path openbao)}"; \
-		$(PROOF) -tags bake,boot,slow -p 1 -timeout 8h ./...
+	@mkdir -p .build; export OPENBAO_BINARY="$${OPENBAO_BINARY:-$$(tools/build openbao >&2 && tools/build --path openbao)}"; \
+		$(PROOF) -json -tags bake,boot,slow -p 1 -timeout 8h ./... | $(REPORT)
 
 .PHONY: test-install
 test-install: deps tools ## Debian's installer makes a node in QEMU, from the network to the gate: an hour and more without KVM

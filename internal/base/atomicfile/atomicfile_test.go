@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
+	"syscall"
 	"testing"
 	"time"
 
@@ -63,10 +65,26 @@ func expect(t *testing.T, dir, want string, mode fs.FileMode) {
 }
 
 func TestOwner(t *testing.T) {
-	if os.Getuid() == 0 {
-		t.Skip("SKIPPED: root may give files to anybody")
-	}
 	dir := t.TempDir()
+	if os.Getuid() == 0 {
+		// Root may give files to anybody, so this thread accesses files as another user.
+		const nobody = 65534
+		if err := errors.Join(os.Chown(dir, nobody, nobody), os.Chmod(filepath.Dir(dir), 0o711)); err != nil {
+			t.Fatal(err)
+		}
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		if err := syscall.Setfsuid(nobody); err != nil {
+			t.Fatal(err)
+		}
+		defer syscall.Setfsuid(0)
+		if err := atomicfile.WriteFile(filepath.Join(dir, "file"), nil, 0o644); err != nil {
+			t.Fatalf("without an owner: %v", err)
+		}
+		if err := os.Remove(filepath.Join(dir, "file")); err != nil {
+			t.Fatal(err)
+		}
+	}
 	if err := atomicfile.WriteFile(filepath.Join(dir, "file"), nil, 0o644, atomicfile.Owner(0, 0)); !errors.Is(err, fs.ErrPermission) {
 		t.Errorf("got %v", err)
 	}
