@@ -1,8 +1,20 @@
 package cluster
 
-import "testing"
+import (
+	"os"
+	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/testsuite"
+)
+
+// forEachProduct runs a test with each server, beside other such tests: they mostly wait for Raft.
 func forEachProduct(t *testing.T, test func(*testing.T, product)) {
+	if !testsuite.Slow { // the slow tests put the servers under load
+		t.Parallel()
+	}
+	if os.Getenv("OPENBAO_BINARY") == "" {
+		t.Run("openbao", func(t *testing.T) { t.Skip("OPENBAO_BINARY is not set") })
+	}
 	for _, p := range products(t) {
 		t.Run(p.name, func(t *testing.T) { test(t, p) })
 	}

@@ -28,6 +28,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/image/lock"
 	"github.com/strongroom/strongroom/internal/image/netboot"
@@ -58,7 +59,7 @@ func sharedCache(t *testing.T) string {
 	t.Helper()
 	dir, err := UserCache()
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	return filepath.Join(dir, "image")
 }
@@ -111,12 +112,32 @@ func bake(t *testing.T, spec Spec) Result {
 	return a.Result()
 }
 
+// smallDisk is the raw disk of smallSpec, once a test has baked it.
+var smallDisk *File
+
+// bakedSmallDisk describes the raw disk of smallSpec, and leaves its base tree in the cache. It bakes only if TestBake
+// has not run before.
+func bakedSmallDisk(t *testing.T) File {
+	t.Helper()
+	if smallDisk == nil {
+		smallDisk = &bake(t, smallSpec(t)).Files[0]
+	}
+	return *smallDisk
+}
+
 func TestBake(t *testing.T) {
+	usual := smallSpec(t).Distribution
 	for _, distribution := range Distributions() {
+		if distribution != usual && !testsuite.Slow {
+			continue
+		}
 		t.Run(distribution, func(t *testing.T) {
 			spec := smallSpec(t)
 			spec.Distribution = distribution
 			first := bake(t, spec)
+			if distribution == usual {
+				smallDisk = &first.Files[0]
+			}
 			for _, s := range first.Steps {
 				t.Logf("%-22s %6.2f s", s.Step, s.Duration.Seconds())
 			}
@@ -529,7 +550,7 @@ func TestFullDisk(t *testing.T) {
 		t.Skip("a small file system to fill takes root")
 	}
 	dir := t.TempDir()
-	bake(t, smallSpec(t)) // so that the cache is not what fills up
+	bakedSmallDisk(t) // so that the cache is not what fills up
 	cmd := exec.Command("unshare", "--mount", "--", "sh", "-c", `mount -t tmpfs -o size=20m full "$1" && shift && "$@"; r=$?; ls -A "$0"; exit $r`,
 		dir, dir, os.Args[0], "-test.run=^TestChildBake$", "-test.v")
 	cmd.Env = append(os.Environ(), childVariable+"=bake", "OUTPUT_DIR="+filepath.Join(dir, "out"))
@@ -607,8 +628,7 @@ func TestTreeIsClosed(t *testing.T) {
 
 // TestLittleMemory bakes on disk, beside what a killed bake left there.
 func TestLittleMemory(t *testing.T) {
-	spec := smallSpec(t)
-	want := bake(t, spec)
+	want := bakedSmallDisk(t)
 	again := smallSpec(t)
 	dead := filepath.Join(t.TempDir(), "cache", workPrefix+"dead")
 	if err := os.MkdirAll(filepath.Join(dead, "tree"), 0o755); err != nil {
@@ -631,8 +651,8 @@ func TestLittleMemory(t *testing.T) {
 	if err := run(t, a); err != nil {
 		t.Fatal(err)
 	}
-	if got := a.Result().Files[0]; got != want.Files[0] {
-		t.Errorf("on disk the bake gives %v, in memory %v", got, want.Files[0])
+	if got := a.Result().Files[0]; got != want {
+		t.Errorf("on disk the bake gives %v, in memory %v", got, want)
 	}
 	if err := a.Close(); err != nil {
 		t.Error(err)

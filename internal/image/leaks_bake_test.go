@@ -6,7 +6,6 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/hardening"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/image/imagetest"
 	"github.com/strongroom/strongroom/internal/image/leaks"
 )
 
@@ -44,7 +44,7 @@ func finalized(t *testing.T, distribution string, allow []leaks.Allowance, plant
 	}
 	a, err := image.New(image.Spec{
 		Name: "leaks", Version: "1", Distribution: distribution, Architecture: image.AMD64, Overlay: overlay, AllowedLeaks: allow,
-		Binaries:  []image.Binary{{Source: vault, Path: "/usr/bin/vault"}, {Source: hostcheck(t), Path: "/usr/bin/hostcheck"}},
+		Binaries:  []image.Binary{{Source: vault, Path: "/usr/bin/vault"}, {Source: imagetest.Hostcheck(t), Path: "/usr/bin/hostcheck"}},
 		Formats:   []string{image.FormatRaw},
 		Epoch:     time.Unix(1735689600, 0),
 		OutputDir: filepath.Join(t.TempDir(), "out"), CacheDir: filepath.Join(cache, "image"),
@@ -78,23 +78,12 @@ func finalized(t *testing.T, distribution string, allow []leaks.Allowance, plant
 	return a
 }
 
-// hostcheck is the program as releases have it: it knows what secrets look like, and must not look like one.
-func hostcheck(t *testing.T) string {
-	t.Helper()
-	program := filepath.Join(t.TempDir(), "hostcheck")
-	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags", "-s -w", "-o", program, "../../cmd/hostcheck")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	return program
-}
-
 func lastStep(a *image.Assembly) image.StepTime { s := a.Result().Steps; return s[len(s)-1] }
 
-// A stock image has no findings: neither its programs, nor its libraries, nor Vault, nor hostcheck.
+// A stock image has no findings: neither its programs, nor its libraries, nor Vault, nor hostcheck, which
+// knows what secrets look like.
 func TestLeakGateOnStockImages(t *testing.T) {
-	for _, distribution := range image.Distributions() {
+	for _, distribution := range imagetest.Distributions() {
 		t.Run(distribution, func(t *testing.T) {
 			a := finalized(t, distribution, nil, nil)
 			if err := a.LeakGate(t.Context()); err != nil {

@@ -207,7 +207,7 @@ func assemble(r recipe) (*image.Assembly, error) {
 		ShipsLogs: parameters[baseline.LogShipping] == baseline.JournalUpload, Name: "strongroom", Version: cmp.Or(r.version, "0.0.0-"+r.name), Distribution: distribution, Architecture: architecture, Hardware: r.platform == "metal",
 		Overlay: tree, Packages: r.packages, Binaries: slices.Concat(programs, r.programs), Formats: formats, Netboot: r.netboot, DataSize: 2 << 30,
 		SecureBoot: cmp.Or(r.secureBoot, &sign.image), PolicyKey: cmp.Or(r.policyKey, &sign.policy),
-		Epoch: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), OutputDir: filepath.Join(workDir, r.name), CacheDir: cache,
+		Epoch: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), OutputDir: filepath.Join(workDir, r.name), CacheDir: filepath.Join(cache, "image"),
 	}, testLog())
 }
 
@@ -253,7 +253,7 @@ func foreignVault(architecture string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	environment := append(os.Environ(), "GOARCH="+architecture, "STRONGROOM_CACHE="+filepath.Join(cache, architecture), "OFFICIAL_RELEASES=")
+	environment := append(os.Environ(), "GOARCH="+architecture, "STRONGROOM_CACHE="+filepath.Join(cache, architecture), "PREBUILT=")
 	var path []byte
 	for _, arguments := range [][]string{{"vault"}, {"--path", "vault"}} {
 		build := exec.Command("../../tools/build", arguments...)

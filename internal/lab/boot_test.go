@@ -21,9 +21,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/boottime"
 	"github.com/strongroom/strongroom/internal/agent/watch"
+	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/lab/slots"
 	"github.com/strongroom/strongroom/internal/lab/vm"
@@ -139,9 +139,11 @@ func powerOff(t *testing.T, node *Node) {
 	}
 }
 
-// TestBoot boots the image as it was baked, twice on the same disk, which is enlarged in between. The second boot lets the server do its work in the sandbox
-// that the image gives it: systemd's settings, the seccomp filter, the AppArmor profile, the firewall, the file systems. Whatever one of them takes away
-// that Vault needs shows as an error here, or in the kernel's log.
+// TestBoot boots the image as it was baked, and lets the server do its work in the sandbox that the image gives it:
+// systemd's settings, the seccomp filter, the AppArmor profile, the firewall and the file systems. If one of them takes
+// away something that Vault needs, that shows as an error here or in the kernel's log.
+//
+// In `make test-slow` the server does that work in a second boot, on the same disk after it was enlarged.
 func TestBoot(t *testing.T) {
 	t.Parallel()
 	dir, manifest := finished(t)
@@ -249,11 +251,19 @@ func TestBoot(t *testing.T) {
 			t.Log(err)
 		}
 	})
+	identities.record(t, document)
 	sizes := filesystemSizes(t, node)
+	if !testsuite.Slow {
+		t.Run("Vault works in its sandbox", func(t *testing.T) { underLoad(t, node) })
+	}
 	t.Run("the power button shuts down in order", func(t *testing.T) { powerOff(t, node) })
+	requireUndisturbed(t, node, "vault")
 	node.Close()
-	enlarge(t, config.Disk)
+	if !testsuite.Slow {
+		return
+	}
 
+	enlarge(t, config.Disk)
 	t.Run("a second boot is the same node", func(t *testing.T) {
 		node := start(t, config)
 		again := verdictOf(t, node)
@@ -271,7 +281,6 @@ func TestBoot(t *testing.T) {
 		powerOff(t, node)
 		requireUndisturbed(t, node, "vault")
 	})
-	identities.record(t, document)
 }
 
 // identities compares every machine that the tests have booted with the others.
@@ -348,14 +357,6 @@ func requireVaultDown(t *testing.T, node *Node) {
 	}
 }
 
-// requireClosedGate is the whole of a negative boot: the verdict, its reason, and no Vault.
-func requireClosedGate(t *testing.T, node *Node, id string) {
-	t.Helper()
-	document := verdictOf(t, node)
-	requireOnlyFailure(t, document, id)
-	requireVaultDown(t, node)
-}
-
 // requireOnlyFailure wants one must control to fail, and with it the verdict of the gate.
 func requireOnlyFailure(t *testing.T, document *report.Document, id string) {
 	t.Helper()
@@ -369,44 +370,6 @@ func requireOnlyFailure(t *testing.T, document *report.Document, id string) {
 	}
 	requireOutcome(t, document, id, control.Fail)
 	identities.record(t, document)
-}
-
-// A swap partition is active. The node's command line switches off what would activate it by
-// its type alone, and swap.target is masked, so it takes a unit that something else wants.
-func TestBootWithSwap(t *testing.T) {
-	t.Parallel()
-	const unit = `dev-disk-by\x2dpartlabel-intruder.swap`
-	disk := variant(t, "swap",
-		overlay.File("/usr/lib/systemd/system/"+unit, "[Unit]\nBefore=hostcheck-gate.service\n[Swap]\nWhat=/dev/disk/by-partlabel/intruder\n"),
-		overlay.Symlink("/usr/lib/systemd/system/sysinit.target.wants/"+unit, "../"+unit))
-	node := start(t, vm.Config{Disk: newDisk(t, disk), UUID: vm.NewUUID(), Extra: []*vm.Disk{swapDisk(t)}})
-	requireClosedGate(t, node, "memory-swap-off")
-}
-
-// The gate is masked: then nobody judges, and Vault must not start either.
-func TestBootWithMaskedGate(t *testing.T) {
-	t.Parallel()
-	disk := variant(t, "masked", overlay.Symlink("/etc/systemd/system/hostcheck-gate.service", "/dev/null"))
-	node := start(t, vm.Config{Disk: newDisk(t, disk), UUID: vm.NewUUID()})
-	ctx, cancel := context.WithTimeout(t.Context(), bootTimeout)
-	defer cancel()
-	for {
-		status, body, err := node.Get(ctx, PortTelemetry, "/livez")
-		if err == nil {
-			if status == http.StatusOK {
-				t.Errorf("/livez: status 200 %q; it says that the gate is open", body)
-			}
-			break
-		}
-		select {
-		case <-ctx.Done():
-			t.Fatal(node.WithConsole(fmt.Errorf("the agent does not answer: %w", err)))
-		case <-node.Done():
-			t.Fatal(node.WithConsole(vm.ErrStopped))
-		case <-time.After(pollInterval):
-		}
-	}
-	requireVaultDown(t, node)
 }
 
 // One byte of the root file system is another one. It lies in the first block, which no boot

@@ -18,6 +18,7 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/slots"
 )
@@ -137,8 +138,9 @@ func requirePeers(t *testing.T, ctx context.Context, c *Cluster, names ...string
 	}
 }
 
-// TestClusterOfThree: the first node is initialised with a transit seal, whose Vault is outside; two join unattended. A fourth
-// fails a must control. Then one of the three is replaced, and loses its power while it joins.
+// TestClusterOfThree initialises the first node with a transit seal, whose Vault is outside. Two nodes join unattended,
+// and a fourth fails a must control. In `make test-slow` one of the three is then replaced, and loses its power while
+// it joins.
 func TestClusterOfThree(t *testing.T) {
 	const statsPort = 8125
 	c := newCluster(t, ClusterOptions{
@@ -200,6 +202,9 @@ func TestClusterOfThree(t *testing.T) {
 		requireCleanMetrics(t, ctx, c)
 		figures.require(t, "hostcheck", network.Machines, len(c.members))
 	})
+	if !testsuite.Slow {
+		return
+	}
 	// The cluster is small enough without it.
 	if err := c.Kill("node-4"); err != nil {
 		t.Fatal(err)

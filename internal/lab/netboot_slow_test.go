@@ -22,6 +22,23 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/vm"
 )
 
+// TestBootNetboot boots a machine that has only an empty disk: its firmware loads iPXE by DHCP and TFTP, and iPXE loads its script and the unified kernel image
+// over HTTP. The node runs from memory, with the same root as the disk image.
+func TestBootNetboot(t *testing.T) {
+	t.Parallel()
+	dir, m := bundleOf(t)
+	_, manifest := finished(t)
+	node := start(t, vm.Config{Network: netSegment(t, dir, m, debianIPXE(t), nil), UUID: vm.NewUUID(), Extra: []*vm.Disk{emptyData(t)}})
+	document := verdictOf(t, node)
+	if document.Verdict != check.Pass {
+		t.Errorf("%v", &VerdictError{document})
+	}
+	if document.Host.RootHash != manifest.RootHash {
+		t.Errorf("root hash %q, the disk image has %q", document.Host.RootHash, manifest.RootHash)
+	}
+	powerOff(t, node)
+}
+
 // TestBootNetbootBIOS is TestBootNetboot without UEFI: iPXE in the ROM of the network card loads kernel, initrd and root. The second boot has the data of the
 // first, on a disk that was enlarged.
 func TestBootNetbootBIOS(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/image/imagetest"
 )
 
 // bars are the limits for the exposure level of `systemd-analyze security`; docs/security-model.md has the reason for each remaining point.
@@ -18,7 +18,7 @@ var bars = map[string]float64{
 // TestSandboxOfTheImage runs the systemd-analyze of each image, whose version is not that of the host.
 func TestSandboxOfTheImage(t *testing.T) {
 	t.Parallel()
-	for _, distribution := range image.Distributions() {
+	for _, distribution := range imagetest.Distributions() {
 		for _, lock := range []string{"off", "on"} {
 			t.Run(distribution+" memory_lock="+lock, func(t *testing.T) {
 				baking.Lock()

@@ -27,6 +27,7 @@ import (
 	"time"
 	"unicode/utf16"
 
+	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/secureboot"
@@ -268,7 +269,7 @@ func TestSecureBootRefuses(t *testing.T) {
 		"unsigned":                         unsigned(t, good),
 		"another byte in the command line": flipped(t, good, ".cmdline"),
 	}
-	if everything {
+	if testsuite.Slow {
 		cases["another byte in the kernel"] = flipped(t, good, ".linux")
 		cases["another byte in the initrd"] = flipped(t, good, ".initrd")
 		cases["signed by a stranger"] = signed(t, foreign, unsigned(t, good))
@@ -395,7 +396,7 @@ func TestMeasuredBoot(t *testing.T) {
 			"pcr4": measure.PCR4(digest).String(), "pcr7": baked.Firmware[0].PCR7.String(),
 		}},
 	}
-	if everything {
+	if testsuite.Slow {
 		// Arguments by SMBIOS are used with Secure Boot too. Only PCR 12 shows them.
 		cases["Secure Boot, with arguments by SMBIOS"] = expectation{vm.Config{SecureBoot: enrolled(t, dir), OEMStrings: []string{"io.systemd.stub.kernel-cmdline-extra=stranger"}}, map[string]string{
 			"cmdline": baked.CommandLine + " stranger", "pcr11": read.PCR11()[0].SHA256.String(), "pcr12": pcr12("stranger"),

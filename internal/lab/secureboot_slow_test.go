@@ -16,8 +16,6 @@ import (
 	identity "github.com/strongroom/strongroom/internal/node"
 )
 
-const everything = true
-
 // TestSecureBoot boots a node with Secure Boot and a TPM. The node's report shows both, and that the PCRs are those that the bake has calculated; so does an
 // attestation.
 func TestSecureBoot(t *testing.T) {

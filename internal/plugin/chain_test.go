@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/signature"
+	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/image/statement"
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
 )
@@ -35,10 +36,17 @@ type generation struct {
 	provenance  bool // has the post-processor of that name
 }
 
-var generations = map[string]generation{
-	"1.11 gob":      {tool: "packer-gob", force: "0", spec: "gob", value: "gob"},
-	"1.16 gob":      {tool: "packer", force: "1", spec: "gob", value: "gob", provenance: true},
-	"1.16 protobuf": {tool: "packer", force: "0", spec: "protobuf", value: "msgpack", provenance: true},
+// generations returns the Packers to test with. `make test` uses whichever Packer `make tools` got. `make test-slow`
+// builds Packer 1.11 and the pinned Packer, which has the post-processor provenance.
+func generations() map[string]generation {
+	all := map[string]generation{
+		"gob":      {tool: "packer", force: "1", spec: "gob", value: "gob", provenance: testsuite.Slow},
+		"protobuf": {tool: "packer", force: "0", spec: "protobuf", value: "msgpack", provenance: testsuite.Slow},
+	}
+	if testsuite.Slow {
+		all["1.11 gob"] = generation{tool: "packer-gob", force: "0", spec: "gob", value: "gob"}
+	}
+	return all
 }
 
 // at is the workbench with the Packer of a generation.
@@ -160,7 +168,7 @@ const provenance = `post-processor "provenance" {
   }`
 
 // The plugin's whole chain on every wire that it may meet: a verified release, the bake, and the stock post-processors
-// behind it, unmodified.
+// behind it, unmodified. `make test` runs it on protobuf alone.
 func TestChain(t *testing.T) {
 	w := plugintest.New(t)
 	program, err := os.ReadFile(w.Hostcheck)
@@ -171,8 +179,12 @@ func TestChain(t *testing.T) {
 	keys := t.TempDir()
 	signingKey(t, keys)          // one for all: its public part and its signature lie in the root
 	baked := map[string]string{} // the digests of the main disk and of the signed statement, and what AWS would be asked, by wire
-	for _, name := range slices.Sorted(maps.Keys(generations)) {
-		g := generations[name]
+	wires := generations()
+	if !testsuite.Slow {
+		delete(wires, "gob")
+	}
+	for _, name := range slices.Sorted(maps.Keys(wires)) {
+		g := wires[name]
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			v.Write(t, dir)
@@ -206,8 +218,8 @@ func TestChain(t *testing.T) {
 		})
 	}
 	for name, id := range baked {
-		if id != baked["1.16 protobuf"] {
-			t.Errorf("%s baked %s, and protobuf %s", name, id, baked["1.16 protobuf"])
+		if id != baked["protobuf"] {
+			t.Errorf("%s baked %s, and protobuf %s", name, id, baked["protobuf"])
 		}
 	}
 }
@@ -216,7 +228,7 @@ func TestChain(t *testing.T) {
 // says so before anything else; what it does on one is shown by the tests with a machine, on protobuf.
 func TestProvisionerOnEveryWire(t *testing.T) {
 	w := plugintest.New(t)
-	for name, g := range generations {
+	for name, g := range generations() {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
 			template := fmt.Sprintf(`

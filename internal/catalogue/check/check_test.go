@@ -111,7 +111,8 @@ func everyFragmentIsProven(t *testing.T, b *baseline.Baseline) {
 	n := 0
 	for _, f := range tree.Fragments() {
 		owner := tree.Owner(f.Path)
-		if _, isControl := b.Find(owner); !isControl {
+		c, isControl := b.Find(owner)
+		if !isControl {
 			continue
 		}
 		n++
@@ -134,7 +135,7 @@ func everyFragmentIsProven(t *testing.T, b *baseline.Baseline) {
 		for how, breakIt := range broken {
 			h := checktest.Tree(t, b)
 			breakIt(h)
-			if got := outcome(run(t, b, h, control.StageImage), owner); got != control.Fail {
+			if got := check.One(t.Context(), b, c, h, control.StageImage).Outcome; got != control.Fail {
 				t.Errorf("%s %s: %s is %s, want fail", f.Path, how, owner, got)
 			}
 		}

@@ -149,12 +149,7 @@ func (l testLog) Write(p []byte) (int, error) {
 
 func spec(t *testing.T) Spec {
 	t.Helper()
-	hostcheck := filepath.Join(t.TempDir(), "hostcheck")
-	build := exec.Command("go", "build", "-trimpath", "-o", hostcheck, "../../../cmd/hostcheck")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	hostcheck := imagetest.Hostcheck(t)
 	return Spec{
 		Overlay: func(d distribution.Distribution) (*overlay.Tree, error) {
 			catalogue, err := hardening.Load()

@@ -44,7 +44,8 @@ func TestScriptsAreShell(t *testing.T) {
 		}
 		for checker, argv := range checkers {
 			if _, err := exec.LookPath(argv[0]); err != nil {
-				t.Logf("%s is not here", checker)
+				t.Run(checker, func(t *testing.T) { t.Skipf("needs %s (make deps)", checker) })
+				delete(checkers, checker)
 				continue
 			}
 			if out, err := exec.Command(argv[0], append(argv[1:], file)...).CombinedOutput(); err != nil {

@@ -8,9 +8,18 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/image"
 )
+
+// Distributions returns the distributions to bake: all in `make test-slow`, and otherwise the default one.
+func Distributions() []string {
+	if testsuite.Slow {
+		return image.Distributions()
+	}
+	return []string{"debian/trixie"}
+}
 
 // Spec returns the spec of a minimal image as a raw disk in a temporary directory. The result is always the same image unless the test changes the spec.
 func Spec(t testing.TB) image.Spec {
@@ -27,7 +36,7 @@ func Spec(t testing.TB) image.Spec {
 	}
 	cache, err := image.UserCache()
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	return image.Spec{
 		Name: "trial", Version: "1", Distribution: "debian/trixie", Architecture: image.AMD64, Overlay: tree,

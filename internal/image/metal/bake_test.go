@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/harden"
 	"github.com/strongroom/strongroom/internal/image/harden/hardentest"
+	"github.com/strongroom/strongroom/internal/image/imagetest"
 )
 
 // bench is a bundle behind a server, and a tree that an installer has made.
@@ -43,7 +44,7 @@ func newBench(t *testing.T) *bench {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
-	b := &bench{tree: filepath.Join(dir, "tree"), served: filepath.Join(dir, "served"), hostcheck: filepath.Join(dir, "hostcheck")}
+	b := &bench{tree: filepath.Join(dir, "tree"), served: filepath.Join(dir, "served"), hostcheck: imagetest.Hostcheck(t)}
 	b.server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if b.change == nil || !b.change(w, r) {
 			http.FileServer(http.Dir(b.served)).ServeHTTP(w, r)
@@ -51,11 +52,6 @@ func newBench(t *testing.T) *bench {
 	}))
 	b.server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
 	t.Cleanup(b.server.Close)
-	build := exec.Command("go", "build", "-trimpath", "-o", b.hostcheck, "../../../cmd/hostcheck")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
 	b.config = config(t, "debian/bookworm")
 	b.config.URL, b.config.root = b.server.URL, b.tree
 	b.config.CA = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: b.server.Certificate().Raw}))

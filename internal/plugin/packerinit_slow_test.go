@@ -1,4 +1,4 @@
-//go:build bake
+//go:build bake && slow
 
 package plugin_test
 
@@ -106,8 +106,8 @@ func TestPackerInit(t *testing.T) {
 		t.Errorf("the release has %q, want %q", got, want)
 	}
 	online := forge(t, "strongroom/packer-plugin-strongroom", "v9.8.7", dist)
-	for name, g := range generations {
-		if name == "1.16 gob" {
+	for name, g := range generations() {
+		if name == "gob" {
 			continue // the wire is no matter of packer init
 		}
 		t.Run(name, func(t *testing.T) {

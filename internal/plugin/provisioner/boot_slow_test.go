@@ -1,4 +1,4 @@
-//go:build bake && boot
+//go:build bake && boot && slow
 
 package provisioner_test
 

@@ -1,4 +1,4 @@
-//go:build boot
+//go:build boot && slow
 
 package lab
 
@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"net/netip"
 	"sync"
 	"testing"
 	"time"
@@ -113,26 +112,6 @@ tls {
 			t.Errorf("a certificate for another name was taken: %v, was %v", third, second)
 		}
 	}
-}
-
-// serve offers an HTTPS service on the lab's host.
-func serve(t *testing.T, segment *network.Network, authority *Authority, handler http.Handler) {
-	t.Helper()
-	cert, key, err := authority.issue("host.lab", network.Host)
-	if err != nil {
-		t.Fatal(err)
-	}
-	pair, err := tls.X509KeyPair(cert, key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	listener, err := segment.Listen(netip.AddrPortFrom(network.Host, 8443))
-	if err != nil {
-		t.Fatal(err)
-	}
-	server := &http.Server{Handler: handler, TLSConfig: &tls.Config{Certificates: []tls.Certificate{pair}}, ReadHeaderTimeout: 10 * time.Second}
-	go func() { _ = server.ServeTLS(listener, "", "") }()
-	t.Cleanup(func() { server.Close() })
 }
 
 // shown gives the numbers of the certificates that the server and the agent show.
