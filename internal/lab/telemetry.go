@@ -147,6 +147,9 @@ const (
 	pollInterval = 500 * time.Millisecond
 	// settle is how long a server may take to open its ports and lock its memory before a failure at stage run is final.
 	settle = 30 * time.Second
+	// settleUnknown is the same for a check that has not finished. An emulated node needs 15 s on an idle host for the
+	// digest of a complete Vault of 400 MB, and a check times out after 20 s; the digest then arrives in a later report.
+	settleUnknown = 3 * time.Minute
 )
 
 // AwaitVerdict waits until the verdict is final: the node has checked the running server, or has checked the boot and keeps the server down.
@@ -174,7 +177,11 @@ func (n *Node) AwaitVerdict(ctx context.Context) (document *report.Document, bod
 		if running.IsZero() {
 			running = time.Now()
 		}
-		if time.Since(running) > settle {
+		patience := settle
+		if document.Verdict == check.Unknown {
+			patience = settleUnknown
+		}
+		if time.Since(running) > patience {
 			return nil
 		}
 		return fmt.Errorf("the verdict at stage %s is %s", document.Stage, document.Verdict)

@@ -1,0 +1,74 @@
+package conventions_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// The programs that tools/build calls, as scripts that record each call. A source listed in $AVAILABLE delivers a
+// program that prints the name of that source.
+var sources = map[string]string{
+	"tools/official": `echo official >>"$TREE/calls"; [[ $AVAILABLE == *official* ]]
+		printf '#!/bin/sh\necho official\n' >"$3"; chmod +x "$3"`,
+	"bin/micromamba": `echo conda >>"$TREE/calls"; [[ $AVAILABLE == *conda* && $* == *"--channel conda-forge"*vault==2.* ]]
+		until [[ $1 == --prefix ]]; do shift; done
+		mkdir -p "$2/bin"; printf '#!/bin/sh\necho conda\n' >"$2/bin/vault"; chmod +x "$2/bin/vault"`,
+	"bin/go": `[[ $1 == build ]] || exit 0; echo compiler >>"$TREE/calls"
+		until [[ $1 == -o ]]; do shift; done
+		printf '#!/bin/sh\necho compiler\n' >"$2"; chmod +x "$2"`,
+	"bin/vault": `echo 'Vault v1.0.0'`, // hides one that this machine may have
+}
+
+func TestVaultComesFromTheFirstAvailableSource(t *testing.T) {
+	const (
+		forImage = "PREBUILT=vault tools/build vault; "
+		forTests = "tools/build vault; "
+	)
+	for name, c := range map[string]struct {
+		available, script string
+		calls             string
+		image, tests      string // the source of the program that each gets
+		printed           string
+	}{
+		"official release":       {"official conda", forImage, "official", "official", "official", "official release"},
+		"conda-forge":            {"conda", forImage, "official conda", "conda", "conda", "from conda-forge"},
+		"last resort":            {"", forImage, "official conda compiler", "compiler", "compiler", "from its source"},
+		"a download is kept":     {"conda", forImage + forImage, "official conda", "conda", "conda", "from conda-forge"},
+		"the tests compile":      {"conda", forImage + forTests, "official conda compiler", "conda", "compiler", "from conda-forge"},
+		"an image after a build": {"conda", forTests + forImage, "compiler official conda", "conda", "compiler", "from conda-forge"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			tree := t.TempDir()
+			env := []string{
+				"TREE=" + tree, "STRONGROOM_CACHE=" + tree + "/cache", "PATH=" + tree + "/bin:" + os.Getenv("PATH"),
+				"AVAILABLE=" + c.available, "PREBUILT=",
+			}
+			if out, err := run(t, "../..", `mkdir "$TREE/bin"; cp --parents tools/{build,conda,vault/go.mod} "$TREE"`, env...); err != nil {
+				t.Fatal(err, out)
+			}
+			for path, script := range sources {
+				if err := os.WriteFile(filepath.Join(tree, path), []byte("#!/bin/bash -e\n"+script+"\n"), 0o755); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if out, err := run(t, tree, c.script, env...); err != nil {
+				t.Fatal(err, out)
+			}
+			for script, want := range map[string]string{
+				"echo $(cat calls)":                           c.calls,
+				"$(PREBUILT=vault tools/build --path vault)":  c.image,
+				"$(tools/build --path vault)":                 c.tests,
+				"find cache -name '.conda*' -o -name '*.new'": "",
+			} {
+				if got, err := run(t, tree, script, env...); err != nil || got != want {
+					t.Errorf("%s: %q, %v; want %q", script, got, err, want)
+				}
+			}
+			if got, err := run(t, tree, "PREBUILT=vault tools/build --source vault", env...); err != nil || !strings.Contains(got, c.printed) {
+				t.Errorf("the source is %q, %v; want %q", got, err, c.printed)
+			}
+		})
+	}
+}
