@@ -108,6 +108,7 @@ func everyFragmentIsProven(t *testing.T, b *baseline.Baseline) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	intact := checktest.Tree(t, b)
 	n := 0
 	for _, f := range tree.Fragments() {
 		owner := tree.Owner(f.Path)
@@ -116,6 +117,9 @@ func everyFragmentIsProven(t *testing.T, b *baseline.Baseline) {
 			continue
 		}
 		n++
+		if got := check.One(t.Context(), b, c, intact.CloneTree(), control.StageImage).Outcome; got == control.Fail {
+			t.Errorf("%s fails before %s is changed", owner, f.Path)
+		}
 		broken := map[string]func(*hosttest.Host){
 			"removed": func(h *hosttest.Host) { h.Remove(f.Path) },
 			"flipped": func(h *hosttest.Host) {
@@ -133,7 +137,7 @@ func everyFragmentIsProven(t *testing.T, b *baseline.Baseline) {
 			broken["given away"] = func(h *hosttest.Host) { h.Chown(f.Path, 800, 800) }
 		}
 		for how, breakIt := range broken {
-			h := checktest.Tree(t, b)
+			h := intact.CloneTree()
 			breakIt(h)
 			if got := check.One(t.Context(), b, c, h, control.StageImage).Outcome; got != control.Fail {
 				t.Errorf("%s %s: %s is %s, want fail", f.Path, how, owner, got)
