@@ -20,10 +20,11 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
-// Fetcher is an HTTP client for the boot: it decides who the node is, and nobody watches it. So it uses no proxy of the environment, follows
-// no redirect, decompresses nothing and keeps no connection. The zero value is ready to use.
+// Fetcher is an HTTP client for the boot, where a response decides who the machine is. It uses no proxy of the
+// environment, follows no redirect, decompresses nothing and keeps no connection. The zero value is ready to use.
 type Fetcher struct {
-	// Allow opens the firewall for the addresses of a server, and returns the function that restores it. Nil: the firewall is not touched.
+	// Allow opens the firewall for the addresses of a server, and returns the function that restores it. Nil: the
+	// firewall is not touched.
 	Allow func([]netip.Addr) (restore func() error, err error)
 	// Lookup and Dial replace those of package net in tests.
 	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
@@ -43,9 +44,9 @@ const (
 
 var errNoCA = errors.New("no CA certificate is configured for its server")
 
-// Get fetches an https URL from a server whose certificate chains up to one of the roots. The body may have up to limit bytes. It retries after
-// connection errors, 429 and 5xx until the context ends (30 s without a deadline); untrusted certificates, redirects and other statuses are
-// final. Errors show the URL without its query, which may be a secret.
+// Get fetches an https URL from a server whose certificate chains up to one of the roots. The body may have up to limit
+// bytes. It retries after connection errors, 429 and 5xx until the context ends (30 s without a deadline); untrusted
+// certificates, redirects and other statuses are final. Errors show the URL without its query, which may be a secret.
 func (f Fetcher) Get(ctx context.Context, rawURL string, roots *x509.CertPool, limit int64) ([]byte, error) {
 	u, err := ParseHTTPS(rawURL)
 	if err != nil {
@@ -215,8 +216,8 @@ func (f Fetcher) client(ctx context.Context, r Request) *http.Client {
 	}
 }
 
-// dialer connects to the addresses that the firewall was opened for, without a second DNS query. Connections are closed when ctx ends:
-// net/http would finish a handshake after its timeout.
+// dialer connects to the addresses that the firewall was opened for, without a second DNS query. Connections are closed
+// when ctx ends: net/http would finish a handshake after its timeout.
 func (f Fetcher) dialer(ctx context.Context, addresses []netip.Addr) func(context.Context, string, string) (net.Conn, error) {
 	dial := f.Dial
 	if dial == nil {
@@ -245,7 +246,8 @@ func (f Fetcher) dialer(ctx context.Context, addresses []netip.Addr) func(contex
 	}
 }
 
-// shareOf divides the remaining time among several attempts, so that an address which drops packets leaves time for the others.
+// shareOf divides the remaining time among several attempts, so that an address which drops packets leaves time for the
+// others.
 func shareOf(ctx context.Context, attempts int) (context.Context, context.CancelFunc) {
 	deadline, ok := ctx.Deadline()
 	if !ok || attempts < 2 {
@@ -254,7 +256,8 @@ func shareOf(ctx context.Context, attempts int) (context.Context, context.Cancel
 	return context.WithTimeout(ctx, time.Until(deadline)/time.Duration(attempts))
 }
 
-// cause replaces an error by the cause of the context's end, if it has ended, and removes the URL from an error of net/http.
+// cause replaces an error by the cause of the context's end, if it has ended, and removes the URL from an error of
+// net/http.
 func cause(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -266,8 +269,8 @@ func cause(ctx context.Context, err error) error {
 	return err
 }
 
-// ExplainTLS makes errors of TLS final, except for a certificate that is not valid yet: on a node whose clock is behind a good one looks
-// like that, until a time server has corrected the clock.
+// ExplainTLS makes errors of TLS final, except for a certificate that is not valid yet: on a node whose clock is behind
+// a good one looks like that, until a time server has corrected the clock.
 func ExplainTLS(err error) error {
 	var invalid x509.CertificateInvalidError
 	var verification *tls.CertificateVerificationError
@@ -287,7 +290,8 @@ func ExplainTLS(err error) error {
 	return err
 }
 
-// Err is the error for a status that was not expected. The body is left out, because a server may repeat the request in it.
+// Err is the error for a status that was not expected. The body is left out, because a server may repeat the request in
+// it.
 func (r Response) Err() error {
 	err := fmt.Errorf("HTTP status %d %s", r.Status, http.StatusText(r.Status))
 	switch {

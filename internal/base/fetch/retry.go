@@ -18,8 +18,8 @@ func Temporary(err error) error { return temporary{err} }
 // IsTemporary reports whether [Retry] would make another attempt after this error.
 func IsTemporary(err error) bool { return errors.As(err, new(temporary)) }
 
-// Retry calls attempt until it succeeds, fails with an error that is not [Temporary], or the time is over. The pauses double from 250 ms to 4 s.
-// onRetry, which may be nil, gets the error of each attempt that is followed by another.
+// Retry calls attempt until it succeeds, fails with an error that is not [Temporary], or the time is over. The pauses
+// double from 250 ms to 4 s. onRetry, which may be nil, gets the error of each attempt that is followed by another.
 func Retry(ctx context.Context, onRetry func(error), attempt func(context.Context) error) error {
 	pause := time.Second / 4
 	for {

@@ -13,8 +13,8 @@ import (
 // stallTimeout is the longest pause within a streamed response.
 const stallTimeout = 30 * time.Second
 
-// Stream fetches an https URL like [Fetcher.Get], for a body of exactly size bytes that is too large for memory. It does not retry: only the
-// caller knows how much it has read.
+// Stream fetches an https URL like [Fetcher.Get], for a body of exactly size bytes that is too large for memory. It
+// does not retry: only the caller knows how much it has read.
 func (f Fetcher) Stream(ctx context.Context, rawURL string, roots *x509.CertPool, size int64, read func(io.Reader) error) error {
 	u, err := ParseHTTPS(rawURL)
 	if err != nil {

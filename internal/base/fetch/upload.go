@@ -10,7 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
-// Upload puts a document to an https URL and reads it back, so that success means that the server has it. Retries are those of [Fetcher.Get].
+// Upload puts a document to an https URL and reads it back, so that success means that the server has it. Retries are
+// those of [Fetcher.Get].
 func (f Fetcher) Upload(ctx context.Context, rawURL string, roots *x509.CertPool, document []byte) error {
 	u, err := ParseHTTPS(rawURL)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package apierror describes the errors of the providers' SDKs on one line, with a hint. Theirs name the request, but not what a person has to change,
-// and some are pages long.
+// Package apierror describes the errors of the providers' APIs on one line, with a hint. The errors of their SDKs name
+// the request, but not what a person has to change, and some are pages long.
 package apierror
 
 import (

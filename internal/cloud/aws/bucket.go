@@ -18,8 +18,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 )
 
-// Bucket is a bucket in Amazon S3 or a compatible store. A small object is written in one request, a larger one by a multipart upload, which is invisible
-// until it is completed.
+// Bucket is a bucket in Amazon S3 or a compatible store. A small object is written in one request, a larger one by a
+// multipart upload, which is invisible until it is completed.
 type Bucket struct {
 	SinkName     string
 	Client       *s3.Client // from [NewS3Client]
@@ -29,8 +29,8 @@ type Bucket struct {
 	PartSize     int // 0: 8 MiB, which allows archives up to 78 GiB
 }
 
-// NewS3Client returns a client whose writes have an MD5 checksum. Buckets with Object Lock require a checksum, and this is the only one that all
-// compatible stores know: some refuse the SDK's default, CRC32 in a trailer.
+// NewS3Client returns a client whose writes have an MD5 checksum. Buckets with Object Lock require a checksum, and this
+// is the only one that all compatible stores know: some refuse the SDK's default, CRC32 in a trailer.
 func NewS3Client(o s3.Options) *s3.Client {
 	o.RequestChecksumCalculation = sdk.RequestChecksumCalculationWhenRequired
 	o.ResponseChecksumValidation = sdk.ResponseChecksumValidationWhenRequired
@@ -173,7 +173,8 @@ func (s *Bucket) Open(ctx context.Context, name string) (io.ReadCloser, error) {
 	return response.Body, nil
 }
 
-// Remove implements [objectstore.Store]. In a bucket with versions, Object Lock included, the store keeps the object as an old version.
+// Remove implements [objectstore.Store]. In a bucket with versions, Object Lock included, the store keeps the object as
+// an old version.
 func (s *Bucket) Remove(ctx context.Context, name string) error {
 	_, err := s.Client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &s.Bucket, Key: sdk.String(s.Prefix + name)})
 	if err = storeError(err); errors.Is(err, objectstore.ErrNotFound) {

@@ -31,8 +31,8 @@ func retirement() *cloud.Lifecycle {
 	}
 }
 
-// notices are those of EC2 Auto Scaling with a lifecycle hook. Reference: its user guide, "Retrieve the target lifecycle state through instance metadata"; EC2's
-// user guide, "Spot Instance interruption notices".
+// notices are those of EC2 Auto Scaling with a lifecycle hook. Reference: its user guide, "Retrieve the target
+// lifecycle state through instance metadata"; EC2's user guide, "Spot Instance interruption notices".
 type notices struct {
 	metadata              cloud.Metadata
 	http                  *http.Client
@@ -95,7 +95,8 @@ func (a *notices) Extend(ctx context.Context, _ lifecycle.Notice) error {
 	return hookError(err, "autoscaling:RecordLifecycleActionHeartbeat")
 }
 
-// Release completes the lifecycle action. That there is none is no error: then nothing waits for this instance, or not any more.
+// Release completes the lifecycle action. That there is none is no error: then nothing waits for this instance, or not
+// any more.
 func (a *notices) Release(ctx context.Context, _ lifecycle.Notice) error {
 	if err := a.open(ctx); err != nil {
 		return err

@@ -36,7 +36,8 @@ func login() *cloud.Login {
 	}
 }
 
-// callerIdentity is a request to STS that the server sends for the node, and so learns whose credentials have signed it.
+// callerIdentity is a request to STS that the server sends for the node, and so learns whose credentials have signed
+// it.
 type callerIdentity struct {
 	Role    string `json:"role"`
 	Method  string `json:"iam_http_request_method"`
@@ -45,7 +46,8 @@ type callerIdentity struct {
 	Headers []byte `json:"iam_request_headers"`
 }
 
-// signCallerIdentity signs a request of GetCallerIdentity. The header of the server's ID protects it from use at another server.
+// signCallerIdentity signs a request of GetCallerIdentity. The header of the server's ID protects it from use at
+// another server.
 func signCallerIdentity(ctx context.Context, keys sdk.Credentials, role, region, serverID string, now time.Time) (callerIdentity, error) {
 	const body = "Action=GetCallerIdentity&Version=2011-06-15"
 	// A server without sts_endpoint uses the global one, whose region is us-east-1.

@@ -10,7 +10,8 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/aws"
 )
 
-// The auth method aws sends the signed request to STS, which accepts the signature for its own region and these headers only.
+// The auth method aws sends the signed request to STS, which accepts the signature for its own region and these headers
+// only.
 func TestCallerIdentity(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	for region, url := range map[string]string{

@@ -22,7 +22,11 @@ func secretStore() *cloud.SecretStore {
 	return &cloud.SecretStore{
 		Block: cloud.Block{
 			Label: "aws_secrets_manager",
-			Keys:  []cloud.Key{{Name: "name", Required: true}, {Name: "region", Required: true}, {Name: "endpoint"}},
+			Keys: []cloud.Key{
+				{Name: "name", Required: true},
+				{Name: "region", Required: true},
+				{Name: "endpoint", Kind: cloud.EndpointKey},
+			},
 			Check: func(o cloud.Options) []cloud.Problem {
 				var p cloud.Problems
 				p.Endpoint(o, "https://secretsmanager-fips.us-east-1.amazonaws.com")
@@ -92,8 +96,8 @@ func (a *secret) Read(ctx context.Context) (cloud.Content, error) {
 }
 
 func (a *secret) Write(ctx context.Context, content []byte, over cloud.Content) error {
-	// The token becomes the id of the version. It makes repeated requests idempotent; the replaced version is in it because a token that was used
-	// earlier, with the same content, would change nothing.
+	// The token becomes the id of the version. It makes repeated requests idempotent; the replaced version is in it
+	// because a token that was used earlier, with the same content, would change nothing.
 	sum := sha256.Sum256([]byte(a.name + "\n" + over.Version + "\n" + string(content)))
 	token, text := hex.EncodeToString(sum[:]), string(content)
 	if over.Version == "" {
@@ -104,7 +108,8 @@ func (a *secret) Write(ctx context.Context, content []byte, over cloud.Content) 
 		if !errors.As(err, &exists) {
 			return writeError(err)
 		}
-		// A secret without a value, as Terraform creates them, gets one. After a lost response the value is there already.
+		// A secret without a value, as Terraform creates them, gets one. After a lost response the value is there
+		// already.
 		there, err := a.Read(ctx)
 		if err != nil || bytes.Equal(there.Content, content) {
 			return err

@@ -20,8 +20,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 )
 
-// Bucket is a container in Azure Blob Storage. A small blob is written in one request, a larger one in blocks, which are invisible until they are
-// committed; Azure deletes uncommitted ones after a week.
+// Bucket is a container in Azure Blob Storage. A small blob is written in one request, a larger one in blocks, which
+// are invisible until they are committed; Azure deletes uncommitted ones after a week.
 type Bucket struct {
 	SinkName string
 	Client   *container.Client

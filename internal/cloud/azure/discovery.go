@@ -32,8 +32,9 @@ func invalidOption(key, value string) string {
 	return ""
 }
 
-// interfaceList is a page of network interfaces. Reference: Azure's REST API, "Network Interfaces - List All" and "- List Virtual Machine Scale Set Network
-// Interfaces". The SDK's package for them, armnetwork, takes more than a GiB to compile.
+// interfaceList is a page of network interfaces. Reference: Azure's REST API, "Network Interfaces - List All" and "-
+// List Virtual Machine Scale Set Network Interfaces". The SDK's package for them, armnetwork, takes more than a GiB to
+// compile.
 type interfaceList struct {
 	Value []struct {
 		Tags       map[string]string `json:"tags"`
@@ -51,8 +52,8 @@ type interfaceList struct {
 	NextLink string `json:"nextLink"`
 }
 
-// find lists the network interfaces with a tag, or those of a scale set, that are attached to an instance. Whether the instance is running is
-// not known.
+// find lists the network interfaces with a tag, or those of a scale set, that are attached to an instance. Whether the
+// instance is running is not known.
 func find(ctx context.Context, instance cloud.Instance, o cloud.Options) ([]string, error) {
 	own, err := thisInstance(ctx, instance.Metadata)
 	if err != nil {

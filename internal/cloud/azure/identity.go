@@ -16,8 +16,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud"
 )
 
-// credentials returns the instance's managed identity. clientID selects one of several; "" is the only one, or that of the system. The SDK's clients cache
-// its tokens.
+// credentials returns the instance's managed identity. clientID selects one of several; "" is the only one, or that of
+// the system. The SDK's clients cache its tokens.
 //
 // It replaces azidentity.ManagedIdentityCredential, whose package imports os/exec.
 func credentials(metadata cloud.Metadata, clientID string) azcore.TokenCredential {

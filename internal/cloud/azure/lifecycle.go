@@ -20,7 +20,8 @@ func retirement() *cloud.Lifecycle {
 	}
 }
 
-// notices are those of Azure. Reference: "Scheduled Events for Linux VMs". The first request enables the service for the machine.
+// notices are those of Azure. Reference: "Scheduled Events for Linux VMs". The first request enables the service for
+// the machine.
 type notices struct {
 	metadata cloud.Metadata
 	name     string // of the machine

@@ -116,8 +116,8 @@ func (a *AWS) API() http.Handler {
 	})
 }
 
-// Authenticate checks that a request is signed for this region and a service with the credentials of the role, and sent to the region's partition.
-// The signature itself is the SDK's.
+// Authenticate checks that a request is signed for this region and a service with the credentials of the role, and sent
+// to the region's partition. The signature itself is the SDK's.
 func (a *AWS) Authenticate(r *http.Request, service string) (code string) {
 	signature := r.Header.Get("Authorization")
 	if r.Header.Get("X-Amz-Security-Token") != AWSToken || !strings.Contains(signature, "Credential="+awsID+"/") ||

@@ -4,12 +4,11 @@ import (
 	"maps"
 	"strings"
 	"testing"
-
-	"github.com/strongroom/strongroom/internal/cloud/all"
 )
 
-// What go-discover's own parser (v1.1.1-0.20250922102917-55e5010ad859, config.go) makes of these strings; it cannot be linked here without the
-// SDKs of fourteen clouds. Both were fuzzed against each other once, with three million strings, and never differed.
+// What go-discover's own parser (v1.1.1-0.20250922102917-55e5010ad859, config.go) makes of these strings; it cannot be
+// linked here without the SDKs of fourteen clouds. Both were fuzzed against each other once, with three million
+// strings, and never differed.
 func TestPairsAsGoDiscoverReadsThem(t *testing.T) {
 	for text, want := range map[string]map[string]string{
 		``:                              {},
@@ -95,8 +94,12 @@ func TestParseAutoJoin(t *testing.T) {
 		if c.err == "" && err != nil || c.err != "" && (err == nil || !strings.Contains(err.Error(), c.err)) {
 			t.Errorf("%s: got error %v, want %q", text, err, c.err)
 		}
-		if want := all.Providers().Discoveries().Find(c.provider); (got.provider == nil) != (want == nil) || want != nil && got.provider.Label != want.Label {
-			t.Errorf("%s: provider %+v", text, got.provider)
+		label := ""
+		if got.provider != nil {
+			label = got.provider.Label
+		}
+		if label != c.provider {
+			t.Errorf("%s: provider %q", text, label)
 		}
 	}
 }

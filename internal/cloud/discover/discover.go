@@ -18,8 +18,8 @@ type Finder struct {
 // requestTimeout includes the response. The joiner gives the whole search ten seconds.
 const requestTimeout = 5 * time.Second
 
-// Find returns the addresses of the running instances that an auto_join string selects, without this one, at most 32. Finding none is an
-// error. Each request to the API is sent once: the caller decides when to search again.
+// Find returns the addresses of the running instances that an auto_join string selects, without this one, at most 32.
+// Finding none is an error. Each request to the API is sent once: the caller decides when to search again.
 func (f *Finder) Find(ctx context.Context, config string) ([]string, error) {
 	a, err := parse(config)
 	if err != nil {

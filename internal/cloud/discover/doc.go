@@ -1,5 +1,5 @@
-// Package discover finds the members of a cluster in a cloud: it lists the running instances with a tag, and authenticates only as the
-// instance that it runs on. It accepts the configuration strings of hashicorp/go-discover.
+// Package discover finds the members of a cluster in a cloud: it lists the running instances with a tag, and
+// authenticates only as the instance that it runs on. It accepts the configuration strings of hashicorp/go-discover.
 //
 // go-discover itself has no context, reads one page on AWS, and sends requests to metadata services from any machine.
 //

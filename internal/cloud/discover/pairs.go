@@ -8,9 +8,9 @@ import (
 	"unicode"
 )
 
-// parsePairs parses "key=value key=value …" like hashicorp/go-discover (config.go): text with a space, a quote, a backslash or an equals
-// sign must be a Go string in double quotes. The library itself links every cloud's SDK. Errors never quote a value, which may be a
-// secret.
+// parsePairs parses "key=value key=value …" like hashicorp/go-discover (config.go): text with a space, a quote, a
+// backslash or an equals sign must be a Go string in double quotes. The library itself links every cloud's SDK. Errors
+// never quote a value, which may be a secret.
 func parsePairs(text string) (map[string]string, error) {
 	// The library splits at spaces only, and trims other whitespace inconsistently.
 	if strings.ContainsFunc(text, func(r rune) bool { return r != ' ' && (unicode.IsSpace(r) || unicode.IsControl(r)) }) {

@@ -18,8 +18,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 )
 
-// Bucket is a bucket in Google Cloud Storage (JSON API v1). A small object is written in one request, a larger one by a resumable upload; neither is
-// visible before it is complete.
+// Bucket is a bucket in Google Cloud Storage (JSON API v1). A small object is written in one request, a larger one by a
+// resumable upload; neither is visible before it is complete.
 type Bucket struct {
 	SinkName string
 	Client   *Client
@@ -58,7 +58,8 @@ func (g *Bucket) do(ctx context.Context, method, address string, header http.Hea
 	return response, storeError(err)
 }
 
-// address returns the URL of an object, or of the bucket's objects if name is empty. service is "", or "/upload" for writes.
+// address returns the URL of an object, or of the bucket's objects if name is empty. service is "", or "/upload" for
+// writes.
 func (g *Bucket) address(service, name string, query url.Values) string {
 	out := g.Endpoint + service + "/storage/v1/b/" + url.PathEscape(g.Bucket) + "/o"
 	if name != "" {

@@ -19,8 +19,8 @@ const (
 	renewEarly  = 4 * time.Minute // the metadata service renews a token five minutes before it expires
 )
 
-// credentials returns access tokens of the instance's service account, with the access scopes of the instance. They are cached until shortly before
-// they expire.
+// credentials returns access tokens of the instance's service account, with the access scopes of the instance. They are
+// cached until shortly before they expire.
 func credentials(metadata cloud.Metadata) oauth2.TokenSource {
 	return oauth2.ReuseTokenSourceWithExpiry(nil, accountTokens{metadata}, renewEarly)
 }
@@ -41,7 +41,8 @@ func (g accountTokens) Token() (*oauth2.Token, error) {
 	return &token, nil
 }
 
-// identityToken returns a JWT that proves to the audience which instance this is: its claims have the project, zone, name and id.
+// identityToken returns a JWT that proves to the audience which instance this is: its claims have the project, zone,
+// name and id.
 func identityToken(ctx context.Context, metadata cloud.Metadata, audience string) (string, error) {
 	query := url.Values{"audience": {audience}, "format": {"full"}}
 	content, err := entry(accountPath+"identity?"+query.Encode(), "the instance's identity token", noAccount).Read(ctx, metadata)

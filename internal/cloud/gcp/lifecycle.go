@@ -14,8 +14,9 @@ func retirement() *cloud.Lifecycle {
 	}
 }
 
-// notices are those of Google Cloud. Reference: Compute Engine, "View and query VM metadata" (preempted, maintenance-event) and, for shutdown-details/stop-state,
-// the watcher gracefulshutdown of Google's guest agent. It has no lifecycle hook: the instance stops when its configured period is over.
+// notices are those of Google Cloud. Reference: Compute Engine, "View and query VM metadata" (preempted,
+// maintenance-event) and, for shutdown-details/stop-state, the watcher gracefulshutdown of Google's guest agent. It has
+// no lifecycle hook: the instance stops when its configured period is over.
 type notices struct{ metadata cloud.Metadata }
 
 func (g *notices) Poll(ctx context.Context) (lifecycle.Notice, error) {

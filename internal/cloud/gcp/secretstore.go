@@ -22,7 +22,11 @@ func secretStore() *cloud.SecretStore {
 	return &cloud.SecretStore{
 		Block: cloud.Block{
 			Label: "gcp_secret_manager",
-			Keys:  []cloud.Key{{Name: "name", Required: true}, {Name: "project", Required: true}, {Name: "endpoint"}},
+			Keys: []cloud.Key{
+				{Name: "name", Required: true},
+				{Name: "project", Required: true},
+				{Name: "endpoint", Kind: cloud.EndpointKey},
+			},
 			Check: func(o cloud.Options) []cloud.Problem {
 				var p cloud.Problems
 				p.Endpoint(o, "https://secretmanager.googleapis.com")
@@ -112,7 +116,8 @@ type secretVersion struct {
 // crc makes its table on each call, since a package variable would cost every start of hostcheck.
 func crc(b []byte) int64 { return int64(crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli))) }
 
-// Read returns the version that Write has added, since only numbered versions can be read at once: "latest" may be behind for minutes.
+// Read returns the version that Write has added, since only numbered versions can be read at once: "latest" may be
+// behind for minutes.
 func (g *secret) Read(ctx context.Context) (cloud.Content, error) {
 	var version secretVersion
 	err := g.client.Do(ctx, http.MethodGet, g.url()+"/versions/"+cmp.Or(g.written[strings.LastIndexByte(g.written, '/')+1:], "latest")+":access", nil, &version)

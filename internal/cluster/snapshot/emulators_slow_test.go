@@ -127,7 +127,7 @@ func TestVersityGWRetention(t *testing.T) {
 	}
 }
 
-func TestFakeGCSServer(t *testing.T) {
+func TestGCPBucketOnEmulator(t *testing.T) {
 	e := start(t, "fake-gcs-server", "-backend", "memory", "-scheme", "https", "-host", "127.0.0.1", "-port", "PORT", "-cert-location", "DIR/tls.crt", "-private-key-location", "DIR/tls.key")
 	response, err := e.http.Post("https://"+e.address+"/storage/v1/b?project=test", "application/json", strings.NewReader(`{"name":"backup"}`))
 	if err != nil || response.StatusCode != http.StatusOK {

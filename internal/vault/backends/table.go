@@ -61,7 +61,7 @@ var (
 	awsKeys = []setting{
 		{name: "access_key", is: secret}, {name: "secret_key", is: secret}, {name: "session_token", is: secret},
 	}
-	googleFile = setting{
+	gcpFile = setting{
 		is: keyFile, fallback: "GOOGLE_APPLICATION_CREDENTIALS",
 		usual: "~/.config/gcloud/application_default_credentials.json",
 	}
@@ -144,7 +144,7 @@ var table = []backend{
 		settings: with(tlsFiles, setting{name: "tls_password", is: secret})},
 	{kinds: "storage", types: "gcs", source: "vault: physical/gcs", connect: urls("http", "STORAGE_EMULATOR_HOST"),
 		settings: []setting{
-			{name: "bucket", override: "GOOGLE_STORAGE_BUCKET"}, {fallback: "STORAGE_EMULATOR_HOST"}, googleFile,
+			{name: "bucket", override: "GOOGLE_STORAGE_BUCKET"}, {fallback: "STORAGE_EMULATOR_HOST"}, gcpFile,
 		}},
 	{kinds: "storage", types: "manta", source: "vault: physical/manta", connect: urls("https", "url"),
 		settings: []setting{{name: "url", override: "MANTA_URL"}}},
@@ -168,7 +168,7 @@ var table = []backend{
 	{kinds: "storage", types: "spanner", source: "vault: physical/spanner",
 		connect: urls("http", "SPANNER_EMULATOR_HOST"),
 		settings: []setting{
-			{name: "database", override: "GOOGLE_SPANNER_DATABASE"}, {fallback: "SPANNER_EMULATOR_HOST"}, googleFile,
+			{name: "database", override: "GOOGLE_SPANNER_DATABASE"}, {fallback: "SPANNER_EMULATOR_HOST"}, gcpFile,
 		}},
 	{kinds: "storage", types: "swift", source: "vault: physical/swift", connect: swift,
 		settings: []setting{
@@ -216,8 +216,8 @@ var table = []backend{
 		settings: []setting{
 			{name: "key_ring", override: "VAULT_GCPCKMS_SEAL_KEY_RING GCPCKMS_WRAPPER_KEY_RING"},
 			{name: "crypto_key", override: "VAULT_GCPCKMS_SEAL_CRYPTO_KEY GCPCKMS_WRAPPER_CRYPTO_KEY"},
-			{name: "credentials", is: keyFile, override: "GOOGLE_CREDENTIALS " + googleFile.fallback,
-				usual: googleFile.usual},
+			{name: "credentials", is: keyFile, override: "GOOGLE_CREDENTIALS " + gcpFile.fallback,
+				usual: gcpFile.usual},
 		}},
 	{kinds: "seal", types: "kmip", source: "openbao docs: seal/kmip",
 		settings: []setting{

@@ -16,7 +16,8 @@ import (
 	"time"
 )
 
-// Wire is a network in memory: servers by "address:port". Without sockets it works in a synctest bubble, in which timeouts take no time.
+// Wire is a network in memory: servers by "address:port". Without sockets it works in a synctest bubble, in which
+// timeouts take no time.
 type Wire struct {
 	mu     sync.Mutex
 	Hosts  map[string]func(net.Conn)

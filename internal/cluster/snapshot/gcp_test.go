@@ -20,11 +20,11 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/gcp"
 )
 
-// gcsPart is the smallest part of a resumable upload: https://docs.cloud.google.com/storage/docs/performing-resumable-uploads
-const gcsPart = 256 << 10
+// gcpPart is the smallest part of a resumable upload: https://docs.cloud.google.com/storage/docs/performing-resumable-uploads
+const gcpPart = 256 << 10
 
-// fakeGCS is a small Cloud Storage with the rules of resumable uploads.
-type fakeGCS struct {
+// fakeGCP is a small Cloud Storage with the rules of resumable uploads.
+type fakeGCP struct {
 	*httptest.Server
 	mu       sync.Mutex
 	objects  map[string][]byte
@@ -39,14 +39,14 @@ type session struct {
 	content []byte
 }
 
-func newFakeGCS(t testing.TB) *fakeGCS {
-	g := &fakeGCS{objects: map[string][]byte{}, sessions: map[string]*session{}}
+func newFakeGCP(t testing.TB) *fakeGCP {
+	g := &fakeGCP{objects: map[string][]byte{}, sessions: map[string]*session{}}
 	g.Server = httptest.NewTLSServer(http.HandlerFunc(g.serve))
 	t.Cleanup(g.Close)
 	return g
 }
 
-func (g *fakeGCS) serve(w http.ResponseWriter, r *http.Request) {
+func (g *fakeGCP) serve(w http.ResponseWriter, r *http.Request) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	body, err := io.ReadAll(r.Body)
@@ -127,7 +127,7 @@ func unavailable(w http.ResponseWriter) {
 	w.WriteHeader(http.StatusServiceUnavailable)
 }
 
-func (g *fakeGCS) part(w http.ResponseWriter, r *http.Request, s *session, body []byte, done func(string, []byte)) {
+func (g *fakeGCP) part(w http.ResponseWriter, r *http.Request, s *session, body []byte, done func(string, []byte)) {
 	var first, last, total int
 	span := strings.Replace(r.Header.Get("Content-Range"), "/*", "/-1", 1)
 	if n, _ := fmt.Sscanf(span, "bytes %d-%d/%d", &first, &last, &total); n == 3 {
@@ -155,7 +155,7 @@ func (g *fakeGCS) part(w http.ResponseWriter, r *http.Request, s *session, body 
 }
 
 // list has pages of two.
-func (g *fakeGCS) list(w http.ResponseWriter, q url.Values) {
+func (g *fakeGCP) list(w http.ResponseWriter, q url.Values) {
 	page := struct {
 		Next  string              `json:"nextPageToken,omitempty"`
 		Items []map[string]string `json:"items"`
@@ -177,31 +177,31 @@ func (g *fakeGCS) list(w http.ResponseWriter, q url.Values) {
 	_ = json.NewEncoder(w).Encode(page)
 }
 
-func (g *fakeGCS) sink(text string) *gcp.Bucket {
+func (g *fakeGCP) sink(text string) *gcp.Bucket {
 	client := g.Client()
 	client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	return &gcp.Bucket{SinkName: "gcs:backup/vault/prod/", Client: gcp.NewClient(client, token(text), 2), Endpoint: g.URL, Bucket: "backup", Prefix: "vault/prod/", PartSize: gcsPart}
+	return &gcp.Bucket{SinkName: "gcs:backup/vault/prod/", Client: gcp.NewClient(client, token(text), 2), Endpoint: g.URL, Bucket: "backup", Prefix: "vault/prod/", PartSize: gcpPart}
 }
 
 func token(text string) oauth2.TokenSource {
 	return oauth2.StaticTokenSource(&oauth2.Token{AccessToken: text})
 }
 
-func TestGCS(t *testing.T) {
-	g := newFakeGCS(t)
-	testStore(t, g.sink("ya29.token"), gcsPart)
+func TestGCPBucket(t *testing.T) {
+	g := newFakeGCP(t)
+	testStore(t, g.sink("ya29.token"), gcpPart)
 	if len(g.sessions) > 0 {
 		t.Errorf("%d uploads are unfinished", len(g.sessions))
 	}
 }
 
 // An upload continues when the store is busy, and when it has accepted only half of a part.
-func TestGCSContinues(t *testing.T) {
-	g := newFakeGCS(t)
+func TestGCPBucketContinues(t *testing.T) {
+	g := newFakeGCP(t)
 	busy := 2
-	g.accepts = gcsPart
+	g.accepts = gcpPart
 	s := g.sink("ya29.token")
-	s.PartSize = 2 * gcsPart
+	s.PartSize = 2 * gcpPart
 	g.before = func(w http.ResponseWriter, r *http.Request) bool {
 		if busy > 0 && r.Method == http.MethodPut {
 			busy--
@@ -210,15 +210,15 @@ func TestGCSContinues(t *testing.T) {
 		}
 		return true
 	}
-	content := random(5*gcsPart + 1)
+	content := random(5*gcpPart + 1)
 	if err := put(t.Context(), s, "large", content); err != nil || busy != 0 || g.accepts != 0 || !bytes.Equal(g.objects["vault/prod/large"], content) {
 		t.Errorf("%d bytes, %v", len(g.objects["vault/prod/large"]), err)
 	}
 }
 
 // A failed upload leaves nothing, and its error does not contain the URL of the session.
-func TestGCSFails(t *testing.T) {
-	g := newFakeGCS(t)
+func TestGCPBucketFails(t *testing.T) {
+	g := newFakeGCP(t)
 	g.before = func(w http.ResponseWriter, r *http.Request) bool {
 		if r.Method == http.MethodPut && !strings.HasPrefix(r.Header.Get("Content-Range"), "bytes 0-") {
 			unavailable(w)
@@ -226,7 +226,7 @@ func TestGCSFails(t *testing.T) {
 		}
 		return true
 	}
-	if err := put(t.Context(), g.sink("ya29.token"), "large", random(3*gcsPart)); err == nil || !strings.Contains(err.Error(), "HTTP status 503") || strings.Contains(err.Error(), "upload_id") {
+	if err := put(t.Context(), g.sink("ya29.token"), "large", random(3*gcpPart)); err == nil || !strings.Contains(err.Error(), "HTTP status 503") || strings.Contains(err.Error(), "upload_id") {
 		t.Errorf("got %v", err)
 	}
 	if len(g.objects) > 0 || len(g.sessions) > 0 {
@@ -235,8 +235,8 @@ func TestGCSFails(t *testing.T) {
 }
 
 // An error names the permission that is missing, or what protects the object.
-func TestGCSErrors(t *testing.T) {
-	g := newFakeGCS(t)
+func TestGCPBucketErrors(t *testing.T) {
+	g := newFakeGCP(t)
 	if _, err := g.sink("ya29.other").List(t.Context()); err == nil || !strings.Contains(err.Error(), "authError") || !strings.Contains(err.Error(), "hint: grant the instance's service account storage.objects") || strings.Contains(err.Error(), "ya29") {
 		t.Errorf("another token: %v", err)
 	}
