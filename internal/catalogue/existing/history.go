@@ -1,46 +1,40 @@
 package existing
 
 import (
+	"bytes"
 	"fmt"
+	"io/fs"
 	"path"
-	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 )
-
-// secretCommand is a line of a history with a command that can have a secret in it. fish and zsh write a prefix.
-var secretCommand = regexp.MustCompile(`(?m)^\s*(?:- cmd: |: \d+:\d+;)?\s*(?:sudo\s+(?:-\S+\s+)*)?(?:(?:[A-Z_]+=\S*\s+)*(?:\S*/)?(?:vault|bao)\s+(?:login|operator|write|kv|token|unwrap|unseal)\b|export\s+(?:VAULT|BAO)_TOKEN=)`)
-
-// secretLine matches at least the lines of secretCommand, for sed.
-const secretLine = `(vault|bao)\s+(login|operator|write|kv|token|unwrap|unseal)\b|(VAULT|BAO)_TOKEN=`
 
 var historiesClean = check{
 	id: "shell-history-clean",
 	verify: func(r *run) {
-		const want = "no vault login, write, kv, operator or token"
-		if _, err := r.ReadFile("/etc/passwd"); err != nil {
-			r.unknown("/etc/passwd", "readable", err)
+		homes, err := r.allHomes()
+		if err != nil {
+			r.unknown("/etc/passwd, /home", "readable", err)
 			return
 		}
-		var found, files []string
-		for _, home := range r.homes() {
-			for _, name := range []string{".bash_history", ".zsh_history", ".ash_history", ".sh_history", ".local/share/fish/fish_history"} {
-				file := path.Join(home, name)
-				text, err := r.ReadFile(file)
-				if err != nil && !isAbsent(err) && !strings.HasSuffix(err.Error(), "not a directory") {
-					r.unknown(file, want, err)
-				}
-				if n := len(secretCommand.FindAll(text, -1)); n > 0 {
-					found, files = append(found, fmt.Sprintf("%d in %s", n, file)), append(files, file)
-				}
+		before := len(r.out)
+		examined := 0
+		for _, home := range homes {
+			for _, file := range r.traces(home) {
+				r.examineTrace(file)
+				examined++
 			}
 		}
-		r.hold(len(found) == 0, "shell histories", want, list(found, "none"),
-			"# first end other sessions, since a shell writes its history when it ends; then revoke the tokens and replace the secrets in these lines",
-			"sed -i -E '/"+secretLine+"/d' "+quote(files...),
-			`echo 'export HISTIGNORE="vault *:bao *:sudo vault *:sudo bao *"' > /etc/profile.d/vault-history.sh`)
+		if len(r.out) == before {
+			r.pass("shell histories", cleanHistory, fmt.Sprintf("none in %d files of %d home directories", examined, len(homes)))
+		}
 	},
 }
+
+const cleanHistory = "no tokens, unseal keys or secrets that were written"
 
 // homes lists the home directories of the accounts.
 func (r *run) homes() []string {
@@ -54,23 +48,122 @@ func (r *run) homes() []string {
 	return out
 }
 
-var argumentsClean = check{
-	id: "arguments-secretless",
-	verify: func(r *run) {
-		processes, err := r.Processes()
-		if err != nil {
-			r.unknown("/proc/*/cmdline", "no secrets", err)
-			return
+// allHomes adds the directories below /home, which may belong to accounts of a directory service or to deleted ones.
+func (r *run) allHomes() ([]string, error) {
+	if _, err := r.ReadFile("/etc/passwd"); err != nil {
+		return nil, err
+	}
+	out := r.homes()
+	names, err := r.ReadDir("/home")
+	if err != nil && !isAbsent(err) {
+		return nil, err
+	}
+	for _, name := range names {
+		out = append(out, path.Join("/home", name))
+	}
+	slices.Sort(out)
+	return slices.Compact(out), nil
+}
+
+// historyDirectories are the directories below a home in which shells keep histories, or in which people put them.
+var historyDirectories = strings.Fields(`
+	.bash_sessions .zsh .zsh_sessions .cache .cache/zsh .config/bash .config/fish .config/nushell .config/zsh
+	.local/share/atuin .local/share/bash .local/share/fish .local/share/powershell/PSReadLine .local/share/xonsh
+	.local/share/zsh .local/state .local/state/bash .local/state/zsh`)
+
+// isTokenFile recognises the files in which the CLIs store the token of a login.
+func isTokenFile(p string) bool {
+	name := path.Base(p)
+	return strings.HasPrefix(name, ".vault-token") || strings.HasPrefix(name, ".bao-token")
+}
+
+// traces lists the histories and the token files of a home directory.
+func (r *run) traces(home string) []string {
+	entries := func(dir string) []string {
+		names, err := r.ReadDir(dir)
+		if err != nil && !isAbsent(err) && !strings.HasSuffix(err.Error(), "not a directory") {
+			r.unknown(dir, cleanHistory, err)
 		}
-		var found []string
-		for _, p := range processes {
-			for _, what := range p.Secrets {
-				if strings.HasPrefix(what, "argument") {
-					found = append(found, fmt.Sprintf("%s (process %d): %s", p.Name, p.PID, what))
-				}
-			}
+		paths := make([]string, len(names))
+		for i, name := range names {
+			paths[i] = path.Join(dir, name)
 		}
-		r.hold(len(found) == 0, "/proc/*/cmdline", "no tokens or unseal keys", list(found, "none"),
-			"# end the process, revoke the secret, and enter it on standard input: vault login -, vault operator unseal")
-	},
+		return paths
+	}
+	all := entries(home)
+	for _, dir := range historyDirectories {
+		if first, _, _ := strings.Cut(dir, "/"); slices.Contains(all, path.Join(home, first)) {
+			all = append(all, entries(path.Join(home, dir))...)
+		}
+	}
+	var out []string
+	for _, p := range all {
+		if !isTokenFile(p) && !secrets.IsHistory(p) {
+			continue
+		}
+		if info, err := r.Stat(p); err == nil && info.Mode.IsDir() { // one history for each session
+			out = append(out, entries(p)...)
+		} else {
+			out = append(out, p)
+		}
+	}
+	return out
+}
+
+// examineTrace reports a file that contains secrets of the server.
+func (r *run) examineTrace(file string) {
+	info, err := r.Stat(file)
+	if isAbsent(err) || err == nil && (!info.Mode.IsRegular() || info.Size == 0) {
+		return // often a link to /dev/null
+	}
+	if err == nil && isTokenFile(file) {
+		r.fail(file, "no stored token", "the token of a login",
+			"# unless a program needs it, revoke the token as its owner (token revoke -self), then: rm "+quote(file))
+		return
+	}
+	var content []byte
+	if err == nil {
+		content, err = r.ReadFile(file)
+	}
+	if err != nil {
+		r.unknown(file, cleanHistory, err)
+		return
+	}
+	var lines []string
+	var ways []*secrets.Command
+	for number, entry := range secrets.Entries(string(content)) {
+		found := secrets.Commands(entry)
+		if len(found) == 0 {
+			continue
+		}
+		lines = append(lines, strconv.Itoa(number))
+		if !slices.ContainsFunc(found, func(c *secrets.Command) bool { return slices.Contains(ways, c) }) {
+			ways = append(ways, found[0])
+		}
+	}
+	if len(lines) == 0 {
+		return
+	}
+	fix := []string{
+		"# first end the owner's other sessions, since a shell writes its history when it ends",
+		"# revoke the tokens and replace the secrets in these lines: " + list(lines, ""),
+	}
+	// sed would replace a link by a copy of its target, and damage a history that is a database or JSON.
+	if link, err := r.Lstat(file); err != nil || link.Mode&fs.ModeSymlink != 0 || bytes.IndexByte(content, 0) >= 0 ||
+		path.Ext(file) == ".json" || oneLine(file) != file {
+		fix = append(fix, "# then delete them from "+quote(file))
+	} else {
+		fix = append(fix, deleteCommands(file, ways))
+	}
+	r.fail(file, cleanHistory, fmt.Sprintf("%d in %s", len(lines), file),
+		append(fix, "# in future enter secrets at the prompt or on standard input: vault login, vault kv put PATH KEY=-")...)
+}
+
+// deleteCommands returns the command that deletes from a history the commands with secrets, and no others.
+func deleteCommands(file string, ways []*secrets.Command) string {
+	script := `LC_ALL=C sed -i -E -e ':a' -e '/\\$/{$!{N;ba' -e '}}'` // joins continued lines
+	for _, c := range ways {
+		script += ` -e '\!` + strings.ReplaceAll(c.Expression, "'", `'\''`) + `!d'`
+	}
+	return script + " " + quote(file)
 }

@@ -2,70 +2,92 @@ package existing
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/resource"
+	"github.com/strongroom/strongroom/internal/catalogue/serverconfig"
 	"github.com/strongroom/strongroom/internal/vault/config"
+	"github.com/strongroom/strongroom/internal/vault/release"
 )
-
-var noPlainSecrets = check{
-	id: "config-secretless",
-	verify: func(r *run) {
-		r.configured(func(s *Server) {
-			r.resource(&resource.VaultConfig{Path: s.Paths[0], Also: s.Paths[1:], Name: "secretless", Secrets: secretNames}, control.StageBoot,
-				"# use the identity of the machine (instance profile, managed identity), or the provider's variable in an EnvironmentFile of the unit that only root reads;",
-				"# then replace the secret, which others may have read")
-		})
-	},
-}
-
-// secretNames are settings of which the value is a secret.
-var secretNames = []string{
-	"access_key", "access_key_id", "access_key_secret", "api_key", "api_token", "auth_token", "circonus_api_token", "client_secret", "credentials", "current_key", "key_hex", "leader_client_key",
-	"password", "pin", "previous_key", "secret", "secret_access_key", "secret_id", "secret_key", "session_token", "token",
-}
-
-// overrides are the environment variables that replace a setting of the configuration, without their prefix VAULT_ or BAO_.
-var overrides = map[string]string{
-	"ADVERTISE_ADDR": "api_addr", "API_ADDR": "api_addr", "CLUSTER_ADDR": "cluster_addr", "DISABLE_MLOCK": "disable_mlock", "LOG_FORMAT": "log_format", "LOG_LEVEL": "log_level",
-	"RAFT_NODE_ID": "storage.raft.node_id", "RAFT_PATH": "storage.raft.path", "REDIRECT_ADDR": "api_addr", "UI": "ui",
-}
 
 var oneConfiguration = check{
 	id: "config-deterministic",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
-			files := s.configFiles()
-			r.hold(len(files) == 1, "configuration", "one file", strings.Join(files, ", "), "# merge the files into one, and start the server with -config=FILE")
-			for _, f := range s.Config.Files {
+			var conflicts []string
+			for i, f := range s.Config.Files {
 				if len(f.Settings.Twice) > 0 {
-					r.fail(f.Path, "each setting once", strings.Join(f.Settings.Twice, ", ")+" more than once", "# delete all but one of each")
+					r.fail(f.Path, "each setting once", strings.Join(f.Settings.Twice, ", ")+" more than once",
+						"# delete all but the last of each, which is the one that counts")
+				}
+				for _, earlier := range s.Config.Files[:i] {
+					for _, name := range config.Conflicts(earlier.Settings, f.Settings) {
+						conflicts = append(conflicts, fmt.Sprintf("%s in %s and in %s", name, earlier.Path, f.Path))
+					}
 				}
 			}
-			var replaced []string
-			for _, variable := range s.Process.Environment {
-				prefix, name, _ := strings.Cut(variable, "_")
-				if setting := overrides[name]; (prefix == "VAULT" || prefix == "BAO") && setting != "" && s.Setting(setting) != "" {
-					replaced = append(replaced, variable)
-				}
+			r.hold(len(conflicts) == 0, strings.Join(s.Paths, ", "), "no setting with different values in two files",
+				list(conflicts, "none"), "# keep each of these in one file only, with the value that the server should use")
+
+			source, want := "environment of "+s.String(), "no variables or flags that replace settings of the file"
+			b, err := r.backends(s)
+			if err != nil {
+				r.unknown(source, want, err)
+				return
 			}
-			r.hold(len(replaced) == 0, "environment of "+s.String(), "no variables that replace settings of the file", list(replaced, "none"),
-				"# remove them from the unit and its environment files, or the settings from the configuration")
+			replaced := append(b.Replaced(), replacedByFlags(s)...)
+			r.hold(len(replaced) == 0, source, want, list(replaced, "none"),
+				"# write the values that the server uses now into the configuration, then remove these from where it is started")
+			for _, err := range b.Unknown() {
+				r.unknown(source, want, fmt.Errorf("%w, nor which variables it reads", err))
+			}
 		})
 	},
+}
+
+// replacedByFlags lists the settings of the log to which a flag of the server gives another value.
+func replacedByFlags(s *Server) []string {
+	var out []string
+	arguments := s.Process.Arguments
+	for i, a := range arguments {
+		flag, value, assigned := strings.Cut(a, "=")
+		if !assigned && i+1 < len(arguments) {
+			value = arguments[i+1]
+		}
+		name := strings.ReplaceAll(strings.TrimLeft(flag, "-"), "-", "_")
+		if !strings.HasPrefix(flag, "-") || !strings.HasPrefix(name, "log_") {
+			continue
+		}
+		if set := s.Setting(name); set != "" && !strings.EqualFold(set, value) && !config.Same(set, value) {
+			out = append(out, flag+" replaces "+name)
+		}
+	}
+	return out
 }
 
 var shortLeases = check{
 	id: "leases-short",
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
+			const want, most = "768h or less", 768 * 3600
+			var values, fix []string
 			for _, name := range []string{"default_lease_ttl", "max_lease_ttl"} {
 				value := cmp.Or(s.Setting(name), "768h")
-				seconds, ok := config.Amount(value)
-				r.hold(ok && seconds <= 768*3600, name, "768h or less", value, append(s.set("", fmt.Sprintf("%s = \"768h\"", name)), s.restart())...)
+				values = append(values, name+" "+value)
+				switch seconds, ok := config.Amount(value); {
+				case !ok:
+					r.unknown(name, want, fmt.Errorf("%q is not a duration", value))
+					return
+				case seconds > most:
+					// Both are in one fix, since a server whose default exceeds its maximum does not start.
+					fix = append(fix, s.set("", name+` = "768h"`)...)
+				}
 			}
+			r.hold(len(fix) == 0, "default_lease_ttl, max_lease_ttl", want, strings.Join(values, ", "), slices.Concat(
+				[]string{"# first tune the mounts that need more, such as those of certificate authorities: -max-lease-ttl"},
+				fix, []string{s.restart()})...)
 		})
 	},
 }
@@ -75,12 +97,30 @@ var strictTemplates = check{
 	verify: func(r *run) {
 		r.configured(func(s *Server) {
 			const name = "deny_slash_in_templated_paths"
-			if s.Product.ID == "openbao" {
-				r.notApplicable(name, "OpenBao always denies them since 2.6")
-				return
+			text, _, err := r.version(s)
+			version, parsed := release.Parse(text)
+			if !parsed {
+				err = cmp.Or(err, errors.New("the server's version is not a release"))
 			}
-			value := s.Setting(name)
-			r.hold(isTrue(value), name, "true", cmp.Or(value, "not set"), append(s.set("", name+" = true"), s.restart())...)
+			values := serverconfig.Texts(s.Config.Settings.Values(name))
+			set := len(values) > 0 && !slices.ContainsFunc(values, func(v string) bool { return !isTrue(v) })
+			switch able, since := release.DeniesSlashes(s.Product.ID, version); {
+			case err == nil && !able:
+				r.fail(s.String()+", version", "a release that can deny them", text+" cannot, whatever its configuration says",
+					"# upgrade to "+since+map[bool]string{true: ", and set " + name + " = true"}[s.Product.ID == "vault" && !set])
+			case s.Product.ID == "vault" && !set:
+				r.fail(name, "true", list(values, "not set"), slices.Concat(
+					[]string{"# first check that no policy inserts a name or metadata with a slash into a path on purpose"},
+					s.set("", name+" = true"), []string{s.restart()})...)
+			case err != nil && s.PID == 0:
+				r.pending(s.String(), needsStart(s))
+			case err != nil:
+				r.unknown(s.String()+", version", since, err)
+			case s.Product.ID == "openbao":
+				r.notApplicable(name, "OpenBao denies them since 2.6, unless a policy itself allows them")
+			default:
+				r.pass(name, "true", "true")
+			}
 		})
 	},
 }

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 )
 
 const token = "hvs.CAESIJ2abcdefghijklmnop"
@@ -333,18 +335,6 @@ func FuzzStat(f *testing.F) {
 	})
 }
 
-// The hand-written scan finds what the expression finds, by which captures are redacted.
-func FuzzHoldsToken(f *testing.F) {
-	for _, s := range []string{"", token, "x" + token, "a.s.abcdefghijklmnopqrstuvwx", "hvs.", "_hvs.aaaaaaaaaaaaaaaaaaaaaaaa", "hvb.-----_____-----_____", "hvs.s.b.r."} {
-		f.Add([]byte(s))
-	}
-	f.Fuzz(func(t *testing.T, b []byte) {
-		if got, want := holdsToken(b), vaultToken().Match(b); got != want {
-			t.Fatalf("%q: %v, the expression says %v", b, got, want)
-		}
-	})
-}
-
 // On a file system of its own, files are found by it whatever their process calls them.
 func TestOpenFilesOfAFileSystem(t *testing.T) {
 	if os.Geteuid() != 0 {
@@ -416,12 +406,12 @@ func FuzzEnvironment(f *testing.F) {
 	f.Add([]byte("no assignment\x00=\x00A"))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		for _, name := range environmentNames(b, map[string]string{}) {
-			if vaultToken().MatchString(name) || !bytes.ContainsRune(b, '=') {
+			if secrets.HasServerToken(name) || !bytes.ContainsRune(b, '=') {
 				t.Fatalf("%q of %q", name, b)
 			}
 		}
 		for _, where := range append(environmentSecrets(b), argumentSecrets(splitZero(b))...) {
-			if vaultToken().MatchString(where) {
+			if secrets.HasServerToken(where) {
 				t.Fatalf("%q of %q", where, b)
 			}
 		}

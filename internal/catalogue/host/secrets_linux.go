@@ -17,12 +17,15 @@ func (r root) Secrets(path string) (FileSecrets, error) {
 	if !info.Mode.IsRegular() { // opening a device can act on it
 		return FileSecrets{}, &os.PathError{Op: "read", Path: path, Err: errors.New("not a regular file")}
 	}
+	if info.Size > MaxScan {
+		return FileSecrets{}, &os.PathError{Op: "read", Path: path, Err: ErrTooLarge}
+	}
 	fd, err := r.open("open", path, unix.O_RDONLY|unix.O_NONBLOCK|unix.O_NOCTTY)
 	if err != nil {
 		return FileSecrets{}, err
 	}
 	defer unix.Close(fd)
-	found, err := findSecrets(io.NewSectionReader(readerAt(fd), 0, 1<<62), min(max(info.Size+1, 4*LongestShape), window))
+	found, err := FindSecrets(io.NewSectionReader(readerAt(fd), 0, 1<<62))
 	if err != nil {
 		return FileSecrets{}, &os.PathError{Op: "read", Path: path, Err: err}
 	}

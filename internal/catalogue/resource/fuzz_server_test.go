@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 	"github.com/strongroom/strongroom/internal/catalogue/serverconfig"
 	"github.com/strongroom/strongroom/internal/vault/config"
 )
@@ -41,7 +41,7 @@ func FuzzSecrets(f *testing.F) {
 	v := &VaultConfig{Secrets: []string{"token"}}
 	f.Fuzz(func(t *testing.T, value string) {
 		what := v.secret("seal.transit.token", value)
-		if what == "" && !host.IsReference(value) {
+		if what == "" && !secrets.IsReference(value) {
 			t.Errorf("%q is not seen", value)
 		}
 		if len(value) > 20 && strings.Contains(what, value) {

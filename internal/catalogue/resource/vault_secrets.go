@@ -8,8 +8,9 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 	"github.com/strongroom/strongroom/internal/catalogue/serverconfig"
+	"github.com/strongroom/strongroom/internal/vault/backends"
 	"github.com/strongroom/strongroom/internal/vault/config"
 )
 
@@ -45,7 +46,7 @@ func (v *VaultConfig) secretsIn(f serverconfig.File) []string {
 		}
 	}
 	// Elsewhere, such as after the end of JSON, or in a file with a syntax error.
-	found, _ := host.FindSecrets(bytes.NewReader(content))
+	found, _ := secrets.Summarize(bytes.NewReader(content))
 	return found.Shapes
 }
 
@@ -66,12 +67,14 @@ func (v *VaultConfig) secretsInSettings(settings *config.Settings) []string {
 
 // secret describes the secret in a setting, if there is one.
 func (v *VaultConfig) secret(name, value string) string {
-	if v.isSecretName(name[strings.LastIndexByte(name, '.')+1:]) && !host.IsReference(value) {
+	if v.isSecretName(name[strings.LastIndexByte(name, '.')+1:]) && !secrets.IsReference(value) &&
+		(value == secrets.Redacted || !backends.Harmless(name, value)) {
 		return "is set"
 	}
-	for word := range strings.FieldsFuncSeq(value, func(c rune) bool { return c == ' ' || c == ',' || c == ';' || c == '&' }) {
+	joined := strings.NewReplacer(" = ", "=", " =", "=").Replace(value)
+	for word := range strings.FieldsFuncSeq(joined, func(c rune) bool { return strings.ContainsRune(" \t\n,;&?", c) }) {
 		key, inside, ok := strings.Cut(word, "=")
-		if key = strings.ToLower(key); ok && v.isSecretName(key) && !host.IsReference(strings.Trim(inside, `"'`)) {
+		if key = strings.ToLower(key); ok && v.isSecretName(key) && !secrets.IsReference(strings.Trim(inside, `"'`)) {
 			return "contains " + key + "="
 		}
 	}
@@ -88,16 +91,16 @@ func (v *VaultConfig) isSecretName(name string) bool { return slices.Contains(v.
 
 // shapeIn describes a text with the format of a known secret, also if a recording has redacted it.
 func shapeIn(value string) string {
-	if len(value) < len(host.Redacted) {
+	if len(value) < len(secrets.Redacted) {
 		return "" // each format is longer
 	}
-	if found, _ := host.FindSecrets(strings.NewReader(value)); len(found.Shapes) > 0 {
+	if found, _ := secrets.Summarize(strings.NewReader(value)); len(found.Shapes) > 0 {
 		return found.Shapes[0]
 	}
-	if host.HasServerToken(value) {
+	if secrets.HasServerToken(value) {
 		return "a token of Vault or OpenBao"
 	}
-	if value != host.Redacted && strings.Contains(value, host.Redacted) {
+	if value != secrets.Redacted && strings.Contains(value, secrets.Redacted) {
 		return "a secret"
 	}
 	return ""
@@ -114,7 +117,7 @@ func hasPassword(value string) bool {
 		return false
 	}
 	_, password, ok := strings.Cut(rest[:at], ":")
-	return ok && !host.IsReference(password)
+	return ok && !secrets.IsReference(password)
 }
 
 // secretsInComment finds secrets by their format, and settings that were commented out. Examples, which the servers' packages have in their
@@ -126,8 +129,8 @@ func (v *VaultConfig) secretsInComment(c config.Comment) []string {
 	var found []string
 	line := c.Line
 	for content := range strings.Lines(c.Text) {
-		for name, value := range host.Assignments(content) {
-			if name = strings.ToLower(name); v.isSecretName(name) && (value == host.Redacted || host.IsLiteral(value)) {
+		for name, value := range secrets.Assignments(content) {
+			if name = strings.ToLower(name); v.isSecretName(name) && (value == secrets.Redacted || secrets.IsLiteral(value)) {
 				found = append(found, fmt.Sprintf("the comment in line %d contains a value of %s", line, name))
 			}
 		}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
-	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 )
 
 // place describes files that an image must not have, whatever their content.
@@ -18,14 +18,6 @@ type place struct {
 	patterns []string           // globs of absolute paths; ** matches any number of directories
 	is       func(f *file) bool // further condition; nil for none
 	whole    bool               // report the directory instead of each file in it
-}
-
-// fixOf returns the remediation for a secret in a file.
-func fixOf(kind string) string {
-	if kind == "private-key" || kind == "age-secret-key" {
-		return "remove it, replace the key since it was on a disk, and provide keys to machines at boot"
-	}
-	return "remove it, revoke the secret since it was on a disk, and provide secrets to machines at boot"
 }
 
 const notInImage = "remove it before the image is made"
@@ -135,4 +127,4 @@ func notOfTheSkeleton(f *file) bool {
 }
 
 // binaryKey reports whether a file is a key or a key store in a binary format.
-func binaryKey(f *file) bool { return host.SecretFile(f.head) != "" }
+func binaryKey(f *file) bool { return secrets.KeyFile(f.head) != "" }

@@ -2,7 +2,6 @@ package leaks
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"regexp"
 	"regexp/syntax"
@@ -13,47 +12,20 @@ import (
 	"github.com/spf13/viper"
 	"github.com/zricethezav/gitleaks/v8/config"
 
-	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 )
 
-// rule matches one kind of secret: a rule of Gitleaks, or a shape of internal/catalogue/host.
+// rule is a rule of Gitleaks.
 type rule struct {
-	kind   string
-	reason string
-	// textOnly rules match an assignment to a name, of which binary files have false positives.
-	textOnly bool
-	generic  bool // less specific than other rules
-	shape    *host.SecretShape
-	pattern  *config.Rule
-	bounded  bool // the length of matches is limited
-}
-
-// mark is a keyword near which a secret of a rule may be.
-type mark struct {
-	rule          int
-	before, after int // range around the keyword to search
-	exact         string
-}
-
-// ruleset has all rules, and an automaton for their keywords.
-type ruleset struct {
-	rules   []rule
+	pattern *config.Rule
+	bounded bool                // the length of matches is limited
 	always  []*config.Allowlist // Gitleaks' own: placeholders such as ${PASSWORD}
-	words   *automaton
-	lengths []int    // of the keywords
-	marks   [][]mark // of each keyword
 }
-
-// Limits of the range around a keyword. A PEM private key of RSA with 16384 bits is 13 KiB long.
-const (
-	mostBefore = 4 << 10
-	mostAfter  = 16 << 10
-)
 
 // rules loads the rules once, because compiling hundreds of regular expressions takes a tenth of a second.
 var rules = sync.OnceValues(loadRules)
 
-func loadRules() (*ruleset, error) {
+func loadRules() (*secrets.Rules, error) {
 	v := viper.New()
 	v.SetConfigType("toml")
 	if err := v.ReadConfig(strings.NewReader(config.DefaultConfig)); err != nil {
@@ -67,94 +39,64 @@ func loadRules() (*ruleset, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the rules of Gitleaks: %w", err)
 	}
-	s := &ruleset{}
+	var always []*config.Allowlist
 	for _, a := range c.Allowlists {
 		// Ignore allowed paths, such as node_modules: they are meant for source trees.
-		s.always = append(s.always, withoutPaths(a))
+		always = append(always, withoutPaths(a))
 	}
-	words := map[string][]mark{}
+	var all []secrets.Rule
 	for _, id := range c.OrderedRules {
 		pattern := c.Rules[id]
 		if pattern.Regex == nil || len(pattern.Keywords) == 0 || pattern.SkipReport {
 			continue
 		}
-		if err := s.addPattern(&pattern, words); err != nil {
+		one, err := ruleOf(&pattern, always)
+		if err != nil {
 			return nil, err
 		}
+		all = append(all, one)
 	}
-	for _, shape := range host.SecretShapes() {
-		kind, ok := shapeKinds[shape.What]
-		if !ok {
-			return nil, fmt.Errorf("no kind for the secret shape %q", shape.What)
-		}
-		s.rules = append(s.rules, rule{kind: kind, reason: shape.What, shape: &shape, textOnly: slices.Contains(textShapes, kind)})
-		for m := range shape.MarkSeq() {
-			word := strings.ToLower(m)
-			words[word] = append(words[word], mark{rule: len(s.rules) - 1, exact: m})
-		}
-	}
-	list := slices.Sorted(maps.Keys(words))
-	for _, word := range list {
-		s.lengths = append(s.lengths, len(word))
-		s.marks = append(s.marks, words[word])
-	}
-	s.words = newAutomaton(list)
-	return s, nil
+	return secrets.NewRules(all...), nil
 }
 
-// shapeKinds has the finding kinds of the shapes in internal/catalogue/host. Findings of Gitleaks' rules take precedence.
-var shapeKinds = map[string]string{
-	"a private key (PEM)":               "private-key",
-	"a private key (PEM in base64)":     "private-key",
-	"a private key (PuTTY)":             "private-key",
-	"a private key (age)":               "age-secret-key",
-	"a token of Vault or OpenBao":       "vault-token",
-	"an unseal key of Vault or OpenBao": "unseal-key",
-	"an access key of AWS":              "aws-access-token",
-	"a secret access key of AWS":        "aws-secret-key",
-	"an API key of Google":              "gcp-api-key",
-	"an OAuth token of Google":          "gcp-oauth-token",
-	"a client secret of Google":         "gcp-client-secret",
-	"a storage key of Azure":            "azure-storage-key",
-	"a client secret of Azure":          "azure-ad-client-secret",
-	"a token of GitHub":                 "github-token",
-	"a token of GitLab":                 "gitlab-pat",
-	"a token of Slack":                  "slack-token",
-	"a token of Terraform":              "hashicorp-tf-api-token",
-	"a token of npm":                    "npm-access-token",
-	"a JSON web token":                  "jwt",
-	"a password in a URL":               "url-password",
-}
-
-// textShapes are so short that binary files have false positives.
-var textShapes = []string{"url-password", "jwt", "azure-ad-client-secret", "vault-token"}
-
-func (s *ruleset) addPattern(pattern *config.Rule, words map[string][]mark) error {
+// ruleOf translates a rule of Gitleaks for the scanner.
+func ruleOf(pattern *config.Rule, always []*config.Allowlist) (secrets.Rule, error) {
 	source := pattern.Regex.String()
 	tree, err := syntax.Parse(source, syntax.Perl)
 	if err != nil {
-		return fmt.Errorf("cannot read the rule %s of Gitleaks: %w", pattern.RuleID, err)
+		return secrets.Rule{}, fmt.Errorf("cannot read the rule %s of Gitleaks: %w", pattern.RuleID, err)
 	}
 	longest := longestMatch(tree)
-	r := rule{
-		kind: pattern.RuleID, reason: reasonOf(pattern.Description), pattern: pattern, bounded: longest >= 0 && longest <= mostBefore-64,
-		textOnly: strings.Contains(source, `[\w.-]{0,50}`), generic: strings.HasPrefix(pattern.RuleID, "generic-"),
+	r := &rule{pattern: pattern, bounded: longest >= 0 && longest <= secrets.MostBefore-64, always: always}
+	// Some rules match an assignment to a name, which programs contain by chance.
+	textOnly, generic := strings.Contains(source, `[\w.-]{0,50}`), strings.HasPrefix(pattern.RuleID, "generic-")
+	out := secrets.Rule{
+		Kind: pattern.RuleID, Reason: reasonOf(pattern.Description), Rank: secrets.Specific, Find: r.matchIn,
+		Applies: func(f *secrets.File) bool { return (f.Text || !textOnly) && !(generic && packaged(f.Path)) },
 	}
-	s.rules = append(s.rules, r)
+	if generic {
+		out.Rank = secrets.Generic
+	}
 	plain := strings.ToLower(strings.ReplaceAll(source, `\`, ""))
 	for _, word := range pattern.Keywords {
-		m := mark{rule: len(s.rules) - 1, before: longest + 64, after: longest + 64}
+		k := secrets.Keyword{Word: word, Before: longest + 64, After: longest + 64}
 		switch {
 		case !strings.Contains(plain, word): // the keyword is near the secret, not a part of it
-			m.before, m.after = mostBefore, mostBefore
+			k.Before, k.After = secrets.MostBefore, secrets.MostBefore
 		case !r.bounded && len(word) > 4:
-			m.before, m.after = 512, mostAfter
+			k.Before, k.After = 512, secrets.MostAfter
 		case !r.bounded:
-			m.before, m.after = 512, 2<<10
+			k.Before, k.After = 512, 2<<10
 		}
-		words[word] = append(words[word], m)
+		out.Keywords = append(out.Keywords, k)
 	}
-	return nil
+	return out, nil
+}
+
+// packaged reports whether a path belongs to packages. Their sources and headers contain names such as KEY_CODE, which
+// generic rules take for secrets.
+func packaged(path string) bool {
+	return strings.HasPrefix(path, "/usr/") && !strings.HasPrefix(path, "/usr/local/")
 }
 
 // reasonOf shortens a description of Gitleaks.

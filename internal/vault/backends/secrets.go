@@ -5,19 +5,8 @@ import (
 	"strings"
 )
 
-// Use is what a server does with the value of a setting, as far as secrets are concerned.
-type Use int
-
-// The uses of a value.
-const (
-	Unlisted Use = iota // the table says nothing about the setting
-	Secret              // the value is a secret, which the server takes as it is written
-	Referred            // the value is a secret, unless it is env://NAME or file://PATH
-	Path                // the value names a file
-)
-
-// UseOf returns the use of a setting by its name in the whole configuration: "storage.azure.accountkey".
-func UseOf(name string) Use {
+// settingOf finds a setting by its name in the whole configuration: "storage.azure.accountkey".
+func settingOf(name string) setting {
 	kind, rest, _ := strings.Cut(name, ".")
 	row := rowOf(kind, "")
 	if row == nil {
@@ -25,34 +14,29 @@ func UseOf(name string) Use {
 		label, rest, _ = strings.Cut(rest, ".")
 		row = rowOf(kind, label)
 	}
-	if row == nil || rest == "" {
-		return Unlisted
-	}
-	for _, s := range row.settings {
-		if s.name == rest {
-			return map[role]Use{secret: Secret, secretOrRef: Referred, keyFile: Path, trustedFile: Path}[s.is]
+	if row != nil && rest != "" {
+		if i := slices.IndexFunc(row.settings, func(s setting) bool { return s.name == rest }); i >= 0 {
+			return row.settings[i]
 		}
 	}
-	return Unlisted
+	return setting{}
 }
 
-// VariableFor returns the variable that can provide the secret of a setting, or "".
-func VariableFor(name string) string {
-	parts := strings.SplitN(name, ".", 3)
-	if len(parts) < 3 {
-		return ""
+// IsSecret reports whether the value of a setting is a secret, and returns the variable that can provide it, if any.
+func IsSecret(name string) (is bool, variable string) {
+	s := settingOf(name)
+	if s.is != secret && s.is != secretOrRef {
+		return false, ""
 	}
-	row := rowOf(parts[0], parts[1])
-	if row == nil {
-		return ""
-	}
-	for _, s := range row.settings {
-		if s.name == parts[2] && (s.is == secret || s.is == secretOrRef || s.is == database) {
-			variable, _, _ := strings.Cut(s.override, " ")
-			return variable
-		}
-	}
-	return ""
+	variable, _, _ = strings.Cut(s.override+s.fallback, " ")
+	return true, variable
+}
+
+// Harmless reports whether a value is no secret although the name of its setting suggests one: the path of a file with
+// credentials, or the address by which ZooKeeper identifies a client.
+func Harmless(name, value string) bool {
+	s := settingOf(name)
+	return s.is == keyFile && isPath(value) || s.name == "auth_info" && strings.HasPrefix(value, "ip:")
 }
 
 // SecretNames lists the names that stand for a secret wherever they occur: as the last element of a setting's name, or

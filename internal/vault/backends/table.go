@@ -59,7 +59,9 @@ var (
 		{is: trustedFile, fallback: "AWS_CA_BUNDLE"},
 	}
 	awsKeys = []setting{
-		{name: "access_key", is: secret}, {name: "secret_key", is: secret}, {name: "session_token", is: secret},
+		{name: "access_key", is: secret, fallback: "AWS_ACCESS_KEY_ID"},
+		{name: "secret_key", is: secret, fallback: "AWS_SECRET_ACCESS_KEY"},
+		{name: "session_token", is: secret, fallback: "AWS_SESSION_TOKEN"},
 	}
 	gcpFile = setting{
 		is: keyFile, fallback: "GOOGLE_APPLICATION_CREDENTIALS",
@@ -111,7 +113,7 @@ var table = []backend{
 		source: "vault: physical/consul, serviceregistration/consul; github.com/hashicorp/consul/api",
 		settings: with(tlsFiles,
 			setting{name: "address", fallback: "CONSUL_HTTP_ADDR"},
-			setting{name: "token", is: secret},
+			setting{name: "token", is: secret, fallback: "CONSUL_HTTP_TOKEN"},
 			setting{fallback: "CONSUL_HTTP_SSL"},
 			setting{fallback: "CONSUL_HTTP_SSL_VERIFY"},
 			setting{is: keyFile, fallback: "CONSUL_HTTP_TOKEN_FILE"},
@@ -265,7 +267,7 @@ var table = []backend{
 			{name: "address", override: "VAULT_AGENT_ADDR", fallback: "VAULT_ADDR"},
 			{name: "key_name", override: "VAULT_TRANSIT_SEAL_KEY_NAME TRANSIT_WRAPPER_KEY_NAME"},
 			{name: "mount_path", override: "VAULT_TRANSIT_SEAL_MOUNT_PATH TRANSIT_WRAPPER_MOUNT_PATH"},
-			{name: "token", is: secretOrRef},
+			{name: "token", is: secretOrRef, fallback: "VAULT_TOKEN"},
 			{name: "tls_client_key", is: keyFile, fallback: "VAULT_CLIENT_KEY"},
 			{name: "tls_client_cert", is: trustedFile, fallback: "VAULT_CLIENT_CERT"},
 			{name: "tls_ca_cert", is: trustedFile, fallback: "VAULT_CACERT"},

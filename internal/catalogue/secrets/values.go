@@ -1,4 +1,4 @@
-package host
+package secrets
 
 import (
 	"bytes"
@@ -63,15 +63,6 @@ func isExample(v []byte) bool {
 	}
 	return !slices.ContainsFunc(words, func(w string) bool { return len(w) < 4 || strings.Trim(w, w[:1]) != "" })
 }
-
-// HasServerToken reports whether a text contains a token of Vault or OpenBao, also one from before Vault 1.10 (s.…), which in the files of other programs
-// is usually a name.
-func HasServerToken(text string) bool {
-	return holdsToken([]byte(text)) && slices.ContainsFunc(vaultToken().FindAllString(text, -1), isServerToken)
-}
-
-// isServerToken reports whether a match of vaultToken is a token and not the name of a host, such as s.example, which is in lower case.
-func isServerToken(match string) bool { return match[0] == 'h' || strings.ToLower(match) != match }
 
 // assignmentInText matches settings as programs write them, in quotes or without blanks around "=", since sentences contain the same names.
 var assignmentInText = pattern(`([A-Za-z0-9_-]+)"?(?:\s*[=:]\s*"([^"]*)"|=([^\s"';,]+))`)

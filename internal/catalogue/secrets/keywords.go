@@ -1,4 +1,4 @@
-package leaks
+package secrets
 
 // automaton finds words in bytes in a single pass, ignoring case (Aho-Corasick). Its table fits into the processor's cache, unlike that of
 // github.com/BobuSumisu/aho-corasick, which Gitleaks uses and which also needs lower-case input: for the 139 MB of a Vault program, this one takes a quarter of

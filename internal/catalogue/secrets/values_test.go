@@ -1,10 +1,10 @@
-package host_test
+package secrets_test
 
 import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 )
 
 func TestIsReference(t *testing.T) {
@@ -13,7 +13,7 @@ func TestIsReference(t *testing.T) {
 		"": true, "env://TOKEN": true, "file:///run/token": true, "/run/credentials/vault.service/token": true, "${token}": true, "$TOKEN": true, "{{ token }}": true, "<token>": true, "...": true,
 		"hunter2": false, "$ecret": false, "${a}b": false, "<": false, "env:x": false, key: false, "/aB3dE5gH7jK9mNpQ==": false,
 	} {
-		if host.IsReference(value) != want {
+		if secrets.IsReference(value) != want {
 			t.Errorf("%q: %v", value, !want)
 		}
 	}
@@ -24,7 +24,7 @@ func TestExamplesAreNoLiterals(t *testing.T) {
 		"AAAA-BBBB-CCCC-DDDD": false, "your-token": false, "REPLACE_ME": false, "change-me": false, "AKIAIOSFODNN7EXAMPLE": false, "changeme": false, "${x}": false,
 		"hunter2": true, "/" + strings.Repeat("aB3dE5gH/7jK9", 3): true, "/run/token": false, "a b c d": true, "correct-horse-battery": true, "4711-0815": true, "change-of-heart": true,
 	} {
-		if host.IsLiteral(value) != want {
+		if secrets.IsLiteral(value) != want {
 			t.Errorf("%q: %v", value, !want)
 		}
 	}
@@ -36,7 +36,7 @@ func TestAssignments(t *testing.T) {
 		"the token: see below": "", "password = the one of the HSM": "", "a = b": "",
 	} {
 		var got []string
-		for name, value := range host.Assignments(text) {
+		for name, value := range secrets.Assignments(text) {
 			got = append(got, name+":"+value)
 		}
 		if strings.Join(got, " ") != want {
