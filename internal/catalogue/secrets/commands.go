@@ -83,10 +83,10 @@ func Commands(text string) []*Command {
 	return out
 }
 
-// InArguments describes the secret of the server on a command line, or returns "". The command may follow sudo or be the
-// script of a shell.
-func InArguments(arguments []string) string {
-	for _, c := range Commands(strings.Join(arguments, " ")) {
+// InArguments describes the secret of the server in the content of /proc/PID/cmdline, or returns "". The command may
+// follow sudo or be the script of a shell.
+func InArguments(cmdline []byte) string {
+	for _, c := range Commands(strings.ReplaceAll(string(cmdline), "\x00", " ")) {
 		if !c.Data {
 			return c.What
 		}
