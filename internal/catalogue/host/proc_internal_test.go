@@ -146,7 +146,7 @@ func TestProcess(t *testing.T) {
 		NoNewPrivs: true, Seccomp: 2, VmSizeKB: 900, VmLckKB: 12, VmSwapKB: 3,
 		ControlGroup: "/system.slice/vault.service", OOMScoreAdjust: -900, CoredumpFilter: 0x33,
 		Arguments: []string{"/usr/bin/vault", "server", "-token=hvs.[redacted]"}, Environment: []string{"PATH", "VAULT_TOKEN"},
-		Variables: map[string]string{"PATH": "/bin"},
+		Variables:  map[string]string{"PATH": "/bin"},
 		Namespaces: map[string]string{"mnt": "4026532229", "uts": "4026531838"},
 		Limits: map[string]Limit{
 			"Max cpu time": {NoLimit, NoLimit}, "Max core file size": {0, NoLimit},
