@@ -27,9 +27,19 @@ func Lapsed(now time.Time) func(Waiver) bool {
 // expiry matches a date, or a time in UTC. Its groups are the date and the time in whole seconds.
 var expiry = regexp.MustCompile(`^([0-9]{4}-[0-9]{2}-[0-9]{2})(?:(T[0-9]{2}:[0-9]{2}:[0-9]{2})(?:\.[0-9]+)?(?:Z|\+00:00))?$`)
 
+// never matches what people write for a date that does not come.
+var never = regexp.MustCompile(`^(?i:never|9999-99-99|9999-12-31([T ][0-9:.]+ ?(Z|UTC|[+-][0-9:]+)?)?)$`)
+
+var lastSecond = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
+
 // ParseExpiry parses the expiry of a waiver: a time in UTC (2027-01-31T12:00:00Z) or a date (2027-01-31), which includes the whole day in UTC. It
 // rejects other formats and time zones, so that the meaning is never ambiguous.
+//
+// The word "never" is the last second of the year 9999. So is any time on that day, whose zone does not matter.
 func ParseExpiry(s string) (time.Time, error) {
+	if never.MatchString(s) {
+		return lastSecond, nil
+	}
 	if m := expiry.FindStringSubmatch(s); m != nil {
 		if t, err := time.Parse(time.RFC3339, m[1]+cmp.Or(m[2], "T00:00:00")+"Z"); err == nil {
 			if m[2] == "" {
@@ -38,14 +48,14 @@ func ParseExpiry(s string) (time.Time, error) {
 			return Storable(t), nil
 		}
 	}
-	return time.Time{}, fmt.Errorf("%q is neither a time in UTC (2027-01-31T12:00:00Z) nor a date (2027-01-31)", s)
+	return time.Time{}, fmt.Errorf("%q is neither a time in UTC (2027-01-31T12:00:00Z) nor a date (2027-01-31), nor the word never", s)
 }
 
 // Storable returns an expiry in UTC, and at the latest the last second that RFC 3339 can state. People write 9999-12-31 for "never", and that day
 // ends in a year of five digits.
 func Storable(t time.Time) time.Time {
 	if t = t.UTC(); t.Year() > 9999 {
-		return time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
+		return lastSecond
 	}
 	return t
 }

@@ -29,7 +29,7 @@ func TestParseExpiry(t *testing.T) {
 		}
 	}
 	for _, bad := range []string{
-		"", "never", "2027", "2027-01", "2027-1-31", "2027-02-29", "2027-13-01", "31.01.2027", "01/31/2027",
+		"", "soon", "2027", "2027-01", "2027-1-31", "2027-02-29", "2027-13-01", "31.01.2027", "01/31/2027",
 		"2027-01-31T12:30:00", "2027-01-31 12:30:00Z", "2027-01-31T12:30:00+01:00", "2027-01-31t12:30:00z",
 		"2027-01-31T12:30Z", "2027-01-31T24:00:00Z", " 2027-01-31", "2027-01-31\n", "1801353600",
 	} {
@@ -95,4 +95,13 @@ func FuzzParseExpiry(f *testing.F) {
 			t.Errorf("%q became %s and then %s, %v", text, got, back, err)
 		}
 	})
+}
+
+func TestExpiryReadsWhatPeopleWriteForNever(t *testing.T) {
+	want := time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
+	for _, text := range []string{"never", "Never", "9999-99-99", "9999-12-31 23:59:59", "9999-12-31T23:59:59.999-05:00"} {
+		if got, err := control.ParseExpiry(text); err != nil || !got.Equal(want) {
+			t.Errorf("%s: got %v, %v", text, got, err)
+		}
+	}
 }

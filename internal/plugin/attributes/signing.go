@@ -31,7 +31,7 @@ func (b *SigningConfig) Check(wrong *packer.Errors) (validUntil time.Time) {
 		until, err = control.ParseExpiry(b.ValidUntil)
 	}
 	if err != nil {
-		wrong.Add("signing.valid_until", "%q is not an RFC 3339 time, such as 2027-06-30T00:00:00Z, or a date", b.ValidUntil)
+		wrong.Add("signing.valid_until", "%q is not an RFC 3339 time, such as 2027-06-30T00:00:00Z, a date, or \"never\"", b.ValidUntil)
 	}
 	return control.Storable(until)
 }
