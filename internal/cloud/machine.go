@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/fetch"
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // Machine is the machine that this program runs on, as a provider may examine it. It is safe for concurrent use, and
@@ -32,7 +32,7 @@ type Machine struct {
 
 // DMI returns a field of SMBIOS, such as "sys_vendor", or "".
 func (m *Machine) DMI(field string) string {
-	content, err := os.ReadFile(filepath.Join(m.Root, "/sys/class/dmi/id", field))
+	content, err := text.ReadFile(filepath.Join(m.Root, "/sys/class/dmi/id", field))
 	if err != nil {
 		return ""
 	}

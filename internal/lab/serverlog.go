@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/image/inspect/gpt"
 	"github.com/strongroom/strongroom/internal/lab/vm"
@@ -38,7 +39,7 @@ func (n *Node) failingServer() (unit string) {
 		if !slices.ContainsFunc(n.Failures(), func(line string) bool { return strings.Contains(line, "Failed to start "+p.Unit) }) {
 			continue
 		}
-		if console, err := os.ReadFile(n.ConsoleLog()); err == nil && bytes.Count(console, []byte(gatePassed)) > failedStarts {
+		if console, err := text.ReadFile(n.ConsoleLog()); err == nil && bytes.Count(console, []byte(gatePassed)) > failedStarts {
 			return p.Unit
 		}
 	}

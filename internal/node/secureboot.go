@@ -3,6 +3,8 @@ package node
 import (
 	"os"
 	"path"
+
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // secureBoot is the state of Secure Boot; a value other than these two is the reason why it is unknown.
@@ -29,7 +31,7 @@ func (s *Sources) secureBoot() secureBoot {
 		return secureBootOff // no UEFI, no Secure Boot
 	}
 	variables := path.Join(firmware, "efivars")
-	content, err := os.ReadFile(path.Join(variables, secureBootVariable))
+	content, err := text.ReadFile(path.Join(variables, secureBootVariable))
 	switch {
 	case isNotExist(err):
 		// Firmware without the variable does not support Secure Boot; an empty directory is not mounted.

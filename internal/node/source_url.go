@@ -6,12 +6,12 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // ConfigServerCAPath is the file with the CA certificates for servers of node.hcl and of disk images: the builder's node_config_ca. It is
@@ -69,7 +69,7 @@ func (s *Sources) findURL() (rawURL, from string, err error) {
 
 // kernelURL returns the last of several arguments, as the kernel and systemd do.
 func (s *Sources) kernelURL() (rawURL string, given bool, err error) {
-	line, err := os.ReadFile(s.path("/proc/cmdline"))
+	line, err := text.ReadFile(s.path("/proc/cmdline"))
 	if err != nil && !isNotExist(err) {
 		return "", false, fmt.Errorf("cannot read the kernel command line: %w", err)
 	}

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // appArmorPolicy is where the kernel shows its policy. "policy" is a magic link into a file system of
@@ -41,7 +43,7 @@ func readAppArmor(dir string) ([]AppArmorProfile, error) {
 
 func readAppArmorProfile(dir string) (p AppArmorProfile, err error) {
 	read := func(name string) string {
-		b, e := os.ReadFile(filepath.Join(dir, name))
+		b, e := text.ReadFile(filepath.Join(dir, name))
 		err = errors.Join(err, e)
 		return strings.TrimSpace(string(b))
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 )
 
@@ -55,7 +56,7 @@ func (r *run) checkHolder(holder, place string) error {
 func (r *run) claimDirectory(path string) error {
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if errors.Is(err, fs.ErrExist) {
-		b, err := os.ReadFile(path)
+		b, err := text.ReadFile(path)
 		if err != nil {
 			return fmt.Errorf("cannot read the lock: %w", err)
 		}

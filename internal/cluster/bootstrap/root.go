@@ -17,6 +17,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -39,12 +40,12 @@ func sealRoot(keyPath string, token []byte) (string, error) {
 
 // openRoot decrypts the output of sealRoot.
 func openRoot(keyPath, sealed string) ([]byte, error) {
-	text, err := os.ReadFile(keyPath)
+	content, err := text.ReadFile(keyPath)
 	if err != nil {
 		return nil, err
 	}
-	defer clear(text)
-	identity, err := age.ParseX25519Identity(strings.TrimSpace(string(text)))
+	defer clear(content)
+	identity, err := age.ParseX25519Identity(strings.TrimSpace(string(content)))
 	if err != nil {
 		return nil, errors.New("its key is damaged")
 	}

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // Files in the state directory.
@@ -123,7 +124,7 @@ func current(f *os.File) bool {
 
 // lockOwner is the process id in the lock file; 0 when it cannot be read.
 func lockOwner(dir string) int {
-	content, err := os.ReadFile(filepath.Join(dir, lockName))
+	content, err := text.ReadFile(filepath.Join(dir, lockName))
 	if err != nil || len(content) > maxLock {
 		return 0
 	}

@@ -5,6 +5,8 @@ import (
 	"os"
 	"runtime"
 	"strconv"
+
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // processorArguments chooses hardware virtualisation where it works, emulation elsewhere.
@@ -40,7 +42,7 @@ func KVMUsable() bool {
 	if runtime.GOARCH != AMD64 {
 		return true
 	}
-	info, err := os.ReadFile("/proc/cpuinfo")
+	info, err := text.ReadFile("/proc/cpuinfo")
 	return err == nil && hasVirtualisation(info)
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // Descriptors that QEMU inherits, in the order of exec.Cmd.ExtraFiles.
@@ -22,7 +23,7 @@ const (
 // arguments composes QEMU's command line, and writes the files that it names.
 func (m *Machine) arguments(p platform) ([]string, error) {
 	variables := filepath.Join(m.dir, "variables.fd")
-	content, err := os.ReadFile(p.variables)
+	content, err := text.ReadFile(p.variables)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, hints.With(fmt.Errorf("no UEFI firmware at %s", p.variables), hints.Install("the firmware", p.firmware))
 	}
@@ -98,8 +99,8 @@ func (m *Machine) arguments(p platform) ([]string, error) {
 	if m.config.InstructionClock {
 		arguments = append(arguments, "-icount", "shift=0")
 	}
-	for _, text := range m.config.OEMStrings {
-		arguments = append(arguments, "-smbios", "type=11,value="+escape(text))
+	for _, raw := range m.config.OEMStrings {
+		arguments = append(arguments, "-smbios", "type=11,value="+escape(raw))
 	}
 	credentials, err := smbiosArguments(m.dir, m.config.Credentials)
 	return append(arguments, credentials...), err

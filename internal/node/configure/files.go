@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -30,7 +31,7 @@ func lookupOwner(etc, group string) (owner, error) {
 
 // field returns a number from the line of a name in a file with colon-separated fields.
 func field(path, name string, index int) (int, error) {
-	content, err := os.ReadFile(path)
+	content, err := text.ReadFile(path)
 	if err != nil {
 		return 0, fmt.Errorf("cannot look up account %s: %w", name, err)
 	}
@@ -74,7 +75,7 @@ func (o owner) file(path string, content []byte) error {
 // writeMeasurements copies the credential with the expected measurements to a file that everybody can read: systemd shows a service only its
 // own credentials, and this one is not secret.
 func (o Options) writeMeasurements() error {
-	content, err := os.ReadFile(filepath.Join(o.Credentials, node.CredentialMeasurements))
+	content, err := text.ReadFile(filepath.Join(o.Credentials, node.CredentialMeasurements))
 	if o.Credentials == "" || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	sockaddr "github.com/hashicorp/go-sockaddr"
+
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // Resolver expands go-sockaddr templates over this machine's interfaces.
@@ -161,7 +163,7 @@ var routeTables = []routeTable{
 // defaultInterface returns the interface of the default route with the lowest metric, IPv4 before IPv6, or "".
 func (r Resolver) defaultInterface() (string, error) {
 	for _, t := range routeTables {
-		content, err := os.ReadFile(filepath.Join(r.Proc, t.path))
+		content, err := text.ReadFile(filepath.Join(r.Proc, t.path))
 		if errors.Is(err, os.ErrNotExist) {
 			continue // a kernel without this family
 		}

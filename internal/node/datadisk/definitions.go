@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // definitions are the directories from which one run of systemd-repart reads its definitions. A file hides those of the same name in later
@@ -75,11 +77,11 @@ func (d definitions) arrange(root, path, name string, labels []string) (string, 
 	case replaced:
 		return "the image has its own " + dataFirst + name + ", which puts the data partition first", d.write(root, file{dataLast + name, ""})
 	case amended, data >= 0 && (audit < 0 || data < audit):
-		text, err := os.ReadFile(path)
+		content, err := text.ReadFile(path)
 		if err != nil {
 			return "", err
 		}
-		return comesFirst, d.write(root, file{dataLast + name, ""}, file{dataFirst + name, string(text)})
+		return comesFirst, d.write(root, file{dataLast + name, ""}, file{dataFirst + name, string(content)})
 	}
 	return "", nil
 }

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // disk is a disk according to kernel and udev.
@@ -70,11 +72,11 @@ func scan(root string) ([]disk, error) {
 }
 
 func number(dir, name string) (uint64, error) {
-	text, err := os.ReadFile(filepath.Join(dir, name))
+	content, err := text.ReadFile(filepath.Join(dir, name))
 	if err != nil {
 		return 0, err
 	}
-	return strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
+	return strconv.ParseUint(strings.TrimSpace(string(content)), 10, 64)
 }
 
 // identifiers returns the links in /dev/disk/by-id, by disk.

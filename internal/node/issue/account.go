@@ -8,10 +8,10 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // AccountPath is in memory: each boot has an account of its own.
@@ -26,7 +26,7 @@ type account struct {
 
 // loadAccount makes a new one if there is none for the directory.
 func (c Client) loadAccount(directory string) (a account, key crypto.Signer, err error) {
-	if content, err := os.ReadFile(c.Account); err == nil && json.Unmarshal(content, &a) == nil && a.Directory == directory {
+	if content, err := text.ReadFile(c.Account); err == nil && json.Unmarshal(content, &a) == nil && a.Directory == directory {
 		if key, err := x509.ParsePKCS8PrivateKey(a.Key); err == nil {
 			return a, key.(crypto.Signer), nil
 		}

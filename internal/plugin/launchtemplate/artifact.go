@@ -12,6 +12,7 @@ import (
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 	registryimage "github.com/hashicorp/packer-plugin-sdk/packer/registry/image"
 
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/image/launch"
 	"github.com/strongroom/strongroom/internal/plugin/packer"
 )
@@ -40,11 +41,11 @@ func newArtifact(provider string, request launch.Request, result launch.Result, 
 	if files != nil {
 		hash := sha256.New()
 		for _, name := range files {
-			text, err := os.ReadFile(name)
+			content, err := text.ReadFile(name)
 			if err != nil {
 				return nil, err
 			}
-			fmt.Fprintf(hash, "%s %d\n%s", filepath.Base(name), len(text), text)
+			fmt.Fprintf(hash, "%s %d\n%s", filepath.Base(name), len(content), content)
 		}
 		a.id = "sha256:" + hex.EncodeToString(hash.Sum(nil))
 		a.what = fmt.Sprintf("dry run of the launch template %s in %s", request.Name, filepath.Dir(files[0]))

@@ -16,6 +16,7 @@ import (
 	"github.com/zclconf/go-cty/cty/convert"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // CheckQuoted refuses a version that the template has as a number without quotes, if it became another one: Packer evaluates 1.10 to 1.1 before a
@@ -24,11 +25,11 @@ func CheckQuoted(wrong *Errors, attribute, value string) {
 	if value == "" || value == Unknown {
 		return
 	}
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", os.Getppid()))
+	content, err := text.ReadFile(fmt.Sprintf("/proc/%d/cmdline", os.Getppid()))
 	if err != nil {
 		return // not on Linux
 	}
-	for _, n := range readTemplate(strings.Split(strings.TrimSuffix(string(text), "\x00"), "\x00")).numbers(attribute) {
+	for _, n := range readTemplate(strings.Split(strings.TrimSuffix(string(content), "\x00"), "\x00")).numbers(attribute) {
 		if n.written != n.value && n.isIn(value) {
 			wrong.Add(attribute, "%w", hints.With(fmt.Errorf("%s without quotes is the number %s (%s)", n.written, n.value, n.place),
 				fmt.Sprintf("write it in quotes: %q", n.written)))
