@@ -23,7 +23,7 @@ const (
 // arguments composes QEMU's command line, and writes the files that it names.
 func (m *Machine) arguments(p platform) ([]string, error) {
 	variables := filepath.Join(m.dir, "variables.fd")
-	content, err := text.ReadFile(p.variables)
+	content, err := text.ReadFileUpTo(p.variables, 128<<20) // the variables for arm64 are 64 MiB
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, hints.With(fmt.Errorf("no UEFI firmware at %s", p.variables), hints.Install("the firmware", p.firmware))
 	}
@@ -99,8 +99,8 @@ func (m *Machine) arguments(p platform) ([]string, error) {
 	if m.config.InstructionClock {
 		arguments = append(arguments, "-icount", "shift=0")
 	}
-	for _, raw := range m.config.OEMStrings {
-		arguments = append(arguments, "-smbios", "type=11,value="+escape(raw))
+	for _, oem := range m.config.OEMStrings {
+		arguments = append(arguments, "-smbios", "type=11,value="+escape(oem))
 	}
 	credentials, err := smbiosArguments(m.dir, m.config.Credentials)
 	return append(arguments, credentials...), err
