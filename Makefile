@@ -157,13 +157,14 @@ QUICK     = $(PROOF) -json -vet=off -tags bake,boot -timeout 40m
 MACHINES := internal/lab
 # Those that take minutes begin first, so that none of them is left to run alone. Packages that mostly wait for Raft
 # alternate with packages that bake.
-LONGEST  := ./internal/image ./internal/cluster ./internal/lab/faults ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin ./internal/image/harden
+LONGEST  := ./internal/image ./internal/cluster ./internal/lab/faults ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
+	./internal/cluster/snapshot ./internal/catalogue/check ./internal/image/harden ./internal/image/metal ./internal/node/configure
 
 .PHONY: test
 test: deps plugin lint check-generated ## the checks, the unit tests, real bakes, and boots of a node and of a cluster in QEMU
 	@# Machines come last, and by themselves: their boots and their Raft have deadlines.
 	@mkdir -p .build; { status=0; \
-		$(QUICK) -p 3 -parallel 4 $$($(GO) list $(LONGEST) ./... | grep -v '/$(MACHINES)$$') || status=1; \
+		$(QUICK) -p 4 -parallel 4 $$($(GO) list $(LONGEST) ./... | grep -v '/$(MACHINES)$$') || status=1; \
 		$(QUICK) ./$(MACHINES) || status=1; \
 		exit $$status; } | $(REPORT)
 
