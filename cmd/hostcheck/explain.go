@@ -9,23 +9,30 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/existing"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
 func explainCommand() *cobra.Command {
 	var root, path string
+	var formatFlag commandline.Format
 	cmd := &cobra.Command{
 		Use:   "explain [ID]",
 		Short: "Explain a control: what it requires, why, and how to fix it",
-		Long: `explain shows one control of the host's baseline: what it requires, why, which item of the production
-hardening guide it implements, and the fix when it fails. Without an id it lists all controls.`,
-		Example: "  hostcheck explain memory-swap-off",
+		Long: `explain describes one control: what it requires and why, which item of the production hardening guide it covers,
+and how to fix a failure. Without an ID, it lists all controls that "hostcheck verify" checks on this host.`,
+		Example: "  hostcheck explain memory-swap-off\n  hostcheck explain --format json",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
+			format, err := formatFlag.Get()
+			if err != nil {
+				return &exit{exitUsage, err}
+			}
 			h, err := host.Tree(root)
 			if err != nil {
 				return &exit{exitUnknown, err}
@@ -38,25 +45,37 @@ hardening guide it implements, and the fix when it fails. Without an id it lists
 			if err != nil {
 				return &exit{exitUnknown, err}
 			}
-			if len(args) == 0 {
-				for _, c := range b.Controls {
+			controls := b.Controls
+			if len(args) > 0 {
+				c, ok := b.Find(args[0])
+				if !ok {
+					err := fmt.Errorf("no control %q in this baseline", args[0])
+					return &exit{exitUsage, hints.With(err, "hostcheck explain lists the controls")}
+				}
+				controls = []control.Control{c}
+			}
+			switch {
+			case format == commandline.JSON:
+				if err := explainJSON(os.Stdout, b, controls); err != nil {
+					return &exit{exitUnknown, err}
+				}
+			case len(args) > 0:
+				return explain(b, controls[0])
+			default:
+				for _, c := range controls {
 					fmt.Printf("%-32s %-6s %-6s %s\n", c.ID, c.Severity, c.Stage, page.Printable(c.Title))
 				}
-				return nil
 			}
-			return explain(b, args[0])
+			return nil
 		},
 	}
 	cmd.Flags().StringVar(&root, "root", "/", "`DIR` that is the root directory of the host")
 	cmd.Flags().StringVar(&path, "baseline", "", "read the baseline from `FILE` instead of the host's "+baseline.Path)
+	formatFlag.Register(cmd, commandline.Text, commandline.JSON)
 	return cmd
 }
 
-func explain(b *baseline.Baseline, id string) error {
-	c, ok := b.Find(id)
-	if !ok {
-		return &exit{exitUsage, hints.With(fmt.Errorf("no control %q in this baseline", id), "hostcheck explain lists the controls")}
-	}
+func explain(b *baseline.Baseline, c control.Control) error {
 	var w strings.Builder
 	fmt.Fprintf(&w, "%s\n%s\n\n", c.ID, page.Printable(c.Title))
 	fmt.Fprintf(&w, "Severity: %s\nChecked:  from stage %s on\n", c.Severity, c.Stage)
@@ -67,7 +86,7 @@ func explain(b *baseline.Baseline, id string) error {
 	if len(c.Refs) > 0 {
 		fmt.Fprintf(&w, "See also: %s\n", page.Printable(strings.Join(c.Refs, ", ")))
 	}
-	if waiver := b.Waiver(id); waiver != nil {
+	if waiver := b.Waiver(c.ID); waiver != nil {
 		fmt.Fprintf(&w, "Waived:   until %s, by %s: %s\n", waiver.Expires.Format(time.RFC3339), page.Printable(waiver.Owner), page.Printable(waiver.Reason))
 	}
 	fmt.Fprintf(&w, "\nWhy: %s\n", page.Printable(c.Rationale))

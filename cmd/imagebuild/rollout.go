@@ -1,23 +1,18 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 	"os"
 	"os/exec"
 	"strconv"
 	"time"
 
-	vault "github.com/hashicorp/vault/api"
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/rollout"
 	"github.com/strongroom/strongroom/internal/image/rollouttarget"
@@ -160,30 +155,10 @@ func (f *rolloutFlags) check(c *cobra.Command, args []string) (command []string,
 
 // source connects to the cluster with Vault's environment variables.
 func (f *rolloutFlags) source() (*rollout.Source, error) {
-	config := vault.DefaultConfig()
-	if config.Error != nil {
-		return nil, fmt.Errorf("connect to the cluster: %w", config.Error)
-	}
-	transport, ok := config.HttpClient.Transport.(*http.Transport)
-	if !ok {
-		return nil, errors.New("connect to the agents: the Vault client has an unsupported transport")
-	}
-	client, err := vault.NewClient(config)
+	s, err := rollout.FromEnvironment(f.apiPort, f.agentPort)
 	if err != nil {
-		return nil, fmt.Errorf("connect to the cluster: %w", err)
+		return nil, err
 	}
-	if client.Token() == "" {
-		return nil, hints.With(errors.New("connect to the cluster: VAULT_TOKEN is not set"), "docs/upgrades.md has the policy for its token")
-	}
-	client.SetMaxRetries(0) // the rollout polls anyway
-	address, err := url.Parse(client.Address())
-	if err != nil {
-		return nil, fmt.Errorf("connect to the cluster: %w", err)
-	}
-	name := cmp.Or(transport.TLSClientConfig.ServerName, address.Hostname())
-	config.HttpClient.Transport = rollout.EitherName(transport, name)
-	agents := rollout.EitherName(&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: transport.TLSClientConfig}, name)
-	s := &rollout.Source{Client: client, Agents: &http.Client{Transport: agents}, APIPort: f.apiPort, AgentPort: f.agentPort}
 	if f.user != "" {
 		password, err := readLine(f.passwordFile)
 		if err != nil {
