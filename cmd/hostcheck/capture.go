@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 )
 
 func captureCommand() *cobra.Command {
@@ -33,7 +33,7 @@ share it.`,
 			if err != nil {
 				return &exit{exitUsage, err}
 			}
-			return capture(cmd.Context(), stage, root, path, output)
+			return record(cmd.Context(), stage, root, path, output)
 		},
 	}
 	cmd.Flags().StringVar(&stageName, "stage", "run", "record the controls up to `STAGE`: image, boot, run or member")
@@ -43,13 +43,13 @@ share it.`,
 	return cmd
 }
 
-func capture(ctx context.Context, stage control.Stage, root, path, output string) error {
+func record(ctx context.Context, stage control.Stage, root, path, output string) error {
 	h, closeHost, err := openHost(ctx, verifyFlags{root: root}, stage)
 	if err != nil {
 		return &exit{exitUnknown, err}
 	}
 	defer closeHost()
-	recorder := host.NewRecorder(h)
+	recorder := capture.NewRecorder(h)
 	b, digest, err := loadBaseline(recorder, path)
 	if errors.Is(err, errNoBaseline) && root == "/" {
 		b, digest, err = existingBaseline("")

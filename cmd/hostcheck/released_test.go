@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -79,7 +80,7 @@ func TestOldBootPassesWithTodaysConfiguration(t *testing.T) {
 	for _, release := range surface.Releases(t) {
 		t.Run(release.Commit, func(t *testing.T) {
 			t.Parallel()
-			recording, err := host.ReplayBytes(release.Boot)
+			recording, err := capture.ReplayBytes(release.Boot)
 			must(t, err)
 			h := newOldHost(t, release.Overlays["vault-debian13"])
 			h.configure(t, "node-1.lab") // the name in the recorded certificate
@@ -88,7 +89,7 @@ func TestOldBootPassesWithTodaysConfiguration(t *testing.T) {
 			h.baseline, h.digest, err = baseline.DecodeBytes(content)
 			must(t, err)
 			config := checktest.Product(t, h.baseline.Profile).Config
-			h.passes(t, host.Tapped(recording, func(method, argument string, value any, err error) (any, error) {
+			h.passes(t, capture.Tapped(recording, func(method, argument string, value any, err error) (any, error) {
 				// The release did not record what only later ones read.
 				missing := errors.Is(err, host.ErrNotRecorded)
 				switch {

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 )
 
@@ -92,7 +93,7 @@ func TestSignatureInRecording(t *testing.T) {
 		"today's":  func(h host.Host) error { _, _, err := loadBaseline(h, ""); return err },
 		"an older": func(h host.Host) error { _, err := h.ReadFile(baseline.Path); return err },
 	} {
-		recorder := host.NewRecorder(h)
+		recorder := capture.NewRecorder(h)
 		if err := ask(recorder); err != nil {
 			t.Fatal(err)
 		}
@@ -100,7 +101,7 @@ func TestSignatureInRecording(t *testing.T) {
 		if _, err := recorder.WriteTo(&recording); err != nil {
 			t.Fatal(err)
 		}
-		replay, err := host.ReplayBytes(recording.Bytes())
+		replay, err := capture.ReplayBytes(recording.Bytes())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -111,7 +112,7 @@ func TestSignatureInRecording(t *testing.T) {
 		if bytes.Equal(forged, recording.Bytes()) {
 			t.Fatal("nothing was forged")
 		}
-		replay, err = host.ReplayBytes(forged)
+		replay, err = capture.ReplayBytes(forged)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node"
 )
@@ -171,11 +172,11 @@ func verify(ctx context.Context, f verifyFlags) error {
 func openHost(ctx context.Context, f verifyFlags, stage control.Stage) (host.Host, func(), error) {
 	switch {
 	case f.capture != "":
-		raw, err := text.ReadFileUpTo(f.capture, host.MaxCapture)
+		raw, err := text.ReadFileUpTo(f.capture, capture.MaxSize)
 		if err != nil {
 			return nil, nil, fmt.Errorf("cannot open capture: %w", err)
 		}
-		h, err := host.ReplayBytes(raw)
+		h, err := capture.ReplayBytes(raw)
 		if err != nil {
 			return nil, nil, fmt.Errorf("%s: %w", f.capture, err)
 		}

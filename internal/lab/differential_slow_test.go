@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/lab/vm"
@@ -93,8 +94,8 @@ func TestBootedNode(t *testing.T) {
 
 	left := leftOnVar(t, disk)
 	read := func(name string) []byte { return left("/lib/hostcheck/differential/" + name) }
-	capture := read("capture.json")
-	ours, err := host.Replay(strings.NewReader(string(capture)))
+	captured := read("capture.json")
+	ours, err := capture.Replay(strings.NewReader(string(captured)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,7 +106,7 @@ func TestBootedNode(t *testing.T) {
 			}
 		}
 	}
-	t.Run("sysctl", func(t *testing.T) { compareSysctls(t, ours, capture, string(read("sysctl"))) })
+	t.Run("sysctl", func(t *testing.T) { compareSysctls(t, ours, captured, string(read("sysctl"))) })
 	t.Run("findmnt", func(t *testing.T) { compareMounts(t, ours, read("findmnt")) })
 	t.Run("nft", func(t *testing.T) { compareRuleset(t, ours, read("nft.json"), string(read("nft"))) })
 	t.Run("dm-verity uses the processor's instructions for SHA-256", func(t *testing.T) {
@@ -126,7 +127,7 @@ func TestBootedNode(t *testing.T) {
 }
 
 // compareSysctls takes every parameter that the catalogue made hostcheck read.
-func compareSysctls(t *testing.T, ours host.Host, capture []byte, text string) {
+func compareSysctls(t *testing.T, ours host.Host, captured []byte, text string) {
 	theirs := map[string]string{}
 	for line := range strings.Lines(text) {
 		if name, value, ok := strings.Cut(line, "="); ok {
@@ -135,7 +136,7 @@ func compareSysctls(t *testing.T, ours host.Host, capture []byte, text string) {
 		}
 	}
 	n := 0
-	for _, path := range recordedPaths(t, capture, "/proc/sys/") {
+	for _, path := range recordedPaths(t, captured, "/proc/sys/") {
 		content, err := ours.ReadFile(path)
 		if err != nil {
 			continue // not in this kernel
@@ -157,12 +158,12 @@ func compareSysctls(t *testing.T, ours host.Host, capture []byte, text string) {
 }
 
 // recordedPaths are the files below a directory that a capture has an answer for.
-func recordedPaths(t *testing.T, capture []byte, below string) []string {
+func recordedPaths(t *testing.T, captured []byte, below string) []string {
 	t.Helper()
 	var c struct {
 		Answers []struct{ Method, Argument string }
 	}
-	if err := json.Unmarshal(capture, &c); err != nil {
+	if err := json.Unmarshal(captured, &c); err != nil {
 		t.Fatal(err)
 	}
 	var out []string

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 )
 
 // TestEveryCheckCanFailOnARecordedNode is TestEveryCheckCanFail over the recording of a node that was booted: what
@@ -24,7 +25,7 @@ func TestEveryCheckCanFailOnARecordedNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	recording, err := host.Replay(file)
+	recording, err := capture.Replay(file)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 )
 
 var (
@@ -104,7 +105,7 @@ func TestHistoryFixDeletesOnlyTheFindings(t *testing.T) {
 func TestRecordedHistoryHasTheResultButNoSecret(t *testing.T) {
 	m := hardened()
 	m.File("/root/.histfile", "mysql -ps3cret\n"+strings.Join(commandsWithSecrets, "\n")).File("/root/.vault-token", "s3cret")
-	recorder := host.NewRecorder(m.host(t))
+	recorder := capture.NewRecorder(m.host(t))
 	live := historyFindings(t, recorder)
 	var recording strings.Builder
 	if _, err := recorder.WriteTo(&recording); err != nil {
@@ -113,7 +114,7 @@ func TestRecordedHistoryHasTheResultButNoSecret(t *testing.T) {
 	if strings.Contains(recording.String(), "3cret") || strings.Contains(recording.String(), "aB3d") {
 		t.Errorf("the recording contains a secret:\n%s", &recording)
 	}
-	replay, err := host.ReplayBytes([]byte(recording.String()))
+	replay, err := capture.ReplayBytes([]byte(recording.String()))
 	if err != nil {
 		t.Fatal(err)
 	}

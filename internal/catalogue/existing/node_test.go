@@ -8,6 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 )
 
 // reasons of a recorded node not to meet the guide.
@@ -22,7 +23,7 @@ func TestNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	h, err := host.ReplayBytes(recording)
+	h, err := capture.ReplayBytes(recording)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 )
 
@@ -117,7 +118,7 @@ func unsealed() *vault {
 func TestAPI(t *testing.T) {
 	v := unsealed()
 	h := member(t, v, "hvs.agent\n", nil)()
-	recorder := host.NewRecorder(h)
+	recorder := capture.NewRecorder(h)
 	devices, err := recorder.AuditDevices(t.Context())
 	wantDevices := []host.AuditDevice{{Path: "a/", Type: "syslog", Options: map[string]string{}},
 		{Path: "file/", Type: "file", Options: map[string]string{"file_path": "/var/log/vault/a", "mode": "0600"}}}
@@ -147,7 +148,7 @@ func TestAPI(t *testing.T) {
 			t.Errorf("the recording holds %q", word)
 		}
 	}
-	replay, err := host.Replay(&b)
+	replay, err := capture.Replay(&b)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,13 +11,3 @@ type AppArmorProfile struct {
 
 // AppArmor answers ErrNotRunning.
 func (NotRunning) AppArmor() ([]AppArmorProfile, error) { return nil, ErrNotRunning }
-
-// AppArmor implements Host.
-func (r *Recorder) AppArmor() ([]AppArmorProfile, error) {
-	return recorded(r, "AppArmor", "", r.host.AppArmor)
-}
-
-// AppArmor implements Host.
-func (r *Recording) AppArmor() ([]AppArmorProfile, error) {
-	return replayed[[]AppArmorProfile](r, "AppArmor", "")
-}

@@ -13,9 +13,3 @@ type Clock struct {
 
 // Clock answers ErrNotRunning.
 func (NotRunning) Clock() (Clock, error) { return Clock{}, ErrNotRunning }
-
-// Clock implements Host.
-func (r *Recorder) Clock() (Clock, error) { return recorded(r, "Clock", "", r.host.Clock) }
-
-// Clock implements Host.
-func (r *Recording) Clock() (Clock, error) { return replayed[Clock](r, "Clock", "") }

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 )
 
 // The attribute of `setcap cap_ipc_lock=ep`, version 2.
@@ -38,7 +39,7 @@ func TestFileCapability(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer tree.Close()
-	recorder := host.NewRecorder(tree)
+	recorder := capture.NewRecorder(tree)
 	for path, want := range map[string]string{"/plain": "", "/capable": ipcLock, "/link": "", "/": ""} {
 		if got, err := recorder.FileCapability(path); err != nil || got != want {
 			t.Errorf("%s: %q, %v; want %q", path, got, err, want)
@@ -51,7 +52,7 @@ func TestFileCapability(t *testing.T) {
 	if _, err := recorder.WriteTo(&written); err != nil {
 		t.Fatal(err)
 	}
-	replay, err := host.Replay(&written)
+	replay, err := capture.Replay(&written)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,8 +1,8 @@
 // Package host is the read-only view of one machine: a root tree at bake time, a running
 // node, or a recording of one. Nothing in it writes, and nothing in it forks.
 //
-// [Live] reads this machine and [Tree] a root tree. [NewRecorder] records the calls to either with their results, and [Replay]
-// is a host made of such a recording. Package hosttest has an in-memory host for tests.
+// [Live] reads this machine and [Tree] a root tree. Package capture records the calls to either, and replays
+// them. Package hosttest has an in-memory host for tests.
 package host
 
 import (

@@ -11,13 +11,3 @@ type OpenFile struct {
 
 // OpenFiles answers ErrNotRunning.
 func (NotRunning) OpenFiles(string) ([]OpenFile, error) { return nil, ErrNotRunning }
-
-// OpenFiles implements Host.
-func (r *Recorder) OpenFiles(dir string) ([]OpenFile, error) {
-	return recorded(r, "OpenFiles", dir, func() ([]OpenFile, error) { return r.host.OpenFiles(dir) })
-}
-
-// OpenFiles implements Host.
-func (r *Recording) OpenFiles(dir string) ([]OpenFile, error) {
-	return replayed[[]OpenFile](r, "OpenFiles", dir)
-}

@@ -20,16 +20,6 @@ type ProcessSummary struct {
 // Processes answers ErrNotRunning.
 func (NotRunning) Processes() ([]ProcessSummary, error) { return nil, ErrNotRunning }
 
-// Processes implements Host.
-func (r *Recorder) Processes() ([]ProcessSummary, error) {
-	return recorded(r, "Processes", "", r.host.Processes)
-}
-
-// Processes implements Host.
-func (r *Recording) Processes() ([]ProcessSummary, error) {
-	return replayed[[]ProcessSummary](r, "Processes", "")
-}
-
 // holdsToken is the regular expression vaultToken written out. It runs over all processes every ten seconds, and looks only
 // at dots.
 func holdsToken(b []byte) bool {

@@ -12,16 +12,6 @@ type FileSecrets = secrets.Summary
 // MaxScan is the size of the largest file that Secrets scans.
 const MaxScan = 256 << 20
 
-// Secrets implements Host.
-func (r *Recorder) Secrets(path string) (FileSecrets, error) {
-	return recorded(r, "Secrets", path, func() (FileSecrets, error) { return r.host.Secrets(path) })
-}
-
-// Secrets implements Host.
-func (r *Recording) Secrets(path string) (FileSecrets, error) {
-	return replayed[FileSecrets](r, "Secrets", path)
-}
-
 // FindSecrets scans a file for an implementation of Host. More than MaxScan bytes give ErrTooLarge.
 func FindSecrets(file io.Reader) (FileSecrets, error) {
 	limited := &io.LimitedReader{R: file, N: MaxScan + 1}

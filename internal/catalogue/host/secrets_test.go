@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 )
 
 func TestSecretsOfAFileInATree(t *testing.T) {
@@ -20,7 +21,7 @@ func TestSecretsOfAFileInATree(t *testing.T) {
 	tree, err := host.Tree(dir)
 	must(t, err)
 	defer tree.Close()
-	recorder := host.NewRecorder(tree)
+	recorder := capture.NewRecorder(tree)
 	if found, err := recorder.Secrets("/token"); err != nil || !slices.Equal(found.Shapes, []string{"a token of Vault or OpenBao"}) {
 		t.Errorf("%v, %v", found, err)
 	}
@@ -37,7 +38,7 @@ func TestSecretsOfAFileInATree(t *testing.T) {
 	if bytes.Contains(out.Bytes(), []byte(token)) {
 		t.Error("the recording has the secret")
 	}
-	replay, err := host.ReplayBytes(out.Bytes())
+	replay, err := capture.ReplayBytes(out.Bytes())
 	must(t, err)
 	if found, err := replay.Secrets("/token"); err != nil || !slices.Equal(found.Shapes, []string{"a token of Vault or OpenBao"}) {
 		t.Errorf("replayed: %v, %v", found, err)

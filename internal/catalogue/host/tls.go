@@ -120,16 +120,6 @@ func (NotRunning) TLSListener(context.Context, string, string) (TLSListener, err
 	return TLSListener{}, ErrNotRunning
 }
 
-// TLSListener implements Host.
-func (r *Recorder) TLSListener(ctx context.Context, address, caFile string) (TLSListener, error) {
-	return recorded(r, "TLSListener", address+" "+caFile, func() (TLSListener, error) { return r.host.TLSListener(ctx, address, caFile) })
-}
-
-// TLSListener implements Host.
-func (r *Recording) TLSListener(_ context.Context, address, caFile string) (TLSListener, error) {
-	return replayed[TLSListener](r, "TLSListener", address+" "+caFile)
-}
-
 // probeTLS makes one connection for each fact. It returns an error when the server cannot be reached or times out; a refused
 // handshake is a fact.
 func probeTLS(ctx context.Context, address string, caCertificates []byte) (TLSListener, error) {

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 )
 
@@ -99,7 +100,7 @@ func TestTLSListener(t *testing.T) {
 	}
 
 	// What was seen once is the answer for the whole run, and travels in a recording.
-	recorder := host.NewRecorder(h)
+	recorder := capture.NewRecorder(h)
 	again, err := recorder.TLSListener(t.Context(), address, "/ca.crt")
 	if err != nil || !again.Checked.Equal(seen.Checked) {
 		t.Errorf("asked twice: %v, %v", again.Checked, err)
@@ -108,7 +109,7 @@ func TestTLSListener(t *testing.T) {
 	if _, err := recorder.WriteTo(&b); err != nil {
 		t.Fatal(err)
 	}
-	replay, err := host.Replay(&b)
+	replay, err := capture.Replay(&b)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
 )
@@ -69,7 +70,7 @@ func TestLeakedSecrets(t *testing.T) {
 
 func TestLeakedSecretsStopAtABound(t *testing.T) {
 	r := &resource.LeakedSecrets{Places: []string{"/var"}, Named: []string{".env"}}
-	huge := host.Tapped(hosttest.New().File("/etc/passwd", "").File("/var/a", "x").File("/var/b", plantedKey), func(method, argument string, value any, err error) (any, error) {
+	huge := capture.Tapped(hosttest.New().File("/etc/passwd", "").File("/var/a", "x").File("/var/b", plantedKey), func(method, argument string, value any, err error) (any, error) {
 		if info, ok := value.(host.FileInfo); ok && argument == "/var/a" && method == "Lstat" {
 			info.Size = 3 << 30
 			return info, err

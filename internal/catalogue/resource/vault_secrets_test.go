@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
 )
@@ -72,7 +72,7 @@ func TestVaultConfigSecretsOfARecording(t *testing.T) {
 		"a = \"postgres://me:${PASSWORD}@db/x\"\n":             control.Pass,
 	} {
 		h := hosttest.New().File(v.Path, config)
-		recorder := host.NewRecorder(h)
+		recorder := capture.NewRecorder(h)
 		expect(t, v, recorder, want, "")
 		var out strings.Builder
 		if _, err := recorder.WriteTo(&out); err != nil {
@@ -81,7 +81,7 @@ func TestVaultConfigSecretsOfARecording(t *testing.T) {
 		if strings.Contains(out.String(), token) || strings.Contains(out.String(), "hunter22") {
 			t.Errorf("%q: the recording contains the secret", config)
 		}
-		replay, err := host.ReplayBytes([]byte(out.String()))
+		replay, err := capture.ReplayBytes([]byte(out.String()))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
-	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -47,7 +47,7 @@ func TestOldBaseline(t *testing.T) {
 		t.Fatal(err)
 	}
 	surface.Whole(t, "report.json", then)
-	recording, err := host.Replay(bytes.NewReader(surface.Data(t, "capture.json")))
+	recording, err := capture.Replay(bytes.NewReader(surface.Data(t, "capture.json")))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 )
 
 // WriteTree writes the files of a host in memory below a directory of this machine's disk, with their modes
@@ -72,7 +73,7 @@ func WriteTree(t testing.TB, dir string, h host.Host) {
 // WriteCapture records what a check of a host reads, as `hostcheck capture` does, into a file.
 func WriteCapture(t testing.TB, file string, h host.Host, stage control.Stage) {
 	t.Helper()
-	recorder := host.NewRecorder(h)
+	recorder := capture.NewRecorder(h)
 	content, err := recorder.ReadFile(baseline.Path)
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 )
 
 // Fact is one question to a host: a method of host.Host with its argument.
@@ -28,7 +29,7 @@ type Answer struct {
 func Facts(ctx context.Context, b *baseline.Baseline, c control.Control, h host.Host, stage control.Stage) (check.ControlResult, map[Fact]Answer) {
 	var mu sync.Mutex
 	read := map[Fact]Answer{}
-	r := check.One(ctx, b, c, host.Tapped(h, func(method, argument string, value any, err error) (any, error) {
+	r := check.One(ctx, b, c, capture.Tapped(h, func(method, argument string, value any, err error) (any, error) {
 		mu.Lock()
 		defer mu.Unlock()
 		read[Fact{method, argument}] = Answer{value, err}
@@ -39,7 +40,7 @@ func Facts(ctx context.Context, b *baseline.Baseline, c control.Control, h host.
 
 // Replace is a host that answers as h does, but for some facts.
 func Replace(h host.Host, answers map[Fact]Answer) host.Host {
-	return host.Tapped(h, func(method, argument string, value any, err error) (any, error) {
+	return capture.Tapped(h, func(method, argument string, value any, err error) (any, error) {
 		if a, ok := answers[Fact{method, argument}]; ok {
 			return a.Value, a.Err
 		}

@@ -1,4 +1,4 @@
-package host
+package capture
 
 import (
 	"bytes"
@@ -8,20 +8,23 @@ import (
 	"io/fs"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 )
 
-// CaptureSchema names the format of a recording.
-const CaptureSchema = "strongroom.capture/v1"
+// Schema names the format of a recording.
+const Schema = "strongroom.capture/v1"
 
-// capture is the file format of a recording.
-type capture struct {
-	Schema  string      `json:"schema"`
-	Host    CaptureHost `json:"host"`
-	Answers []result    `json:"answers"` // by method, then by argument
+// document is the file format of a recording.
+type document struct {
+	Schema  string   `json:"schema"`
+	Host    Machine  `json:"host"`
+	Answers []result `json:"answers"` // by method, then by argument
 }
 
-// CaptureHost describes the recorded machine.
-type CaptureHost struct {
+// Machine describes the recorded machine.
+type Machine struct {
 	Kernel       string `json:"kernel,omitempty"`
 	Distribution string `json:"distribution,omitempty"` // PRETTY_NAME of os-release
 	ImageVersion string `json:"image_version,omitempty"`
@@ -66,16 +69,16 @@ var errorKinds = map[string]error{
 	"not-exist":   fs.ErrNotExist,
 	"permission":  fs.ErrPermission,
 	"invalid":     fs.ErrInvalid,
-	"not-running": ErrNotRunning,
-	"too-large":   ErrTooLarge,
-	"no-token":    ErrNoToken,
-	"sealed":      ErrSealed,
-	"standby":     ErrStandby,
-	"loading":     ErrLoading,
+	"not-running": host.ErrNotRunning,
+	"too-large":   host.ErrTooLarge,
+	"no-token":    host.ErrNoToken,
+	"sealed":      host.ErrSealed,
+	"standby":     host.ErrStandby,
+	"loading":     host.ErrLoading,
 }
 
 func recordError(err error) *recordedError {
-	out := &recordedError{Kind: "other", Text: redactText(err.Error())}
+	out := &recordedError{Kind: "other", Text: secrets.Redact(err.Error())}
 	for kind, target := range errorKinds {
 		if errors.Is(err, target) {
 			out.Kind = kind
@@ -121,12 +124,12 @@ func redactTree(key string, v any) any {
 	switch v := v.(type) {
 	case string:
 		if secretProperties[key] && v != "" && v != "[]" {
-			return Redacted
+			return secrets.Redacted
 		}
 		if key == "base64" { // not text, and a match inside would break it
 			return v
 		}
-		return redactText(v)
+		return secrets.Redact(v)
 	case []any:
 		for i := range v {
 			v[i] = redactTree(key, v[i])

@@ -1,4 +1,4 @@
-package host
+package capture
 
 import (
 	"context"
@@ -12,22 +12,23 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/strictjson"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
 )
 
 // Recording is a host that returns what a Recorder recorded. It is safe for concurrent use.
 type Recording struct {
-	about   CaptureHost
+	about   Machine
 	results map[call]recordedResult
 
 	// Large values that many checks need are decoded once.
-	mounts memo[[]Mount]
-	units  memo[[]UnitStatus]
+	mounts func() ([]host.Mount, error)
+	units  func() ([]host.UnitStatus, error)
 	mu     sync.Mutex
-	unit   map[string]*memo[Unit]
+	unit   map[string]func() (host.Unit, error)
 }
 
-var _ Host = (*Recording)(nil)
+var _ host.Host = (*Recording)(nil)
 
 // recordedResult has a value or an error. Values are decoded on use: most runs need only some of them.
 type recordedResult struct {
@@ -35,12 +36,12 @@ type recordedResult struct {
 	err   *recordedError
 }
 
-// MaxCapture is the size of the largest recording. That of a node has about 1 MiB, but it grows with processes, files and firewall sets.
-const MaxCapture = 256 << 20
+// MaxSize is the size of the largest recording. That of a node has about 1 MiB, but it grows with processes, files and firewall sets.
+const MaxSize = 256 << 20
 
 // Replay reads a recording. A call that was not recorded returns ErrNotRecorded.
 func Replay(r io.Reader) (*Recording, error) {
-	raw, err := text.ReadAll(r, MaxCapture)
+	raw, err := text.ReadAll(r, MaxSize)
 	if err != nil {
 		return nil, errBadCapture(err)
 	}
@@ -50,7 +51,9 @@ func Replay(r io.Reader) (*Recording, error) {
 // ReplayBytes is Replay for bytes in memory, which must not be modified afterwards.
 func ReplayBytes(raw []byte) (*Recording, error) {
 	const usualResult = 400 // bytes, to size the map
-	out := &Recording{results: make(map[call]recordedResult, len(raw)/usualResult), unit: map[string]*memo[Unit]{}}
+	out := &Recording{results: make(map[call]recordedResult, len(raw)/usualResult), unit: map[string]func() (host.Unit, error){}}
+	out.mounts = sync.OnceValues(func() ([]host.Mount, error) { return replayed[[]host.Mount](out, "Mounts", "") })
+	out.units = sync.OnceValues(func() ([]host.UnitStatus, error) { return replayed[[]host.UnitStatus](out, "Units", "") })
 	var schema, method string
 	var err error
 	r := strictjson.NewReader(raw)
@@ -83,8 +86,8 @@ func ReplayBytes(raw []byte) (*Recording, error) {
 	}); err == nil {
 		err = r.End()
 	}
-	if err == nil && schema != CaptureSchema {
-		err = fmt.Errorf("schema %q, not %q", schema, CaptureSchema)
+	if err == nil && schema != Schema {
+		err = fmt.Errorf("schema %q, not %q", schema, Schema)
 	}
 	if err != nil {
 		return nil, errBadCapture(err)
@@ -141,13 +144,13 @@ func decodeNext(r *strictjson.Reader, target any) error {
 }
 
 // About describes the recorded machine.
-func (r *Recording) About() CaptureHost { return r.about }
+func (r *Recording) About() Machine { return r.about }
 
 // result returns the recorded value or error.
 func (r *Recording) result(c call) ([]byte, error) {
 	recorded, ok := r.results[c]
 	if !ok {
-		return nil, fmt.Errorf("%s: %w", c, ErrNotRecorded)
+		return nil, fmt.Errorf("%s: %w", c, host.ErrNotRecorded)
 	}
 	if recorded.err != nil {
 		return nil, recorded.err
@@ -168,7 +171,7 @@ func replayed[T any](r *Recording, method, argument string) (T, error) {
 	return value, nil
 }
 
-// ReadFile implements Host. It decodes a [fileContent].
+// ReadFile implements [host.Host]. It decodes a [fileContent].
 func (r *Recording) ReadFile(path string) (content []byte, err error) {
 	c := call{"ReadFile", path}
 	raw, err := r.result(c)
@@ -198,10 +201,10 @@ func (r *Recording) ReadFile(path string) (content []byte, err error) {
 }
 
 // fileInfo decodes a [FileInfo] without reflection, since two in three results are one.
-func (r *Recording) fileInfo(c call) (info FileInfo, err error) {
+func (r *Recording) fileInfo(c call) (info host.FileInfo, err error) {
 	raw, err := r.result(c)
 	if err != nil {
-		return FileInfo{}, err
+		return host.FileInfo{}, err
 	}
 	reader := strictjson.NewReader(raw)
 	if err := reader.Object(func(name string) (err error) {
@@ -226,7 +229,7 @@ func (r *Recording) fileInfo(c call) (info FileInfo, err error) {
 		}
 		return err
 	}); err != nil {
-		return FileInfo{}, errBadCapture(fmt.Errorf("%s: %w", c, err))
+		return host.FileInfo{}, errBadCapture(fmt.Errorf("%s: %w", c, err))
 	}
 	return info, nil
 }
@@ -240,60 +243,62 @@ func readUint32(r *strictjson.Reader) (uint32, error) {
 	return uint32(n), err
 }
 
-// Lstat implements Host.
-func (r *Recording) Lstat(path string) (FileInfo, error) {
+// Lstat implements [host.Host].
+func (r *Recording) Lstat(path string) (host.FileInfo, error) {
 	return r.fileInfo(call{"Lstat", path})
 }
 
-// Stat implements Host.
-func (r *Recording) Stat(path string) (FileInfo, error) { return r.fileInfo(call{"Stat", path}) }
+// Stat implements [host.Host].
+func (r *Recording) Stat(path string) (host.FileInfo, error) { return r.fileInfo(call{"Stat", path}) }
 
-// ReadDir implements Host.
+// ReadDir implements [host.Host].
 func (r *Recording) ReadDir(path string) ([]string, error) {
 	return replayed[[]string](r, "ReadDir", path)
 }
 
-// Swaps implements Host.
-func (r *Recording) Swaps() ([]Swap, error) { return replayed[[]Swap](r, "Swaps", "") }
+// Swaps implements [host.Host].
+func (r *Recording) Swaps() ([]host.Swap, error) { return replayed[[]host.Swap](r, "Swaps", "") }
 
-// Mounts implements Host.
-func (r *Recording) Mounts() ([]Mount, error) {
-	return r.mounts.get(func() ([]Mount, error) { return replayed[[]Mount](r, "Mounts", "") })
+// Mounts implements [host.Host].
+func (r *Recording) Mounts() ([]host.Mount, error) {
+	return r.mounts()
 }
 
-// KernelArguments implements Host.
+// KernelArguments implements [host.Host].
 func (r *Recording) KernelArguments() ([]string, error) {
 	return replayed[[]string](r, "KernelArguments", "")
 }
 
-// Modules implements Host.
+// Modules implements [host.Host].
 func (r *Recording) Modules() ([]string, error) { return replayed[[]string](r, "Modules", "") }
 
-// Listeners implements Host.
-func (r *Recording) Listeners() ([]Listener, error) { return replayed[[]Listener](r, "Listeners", "") }
-
-// Process implements Host.
-func (r *Recording) Process(pid int) (Process, error) {
-	return replayed[Process](r, "Process", strconv.Itoa(pid))
+// Listeners implements [host.Host].
+func (r *Recording) Listeners() ([]host.Listener, error) {
+	return replayed[[]host.Listener](r, "Listeners", "")
 }
 
-// Unit implements Host.
-func (r *Recording) Unit(_ context.Context, name string) (Unit, error) {
+// Process implements [host.Host].
+func (r *Recording) Process(pid int) (host.Process, error) {
+	return replayed[host.Process](r, "Process", strconv.Itoa(pid))
+}
+
+// Unit implements [host.Host].
+func (r *Recording) Unit(_ context.Context, name string) (host.Unit, error) {
 	r.mu.Lock()
-	m := r.unit[name]
-	if m == nil {
-		m = &memo[Unit]{}
-		r.unit[name] = m
+	read := r.unit[name]
+	if read == nil {
+		read = sync.OnceValues(func() (host.Unit, error) { return r.readUnit(call{"Unit", name}) })
+		r.unit[name] = read
 	}
 	r.mu.Unlock()
-	return m.get(func() (Unit, error) { return r.readUnit(call{"Unit", name}) })
+	return read()
 }
 
 // readUnit decodes a unit. encoding/json would grow the map of some 450 properties six times.
-func (r *Recording) readUnit(c call) (u Unit, err error) {
+func (r *Recording) readUnit(c call) (u host.Unit, err error) {
 	raw, err := r.result(c)
 	if err != nil {
-		return Unit{}, err
+		return host.Unit{}, err
 	}
 	reader := strictjson.NewReader(raw)
 	if err := reader.Object(func(name string) (err error) {
@@ -313,22 +318,98 @@ func (r *Recording) readUnit(c call) (u Unit, err error) {
 		}
 		return err
 	}); err != nil {
-		return Unit{}, errBadCapture(fmt.Errorf("%s: %w", c, err))
+		return host.Unit{}, errBadCapture(fmt.Errorf("%s: %w", c, err))
 	}
 	return u, nil
 }
 
-// UnitStatus implements Host.
-func (r *Recording) UnitStatus(_ context.Context, name string) (UnitStatus, error) {
-	return replayed[UnitStatus](r, "UnitStatus", name)
+// UnitStatus implements [host.Host].
+func (r *Recording) UnitStatus(_ context.Context, name string) (host.UnitStatus, error) {
+	return replayed[host.UnitStatus](r, "UnitStatus", name)
 }
 
-// Units implements Host.
-func (r *Recording) Units(context.Context) ([]UnitStatus, error) {
-	return r.units.get(func() ([]UnitStatus, error) { return replayed[[]UnitStatus](r, "Units", "") })
+// Units implements [host.Host].
+func (r *Recording) Units(context.Context) ([]host.UnitStatus, error) {
+	return r.units()
 }
 
-// Ruleset implements Host.
+// Ruleset implements [host.Host].
 func (r *Recording) Ruleset(context.Context) (nft.Ruleset, error) {
 	return replayed[nft.Ruleset](r, "Ruleset", "")
+}
+
+// AppArmor implements [host.Host].
+func (r *Recording) AppArmor() ([]host.AppArmorProfile, error) {
+	return replayed[[]host.AppArmorProfile](r, "AppArmor", "")
+}
+
+// Clock implements [host.Host].
+func (r *Recording) Clock() (host.Clock, error) { return replayed[host.Clock](r, "Clock", "") }
+
+// Digest implements [host.Host].
+func (r *Recording) Digest(path string) (string, error) { return replayed[string](r, "Digest", path) }
+
+// Executable implements [host.Host].
+func (r *Recording) Executable(pid int) (host.Executable, error) {
+	return replayed[host.Executable](r, "Executable", strconv.Itoa(pid))
+}
+
+// ExecutableDigest implements [host.Host].
+func (r *Recording) ExecutableDigest(pid int) (string, error) {
+	return replayed[string](r, "ExecutableDigest", strconv.Itoa(pid))
+}
+
+// FileCapability implements [host.Host].
+func (r *Recording) FileCapability(path string) (string, error) {
+	return replayed[string](r, "FileCapability", path)
+}
+
+// Metadata implements [host.Host].
+func (r *Recording) Metadata(path string) (host.Metadata, error) {
+	return replayed[host.Metadata](r, "Metadata", path)
+}
+
+// OpenFiles implements [host.Host].
+func (r *Recording) OpenFiles(dir string) ([]host.OpenFile, error) {
+	return replayed[[]host.OpenFile](r, "OpenFiles", dir)
+}
+
+// Processes implements [host.Host].
+func (r *Recording) Processes() ([]host.ProcessSummary, error) {
+	return replayed[[]host.ProcessSummary](r, "Processes", "")
+}
+
+// Secrets implements [host.Host].
+func (r *Recording) Secrets(path string) (host.FileSecrets, error) {
+	return replayed[host.FileSecrets](r, "Secrets", path)
+}
+
+// AuditDevices implements [host.Host].
+func (r *Recording) AuditDevices(context.Context) ([]host.AuditDevice, error) {
+	return replayed[[]host.AuditDevice](r, "AuditDevices", "")
+}
+
+// Tokens implements [host.Host].
+func (r *Recording) Tokens(context.Context) (host.Tokens, error) {
+	return replayed[host.Tokens](r, "Tokens", "")
+}
+
+// AuthMethods implements [host.Host].
+func (r *Recording) AuthMethods(context.Context) ([]host.AuthMethod, error) {
+	return replayed[[]host.AuthMethod](r, "AuthMethods", "")
+}
+
+// Autopilot implements [host.Host].
+func (r *Recording) Autopilot(context.Context) (host.Autopilot, error) {
+	return replayed[host.Autopilot](r, "Autopilot", "")
+}
+
+// TLSListener implements [host.Host].
+func (r *Recording) TLSListener(_ context.Context, address, caFile string) (host.TLSListener, error) {
+	return replayed[host.TLSListener](r, "TLSListener", address+" "+caFile)
+}
+
+// Virtualization implements [host.Host].
+func (r *Recording) Virtualization(context.Context) (string, error) {
+	return replayed[string](r, "Virtualization", "")
 }

@@ -1,4 +1,4 @@
-package host_test
+package capture_test
 
 import (
 	"bytes"
@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
 )
 
@@ -79,7 +80,7 @@ func recordedHost() *hosttest.Host {
 		SetKernelArguments("lockdown=confidentiality", "x=<&>").
 		SetModules("b", "a").
 		SetListeners(host.Listener{Protocol: "tcp", Address: "::", Port: 8200, UID: 100}).
-		SetProcess(host.Process{PID: 7, CapBounding: 1<<63 + 1, Limits: map[string]host.Limit{"Max core file size": {0, host.NoLimit}}}).
+		SetProcess(host.Process{PID: 7, CapBounding: 1<<63 + 1, Limits: map[string]host.Limit{"Max core file size": {Soft: 0, Hard: host.NoLimit}}}).
 		SetUnit(host.Unit{Name: "vault.service", ActiveState: "active", Properties: map[string]string{"LimitCORE": "0"}}).
 		SetNoUnit("ssh.service").
 		SetUnits(host.UnitStatus{Name: "vault.service", LoadState: "loaded", ActiveState: "active"}).
@@ -88,22 +89,22 @@ func recordedHost() *hosttest.Host {
 
 func TestReplayAnswersLikeTheHost(t *testing.T) {
 	h := recordedHost()
-	recorder := host.NewRecorder(h)
+	recorder := capture.NewRecorder(h)
 	want := everything(recorder)
 	var first, second bytes.Buffer
 	_, err := recorder.WriteTo(&first)
 	must(t, err)
-	replay, err := host.Replay(bytes.NewReader(first.Bytes()))
+	replay, err := capture.Replay(bytes.NewReader(first.Bytes()))
 	must(t, err)
-	again := host.NewRecorder(replay)
+	again := capture.NewRecorder(replay)
 	if diff := cmp.Diff(want, everything(again)); diff != "" {
 		t.Errorf("host, replay:\n%s", diff)
 	}
-	if got := replay.About(); got != (host.CaptureHost{Kernel: "6.12.1", Distribution: "Strong Linux", ImageVersion: "1.2"}) {
+	if got := replay.About(); got != (capture.Machine{Kernel: "6.12.1", Distribution: "Strong Linux", ImageVersion: "1.2"}) {
 		t.Errorf("about: %+v", got)
 	}
 	// Recording in another order gives the same bytes.
-	other := host.NewRecorder(h)
+	other := capture.NewRecorder(h)
 	_, _ = other.Ruleset(t.Context())
 	_, _ = other.Swaps()
 	everything(other)
@@ -118,15 +119,15 @@ func TestReplayAnswersLikeTheHost(t *testing.T) {
 }
 
 func TestReplayIsLoudAboutWhatWasNotAsked(t *testing.T) {
-	recorder := host.NewRecorder(recordedHost())
+	recorder := capture.NewRecorder(recordedHost())
 	_, _ = recorder.Lstat("/etc/passwd")
 	cancelled, cancel := context.WithCancel(t.Context())
 	cancel()
-	_, _ = host.NewRecorder(recordedHost().FailFact("Units", cancelled.Err())).Units(cancelled)
+	_, _ = capture.NewRecorder(recordedHost().FailFact("Units", cancelled.Err())).Units(cancelled)
 	var b bytes.Buffer
 	_, err := recorder.WriteTo(&b)
 	must(t, err)
-	replay, err := host.Replay(&b)
+	replay, err := capture.Replay(&b)
 	must(t, err)
 	if _, err := replay.Stat("/etc/passwd"); !errors.Is(err, host.ErrNotRecorded) || errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("Stat, where Lstat was recorded: %v", err)
@@ -141,7 +142,7 @@ func TestReplayIsLoudAboutWhatWasNotAsked(t *testing.T) {
 
 func TestAnInterruptedQuestionIsNotRecorded(t *testing.T) {
 	for _, err := range []error{context.Canceled, context.DeadlineExceeded, host.ErrNotRecorded} {
-		recorder := host.NewRecorder(hosttest.New().FailFact("Swaps", err))
+		recorder := capture.NewRecorder(hosttest.New().FailFact("Swaps", err))
 		if _, got := recorder.Swaps(); !errors.Is(got, err) {
 			t.Errorf("the recorder passed on %v", got)
 		}
@@ -155,7 +156,7 @@ func TestAnInterruptedQuestionIsNotRecorded(t *testing.T) {
 }
 
 func TestRecorderIsConcurrent(t *testing.T) {
-	recorder := host.NewRecorder(recordedHost())
+	recorder := capture.NewRecorder(recordedHost())
 	var group sync.WaitGroup
 	for range 8 {
 		group.Go(func() { everything(recorder) })
@@ -180,7 +181,7 @@ func TestSecretsNeverReachTheRecording(t *testing.T) {
 		File("/etc/systemd/system/a.service", "[Service]\nSetCredential=a:SECRET\n").
 		SetKernelArguments("systemd.set_credential=name:SECRET", "quiet").
 		SetUnit(host.Unit{Name: "a.service", Properties: map[string]string{"SetCredential": `[["x","SECRET"]]`, "Environment": "DB_PASSWORD=SECRETSECRET X=1"}})
-	recorder := host.NewRecorder(h)
+	recorder := capture.NewRecorder(h)
 	files := []string{
 		"/etc/ssl/server.pem", "/etc/ssl/cut.pem", "/etc/shadow", "/etc/shadow-", "/etc/vault.d/vault.hcl", "/etc/env", "/etc/auth.json",
 		"/run/credentials/vault.service/strongroom.node.hcl", "/proc/7/environ",
@@ -207,7 +208,7 @@ func TestSecretsNeverReachTheRecording(t *testing.T) {
 			}
 		}
 	}
-	replay, err := host.Replay(&out)
+	replay, err := capture.Replay(&out)
 	must(t, err)
 	for file, want := range map[string]string{
 		"/etc/shadow":            "root:*:1::::::\na:$y$[redacted]:1::::::\nb:!$6$[redacted]:1::::::\nc::1::::::\nd:!:1::::::\ne:[redacted]:1::::::\nf:!![redacted]:1::::::\n",
@@ -237,12 +238,12 @@ disable_mlock = false
 tls_cert_file = "/run/vault/tls/cert.pem"
 api_addr = "https://10.0.0.1:8200"
 `
-	recorder := host.NewRecorder(hosttest.New().File("/etc/x", text))
+	recorder := capture.NewRecorder(hosttest.New().File("/etc/x", text))
 	_, _ = recorder.ReadFile("/etc/x")
 	var b bytes.Buffer
 	_, err := recorder.WriteTo(&b)
 	must(t, err)
-	replay, err := host.Replay(&b)
+	replay, err := capture.Replay(&b)
 	must(t, err)
 	got, err := replay.ReadFile("/etc/x")
 	must(t, err)
@@ -258,7 +259,7 @@ func TestReplayRefusesWhatIsNoRecording(t *testing.T) {
 		`{"schema":"strongroom.capture/v1","host":{},"answers":[{"method":"Swaps"}]}`,
 		`{"schema":"strongroom.capture/v1","host":{},"answers":[{"method":"Swaps","value":[]},{"method":"Swaps","value":[]}]}`,
 	} {
-		if _, err := host.Replay(strings.NewReader(c)); err == nil {
+		if _, err := capture.Replay(strings.NewReader(c)); err == nil {
 			t.Errorf("accepted %s", c)
 		}
 	}
@@ -266,7 +267,7 @@ func TestReplayRefusesWhatIsNoRecording(t *testing.T) {
 
 func TestReplayIsLoudAboutAnAnswerThatIsNone(t *testing.T) {
 	for _, value := range []string{`null`, `[]`, `{"mode": "420"}`, `{"mode": 4294967296}`, `{"mode": -1}`, `{"uid": 1.5}`, `{"size": null}`, `{"target": 1}`, `{"mode": 1, "mode": 2}`, `{"more": 1}`, `{"text": 1}`, `{"base64": "?"}`} {
-		replay, err := host.Replay(strings.NewReader(`{"schema":"strongroom.capture/v1","host":{},"answers":[
+		replay, err := capture.Replay(strings.NewReader(`{"schema":"strongroom.capture/v1","host":{},"answers":[
 			{"method":"Lstat","argument":"/x","value":` + value + `},{"method":"ReadFile","argument":"/x","value":` + value + `}]}`))
 		must(t, err)
 		if _, err := replay.Lstat("/x"); err == nil || !strings.Contains(err.Error(), "Lstat(/x)") {
@@ -275,5 +276,12 @@ func TestReplayIsLoudAboutAnAnswerThatIsNone(t *testing.T) {
 		if _, err := replay.ReadFile("/x"); err == nil || !strings.Contains(err.Error(), "ReadFile(/x)") {
 			t.Errorf("ReadFile takes %s: %v", value, err)
 		}
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
 	}
 }

@@ -1,4 +1,4 @@
-package host_test
+package capture_test
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
 )
 
@@ -16,7 +17,7 @@ func TestEveryQuestionIsTappedAndRecorded(t *testing.T) {
 	type asked struct{ method, argument string }
 	seen := map[asked]bool{}
 	lie := errors.New("a lie")
-	h := host.Tapped(hosttest.New(), func(method, argument string, _ any, _ error) (any, error) {
+	h := capture.Tapped(hosttest.New(), func(method, argument string, _ any, _ error) (any, error) {
 		seen[asked{method, argument}] = true
 		return nil, lie
 	})
@@ -45,7 +46,7 @@ func TestEveryQuestionIsTappedAndRecorded(t *testing.T) {
 }
 
 func TestTapped(t *testing.T) {
-	h := host.Tapped(hosttest.New().File("/a", "b").SetModules("c"), func(method, argument string, value any, err error) (any, error) {
+	h := capture.Tapped(hosttest.New().File("/a", "b").SetModules("c"), func(method, argument string, value any, err error) (any, error) {
 		switch method {
 		case "ReadFile":
 			return append(value.([]byte), argument...), err
