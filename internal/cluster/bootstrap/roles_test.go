@@ -293,8 +293,11 @@ func (r *roles) loginsStay(t *testing.T) {
 	for policy, c := range r.clients {
 		t.Run(policy, func(t *testing.T) {
 			for _, line := range harm {
-				// A redirect is the server's answer to a path that it has not accepted.
-				if answer := c.send(t, strings.ReplaceAll(line, "MOUNT", r.mount)); answer.status != http.StatusForbidden && answer.status/100 != 3 {
+				answer := c.send(t, strings.ReplaceAll(line, "MOUNT", r.mount))
+				// Vault 1 redirects a path that it does not accept, and Vault 2 rejects it.
+				notAccepted := answer.status/100 == 3 ||
+					answer.status == http.StatusBadRequest && strings.Contains(fmt.Sprint(answer.Errors), "paths must be canonical")
+				if answer.status != http.StatusForbidden && !notAccepted {
 					t.Errorf("%s: status %d %q, want 403", line, answer.status, answer.Errors)
 				}
 			}

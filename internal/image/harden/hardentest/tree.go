@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -35,6 +36,18 @@ func Archive(t *testing.T) string {
 		t.Fatal(err)
 	}
 	name := filepath.Join(cache, "harden-bookworm.tar")
+	// The tests of several packages may ask for the tree at the same time.
+	if err := os.MkdirAll(cache, 0o755); err != nil {
+		t.Fatal(err)
+	}
+	lock, err := os.Create(name + ".lock")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer lock.Close()
+	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
+		t.Fatal(err)
+	}
 	if info, err := os.Stat(name); err == nil && time.Since(info.ModTime()) < 7*24*time.Hour {
 		return name
 	}
