@@ -33,7 +33,7 @@ var shapes = []shape{
 	{"vault-token", "a token of Vault or OpenBao",
 		"hvs.\nhvb.\nhvr.\n", apart(followed(isBase64URL, 20))},
 	{"unseal-key", "an unseal key of Vault or OpenBao",
-		"Unseal Key \nRecovery Key \n\"unseal_keys_b64\"\n\"recovery_keys_b64\"\n", unsealKey},
+		"\"unseal_keys_b64\"\n\"recovery_keys_b64\"\nUnseal Key \nRecovery Key \n", unsealKey},
 	{"aws-access-token", "an access key of AWS",
 		"AKIA\nASIA\n", apart(accessKey)},
 	{"aws-secret-key", "a secret access key of AWS",
