@@ -10,6 +10,8 @@ import (
 	"os"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 )
@@ -31,21 +33,33 @@ func (a *Assembly) ApplyOverlay(ctx context.Context) error {
 				return err
 			}
 		}
-		for _, b := range a.spec.Binaries {
-			if err := a.installBinary(ctx, b); err != nil {
-				return fmt.Errorf("cannot install %s: %w", b.Path, err)
-			}
-		}
-		if err := a.box.run(a.Command(ctx, "systemd-sysusers")); err != nil {
-			return fmt.Errorf("cannot create the system accounts: %w", err)
-		}
-		// The distribution gives root and sync a shell. This happens here and not in Finalize, so that the checks still find the shell of
-		// an account that a provisioner adds.
-		if err := a.box.run(a.Command(ctx, "sed", "-i", `s#:[^:]*$#:/usr/sbin/nologin#`, "/etc/passwd")); err != nil {
-			return fmt.Errorf("cannot remove the login shells: %w", err)
-		}
-		return a.compilePolicies(ctx)
+		var parts errgroup.Group // they write different files
+		parts.Go(func() error { return a.installBinaries(ctx) })
+		parts.Go(func() error { return a.createAccounts(ctx) })
+		parts.Go(func() error { return a.compilePolicies(ctx) })
+		return parts.Wait()
 	})
+}
+
+func (a *Assembly) installBinaries(ctx context.Context) error {
+	for _, b := range a.spec.Binaries {
+		if err := a.installBinary(ctx, b); err != nil {
+			return fmt.Errorf("cannot install %s: %w", b.Path, err)
+		}
+	}
+	return nil
+}
+
+func (a *Assembly) createAccounts(ctx context.Context) error {
+	if err := a.box.run(a.Command(ctx, "systemd-sysusers")); err != nil {
+		return fmt.Errorf("cannot create the system accounts: %w", err)
+	}
+	// The distribution gives root and sync a shell. They lose it here and not in Finalize, so that the checks still find
+	// the shell of an account that a provisioner adds.
+	if err := a.box.run(a.Command(ctx, "sed", "-i", `s#:[^:]*$#:/usr/sbin/nologin#`, "/etc/passwd")); err != nil {
+		return fmt.Errorf("cannot remove the login shells: %w", err)
+	}
+	return nil
 }
 
 // ownedEntries returns the overlay as a tar without parent directories that no control owns: those keep the mode from their package.

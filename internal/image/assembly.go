@@ -18,8 +18,10 @@ import (
 	"github.com/strongroom/strongroom/internal/image/netboot"
 )
 
-// Assembly is one bake in progress. Call each step once, in this order: BaseTree, ApplyOverlay, any number of Command, Upload and Download,
-// Finalize, Inspect, LeakGate, RootFilesystem, Verity, Initrd, UnifiedKernel, Disk, Convert, Manifest, Publish. Call Close in any case.
+// Assembly is one bake in progress. Call each step once, in this order: BaseTree, ApplyOverlay, any number of Command,
+// Upload and Download, Finalize, Inspect, RootFilesystem, Verity, Initrd, UnifiedKernel, Disk, Convert, Manifest,
+// Publish. Call LeakGate at any point between Finalize and Manifest; right after Disk it costs no time, because the
+// digest of the disk keeps only one processor busy. Call Close in any case.
 type Assembly struct {
 	spec    Spec
 	log     *slog.Logger
@@ -28,9 +30,13 @@ type Assembly struct {
 	lock    *lock.File // packages to install; nil until the archive was queried
 	newLock bool       // resolved by this bake, not read from LockFile
 	initrd  background // generates the initrd from BaseTree to Initrd
+	draft   background // builds the draft of the unified kernel image from Finalize to UnifiedKernel
+	hashing background // computes rawSum from Disk to Manifest
+	rawSum  string
 	result  Result
 	running sync.Mutex // steps do not overlap
-	done    string     // last completed step
+	done    string     // last completed step, other than the leak gate
+	gate    gateState
 	kernel  kernelFiles
 	kernels []measure.Kernel // measurements of the unified kernel images
 	disk    diskPlan
@@ -138,6 +144,8 @@ func (a *Assembly) Result() Result { return a.result }
 // Close terminates all processes of the bake and frees its memory. It may be called at any time and more than once, and keeps published
 // artifacts.
 func (a *Assembly) Close() error {
+	a.hashing.stop()
+	a.draft.stop()
 	a.initrd.stop()
 	return errors.Join(a.box.close(), a.staging.close())
 }
@@ -149,8 +157,11 @@ func (a *Assembly) Abandon() error { return a.staging.abandon() }
 func (a *Assembly) step(ctx context.Context, name, after string, run func(ctx context.Context) error) error {
 	a.running.Lock()
 	defer a.running.Unlock()
-	if a.done != after {
-		return fmt.Errorf("cannot run step %q after %q: it follows %q", name, a.done, after)
+	if err := a.checkOrder(name, after); err != nil {
+		return err
+	}
+	if name == stepLeakGate {
+		a.gate = gateFailed // until it returns without an error
 	}
 	start := time.Now()
 	if err := run(ctx); err != nil {
@@ -160,8 +171,40 @@ func (a *Assembly) step(ctx context.Context, name, after string, run func(ctx co
 		return fmt.Errorf("%s: %w", name, a.explainNoSpace(err))
 	}
 	took := time.Since(start)
-	a.done = name
+	if name == stepLeakGate {
+		a.gate = gatePassed
+	} else {
+		a.done = name
+	}
 	a.result.Steps = append(a.result.Steps, StepTime{name, took})
 	a.log.InfoContext(ctx, name, "seconds", fmt.Sprintf("%.2f", took.Seconds()))
+	return nil
+}
+
+// gateState is the result of the leak gate, which is the one step without a fixed place.
+type gateState int
+
+const (
+	gatePending gateState = iota
+	gateFailed
+	gatePassed
+)
+
+// checkOrder ensures that each step follows its predecessor, and that no artifact leaves the sandbox before the leak
+// gate has passed.
+func (a *Assembly) checkOrder(name, after string) error {
+	ran := slices.ContainsFunc(a.result.Steps, func(s StepTime) bool { return s.Step == after })
+	switch {
+	// The gate may be retried only while the tree is not packed: a root file system would keep a secret that somebody
+	// has removed from the tree since.
+	case a.gate == gateFailed && (name != stepLeakGate || a.done != after):
+		return hints.With(fmt.Errorf("cannot run step %q: the leak gate has failed", name), "remove the cause and bake again")
+	case name == stepLeakGate && ran && a.gate != gatePassed:
+		return nil
+	case name == stepLeakGate || a.done != after:
+		return fmt.Errorf("cannot run step %q after %q: it follows %q", name, a.done, after)
+	case name == stepManifest && a.gate != gatePassed:
+		return fmt.Errorf("cannot run step %q before %q", name, stepLeakGate)
+	}
 	return nil
 }

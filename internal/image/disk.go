@@ -7,6 +7,8 @@ import (
 	"os"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/strongroom/strongroom/internal/image/inspect/gpt"
 )
 
@@ -66,6 +68,7 @@ func (a *Assembly) Disk(ctx context.Context) error {
 		if err := a.writeDisk(ctx); err != nil {
 			return fmt.Errorf("cannot write the disk: %w", err)
 		}
+		a.startHashing(ctx)
 		return nil
 	})
 }
@@ -98,13 +101,13 @@ func (a *Assembly) writeDisk(ctx context.Context) error {
 	if err := a.box.run(sfdisk); err != nil {
 		return err
 	}
-	if err := a.writeESP(ctx, a.disk.partitions[0]); err != nil {
-		return err
-	}
+	var parts errgroup.Group // each writes only its own partition
+	parts.Go(func() error { return a.writeESP(ctx, a.disk.partitions[0]) })
 	for i, name := range []string{"root.squashfs", "root.verity"} {
-		if err := a.copyToDisk(f, name, a.disk.partitions[1+i].Start); err != nil {
-			return err
-		}
+		parts.Go(func() error { return a.copyToDisk(f, name, a.disk.partitions[1+i].Start) })
+	}
+	if err := parts.Wait(); err != nil {
+		return err
 	}
 	return f.Close()
 }
@@ -138,6 +141,7 @@ func (a *Assembly) copyToDisk(disk *os.File, name string, at int64) error {
 		return err
 	}
 	defer f.Close()
-	_, err = io.Copy(io.NewOffsetWriter(disk, at), f)
+	// Hide WriterTo, which would copy with a smaller buffer.
+	_, err = io.CopyBuffer(io.NewOffsetWriter(disk, at), struct{ io.Reader }{f}, make([]byte, mebibyte))
 	return err
 }

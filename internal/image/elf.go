@@ -10,6 +10,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -28,13 +29,15 @@ func InspectBinaries(binaries []Binary) ([]InstalledBinary, error) {
 
 // InspectBinariesFor hashes the binaries and rejects those that cannot run in an image for an architecture, before any long step.
 func InspectBinariesFor(architecture string, binaries []Binary) ([]InstalledBinary, error) {
-	var out []InstalledBinary
-	var errs []error
-	for _, b := range binaries {
-		i, err := inspectBinary(architecture, b)
-		errs = append(errs, err)
-		out = append(out, i)
+	if len(binaries) == 0 {
+		return nil, nil
 	}
+	out, errs := make([]InstalledBinary, len(binaries)), make([]error, len(binaries))
+	var all sync.WaitGroup
+	for i, b := range binaries {
+		all.Go(func() { out[i], errs[i] = inspectBinary(architecture, b) })
+	}
+	all.Wait()
 	return out, errors.Join(errs...)
 }
 

@@ -53,9 +53,14 @@ var danglingPaths = []string{"/etc/alternatives", "/etc/systemd", "/usr/bin", "/
 // identities and set-id bits. Afterwards the tree is the root of the node.
 func (a *Assembly) Finalize(ctx context.Context) error {
 	return a.step(ctx, stepFinalize, stepOverlay, func(ctx context.Context) error {
+		a.draft.stop() // of a failed attempt, with -on-error=ask
 		if err := a.extractKernel(ctx); err != nil {
 			return fmt.Errorf("cannot extract the kernel: %w", err)
 		}
+		if err := a.writeIdentity(ctx); err != nil {
+			return fmt.Errorf("cannot write os-release and machine-id: %w", err)
+		}
+		a.startDraft(ctx)
 		if err := a.listPackages(ctx); err != nil {
 			return fmt.Errorf("cannot list the packages: %w", err)
 		}
@@ -64,9 +69,6 @@ func (a *Assembly) Finalize(ctx context.Context) error {
 		}
 		if err := a.removeBakePackages(ctx); err != nil {
 			return fmt.Errorf("cannot remove the packages of the bake: %w", err)
-		}
-		if err := a.writeIdentity(ctx); err != nil {
-			return fmt.Errorf("cannot write os-release and machine-id: %w", err)
 		}
 		find := func(start []string, expression ...string) error {
 			return a.box.run(a.Command(ctx, slices.Concat([]string{"find"}, start, []string{"-xdev"}, expression)...))

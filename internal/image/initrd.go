@@ -90,38 +90,6 @@ lvmconf="no"
 
 const initrdDir = "initrd-tree" // in the work directory
 
-// background runs a function concurrently with the steps.
-type background struct {
-	cancel context.CancelFunc
-	ended  chan struct{}
-	err    error
-}
-
-func (b *background) start(ctx context.Context, run func(context.Context) error) {
-	ctx, b.cancel = context.WithCancel(ctx)
-	b.ended = make(chan struct{})
-	go func() {
-		defer close(b.ended)
-		b.err = run(ctx)
-	}()
-}
-
-func (b *background) wait(ctx context.Context) error {
-	select {
-	case <-b.ended:
-		return b.err
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-func (b *background) stop() {
-	if b.cancel != nil {
-		b.cancel()
-		<-b.ended
-	}
-}
-
 // initrdName returns the name of the initrd in the cache, from everything that determines it.
 func (a *Assembly) initrdName() string {
 	return "initrd-" + digestOf([]string{a.result.BaseKey, initrdConfig, initrdLibraries(a.spec), strings.Join(modulesOf(a.spec), " "), driversOf(a.spec), strings.Join(initrdPrograms, " "), initrdRelease, verityHash(a.spec), strings.Join(initrdExcluded, " "), strings.Join(initrdScripts, " ")}) + ".img"
@@ -136,9 +104,11 @@ func (a *Assembly) startInitrd(ctx context.Context) error {
 			return err
 		}
 		if cached != nil {
-			defer cached.Close()
-			a.initrd.start(ctx, func(context.Context) error { return a.copyIn(initrdFile, cached) })
-			return a.initrd.wait(ctx)
+			a.initrd.start(ctx, func(context.Context) error {
+				defer cached.Close()
+				return a.copyIn(initrdFile, cached)
+			})
+			return nil
 		}
 	}
 	if err := a.box.run(a.box.command(ctx, "cp", "--archive", a.box.path(treeDir), a.box.path(initrdDir))); err != nil {

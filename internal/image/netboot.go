@@ -4,11 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 
-	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/netboot"
 	"github.com/strongroom/strongroom/internal/node/datadisk"
@@ -93,7 +91,7 @@ func (a *Assembly) installed(ctx context.Context) (install.Image, error) {
 		return install.Image{}, err
 	}
 	defer f.Close()
-	sum, _, err := digest.Of(ctx, io.LimitReader(f, size))
+	sum, err := hashSparse(ctx, f, size)
 	return install.Image{SHA256: sum, Size: size, Disk: a.disk.size}, err
 }
 
@@ -109,7 +107,10 @@ func (a *Assembly) stageInstalled(ctx context.Context, dir string) (netboot.File
 		return netboot.File{}, err
 	}
 	defer out.Close()
-	size, sum, err := copySparse(ctx, out, io.LimitReader(in, size))
+	if err := copySparse(ctx, out, in, size); err != nil {
+		return netboot.File{}, err
+	}
+	sum, err := hashSparse(ctx, out, size)
 	if err != nil {
 		return netboot.File{}, err
 	}

@@ -3,7 +3,6 @@ package image
 import (
 	"archive/tar"
 	"bytes"
-	"crypto/sha256"
 	"debug/elf"
 	"encoding/binary"
 	"errors"
@@ -365,27 +364,6 @@ func TestInspectBinary(t *testing.T) {
 		if _, err := inspectBinary(AMD64, b); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
-	}
-}
-
-func TestCopySparse(t *testing.T) {
-	content := append(make([]byte, 3*mebibyte), []byte("end")...)
-	content[mebibyte] = 1
-	out, err := os.Create(filepath.Join(t.TempDir(), "copy"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer out.Close()
-	size, sum, err := copySparse(t.Context(), out, bytes.NewReader(content))
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, err := os.ReadFile(out.Name())
-	if err != nil || !bytes.Equal(got, content) || size != int64(len(content)) {
-		t.Errorf("copied %d bytes, %v, equal: %v", size, err, bytes.Equal(got, content))
-	}
-	if want := fmt.Sprintf("%x", sha256.Sum256(content)); sum != want {
-		t.Errorf("digest %s, want %s", sum, want)
 	}
 }
 

@@ -1,17 +1,13 @@
 package image
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"golang.org/x/sync/errgroup"
 
@@ -84,55 +80,55 @@ func (a *Assembly) stage(ctx context.Context) error {
 // StagingDir has the artifacts between Manifest and Publish, and the caller may add files.
 func (a *Assembly) StagingDir() string { return a.staging.dir }
 
-// copyOut copies and hashes a file of the work directory. Holes are preserved.
+// copyOut copies a file of the work directory with its holes, and hashes it at the same time.
 func (a *Assembly) copyOut(ctx context.Context, name, dst string) (File, error) {
 	in, err := a.box.files.Open(name)
 	if err != nil {
 		return File{}, err
 	}
 	defer in.Close()
+	info, err := in.Stat()
+	if err != nil {
+		return File{}, err
+	}
 	out, err := os.OpenFile(dst, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o644)
 	if err != nil {
 		return File{}, err
 	}
 	defer out.Close()
-	size, sum, err := copySparse(ctx, out, in)
-	if err != nil {
+	file := File{Name: name, Size: info.Size()}
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() error { return copySparse(ctx, out, in, file.Size) })
+	group.Go(func() (err error) {
+		if name != diskName(FormatRaw) {
+			file.SHA256, err = hashSparse(ctx, in, file.Size)
+		} else if err = a.hashing.wait(ctx); err == nil {
+			file.SHA256 = a.rawSum
+		}
+		return err
+	})
+	if err := group.Wait(); err != nil {
 		return File{}, err
 	}
-	return File{Name: name, Size: size, SHA256: sum}, out.Close()
+	return file, out.Close()
 }
 
-// copySparse copies, leaves holes for blocks of zeros, and returns size and SHA-256.
-func copySparse(ctx context.Context, out *os.File, in io.Reader) (int64, string, error) {
-	var size int64
-	hash := sha256.New()
-	block := make([]byte, mebibyte)
-	for {
-		n, err := io.ReadFull(in, block)
-		if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
-			return 0, "", err
-		}
-		if n == 0 {
-			break
-		}
-		if err := ctx.Err(); err != nil {
-			return 0, "", err
-		}
-		hash.Write(block[:n])
-		if !allZero(block[:n]) {
-			if _, err := out.WriteAt(block[:n], size); err != nil {
-				return 0, "", err
-			}
-		}
-		size += int64(n)
+// startHashing starts to compute the digest of the raw disk, if that is an artifact. SHA-256 can neither skip the
+// disk's gigabytes of zeros nor use several processors, so the remaining steps run beside it.
+func (a *Assembly) startHashing(ctx context.Context) {
+	if !slices.Contains(a.spec.Formats, FormatRaw) {
+		return
 	}
-	return size, hex.EncodeToString(hash.Sum(nil)), out.Truncate(size)
+	a.hashing.start(ctx, func(ctx context.Context) error {
+		f, err := a.box.files.Open(diskName(FormatRaw))
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		a.rawSum, err = hashSparse(ctx, f, a.disk.size)
+		return err
+	})
 }
-
-var zeros [mebibyte]byte
-
-func allZero(b []byte) bool { return bytes.Equal(b, zeros[:len(b)]) }
 
 // Publish renames the staging directory to the output directory.
 func (a *Assembly) Publish(ctx context.Context) error {

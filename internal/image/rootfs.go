@@ -6,9 +6,9 @@ import (
 	"os"
 )
 
-// RootFilesystem packs the finished tree into a squashfs with zstd at level 3: see docs/development.md.
+// RootFilesystem packs the finished tree into a squashfs with zstd at level 3: see docs/decisions.md.
 func (a *Assembly) RootFilesystem(ctx context.Context) error {
-	return a.step(ctx, stepRootFilesystem, stepLeakGate, func(ctx context.Context) error {
+	return a.step(ctx, stepRootFilesystem, stepFinalize, func(ctx context.Context) error {
 		err := a.box.run(a.box.command(ctx, rootFilesystemArgs(a.box.path(treeDir), a.box.path("root.squashfs"), a.spec.Epoch.Unix())...))
 		if err != nil {
 			return fmt.Errorf("cannot create the root file system: %w", err)

@@ -35,8 +35,23 @@ type uki struct {
 	initrd      []string // cpio archives in the work directory, unpacked in this order
 }
 
-// makeUKI combines boot stub, os-release, command line, initrd and kernel into one EFI program.
+// makeUKI builds, signs and measures a unified kernel image.
 func (a *Assembly) makeUKI(ctx context.Context, u uki) error {
+	built, err := a.completeDraft(ctx, u)
+	if err == nil && !built {
+		err = a.combineUKI(ctx, u)
+	}
+	if err != nil {
+		return err
+	}
+	if err := a.signUKI(u); err != nil {
+		return err
+	}
+	return a.measureUKI(ctx, u)
+}
+
+// combineUKI combines boot stub, os-release, command line, initrd and kernel into one EFI program.
+func (a *Assembly) combineUKI(ctx context.Context, u uki) error {
 	initrd, err := a.joinInitrd(ctx, u)
 	if err != nil {
 		return err
@@ -54,13 +69,7 @@ func (a *Assembly) makeUKI(ctx context.Context, u uki) error {
 	if sections, err = a.addPolicies(ctx, u, sections); err != nil {
 		return err
 	}
-	if err := a.addSections(ctx, u.name, sections); err != nil {
-		return err
-	}
-	if err := a.signUKI(u); err != nil {
-		return err
-	}
-	return a.measureUKI(ctx, u)
+	return a.addSections(ctx, u.name, sections)
 }
 
 // addSections writes the boot stub with additional sections from files in the work directory.

@@ -35,12 +35,13 @@ func (b *bake) steps() []multistep.Step {
 		&commonsteps.StepProvision{},
 		&stepFinalize{assemble{b, "Finalizing the tree", (*image.Assembly).Finalize}},
 		&stepVerify{bake: b},
-		&stepLeakGate{assemble{b, "Scanning for leaked secrets", (*image.Assembly).LeakGate}},
 		&stepRootFilesystem{assemble{b, "Making the root file system", (*image.Assembly).RootFilesystem}},
 		&stepVerity{assemble{b, "Making the dm-verity hash tree", (*image.Assembly).Verity}},
 		&stepInitrd{assemble{b, "Making the initrd", (*image.Assembly).Initrd}},
 		&stepUnifiedKernel{assemble{b, "Making the unified kernel image", (*image.Assembly).UnifiedKernel}},
 		&stepDisk{assemble{b, "Making the disk", (*image.Assembly).Disk}},
+		// The scan runs here, beside the digest of the disk. Nothing has left the sandbox yet.
+		&stepLeakGate{assemble{b, "Scanning for leaked secrets", (*image.Assembly).LeakGate}},
 		&stepConvert{assemble{b, "Converting the disk", (*image.Assembly).Convert}},
 		&stepManifest{bake: b},
 	}
