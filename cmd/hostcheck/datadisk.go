@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node/datadisk"
 )
 
@@ -30,7 +31,7 @@ func dataDiskCommand() *cobra.Command {
 		Args:   cobra.ExactArgs(1),
 		Hidden: true,
 		RunE: func(c *cobra.Command, args []string) error {
-			line, err := os.ReadFile("/proc/cmdline")
+			line, err := text.ReadFile("/proc/cmdline")
 			if err != nil {
 				return &exit{exitFail, fmt.Errorf("cannot read the kernel's command line: %w", err)}
 			}
@@ -113,7 +114,7 @@ func foundDisk(dir, signaturesFile string) (candidate string, signatures []byte,
 	if candidate, err = os.Readlink(filepath.Join(dir, "candidate")); err != nil {
 		return "", nil, err
 	}
-	signatures, err = os.ReadFile(signaturesFile)
+	signatures, err = text.ReadFile(signaturesFile)
 	return candidate, signatures, err
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/datadisk"
@@ -32,7 +33,7 @@ func installCommand() *cobra.Command {
 		Args:   cobra.ExactArgs(1),
 		Hidden: true,
 		RunE: func(c *cobra.Command, args []string) error {
-			line, err := os.ReadFile("/proc/cmdline")
+			line, err := text.ReadFile("/proc/cmdline")
 			if err != nil {
 				return &exit{exitFail, fmt.Errorf("cannot read the kernel's command line: %w", err)}
 			}

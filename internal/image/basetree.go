@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/image/lock"
 )
 
@@ -184,7 +185,7 @@ func (a *Assembly) mountKernelFilesystems(ctx context.Context, tree string) erro
 		}
 	}
 	// The path of systemd-resolved: /etc/resolv.conf of the overlay links to it.
-	servers, err := os.ReadFile("/etc/resolv.conf")
+	servers, err := text.ReadFile("/etc/resolv.conf")
 	if err != nil {
 		return nil // a host without name servers; commands that need the network will fail
 	}

@@ -10,6 +10,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // kernelFiles is what the unified kernel image needs from the tree, read before Finalize removes it.
@@ -149,11 +151,11 @@ func commandLinePieces(r io.Reader) ([]string, error) {
 		if h.Typeflag != tar.TypeReg || path.Ext(h.Name) != ".conf" {
 			continue
 		}
-		text, err := io.ReadAll(t)
+		content, err := text.ReadAll(t, text.MaxFile)
 		if err != nil {
 			return nil, err
 		}
-		files[h.Name] = string(text)
+		files[h.Name] = string(content)
 	}
 	var names, args []string
 	for name := range files {

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // hostTools are the programs that a bake needs on the host, with their Debian packages.
@@ -85,11 +86,11 @@ func requireSubordinateIDs() error {
 	}
 	var missing []string
 	for _, f := range []struct{ file, flag string }{{"/etc/subuid", "--add-subuids"}, {"/etc/subgid", "--add-subgids"}} {
-		text, err := os.ReadFile(f.file)
+		content, err := text.ReadFile(f.file)
 		if err != nil && !os.IsNotExist(err) {
 			return fmt.Errorf("cannot read %s: %w", f.file, err)
 		}
-		if !hasSubordinateIDs(string(text), u.Username, u.Uid) {
+		if !hasSubordinateIDs(string(content), u.Username, u.Uid) {
 			missing = append(missing, f.flag+" 100000-165535")
 		}
 	}
@@ -129,7 +130,7 @@ func namespaceHint(output string) string {
 		{"/proc/sys/kernel/apparmor_restrict_unprivileged_userns", "1", "sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0"},
 		{"/proc/sys/user/max_user_namespaces", "0", "sudo sysctl user.max_user_namespaces=10000"},
 	} {
-		if b, err := os.ReadFile(s.path); err == nil && strings.TrimSpace(string(b)) == s.deny {
+		if b, err := text.ReadFile(s.path); err == nil && strings.TrimSpace(string(b)) == s.deny {
 			return s.hint
 		}
 	}
@@ -151,7 +152,7 @@ func memoryAvailable() int64 {
 			available = kib << 10
 		}
 	}
-	if limit, err := os.ReadFile("/sys/fs/cgroup/memory.max"); err == nil {
+	if limit, err := text.ReadFile("/sys/fs/cgroup/memory.max"); err == nil {
 		if n, err := strconv.ParseInt(strings.TrimSpace(string(limit)), 10, 64); err == nil {
 			available = min(available, n)
 		}

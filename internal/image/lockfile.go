@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/image/lock"
 )
 
@@ -193,8 +194,8 @@ func (a *Assembly) resolved(ctx context.Context) (lock.File, error) {
 	}
 	if cached != nil {
 		defer cached.Close()
-		if text, err := io.ReadAll(cached); err == nil {
-			if f, err := lock.Parse(text); err == nil {
+		if content, err := text.ReadAll(cached, text.MaxFile); err == nil {
+			if f, err := lock.Parse(content); err == nil {
 				return resolution{f.Packages, f.Archives, f.Snapshot}.with(a.spec, a.result.Binaries), nil
 			}
 		}
