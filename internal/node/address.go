@@ -5,49 +5,33 @@ import (
 	"fmt"
 	"net/netip"
 	"net/url"
-	"regexp"
 	"strconv"
 	"strings"
-	"sync"
+
+	"github.com/strongroom/strongroom/internal/base/names"
 )
 
 // Templated reports whether an address has to be resolved on the node.
 func Templated(addr string) bool { return strings.Contains(addr, "{{") }
 
-// checkTemplate checks an address before it is resolved: a template is an opaque host until then.
-func checkTemplate(addr string, resolved func(string) error) error {
-	if !Templated(addr) {
-		return resolved(addr)
-	}
-	if strings.Count(addr, "{{") != strings.Count(addr, "}}") {
-		return errors.New("missing }} of the template")
-	}
-	if !strings.HasPrefix(addr, "https://") {
-		return errors.New("the scheme is not https")
-	}
-	return nil
-}
+func isHostName(text string) bool { return len(text) <= 253 && names.IsHost(text) }
 
-// hostname is compiled on first use: it needs 130 KiB, and hostcheck verify does not read node.hcl.
-var hostname = sync.OnceValue(func() *regexp.Regexp {
-	return regexp.MustCompile(`^(?i:[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9])?)(\.(?i:[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9])?))*$`)
-})
+var errNoPort = errors.New("missing port")
 
 // CheckURL checks an address that a node advertises: https, a host that other machines can reach, and a port.
 func CheckURL(addr string) error {
 	u, err := url.Parse(addr)
-	if err != nil {
-		return errors.New("invalid URL") // err quotes it
-	}
 	switch {
-	case u.Scheme != "https":
+	case !strings.HasPrefix(strings.ToLower(addr), "https:"):
 		return errors.New("the scheme is not https")
+	case err != nil:
+		return errors.New("invalid URL") // err quotes it
 	case u.User != nil:
 		return errors.New("a user name is not allowed")
 	case u.Path != "" || u.RawQuery != "" || u.ForceQuery || u.Fragment != "" || strings.HasSuffix(addr, "#"):
 		return errors.New("a path, query or fragment is not allowed")
 	case u.Port() == "":
-		return errors.New("missing port")
+		return errNoPort
 	}
 	if port, err := strconv.ParseUint(u.Port(), 10, 16); err != nil || port == 0 {
 		return fmt.Errorf("invalid port %q", u.Port())
@@ -62,7 +46,7 @@ func CheckURL(addr string) error {
 		}
 		return nil
 	}
-	if len(host) > 253 || !hostname().MatchString(host) {
+	if !isHostName(host) {
 		return fmt.Errorf("invalid host %q", host)
 	}
 	if strings.EqualFold(host, "localhost") {
@@ -80,7 +64,8 @@ func Host(addr string) string {
 	return u.Hostname()
 }
 
-// CheckClusterURL returns a CheckURL for the address that the other Raft members use. Its port is fixed by the image's firewall and listener.
+// CheckClusterURL returns a CheckURL for the address that the other Raft members use. Its port is fixed by the image's
+// firewall and listener.
 func CheckClusterURL(clusterPort int) func(addr string) error {
 	return func(addr string) error {
 		if err := CheckURL(addr); err != nil {
@@ -95,4 +80,16 @@ func CheckClusterURL(clusterPort int) func(addr string) error {
 		}
 		return nil
 	}
+}
+
+// TrimURL removes what a browser adds to the address of a server: the slash at the end, or a page of the web UI.
+func TrimURL(addr string) string {
+	u, err := url.Parse(addr)
+	if err != nil || u.User != nil {
+		return addr
+	}
+	if strings.HasPrefix(u.Path+"/", "/ui/") || u.Path == "/" && u.RawQuery == "" {
+		return u.Scheme + "://" + u.Host
+	}
+	return addr
 }

@@ -109,12 +109,13 @@ func TestSinkEndpoint(t *testing.T) {
 }
 
 func TestBootstrapErrors(t *testing.T) {
+	const fileSink = "sink \"file\" {\n      path = \"/var/lib/hostcheck/bootstrap/provisioner/token.json\""
 	for name, c := range map[string]struct{ from, to, want string }{
 		"both ways":          {"here      = true", "here = true\n  lock = \"/var/lib/hostcheck/bootstrap/lock\"", "here, lock and lock_store are mutually exclusive"},
 		"three ways":         {"here      = true", "here = true\n  lock = \"/var/lib/hostcheck/bootstrap/lock\"\n  lock_store \"gcs\" {\n    bucket = \"start\"\n  }", "here, lock and lock_store are mutually exclusive"},
 		"lock in a file":     {"here      = true", "lock_store \"file\" {\n  }", `unsupported lock_store "file"`},
 		"lock, no bucket":    {"here      = true", "lock_store \"s3\" {\n  }", "lock_store s3: missing key bucket"},
-		"two locks":          {"here      = true", "lock_store \"gcs\" {\n    bucket = \"start\"\n  }\n  lock_store \"gcs\" {\n    bucket = \"other\"\n  }", "here, lock and lock_store are mutually exclusive"},
+		"two locks":          {"here      = true", "lock_store \"gcs\" {\n    bucket = \"start\"\n  }\n  lock_store \"gcs\" {\n    bucket = \"other\"\n  }", "duplicate lock_store block"},
 		"lock far away":      {"here      = true", "lock_store \"s3\" {\n    bucket = \"start\"\n    endpoint = \"https://10.4.0.9\"\n    access_key = \"credential:strongroom.snapshot.access\"\n    secret_key = \"credential:strongroom.snapshot.secret\"\n  }", "is not in firewall.egress"},
 		"replaces all":       {`"unknown"`, `"*"`, `replaces: invalid cluster id "*"`},
 		"lock elsewhere":     {"here      = true", "lock = \"/tmp\"", "lock must be below"},
@@ -133,7 +134,7 @@ func TestBootstrapErrors(t *testing.T) {
 		"no such sink":       {`sink "file"`, `sink "floppy"`, `unsupported sink "floppy"`},
 		"unreachable":        {"https://10.3.0.9:8200", "https://10.4.0.9:8200", "is not in firewall.egress"},
 		"no break-glass":     {`policy = "break-glass"`, `policy = "provisioner"`, "missing login with policy break-glass"},
-		"no such policy":     {`policy = "admin"`, `policy = "root"`, `unsupported policy "root"`},
+		"no such policy":     {`policy = "admin"`, `policy = "root"`, "policy has an unsupported value"},
 		"a file elsewhere, by transit": {`sink "file" {
       path = "/var/lib/hostcheck/bootstrap/provisioner/token.json"`, `sink "transit" {
       address = "https://10.3.0.9:8200"
@@ -141,10 +142,10 @@ func TestBootstrapErrors(t *testing.T) {
       token   = "credential:strongroom.bootstrap.sink-2"
       path    = "/tmp/token.json"`, "path must be below"},
 		"transit, a key with slashes": {`sink "file" {`, "sink \"transit\" {\n address = \"https://10.3.0.9:8200\"\n token = \"credential:strongroom.bootstrap.sink-2\"\n key = \"a/b\"", `key: invalid name "a/b"`},
-		"a cloud":                     {`sink "file" {`, "sink \"azure_key_vault\" {\n name = \"a_b\"\n vault_name = \"prod\"", `name: invalid name "a_b"`},
-		"a cloud, a region":           {`sink "file" {`, "sink \"aws_secrets_manager\" {\n name = \"a/b\"\n region = \"x.example.net\"", `region: invalid name "x.example.net"`},
-		"a cloud, an endpoint":        {`sink "file" {`, "sink \"aws_secrets_manager\" {\n name = \"a\"\n region = \"us-east-1\"\n endpoint = \"http://10.3.0.9\"", "endpoint: must be an https URL"},
-		"a cloud, nothing":            {`sink "file" {`, "sink \"gcp_secret_manager\" {\n name = \"a\"", `missing key project`},
+		"a cloud":                     {fileSink, "sink \"azure_key_vault\" {\n name = \"a_b\"\n vault_name = \"prod\"", `name: invalid name "a_b"`},
+		"a cloud, a region":           {fileSink, "sink \"aws_secrets_manager\" {\n name = \"a/b\"\n region = \"x.example.net\"", `region: invalid name "x.example.net"`},
+		"a cloud, an endpoint":        {fileSink, "sink \"aws_secrets_manager\" {\n name = \"a\"\n region = \"us-east-1\"\n endpoint = \"http://10.3.0.9\"", "endpoint is not an https URL"},
+		"a cloud, nothing":            {fileSink, "sink \"gcp_secret_manager\" {\n name = \"a\"", `missing key project`},
 		"ttl":                         {`ttl = "2h"`, `ttl = "2s"`, "is not a duration from 5m"},
 		"unknown":                     {"autopilot {", "autopilot {\n  more = \"1\"", `unknown key "more"`},
 	} {

@@ -2,38 +2,34 @@ package node
 
 import (
 	"github.com/strongroom/strongroom/internal/cloud"
-	"github.com/strongroom/strongroom/internal/cloud/discover"
+	"github.com/strongroom/strongroom/internal/node/hclfile"
 )
 
-// optionsOf returns the keys of a block that a cloud contributes.
-func optionsOf(b cloud.Block) []option {
-	kinds := map[cloud.Kind]valueKind{
-		cloud.TextKey: kindText, cloud.BoolKey: kindBool, cloud.EndpointKey: kindEndpoint, cloud.SecretKey: kindSnapshotSecret,
-	}
-	var options []option
+// cloudKind is a label that a cloud contributes, with its keys. formats are for text keys that mean the same in every
+// cloud.
+func cloudKind(b cloud.Block, formats map[string]hclfile.Format) hclfile.Schema {
+	var keys []hclfile.Key
 	for _, k := range b.Keys {
-		options = append(options, option{name: k.Name, kind: kinds[k.Kind], required: k.Required, usual: k.Default})
+		key := hclfile.Key{Name: k.Name, Required: k.Required, Default: k.Default, Format: formats[k.Name]}
+		switch k.Kind {
+		case cloud.BoolKey:
+			key.Type = hclfile.Bool
+		case cloud.EndpointKey:
+			key.Format = endpoint
+		case cloud.SecretKey:
+			key.Format = secretIn(SnapshotCredentialNames)
+		}
+		keys = append(keys, key)
 	}
-	return options
+	return kind(b.Label, keys...)
 }
 
 // checkWithCloud runs the cloud's own checks of its block.
-func checkWithCloud(at locator, b cloud.Block, o cloud.Options, errs *ConfigErrors) {
-	if b.Check != nil {
-		addProblems(at, b.Check(o), errs)
+func checkWithCloud(at *hclfile.Block, b cloud.Block, o cloud.Options) {
+	if b.Check == nil {
+		return
 	}
-}
-
-func addProblems(block locator, problems []cloud.Problem, errs *ConfigErrors) {
-	for _, p := range problems {
-		at := block.body.SrcRange
-		if p.Key != "" {
-			at = block.attribute(p.Key)
-		}
-		errs.add(at, p.Hint, "%s", p.Text)
+	for _, p := range b.Check(o) {
+		at.Fail(at.Key(p.Key), p.Hint, "%s", p.Text)
 	}
-}
-
-func checkAutoJoin(at locator, text string, errs *ConfigErrors) {
-	addProblems(at, discover.Check(text), errs)
 }

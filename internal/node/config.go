@@ -1,113 +1,123 @@
 package node
 
 import (
-	"net/netip"
+	"fmt"
 	"reflect"
+	"regexp"
 
-	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
-
-	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/cloud/all"
+	"github.com/strongroom/strongroom/internal/node/hclfile"
 )
 
-// Config is a valid node.hcl. It contains no secrets, only references to them ([Reference]).
+// Config is a valid node.hcl. It contains no secrets, only references to them.
+//
+// A key that only configure needs is a field here. A key that the agent needs too is a field of [Identity].
 type Config struct {
-	ClusterName string
-	APIAddr     string // URL; may contain a go-sockaddr template
-	ClusterAddr string // URL; may contain a go-sockaddr template
-	StopOnDrift bool   // stop the server when a must control fails, if the cluster keeps its quorum
-	MovedFrom   string // identifier of the machine that the data partition was made on ([Machine.Names]); usually empty
-	Join        JoinConfig
-	Raft        Raft
-	Seal        Seal
-	License     *License // nil: Vault's community edition, or OpenBao
-	TLS         TLSReferences
-	Auth        *Auth // nil: the credential strongroom.agent.token, if present
-	Telemetry   TelemetryConfig
-	Recovery    Recovery
-	Snapshot    *Snapshot     // nil: no snapshots
-	Audit       []AuditDevice // in the order of the file
-	Logs        *Logs         // nil: the journal is not shipped
-	Retire      []Retire      // in the order of the file; empty: the node is never retired automatically
-	Firewall    Firewall
-	VirtualIPs  []netip.Prefix // of load balancers that forward packets unchanged; the node accepts them as its own
-	Bootstrap   *Bootstrap     // nil: this node does not initialize a cluster
+	Identity `hcl:",remain"`
+
+	Cluster    Cluster   `hcl:"cluster,block"`
+	VirtualIPs Networks  `hcl:"virtual_ips,optional" format:"virtual IP"` // the node accepts them as its own
+	MemoryLock string    `hcl:"memory_lock,optional" format:"memory lock"`
+	MovedFrom  string    `hcl:"moved_from,optional" format:"machine"` // the machine that made the data partition
+	OnDrift    string    `hcl:"on_drift,optional" oneof:"report stop" default:"report"`
+	Seal       Seal      `hcl:"seal,block" kinds:"seal" absent:"empty"`
+	TLS        TLS       `hcl:"tls,block" absent:"empty"`
+	Recovery   *Recovery `hcl:"recovery,block"`
+	Logs       *Logs     `hcl:"logs,block"` // nil: the journal is not shipped
+	Firewall   Firewall  `hcl:"firewall,block"`
 }
 
-// maxConfigSize limits the parser's work; a node.hcl with a thousand networks is 30 KiB.
-const maxConfigSize = 64 << 10
-
-// fileSpec is the schema of the file. Its tags are the list of known keys.
-type fileSpec struct {
-	Cluster     clusterSpec    `hcl:"cluster,block"`
-	APIAddr     string         `hcl:"api_addr"`
-	ClusterAddr string         `hcl:"cluster_addr"`
-	VirtualIPs  []string       `hcl:"virtual_ips,optional"`
-	MemoryLock  string         `hcl:"memory_lock,optional"`
-	MovedFrom   string         `hcl:"moved_from,optional"`
-	OnDrift     string         `hcl:"on_drift,optional"`
-	Join        *joinSpec      `hcl:"join,block"`
-	Raft        *raftSpec      `hcl:"raft,block"`
-	Seal        *sealSpec      `hcl:"seal,block"`
-	License     *licenseSpec   `hcl:"license,block"`
-	TLS         *tlsSpec       `hcl:"tls,block"`
-	Auth        *authSpec      `hcl:"auth,block"`
-	Telemetry   *telemetrySpec `hcl:"telemetry,block"`
-	Recovery    *recoverySpec  `hcl:"recovery,block"`
-	Snapshot    *snapshotSpec  `hcl:"snapshot,block"`
-	Audit       []auditSpec    `hcl:"audit,block"`
-	Logs        *logsSpec      `hcl:"logs,block"`
-	Retire      []retireSpec   `hcl:"retire,block"`
-	Firewall    firewallSpec   `hcl:"firewall,block"`
-	Bootstrap   *bootstrapSpec `hcl:"bootstrap,block"`
+// Cluster is the cluster block.
+type Cluster struct {
+	Name string `hcl:"name" format:"cluster name"`
 }
 
-type clusterSpec struct {
-	Name string `hcl:"name"`
+// Image contains the parameters of the image that node.hcl is validated against.
+type Image struct {
+	Server      string // "vault", "openbao"
+	ClusterPort int    // of Raft
+	MemoryLock  bool   // the server locks its memory
 }
 
-// Parse decodes and validates node.hcl for an image. name is the file name in messages. Errors in the content are [ConfigErrors]; they never
-// quote a value that may be a secret.
+// ConfigErrors are the mistakes in a node.hcl, each with its line and a hint.
+type ConfigErrors = hclfile.Errors
+
+// ConfigPath is the file for node.hcl. It is below /var and not in /etc, because the root file system is the same on all
+// nodes of an image. Whoever prepares the node's disk can write to /var before the first boot.
+const ConfigPath = "/var/lib/hostcheck/node.hcl"
+
+// MaxConfigSize limits the parser's work. A node.hcl with a thousand networks takes 30 KiB.
+const MaxConfigSize = 64 << 10
+
+// Parse decodes and validates node.hcl for an image. name is the file's name in messages. Errors in the content are
+// [ConfigErrors], and never quote a value that may be a secret.
 func Parse(name string, src []byte, image Image) (*Config, error) {
-	var errs ConfigErrors
-	if len(src) > maxConfigSize {
-		errs.add(hcl.Range{Filename: name, Start: hcl.InitialPos}, "merge networks into larger ones",
-			"the file is %d bytes, the maximum is %d", len(src), maxConfigSize)
-		return nil, errs
+	if len(src) > MaxConfigSize {
+		problem := fmt.Sprintf("the file is %d bytes, the maximum is %d", len(src), MaxConfigSize)
+		return nil, ConfigErrors{{File: name, Line: 1, Column: 1, Problem: problem, Hint: "merge networks into larger ones"}}
 	}
-	src, err := text.UTF8(withPlainComments(src))
-	if err != nil {
-		errs.addText(name, err)
-		return nil, errs
-	}
-	if at, deep := tooDeep(name, src); deep {
-		errs.add(at, "node.hcl needs no more than three levels", "brackets are nested too deeply")
-		return nil, errs
-	}
-	file, diags := hclsyntax.ParseConfig(src, name, hcl.InitialPos)
-	if diags.HasErrors() {
-		errs.addDiagnostics(name, diags)
-		return nil, errs.orNil()
-	}
-	body := file.Body.(*hclsyntax.Body)
-	at := locator{name, body}
-	spec := decodeChecked[fileSpec](at, &errs)
-	config := check(spec, at, image, &errs)
-	if err := errs.orNil(); err != nil {
+	c := &Config{}
+	file := hclfile.Decode(name, src, schema(image), c)
+	c.check(file, image)
+	c.checkReach(file)
+	if err := file.Err(); err != nil {
 		return nil, err
 	}
-	return config, nil
+	c.ClusterName, c.Identity.Seal, c.StopOnDrift = c.Cluster.Name, c.Seal.Type, c.OnDrift == "stop"
+	return c, nil
 }
 
-// decodeChecked decodes a block, and reports what its schema does not have.
-func decodeChecked[T any](at locator, errs *ConfigErrors) (spec T) {
-	schema := reflect.TypeFor[T]()
-	rejectUnknown(at.body, schema, errs)
-	rejected := rejectExpressions(at.body, schema, errs)
-	for _, d := range decode(at.body, reflect.ValueOf(&spec).Elem()) {
-		if !insideAny(d.Subject, rejected) {
-			errs.addDiagnostics(at.file, hcl.Diagnostics{d})
-		}
+func schema(image Image) hclfile.Schema {
+	return hclfile.SchemaOf(reflect.TypeFor[Config](), vocabulary(image))
+}
+
+// check relates the keys of each block to each other. Single values have been checked by their tags.
+func (c *Config) check(file *hclfile.Block, image Image) {
+	ifValid(file.Block("join"), c.Join.check)
+	ifValid(file.Block("raft"), func(at *hclfile.Block) { c.Raft.check(at, image) })
+	ifValid(file.Block("seal"), c.Seal.check)
+	ifValid(file.Block("license"), func(at *hclfile.Block) { c.License.check(at, image) })
+	ifValid(file.Block("tls"), c.TLS.check)
+	ifValid(file.Block("telemetry"), c.Telemetry.check)
+	ifValid(file.Block("recovery"), c.Recovery.check)
+	ifValid(file.Block("snapshot"), c.Snapshot.check)
+	ifValid(file.Block("bootstrap"), c.Bootstrap.check)
+	checkAudit(c.Audit, file.Blocks("audit"))
+	checkRetire(c.Retire, file.Blocks("retire"))
+}
+
+// ifValid checks a block unless it is absent or has an error already, so that one mistake gives one message.
+func ifValid(at *hclfile.Block, check func(*hclfile.Block)) {
+	if at.Valid() {
+		check(at)
 	}
-	return spec
+}
+
+func clusterName(_, text string) (string, error) {
+	if !regexp.MustCompile(`^[A-Za-z0-9]([A-Za-z0-9._-]{0,62}[A-Za-z0-9])?$`).MatchString(text) {
+		return invalid("use 1 to 64 letters, digits, dots, dashes and underscores", "invalid cluster name %q", text)
+	}
+	return text, nil
+}
+
+func machineName(key, text string) (string, error) {
+	if !all.Providers().IsMachineName(text) {
+		return invalid(`copy it from the error of hostcheck-configure.service, for example "aws i-0123456789abcdef0"`,
+			"%s: invalid machine %q", key, text)
+	}
+	return text, nil
+}
+
+// memoryLock compares the value with the image. Resource limits, capabilities and swap depend on it, and cannot be
+// changed on the node.
+func (i Image) memoryLock(key, text string) (string, error) {
+	word := map[bool]string{true: "on", false: "off"}
+	switch locked, ok := hclfile.ParseBool(text); {
+	case !ok:
+		return invalid(`use "on" or "off"`, "%s: invalid value %q", key, text)
+	case locked != i.MemoryLock:
+		return invalid("bake an image with the parameter memory_lock = "+word[locked]+", or remove the key",
+			"%s is %q, but the image was baked with %q", key, text, word[i.MemoryLock])
+	}
+	return word[i.MemoryLock], nil
 }

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"net/netip"
 	"reflect"
 	"strings"
 	"testing"
@@ -16,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 const good = `
@@ -51,30 +51,28 @@ func TestParse(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := &node.Config{
-		ClusterName: "prod-eu1",
-		APIAddr:     "https://vault-1.example.net:8200",
-		ClusterAddr: "https://{{ GetPrivateIP }}:8201",
-		Raft:        node.Raft{PerformanceMultiplier: 1}, Seal: node.Seal{Type: "shamir"},
-		TLS:       node.TLSReferences{Cert: "credential:strongroom.tls.crt", Key: "credential:strongroom.tls.key", CA: "credential:strongroom.tls.ca"},
-		Telemetry: node.TelemetryConfig{DisableHostname: true},
+		Identity: node.Identity{
+			ClusterName: "prod-eu1",
+			APIAddr:     "https://vault-1.example.net:8200",
+			ClusterAddr: "https://{{ GetPrivateIP }}:8201",
+			Seal:        "shamir",
+			Raft:        node.Raft{PerformanceMultiplier: 1},
+			Telemetry:   node.Telemetry{DisableHostname: true},
+		},
+		Cluster: node.Cluster{Name: "prod-eu1"},
+		OnDrift: "report",
+		Seal:    node.Seal{Type: "shamir"},
+		TLS:     node.TLS{Cert: "credential:strongroom.tls.crt", Key: "credential:strongroom.tls.key", CA: "credential:strongroom.tls.ca"},
 		Firewall: node.Firewall{
-			APIClients:   prefixes("10.0.0.0/8", "2001:db8::/32"),
-			ClusterPeers: prefixes("10.1.2.0/24"),
-			Monitoring:   prefixes("192.0.2.7/32"),
-			Egress:       prefixes("0.0.0.0/0"),
+			APIClients:   node.Networks{"10.0.0.0/8", "2001:db8::/32"},
+			ClusterPeers: node.Networks{"10.1.2.0/24"},
+			Monitoring:   node.Networks{"192.0.2.7/32"},
+			Egress:       node.Networks{"0.0.0.0/0"},
 		},
 	}
-	if diff := cmp.Diff(want, got, cmp.Comparer(func(a, b netip.Prefix) bool { return a == b }), cmpopts.EquateEmpty()); diff != "" {
+	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" {
 		t.Errorf("config (-want +got):\n%s", diff)
 	}
-}
-
-func prefixes(list ...string) []netip.Prefix {
-	var out []netip.Prefix
-	for _, s := range list {
-		out = append(out, netip.MustParsePrefix(s))
-	}
-	return out
 }
 
 // Each case edits the good file; errors are compared by line and by a part of the text.
@@ -87,15 +85,13 @@ func TestConfigErrors(t *testing.T) {
 		from, to string
 		want     []configError
 	}{
-		"unknown key":           {`api_addr `, `api_adress `, []configError{{1, `missing required argument`}, {5, `known keys: api_addr, cluster_addr`}}},
+		"unknown key":           {`api_addr `, `api_adress `, []configError{{5, `known keys: api_addr, cluster_addr`}}},
 		"unknown key in block":  {`monitoring `, `monitors `, []configError{{11, `unknown key "monitors"`}}},
 		"unknown block":         {`seal "shamir" {}`, `storage "file" {}`, []configError{{7, `unknown block "storage"`}}},
 		"missing block":         {"cluster {\n  name = \"prod-eu1\"\n}", "", []configError{{1, "missing cluster block"}}},
 		"two blocks":            {`seal "shamir" {}`, "cluster { name = \"two\" }", []configError{{7, "duplicate cluster block"}}},
 		"key given twice":       {`seal "shamir" {}`, `api_addr = "https://a:1"`, []configError{{7, "redefined"}}},
-		"string for a list":     {`["192.0.2.7"]`, `"192.0.2.7"`, []configError{{11, "unsuitable value type"}}},
-		"list for a string":     {`"prod-eu1"`, `["prod-eu1"]`, []configError{{3, "unsuitable value type"}}},
-		"number for a string":   {`"prod-eu1"`, `5`, []configError{{3, "name must be a string"}}},
+		"list for a string":     {`"prod-eu1"`, `["prod-eu1"]`, []configError{{3, "without these brackets"}}},
 		"null":                  {`"prod-eu1"`, `null`, []configError{{3, "name must be a string"}}},
 		"function":              {`["10.1.2.0/24"]`, `concat([], ["10.1.2.0/24"])`, []configError{{10, "cluster_peers must be a list of strings"}}},
 		"for expression":        {`["10.1.2.0/24"]`, `[for a in ["10.0.0.0/24"] : a]`, []configError{{10, "cluster_peers must be a list of strings"}}},
@@ -105,7 +101,7 @@ func TestConfigErrors(t *testing.T) {
 		"plain http":            {`https://vault-1`, `http://vault-1`, []configError{{5, "scheme is not https"}}},
 		"no port":               {`example.net:8200`, `example.net`, []configError{{5, "missing port"}}},
 		"port out of range":     {`example.net:8200`, `example.net:82000`, []configError{{5, `invalid port "82000"`}}},
-		"path":                  {`example.net:8200`, `example.net:8200/`, []configError{{5, "a path, query or fragment is not allowed"}}},
+		"path":                  {`example.net:8200`, `example.net:8200/v1`, []configError{{5, "a path, query or fragment is not allowed"}}},
 		"user name":             {`https://vault-1`, `https://root@vault-1`, []configError{{5, "user name"}}},
 		"loopback":              {`vault-1.example.net`, `127.0.0.1`, []configError{{5, "other machines cannot reach 127.0.0.1"}}},
 		"host":                  {`vault-1.example.net`, `vault_-.example`, []configError{{5, "invalid host"}}},
@@ -120,7 +116,7 @@ func TestConfigErrors(t *testing.T) {
 		"unspecified":           {`192.0.2.7`, `0.0.0.0`, []configError{{11, "not the address of a host"}}},
 		"everything in":         {`"192.0.2.7"`, `"::/0"`, []configError{{11, "allows every address"}}},
 		"two in one list":       {`"10.0.0.0/8", "2001:db8::/32"`, `"x", "y"`, []configError{{9, `"x"`}, {9, `"y"`}}},
-		"everything at once":    {good, "api_addr = 1\ncluster {}\nfirewall { api_clients = [\"x\"] }\nbogus = 1", []configError{{1, "cluster_addr"}, {1, "api_addr must be a string"}, {2, "name"}, {3, `"x"`}, {4, "bogus"}}},
+		"everything at once":    {good, "api_addr = 1\ncluster {}\nfirewall { api_clients = [\"x\"] }\nbogus = 1", []configError{{1, "api_addr: the scheme"}, {2, "name"}, {3, `"x"`}, {4, "cluster_addr is missing"}}},
 		"nested without bounds": {`"prod-eu1"`, strings.Repeat("[", 30000), []configError{{3, "nested too deeply"}}},
 		"signs without bounds":  {`"prod-eu1"`, strings.Repeat("-", 30000), []configError{{3, "nested too deeply"}}},
 		"argument of the seal":  {`seal "shamir" {}`, `seal "shamir" { address = "x" }`, []configError{{7, "this block must be empty"}}},
@@ -198,6 +194,7 @@ func TestConfigErrorsAreBounded(t *testing.T) {
 
 func FuzzParse(f *testing.F) {
 	f.Add([]byte(good))
+	f.Add([]byte(everyBlock(f)))
 	f.Add([]byte(`cluster { name = "${a}" }` + "\nseal \"x\" \"y\" {}\napi_addr = <<E\nhttps://a:1\nE\n"))
 	f.Add([]byte("firewall { api_clients = [\"10.0.0.0/8\", [\"::/0\"], {a = 1}] }"))
 	f.Add([]byte(top + `join { leader { address = "https://a:1" } auto_join = "provider=x" }` + "\nseal \"transit\" {\n address = \"https://a:1\"\n token = \"credential:strongroom.seal.token\"\n}"))
@@ -217,13 +214,13 @@ func FuzzParse(f *testing.F) {
 			}
 			return
 		}
-		for _, p := range append(config.Firewall.APIClients, config.Firewall.Monitoring...) {
+		for _, p := range append(config.Firewall.APIClients, config.Firewall.Monitoring...).Prefixes() {
 			if !p.IsValid() || p != p.Masked() || p.Bits() == 0 {
 				t.Fatalf("accepted network %v", p)
 			}
 		}
 		for _, file := range config.Seal.Files {
-			if r, problem, _ := node.ParseReference(string(file.Reference)); problem != "" || r != file.Reference {
+			if r, problem, _ := reference.Parse(string(file.Reference), node.CredentialNames); problem != "" || r != file.Reference {
 				t.Fatalf("accepted reference %q", file.Reference)
 			}
 		}

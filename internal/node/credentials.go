@@ -1,10 +1,6 @@
 package node
 
-import (
-	"fmt"
-	"io"
-	"os"
-)
+import "github.com/strongroom/strongroom/internal/node/reference"
 
 // Names of the systemd credentials.
 const (
@@ -12,41 +8,51 @@ const (
 	CredentialCert   = "strongroom.tls.crt"
 	CredentialKey    = "strongroom.tls.key"
 	CredentialCA     = "strongroom.tls.ca"
-	// CredentialToken is the agent's token for the server's API. Optional.
+	// CredentialToken is the agent's token for the server's API. It is optional.
 	CredentialToken = "strongroom.agent.token"
-	// CredentialMeasurements are the expected TPM measurements (strongroom.measurements/v1). Optional, and not secret.
+	// CredentialMeasurements are the expected TPM measurements (strongroom.measurements/v1). They are optional, and not
+	// secret.
 	CredentialMeasurements = "strongroom.measurements"
+	// CredentialLogsCA are the CA certificates of the receiver of the journal.
+	CredentialLogsCA = "strongroom.logs.ca"
+	// CredentialSnapshotToken is a token of the server that can only read snapshots.
+	CredentialSnapshotToken = "strongroom.snapshot.token"
+	// CredentialBootstrapToken is a root token that key holders have generated to resume an interrupted bootstrap.
+	CredentialBootstrapToken = "strongroom.bootstrap.token"
 )
 
-// CredentialNames are those that node.hcl may refer to. The units of configure and renew have the same list, because systemd passes
-// credentials by name.
+// CredentialNames are the credentials that node.hcl may refer to. The units of configure and renew have the same list,
+// because systemd passes credentials by name.
 var CredentialNames = []string{
 	CredentialCert, CredentialKey, CredentialCA,
 	"strongroom.eab.id", "strongroom.eab.key",
 	"strongroom.leader.ca", "strongroom.license", CredentialLogsCA,
 	"strongroom.metrics.bcrypt", "strongroom.metrics.ca",
-	"strongroom.seal.ca", "strongroom.seal.client.crt", "strongroom.seal.client.key", "strongroom.seal.credentials", "strongroom.seal.id",
-	"strongroom.seal.key", "strongroom.seal.previous", "strongroom.seal.secret", "strongroom.seal.session", "strongroom.seal.token",
+	"strongroom.seal.ca", "strongroom.seal.client.crt", "strongroom.seal.client.key", "strongroom.seal.credentials",
+	"strongroom.seal.id", "strongroom.seal.key", "strongroom.seal.previous", "strongroom.seal.secret",
+	"strongroom.seal.session", "strongroom.seal.token",
+}
+
+// SnapshotCredentialNames are the credentials of hostcheck-snapshot.service beside those of TLS. The only other unit that
+// loads them is hostcheck-bootstrap.service, for the first snapshot. The agent listens on the network, so it can neither
+// read nor delete snapshots.
+var SnapshotCredentialNames = []string{
+	CredentialSnapshotToken, "strongroom.snapshot.access", "strongroom.snapshot.secret", "strongroom.snapshot.session",
+}
+
+// BootstrapCredentialNames are the credentials of hostcheck bootstrap beside those of TLS.
+var BootstrapCredentialNames = []string{
+	CredentialBootstrapToken,
+	"strongroom.bootstrap.sink-1", "strongroom.bootstrap.sink-2", "strongroom.bootstrap.sink-3",
+	"strongroom.bootstrap.sink-4", "strongroom.bootstrap.sink-5", "strongroom.bootstrap.sink-6",
+	"strongroom.bootstrap.sink-7",
 }
 
 // Credentials are an unparsed node.hcl and the TLS material.
 type Credentials struct {
 	Config []byte
-	Material
+	reference.Material
 }
 
-func readLimited(path string, limit int64) ([]byte, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	b, err := io.ReadAll(io.LimitReader(f, limit+1))
-	if err != nil {
-		return nil, err
-	}
-	if int64(len(b)) > limit {
-		return nil, fmt.Errorf("larger than %d bytes", limit)
-	}
-	return b, nil
-}
+// Reference is the location of a secret or of certificates, which node.hcl contains in place of the value.
+type Reference = reference.Reference

@@ -2,62 +2,63 @@ package node
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 )
 
-// Firewall are the allowed addresses.
+// Firewall is the firewall block: the addresses that may reach the node, and that the node may reach.
 type Firewall struct {
-	APIClients    []netip.Prefix // may reach Vault's API
-	ClusterPeers  []netip.Prefix // the other Raft members, both ways
-	Monitoring    []netip.Prefix // may reach the telemetry port
-	LoadBalancers []netip.Prefix // may reach the API and the health endpoints
-	LogReceivers  []netip.Prefix // the journal may be shipped to them, at the image's log_port
-	ACMEServers   []netip.Prefix // may reach port 80, on which the node listens while it orders a certificate
-	Egress        []netip.Prefix // the node may connect to them, beside DNS, NTP and the metadata service
+	APIClients    Networks `hcl:"api_clients,optional" format:"network"`    // may reach the server's API
+	ClusterPeers  Networks `hcl:"cluster_peers,optional" format:"network"`  // the other Raft members, both ways
+	Monitoring    Networks `hcl:"monitoring,optional" format:"network"`     // may reach the telemetry port
+	LoadBalancers Networks `hcl:"load_balancers,optional" format:"network"` // may reach the API and the telemetry port
+	LogReceivers  Networks `hcl:"log_receivers,optional" format:"network"`  // receive the journal at the image's log_port
+	ACMEServers   Networks `hcl:"acme_servers,optional" format:"network"`   // may reach port 80 during an ACME order
+	Egress        Networks `hcl:"egress,optional" format:"any network"`     // the node may connect to them
 }
 
-type firewallSpec struct {
-	APIClients    []string `hcl:"api_clients,optional"`
-	ClusterPeers  []string `hcl:"cluster_peers,optional"`
-	Monitoring    []string `hcl:"monitoring,optional"`
-	LoadBalancers []string `hcl:"load_balancers,optional"`
-	LogReceivers  []string `hcl:"log_receivers,optional"`
-	ACMEServers   []string `hcl:"acme_servers,optional"`
-	Egress        []string `hcl:"egress,optional"`
-}
+// Networks is a list of networks in CIDR notation, as [Parse] returns it. A single address has its full prefix length.
+type Networks []string
 
-func (s firewallSpec) check(at locator, errs *ConfigErrors) Firewall {
-	fw := at.block("firewall")
-	narrow := func(name string, list []string) []netip.Prefix { return networks(fw, name, list, false, errs) }
-	return Firewall{
-		APIClients:    narrow("api_clients", s.APIClients),
-		ClusterPeers:  narrow("cluster_peers", s.ClusterPeers),
-		Monitoring:    narrow("monitoring", s.Monitoring),
-		LoadBalancers: narrow("load_balancers", s.LoadBalancers),
-		LogReceivers:  narrow("log_receivers", s.LogReceivers),
-		ACMEServers:   narrow("acme_servers", s.ACMEServers),
-		Egress:        networks(fw, "egress", s.Egress, true, errs),
-	}
-}
-
-// networks parses a list of CIDRs and addresses. Only egress may contain everywhere (0.0.0.0/0): a cloud KMS has no fixed addresses.
-func networks(fw locator, name string, list []string, everywhere bool, errs *ConfigErrors) []netip.Prefix {
+// Prefixes returns the networks in parsed form.
+func (n Networks) Prefixes() []netip.Prefix {
 	var out []netip.Prefix
-	for i, text := range list {
-		prefix, problem, hint := network(text)
-		if problem == "" && prefix.Bits() == 0 && !everywhere {
-			problem, hint = "allows every address", "list the networks that need access"
-		}
-		if problem != "" {
-			errs.add(fw.element(name, i), hint, "%s: %q %s", name, text, problem)
-			continue
-		}
-		out = append(out, prefix)
+	for _, text := range n {
+		out = append(out, netip.MustParsePrefix(text))
 	}
 	return out
 }
 
-func network(text string) (p netip.Prefix, problem, hint string) {
+func (n Networks) contains(ip netip.Addr) bool {
+	return slices.ContainsFunc(n.Prefixes(), func(p netip.Prefix) bool { return p.Contains(ip) })
+}
+
+// anyNetwork may be 0.0.0.0/0. That is for egress only, because the API of a cloud has no fixed addresses.
+func anyNetwork(key, text string) (string, error) {
+	p, problem, hint := parseNetwork(text)
+	if problem != "" {
+		return invalid(hint, "%s: %q %s", key, text, problem)
+	}
+	return p.String(), nil
+}
+
+func network(key, text string) (string, error) {
+	if p, problem, _ := parseNetwork(text); problem == "" && p.Bits() == 0 {
+		return invalid("list the networks that need access", "%s: %q allows every address", key, text)
+	}
+	return anyNetwork(key, text)
+}
+
+// virtualIP is the address of a load balancer that forwards packets unchanged. With IPv6, Google's have a /96.
+func virtualIP(key, text string) (string, error) {
+	if p, problem, _ := parseNetwork(text); problem == "" && (p.Bits() < 32 || p.Addr().Is6() && p.Bits() < 96) {
+		return invalid("write the address of the load balancer; the node accepts all packets to it",
+			"%s: %q contains other machines", key, text)
+	}
+	return anyNetwork(key, text)
+}
+
+func parseNetwork(text string) (p netip.Prefix, problem, hint string) {
 	const example = "for example \"10.0.0.0/8\", \"192.0.2.7\" or \"2001:db8::/32\""
 	var addr netip.Addr
 	if strings.Contains(text, "/") {

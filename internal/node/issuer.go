@@ -1,12 +1,48 @@
 package node
 
-import "net/netip"
+import (
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/names"
+	"github.com/strongroom/strongroom/internal/cloud/all"
+	"github.com/strongroom/strongroom/internal/node/hclfile"
+)
 
 // Issuer issues the node's certificate, for a key that the node makes. Either Vault or ACME is set.
 type Issuer struct {
-	Names []string // DNS names and IP addresses of the certificate, beside those of the node
-	Vault *VaultIssuer
-	ACME  *ACMEIssuer
+	Type  string       `hcl:"type,label"`
+	Names []string     `hcl:"names,optional" format:"certificate name"` // beside those of the node
+	Vault *VaultIssuer `hcl:"vault,block" kind:"nested"`
+	ACME  *ACMEIssuer  `hcl:"acme,block" kind:"nested"`
+}
+
+// VaultIssuer is the PKI secrets engine of another Vault or OpenBao.
+type VaultIssuer struct {
+	Address   string `hcl:"address" format:"server URL"`
+	Mount     string `hcl:"mount,optional" format:"path" default:"pki"`
+	Role      string `hcl:"role" format:"name"`
+	Namespace string `hcl:"namespace,optional" format:"path"`
+	// TTL is 0 for that of the role. A timer renews the certificate after two thirds of its life, and the last third must
+	// allow some attempts, which are up to an hour apart.
+	TTL  time.Duration `hcl:"ttl,optional" min:"6h" max:"3650d"`
+	Auth IssuerAuth    `hcl:"auth,block" kinds:"issuer auth"`
+}
+
+// IssuerAuth is the login to the issuer, as this instance of a cloud.
+type IssuerAuth struct {
+	Method  string            `hcl:"method,label"`
+	Options map[string]string `hcl:",remain"` // "mount", "role", and those of the method
+}
+
+// ACMEIssuer is a certification authority with the protocol ACME (RFC 8555), such as step-ca, EJBCA, or the PKI secrets
+// engine of Vault and OpenBao.
+type ACMEIssuer struct {
+	Directory string   `hcl:"directory" format:"https URL"`
+	Contact   []string `hcl:"contact,optional" format:"e-mail"`
+	// EABKeyID and EABKey bind the node's account to one that the authority knows (external account binding).
+	EABKeyID Reference `hcl:"eab_key_id,optional" format:"secret"`
+	EABKey   Reference `hcl:"eab_key,optional" format:"secret"`
 }
 
 // Reference is the location of the certificate in messages.
@@ -17,47 +53,27 @@ func (i *Issuer) Reference() Reference {
 	return Reference(i.ACME.Directory)
 }
 
-// host is that of the issuer's URL.
-func (i *Issuer) host() string {
-	if i.Vault != nil {
-		return Host(i.Vault.Address)
+func issuerAuthKinds() []hclfile.Schema {
+	var kinds []hclfile.Schema
+	for _, login := range all.Providers().Logins() {
+		kinds = append(kinds, cloudKind(login.Block, map[string]hclfile.Format{"mount": apiPath, "role": apiName}))
 	}
-	return Host(i.ACME.Directory)
+	return kinds
 }
 
-// issuerSpec has the keys of vaultIssuerSpec or acmeIssuerSpec.
-type issuerSpec struct {
-	Type string   `hcl:"type,label"`
-	Rest struct{} `hcl:",remain"`
+func (i *Issuer) check(at *hclfile.Block) {
+	if i.Vault == nil {
+		checkTogether(at, "eab_key_id", "eab_key")
+		return
+	}
+	auth := i.Vault.Auth
+	checkWithCloud(at.Block("auth"), all.Providers().Logins().Find(auth.Method).Block, auth.Options)
 }
 
-// check returns nil without the block.
-func (s *issuerSpec) check(tls locator, errs *ConfigErrors) *Issuer {
-	if s == nil {
-		return nil
+func email(key, text string) (string, error) {
+	name, domain, _ := strings.Cut(text, "@")
+	if name == "" || !names.IsHost(domain) || strings.ContainsAny(name, ":,? ") || strings.ContainsFunc(name, unprintable) {
+		return invalid(`for example "pki@example.net"`, "%s: invalid e-mail address %q", key, text)
 	}
-	for _, name := range []string{"cert", "key"} {
-		if tls.has(name) {
-			errs.add(tls.attribute(name), "remove "+name+", or the issuer block", "tls: %s and issuer are mutually exclusive", name)
-		}
-	}
-	block := tls.block("issuer")
-	i := &Issuer{}
-	switch s.Type {
-	case "vault":
-		spec := decodeChecked[vaultIssuerSpec](block, errs)
-		i.Names, i.Vault = spec.Names, spec.check(block, errs)
-	case "acme":
-		spec := decodeChecked[acmeIssuerSpec](block, errs)
-		i.Names, i.ACME = spec.Names, spec.check(block, errs)
-	default:
-		errs.add(tls.label("issuer"), "use issuer \"vault\", for Vault and OpenBao, or issuer \"acme\"", "unsupported issuer %q", s.Type)
-		return nil
-	}
-	for n, name := range i.Names {
-		if _, err := netip.ParseAddr(name); err != nil && (len(name) > 253 || !hostname().MatchString(name)) {
-			errs.add(block.element("names", n), "for example \"vault.example.net\", the name of the load balancer", "names: invalid DNS name or IP address %q", name)
-		}
-	}
-	return i
+	return text, nil
 }

@@ -1,92 +1,59 @@
 package node
 
 import (
-	"strconv"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/cloud/discover"
+	"github.com/strongroom/strongroom/internal/node/hclfile"
 )
 
-// JoinConfig is the join block: [Join] with unresolved references.
-type JoinConfig struct {
-	Leaders    []LeaderConfig
-	AutoJoin   string
-	SRV        string
-	Scheme     string // "https"
-	Port       int
-	ServerName string
+// Join says how to find the members of the cluster. All methods are tried. Without any, the node is a cluster of its own.
+type Join struct {
+	Leaders  []Leader `json:"leaders,omitempty" hcl:"leader,block"`
+	AutoJoin string   `json:"auto_join,omitempty" hcl:"auto_join,optional" format:"auto_join"`
+	SRV      string   `json:"srv,omitempty" hcl:"srv,optional" format:"SRV name"`
+
+	// The remaining keys are for members that AutoJoin or SRV finds. SRV records contain their own ports.
+	Scheme     string `json:"scheme,omitempty" hcl:"scheme,optional" oneof:"https" default:"https"`
+	Port       int    `json:"port,omitempty" hcl:"port,optional" min:"1" max:"65535" default:"8200"`
+	ServerName string `json:"server_name,omitempty" hcl:"server_name,optional" format:"host name"`
 }
 
-// LeaderConfig is a member with a known address.
-type LeaderConfig struct {
-	Address    string // URL
-	ServerName string
-	CA         Reference // empty: the cluster's
+// Leader is a member with a known address.
+type Leader struct {
+	Address string `json:"address" hcl:"address" format:"member URL"`
+	// ServerName is expected in the member's certificate. Empty: the host of Address.
+	ServerName string `json:"server_name,omitempty" hcl:"server_name,optional" format:"host name"`
+	// CA is the content of CAFrom, in PEM. Empty: the CA of the cluster.
+	CA     string    `json:"ca,omitempty"`
+	CAFrom Reference `json:"-" hcl:"ca,optional" format:"reference"`
 }
 
 // Enabled reports whether node.hcl has a join block.
-func (j JoinConfig) Enabled() bool { return len(j.Leaders) > 0 || j.AutoJoin != "" || j.SRV != "" }
+func (j Join) Enabled() bool { return len(j.Leaders) > 0 || j.AutoJoin != "" || j.SRV != "" }
 
-type joinSpec struct {
-	Leaders    []leaderSpec `hcl:"leader,block"`
-	AutoJoin   string       `hcl:"auto_join,optional"`
-	SRV        string       `hcl:"srv,optional"`
-	Scheme     string       `hcl:"scheme,optional"`
-	Port       string       `hcl:"port,optional"`
-	ServerName string       `hcl:"server_name,optional"`
+func (j *Join) check(at *hclfile.Block) {
+	switch {
+	case !at.Written():
+		*j = Join{}
+	case !j.Enabled():
+		at.Fail(at.Start(), "add a leader block, auto_join or srv; to start a new cluster, remove the join block",
+			"join: no members configured")
+	}
 }
 
-type leaderSpec struct {
-	Address    string `hcl:"address"`
-	ServerName string `hcl:"server_name,optional"`
-	CA         string `hcl:"ca,optional"`
+// autoJoin is a string in the syntax of go-discover: "provider=aws tag_key=…".
+func autoJoin(_, text string) (string, error) {
+	if problems := discover.Check(text); len(problems) > 0 {
+		return invalid(problems[0].Hint, "%s", problems[0].Text)
+	}
+	return text, nil
 }
 
-// defaultAPIPort is that of members found by auto_join.
-const defaultAPIPort = 8200
-
-func (s *joinSpec) check(at locator, errs *ConfigErrors) JoinConfig {
-	if s == nil {
-		return JoinConfig{}
+func srvName(key, text string) (string, error) {
+	name := strings.TrimSuffix(text, ".") // as dig prints it
+	if !isHostName(name) || !strings.Contains(name, ".") {
+		return invalid(`for example "_vault._tcp.example.net"`, "%s: invalid DNS name %q", key, text)
 	}
-	block := at.block("join")
-	j := JoinConfig{AutoJoin: s.AutoJoin, SRV: s.SRV, Scheme: "https", Port: defaultAPIPort, ServerName: s.ServerName}
-	for i, leader := range s.Leaders {
-		j.Leaders = append(j.Leaders, leader.check(block.blocks("leader").at(i), errs))
-	}
-	checkServerName(block, s.ServerName, errs)
-	if block.isString("auto_join") {
-		checkAutoJoin(block, s.AutoJoin, errs)
-	}
-	if block.isString("srv") && (len(s.SRV) > 253 || !hostname().MatchString(s.SRV) || !strings.Contains(s.SRV, ".")) {
-		errs.add(block.attribute("srv"), "for example \"_vault._tcp.example.net\"", "srv: invalid DNS name %q", s.SRV)
-	}
-	if block.isString("scheme") && s.Scheme != "https" {
-		errs.add(block.attribute("scheme"), "use \"https\", or remove the key", "scheme: unsupported value %q", s.Scheme)
-	}
-	if block.isString("port") {
-		port, err := strconv.ParseUint(s.Port, 10, 16)
-		if err != nil || port == 0 {
-			errs.add(block.attribute("port"), "for example \"8200\"", "port: invalid port %q", s.Port)
-		}
-		j.Port = int(port)
-	}
-	if block.count("leader") == 0 && !block.has("auto_join") && !block.has("srv") {
-		errs.add(at.start("join"), "add a leader block, auto_join or srv; to start a new cluster, remove the join block", "join: no members configured")
-	}
-	return j
-}
-
-func (s leaderSpec) check(at locator, errs *ConfigErrors) LeaderConfig {
-	if at.isString("address") {
-		if err := CheckURL(s.Address); err != nil {
-			errs.add(at.attribute("address"), "for example \"https://vault-1.example.net:8200\"", "address: %v", err)
-		}
-	}
-	checkServerName(at, s.ServerName, errs)
-	return LeaderConfig{Address: s.Address, ServerName: s.ServerName, CA: reference(at, "ca", s.CA, "", errs)}
-}
-
-func checkServerName(at locator, name string, errs *ConfigErrors) {
-	if at.isString("server_name") && (len(name) > 253 || !hostname().MatchString(name)) {
-		errs.add(at.attribute("server_name"), "use a name in the servers' certificates, for example \"vault.example.net\"", "server_name: invalid host name %q", name)
-	}
+	return name, nil
 }

@@ -1,33 +1,18 @@
 package node
 
-// Raft are the options of the server's integrated storage.
+import "github.com/strongroom/strongroom/internal/node/hclfile"
+
+// Raft contains the options of the server's integrated storage.
 type Raft struct {
-	// PerformanceMultiplier scales Raft's timeouts, 1 to 10.
-	PerformanceMultiplier int `json:"performance_multiplier"`
+	// PerformanceMultiplier scales Raft's timeouts. With 1 a failed active node is noticed within seconds. The servers'
+	// own default is 5, for slow machines and networks.
+	PerformanceMultiplier int `json:"performance_multiplier" hcl:"performance_multiplier,optional" min:"1" max:"10" default:"1"`
 	// StandbyReads lets OpenBao's standbys answer reads from their own copy, which may be behind.
-	StandbyReads bool `json:"standby_reads,omitempty"`
+	StandbyReads bool `json:"standby_reads,omitempty" hcl:"standby_reads,optional"`
 }
 
-type raftSpec struct {
-	PerformanceMultiplier string `hcl:"performance_multiplier,optional"`
-	StandbyReads          *bool  `hcl:"standby_reads,optional"`
-}
-
-// productionMultiplier notices a failed active node within seconds. The servers' own default is 5, for slow machines and networks.
-const productionMultiplier = 1
-
-func (s *raftSpec) check(at locator, server string, errs *ConfigErrors) Raft {
-	r := Raft{PerformanceMultiplier: productionMultiplier}
-	if s == nil {
-		return r
+func (Raft) check(at *hclfile.Block, image Image) {
+	if at.Has("standby_reads") && image.Server != "openbao" {
+		at.Fail(at.Key("standby_reads"), "remove the key", "standby_reads is for OpenBao")
 	}
-	block := at.block("raft")
-	r.PerformanceMultiplier = checkCount(block, "performance_multiplier", s.PerformanceMultiplier, 1, 10, errs)
-	if s.StandbyReads != nil {
-		r.StandbyReads = *s.StandbyReads
-		if server != "openbao" {
-			errs.add(block.attribute("standby_reads"), "remove the key", "standby_reads is for OpenBao")
-		}
-	}
-	return r
 }

@@ -1,105 +1,143 @@
 package node
 
 import (
+	"fmt"
 	"net"
 	"net/netip"
-	"slices"
 
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/strongroom/strongroom/internal/cloud/all"
+	"github.com/strongroom/strongroom/internal/node/hclfile"
 )
 
-// checkReach finds addresses in node.hcl that its firewall block does not allow. Host names are not resolved, so only addresses are checked.
-func checkReach(c *Config, at locator, errs *ConfigErrors) {
-	join := at.block("join")
-	if c.Join.Enabled() && len(c.Firewall.ClusterPeers) == 0 {
-		errs.add(at.start("join"), "add the members' networks to firewall.cluster_peers", "join: firewall.cluster_peers is empty")
+// checkReach finds the connections of the node that its firewall block does not allow. Host names are not resolved, so
+// only addresses are checked. Blocks with other errors are checked too, since an invalid address is decoded as "".
+func (c *Config) checkReach(file *hclfile.Block) {
+	if !file.Block("firewall").Valid() {
+		return
 	}
-	if c.Join.AutoJoin != "" && len(c.Firewall.Egress) == 0 {
-		errs.add(join.attribute("auto_join"), "add the networks of the cloud's API to firewall.egress (docs/cluster.md)", "auto_join: firewall.egress is empty")
+	list := func(key string, networks Networks) *allowed {
+		return &allowed{file: file, key: "firewall." + key, networks: networks, reported: map[string]bool{}}
 	}
-	for i, leader := range c.Join.Leaders {
-		checkAddress(Host(leader.Address), "cluster_peers", c.Firewall.ClusterPeers, join.blocks("leader").at(i).attribute("address"), errs)
-	}
-	if address := c.Seal.Options["address"]; address != "" {
-		checkAddress(Host(address), "egress", c.Firewall.Egress, at.block("seal").attribute("address"), errs)
-	}
-	if issuer := c.TLS.Issuer; issuer != nil {
-		issuer.checkReach(c.Firewall, at.block("tls"), errs)
-	}
-	for i, place := range c.Recovery.DeliverTo {
-		if place != OnNode {
-			checkAddress(Host(place), "egress", c.Firewall.Egress, at.block("recovery").element("deliver_to", i), errs)
+	egress := list("egress", c.Firewall.Egress)
+	ifPresent(file.Block("join"), func(at *hclfile.Block) {
+		c.Join.checkReach(at, list("cluster_peers", c.Firewall.ClusterPeers), egress)
+	})
+	ifPresent(file.Block("seal"), func(at *hclfile.Block) { egress.url(at.Key("address"), c.Seal.Options["address"]) })
+	ifPresent(file.Block("tls"), func(at *hclfile.Block) {
+		if issuer := c.TLS.Issuer; issuer != nil {
+			issuer.checkReach(at.Block("issuer"), egress, list("acme_servers", c.Firewall.ACMEServers))
 		}
-	}
-	if c.Snapshot != nil {
-		sinks := at.block("snapshot").blocks("sink")
+	})
+	ifPresent(file.Block("recovery"), func(at *hclfile.Block) {
+		for i, place := range c.Recovery.DeliverTo {
+			egress.url(at.Element("deliver_to", i), place)
+		}
+	})
+	ifPresent(file.Block("snapshot"), func(at *hclfile.Block) {
 		for i, sink := range c.Snapshot.Sinks {
-			sink.checkReach(c.Firewall, at.start("snapshot"), sinks.at(i), errs)
+			sink.checkReach(at.Blocks("sink")[i], egress)
 		}
-	}
-	if c.Logs != nil {
-		if len(c.Firewall.LogReceivers) == 0 {
-			errs.add(at.start("logs"), "add the address of the receiver to firewall.log_receivers", "logs: firewall.log_receivers is empty")
-		} else {
-			checkAddress(Host(c.Logs.Receiver), "log_receivers", c.Firewall.LogReceivers, at.block("logs").attribute("receiver"), errs)
-		}
-	}
+	})
+	ifPresent(file.Block("logs"), func(at *hclfile.Block) {
+		receivers := list("log_receivers", c.Firewall.LogReceivers)
+		receivers.neededBy(at.Start(), "logs", "the address of the receiver")
+		receivers.url(at.Key("receiver"), c.Logs.Receiver)
+	})
 	for i, r := range c.Retire {
-		source := all.Providers().Lifecycles().Find(r.Type)
-		if source == nil || source.API == "" {
-			continue // needs only the metadata service
-		}
-		block := at.blocks("retire").at(i)
-		if len(c.Firewall.Egress) == 0 {
-			errs.add(at.start("retire"), "add the networks of "+source.API+"'s API to firewall.egress (docs/cluster.md)", "retire %q: firewall.egress is empty", r.Type)
-		} else if endpoint := r.Options["endpoint"]; endpoint != "" {
-			checkAddress(Host(endpoint), "egress", c.Firewall.Egress, block.attribute("endpoint"), errs)
+		at, source := file.Blocks("retire")[i], all.Providers().Lifecycles().Find(r.Type)
+		if source != nil && source.API != "" { // otherwise the metadata service is enough
+			egress.neededBy(at.Start(), fmt.Sprintf("retire %q", r.Type), "the networks of "+source.API+"'s API")
+			egress.url(at.Key("endpoint"), r.Options["endpoint"])
 		}
 	}
-	telemetry := at.block("telemetry")
-	if c.Telemetry.OTLPEndpoint != "" {
-		checkAddress(Host(c.Telemetry.OTLPEndpoint), "egress", c.Firewall.Egress, telemetry.attribute("otlp_endpoint"), errs)
-	}
-	for name, address := range map[string]string{"statsd_address": c.Telemetry.StatsDAddress, "dogstatsd_addr": c.Telemetry.DogStatsDAddr} {
-		if host, _, err := net.SplitHostPort(address); err == nil {
-			checkAddress(host, "egress", c.Firewall.Egress, telemetry.attribute(name), errs)
-		}
+	ifPresent(file.Block("telemetry"), func(at *hclfile.Block) {
+		egress.url(at.Key("otlp_endpoint"), c.Telemetry.OTLPEndpoint)
+		egress.hostAndPort(at.Key("statsd_address"), c.Telemetry.StatsDAddress)
+		egress.hostAndPort(at.Key("dogstatsd_addr"), c.Telemetry.DogStatsDAddr)
+	})
+	ifPresent(file.Block("bootstrap"), func(at *hclfile.Block) { c.Bootstrap.checkReach(at, egress) })
+}
+
+func ifPresent(at *hclfile.Block, check func(*hclfile.Block)) {
+	if at != nil {
+		check(at)
 	}
 }
 
-func (i *Issuer) checkReach(firewall Firewall, tls locator, errs *ConfigErrors) {
-	if len(firewall.Egress) == 0 {
-		errs.add(tls.start("issuer"), "add the address of the issuer to firewall.egress", "issuer: firewall.egress is empty")
-	} else {
-		key := "address"
-		if i.ACME != nil {
-			key = "directory"
-		}
-		checkAddress(i.host(), "egress", firewall.Egress, tls.block("issuer").attribute(key), errs)
+func (j Join) checkReach(at *hclfile.Block, peers, egress *allowed) {
+	if j.Enabled() {
+		peers.neededBy(at.Start(), "join", "the members' networks")
 	}
-	if i.ACME != nil && len(firewall.ACMEServers) == 0 {
-		errs.add(tls.start("issuer"), "add the addresses from which the authority connects to port 80 of this node to firewall.acme_servers", "issuer \"acme\": firewall.acme_servers is empty")
+	if j.AutoJoin != "" {
+		egress.neededBy(at.Key("auto_join"), "auto_join", "the networks of the cloud's API")
+	}
+	for i, leader := range j.Leaders {
+		peers.url(at.Blocks("leader")[i].Key("address"), leader.Address)
 	}
 }
 
-// checkReach checks that the firewall block allows the store.
-func (s SnapshotSink) checkReach(firewall Firewall, block hcl.Range, at locator, errs *ConfigErrors) {
-	if s.Type == "file" {
+func (i *Issuer) checkReach(at *hclfile.Block, egress, acmeServers *allowed) {
+	egress.neededBy(at.Start(), "issuer", "the address of the issuer")
+	if i.Vault != nil {
+		egress.url(at.Key("address"), i.Vault.Address)
 		return
 	}
-	if len(firewall.Egress) == 0 {
-		errs.add(block, "add the networks of the store to firewall.egress (docs/backup.md)", "%s: firewall.egress is empty", s.Name())
-	} else if endpoint := s.Options["endpoint"]; endpoint != "" {
-		checkAddress(Host(endpoint), "egress", firewall.Egress, at.attribute("endpoint"), errs)
+	egress.url(at.Key("directory"), i.ACME.Directory)
+	acmeServers.neededBy(at.Start(), `issuer "acme"`, "the addresses from which the authority connects to port 80 of this node")
+}
+
+func (s SnapshotSink) checkReach(at *hclfile.Block, egress *allowed) {
+	if s.Type != "file" {
+		egress.neededBy(at.Start(), s.Name(), "the networks of the store")
+		egress.url(at.Key("endpoint"), s.Options["endpoint"])
 	}
 }
 
-func checkAddress(host, set string, networks []netip.Prefix, at hcl.Range, errs *ConfigErrors) {
+func (b *Bootstrap) checkReach(at *hclfile.Block, egress *allowed) {
+	if b.LockStore != nil {
+		b.LockStore.checkReach(at.Block("lock_store"), egress)
+	}
+	for sink, block := range b.sinks(at) {
+		if address := sink.Options["address"]; address != "" {
+			egress.url(block.Key("address"), address)
+		} else if sink.Type != "file" {
+			egress.neededBy(block.Start(), sink.Name(), "the networks of the sink")
+		}
+	}
+}
+
+// allowed is a list of the firewall block. What it lacks is reported once, however many blocks need it.
+type allowed struct {
+	file     *hclfile.Block
+	key      string
+	networks Networks
+	reported map[string]bool // the hosts; "" if the list was reported as empty
+}
+
+// neededBy reports an empty list. what says what to add.
+func (a *allowed) neededBy(at hcl.Range, user, what string) {
+	if len(a.networks) == 0 && len(a.reported) == 0 {
+		a.reported[""] = true
+		a.file.Fail(at, "add "+what+" to "+a.key, "%s: %s is empty", user, a.key)
+	}
+}
+
+func (a *allowed) url(at hcl.Range, url string) { a.host(at, Host(url)) }
+
+func (a *allowed) hostAndPort(at hcl.Range, address string) {
+	host, _, _ := net.SplitHostPort(address)
+	a.host(at, host)
+}
+
+func (a *allowed) host(at hcl.Range, host string) {
 	ip, err := netip.ParseAddr(host)
-	if err != nil || ip.IsLoopback() || slices.ContainsFunc(networks, func(p netip.Prefix) bool { return p.Contains(ip) }) {
+	if err != nil || ip.IsLoopback() || a.reported[host] || a.networks.contains(ip) {
 		return
 	}
-	errs.add(at, "add it, or its network, to firewall."+set, "%s is not in firewall.%s", host, set)
+	if len(a.networks) > 0 || len(a.reported) == 0 {
+		a.file.Fail(at, "add it, or its network, to "+a.key, "%s is not in %s", host, a.key)
+	}
+	a.reported[host] = true
 }

@@ -2,62 +2,49 @@ package node
 
 import (
 	"slices"
-	"strings"
 
-	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/all"
+	"github.com/strongroom/strongroom/internal/node/hclfile"
 )
 
-// RetireShutdown is the source of termination notices that needs no cloud: systemd powers the machine off.
+// RetireShutdown is the source of a termination notice when systemd powers the machine off, instead of rebooting it. The
+// other sources are those of the clouds.
 const RetireShutdown = "shutdown"
 
 // Retire is a retire block: a source of termination notices, after which the node is removed from its cluster.
 type Retire struct {
-	Type    string            `json:"type"`
-	Options map[string]string `json:"options,omitempty"`
-}
-
-type retireSpec struct {
-	Type string   `hcl:"type,label"`
-	Rest struct{} `hcl:",remain"`
-}
-
-// checkRetire returns the blocks in the order of the file: at most one cloud, and the shutdown.
-func checkRetire(at locator, errs *ConfigErrors) []Retire {
-	var out []Retire
-	sources := all.Providers().Lifecycles()
-	chosen := ""
-	for _, block := range at.blocks("retire") {
-		if len(block.labels) != 1 {
-			continue // reported by the decoder
-		}
-		name := block.labels[0]
-		source := sources.Find(name)
-		switch {
-		case source == nil && name != RetireShutdown:
-			errs.add(block.label0(), "use one of "+strings.Join(append(sources.Labels(), RetireShutdown), ", "), "unsupported retire source %q", name)
-			continue
-		case slices.ContainsFunc(out, func(r Retire) bool { return r.Type == name }):
-			errs.add(block.label0(), "remove one of them", "duplicate retire block %q", name)
-			continue
-		case name != RetireShutdown && chosen != "":
-			errs.add(block.label0(), "keep the cloud that the machine runs in", "retire %q and retire %q are mutually exclusive", name, chosen)
-			continue
-		case name != RetireShutdown:
-			chosen = name
-		}
-		var keys cloud.Block
-		if source != nil {
-			keys = source.Block
-		}
-		options := parseOptions("retire "+name, block.locator, optionsOf(keys), errs).text
-		checkWithCloud(block.locator, keys, options, errs)
-		out = append(out, Retire{name, options})
-	}
-	return out
+	Type    string            `json:"type" hcl:"type,label"`
+	Options map[string]string `json:"options,omitempty" hcl:",remain"`
 }
 
 // Retires reports whether there is a retire block with this name.
 func (id Identity) Retires(name string) bool {
 	return slices.ContainsFunc(id.Retire, func(r Retire) bool { return r.Type == name })
+}
+
+func retireKinds() []hclfile.Schema {
+	var kinds []hclfile.Schema
+	for _, source := range all.Providers().Lifecycles() {
+		kinds = append(kinds, cloudKind(source.Block, nil))
+	}
+	return append(kinds, kind(RetireShutdown))
+}
+
+// checkRetire allows one cloud at most, and the shutdown beside it.
+func checkRetire(sources []Retire, blocks []*hclfile.Block) {
+	cloud := ""
+	for i, r := range sources {
+		switch at := blocks[i]; {
+		case !at.Valid():
+		case slices.ContainsFunc(sources[:i], func(earlier Retire) bool { return earlier.Type == r.Type }):
+			at.Fail(at.Start(), "remove one of them", "duplicate retire block %q", r.Type)
+		case r.Type == RetireShutdown:
+		case cloud != "":
+			at.Fail(at.Start(), "keep the cloud that the machine runs in",
+				"retire %q and retire %q are mutually exclusive", r.Type, cloud)
+		default:
+			cloud = r.Type
+			checkWithCloud(at, all.Providers().Lifecycles().Find(r.Type).Block, r.Options)
+		}
+	}
 }

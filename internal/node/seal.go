@@ -1,166 +1,133 @@
 package node
 
 import (
-	"maps"
+	"cmp"
 	"slices"
-	"strings"
+
+	"github.com/strongroom/strongroom/internal/node/hclfile"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // Seal is the server's seal configuration.
 type Seal struct {
-	Type    string            // "shamir", "transit", "awskms", "gcpckms", "azurekeyvault", "ocikms", "static"
-	Options map[string]string // of the server's seal stanza
-	Files   []SealFile        // options in files of their own, sorted by name
-}
-
-// SealFile is an option of a seal that configure writes to a file of its own: a secret, or certificates.
-type SealFile struct {
-	Option    string    // of the server's seal stanza
-	Reference Reference // its source
-	Indirect  bool      // the server expects file://PATH and reads the value; otherwise it expects the path
-	Content   Content
-}
-
-// Content is the format of a [SealFile].
-type Content int
-
-const (
-	ContentLine         Content = iota // a token, an identifier: one line
-	ContentKey                         // 32 bytes of an AES key
-	ContentJSON                        // a cloud's credentials file
-	ContentCertificates                // PEM
-	ContentPrivateKey                  // PEM
-)
-
-// file describes the [SealFile] of an option.
-type file struct {
-	option   string // of the server's stanza; empty: the same name
-	indirect bool
-	content  Content
+	Type    string               `hcl:"type,label"`
+	Options map[string]string    `hcl:",remain"` // of the server's seal stanza
+	Files   []reference.SealFile // the options that are files of their own, sorted by their keys
 }
 
 // sealType is a supported seal.
 type sealType struct {
-	name    string
-	servers []string // nil: all
-	options []option
+	name   string
+	server string // empty: both
+	keys   []hclfile.Key
+	files  []sealFile
 }
 
-var secretLine = file{indirect: true, content: ContentLine}
+// sealFile is a key that refers to a secret or to certificates, which configure writes to a file.
+type sealFile struct {
+	key      string
+	required bool
+	option   string // of the server's stanza; empty: the same as key
+	indirect bool   // the server expects file://PATH instead of the path
+	content  reference.Content
+}
 
-// sealTypes are those of Vault's community edition and of OpenBao that need no module or driver in the image. Server options are missing on
-// purpose if they disable verification (tls_skip_verify), refer to files of an account (shared_creds_filename, auth_type_api_key), or change
-// the seal of a running cluster (disabled, priority).
+// sealTypes are the seals of Vault's community edition and of OpenBao that need no module or driver in the image. The
+// first is the default. Options of the servers are missing on purpose if they disable verification (tls_skip_verify),
+// refer to files of an account (shared_creds_filename, auth_type_api_key), or change the seal of a running cluster
+// (disabled, priority).
 var sealTypes = []sealType{
 	{name: "shamir"},
-	{name: "transit", options: []option{
-		{name: "address", kind: kindURL, required: true},
-		{name: "key_name", required: true},
-		{name: "mount_path", usual: "transit/"},
-		{name: "namespace"},
-		{name: "token", kind: kindSecret, required: true, file: secretLine},
-		{name: "disable_renewal", kind: kindBool},
-		{name: "key_id_prefix"},
-		{name: "ca", kind: kindMaterial, file: file{option: "tls_ca_cert", content: ContentCertificates}},
-		{name: "client_cert", kind: kindMaterial, file: file{option: "tls_client_cert", content: ContentCertificates}},
-		{name: "client_key", kind: kindSecret, file: file{option: "tls_client_key", content: ContentPrivateKey}},
-		{name: "server_name"},
+	{name: "transit", keys: []hclfile.Key{
+		{Name: "address", Required: true, Format: serverURL},
+		{Name: "key_name", Required: true},
+		{Name: "mount_path", Default: "transit/"},
+		{Name: "namespace"},
+		{Name: "disable_renewal", Type: hclfile.Bool},
+		{Name: "key_id_prefix"},
+		{Name: "server_name"},
+	}, files: []sealFile{
+		{key: "ca", option: "tls_ca_cert", content: reference.ContentCertificates},
+		{key: "client_cert", option: "tls_client_cert", content: reference.ContentCertificates},
+		{key: "client_key", option: "tls_client_key", content: reference.ContentPrivateKey},
+		{key: "token", required: true, indirect: true},
 	}},
-	{name: "awskms", options: []option{
-		{name: "kms_key_id", required: true},
-		{name: "region", required: true},
-		{name: "endpoint", kind: kindEndpoint},
-		{name: "role_arn"},
-		{name: "role_session_name"},
-		{name: "access_key", kind: kindSecret, file: secretLine},
-		{name: "secret_key", kind: kindSecret, file: secretLine},
-		{name: "session_token", kind: kindSecret, file: secretLine},
+	{name: "awskms", keys: []hclfile.Key{
+		{Name: "kms_key_id", Required: true},
+		{Name: "region", Required: true},
+		{Name: "endpoint", Format: endpoint},
+		{Name: "role_arn"},
+		{Name: "role_session_name"},
+	}, files: []sealFile{
+		{key: "access_key", indirect: true},
+		{key: "secret_key", indirect: true},
+		{key: "session_token", indirect: true},
 	}},
-	{name: "gcpckms", options: []option{
-		{name: "project", required: true},
-		{name: "region", required: true},
-		{name: "key_ring", required: true},
-		{name: "crypto_key", required: true},
-		{name: "credentials", kind: kindSecret, file: file{content: ContentJSON}},
+	{name: "gcpckms", keys: []hclfile.Key{
+		{Name: "project", Required: true},
+		{Name: "region", Required: true},
+		{Name: "key_ring", Required: true},
+		{Name: "crypto_key", Required: true},
+	}, files: []sealFile{
+		{key: "credentials", content: reference.ContentJSON},
 	}},
-	{name: "azurekeyvault", options: []option{
-		{name: "tenant_id", required: true},
-		{name: "vault_name", required: true},
-		{name: "key_name", required: true},
-		{name: "environment", oneOf: []string{"AZUREPUBLICCLOUD", "AZURECHINACLOUD", "AZUREUSGOVERNMENTCLOUD", "AZUREGERMANCLOUD"}},
-		{name: "resource"},
-		{name: "client_id"},
-		{name: "client_secret", kind: kindSecret, file: secretLine},
+	{name: "azurekeyvault", keys: []hclfile.Key{
+		{Name: "tenant_id", Required: true},
+		{Name: "vault_name", Required: true},
+		{Name: "key_name", Required: true},
+		{Name: "environment", OneOf: []string{"AZUREPUBLICCLOUD", "AZURECHINACLOUD", "AZUREUSGOVERNMENTCLOUD", "AZUREGERMANCLOUD"}},
+		{Name: "resource"},
+		{Name: "client_id"},
+	}, files: []sealFile{
+		{key: "client_secret", indirect: true},
 	}},
-	{name: "ocikms", options: []option{
-		{name: "key_id", required: true},
-		{name: "crypto_endpoint", kind: kindEndpoint, required: true},
-		{name: "management_endpoint", kind: kindEndpoint, required: true},
+	{name: "ocikms", keys: []hclfile.Key{
+		{Name: "key_id", Required: true},
+		{Name: "crypto_endpoint", Required: true, Format: endpoint},
+		{Name: "management_endpoint", Required: true, Format: endpoint},
 	}},
-	{name: "static", servers: []string{"openbao"}, options: []option{
-		{name: "current_key_id", required: true},
-		{name: "current_key", kind: kindSecret, required: true, file: file{indirect: true, content: ContentKey}},
-		{name: "previous_key_id"},
-		{name: "previous_key", kind: kindSecret, file: file{indirect: true, content: ContentKey}},
+	{name: "static", server: "openbao", keys: []hclfile.Key{
+		{Name: "current_key_id", Required: true},
+		{Name: "previous_key_id"},
+	}, files: []sealFile{
+		{key: "current_key", required: true, indirect: true, content: reference.ContentKey},
+		{key: "previous_key", indirect: true, content: reference.ContentKey},
 	}},
 }
 
-// sealPairs are options that must be set together.
-var sealPairs = [][2]string{
-	{"client_cert", "client_key"}, {"access_key", "secret_key"}, {"previous_key_id", "previous_key"},
-}
-
-type sealSpec struct {
-	Type string   `hcl:"type,label"`
-	Rest struct{} `hcl:",remain"`
-}
-
-func (s *sealSpec) check(at locator, server string, errs *ConfigErrors) Seal {
-	if s == nil {
-		return Seal{Type: "shamir"}
-	}
-	i := slices.IndexFunc(sealTypes, func(t sealType) bool { return t.name == s.Type && t.on(server) })
-	if i < 0 {
-		var names []string
-		for _, t := range sealTypes {
-			if t.on(server) {
-				names = append(names, t.name)
+func sealKinds(server string) []hclfile.Schema {
+	var kinds []hclfile.Schema
+	for _, t := range sealTypes {
+		if t.server != "" && t.server != server {
+			continue
+		}
+		keys := slices.Clone(t.keys)
+		for _, f := range t.files {
+			format := secretIn(CredentialNames)
+			if f.content == reference.ContentCertificates {
+				format = referenceTo(CredentialNames)
 			}
+			keys = append(keys, hclfile.Key{Name: f.key, Required: f.required, Format: format})
 		}
-		errs.add(at.label("seal"), "use one of "+strings.Join(names, ", "), "unsupported seal %q for %s", s.Type, server)
-		return Seal{Type: s.Type}
+		kinds = append(kinds, kind(t.name, keys...))
 	}
-	block := at.block("seal")
-	if at.count("seal") != 1 {
-		return Seal{Type: s.Type} // duplicates have been reported
-	}
-	given := parseOptions("seal "+s.Type, block, sealTypes[i].options, errs)
-	for _, pair := range sealPairs {
-		for _, p := range [][2]string{pair, {pair[1], pair[0]}} {
-			if block.has(p[0]) && !block.has(p[1]) {
-				errs.add(block.attribute(p[0]), "set both or neither", "%s without %s", p[0], p[1])
-			}
-		}
-	}
-	seal := Seal{Type: s.Type, Options: given.text}
-	for _, name := range slices.Sorted(maps.Keys(given.references)) {
-		f := sealTypes[i].option(name).file
-		if f.option == "" {
-			f.option = name
-		}
-		seal.Files = append(seal.Files, SealFile{Option: f.option, Reference: given.references[name], Indirect: f.indirect, Content: f.content})
-	}
-	if name, ok := seal.Options["server_name"]; ok { // the only plain option with another name on the server
-		delete(seal.Options, "server_name")
-		seal.Options["tls_server_name"] = name
-	}
-	return seal
+	return kinds
 }
 
-func (t sealType) on(server string) bool {
-	return t.servers == nil || slices.Contains(t.servers, server)
-}
-
-func (t sealType) option(name string) option {
-	return t.options[slices.IndexFunc(t.options, func(o option) bool { return o.name == name })]
+// check also moves the references from Options to Files, and gives each option the name that the server knows it by.
+func (s *Seal) check(at *hclfile.Block) {
+	checkTogether(at, "client_cert", "client_key")
+	checkTogether(at, "access_key", "secret_key")
+	checkTogether(at, "previous_key_id", "previous_key")
+	i := slices.IndexFunc(sealTypes, func(t sealType) bool { return t.name == s.Type })
+	for _, f := range sealTypes[i].files {
+		if from := take(s.Options, f.key); from != "" {
+			s.Files = append(s.Files, reference.SealFile{
+				Option: cmp.Or(f.option, f.key), Reference: Reference(from), Indirect: f.indirect, Content: f.content,
+			})
+		}
+	}
+	if name := take(s.Options, "server_name"); name != "" {
+		s.Options["tls_server_name"] = name
+	}
 }

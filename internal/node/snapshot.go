@@ -4,200 +4,41 @@ import (
 	"maps"
 	"path"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/names"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/all"
+	"github.com/strongroom/strongroom/internal/node/hclfile"
 )
 
 // SnapshotDirectory is for snapshots on the node itself. A volume may be mounted there.
 const SnapshotDirectory = "/var/lib/hostcheck/snapshots"
 
-// CredentialSnapshotToken is a server token that can only read snapshots.
-const CredentialSnapshotToken = "strongroom.snapshot.token"
-
-// SnapshotCredentialNames are the credentials of hostcheck-snapshot.service beside those of TLS. The only other unit that loads them is
-// hostcheck-bootstrap.service, for the first snapshot. The agent listens on the network, so it can neither read nor delete snapshots.
-var SnapshotCredentialNames = []string{CredentialSnapshotToken, "strongroom.snapshot.access", "strongroom.snapshot.secret", "strongroom.snapshot.session"}
-
 // Snapshot is the backup of the cluster. It contains no secrets.
 type Snapshot struct {
-	Recipients []string       `json:"recipients"`      // age public keys: each can decrypt an archive alone
-	Every      time.Duration  `json:"every"`           // maximum age of the newest archive in a sink
-	KeepFor    time.Duration  `json:"keep_for"`        // maximum age of an archive
-	KeepLeast  int            `json:"keep_least"`      // number of newest verified archives that are kept regardless of age; 1 or more
-	KeepMost   int            `json:"keep_most"`       // maximum number of archives; 0: unlimited
-	Role       string         `json:"role"`            // for the login with the agent's auth method, if node.hcl has an auth block
-	Token      Reference      `json:"token"`           // instead of a login
-	Sinks      []SnapshotSink `json:"sinks,omitempty"` // in the order of the file
+	// Recipients are age public keys. Each can decrypt an archive alone.
+	Recipients []string `json:"recipients" hcl:"recipients" min:"1" format:"age key"`
+	// Every is the maximum age of the newest archive in a sink, and KeepFor the maximum age of any archive.
+	Every   time.Duration `json:"every" hcl:"every,optional" min:"15m" max:"3650d" default:"6h"`
+	KeepFor time.Duration `json:"keep_for" hcl:"keep_for,optional" min:"1h" max:"3650d" default:"30d"`
+	// KeepLeast of the newest verified archives are kept whatever their age. KeepMost is 0 if their number is unlimited.
+	KeepLeast int `json:"keep_least" hcl:"keep_least,optional" min:"1" max:"10000" default:"7"`
+	KeepMost  int `json:"keep_most" hcl:"keep_most,optional" min:"1" max:"10000"`
+	// Role is for the login if node.hcl has an auth block. Otherwise Token is used.
+	Role  string         `json:"role" hcl:"role,optional" format:"name" default:"strongroom-snapshot"`
+	Token Reference      `json:"token" hcl:"token,optional" format:"snapshot secret" default:"credential:strongroom.snapshot.token"`
+	Sinks []SnapshotSink `json:"sinks,omitempty" hcl:"sink,block" min:"1" kinds:"snapshot sink"`
 }
 
 // SnapshotSink is a destination of archives.
 type SnapshotSink struct {
-	Type       string               `json:"type"` // "file", or the label of a cloud's object store
-	Options    map[string]string    `json:"options,omitempty"`
-	References map[string]Reference `json:"references,omitempty"` // credentials
+	Type       string               `json:"type" hcl:"type,label"` // "file", or the label of a cloud's object store
+	Options    map[string]string    `json:"options,omitempty" hcl:",remain"`
+	References map[string]Reference `json:"references,omitempty"` // the options that refer to secrets
 	// Server is the host in the endpoint if another sink has the same bucket elsewhere.
 	Server string `json:"server,omitempty"`
-}
-
-type snapshotSpec struct {
-	Recipients []string   `hcl:"recipients"`
-	Every      string     `hcl:"every,optional"`
-	KeepFor    string     `hcl:"keep_for,optional"`
-	KeepLeast  string     `hcl:"keep_least,optional"`
-	KeepMost   string     `hcl:"keep_most,optional"`
-	Role       string     `hcl:"role,optional"`
-	Token      string     `hcl:"token,optional"`
-	Sinks      []sinkSpec `hcl:"sink,block"`
-}
-
-type sinkSpec struct {
-	Type string   `hcl:"type,label"`
-	Rest struct{} `hcl:",remain"`
-}
-
-// sinkType is a supported kind of sink.
-type sinkType struct {
-	name    string
-	options []option
-}
-
-// sinkTypes returns the supported sinks. The first one is not shared among nodes.
-func sinkTypes() []sinkType {
-	types := []sinkType{{"file", []option{{name: "directory", usual: SnapshotDirectory}}}}
-	for _, store := range all.Providers().ObjectStores() {
-		types = append(types, sinkType{store.Label, optionsOf(store.Block)})
-	}
-	return types
-}
-
-// check returns nil without the block.
-func (s *snapshotSpec) check(at locator, errs *ConfigErrors) *Snapshot {
-	if s == nil {
-		return nil
-	}
-	block := at.block("snapshot")
-	checkRecipients(block, s.Recipients, errs)
-	out := &Snapshot{
-		Recipients: s.Recipients, Role: "strongroom-snapshot", Token: "credential:" + CredentialSnapshotToken,
-		Every: 6 * time.Hour, KeepFor: 30 * 24 * time.Hour, KeepLeast: 7,
-	}
-	const tenYears = 10 * 365 * 24 * time.Hour
-	checkDuration(block, "every", s.Every, 15*time.Minute, tenYears, &out.Every, errs)
-	checkDuration(block, "keep_for", s.KeepFor, time.Hour, tenYears, &out.KeepFor, errs)
-	for _, n := range []struct {
-		name, text string
-		to         *int
-	}{{"keep_least", s.KeepLeast, &out.KeepLeast}, {"keep_most", s.KeepMost, &out.KeepMost}} {
-		if !block.isString(n.name) {
-			continue
-		}
-		value, err := strconv.Atoi(n.text)
-		if err != nil || value < 1 || value > 10000 {
-			errs.add(block.attribute(n.name), "for example \"7\"; the last verified one is always kept", "%s: %q is not a number from 1 to 10000", n.name, n.text)
-			continue
-		}
-		*n.to = value
-	}
-	if out.KeepMost > 0 && out.KeepMost < out.KeepLeast {
-		errs.add(block.attribute("keep_most"), "increase it, or reduce keep_least (default 7)", "keep_most is less than keep_least")
-	}
-	if block.isString("role") {
-		if !apiName(s.Role, false) {
-			errs.add(block.attribute("role"), "use letters, digits, dots, dashes and underscores", "role: invalid name %q", s.Role)
-		}
-		out.Role = s.Role
-	}
-	if block.isString("token") {
-		r, problem, hint := parseReference(s.Token, SnapshotCredentialNames)
-		if problem != "" {
-			errs.add(block.attribute("token"), hint, "token %s", problem)
-		}
-		out.Token = r
-	}
-	out.Sinks = checkSinks(at, block, errs)
-	return out
-}
-
-func checkSinks(at, snapshot locator, errs *ConfigErrors) []SnapshotSink {
-	var out []SnapshotSink
-	blocks := snapshot.blocks("sink")
-	if len(blocks) == 0 {
-		errs.add(at.start("snapshot"), "add sink \"s3\" { … } or sink \"file\" { }", "snapshot: missing sink block")
-	}
-	for _, block := range blocks {
-		if len(block.labels) != 1 {
-			continue // reported by the decoder
-		}
-		sink, ok := storeOf("sink", block, sinkTypes(), errs)
-		if !ok {
-			continue
-		}
-		if slices.ContainsFunc(out, func(o SnapshotSink) bool { return o.Name() == sink.Name() && o.server() == sink.server() }) {
-			errs.add(block.label0(), "remove one of them", "duplicate sink %s", sink.Name())
-		}
-		out = append(out, sink)
-	}
-	names := map[string]int{}
-	for _, s := range out {
-		names[s.Name()]++
-	}
-	for i, s := range out {
-		if names[s.Name()] > 1 {
-			out[i].Server = s.server()
-		}
-	}
-	return out
-}
-
-// server returns the endpoint without its scheme; "" is the provider's own.
-func (s SnapshotSink) server() string {
-	return strings.TrimSuffix(strings.TrimPrefix(s.Options["endpoint"], "https://"), "/")
-}
-
-// storeOf parses a block whose label is one of these types.
-func storeOf(what string, block labelled, types []sinkType, errs *ConfigErrors) (SnapshotSink, bool) {
-	var names []string
-	for _, t := range types {
-		if names = append(names, t.name); t.name != block.labels[0] {
-			continue
-		}
-		v := parseOptions(what+" "+t.name, block.locator, t.options, errs)
-		sink := SnapshotSink{Type: t.name, Options: v.text, References: v.references}
-		sink.check(block.locator, errs)
-		return sink, true
-	}
-	errs.add(block.label0(), "use one of "+strings.Join(names, ", "), "unsupported %s %q", what, block.labels[0])
-	return SnapshotSink{}, false
-}
-
-// check validates options together, and those with a format of their own.
-func (s SnapshotSink) check(block locator, errs *ConfigErrors) {
-	o := s.Options
-	if p := o["prefix"]; p != "" && (!apiName(strings.TrimSuffix(p, "/"), true) || !strings.HasSuffix(p, "/")) {
-		errs.add(block.attribute("prefix"), "for example \"vault/prod-eu1/\"", "prefix: %q is not a path with a trailing slash", p)
-	}
-	if store := all.Providers().ObjectStores().Find(s.Type); store != nil {
-		checkWithCloud(block, store.Block, s.AllOptions(), errs)
-		return
-	}
-	d := o["directory"]
-	if path.Clean(d) != d || d != SnapshotDirectory && !strings.HasPrefix(d, SnapshotDirectory+"/") {
-		errs.add(block.attribute("directory"), "mount the volume there: hostcheck cannot write anywhere else", "directory must be %s or below it", SnapshotDirectory)
-	}
-}
-
-// AllOptions returns the options together with the references, as the store's provider expects them.
-func (s SnapshotSink) AllOptions() cloud.Options {
-	o := cloud.Options{}
-	maps.Copy(o, s.Options)
-	for key, reference := range s.References {
-		o[key] = string(reference)
-	}
-	return o
 }
 
 // Name identifies the sink in metrics and messages.
@@ -210,4 +51,81 @@ func (s SnapshotSink) Name() string {
 		place = append([]string{s.Server}, place...)
 	}
 	return s.Type + ":" + strings.Join(place, "/")
+}
+
+// AllOptions returns the options together with the references, as the store's provider expects them.
+func (s SnapshotSink) AllOptions() cloud.Options {
+	o := cloud.Options{}
+	maps.Copy(o, s.Options)
+	for key, reference := range s.References {
+		o[key] = string(reference)
+	}
+	return o
+}
+
+// server returns the endpoint without its scheme, or "" for the provider's own.
+func (s SnapshotSink) server() string {
+	return strings.TrimSuffix(strings.TrimPrefix(s.Options["endpoint"], "https://"), "/")
+}
+
+func snapshotSinkKinds() []hclfile.Schema {
+	file := kind("file", hclfile.Key{Name: "directory", Default: SnapshotDirectory, Format: snapshotDirectory})
+	return append([]hclfile.Schema{file}, objectStoreKinds()...)
+}
+
+func objectStoreKinds() []hclfile.Schema {
+	var kinds []hclfile.Schema
+	for _, store := range all.Providers().ObjectStores() {
+		kinds = append(kinds, cloudKind(store.Block, nil))
+	}
+	return kinds
+}
+
+func snapshotDirectory(key, text string) (string, error) {
+	text = strings.TrimSuffix(text, "/")
+	if path.Clean(text) != text || !strings.HasPrefix(text+"/", SnapshotDirectory+"/") {
+		return invalid("mount the volume there: hostcheck cannot write anywhere else",
+			"%s must be %s or below it", key, SnapshotDirectory)
+	}
+	return line(key, text)
+}
+
+func (s *Snapshot) check(at *hclfile.Block) {
+	checkUnique(at, "recipients", s.Recipients)
+	if s.KeepMost > 0 && s.KeepMost < s.KeepLeast {
+		at.Fail(at.Key("keep_most"), "increase it, or reduce keep_least (default 7)", "keep_most is less than keep_least")
+	}
+	uses := map[string]int{}
+	for i, block := range at.Blocks("sink") {
+		sink := &s.Sinks[i]
+		sink.check(block)
+		same := func(other SnapshotSink) bool { return other.Name() == sink.Name() && other.server() == sink.server() }
+		if slices.ContainsFunc(s.Sinks[:i], same) {
+			block.Fail(block.Start(), "remove one of them", "duplicate sink %s", sink.Name())
+		}
+		uses[sink.Name()]++
+	}
+	for i, sink := range s.Sinks {
+		if uses[sink.Name()] > 1 {
+			s.Sinks[i].Server = sink.server()
+		}
+	}
+}
+
+// check also moves the references from Options to References.
+func (s *SnapshotSink) check(at *hclfile.Block) {
+	store := all.Providers().ObjectStores().Find(s.Type)
+	if store == nil {
+		return
+	}
+	if p := s.Options["prefix"]; p != "" && (!strings.HasSuffix(p, "/") || !names.IsPath(strings.TrimSuffix(p, "/"))) {
+		at.Fail(at.Key("prefix"), `for example "vault/prod-eu1/"`, "prefix: %q is not a path with a trailing slash", p)
+	}
+	checkWithCloud(at, store.Block, s.Options)
+	s.References = map[string]Reference{}
+	for _, k := range store.Keys {
+		if k.Kind == cloud.SecretKey && at.Has(k.Name) {
+			s.References[k.Name] = Reference(take(s.Options, k.Name))
+		}
+	}
 }

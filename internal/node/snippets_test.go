@@ -2,7 +2,6 @@ package node
 
 import (
 	"errors"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -16,10 +15,8 @@ import (
 // Each snippet of node.hcl in the documentation has only known blocks and keys. It may be incomplete.
 func TestDocumentedSnippets(t *testing.T) {
 	var blocks []string
-	for f := range reflect.TypeFor[fileSpec]().Fields() {
-		if name, kind, _ := strings.Cut(f.Tag.Get("hcl"), ","); kind == "block" {
-			blocks = append(blocks, name)
-		}
+	for _, b := range wholeSchema().Blocks {
+		blocks = append(blocks, b.Name)
 	}
 	checked := 0
 	for _, page := range docstest.Pages(t, "../..") {

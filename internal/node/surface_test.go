@@ -1,117 +1,90 @@
 package node
 
 import (
-	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/cloud/all"
 	"github.com/strongroom/strongroom/internal/conventions/surface"
+	"github.com/strongroom/strongroom/internal/node/hclfile"
 )
+
+// wholeSchema is that of OpenBao, which has every seal.
+func wholeSchema() hclfile.Schema { return schema(Image{Server: "openbao", ClusterPort: 8201}) }
 
 // Later releases accept every node.hcl of this one: its keys with their types, and the labels.
 func TestSurface(t *testing.T) {
 	all := surface.Promises{}
-	collect(all, "node.hcl", reflect.TypeFor[fileSpec]())
-	for _, names := range [][]string{CredentialNames, SnapshotCredentialNames, {CredentialConfig, CredentialToken, CredentialMeasurements}} {
-		for _, name := range names {
-			all["credential "+name] = "credential"
-		}
+	promiseBlock(all, "node.hcl", wholeSchema())
+	// These were recorded before the schema stated how often they must appear. The number has not changed.
+	all["node.hcl bootstrap provisioner"] = "block"
+	for _, name := range []string{"bootstrap lock_store", "bootstrap share", "bootstrap share sink", "bootstrap provisioner sink", "snapshot sink"} {
+		all["node.hcl "+name] = "blocks"
+	}
+	others := []string{CredentialConfig, CredentialToken, CredentialMeasurements}
+	for _, name := range slices.Concat(CredentialNames, SnapshotCredentialNames, others) {
+		all["credential "+name] = "credential"
 	}
 	surface.Keep(t, "node-config", all)
 }
 
-func collect(all surface.Promises, at string, spec reflect.Type) {
-	for f := range spec.Fields() {
-		name, kind, _ := strings.Cut(f.Tag.Get("hcl"), ",")
-		needed := ""
-		switch kind {
-		case "block":
-			if f.Type.Kind() == reflect.Struct {
-				needed = surface.Required
+func promiseBlock(all surface.Promises, at string, s hclfile.Schema) {
+	for _, k := range s.Keys {
+		all[at+" "+k.Name] = requiredIf(k.Required) + typeOf(k)
+	}
+	for _, b := range s.Blocks {
+		all[at+" "+b.Name] = requiredIf(b.Required) + map[bool]string{false: "block", true: "blocks"}[b.Repeated]
+		promiseBlock(all, at+" "+b.Name, b)
+	}
+	for _, kind := range s.Kinds.List {
+		below := at + " " + kind.Name
+		all[below] = "label"
+		switch {
+		case s.Name == "issuer" && kind.Name == "vault": // recorded without its label, as it was the only one
+			promiseBlock(all, at, kind)
+		case s.Name == "issuer":
+			kind.Keys = slices.Concat(kind.Keys, s.Keys)
+			promiseBlock(all, below, kind)
+		case strings.Contains(at, "bootstrap") && s.Name == "sink": // recorded both with and without the label
+			promiseBlock(all, below, kind)
+			for _, k := range kind.Keys {
+				all[at+" "+k.Name] = typeOf(k)
 			}
-			kind = "block"
-			if f.Type.Kind() == reflect.Slice {
-				kind = "blocks"
+		default:
+			for _, k := range kind.Keys {
+				promiseOption(all, below+" "+k.Name, k)
 			}
-			all[at+" "+name] = needed + kind
-			inner := blockSpec(spec, name)
-			if inner == reflect.TypeFor[issuerSpec]() {
-				collect(all, at+" "+name, reflect.TypeFor[vaultIssuerSpec]()) // was the only one
-				collect(all, at+" "+name+" acme", reflect.TypeFor[acmeIssuerSpec]())
-			}
-			collect(all, at+" "+name, inner)
-			for label, options := range labels(inner) {
-				if name == "lock_store" && label == "file" {
-					continue // no place that nodes share
-				}
-				all[at+" "+name+" "+label] = "label"
-				for _, o := range options {
-					o.promise(all, at+" "+name+" "+label+" "+o.name)
-				}
-			}
-		case "", "optional":
-			if kind == "" {
-				needed = surface.Required
-			}
-			all[at+" "+name] = needed + map[reflect.Kind]string{reflect.Slice: "list of strings", reflect.Map: "map of strings", reflect.Pointer: "bool", reflect.String: "string"}[f.Type.Kind()]
 		}
 	}
 }
 
-// labels returns the labels of a block, each with its keys.
-func labels(spec reflect.Type) map[string][]option {
-	out := map[string][]option{}
-	switch spec {
-	case reflect.TypeFor[sealSpec]():
-		for _, t := range sealTypes {
-			out[t.name] = t.options
-		}
-	case reflect.TypeFor[auditSpec]():
-		for _, t := range auditTypes {
-			out[t.name] = t.options
-		}
-	case reflect.TypeFor[sinkSpec]():
-		for _, t := range sinkTypes() {
-			out[t.name] = t.options
-		}
-	case reflect.TypeFor[retireSpec]():
-		for _, t := range all.Providers().Lifecycles() {
-			out[t.Label] = optionsOf(t.Block)
-		}
-		out[RetireShutdown] = nil
-	case reflect.TypeFor[issuerAuthSpec]():
-		for _, m := range all.Providers().Logins() {
-			out[m.Label] = optionsOf(m.Block)
-		}
-	case reflect.TypeFor[bootstrapSinkSpec]():
-		for _, t := range bootstrapSinkTypes() {
-			for _, name := range t.required {
-				out[t.name] = append(out[t.name], option{name: name, required: true})
-			}
-			for _, name := range t.optional {
-				out[t.name] = append(out[t.name], option{name: name})
-			}
-		}
+// promiseOption also promises the default and the allowed values.
+func promiseOption(all surface.Promises, at string, k hclfile.Key) {
+	meaning := typeOf(k)
+	_, notReference := k.Format(k.Name, "file:/secret")
+	if _, notText := k.Format(k.Name, "text"); notReference == nil && notText != nil {
+		meaning = "reference"
 	}
-	return out
-}
-
-func (o option) promise(all surface.Promises, at string) {
-	meaning := map[valueKind]string{kindBool: "bool", kindSecret: "reference", kindMaterial: "reference", kindSnapshotSecret: "reference"}[o.kind]
-	if meaning == "" {
-		meaning = "string"
+	if k.Default != "" {
+		meaning += `, default "` + k.Default + `"`
 	}
-	if o.usual != "" {
-		meaning += ", default \"" + o.usual + "\""
-	}
-	if o.required {
-		meaning = surface.Required + meaning
-	}
-	all[at] = meaning
-	for _, word := range o.oneOf {
+	all[at] = requiredIf(k.Required) + meaning
+	for _, word := range k.OneOf {
 		all[at+" "+word] = "value"
 	}
+}
+
+func typeOf(k hclfile.Key) string {
+	return map[hclfile.Type]string{
+		hclfile.Text: "string", hclfile.Bool: "bool", hclfile.List: "list of strings", hclfile.Object: "map of strings",
+	}[k.Type]
+}
+
+func requiredIf(required bool) string {
+	if required {
+		return surface.Required
+	}
+	return ""
 }
 
 func TestOldNodeConfig(t *testing.T) {

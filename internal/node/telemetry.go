@@ -2,110 +2,75 @@ package node
 
 import (
 	"maps"
-	"net"
-	"net/netip"
 	"net/url"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/names"
+	"github.com/strongroom/strongroom/internal/node/hclfile"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
-// TelemetryConfig is the telemetry block: [Telemetry] with unresolved references.
-type TelemetryConfig struct {
-	StatsDAddress   string
-	DogStatsDAddr   string
-	DogStatsDTags   []string
-	DisableHostname bool
-	MetricsPrefix   string
-	BasicAuth       map[string]string // user → bcrypt hash, or a reference to one
-	ClientCA        Reference
-	OTLPEndpoint    string // "https://collector.example.net:4318"; empty: no export
-	OTLPCA          Reference
+// Telemetry says where metrics are sent, and who may scrape them. The names are those of Vault's telemetry stanza.
+type Telemetry struct {
+	StatsDAddress   string   `json:"statsd_address,omitempty" hcl:"statsd_address,optional" format:"host and port"`
+	DogStatsDAddr   string   `json:"dogstatsd_addr,omitempty" hcl:"dogstatsd_addr,optional" format:"host and port"`
+	DogStatsDTags   []string `json:"dogstatsd_tags,omitempty" hcl:"dogstatsd_tags,optional" format:"StatsD tag"`
+	DisableHostname bool     `json:"disable_hostname,omitempty" hcl:"disable_hostname,optional" default:"true"`
+	MetricsPrefix   string   `json:"metrics_prefix,omitempty" hcl:"metrics_prefix,optional" format:"metrics prefix"`
+	// BasicAuth maps the users of /metrics and /report to their bcrypt hashes. In node.hcl a value can also be a
+	// reference to the hash. Empty: no authentication.
+	BasicAuth map[string]string `json:"basic_auth,omitempty" hcl:"basic_auth,optional"`
+	// ClientCA is the content of ClientCAFrom, in PEM: the CA of the scrapers. Empty: they need no certificate.
+	ClientCA     string    `json:"client_ca,omitempty"`
+	ClientCAFrom Reference `json:"-" hcl:"client_ca,optional" format:"reference"`
+	// OTLPEndpoint receives metrics and journal entries. Empty: no export.
+	OTLPEndpoint string `json:"otlp_endpoint,omitempty" hcl:"otlp_endpoint,optional" format:"collector URL"`
+	// OTLPCA is the content of OTLPCAFrom, in PEM: the CA of the endpoint. Empty: the CA of the cluster.
+	OTLPCA     string    `json:"otlp_ca,omitempty"`
+	OTLPCAFrom Reference `json:"-" hcl:"otlp_ca,optional" format:"reference"`
 }
 
-type telemetrySpec struct {
-	StatsDAddress   string            `hcl:"statsd_address,optional"`
-	DogStatsDAddr   string            `hcl:"dogstatsd_addr,optional"`
-	DogStatsDTags   []string          `hcl:"dogstatsd_tags,optional"`
-	DisableHostname *bool             `hcl:"disable_hostname,optional"`
-	MetricsPrefix   string            `hcl:"metrics_prefix,optional"`
-	BasicAuth       map[string]string `hcl:"basic_auth,optional"`
-	ClientCA        string            `hcl:"client_ca,optional"`
-	OTLPEndpoint    string            `hcl:"otlp_endpoint,optional"`
-	OTLPCA          string            `hcl:"otlp_ca,optional"`
+// check does not quote the values of basic_auth, because one may be a password in place of its hash.
+func (t *Telemetry) check(at *hclfile.Block) {
+	for _, user := range slices.Sorted(maps.Keys(t.BasicAuth)) {
+		hash, err := reference.BcryptOf(user, t.BasicAuth[user])
+		r, problem, hint := reference.Parse(t.BasicAuth[user], CredentialNames)
+		switch {
+		case !names.IsName(user):
+			at.Fail(at.Key("basic_auth"), nameHint, "basic_auth: invalid user name %q", user)
+		case err == nil:
+			t.BasicAuth[user] = hash
+		case problem == "":
+			t.BasicAuth[user] = string(r)
+		default:
+			at.Fail(at.Key("basic_auth"), hint+", or the bcrypt hash itself: htpasswd -nB prints it after the colon",
+				"basic_auth: the value of %q is not a bcrypt hash and %s", user, problem)
+		}
+	}
 }
 
-func (s *telemetrySpec) check(at locator, errs *ConfigErrors) TelemetryConfig {
-	t := TelemetryConfig{DisableHostname: true}
-	if s == nil {
-		return t
+func statsDTag(key, text string) (string, error) {
+	if text == "" || strings.ContainsAny(text, "|,# ") || strings.ContainsFunc(text, unprintable) {
+		return invalid(`for example "env:prod"`, "%s: invalid tag %q", key, text)
 	}
-	block := at.block("telemetry")
-	t.StatsDAddress, t.DogStatsDAddr, t.MetricsPrefix = s.StatsDAddress, s.DogStatsDAddr, s.MetricsPrefix
-	for name, address := range map[string]string{"statsd_address": s.StatsDAddress, "dogstatsd_addr": s.DogStatsDAddr} {
-		if problem := hostPort(address); block.isString(name) && problem != "" {
-			errs.add(block.attribute(name), "for example \"10.0.0.5:8125\"", "%s: %s", name, problem)
-		}
-	}
-	for i, tag := range s.DogStatsDTags {
-		if tag == "" || strings.ContainsAny(tag, "|,# ") || strings.ContainsFunc(tag, unprintable) {
-			errs.add(block.element("dogstatsd_tags", i), "for example \"env:prod\"", "dogstatsd_tags: invalid tag %q", tag)
-		}
-		t.DogStatsDTags = append(t.DogStatsDTags, tag)
-	}
-	if s.DisableHostname != nil {
-		t.DisableHostname = *s.DisableHostname
-	}
-	if block.isString("metrics_prefix") && !regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]{0,62}$`).MatchString(s.MetricsPrefix) {
-		errs.add(block.attribute("metrics_prefix"), "use letters, digits, dots, dashes and underscores", "metrics_prefix: invalid prefix %q", s.MetricsPrefix)
-	}
-	t.BasicAuth = checkBasicAuth(block, s.BasicAuth, errs)
-	t.ClientCA = reference(block, "client_ca", s.ClientCA, "", errs)
-	t.OTLPCA = reference(block, "otlp_ca", s.OTLPCA, "", errs)
-	if block.isString("otlp_endpoint") {
-		t.OTLPEndpoint = s.OTLPEndpoint
-		u, err := url.Parse(s.OTLPEndpoint)
-		if err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
-			errs.add(block.attribute("otlp_endpoint"), "for example \"https://collector.example.net:4318\"; /v1/metrics and /v1/logs are added", "otlp_endpoint must be an https URL without a path")
-		}
-		t.OTLPEndpoint = strings.TrimSuffix(s.OTLPEndpoint, "/")
-	}
-	return t
+	return text, nil
 }
 
-// checkBasicAuth does not quote values, because one may be a password in place of its hash.
-func checkBasicAuth(at locator, users map[string]string, errs *ConfigErrors) map[string]string {
-	out := map[string]string{}
-	for _, user := range slices.Sorted(maps.Keys(users)) {
-		value := users[user]
-		if !apiName(user, false) {
-			errs.add(at.attribute("basic_auth"), "use letters, digits, dots, dashes and underscores", "basic_auth: invalid user name %q", user)
-		}
-		if hash, err := bcryptOf(user, value); err == nil {
-			out[user] = hash
-			continue
-		}
-		r, problem, hint := ParseReference(value)
-		if problem != "" {
-			errs.add(at.attribute("basic_auth"), hint+", or the bcrypt hash itself: htpasswd -nB prints it after the colon", "basic_auth: the value of %q is not a bcrypt hash and %s", user, problem)
-		}
-		out[user] = string(r)
+func metricsPrefix(key, text string) (string, error) {
+	if !regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_.-]{0,62}$`).MatchString(text) {
+		return invalid(nameHint, "%s: invalid prefix %q", key, text)
 	}
-	return out
+	return text, nil
 }
 
-// hostPort returns what is wrong with an address of the form host:port.
-func hostPort(text string) string {
-	host, port, err := net.SplitHostPort(text)
-	if err != nil {
-		return "not of the form host:port"
+func collectorURL(key, text string) (string, error) {
+	u, err := url.Parse(text)
+	if err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil ||
+		strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "" {
+		return invalid(`for example "https://collector.example.net:4318"; /v1/metrics and /v1/logs are added`,
+			"%s must be an https URL without a path", key)
 	}
-	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
-		return "invalid port"
-	}
-	if _, err := netip.ParseAddr(host); err != nil && (len(host) > 253 || !hostname().MatchString(host)) {
-		return "invalid host"
-	}
-	return ""
+	return strings.TrimSuffix(text, "/"), nil
 }

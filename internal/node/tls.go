@@ -1,123 +1,39 @@
 package node
 
 import (
-	"crypto/tls"
-	"crypto/x509"
-	"errors"
-	"fmt"
-	"slices"
-	"time"
-
-	"github.com/strongroom/strongroom/internal/base/certificates"
-	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/node/hclfile"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
-// CheckTLS validates the TLS material before the server reads it: the key matches the certificate, and the certificate chains up to the CA,
-// has not expired and is valid for each host.
-//
-// The clock may not be synchronized yet. A wrong clock is nearly always behind (a dead RTC battery, a restored snapshot; systemd advances it
-// to its own build date at least), so a certificate that is not yet valid is only a warning, and the chain is verified at the time when all of
-// it has become valid. An expired certificate is an error: a clock that is behind cannot be the reason.
-func CheckTLS(m Material, hosts []string, now time.Time) (warnings []string, err error) {
-	leaf, chain, err := parseChain(m.Cert)
-	if err != nil {
-		return nil, invalidValue(m.From.Cert, err)
-	}
-	// The error of X509KeyPair does not quote the key.
-	if _, err := tls.X509KeyPair(m.Cert, m.Key.Reveal()); err != nil {
-		return nil, invalidValue(m.From.Key, err)
-	}
-	cas, err := certificates.Parse(m.CA)
-	if err != nil {
-		return nil, invalidValue(m.From.CA, err)
-	}
-
-	var errs []error
-	if now.After(leaf.NotAfter) {
-		errs = append(errs, hints.With(fmt.Errorf("certificate %s in %s expired at %s (this node's clock: %s)", leaf.Subject, m.From.Cert.Name(),
-			leaf.NotAfter.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339)),
-			"issue a new certificate and replace "+m.From.Cert.Name()))
-	}
-	at, err := verifyChain(leaf, chain, cas, now, x509.ExtKeyUsageServerAuth)
-	if err != nil {
-		errs = append(errs, hints.With(fmt.Errorf("certificate %s in %s does not chain up to a CA in %s: %w", leaf.Subject, m.From.Cert.Name(), m.From.CA.Name(), err),
-			"append the intermediate certificates to "+m.From.Cert.Name()+", and put the root certificate into "+m.From.CA.Name()))
-	} else if at.After(now) {
-		warnings = append(warnings, fmt.Sprintf("certificate %s in %s is not valid before %s, and this node's clock is at %s: the clock may be behind",
-			leaf.Subject, m.From.Cert.Name(), at.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339)))
-	}
-	for _, host := range hosts {
-		if err := leaf.VerifyHostname(host); err != nil {
-			errs = append(errs, hints.With(fmt.Errorf("certificate %s in %s is not valid for %s: %w", leaf.Subject, m.From.Cert.Name(), host, err),
-				"issue it with "+host+" as a subject alternative name"))
-		}
-	}
-	return warnings, errors.Join(errs...)
+// TLS says where the node's TLS material comes from. All of it is in PEM.
+type TLS struct {
+	Cert Reference `hcl:"cert,optional" format:"reference" default:"credential:strongroom.tls.crt"` // with its chain
+	Key  Reference `hcl:"key,optional" format:"secret" default:"credential:strongroom.tls.key"`
+	CA   Reference `hcl:"ca,optional" format:"reference" default:"credential:strongroom.tls.ca"` // of the cluster
+	// Issuer issues the certificate. Cert and Key are then its location, for messages. Nil: they are read.
+	Issuer *Issuer `hcl:"issuer,block" kinds:"issuer"`
 }
 
-// CheckClient returns an error if servers refuse a chain from a client for its usage: Vault's auth method cert does, and any server in Go or with
-// OpenSSL. Public CAs no longer issue certificates for clients. Other faults are those of [CheckTLS].
-func CheckClient(chain, cas []*x509.Certificate, now time.Time) error {
-	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageAny} {
-		_, err := verifyChain(chain[0], chain[1:], cas, now, usage)
-		switch {
-		case err != nil:
-		case usage == x509.ExtKeyUsageAny:
-			return hints.With(fmt.Errorf("certificate %s is for servers only: it, or its issuer, lacks the extended key usage clientAuth", chain[0].Subject),
-				"issue it with the usages serverAuth and clientAuth")
-		default:
-			return nil
-		}
-	}
-	return nil
-}
+// The references of the TLS material when node.hcl has no tls block.
+const (
+	DefaultCert Reference = "credential:" + CredentialCert
+	DefaultKey  Reference = "credential:" + CredentialKey
+	DefaultCA   Reference = "credential:" + CredentialCA
+)
 
-// verifyChain returns the earliest time, not before now, at which the chain is valid. An expired leaf, which the caller reports, is verified at
-// its last valid time.
-func verifyChain(leaf *x509.Certificate, chain, cas []*x509.Certificate, now time.Time, usage x509.ExtKeyUsage) (time.Time, error) {
-	roots, intermediates := poolOf(cas), poolOf(chain)
-	moments := []time.Time{now}
-	if now.After(leaf.NotAfter) {
-		moments[0] = leaf.NotAfter
-	}
-	// The chain can become valid only when one of its certificates does.
-	for _, cert := range slices.Concat([]*x509.Certificate{leaf}, chain, cas) {
-		if cert.NotBefore.After(now) && cert.NotBefore.Before(leaf.NotAfter) {
-			moments = append(moments, cert.NotBefore)
-		}
-	}
-	slices.SortFunc(moments, time.Time.Compare)
-	var first error
-	for _, at := range moments {
-		_, err := leaf.Verify(x509.VerifyOptions{
-			Roots: roots, Intermediates: intermediates, CurrentTime: at,
-			KeyUsages: []x509.ExtKeyUsage{usage},
-		})
-		if err == nil {
-			return at, nil
-		}
-		if first == nil {
-			first = err
-		}
-	}
-	return time.Time{}, first
-}
+// References returns the locations of the material.
+func (t TLS) References() reference.TLS { return reference.TLS{Cert: t.Cert, Key: t.Key, CA: t.CA} }
 
-func parseChain(b []byte) (leaf *x509.Certificate, chain []*x509.Certificate, err error) {
-	certs, err := certificates.Parse(b)
-	if err != nil {
-		return nil, nil, err
+func (t *TLS) check(at *hclfile.Block) {
+	if t.Issuer == nil {
+		return
 	}
-	if certs[0].IsCA {
-		return nil, nil, hints.With(errors.New("the first certificate is a CA certificate"), "put the node's own certificate first")
+	for _, key := range []string{"cert", "key"} {
+		if at.Has(key) {
+			at.Fail(at.Key(key), "remove cert and key, or the issuer block", "tls: %s and issuer are mutually exclusive", key)
+			break
+		}
 	}
-	return certs[0], certs[1:], nil
-}
-
-func poolOf(certs []*x509.Certificate) *x509.CertPool {
-	pool := x509.NewCertPool()
-	for _, cert := range certs {
-		pool.AddCert(cert)
-	}
-	return pool
+	t.Issuer.check(at.Block("issuer"))
+	t.Cert, t.Key = t.Issuer.Reference(), t.Issuer.Reference()
 }

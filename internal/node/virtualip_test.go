@@ -23,7 +23,7 @@ func TestVirtualIPs(t *testing.T) {
 			}
 		case err != nil:
 			t.Errorf("%s: %v", list, err)
-		case !slices.Equal(config.VirtualIPs, prefixes("10.0.0.9/32", "2001:db8::/96")):
+		case !slices.Equal(config.VirtualIPs, node.Networks{"10.0.0.9/32", "2001:db8::/96"}):
 			t.Errorf("%s: %v", list, config.VirtualIPs)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // dropping is a ruleset that allows only the egress sets, on the loopback interface too.
@@ -69,7 +70,7 @@ func TestRunFetchesThroughTheFirewall(t *testing.T) {
 			if !trusted {
 				ca = nodetest.NewCA(t, nodetest.Today()).PEM
 			}
-			put(t, o.Root, node.ConfigServerCAPath, string(ca))
+			put(t, o.Root, reference.ConfigServerCAPath, string(ca))
 			put(t, o.Root, "run/systemd/netif/leases/2", "OPTION_224="+hex.EncodeToString([]byte(server.URL))+"\n")
 
 			address := server.Listener.Addr().String()

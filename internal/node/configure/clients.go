@@ -8,6 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // warnClients logs what will not work because a certificate is for servers only. It is no error: the node serves with it, and a renewed
@@ -47,7 +48,7 @@ func (o Options) checkClient(chain, ca []byte) error {
 			return err
 		}
 	}
-	return node.CheckClient(certs, cas, o.Now())
+	return reference.CheckClient(certs, cas, o.Now())
 }
 
 // checkSealPair checks that the client certificate of the seal has its key: the server would not start.

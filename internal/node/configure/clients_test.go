@@ -8,6 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // A node serves with a certificate for servers only. What needs one for clients is reported.
@@ -15,7 +16,7 @@ func TestCertificateForServersOnly(t *testing.T) {
 	ca := nodetest.NewCA(t, nodetest.Today())
 	serverOnly := ca.Credentials(config, "node.example").Material
 	cert, key := ca.IssueFor([]x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, nodetest.Today(), "node.example")
-	serverOnly.Cert, serverOnly.Key = cert, node.NewSecret(key)
+	serverOnly.Cert, serverOnly.Key = cert, reference.NewSecret(key)
 
 	for block, want := range map[string]string{
 		"":               `msg="node.hcl found"`,

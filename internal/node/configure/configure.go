@@ -11,8 +11,11 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/fetch"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/node/source"
 	"github.com/strongroom/strongroom/internal/vault/release"
 )
 
@@ -27,14 +30,14 @@ type Options struct {
 	Root        string         // "/" on a node
 	Credentials string         // $CREDENTIALS_DIRECTORY
 	RootCAs     *x509.CertPool // trusted for https references; nil: those of the image
-	Network     node.Fetcher   // for node.hcl; its Allow is replaced by the firewall's
+	Network     fetch.Fetcher  // for node.hcl; its Allow is replaced by the firewall's
 	Server      server.Product // of the baseline's profile
 	Baked       Baked          // parameters of the image
 	Firewall    Firewall
 	Accept      func([]netip.Prefix) error        // makes the kernel accept packets to virtual IP addresses
 	Resolve     func(addr string) (string, error) // expands a go-sockaddr template
 	// Issue has a certificate issued that is valid for all names, for a new key. The reader trusts the cluster's CAs too.
-	Issue func(ctx context.Context, issuer node.Issuer, reader node.Reader, names []string) (cert []byte, key node.Secret, err error)
+	Issue func(ctx context.Context, issuer node.Issuer, reader reference.Reader, names []string) (cert []byte, key reference.Secret, err error)
 	// Secret reads from the secret stores of clouds.
 	Secret func(context.Context, string) ([]byte, error)
 	// Release reads the version of a server's program; nil: release.OfProgram.
@@ -68,7 +71,7 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 		firewallErr = fmt.Errorf("cannot update the firewall sets: %w", firewallErr)
 	}
 	if len(config.VirtualIPs) > 0 {
-		if err := o.Accept(config.VirtualIPs); err != nil {
+		if err := o.Accept(config.VirtualIPs.Prefixes()); err != nil {
 			return nil, errors.Join(firewallErr, err)
 		}
 	}
@@ -98,38 +101,39 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 		return nil, err
 	}
 	id.ConfigDigest = node.Digest(document.Content)
+	config.Identity = id
 	o.warnClients(ctx, config, in)
 	if err := o.writeDocument(document); err != nil {
 		return nil, err
 	}
-	if err := o.write(config, id, in); err != nil {
+	if err := o.write(config, in); err != nil {
 		return nil, err
 	}
 	return &id, nil
 }
 
-func (o Options) sources() *node.Sources {
+func (o Options) sources() *source.Sources {
 	network := o.Network
 	network.Allow = o.Firewall.Allow
-	return &node.Sources{Root: o.Root, Credentials: o.Credentials, MetadataEgress: o.Baked.MetadataEgress, Fetcher: network, Log: o.Log}
+	return &source.Sources{Root: o.Root, Credentials: o.Credentials, MetadataEgress: o.Baked.MetadataEgress, Fetcher: network, Log: o.Log}
 }
 
-func (o Options) parse(d node.Document) (*node.Config, error) {
+func (o Options) parse(d source.Document) (*node.Config, error) {
 	return node.Parse(d.Source, d.Content, node.Image{Server: o.Server.ID, ClusterPort: o.Baked.ClusterPort, MemoryLock: o.Baked.MemoryLock})
 }
 
 // checkTLS refuses an expired certificate or CA on a new node only, so it has to run before the node gets its id. On a node that has run before
 // the date must not keep the server down: it reaches all nodes at once, and the cluster itself may be needed to issue the next certificate.
-func (o Options) checkTLS(ctx context.Context, m node.Material, apiAddr string) error {
+func (o Options) checkTLS(ctx context.Context, m reference.Material, apiAddr string) error {
 	hosts := []string{node.Host(apiAddr)}
-	warnings, err := node.CheckTLS(m, hosts, o.Now())
+	warnings, err := reference.CheckTLS(m, hosts, o.Now())
 	for _, w := range warnings {
 		o.Log.WarnContext(ctx, w)
 	}
 	if _, noID := o.state().read(); err == nil || noID != nil {
 		return err
 	}
-	if _, other := node.CheckTLS(m, hosts, time.Time{}); other != nil { // nothing has expired at the zero time
+	if _, other := reference.CheckTLS(m, hosts, time.Time{}); other != nil { // nothing has expired at the zero time
 		return err
 	}
 	o.Log.ErrorContext(ctx, "the server starts with expired TLS material, which clients refuse", "error", err)
@@ -137,12 +141,12 @@ func (o Options) checkTLS(ctx context.Context, m node.Material, apiAddr string) 
 }
 
 // write writes the agent's files first, and the server's configuration last.
-func (o Options) write(config *node.Config, id node.Identity, in inputs) error {
+func (o Options) write(config *node.Config, in inputs) error {
 	group, err := lookupOwner(o.path("/etc"), o.Server.Account)
 	if err != nil {
 		return err
 	}
-	if err := o.writeIdentity(id); err != nil {
+	if err := o.writeIdentity(config.Identity); err != nil {
 		return err
 	}
 	if err := o.writeLogs(group, config.Logs, in.logsCA); err != nil {
@@ -162,22 +166,22 @@ func (o Options) write(config *node.Config, id node.Identity, in inputs) error {
 			return err
 		}
 	}
-	return group.file(o.path(o.Server.Config), ServerConfig(o.Server, id, config.Seal, o.Baked))
+	return group.file(o.path(o.Server.Config), RenderServerConfig(o.Server, *config, o.Baked))
 }
 
 // writeTLS writes a copy for the agent too, because its AppArmor profile denies access to the server's key.
-func (o Options) writeTLS(group owner, m node.Material) error {
+func (o Options) writeTLS(group owner, m reference.Material) error {
 	if err := group.fileset(o.path(node.AgentTLS), 0o700, 0o600, tlsFiles(m)); err != nil {
 		return err
 	}
 	return group.fileset(o.path(tlsDirectory(o.Server)), 0o750, 0o640, tlsFiles(m))
 }
 
-func tlsFiles(m node.Material) map[string][]byte {
+func tlsFiles(m reference.Material) map[string][]byte {
 	return map[string][]byte{"tls.crt": m.Cert, "tls.key": m.Key.Reveal(), "ca.crt": m.CA}
 }
 
-func sealFiles(secrets map[string]node.Secret) map[string][]byte {
+func sealFiles(secrets map[string]reference.Secret) map[string][]byte {
 	files := map[string][]byte{}
 	for option, value := range secrets {
 		files[option] = value.Reveal()

@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 const config = `
@@ -148,7 +149,7 @@ func TestRunWritesTheNode(t *testing.T) {
 	if got := read(t, o.Root, "run/vault/tls/tls.key"); got != string(creds.Key.Reveal()) {
 		t.Error("the key is not the credential")
 	}
-	if got := read(t, o.Root, "run/vault/vault.hcl"); got != string(configure.ServerConfig(vault, want, node.Seal{}, baked)) {
+	if got := read(t, o.Root, "run/vault/vault.hcl"); got != string(configure.RenderServerConfig(vault, node.Config{Identity: want}, baked)) {
 		t.Errorf("vault.hcl is\n%s", got)
 	}
 	if fw.elements("monitoring4") != 1 || fw.elements("egress6") != 0 {
@@ -170,7 +171,7 @@ func TestRunWritesAnOpenBaoNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := read(t, o.Root, "run/openbao/openbao.hcl"); got != string(configure.ServerConfig(openbao, *result, node.Seal{}, baked)) {
+	if got := read(t, o.Root, "run/openbao/openbao.hcl"); got != string(configure.RenderServerConfig(openbao, node.Config{Identity: *result}, baked)) {
 		t.Errorf("openbao.hcl is\n%s", got)
 	}
 	for _, name := range []string{"tls.crt", "tls.key", "ca.crt"} {
@@ -221,8 +222,8 @@ func TestRunRefuses(t *testing.T) {
 		opened bool // monitoring can reach the node
 	}{
 		"no credentials at all":  {creds: good, edit: func(o *configure.Options) { o.Credentials = "" }, want: "strongroom.node.hcl"},
-		"no node.hcl":            {creds: node.Credentials{Material: node.Material{Cert: good.Cert}}, want: "node.hcl not found"},
-		"no key":                 {creds: node.Credentials{Config: good.Config, Material: node.Material{Cert: good.Cert, CA: good.CA}}, want: "cannot read credential strongroom.tls.key: not found", opened: true},
+		"no node.hcl":            {creds: node.Credentials{Material: reference.Material{Cert: good.Cert}}, want: "node.hcl not found"},
+		"no key":                 {creds: node.Credentials{Config: good.Config, Material: reference.Material{Cert: good.Cert, CA: good.CA}}, want: "cannot read credential strongroom.tls.key: not found", opened: true},
 		"error in node.hcl":      {creds: ca.Credentials(config+"\nbogus = 1\n", "node.example"), want: `strongroom.node.hcl:11: unknown key "bogus"`},
 		"certificate of another": {creds: ca.Credentials(config, "other.example"), want: "not valid for node.example", opened: true},
 		"another cluster port":   {creds: good, edit: func(o *configure.Options) { o.Baked.ClusterPort = 18201 }, want: "port 8201, but Raft uses port 18201 in this image\n  hint: correct the port in cluster_addr", opened: true},
@@ -295,5 +296,13 @@ func TestMeasurementsAreCopied(t *testing.T) {
 	info, err := os.Stat(filepath.Join(o.Root, left))
 	if err != nil || info.Mode().Perm() != 0o644 {
 		t.Errorf("mode %v, error %v", info.Mode(), err)
+	}
+}
+
+func TestRunDropsTheSlashAfterATemplate(t *testing.T) {
+	o, _, _ := machine(t, nodetest.NewCA(t, nodetest.Today()).Credentials(config, "node.example"))
+	o.Resolve = func(string) (string, error) { return "https://10.0.2.15:8201/", nil }
+	if id, err := configure.Run(t.Context(), o); err != nil || id.ClusterAddr != "https://10.0.2.15:8201" {
+		t.Errorf("got %+v, %v", id, err)
 	}
 }

@@ -6,32 +6,27 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/hashicorp/hcl/v2/hclwrite"
 )
 
-// hclWriter writes the HCL that a server reads, as hclwrite would lay it out; that library would link go-cmp into every verb of
-// hostcheck (docs/development.md). The tests hold it against hclwrite.
-type hclWriter struct {
-	out   bytes.Buffer
-	depth int
-	group []hclAttribute // consecutive ones, whose equals signs are aligned
-}
-
-type hclAttribute struct{ name, value string }
+// hclWriter writes the HCL that a server reads. hclwrite only lays it out, because it would escape strings in a way that
+// the servers do not understand (see hclString).
+type hclWriter struct{ out bytes.Buffer }
 
 // set writes a string, a bool, or a list of strings.
 func (w *hclWriter) set(name string, value any) {
 	switch v := value.(type) {
 	case string:
-		w.group = append(w.group, hclAttribute{name, hclString(v)})
+		value = hclString(v)
 	case []string:
 		quoted := make([]string, len(v))
 		for i, item := range v {
 			quoted[i] = hclString(item)
 		}
-		w.group = append(w.group, hclAttribute{name, "[" + strings.Join(quoted, ", ") + "]"})
-	default:
-		w.group = append(w.group, hclAttribute{name, fmt.Sprint(v)})
+		value = "[" + strings.Join(quoted, ", ") + "]"
 	}
+	w.line(fmt.Sprint(name, " = ", value))
 }
 
 // block writes a block, its labels quoted; object writes an attribute that is one.
@@ -45,41 +40,18 @@ func (w *hclWriter) block(name string, labels []string, content func()) {
 func (w *hclWriter) object(name string, content func()) { w.nested(name+" = {", content) }
 
 func (w *hclWriter) nested(head string, content func()) {
-	w.flush()
 	w.line(head)
-	w.depth++
 	content()
-	w.flush()
-	w.depth--
 	w.line("}")
 }
 
 func (w *hclWriter) comment(text string) { w.line("# " + text) }
 
-func (w *hclWriter) newline() {
-	w.flush()
-	w.out.WriteByte('\n')
-}
+func (w *hclWriter) newline() { w.line("") }
 
-func (w *hclWriter) bytes() []byte {
-	w.flush()
-	return w.out.Bytes()
-}
+func (w *hclWriter) line(text string) { w.out.WriteString(text + "\n") }
 
-func (w *hclWriter) flush() {
-	width := 0
-	for _, a := range w.group {
-		width = max(width, len(a.name))
-	}
-	for _, a := range w.group {
-		w.line(fmt.Sprintf("%-*s = %s", width, a.name, a.value))
-	}
-	w.group = nil
-}
-
-func (w *hclWriter) line(text string) {
-	w.out.WriteString(strings.Repeat("  ", w.depth) + text + "\n")
-}
+func (w *hclWriter) bytes() []byte { return hclwrite.Format(w.out.Bytes()) }
 
 // hclString quotes text so that HCL reads it back as it is. The servers have HCL 1, which knows neither "$${" nor "%%{" and looks for the end of
 // "${"; an escaped $ begins no template in any version.

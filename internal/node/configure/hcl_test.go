@@ -7,25 +7,8 @@ import (
 	hcl1 "github.com/hashicorp/hcl"
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/hashicorp/hcl/v2/hclwrite"
 	"github.com/zclconf/go-cty/cty"
 )
-
-// The layout is that of HCL's own library, byte for byte.
-func TestHCLAsTheLibraryWritesIt(t *testing.T) {
-	w := &hclWriter{}
-	w.set("a", "b")
-	w.set("longer", true)
-	w.newline()
-	w.block("listener", []string{"tcp", `"`}, func() {
-		w.set("list", []string{"x", "y"})
-		w.object("default", func() { w.set("Strict-Transport-Security", []string{"max-age=1"}) })
-		w.set("empty", []string{})
-	})
-	if got, want := string(w.bytes()), string(hclwrite.Format(w.bytes())); got != want {
-		t.Errorf("hclwrite lays it out as\n%s\nand we as\n%s", want, got)
-	}
-}
 
 func FuzzHCLString(f *testing.F) {
 	for _, seed := range []string{"", "https://[::]:8200", `a"b\c`, "${x}%{y}$${z}", "$$", "{{ GetPrivateIP }}", "\n\r\t\x00\u2028", "é😀\U000e0001", "$\"{"} {

@@ -11,7 +11,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
+	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/source"
 )
 
 // addresses are those of this node, without templates.
@@ -23,24 +25,14 @@ func (o Options) resolveAddresses(config *node.Config) (addresses, error) {
 	return addresses{api, cluster}, errors.Join(apiErr, clusterErr)
 }
 
-// identify finds the node's id.
-func (o Options) identify(config *node.Config, own addresses, in inputs, machine node.Machine) (node.Identity, error) {
-	id, err := o.state().nodeID(machine, config.MovedFrom)
-	if err != nil {
-		return node.Identity{}, err
-	}
-	join, t := config.Join, config.Telemetry
-	return node.Identity{
-		NodeID: id, ClusterName: config.ClusterName, APIAddr: own.api, ClusterAddr: own.cluster,
-		Seal: config.Seal.Type, License: config.License, CA: string(in.material.CA), Raft: config.Raft, Auth: config.Auth, Audit: auditDevices(o.Server, config.Audit),
-		Bootstrap: config.Bootstrap, Snapshot: config.Snapshot, StopOnDrift: config.StopOnDrift, Retire: config.Retire,
-		Join: node.Join{Leaders: in.leaders, AutoJoin: join.AutoJoin, SRV: join.SRV, Scheme: join.Scheme, Port: join.Port, ServerName: join.ServerName},
-		Telemetry: node.Telemetry{
-			StatsDAddress: t.StatsDAddress, DogStatsDAddr: t.DogStatsDAddr, DogStatsDTags: t.DogStatsDTags,
-			DisableHostname: t.DisableHostname, MetricsPrefix: t.MetricsPrefix, BasicAuth: in.basicAuth, ClientCA: string(in.clientCA),
-			OTLPEndpoint: t.OTLPEndpoint, OTLPCA: string(in.otlpCA),
-		},
-	}, nil
+// identify completes the agent's part of node.hcl with the node's id and with what the templates and references stand for.
+func (o Options) identify(config *node.Config, own addresses, in inputs, machine cloud.MachineID) (node.Identity, error) {
+	id := config.Identity
+	id.APIAddr, id.ClusterAddr, id.CA = own.api, own.cluster, string(in.material.CA)
+	id.Join.Leaders, id.Telemetry, id.Audit = in.leaders, in.telemetry, auditDevices(o.Server, config.Audit)
+	var err error
+	id.NodeID, err = o.state().nodeID(machine, config.MovedFrom)
+	return id, err
 }
 
 func (o Options) resolve(key, addr string, check func(string) error) (string, error) {
@@ -51,6 +43,7 @@ func (o Options) resolve(key, addr string, check func(string) error) (string, er
 	if err != nil {
 		return "", fmt.Errorf("cannot resolve %s: %w", key, err)
 	}
+	resolved = node.TrimURL(resolved)
 	if err := check(resolved); err != nil {
 		hint := "the template must match exactly one address; select the interface: {{ GetInterfaceIP \"eth0\" }}"
 		if node.CheckURL(resolved) == nil {
@@ -84,7 +77,7 @@ next:
 // documentPath is the node.hcl of this boot. Later runs of configure renew what it refers to, without searching for node.hcl again.
 const documentPath = "/run/hostcheck/node.hcl"
 
-func (o Options) writeDocument(d node.Document) error {
+func (o Options) writeDocument(d source.Document) error {
 	path := o.path(documentPath)
 	err := os.MkdirAll(filepath.Dir(path), 0o755)
 	if err == nil {
@@ -96,12 +89,12 @@ func (o Options) writeDocument(d node.Document) error {
 	return nil
 }
 
-func (o Options) readDocument() (node.Document, error) {
+func (o Options) readDocument() (source.Document, error) {
 	content, err := os.ReadFile(o.path(documentPath))
 	if err != nil {
-		return node.Document{}, fmt.Errorf("cannot read node.hcl of this boot: %w", err)
+		return source.Document{}, fmt.Errorf("cannot read node.hcl of this boot: %w", err)
 	}
-	return node.Document{Source: documentPath, Content: content}, nil
+	return source.Document{Source: documentPath, Content: content}, nil
 }
 
 // writeIdentity writes the agent's input. Only root can read it, because it contains users and roles.

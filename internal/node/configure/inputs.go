@@ -11,22 +11,21 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // inputs are the values of the references in node.hcl.
 type inputs struct {
-	material node.Material
+	material reference.Material
 	// materialErr is why the TLS material could not be read.
 	materialErr error
 	// notRenewed is why the issuer has not replaced the certificate in use, which is still valid.
 	notRenewed error
-	seal       map[string]node.Secret // by the option of the seal stanza
-	license    node.Secret
+	seal       map[string]reference.Secret // by the option of the seal stanza
+	license    reference.Secret
 	leaders    []node.Leader
-	clientCA   []byte
 	logsCA     []byte
-	otlpCA     []byte
-	basicAuth  map[string]string
+	telemetry  node.Telemetry
 }
 
 // readTimeout is for all references. The unit has a minute and a half, and the search for node.hcl may need a third of it.
@@ -46,7 +45,7 @@ func (o Options) read(ctx context.Context, config *node.Config, own addresses) (
 		reader.Certificate = []tls.Certificate{pair}
 	}
 
-	in.seal = map[string]node.Secret{}
+	in.seal = map[string]reference.Secret{}
 	for _, f := range config.Seal.Files {
 		if in.seal[f.Option], err = reader.SealFile(ctx, f); err != nil {
 			errs = append(errs, err)
@@ -58,46 +57,42 @@ func (o Options) read(ctx context.Context, config *node.Config, own addresses) (
 			errs = append(errs, err)
 		}
 	}
-	for _, l := range config.Join.Leaders {
-		leader := node.Leader{Address: l.Address, ServerName: l.ServerName}
-		if l.CA != "" {
-			ca, err := reader.Certificates(ctx, l.CA)
-			if err != nil {
-				errs = append(errs, fmt.Errorf("leader %s: %w", l.Address, err))
-			}
-			leader.CA = string(ca)
+	// pem reads the certificates of an optional key, and returns "" without it.
+	pem := func(key string, from node.Reference) string {
+		if from == "" {
+			return ""
 		}
-		in.leaders = append(in.leaders, leader)
+		certs, err := reader.Certificates(ctx, from)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", key, err))
+		}
+		return string(certs)
 	}
-	if config.Telemetry.ClientCA != "" {
-		if in.clientCA, err = reader.Certificates(ctx, config.Telemetry.ClientCA); err != nil {
-			errs = append(errs, fmt.Errorf("telemetry: client_ca: %w", err))
-		}
+	for _, l := range config.Join.Leaders {
+		l.CA, l.CAFrom = pem("leader "+l.Address, l.CAFrom), ""
+		in.leaders = append(in.leaders, l)
 	}
 	if logs := config.Logs; logs != nil {
 		in.logsCA = material.CA
 		if logs.CA != "" {
-			if in.logsCA, err = reader.Certificates(ctx, logs.CA); err != nil {
-				errs = append(errs, fmt.Errorf("logs: ca: %w", err))
-			}
+			in.logsCA = []byte(pem("logs: ca", logs.CA))
 		}
 	}
-	if config.Telemetry.OTLPCA != "" {
-		if in.otlpCA, err = reader.Certificates(ctx, config.Telemetry.OTLPCA); err != nil {
-			errs = append(errs, fmt.Errorf("telemetry: otlp_ca: %w", err))
-		}
-	}
-	in.basicAuth = map[string]string{}
+	t := config.Telemetry
+	t.ClientCA, t.ClientCAFrom = pem("telemetry: client_ca", t.ClientCAFrom), ""
+	t.OTLPCA, t.OTLPCAFrom = pem("telemetry: otlp_ca", t.OTLPCAFrom), ""
+	t.BasicAuth = map[string]string{}
 	for _, user := range slices.Sorted(maps.Keys(config.Telemetry.BasicAuth)) {
-		if in.basicAuth[user], err = reader.Bcrypt(ctx, user, config.Telemetry.BasicAuth[user]); err != nil {
+		if t.BasicAuth[user], err = reader.Bcrypt(ctx, user, config.Telemetry.BasicAuth[user]); err != nil {
 			errs = append(errs, fmt.Errorf("telemetry: basic_auth: %s: %w", user, err))
 		}
 	}
+	in.telemetry = t
 	return in, errors.Join(errs...)
 }
 
-func (o Options) reader() node.Reader {
-	return node.Reader{Credentials: o.Credentials, Root: o.Root, RootCAs: o.RootCAs, Secret: o.Secret}
+func (o Options) reader() reference.Reader {
+	return reference.Reader{Credentials: o.Credentials, Root: o.Root, RootCAs: o.RootCAs, Secret: o.Secret}
 }
 
 // expires returns when the node's certificate expires.

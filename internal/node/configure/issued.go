@@ -10,17 +10,18 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // material reads the TLS material. If node.hcl has an issuer, the certificate and its key are those of this boot, until they are due for renewal: the
 // key is never on a disk. An issuer that fails then is no error yet, but notRenewed.
-func (o Options) material(ctx context.Context, reader node.Reader, config *node.Config, own addresses) (_ node.Material, notRenewed, err error) {
+func (o Options) material(ctx context.Context, reader reference.Reader, config *node.Config, own addresses) (_ reference.Material, notRenewed, err error) {
 	issuer := config.TLS.Issuer
 	if issuer == nil {
-		m, err := reader.Material(ctx, config.TLS)
+		m, err := reader.Material(ctx, config.TLS.References())
 		return m, nil, err
 	}
-	m := node.Material{From: config.TLS}
+	m := reference.Material{From: config.TLS.References()}
 	if m.CA, err = reader.Certificates(ctx, config.TLS.CA); err != nil {
 		return m, nil, err
 	}
@@ -48,7 +49,7 @@ func (o Options) material(ctx context.Context, reader node.Reader, config *node.
 // would use up the authority's rate limit if it ordered a certificate each time.
 const issuedDirectory = "/run/hostcheck/issued"
 
-func (o Options) keepIssued(m node.Material) error {
+func (o Options) keepIssued(m reference.Material) error {
 	path := o.path(issuedDirectory)
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
@@ -73,15 +74,15 @@ func certificateNames(config *node.Config, own addresses) []string {
 
 // stored completes the material with the certificate in a directory, which is renewed after two thirds of its life. Without a valid one both times are zero:
 // on the first run of a boot, or when the CA or the names have changed.
-func (o Options) stored(directory string, m node.Material, names []string) (_ node.Material, expires, renewAt time.Time) {
+func (o Options) stored(directory string, m reference.Material, names []string) (_ reference.Material, expires, renewAt time.Time) {
 	cert, certErr := os.ReadFile(o.path(directory + "/tls.crt"))
 	key, keyErr := os.ReadFile(o.path(directory + "/tls.key"))
 	certs, err := certificates.Parse(cert)
 	if certErr != nil || keyErr != nil || err != nil {
 		return m, expires, renewAt
 	}
-	m.Cert, m.Key = cert, node.NewSecret(key)
-	if _, err := node.CheckTLS(m, names, o.Now()); err != nil {
+	m.Cert, m.Key = cert, reference.NewSecret(key)
+	if _, err := reference.CheckTLS(m, names, o.Now()); err != nil {
 		return m, expires, renewAt
 	}
 	leaf := certs[0]

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/issue"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // ordering is a node.hcl whose authority connects to the node by its address and by its name.
@@ -69,13 +70,13 @@ func (a authority) allowHeaders(t *testing.T, names ...string) {
 // client is a node that orders its certificate.
 func (a authority) client(t *testing.T) configure.Options {
 	t.Helper()
-	o, _, _ := machine(t, node.Credentials{Config: []byte(strings.Replace(ordering, "ADDRESS", a.address, 1)), Material: node.Material{CA: a.ca}})
+	o, _, _ := machine(t, node.Credentials{Config: []byte(strings.Replace(ordering, "ADDRESS", a.address, 1)), Material: reference.Material{CA: a.ca}})
 	o.Resolve = func(text string) (string, error) {
 		return strings.ReplaceAll(text, "{{ GetPrivateIP }}", "10.0.2.15"), nil
 	}
 	o.RootCAs = certificates.Pool(a.keeper.ca)
 	account := filepath.Join(t.TempDir(), "acme.json")
-	o.Issue = func(ctx context.Context, issuer node.Issuer, reader node.Reader, names []string) ([]byte, node.Secret, error) {
+	o.Issue = func(ctx context.Context, issuer node.Issuer, reader reference.Reader, names []string) ([]byte, reference.Secret, error) {
 		return issue.Client{Now: o.Now, Account: account}.Certificate(ctx, issuer, reader, names)
 	}
 	return o

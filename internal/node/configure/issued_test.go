@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/issue"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // issuing is a node.hcl that all nodes of a group share.
@@ -129,12 +130,12 @@ func (a authority) metadata(platform, path string) (int, string) {
 func (a authority) machine(t *testing.T, method, role string) configure.Options {
 	t.Helper()
 	hcl := strings.NewReplacer("METHOD", method, "ROLE", role).Replace(issuing)
-	o, _, _ := machine(t, node.Credentials{Config: []byte(hcl), Material: node.Material{CA: a.ca}})
+	o, _, _ := machine(t, node.Credentials{Config: []byte(hcl), Material: reference.Material{CA: a.ca}})
 	o.Resolve = func(text string) (string, error) {
 		return strings.ReplaceAll(text, "{{ GetPrivateIP }}", "10.0.2.15"), nil
 	}
 	o.RootCAs = certificates.Pool(a.keeper.ca)
-	o.Issue = func(ctx context.Context, issuer node.Issuer, reader node.Reader, names []string) ([]byte, node.Secret, error) {
+	o.Issue = func(ctx context.Context, issuer node.Issuer, reader reference.Reader, names []string) ([]byte, reference.Secret, error) {
 		issuer.Vault.Address = a.address
 		return issue.Client{Metadata: cloudtest.MetadataFunc(a.metadata), Now: o.Now}.Certificate(ctx, issuer, reader, names)
 	}

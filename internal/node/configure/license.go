@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // licensePath is the licence of Vault Enterprise, which the server reads at its start and at each reload.
@@ -33,7 +34,7 @@ func licenseStanzas(p server.Product, w *hclWriter, l *node.License) {
 }
 
 // renewLicense replaces the licence. A failed reload restores the old one, so that the next run repeats both.
-func (o Options) renewLicense(ctx context.Context, group owner, license node.Secret, reload func(context.Context) error) error {
+func (o Options) renewLicense(ctx context.Context, group owner, license reference.Secret, reload func(context.Context) error) error {
 	path := o.path(licensePath(o.Server))
 	old, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && bytes.Equal(old, license.Reveal()) {

@@ -44,15 +44,15 @@ func TestNftables(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	var many []netip.Prefix
+	var many node.Networks
 	for i := range 4000 {
-		many = append(many, netip.PrefixFrom(netip.AddrFrom4([4]byte{10, byte(i >> 8), byte(i), 1}), 32))
+		many = append(many, netip.PrefixFrom(netip.AddrFrom4([4]byte{10, byte(i >> 8), byte(i), 1}), 32).String())
 	}
 	replace(node.Firewall{
-		APIClients:   prefixes("10.0.0.0/8", "10.1.0.0/16", "192.0.2.7/32", "2001:db8::/32", "255.255.255.0/24"),
-		Monitoring:   prefixes("fe80::/10", "ff00::/16", "0.0.0.0/8"),
+		APIClients:   node.Networks{"10.0.0.0/8", "10.1.0.0/16", "192.0.2.7/32", "2001:db8::/32", "255.255.255.0/24"},
+		Monitoring:   node.Networks{"fe80::/10", "ff00::/16", "0.0.0.0/8"},
 		ClusterPeers: many,
-		Egress:       prefixes("0.0.0.0/0", "::/0"),
+		Egress:       node.Networks{"0.0.0.0/0", "::/0"},
 	})
 	expect(t, nft, "api_clients4", "10.0.0.0/8", "192.0.2.7", "255.255.255.0/24")
 	expect(t, nft, "api_clients6", "2001:db8::/32")
@@ -64,7 +64,7 @@ func TestNftables(t *testing.T) {
 		t.Errorf("cluster_peers4 has %d elements, want %d", len(got), len(many))
 	}
 
-	replace(node.Firewall{APIClients: prefixes("10.9.0.0/16", "10.8.0.0/16")})
+	replace(node.Firewall{APIClients: node.Networks{"10.9.0.0/16", "10.8.0.0/16"}})
 	expect(t, nft, "api_clients4", "10.8.0.0/15")
 	expect(t, nft, "api_clients6")
 	expect(t, nft, "cluster_peers4")
@@ -76,9 +76,9 @@ func TestNftables(t *testing.T) {
 	if out, err := exec.Command(nft, "delete", "set", "inet", "strongroom", "egress6").CombinedOutput(); err != nil {
 		t.Fatalf("nft: %v\n%s", err, out)
 	}
-	replace(node.Firewall{APIClients: prefixes("10.7.0.0/16")})
+	replace(node.Firewall{APIClients: node.Networks{"10.7.0.0/16"}})
 	expect(t, nft, "api_clients4", "10.7.0.0/16")
-	err = configure.Nftables{}.Replace(configure.Sets(node.Firewall{Monitoring: prefixes("10.9.0.5/32"), Egress: prefixes("fd00::/8")}))
+	err = configure.Nftables{}.Replace(configure.Sets(node.Firewall{Monitoring: node.Networks{"10.9.0.5/32"}, Egress: node.Networks{"fd00::/8"}}))
 	if err == nil || !strings.Contains(err.Error(), "firewall.egress: table inet strongroom has no set egress6") {
 		t.Errorf("networks for a set that is missing: %v", err)
 	}
@@ -111,7 +111,7 @@ func testAllow(t *testing.T, nft string, replace func(node.Firewall)) {
 	expect(t, nft, "egress6")
 	expect(t, nft, "api_clients4", before...)
 
-	running := node.Firewall{APIClients: prefixes("10.8.0.0/15"), Egress: prefixes("192.0.2.0/32", "198.51.100.0/24", "255.255.255.0/24", "fd00::/8", "ff00::/8")}
+	running := node.Firewall{APIClients: node.Networks{"10.8.0.0/15"}, Egress: node.Networks{"192.0.2.0/32", "198.51.100.0/24", "255.255.255.0/24", "fd00::/8", "ff00::/8"}}
 	replace(running)
 	restore = allow("192.0.2.1", "198.51.100.7", "203.0.113.9", "2001:db8::1")
 	expect(t, nft, "egress4", "192.0.2.0/31", "198.51.100.0/24", "203.0.113.9", "255.255.255.0/24")
@@ -123,7 +123,7 @@ func testAllow(t *testing.T, nft string, replace func(node.Firewall)) {
 	expect(t, nft, "egress6", "fd00::/8", "ff00::/8")
 	expect(t, nft, "api_clients4", "10.8.0.0/15")
 
-	replace(node.Firewall{APIClients: prefixes("10.8.0.0/15"), Egress: prefixes("0.0.0.0/0", "::/0")})
+	replace(node.Firewall{APIClients: node.Networks{"10.8.0.0/15"}, Egress: node.Networks{"0.0.0.0/0", "::/0"}})
 	restore = allow("192.0.2.1", "2001:db8::1")
 	if err := restore(); err != nil {
 		t.Fatal(err)

@@ -13,10 +13,11 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/cloud"
+	"github.com/strongroom/strongroom/internal/cloud/all"
 )
 
-// NodeIDPath is the node id, and MachinePath the identifiers of the machine that the data partition was made on ([node.Machine.Names]).
+// NodeIDPath is the node id, and MachinePath the identifiers of the machine that the data partition was made on ([cloud.MachineID.Names]).
 const (
 	NodeIDPath  = "/var/lib/hostcheck/node-id"
 	MachinePath = "/var/lib/hostcheck/machine"
@@ -41,10 +42,10 @@ func (o Options) state() state {
 //
 // It is stored on the data partition, because it must be as old as the Raft data: Vault permanently rejects an id that was removed from the cluster,
 // and an id with other data than its own would be a second member with the same history. So a damaged id is an error and is never replaced. The
-// instance id alone would not do: an instance keeps it when it gets an empty disk. docs/development.md explains the decision.
+// instance id alone would not do: an instance keeps it when it gets an empty disk. docs/decisions.md explains why.
 //
 // movedFrom identifies the machine that the partition may have been made on, according to node.hcl.
-func (s state) nodeID(machine node.Machine, movedFrom string) (string, error) {
+func (s state) nodeID(machine cloud.MachineID, movedFrom string) (string, error) {
 	id, err := s.read()
 	if err == nil {
 		return id, s.checkMachine(id, machine, movedFrom)
@@ -58,7 +59,7 @@ func (s state) nodeID(machine node.Machine, movedFrom string) (string, error) {
 	return id, nil
 }
 
-func (s state) create(machine node.Machine) (string, error) {
+func (s state) create(machine cloud.MachineID) (string, error) {
 	if err := os.MkdirAll(filepath.Dir(s.id), 0o755); err != nil {
 		return "", err
 	}
@@ -93,7 +94,7 @@ func (s state) read() (string, error) {
 
 // checkMachine rejects a data partition of another machine. It may be a copy, which cannot be told from a disk that was moved, and two members
 // with the same id and history would destroy the cluster.
-func (s state) checkMachine(id string, machine node.Machine, movedFrom string) error {
+func (s state) checkMachine(id string, machine cloud.MachineID, movedFrom string) error {
 	content, err := os.ReadFile(s.machine)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // made on a machine without identifiers
@@ -103,7 +104,7 @@ func (s state) checkMachine(id string, machine node.Machine, movedFrom string) e
 	}
 	recorded := strings.Split(strings.TrimSuffix(string(content), "\n"), "\n")
 	for _, name := range recorded {
-		if !node.IsMachineName(name) {
+		if !all.Providers().IsMachineName(name) {
 			return hints.With(fmt.Errorf("invalid machine in %s", s.machine), "start a new node with an empty data disk, and remove this one from the cluster")
 		}
 		if name == movedFrom {
@@ -135,7 +136,7 @@ func sameMachine(recorded, here []string) bool {
 	return false
 }
 
-func newNodeID(random io.Reader, machine node.Machine) (string, error) {
+func newNodeID(random io.Reader, machine cloud.MachineID) (string, error) {
 	if machine.Instance == "" {
 		return newUUID(random)
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/base/fetch"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 )
@@ -62,7 +62,7 @@ func (w where) becomes(t *testing.T, o *configure.Options) {
 }
 
 // metadata is a network on which everything is one server on the loopback.
-func metadata(t *testing.T, h http.HandlerFunc) node.Fetcher {
+func metadata(t *testing.T, h http.HandlerFunc) fetch.Fetcher {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -71,7 +71,7 @@ func metadata(t *testing.T, h http.HandlerFunc) node.Fetcher {
 	server := &http.Server{Handler: h}
 	go func() { _ = server.Serve(l) }()
 	t.Cleanup(func() { server.Close() })
-	return node.Fetcher{Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
+	return fetch.Fetcher{Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "tcp", l.Addr().String())
 	}}
 }

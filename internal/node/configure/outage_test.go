@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 const license = "license { key = \"file:/etc/license\" }\n"
@@ -18,15 +19,15 @@ const license = "license { key = \"file:/etc/license\" }\n"
 func TestAttemptsOrderOneCertificate(t *testing.T) {
 	ca := nodetest.NewCA(t, nodetest.Today())
 	hcl := strings.NewReplacer("METHOD", "gcp", "ROLE", "node").Replace(issuing) + license
-	o, _, _ := machine(t, node.Credentials{Config: []byte(hcl), Material: node.Material{CA: ca.PEM}})
+	o, _, _ := machine(t, node.Credentials{Config: []byte(hcl), Material: reference.Material{CA: ca.PEM}})
 	o.Resolve = func(text string) (string, error) {
 		return strings.ReplaceAll(text, "{{ GetPrivateIP }}", "10.0.2.15"), nil
 	}
 	orders := 0
-	o.Issue = func(_ context.Context, _ node.Issuer, _ node.Reader, names []string) ([]byte, node.Secret, error) {
+	o.Issue = func(_ context.Context, _ node.Issuer, _ reference.Reader, names []string) ([]byte, reference.Secret, error) {
 		orders++
 		cert, key := ca.Issue(nodetest.Today(), names...)
-		return cert, node.NewSecret(key), nil
+		return cert, reference.NewSecret(key), nil
 	}
 	for range 3 {
 		_, err := configure.Run(t.Context(), o)

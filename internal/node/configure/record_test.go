@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 var record = flag.String("record", "", "directory for the files that TestRecordData writes")
@@ -110,7 +111,7 @@ func TestRecordData(t *testing.T) {
 	c.call(t, http.MethodPost, "sys/mounts/kv", map[string]any{"type": "kv"}, nil)
 	c.call(t, http.MethodPost, "kv/canary", map[string]any{"sings": "yes"}, nil)
 	taker := snapshot.Taker{Options: snapshot.Options{
-		Source:     cluster.NewSource(address, "node.example", string(ca.PEM), nil, cluster.NewSession(node.NewSecret([]byte(keys.Token)), nil, nil)),
+		Source:     cluster.NewSource(address, "node.example", string(ca.PEM), nil, cluster.NewSession(reference.NewSecret([]byte(keys.Token)), nil, nil)),
 		Sinks:      []snapshot.Sink{snapshot.File{Directory: filepath.Join(*record, "snapshots")}},
 		Recipients: id.Snapshot.Recipients, Every: id.Snapshot.Every, Retention: snapshot.Retention{For: time.Hour, Least: 1},
 		ClusterName: id.ClusterName, NodeID: id.NodeID, Server: vault.ID, Now: time.Now, Log: slog.Default(),

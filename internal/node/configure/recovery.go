@@ -22,6 +22,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/node/source"
 )
 
 // RecoveryKeyPath is the unencrypted recovery key, while systemd-repart creates the partitions with it: in memory, in a directory that systemd
@@ -61,9 +63,9 @@ func Recover(ctx context.Context, o Options) (Recovery, error) {
 		return none, err
 	}
 	errs := o.checkProtection()
-	if !config.Recovery.Enabled() {
+	if config.Recovery == nil {
 		errs = append(errs, hints.With(errors.New("node.hcl has no recovery block"),
-			"add recovery { recipients = [\"age1…\"], deliver_to = [\"node\"] }: docs/secure-boot.md"))
+			`add recovery { … } with recipients = ["age1…"] and deliver_to = ["node"]: docs/secure-boot.md`))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return none, fmt.Errorf("cannot create the data partitions: %w", err)
@@ -96,7 +98,7 @@ func Recover(ctx context.Context, o Options) (Recovery, error) {
 // checkProtection returns the reasons why another system that boots on this machine could get the keys.
 func (o Options) checkProtection() []error {
 	var errs []error
-	if on, state := node.SecureBoot(o.Root); !on {
+	if on, state := source.SecureBoot(o.Root); !on {
 		errs = append(errs, hints.With(fmt.Errorf("the firmware does not enforce Secure Boot (%s)", state),
 			"sign the image, enroll its keys in the firmware and enable Secure Boot, or bake with data_encryption = none"))
 	}
@@ -167,12 +169,12 @@ func (o Options) store(where string, sealed []byte) error {
 }
 
 // uploader authenticates with the TLS material of this boot.
-func (o Options) uploader() (node.Reader, error) {
+func (o Options) uploader() (reference.Reader, error) {
 	material := map[string][]byte{}
 	for _, name := range []string{"tls.crt", "tls.key", "ca.crt"} {
 		content, err := os.ReadFile(o.path(path.Join(node.AgentTLS, name)))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return node.Reader{}, fmt.Errorf("cannot read the node's TLS material: %w", err)
+			return reference.Reader{}, fmt.Errorf("cannot read the node's TLS material: %w", err)
 		}
 		material[name] = content
 	}
@@ -186,7 +188,7 @@ func (o Options) uploader() (node.Reader, error) {
 
 // recoveryKey is a key of 256 bits in a form that can be typed.
 type recoveryKey struct {
-	text node.Secret
+	text reference.Secret
 	id   string
 }
 
@@ -208,7 +210,7 @@ func newRecoveryKey(random io.Reader) (recoveryKey, error) {
 		text.WriteByte(modhex[b&0xf])
 	}
 	sum := sha256.Sum256([]byte("strongroom recovery key id\n" + text.String()))
-	return recoveryKey{node.NewSecret([]byte(text.String())), hex.EncodeToString(sum[:6])}, nil
+	return recoveryKey{reference.NewSecret([]byte(text.String())), hex.EncodeToString(sum[:6])}, nil
 }
 
 // encrypt returns the key with a description, in age's armored form.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // Renewal is the result of Renew.
@@ -104,8 +105,8 @@ func (o Options) renewOthers(ctx context.Context, group owner, config *node.Conf
 }
 
 // checkRenewed treats warnings as errors: by now the clock is synchronized, and the old material works.
-func (o Options) checkRenewed(m node.Material, apiAddr string) error {
-	warnings, err := node.CheckTLS(m, []string{node.Host(apiAddr)}, o.Now())
+func (o Options) checkRenewed(m reference.Material, apiAddr string) error {
+	warnings, err := reference.CheckTLS(m, []string{node.Host(apiAddr)}, o.Now())
 	for _, w := range warnings {
 		err = errors.Join(err, errors.New(w))
 	}
@@ -116,7 +117,7 @@ func (o Options) checkRenewed(m node.Material, apiAddr string) error {
 }
 
 // renewSeal replaces the secrets of the seal, unless its type or options have changed.
-func (o Options) renewSeal(ctx context.Context, group owner, seal node.Seal, started string, secrets map[string]node.Secret) (bool, error) {
+func (o Options) renewSeal(ctx context.Context, group owner, seal node.Seal, started string, secrets map[string]reference.Secret) (bool, error) {
 	directory, files := o.path(sealDirectory(o.Server)), sealFiles(secrets)
 	if sameFiles(directory, files) {
 		return false, nil

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // renewing is a configured node whose references can change.
@@ -53,7 +54,7 @@ func (r *renewing) renew() (configure.Renewal, error) {
 }
 
 // offer changes the values of the references.
-func (r *renewing) offer(m node.Material) {
+func (r *renewing) offer(m reference.Material) {
 	for name, content := range map[string][]byte{node.CredentialCert: m.Cert, node.CredentialKey: m.Key.Reveal(), node.CredentialCA: m.CA} {
 		path := filepath.Join(r.o.Credentials, name)
 		os.Remove(path)
@@ -112,31 +113,31 @@ func TestRenew(t *testing.T) {
 func TestRenewRefuses(t *testing.T) {
 	year := 365 * 24 * time.Hour
 	for name, c := range map[string]struct {
-		offer func(r *renewing) node.Material
+		offer func(r *renewing) reference.Material
 		want  string
 	}{
-		"another host": {func(r *renewing) node.Material { return r.ca.Credentials("", "other.example").Material }, "not valid for node.example"},
-		"certificate of another CA": {func(r *renewing) node.Material {
+		"another host": {func(r *renewing) reference.Material { return r.ca.Credentials("", "other.example").Material }, "not valid for node.example"},
+		"certificate of another CA": {func(r *renewing) reference.Material {
 			m := nodetest.NewCA(t, nodetest.Today()).Credentials("", "node.example").Material
 			m.CA = r.ca.PEM
 			return m
 		}, "does not chain up to"},
-		"key of another": {func(r *renewing) node.Material {
+		"key of another": {func(r *renewing) reference.Material {
 			m := r.ca.Credentials("", "node.example").Material
 			m.Key = r.ca.Credentials("", "node.example").Key
 			return m
 		}, "does not match"},
-		"expired": {func(r *renewing) node.Material {
+		"expired": {func(r *renewing) reference.Material {
 			cert, key := r.ca.Issue(nodetest.Validity{From: time.Now().Add(-2 * time.Hour), Until: time.Now().Add(-time.Hour)}, "node.example")
-			return node.Material{Cert: cert, Key: node.NewSecret(key), CA: r.ca.PEM}
+			return reference.Material{Cert: cert, Key: reference.NewSecret(key), CA: r.ca.PEM}
 		}, "expired at"},
-		"of next year": {func(r *renewing) node.Material {
+		"of next year": {func(r *renewing) reference.Material {
 			future := nodetest.NewCA(t, nodetest.Validity{From: time.Now().Add(year), Until: time.Now().Add(2 * year)})
 			cert, key := future.Issue(nodetest.Validity{From: time.Now().Add(year), Until: time.Now().Add(2 * year)}, "node.example")
-			return node.Material{Cert: cert, Key: node.NewSecret(key), CA: future.PEM}
+			return reference.Material{Cert: cert, Key: reference.NewSecret(key), CA: future.PEM}
 		}, "not valid before"},
-		"nothing": {func(*renewing) node.Material { return node.Material{} }, "cannot read credential strongroom.tls.crt: empty value"},
-		"damaged": {func(r *renewing) node.Material {
+		"nothing": {func(*renewing) reference.Material { return reference.Material{} }, "cannot read credential strongroom.tls.crt: empty value"},
+		"damaged": {func(r *renewing) reference.Material {
 			m := r.ca.Credentials("", "node.example").Material
 			m.Cert = []byte("x")
 			return m

@@ -10,7 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 )
 
-// ServerConfig renders the server's configuration. The differences between Vault and OpenBao are in vaultOnly, listener and auditStanzas.
+// RenderServerConfig renders the server's configuration from a node.hcl whose Identity is complete. The differences
+// between Vault and OpenBao are in vaultOnly, listener and auditStanzas.
 //
 // These options are omitted on purpose:
 //   - retry_join: the server would join a cluster before the node is verified;
@@ -21,34 +22,34 @@ import (
 //   - plugin_directory, unless the seal is a plugin.
 //
 // Some defaults (user lockout) are explicit, so that an upgrade does not change them silently.
-func ServerConfig(p server.Product, r node.Identity, seal node.Seal, baked Baked) []byte {
+func RenderServerConfig(p server.Product, c node.Config, baked Baked) []byte {
 	w := &hclWriter{}
 	w.comment("Written at each boot by hostcheck configure, from node.hcl.")
-	w.set("cluster_name", r.ClusterName)
-	w.set("api_addr", r.APIAddr)
-	w.set("cluster_addr", r.ClusterAddr)
+	w.set("cluster_name", c.ClusterName)
+	w.set("api_addr", c.APIAddr)
+	w.set("cluster_addr", c.ClusterAddr)
 	switch p.ID {
 	case "vault":
 		vaultOnly(w, baked)
 	case "openbao":
 		// Since 2.5 standbys would answer reads by default, even one that is cut off and does not know of a revoked token. Older releases ignore the key.
-		w.set("disable_standby_reads", !r.Raft.StandbyReads)
+		w.set("disable_standby_reads", !c.Raft.StandbyReads)
 	}
 	w.set("ui", false)
 	w.set("log_level", "info")
 	w.set("default_lease_ttl", baked.DefaultLeaseTTL)
 	w.set("max_lease_ttl", baked.MaxLeaseTTL)
 
-	licenseStanzas(p, w, r.License)
+	licenseStanzas(p, w, c.License)
 
 	w.newline()
 	w.block("storage", []string{"raft"}, func() {
 		w.set("path", p.Data)
-		w.set("node_id", r.NodeID)
-		w.set("performance_multiplier", strconv.Itoa(r.Raft.PerformanceMultiplier))
+		w.set("node_id", c.NodeID)
+		w.set("performance_multiplier", strconv.Itoa(c.Raft.PerformanceMultiplier))
 	})
 
-	sealStanza(p, w, seal, baked.SealPlugin)
+	sealStanza(p, w, c.Seal, baked.SealPlugin)
 
 	w.newline()
 	w.block("listener", []string{"tcp"}, func() { listener(p, w, baked) })
@@ -62,10 +63,10 @@ func ServerConfig(p server.Product, r node.Identity, seal node.Seal, baked Baked
 	})
 
 	w.newline()
-	w.block("telemetry", nil, func() { telemetry(w, r.Telemetry) })
+	w.block("telemetry", nil, func() { telemetry(w, c.Telemetry) })
 
 	if p.ID == "openbao" {
-		auditStanzas(w, r.Audit)
+		auditStanzas(w, c.Audit)
 	}
 	return w.bytes()
 }

@@ -72,14 +72,14 @@ func TestServerConfigGolden(t *testing.T) {
 	reads := audited
 	reads.Raft.StandbyReads = true
 	golden := map[string][]byte{
-		"openbao_standby_reads.hcl":   configure.ServerConfig(openbao, reads, node.Seal{}, baked),
-		"openbao_telemetry.hcl":       configure.ServerConfig(openbao, pushed, node.Seal{}, baked),
-		"vault_memory_lock_false.hcl": configure.ServerConfig(vault, rendered, node.Seal{}, baked),
-		"vault_memory_lock_true.hcl":  configure.ServerConfig(vault, rendered, node.Seal{}, locked),
-		"openbao.hcl":                 configure.ServerConfig(openbao, audited, node.Seal{}, baked),
+		"openbao_standby_reads.hcl":   configure.RenderServerConfig(openbao, node.Config{Identity: reads}, baked),
+		"openbao_telemetry.hcl":       configure.RenderServerConfig(openbao, node.Config{Identity: pushed}, baked),
+		"vault_memory_lock_false.hcl": configure.RenderServerConfig(vault, node.Config{Identity: rendered}, baked),
+		"vault_memory_lock_true.hcl":  configure.RenderServerConfig(vault, node.Config{Identity: rendered}, locked),
+		"openbao.hcl":                 configure.RenderServerConfig(openbao, node.Config{Identity: audited}, baked),
 	}
 	for name, seal := range seals {
-		golden["seal_"+name+".hcl"] = configure.ServerConfig(seal.product, audited, parsed(t, seal.product, seal.block).Seal, baked)
+		golden["seal_"+name+".hcl"] = configure.RenderServerConfig(seal.product, node.Config{Identity: audited, Seal: parsed(t, seal.product, seal.block).Seal}, baked)
 	}
 	for name, got := range golden {
 		path := filepath.Join("testdata", name)
@@ -106,7 +106,7 @@ func TestServerConfigGolden(t *testing.T) {
 func TestServerConfigQuoting(t *testing.T) {
 	r := rendered
 	r.ClusterName = `a"b\c`
-	src := configure.ServerConfig(vault, r, node.Seal{}, configure.Baked{MemoryLock: true})
+	src := configure.RenderServerConfig(vault, node.Config{Identity: r}, configure.Baked{MemoryLock: true})
 	file, diags := hclsyntax.ParseConfig(src, "vault.hcl", hcl.InitialPos)
 	if diags.HasErrors() {
 		t.Fatalf("HCL 2: %v\n%s", diags, src)
@@ -154,7 +154,7 @@ func TestServerConfigSatisfiesTheCatalogue(t *testing.T) {
 		}
 		addressed := audited
 		addressed.ClusterAddr = fmt.Sprintf("https://[2001:db8::1]:%d", with.ClusterPort)
-		h := hosttest.New().File(c.product.Config, string(configure.ServerConfig(c.product, addressed, parsed(t, c.product, c.block).Seal, with)))
+		h := hosttest.New().File(c.product.Config, string(configure.RenderServerConfig(c.product, node.Config{Identity: addressed, Seal: parsed(t, c.product, c.block).Seal}, with)))
 		checked := 0
 		for _, ctl := range b.Controls {
 			for _, r := range ctl.Resources {
@@ -186,7 +186,7 @@ func TestUploadTimeoutComesFromTheBaseline(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return regexp.MustCompile(`http_read\w+ *= *"\w+"`).FindAllString(string(configure.ServerConfig(vault, rendered, node.Seal{}, with)), -1)
+		return regexp.MustCompile(`http_read\w+ *= *"\w+"`).FindAllString(string(configure.RenderServerConfig(vault, node.Config{Identity: rendered}, with)), -1)
 	}
 	if got := setting(); len(got) != 1 || !strings.HasPrefix(got[0], "http_read_timeout") || !strings.HasSuffix(got[0], `"2h"`) {
 		t.Errorf("by default: %q", got)
@@ -236,7 +236,7 @@ func acceptsTheConfig(t *testing.T, product server.Product, binary string) {
 		`"`+product.Data+`"`, `"`+filepath.Join(dir, "raft")+`"`,
 		`"`+product.Run+`/tls/`, `"`+dir+"/",
 		`"[::]:8200"`, fmt.Sprintf(`"127.0.0.1:%d"`, api), `"[::]:8201"`, fmt.Sprintf(`"127.0.0.1:%d"`, cluster),
-	).Replace(string(configure.ServerConfig(product, rendered, node.Seal{}, baked)))
+	).Replace(string(configure.RenderServerConfig(product, node.Config{Identity: rendered}, baked)))
 	path := filepath.Join(dir, "server.hcl")
 	if err := os.WriteFile(path, []byte(config), 0o600); err != nil {
 		t.Fatal(err)

@@ -30,7 +30,7 @@ func Sets(f node.Firewall) []Set {
 	var out []Set
 	for _, s := range []struct {
 		name     string
-		networks []netip.Prefix
+		networks node.Networks
 	}{
 		{"api_clients", f.APIClients},
 		{"cluster_peers", f.ClusterPeers},
@@ -40,7 +40,7 @@ func Sets(f node.Firewall) []Set {
 		{"acme_servers", f.ACMEServers},
 		{"egress", f.Egress},
 	} {
-		v4, v6 := merge(s.networks)
+		v4, v6 := merge(s.networks.Prefixes())
 		out = append(out, Set{s.name + "4", false, v4}, Set{s.name + "6", true, v6})
 	}
 	return out

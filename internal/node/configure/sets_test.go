@@ -1,7 +1,6 @@
 package configure_test
 
 import (
-	"net/netip"
 	"strings"
 	"testing"
 
@@ -29,7 +28,7 @@ func TestSetsMergeRanges(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			var f node.Firewall
 			for n := range strings.FieldsSeq(c.networks) {
-				f.APIClients = append(f.APIClients, netip.MustParsePrefix(n))
+				f.APIClients = append(f.APIClients, n)
 			}
 			sets := configure.Sets(f)
 			if len(sets) != 14 {

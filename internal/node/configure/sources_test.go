@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // The result does not depend on the source of node.hcl.
@@ -106,7 +107,7 @@ func configServer(t *testing.T, o *configure.Options) string {
 	t.Helper()
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, config) }))
 	t.Cleanup(server.Close)
-	put(t, o.Root, node.ConfigServerCAPath, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
+	put(t, o.Root, reference.ConfigServerCAPath, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
 	return server.URL + "/node.hcl?token=hush"
 }
 
@@ -121,7 +122,7 @@ func TestRunClosesTheFirewallBehindAFailure(t *testing.T) {
 		}
 	}
 	url := configServer(t, &o)
-	put(t, o.Root, node.ConfigServerCAPath, string(nodetest.NewCA(t, nodetest.Today()).PEM)) // another one
+	put(t, o.Root, reference.ConfigServerCAPath, string(nodetest.NewCA(t, nodetest.Today()).PEM)) // another one
 	put(t, o.Root, "run/systemd/netif/leases/2", "OPTION_224="+hex.EncodeToString([]byte(url))+"\n")
 	_, err := configure.Run(t.Context(), o)
 	if err == nil || !strings.Contains(err.Error(), "untrusted server certificate") || strings.Contains(err.Error(), "hush") {

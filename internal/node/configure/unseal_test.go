@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/server"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 )
@@ -177,7 +178,7 @@ func TestServerParsesEachSeal(t *testing.T) {
 				for _, f := range c.Seal.Files {
 					put(t, dir, f.Option, "x")
 				}
-				src := strings.ReplaceAll(string(configure.ServerConfig(product, audited, c.Seal, baked)), product.Run+"/seal", dir)
+				src := strings.ReplaceAll(string(configure.RenderServerConfig(product, node.Config{Identity: audited, Seal: c.Seal}, baked)), product.Run+"/seal", dir)
 				put(t, dir, "server.hcl", src)
 				ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 				defer cancel()

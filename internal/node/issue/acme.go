@@ -17,20 +17,22 @@ import (
 
 	"golang.org/x/crypto/acme"
 
+	"github.com/strongroom/strongroom/internal/base/fetch"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/httpclient"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // authority is a certification authority with the protocol ACME.
 type authority struct {
 	node.ACMEIssuer
 	api    *acme.Client
-	reader node.Reader
+	reader reference.Reader
 }
 
 // order returns the certificate and its intermediates.
-func (c Client) order(ctx context.Context, issuer node.ACMEIssuer, reader node.Reader, names []string, csr []byte) (chain []*x509.Certificate, err error) {
+func (c Client) order(ctx context.Context, issuer node.ACMEIssuer, reader reference.Reader, names []string, csr []byte) (chain []*x509.Certificate, err error) {
 	account, key, err := c.loadAccount(issuer.Directory)
 	if err != nil {
 		return nil, err
@@ -42,7 +44,7 @@ func (c Client) order(ctx context.Context, issuer node.ACMEIssuer, reader node.R
 		Key: key, DirectoryURL: issuer.Directory, RetryBackoff: c.backoff(ctx, &account.RetryAt),
 		HTTPClient: httpclient.New(&tls.Config{MinVersion: tls.VersionTLS12, RootCAs: reader.RootCAs}, requestTimeout, 4),
 	}, reader}
-	err = node.Retry(ctx, c.OnRetry, func(ctx context.Context) (err error) {
+	err = fetch.Retry(ctx, c.OnRetry, func(ctx context.Context) (err error) {
 		chain, err = a.certificate(ctx, names, csr)
 		return err
 	})

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // A node does not send requests before the time that the authority has set, whichever timer starts it.
@@ -41,7 +42,7 @@ func TestRetryAfter(t *testing.T) {
 				{3 * time.Hour, 2, "too many orders"},
 			} {
 				at = now.Add(c.after)
-				_, _, err := client.Certificate(t.Context(), node.Issuer{ACME: &node.ACMEIssuer{Directory: server.URL}}, node.Reader{RootCAs: cas}, []string{"node.example"})
+				_, _, err := client.Certificate(t.Context(), node.Issuer{ACME: &node.ACMEIssuer{Directory: server.URL}}, reference.Reader{RootCAs: cas}, []string{"node.example"})
 				if err == nil || !strings.Contains(err.Error(), c.want) || requests != c.requests {
 					t.Errorf("after %s: %d requests, want %d: %v", c.after, requests, c.requests, err)
 				}

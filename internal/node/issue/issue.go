@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 const (
@@ -37,7 +38,7 @@ type Client struct {
 
 // Certificate makes a key and has a certificate issued for it, which is valid for all names: DNS names and IP addresses. The reader's CAs are trusted
 // for the connection to the issuer. The result is PEM, with the intermediate certificates.
-func (c Client) Certificate(ctx context.Context, issuer node.Issuer, reader node.Reader, names []string) (cert []byte, key node.Secret, err error) {
+func (c Client) Certificate(ctx context.Context, issuer node.Issuer, reader reference.Reader, names []string) (cert []byte, key reference.Secret, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -52,7 +53,7 @@ func (c Client) Certificate(ctx context.Context, issuer node.Issuer, reader node
 	if err != nil {
 		return nil, key, err
 	}
-	key = node.NewSecret(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: pkcs8}))
+	key = reference.NewSecret(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: pkcs8}))
 
 	var chain []*x509.Certificate
 	if issuer.ACME != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // Errors that end by themselves are retried; the last one is reported.
@@ -46,7 +47,7 @@ func TestRetries(t *testing.T) {
 			retries := 0
 			client := Client{Metadata: cloudtest.Always("jwt"), OnRetry: func(error) { retries++ }, Now: time.Now}
 			issuer := node.Issuer{Vault: &node.VaultIssuer{Address: server.URL, Mount: "pki", Role: "node", Auth: node.IssuerAuth{Method: "gcp", Options: map[string]string{"mount": "gcp", "role": "node"}}}}
-			_, _, err = client.Certificate(ctx, issuer, node.Reader{RootCAs: certificates.Pool(ca.PEM)}, []string{"node.example"})
+			_, _, err = client.Certificate(ctx, issuer, reference.Reader{RootCAs: certificates.Pool(ca.PEM)}, []string{"node.example"})
 			if err == nil || retries == 0 {
 				t.Fatalf("%v after %d retries", err, retries)
 			}

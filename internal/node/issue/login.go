@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/fetch"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/all"
-	"github.com/strongroom/strongroom/internal/node"
 )
 
 // login returns a token. It is not revoked after its use: that would revoke the certificate of a role with generate_lease.
@@ -18,7 +18,7 @@ func (s server) login(ctx context.Context) ([]byte, error) {
 			Token string `json:"client_token"`
 		} `json:"auth"`
 	}
-	err := node.Retry(ctx, s.OnRetry, func(ctx context.Context) error {
+	err := fetch.Retry(ctx, s.OnRetry, func(ctx context.Context) error {
 		body, err := s.proof(ctx) // of this time
 		if err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/fetch"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/vault"
@@ -34,7 +35,7 @@ func (s server) post(ctx context.Context, path string, token []byte, body, out a
 	case err == nil:
 		return nil
 	case temporary(status), strings.Contains(err.Error(), signatureExpired):
-		return node.Temporary(err)
+		return fetch.Temporary(err)
 	case status != 0:
 		return err
 	}
@@ -46,7 +47,7 @@ func temporary(status int) bool { return status == http.StatusTooManyRequests ||
 // unreachable explains an error without a response.
 func unreachable(address string, err error) error {
 	var unknown x509.UnknownAuthorityError
-	explained := node.ExplainTLS(node.Temporary(err))
+	explained := fetch.ExplainTLS(fetch.Temporary(err))
 	switch {
 	case errors.As(err, &unknown):
 		return hints.With(explained, "add the CA of its certificate to tls.ca, or to the image")
@@ -71,7 +72,7 @@ func (s server) sign(ctx context.Context, token, csr []byte, names []string) ([]
 	}
 	var response signed
 	path := s.Mount + "/sign/" + url.PathEscape(s.Role)
-	err := node.Retry(ctx, s.OnRetry, func(ctx context.Context) error { return s.post(ctx, path, token, body, &response) })
+	err := fetch.Retry(ctx, s.OnRetry, func(ctx context.Context) error { return s.post(ctx, path, token, body, &response) })
 	if err != nil {
 		return nil, explain(err, refusals)
 	}

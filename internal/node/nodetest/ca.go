@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // CA is a certificate authority for one test.
@@ -108,9 +109,9 @@ func (ca *CA) IssueFor(usages []x509.ExtKeyUsage, valid Validity, hosts ...strin
 func (ca *CA) Credentials(config string, hosts ...string) node.Credentials {
 	ca.t.Helper()
 	cert, key := ca.Issue(Today(), hosts...)
-	return node.Credentials{Config: []byte(config), Material: node.Material{
-		Cert: cert, Key: node.NewSecret(key), CA: ca.PEM,
-		From: node.TLSReferences{Cert: node.DefaultCert, Key: node.DefaultKey, CA: node.DefaultCA},
+	return node.Credentials{Config: []byte(config), Material: reference.Material{
+		Cert: cert, Key: reference.NewSecret(key), CA: ca.PEM,
+		From: reference.TLS{Cert: node.DefaultCert, Key: node.DefaultKey, CA: node.DefaultCA},
 	}}
 }
 

@@ -1,0 +1,99 @@
+package reference
+
+import (
+	"context"
+	"encoding/pem"
+	"errors"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
+)
+
+// TLS are the locations of the node's TLS material.
+type TLS struct{ Cert, Key, CA Reference }
+
+// Material is the node's TLS identity, without text between the PEM blocks.
+type Material struct {
+	Cert []byte // the node's certificate and its intermediates, PEM
+	Key  Secret // PEM
+	CA   []byte // CA certificates of the cluster, PEM
+	From TLS
+}
+
+// Material reads the TLS material; with an error it returns what could be read. The CA is read first, and then trusted for reading the rest.
+func (r Reader) Material(ctx context.Context, from TLS) (Material, error) {
+	m := Material{From: from}
+	var caErr, certErr, keyErr error
+	m.CA, caErr = r.Certificates(ctx, from.CA)
+	r = r.WithCAs(m.CA)
+	m.Cert, certErr = r.Certificates(ctx, from.Cert)
+	m.Key, keyErr = r.privateKey(ctx, from.Key)
+	return m, errors.Join(certErr, keyErr, caErr)
+}
+
+// WithCAs returns a reader that also trusts these CA certificates, as Certificates returns them.
+func (r Reader) WithCAs(ca []byte) Reader {
+	pool := r.RootCAs
+	if pool == nil {
+		pool = imageCAs()
+	}
+	pool = pool.Clone()
+	if certs, err := certificates.Parse(ca); err == nil {
+		for _, cert := range certs {
+			pool.AddCert(cert)
+		}
+	}
+	r.RootCAs = pool
+	return r
+}
+
+// Certificates reads a reference to one or more certificates. It returns them in PEM, without text between them: programs that skip what they cannot
+// read then read them all.
+func (r Reader) Certificates(ctx context.Context, ref Reference) ([]byte, error) {
+	b, err := r.Read(ctx, ref, certificates.MaxFile)
+	if err != nil {
+		return nil, err
+	}
+	certs, err := certificates.Parse(b)
+	if err != nil {
+		return nil, invalidValue(ref, err)
+	}
+	return certificates.Encode(certs), nil
+}
+
+func (r Reader) privateKey(ctx context.Context, ref Reference) (Secret, error) {
+	b, err := r.Read(ctx, ref, certificates.MaxFile)
+	if err != nil {
+		return Secret{}, err
+	}
+	key, err := onlyPrivateKey(b)
+	if err != nil {
+		return Secret{}, invalidValue(ref, err)
+	}
+	return NewSecret(key), nil
+}
+
+// onlyPrivateKey returns the private key of a PEM file. Tools write others beside it: openssl ecparam the parameters of the curve, HAProxy's format
+// the certificate.
+func onlyPrivateKey(b []byte) ([]byte, error) {
+	blocks, err := certificates.Blocks(b)
+	if err != nil {
+		return nil, err
+	}
+	var key []byte
+	for _, block := range blocks {
+		switch {
+		case !strings.HasSuffix(block.Type, "PRIVATE KEY"), key != nil: // the server uses the first key too
+		case block.Type == "ENCRYPTED PRIVATE KEY" || block.Headers["DEK-Info"] != "":
+			return nil, hints.With(errors.New("the key is encrypted with a passphrase"),
+				"decrypt it with openssl pkey; to protect it in transit, encrypt the credential (systemd-creds encrypt)")
+		default:
+			key = pem.EncodeToMemory(&block.Block)
+		}
+	}
+	if key == nil {
+		return nil, hints.With(errors.New("no private key in PEM found"), "use a private key in PEM: PKCS #8, SEC 1 or PKCS #1")
+	}
+	return key, nil
+}

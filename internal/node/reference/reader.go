@@ -1,0 +1,126 @@
+package reference
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/fetch"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
+)
+
+// referenceTimeout is for one https reference; the unit has a minute for all of them.
+const referenceTimeout = 15 * time.Second
+
+// Reader reads the values of references.
+type Reader struct {
+	Credentials string            // $CREDENTIALS_DIRECTORY
+	Root        string            // root of files; empty: /
+	RootCAs     *x509.CertPool    // trusted for https; nil: those of the image
+	Certificate []tls.Certificate // client certificate for https: the node's, if it has one
+	Timeout     time.Duration     // of one https reference; 0: 15 s
+	Fetcher     fetch.Fetcher
+	// Secret reads from the secret stores of clouds. Nil: they are not available.
+	Secret func(ctx context.Context, reference string) ([]byte, error)
+}
+
+// Read returns the value, of at most limit bytes. Errors contain the reference and never the value.
+func (r Reader) Read(ctx context.Context, ref Reference, limit int64) ([]byte, error) {
+	kind, target := ref.Split()
+	var b []byte
+	var err error
+	switch kind {
+	case "credential":
+		b, err = r.credential(target, limit)
+	case "file":
+		b, err = text.ReadFileUpTo(filepath.Join("/", r.Root, target), limit)
+	case "https":
+		if b, err = r.fetch(ctx, target, limit); err != nil {
+			return nil, err
+		}
+	case inSecretStore:
+		b, err = r.secret(ctx, ref, limit)
+	default:
+		return nil, errors.New("invalid reference")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("cannot read %s: %w", ref.Name(), err)
+	}
+	if len(b) == 0 {
+		return nil, fmt.Errorf("cannot read %s: empty value", ref.Name())
+	}
+	return b, nil
+}
+
+// Name is the reference for messages, without the query of a URL, which may be a secret.
+func (r Reference) Name() string {
+	kind, target := r.Split()
+	switch kind {
+	case "https":
+		u, err := url.Parse(target)
+		if err != nil {
+			return "invalid URL"
+		}
+		return fetch.Redacted(u)
+	case "credential":
+		return "credential " + target
+	}
+	return target
+}
+
+// CredentialHint says how to pass a systemd credential to the node.
+func CredentialHint(name string) string {
+	return "io.systemd.credential.binary:" + name + "=BASE64 in SMBIOS type 11, or loader/credentials/" + name + ".cred on the EFI system partition"
+}
+
+func (r Reader) credential(name string, limit int64) ([]byte, error) {
+	if r.Credentials == "" {
+		return nil, hints.With(errors.New("$CREDENTIALS_DIRECTORY is not set"), "run it as hostcheck-configure.service, and pass the credential to the node: "+CredentialHint(name))
+	}
+	b, err := text.ReadFileUpTo(filepath.Join(r.Credentials, name), limit)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil, hints.With(errors.New("not found"), "pass the credential to the node: "+CredentialHint(name))
+	}
+	return b, err
+}
+
+func (r Reader) secret(ctx context.Context, ref Reference, limit int64) ([]byte, error) {
+	if r.Secret == nil {
+		return nil, errors.New("this block cannot refer to the secret store of a cloud")
+	}
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.Timeout, referenceTimeout))
+	defer cancel()
+	b, err := r.Secret(ctx, string(ref))
+	if err == nil && int64(len(b)) > limit {
+		err = fmt.Errorf("larger than %d bytes", limit)
+	}
+	return b, err
+}
+
+// fetch reads an https URL from a server with a certificate of a trusted CA.
+func (r Reader) fetch(ctx context.Context, target string, limit int64) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.Timeout, referenceTimeout))
+	defer cancel()
+	roots := r.RootCAs
+	if roots == nil {
+		roots = imageCAs()
+	}
+	fetcher := r.Fetcher
+	fetcher.Certificates = r.Certificate
+	return fetcher.Get(ctx, target, roots, limit)
+}
+
+// Upload is [fetch.Fetcher.Upload] with the reader's CAs and client certificate.
+func (r Reader) Upload(ctx context.Context, rawURL string, document []byte) error {
+	fetcher := r.Fetcher
+	fetcher.Certificates = r.Certificate
+	return fetcher.Upload(ctx, rawURL, r.RootCAs, document)
+}
