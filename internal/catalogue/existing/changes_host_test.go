@@ -148,8 +148,8 @@ var hostChanges = []change{
 	{"remote-login-absent", "socket", func(m *machine) { m.SetUnit(host.Unit{Name: "sshd.socket", ActiveState: "active"}) }, control.Fail, "disable --now sshd.socket"},
 	{"remote-login-absent", "denied", denied("Processes"), control.Unknown, "permission denied"},
 
-	{"ssh-hardened", "defaults", withSSH("# PasswordAuthentication no\n"), control.Fail, "# when your key is in ~/.ssh/authorized_keys: sed -i '1i PasswordAuthentication no'"},
-	{"ssh-hardened", "defaults, with keys", both(withSSH(""), func(m *machine) { m.File("/home/admin/.ssh/authorized_keys", "ssh-ed25519 A") }), control.Fail, "\nsed -i '1i PasswordAuthentication no'"},
+	{"ssh-hardened", "defaults", withSSH("# PasswordAuthentication no\n"), control.Fail, "# when admin can log in with a key:\n# sed -i"},
+	{"ssh-hardened", "defaults, with keys", both(withSSH("UsePAM yes\n"), adminHasKey), control.Fail, "\nsed -i --follow-symlinks '1i PasswordAuthentication no'"},
 	{"ssh-hardened", "hardened", withSSH(goodSSH), control.Pass, ""},
 	{"ssh-hardened", "hardened in a file that is included", both(withSSH("Include /etc/ssh/sshd_config.d/*.conf\nPasswordAuthentication yes\n"), func(m *machine) { m.File("/etc/ssh/sshd_config.d/a.conf", goodSSH) }), control.Pass, ""},
 	{"ssh-hardened", "weakened by a file that is included", both(withSSH("Include sshd_config.d/*.conf\n"+goodSSH), func(m *machine) { m.File("/etc/ssh/sshd_config.d/50-cloud-init.conf", "PasswordAuthentication yes\n") }), control.Fail, "got yes"},

@@ -2,6 +2,7 @@ package existing
 
 import (
 	"context"
+	"net/netip"
 	"path"
 	"strings"
 	"testing"
@@ -39,12 +40,31 @@ func FuzzFiles(f *testing.F) {
 	f.Fuzz(func(t *testing.T, ssh, mounts, property string) {
 		h := hosttest.New().File(sshdConfig, ssh).File("/proc/1/mountinfo", mounts).File("/proc/2/mountinfo", mounts)
 		r := &run{ctx: context.Background(), Host: h}
-		_, _ = r.sshd(sshdConfig, 0)
+		r.readSSHD(strings.Fields(property))
 		files, _ := containerFiles(h, 2)
 		if p := files.onHost("/vault/config"); !path.IsAbs(p) {
 			t.Errorf("%q is not a path", p)
 		}
 		launchOf(hosttest.New(), host.Unit{Properties: map[string]string{"ExecStart": property, "Environment": property}})
 		launchReader{hosttest.New(), map[string]string{}}.inText(property, 0)
+	})
+}
+
+// FuzzNetworkTables checks that no content of the files in /proc/net stops the checks.
+func FuzzNetworkTables(f *testing.F) {
+	f.Add("  0: 0100007F:2008 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0  0 5000 1\n")
+	f.Add("eth0\t000200C0\t00000000\t0001\t0\t0\t0\t00FFFFFF\n")
+	f.Add("20010db8000000000000000000000002 02 40 00 80 eth0\n  |-- 192.0.2.2\n     /32 host LOCAL\n")
+	f.Fuzz(func(t *testing.T, table string) {
+		sockets := map[string]netip.AddrPort{}
+		_ = listening(table, 0, sockets)
+		for name, address := range sockets {
+			if !address.IsValid() {
+				t.Errorf("%s has no valid address", name)
+			}
+		}
+		parseRoutes(table)
+		parseAddresses6(table)
+		localAddresses(table)
 	})
 }

@@ -1,180 +1,224 @@
 package existing
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/catalogue/access"
 )
 
-const sshdConfig = "/etc/ssh/sshd_config"
+// loginDaemons are the programs through which somebody logs in from another machine.
+var loginDaemons = []string{
+	"sshd", "sshd-session", "dropbear", "tinysshd", "telnetd", "in.telnetd", "in.rlogind", "in.rshd", "teleport", "cockpit-ws", "xrdp",
+}
 
-// sshRuns reports whether somebody can log in by SSH: a daemon runs, or systemd starts one for each connection.
-func (r *run) sshRuns() (bool, error) {
+// loginSockets are the units with which systemd starts such a program for a connection.
+var loginSockets = []string{
+	"ssh.socket", "sshd.socket", "dropbear.socket", "tinysshd.socket", "telnet.socket", "rlogin.socket", "rsh.socket", "cockpit.socket",
+}
+
+// remoteLogins lists the daemons that run and the sockets that listen. With an error there may be more.
+func (r *run) remoteLogins() (found []string, err error) {
 	processes, err := r.Processes()
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	for _, p := range processes {
-		if p.Name == "sshd" || p.Name == "dropbear" {
-			return true, nil
+		if slices.Contains(loginDaemons, p.Name) && !slices.Contains(found, p.Name) {
+			found = append(found, p.Name)
 		}
 	}
-	return r.active("ssh.socket") || r.active("sshd.socket"), nil
+	if r.hasSystemd() {
+		_, err = r.Units(r.ctx) // If systemd answers this, a socket that is not active does not listen.
+		for _, socket := range loginSockets {
+			if r.active(socket) {
+				found = append(found, socket)
+			}
+		}
+	}
+	if name := r.runningProgram("inetd", "xinetd", "inetutils-inetd"); name != "" {
+		err = fmt.Errorf("%s runs, and may start a daemon for each connection", name)
+	}
+	return found, err
 }
 
 var noRemoteLogin = check{
 	id: "remote-login-absent",
 	verify: func(r *run) {
-		runs, err := r.sshRuns()
-		if err != nil {
-			r.unknown("/proc", "no SSH daemon", err)
+		const source, want = "SSH", "no daemon"
+		found, err := r.remoteLogins()
+		if len(found) == 0 && err != nil {
+			r.unknown(source, want, err)
 			return
 		}
-		units := strings.TrimSpace(r.service("ssh.service", "sshd.service") + " " + r.service("ssh.socket", "sshd.socket"))
-		r.hold(!runs, "SSH", "no daemon", map[bool]string{true: "a daemon runs", false: "no daemon"}[runs],
-			"# when nobody needs a shell for logs, metrics and upgrades, and there is a console: systemctl disable --now "+units)
+		how := "stop " + list(found, "") + ", also at boot"
+		if units := strings.TrimSpace(r.service("ssh.service", "sshd.service") + " " + r.service("ssh.socket", "sshd.socket")); units != "" &&
+			!slices.ContainsFunc(found, isNotOpenSSH) {
+			how = "systemctl disable --now " + units
+		}
+		r.hold(len(found) == 0, source, want, list(found, want),
+			"# when nobody needs a shell for logs, metrics and upgrades, and there is a console: "+how)
 	},
 }
 
-// sshSettings decide who gets in, with the values that are good and the default of OpenSSH.
-var sshSettings = []struct{ name, fallback, want string }{
-	{"PermitRootLogin", "prohibit-password", "no"},
-	{"PasswordAuthentication", "yes", "no"},
-	{"KbdInteractiveAuthentication", "yes", "no"},
-	{"PermitEmptyPasswords", "no", "no"},
-}
+func isNotOpenSSH(login string) bool { return !strings.HasPrefix(login, "ssh") }
 
 var loginsHardened = check{
 	id: "ssh-hardened",
 	verify: func(r *run) {
-		runs, err := r.sshRuns()
+		found, err := r.remoteLogins()
 		if err != nil {
-			r.unknown("/proc", "no SSH daemon", err)
-			return
+			r.unknown("SSH", "no daemon with unknown settings", err)
 		}
-		if !runs {
+		daemons := r.sshDaemons()
+		for _, d := range daemons {
+			r.onlyKeys(d)
+		}
+		for _, name := range found {
+			switch {
+			case name == "dropbear":
+				r.dropbearOnlyKeys()
+			case isNotOpenSSH(name) || len(daemons) == 0:
+				r.unknown(name, "only public keys, and not for root", errors.New("hostcheck cannot read its settings"))
+			}
+		}
+		if len(r.out) == 0 {
 			r.notApplicable("SSH", "no daemon")
-			return
-		}
-		set, err := r.sshd(sshdConfig, 0)
-		if err != nil {
-			r.unknown(sshdConfig, "readable", err)
-			return
-		}
-		safe, reload := r.hasKeys(), ""
-		// Where systemd listens, the daemon starts with the next connection, and its own check needs a directory that only the service has.
-		if unit := r.service("ssh.service", "sshd.service"); r.active(unit) {
-			reload = " && sshd -t && systemctl try-reload-or-restart " + unit
-		}
-		for _, s := range sshSettings {
-			name := strings.ToLower(s.name)
-			got, is := set[name]
-			if !is {
-				got = s.fallback
-			}
-			ok := strings.EqualFold(got, s.want)
-			if !ok && s.name != "PermitRootLogin" && keysRequired(set["authenticationmethods"]) {
-				ok, got = true, got+", after a key"
-			}
-			// The first value of a setting counts.
-			change := fmt.Sprintf("sed -i '1i %s %s' %s", s.name, s.want, sshdConfig) + reload
-			fix := []string{change}
-			switch exception := set["match "+name]; {
-			case ok && exception != "":
-				ok, got, fix = false, exception+" in a Match block", []string{"# remove " + s.name + " from the Match blocks"}
-			case s.name == "PermitRootLogin":
-				fix = []string{"# when another account can log in with a key and use sudo: " + change}
-			case !safe:
-				fix = []string{"# when your key is in ~/.ssh/authorized_keys: " + change}
-			}
-			r.hold(ok, "sshd_config "+s.name, s.want, got, fix...)
 		}
 	},
 }
 
-// keysRequired reports whether each list of AuthenticationMethods contains a key, so that a password alone is not enough.
-func keysRequired(methods string) bool {
-	lists := strings.Fields(methods)
-	return len(lists) > 0 && !slices.ContainsFunc(lists, func(list string) bool { return !strings.Contains(list, "publickey") })
+// sshSettings decide who gets in, and all should be "no". fallback is the default of OpenSSH.
+var sshSettings = []struct{ name, fallback string }{
+	{"PermitRootLogin", "prohibit-password"},
+	{"PasswordAuthentication", "yes"},
+	{"KbdInteractiveAuthentication", "yes"},
+	{"PermitEmptyPasswords", "no"},
 }
 
-// hasKeys reports whether an account can log in with a key.
-func (r *run) hasKeys() bool {
-	return slices.ContainsFunc(r.homes(), func(home string) bool {
-		info, err := r.Stat(home + "/.ssh/authorized_keys")
-		return err == nil && info.Size > 0
+// onlyKeys checks the settings of one daemon of OpenSSH.
+func (r *run) onlyKeys(d *sshDaemon) {
+	if d.err != nil {
+		r.unknown(d.file, "readable", d.err)
+		return
+	}
+	keysFirst := keysRequired(d.settings["authenticationmethods"]) && !slices.ContainsFunc(d.matches, func(m [2]string) bool {
+		return m[0] == "authenticationmethods" && !keysRequired(m[1])
+	})
+	for _, s := range sshSettings {
+		name, source := strings.ToLower(s.name), path.Base(d.file)+" "+s.name
+		got := cmp.Or(d.settings[name], s.fallback)
+		exception := slices.IndexFunc(d.matches, func(m [2]string) bool { return m[0] == name && !strings.EqualFold(m[1], "no") })
+		switch off := strings.EqualFold(got, "no"); {
+		case off && exception < 0:
+			r.pass(source, "no", got)
+		case s.name != "PermitRootLogin" && keysFirst:
+			r.pass(source, "no", got+", after a key")
+		case s.name == "KbdInteractiveAuthentication" && !strings.EqualFold(d.settings["usepam"], "yes"):
+			r.pass(source, "no", got+", which does nothing without UsePAM")
+		case off:
+			r.fail(source, "no", d.matches[exception][1]+" in a Match block", "# remove "+s.name+" from the Match blocks")
+		default:
+			r.fail(source, "no", got, r.disable(d, s.name)...)
+		}
+	}
+	if file := r.staleFile(d); file != "" {
+		r.unknown(file, "in effect", errors.New("it has changed since sshd read it: reload sshd"))
+	}
+}
+
+// keysRequired reports whether each list of AuthenticationMethods contains a key, so that a password is not enough.
+func keysRequired(methods string) bool {
+	lists := strings.Fields(methods)
+	return len(lists) > 0 && !slices.ContainsFunc(lists, func(list string) bool {
+		return !slices.Contains(strings.Split(list, ","), "publickey")
 	})
 }
 
-// sshd reads sshd_config, with names in lower case. The first value of a setting counts, but each Port does. Of Match blocks, which are for some connections,
-// it returns what is weaker than it should be, as "match NAME".
-func (r *run) sshd(file string, depth int) (map[string]string, error) {
-	text, err := r.ReadFile(file)
-	if err != nil {
-		return nil, err
+// disable returns the fix that sets a setting to no. It is a command only if that locks nobody out.
+func (r *run) disable(d *sshDaemon, name string) []string {
+	line := name + " no"
+	if d.flags[strings.ToLower(name)] {
+		return []string{"# remove -o " + name + " from the command line of sshd"}
 	}
-	set := map[string]string{}
-	conditional := false
-	add := func(name, value string) {
-		if conditional {
-			name = "match " + strings.TrimPrefix(name, "match ")
-			if !slices.ContainsFunc(sshSettings, func(s struct{ name, fallback, want string }) bool {
-				return name == "match "+strings.ToLower(s.name) && !strings.EqualFold(value, s.want)
-			}) {
-				return
-			}
-		}
-		if before, is := set[name]; !is {
-			set[name] = value
-		} else if name == "port" {
-			set[name] = before + " " + value
-		}
+	// The first value of a setting counts, and a repetition does no harm.
+	fix := []string{"sed -i --follow-symlinks '1i " + line + "' " + quote(d.file)}
+	// Where systemd listens, the daemon starts with the next connection, and sshd -t needs a directory of the service.
+	if unit := r.service("ssh.service", "sshd.service"); unit != "" && r.active(unit) && d.file == sshdConfig {
+		fix = append(fix, "sshd -t && systemctl try-reload-or-restart "+unit)
+	} else if !d.started.IsZero() {
+		fix = append(fix, "# reload sshd")
 	}
-	for line := range strings.Lines(string(text)) {
-		f := strings.FieldsFunc(line, func(c rune) bool { return strings.ContainsRune(" \t=\r\n", c) })
-		if len(f) < 2 || strings.HasPrefix(f[0], "#") {
-			continue
-		}
-		name, value := strings.ToLower(f[0]), strings.ReplaceAll(strings.Join(f[1:], " "), `"`, "")
-		switch name {
-		case "match":
-			conditional = !strings.EqualFold(value, "all") // until the next one, or the end of the file
-		case "include":
-			for _, pattern := range f[1:] {
-				for _, included := range r.glob(path.Dir(sshdConfig), pattern) {
-					if depth > 8 {
-						return nil, fmt.Errorf("%s includes itself", file)
-					}
-					more, err := r.sshd(included, depth+1)
-					if err != nil {
-						return nil, err
-					}
-					for name, value := range more {
-						add(name, value)
-					}
-				}
-			}
-		case "challengeresponseauthentication": // of older releases
-			add("kbdinteractiveauthentication", value)
-		default:
-			add(name, value)
-		}
+	content, _ := r.ReadFile(d.file)
+	switch lockedOut := r.lockedOut(d); {
+	case r.readOnly(d.file) || len(content) == 0 || strings.HasPrefix(d.file, "/usr/"):
+		return []string{"# when everybody logs in with a key, and not as root, set " + line + " in the configuration of sshd"}
+	case name == "PermitRootLogin":
+		return unsure("when another account can log in with a key and use sudo:", fix...)
+	case lockedOut != "":
+		return unsure("when "+lockedOut+" can log in with a key:", fix...)
 	}
-	return set, nil
+	return fix
 }
 
-// glob lists the files of an Include.
-func (r *run) glob(dir, pattern string) []string {
-	if !path.IsAbs(pattern) {
-		pattern = path.Join(dir, pattern)
+// directoryService matches a line of nsswitch.conf with accounts that /etc/passwd does not list.
+var directoryService = regexp.MustCompile(`(?m)^passwd:[^#\n]*\b(sss|ldap|winbind|nis|oslogin|aad)\b`)
+
+// lockedOut names who may be unable to log in without a password, or returns "" if everybody has a key.
+func (r *run) lockedOut(d *sshDaemon) string {
+	const everybody = "everybody"
+	accounts, err := access.ReadAccounts(r.Host)
+	keyFiles := strings.Fields(cmp.Or(d.settings["authorizedkeysfile"], ".ssh/authorized_keys"))
+	if err != nil || strings.EqualFold(d.settings["pubkeyauthentication"], "no") || d.settings["authenticationmethods"] != "" ||
+		!slices.Contains(keyFiles, ".ssh/authorized_keys") || directoryService.MatchString(r.value("/etc/nsswitch.conf")) {
+		return everybody
 	}
-	names, _ := r.ReadDir(path.Dir(pattern)) // a pattern without files includes none
-	var out []string
-	for _, n := range names {
-		if ok, _ := path.Match(path.Base(pattern), n); ok {
-			out = append(out, path.Join(path.Dir(pattern), n))
+	var without []string
+	people := 0
+	for _, a := range accounts.All {
+		shell := path.Base(cmp.Or(a.Shell, "sh"))
+		if !strings.HasSuffix(shell, "sh") && (a.UID < 1000 || a.UID >= 60000) || // An account for SFTP needs no shell.
+			a.UID == 0 && !strings.EqualFold(d.settings["permitrootlogin"], "yes") {
+			continue
+		}
+		people++
+		if info, err := r.Stat(path.Join("/", a.Home, ".ssh/authorized_keys")); err != nil || info.Size == 0 {
+			without = append(without, a.Name)
 		}
 	}
-	return out
+	if people == 0 {
+		return everybody
+	}
+	return list(without, "")
 }
+
+// dropbearOnlyKeys checks Dropbear, whose settings are flags: -s disables passwords, and -w logins as root.
+func (r *run) dropbearOnlyKeys() {
+	const want = "the flags -s and -w"
+	processes, _ := r.Processes()
+	for _, summary := range processes {
+		if summary.Name != "dropbear" {
+			continue
+		}
+		source := fmt.Sprintf("dropbear (process %d)", summary.PID)
+		p, err := r.Process(summary.PID)
+		if err != nil {
+			r.unknown(source, want, err)
+			continue
+		}
+		flags := ""
+		for _, a := range p.Arguments {
+			flags += dropbearSwitches.FindString(a)
+		}
+		r.hold(strings.Contains(flags, "s") && strings.Contains(flags, "w"), source, want, cmp.Or(flags, "neither"),
+			"# when everybody logs in with a key, and not as root, start dropbear with -s -w")
+	}
+}
+
+// dropbearSwitches matches the flags at the beginning of an argument that take no value.
+var dropbearSwitches = regexp.MustCompile(`^-[BEFRaegijkmstwz]+`)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
 // openBao replaces the server by OpenBao as its package installs it.
@@ -44,4 +45,17 @@ func TestSupport(t *testing.T) {
 			t.Errorf("%s %s: want %s, got %s", one.server, one.version, one.want, text(found))
 		}
 	}
+}
+
+func TestTheVersionIsThatOfTheRunningProgram(t *testing.T) {
+	listed := func(status string) func(*machine) {
+		return both(onlyVersion(""), withFile("/var/lib/dpkg/status", "Package: vault\nStatus: "+status+"\nVersion: 2.2.0-1\n\n"))
+	}
+	expect(t, "server-supported", []finding{
+		{"the package was upgraded without a restart", both(listed("install ok installed"), func(m *machine) {
+			m.SetExecutable(pid, host.Executable{Path: "/usr/bin/vault", Deleted: true}, "")
+		}), control.Unknown, "does not tell", ""},
+		{"the package was removed", listed("deinstall ok config-files"), control.Unknown, "does not tell", ""},
+		{"hostcheck is years old", func(m *machine) { m.listener.Checked = m.listener.Checked.AddDate(3, 0, 0) }, control.Unknown, "update hostcheck", ""},
+	})
 }

@@ -1,0 +1,80 @@
+package existing_test
+
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
+)
+
+func noRules(m *machine) { m.firewall = "stock" }
+
+func othersListen(m *machine) {
+	m.SetListeners(
+		host.Listener{Protocol: "tcp", Address: "::", Port: 8301, UID: 5}, host.Listener{Protocol: "udp", Address: "::", Port: 8301, UID: 5},
+		host.Listener{Protocol: "tcp", Address: "127.0.0.1", Port: 8500, UID: 5})
+}
+
+func TestAFirewallWithGapsDoesNotPass(t *testing.T) {
+	const routes = "eth0\t00000000\t010200C0\t0003\t0\t0\t0\t00000000\n" +
+		"eth1\t0000000A\t00000000\t0001\t0\t0\t0\t00FFFFFF\ndocker0\t000011AC\t00000000\t0001\t0\t0\t0\t0000FFFF\n"
+	const addresses = "  |-- 192.0.2.2\n /32 host LOCAL\n  |-- 10.0.0.2\n /32 host LOCAL\n  |-- 172.17.0.1\n /32 host LOCAL\n"
+	for _, c := range []struct {
+		policy, rule string
+		want         control.Outcome
+	}{
+		{"accept", "th dport 40000-50000 drop", control.Fail},
+		{"drop", "tcp dport 1-32767 accept", control.Fail},
+		{"accept", `iifname "eth0" drop`, control.Fail},
+		{"drop", `iifname "docker0" accept`, control.Pass},
+		{"drop", "tcp dport 8200 accept", control.Pass},
+	} {
+		h := hardened().host(t).File("/proc/1/net/route", routes).File("/proc/1/net/fib_trie", addresses).
+			SetRuleset(nft.Ruleset{Tables: []nft.Table{{Family: "inet", Name: "filter", Chains: []nft.Chain{
+				{Name: "input", Type: "filter", Hook: "input", Policy: c.policy, Rules: []string{c.rule}},
+			}}}})
+		if found := verify(t, controls(t)["firewall-inbound"], h); control.Worst(found) != c.want {
+			t.Errorf("policy %s with %s is not %s:\n%s", c.policy, c.rule, c.want, text(found))
+		}
+	}
+}
+
+func TestTheFixForTheFirewallClosesNothingThatIsInUse(t *testing.T) {
+	ufw := func(m *machine) { m.Special("/usr/sbin/ufw", 0o755) }
+	expect(t, "firewall-inbound", []finding{
+		{"a listener that is not in the file", both(noRules, withSockets("0.0.0.0:8200", "0.0.0.0:8100")), control.Fail, "{ 8100, 8200, 8201 }", ""},
+		{"the cluster's port of each listener", both(noRules, addListener("address = \"{{ GetPrivateIP }}:443\"\ncluster_address = \":9000\"")),
+			control.Fail, "{ 443, 8200, 8201, 9000 }", ""},
+		{"Consul", both(noRules, othersListen), control.Fail, "udp dport { 8301 } accept", "8500"},
+		{"Consul with ufw", both(noRules, othersListen, ufw), control.Fail, "ufw allow 8301/tcp\nufw allow 8301/udp", ""},
+		{"keepalived", both(noRules, runs(50, 1, "keepalived", 0, "/system.slice/keepalived.service")), control.Fail, "# nft -f", "\nnft -f"},
+		{"a router with ufw", both(noRules, ufw, withFile("/proc/sys/net/ipv4/ip_forward", "1\n")), control.Fail, "# ufw --force", "\nufw"},
+		{"the ports cannot be read", both(noRules, denied("Listeners")), control.Fail, "# nft -f", "\nnft -f"},
+		{"nftables.service stays off", noRules, control.Fail, "systemctl enable vault-input-rules.service", "enable nftables"},
+		{"the file exists", both(noRules, withFile("/etc/vault-input.nft", "")), control.Fail, "# nft -f", "policy drop"},
+	})
+}
+
+func TestNftLoadsThePrintedRules(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("SKIPPED, NOTHING WAS PROVEN: a network namespace needs root")
+	}
+	for name, change := range map[string]func(*machine){"a server and Consul": othersListen, "no ports": both(noServer, func(m *machine) { m.SetListeners() })} {
+		m := hardened()
+		both(noRules, change)(m)
+		dir := t.TempDir()
+		if err := os.MkdirAll(dir+"/systemd/system", 0o700); err != nil {
+			t.Fatal(err)
+		}
+		fix := strings.ReplaceAll(fixOf(t, "firewall-inbound", m)+fixOf(t, "firewall-outbound", m), "/etc/", dir+"/")
+		script := "systemctl() { :; }\n" + fix + fix + "nft -f " + dir + "/vault-output.nft\nnft list ruleset"
+		out, err := exec.Command("unshare", "--net", "sh", "-eu", "-c", script).CombinedOutput()
+		if err != nil || strings.Count(string(out), "policy drop") != 2 {
+			t.Errorf("%s: %v: %s\n%s", name, err, out, fix)
+		}
+	}
+}

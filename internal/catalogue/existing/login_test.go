@@ -1,0 +1,63 @@
+package existing_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/host"
+)
+
+func adminHasKey(m *machine) { m.File("/home/admin/.ssh/authorized_keys", "ssh-ed25519 A") }
+
+// sshdWith gives the daemon of withSSH some flags.
+func sshdWith(flags string) func(*machine) {
+	return func(m *machine) {
+		m.SetProcess(host.Process{
+			PID: 600, Started: m.listener.Checked,
+			Arguments: []string{"sshd: /usr/sbin/sshd -D " + flags + " [listener] 0 of 10-100 startups"},
+		})
+	}
+}
+
+func dropbear(flags ...string) func(*machine) {
+	return both(runs(50, 1, "dropbear", 0, "/system.slice/dropbear.service"), func(m *machine) {
+		m.SetProcess(host.Process{PID: 50, Arguments: append([]string{"dropbear"}, flags...)})
+	})
+}
+
+func TestTheSettingsOfTheRunningSSHDaemonCount(t *testing.T) {
+	const passwords = "PermitRootLogin no\nUsePAM yes\n"
+	written := func(file string, after time.Duration) func(*machine) {
+		return func(m *machine) { m.SetMetadata(file, host.Metadata{Written: m.listener.Checked.Add(after)}) }
+	}
+	edited := both(withSSH(goodSSH), sshdWith(""), written("/etc/ssh/sshd_config", time.Hour))
+	expect(t, "ssh-hardened", []finding{
+		{"a flag enables passwords", both(withSSH(goodSSH), sshdWith("-oPasswordAuthentication=yes")), control.Fail, "remove -o", "sed "},
+		{"another file", both(withSSH(goodSSH), sshdWith("-ef /etc/ssh/other"), withFile("/etc/ssh/other", passwords)), control.Fail, "/etc/ssh/other", ""},
+		{"edited and not reloaded", edited, control.Unknown, "reload sshd", ""},
+		{"edited and reloaded", both(edited, withFile("/run/sshd.pid", "600"), written("/run/sshd.pid", 2*time.Hour)), control.Pass, "", ""},
+		{"a comment after a value", withSSH("PermitRootLogin no # policy\nPasswordAuthentication=no\n"), control.Pass, "", ""},
+		{"a Match block needs no key", withSSH(passwords + "AuthenticationMethods publickey\nMatch User a\nAuthenticationMethods any\n"), control.Fail, "got yes", ""},
+		{"an included directory cannot be read", both(withSSH("Include conf.d/*\n"+goodSSH), withFile("/etc/ssh/conf.d/a", ""), deniedFile("/etc/ssh/conf.d")),
+			control.Unknown, "permission denied", ""},
+		{"a pattern in a directory", both(withSSH("Include /etc/ssh/*.d/a.conf\n"+goodSSH), withFile("/etc/ssh/x.d/a.conf", "PermitRootLogin yes\n")),
+			control.Fail, "got yes", ""},
+		{"one of two people has no key", both(withSSH(passwords), adminHasKey, withFile("/etc/passwd",
+			"admin:x:1000:1000::/home/admin:/bin/bash\nalex:x:1001:1001::/home/alex:/bin/sh\n")), control.Fail, "# when alex can log in", "\nsed "},
+		{"accounts from a directory service", both(withSSH(passwords), adminHasKey, withFile("/etc/nsswitch.conf", "passwd: files sss\n")),
+			control.Fail, "# when everybody", "\nsed "},
+		{"Dropbear with passwords", both(dropbear("-EF", "-p", "22", "-P/run/sw.pid"), withFile("/etc/ssh/sshd_config", goodSSH)), control.Fail, "-s -w", ""},
+		{"Dropbear with keys", dropbear("-EFs", "-w"), control.Pass, "", ""},
+		{"another daemon", runs(50, 1, "tinysshd", 0, "/"), control.Unknown, "tinysshd", ""},
+	})
+}
+
+func TestOtherWaysToLogIn(t *testing.T) {
+	expect(t, "remote-login-absent", []finding{
+		{"telnet", func(m *machine) { m.SetUnit(host.Unit{Name: "telnet.socket", ActiveState: "active"}) }, control.Fail, "stop telnet.socket", ""},
+		{"inetd", runs(50, 1, "xinetd", 0, "/"), control.Unknown, "xinetd runs", ""},
+		{"systemd does not answer", denied("Units"), control.Unknown, "permission denied", ""},
+		{"no systemd", both(withoutSystemd, denied("Units")), control.Pass, "", ""},
+	})
+}
