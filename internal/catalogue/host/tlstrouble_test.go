@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"io"
 	"log"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"sync/atomic"
@@ -77,5 +78,44 @@ func TestExpiredCAIsNotTheSameAsUntrusted(t *testing.T) {
 	address, h := serve(t, ca, nodetest.Validity{From: from, Until: time.Now().Add(time.Hour)}, &tls.Config{})
 	if seen, err := h.TLSListener(t.Context(), address, "/ca.crt"); err != nil || seen.Untrusted != "" || seen.IssuerOutdated == "" {
 		t.Errorf("%+v, %v", seen, err)
+	}
+}
+
+func TestHangingUpIsNotARefusal(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	go func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			conn.Close()
+		}
+	}()
+	seen, err := liveWith(t, nil).TLSListener(t.Context(), listener.Addr().String(), "")
+	if err != nil || seen.HungUp == "" || seen.SpeaksTLS() {
+		t.Errorf("a listener that hangs up: %+v, %v", seen, err)
+	}
+	address, h := serve(t, nodetest.NewCA(t, nodetest.Today()), nodetest.Today(), &tls.Config{MinVersion: tls.VersionTLS13})
+	if seen, err := h.TLSListener(t.Context(), address, ""); err != nil || seen.HungUp != "" || !seen.SpeaksTLS() {
+		t.Errorf("a listener that refuses old versions: %+v, %v", seen, err)
+	}
+}
+
+func TestTheEndOfAnIntermediateCAIsSeen(t *testing.T) {
+	valid := nodetest.Validity{From: time.Now().Add(-48 * time.Hour), Until: time.Now().Add(-time.Hour)}
+	issuer := nodetest.NewCA(t, nodetest.Today()).Intermediate(valid)
+	leaf, key := issuer.Issue(nodetest.Today(), "node.example")
+	chain, err := tls.X509KeyPair(append(leaf, issuer.PEM...), key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := httptest.NewUnstartedServer(http.NotFoundHandler())
+	server.Config.ErrorLog, server.TLS = log.New(io.Discard, "", 0), &tls.Config{Certificates: []tls.Certificate{chain}}
+	server.StartTLS()
+	defer server.Close()
+	seen, err := liveWith(t, nil).TLSListener(t.Context(), server.Listener.Addr().String(), "")
+	if err != nil || seen.Certificate.IssuerNotAfter.Unix() != valid.Until.Unix() {
+		t.Errorf("%+v, %v", seen.Certificate, err)
 	}
 }

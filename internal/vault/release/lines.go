@@ -28,8 +28,8 @@ var lines = map[string][]line{
 // linesRevision is the day on which the table was complete.
 const linesRevision = "2026-12-20"
 
-// linesOutdated is the day after which the table no longer tells which line is the newest. Both projects release several
-// lines a year.
+// linesOutdated is the day after which the table no longer tells which line is the newest. Both projects release
+// several lines a year.
 const linesOutdated = "2027-12-20"
 
 // newest is the newest release line of a product that the tables of this package cover.
