@@ -37,7 +37,7 @@ share it.`,
 		},
 	}
 	cmd.Flags().StringVar(&stageName, "stage", "run", "record the controls up to `STAGE`: image, boot, run or member")
-	cmd.Flags().StringVar(&root, "root", "/", "`DIR` that is the root directory of the host")
+	cmd.Flags().StringVar(&root, "root", "/", "treat `DIR` as the root directory of the host")
 	cmd.Flags().StringVar(&path, "baseline", "", "read the baseline from `FILE` instead of the host's "+baseline.Path)
 	cmd.Flags().StringVarP(&output, "output", "o", "-", "write to `FILE`; - is standard output")
 	return cmd

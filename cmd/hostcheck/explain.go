@@ -69,7 +69,7 @@ and how to fix a failure. Without an ID, it lists all controls that "hostcheck v
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&root, "root", "/", "`DIR` that is the root directory of the host")
+	cmd.Flags().StringVar(&root, "root", "/", "treat `DIR` as the root directory of the host")
 	cmd.Flags().StringVar(&path, "baseline", "", "read the baseline from `FILE` instead of the host's "+baseline.Path)
 	formatFlag.Register(cmd, commandline.Text, commandline.JSON)
 	return cmd

@@ -83,7 +83,7 @@ reaches all nodes at the same time, such as an expired waiver.`,
 	}
 	cmd.Flags().StringVar(&f.stage, "stage", "boot", "check the controls up to `STAGE`: image, boot, run or member")
 	commandline.Complete(cmd, "stage", "image", "boot", "run", "member")
-	cmd.Flags().StringVar(&f.root, "root", "/", "`DIR` that is the root directory of the host")
+	cmd.Flags().StringVar(&f.root, "root", "/", "treat `DIR` as the root directory of the host")
 	cmd.Flags().StringVar(&f.baseline, "baseline", "", "read the baseline from `FILE` instead of the host's "+baseline.Path)
 	cmd.Flags().StringVar(&f.capture, "capture", "", "verify the recording in `FILE`, made by hostcheck capture, instead of this machine")
 	cmd.Flags().StringVar(&f.format, "format", "text", "write the report in this `FORMAT`: "+report.FormatNames())

@@ -42,7 +42,8 @@ reports are listed on standard error.
 
 The exit status is 0 whatever the state of the nodes is.`,
 		Example: `  imagebuild fleet --prometheus https://prometheus.example.net:9090 --output fleet.html
-  imagebuild fleet --prometheus https://prometheus.example.net:9090 --http-config prometheus-client.yml --cluster prod-eu1 --window 168h --output fleet.html
+  imagebuild fleet --prometheus https://prometheus.example.net:9090 --http-config prometheus-client.yml \
+      --cluster prod-eu1 --window 168h --output fleet.html
   imagebuild fleet --output fleet.html reports/`,
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.check(c, args); err != nil {

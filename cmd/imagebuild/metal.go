@@ -124,7 +124,7 @@ With --sign-key, it also writes a detached OpenPGP signature of the manifest (ma
 	c.Flags().StringVar(&config.URL, "url", "", "URL that the directory will be served at: https://host/path")
 	c.Flags().StringVar(&ca, "ca", "", "PEM `FILE` with the CA certificates for --url (default: the CAs that the installer trusts)")
 	c.Flags().StringVar(&config.Disk, "disk", "", "the disk to install on: /dev/disk/by-id/NAME")
-	c.Flags().BoolVar(&config.Overwrite, "overwrite", false, "install on that disk even if it is not empty")
+	c.Flags().BoolVar(&config.Overwrite, "overwrite", false, "install on the disk even if it is not empty")
 	c.Flags().StringVar(&config.Source, "source", "", "URL of the packages: a mirror of Debian, or the BaseOS repository of the RHEL family")
 	c.Flags().StringVar(&config.Proxy, "proxy", "", "URL of a proxy for packages")
 	c.Flags().StringVar(&network.Address, "address", "", "static IPv4 address with prefix length, such as 192.0.2.10/24 (default DHCP)")
@@ -133,7 +133,7 @@ With --sign-key, it also writes a detached OpenPGP signature of the manifest (ma
 	c.Flags().StringVar(&name, "image-name", "strongroom", "IMAGE_ID in os-release")
 	c.Flags().StringVar(&version, "image-version", "", "IMAGE_VERSION in os-release")
 	c.Flags().StringVar(&serverBinary, "server", "", "the server's `PROGRAM`: vault or bao")
-	c.Flags().StringVar(&hostcheckBinary, "hostcheck", "", "the hostcheck `PROGRAM` (default the one beside or inside this program, or in PATH)")
+	c.Flags().StringVar(&hostcheckBinary, "hostcheck", "", "the hostcheck `PROGRAM` (default: the copy beside or inside imagebuild, or hostcheck in PATH)")
 	return c
 }
 

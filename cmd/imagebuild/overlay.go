@@ -78,7 +78,7 @@ type keyFlags struct{ key, passphrase string }
 
 func (f *keyFlags) register(c *cobra.Command) {
 	c.Flags().StringVar(&f.key, "sign-key", "", "`FILE` with one OpenPGP secret key, as gpg --export-secret-keys writes it")
-	c.Flags().StringVar(&f.passphrase, "sign-passphrase-file", "", "`FILE` with the passphrase of that key")
+	c.Flags().StringVar(&f.passphrase, "sign-passphrase-file", "", "`FILE` with the passphrase of --sign-key")
 }
 
 // signer is nil without a key.

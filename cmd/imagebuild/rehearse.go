@@ -67,13 +67,13 @@ removed at the end.`,
 		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args[0]) },
 	}
 	c.Flags().StringVar(&f.identity, "identity", "", "age identity `FILE` with the private key of a recipient")
-	c.Flags().StringVar(&f.server, "server", "", "`PROGRAM` of Vault or OpenBao, in the cluster's version or a newer one")
-	c.Flags().StringVar(&f.config, "config", "", "HCL `FILE` with the seal stanza of the cluster; not for seal shamir")
-	c.Flags().StringVar(&f.unsealKeys, "unseal-keys", "", "`FILE` with unseal keys, one per line, for seal shamir")
+	c.Flags().StringVar(&f.server, "server", "", "the vault or bao `PROGRAM` to run, in the cluster's version or a newer one")
+	c.Flags().StringVar(&f.config, "config", "", "HCL `FILE` with the cluster's seal stanza; leave it out for a Shamir seal")
+	c.Flags().StringVar(&f.unsealKeys, "unseal-keys", "", "`FILE` with the unseal keys of a Shamir seal, one per line")
 	c.Flags().StringVar(&f.canary, "canary", "", "`PATH` of a secret that must exist, such as kv/canary")
-	c.Flags().StringVar(&f.tokenFile, "canary-token", "", "`FILE` with a token that may read it")
+	c.Flags().StringVar(&f.tokenFile, "canary-token", "", "`FILE` with a token that may read the secret of --canary")
 	c.Flags().StringVar(&f.directory, "scratch", "", "`DIR` for the server's storage, best on a tmpfs (default $TMPDIR or /tmp)")
-	c.Flags().StringVar(&f.image, "image", "", "output `DIR` of the bake of the nodes' image, or its manifest.json (default: an image of this version)")
+	c.Flags().StringVar(&f.image, "image", "", "apply the request limits of the image in `DIR` (default: the limits of an image that this version bakes)")
 	c.Flags().StringVar(&f.dataSize, "data-size", "", "`SIZE` of the data partition of a new node, such as 20GB")
 	c.Flags().DurationVar(&f.within, "within", 15*time.Minute, "timeout of the whole rehearsal")
 	f.format = formatFlag(c, textOrJSON)

@@ -60,11 +60,11 @@ docs/restore.md describes the whole procedure.`,
 	c.Flags().StringVar(&f.identity, "identity", "", "age identity `FILE` with the private key of a recipient")
 	c.Flags().StringVar(&f.overwrite, "overwrite", "", "`ID` of the target cluster, to replace its data although it is in use")
 	c.Flags().BoolVar(&f.ignoreRoom, "ignore-room", false, "do not ask the agents for the free space of the nodes")
-	c.Flags().BoolVar(&f.awaitUnseal, "await-unseal", false, "with seal shamir, wait until the key holders have unsealed the restored server, and confirm the result")
+	c.Flags().BoolVar(&f.awaitUnseal, "await-unseal", false, "with a Shamir seal, wait until the key holders have unsealed the restored server, and confirm the result")
 	c.Flags().DurationVar(&f.patience, "patience", restore.DefaultPatience, "how long to wait for the server after the upload")
 	c.Flags().IntVar(&f.agentPort, "agent-port", 9810, "`PORT` of the agents")
-	c.Flags().StringVar(&f.user, "agent-user", "", "`USER` for the agents, if node.hcl has basic_auth")
-	c.Flags().StringVar(&f.passwordFile, "agent-password-file", "", "`FILE` with that user's password")
+	c.Flags().StringVar(&f.user, "agent-user", "", "log in to the agents as `USER`, if node.hcl sets basic_auth")
+	c.Flags().StringVar(&f.passwordFile, "agent-password-file", "", "`FILE` with the password of --agent-user")
 	f.format = formatFlag(c, textOrJSON)
 	return c
 }

@@ -107,14 +107,14 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
 	f.format = formatFlag(c, textOrJSON)
 	c.Flags().StringVar(&f.image, "image", "", "output `DIR` of the bake; the same as the argument IMAGE")
 	c.Flags().IntVar(&f.size, "size", 0, "intended number of members (default: the size that an unfinished rollout stored, or else the current size)")
-	c.Flags().StringArrayVar(&f.configs, "node-config", nil, "also replace nodes that have booted with another node.hcl than this `FILE`; repeat it if the nodes have different ones")
+	c.Flags().StringArrayVar(&f.configs, "node-config", nil, "also replace nodes whose node.hcl differs from `FILE`; repeat the flag if the nodes use different files")
 	c.Flags().BoolVar(&f.all, "all", false, "replace every node, whatever it runs")
 	c.Flags().StringVar(&f.add, "add", "", "shell `COMMAND` that starts a spare machine, so that each new node joins before an old one is removed")
 	c.Flags().DurationVar(&f.patience, "patience", 20*time.Minute, "how long to wait for each new node, and for the cluster to become healthy")
 	c.Flags().IntVar(&f.apiPort, "api-port", 8200, "`PORT` of the servers' API")
 	c.Flags().IntVar(&f.agentPort, "agent-port", 9810, "`PORT` of the agents")
-	c.Flags().StringVar(&f.user, "agent-user", "", "`USER` for the agents, if node.hcl has basic_auth")
-	c.Flags().StringVar(&f.passwordFile, "agent-password-file", "", "`FILE` with that user's password")
+	c.Flags().StringVar(&f.user, "agent-user", "", "log in to the agents as `USER`, if node.hcl sets basic_auth")
+	c.Flags().StringVar(&f.passwordFile, "agent-password-file", "", "`FILE` with the password of --agent-user")
 	return c
 }
 
