@@ -8,7 +8,7 @@ import (
 
 // The server notices that it cannot encrypt to a key only after it has initialised itself, when the key shares are lost. So the key is checked before.
 // This parser (RFC 9580) reads only what that takes. It does not verify signatures, which is up to the holder of the key. An OpenPGP library
-// would cost every hostcheck command 1.1 MiB (docs/development.md); the tests compare this parser with one.
+// would cost every hostcheck command 1.1 MiB (docs/decisions.md); the tests compare this parser with one.
 
 // pgpKey is a key or subkey, with the properties from its signatures.
 type pgpKey struct {
