@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
+	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 )
 
 // LeakedSecrets searches directories in which builds and users may have left secrets. Keys and tokens are recognised by their format in
@@ -26,6 +27,8 @@ type LeakedSecrets struct {
 	Allowed    []string `yaml:"allowed,omitempty" json:"allowed,omitempty"`         // files that may contain secrets
 	Before     string   `yaml:"before,omitempty" json:"before,omitempty"`           // directory with the files that the simulated shutdown has removed, each at its original path
 	Named      []string `yaml:"named" json:"named"`                                 // patterns of files that are searched for variable names: an absolute path, or a file name without a slash
+	// The accepted findings, each with `path`, `kind` and `reason`. The blocks `allow_leak` of a template set them.
+	Allow []secrets.Allowance `yaml:"allow,omitempty" json:"allow,omitempty"`
 }
 
 // The limits of the search, about ten times the size of a node.
@@ -46,6 +49,10 @@ func (l *LeakedSecrets) Validate() error {
 	for _, p := range l.Named {
 		_, err := path.Match(p, "")
 		r.that(err == nil && (absolute(p) || p != "" && !strings.Contains(p, "/")), "named %q is not a valid pattern for an absolute path or a file name", p)
+	}
+	for _, a := range l.Allow {
+		err := a.Validate()
+		r.that(err == nil, "allow: %v", err)
 	}
 	return r.err()
 }
@@ -161,7 +168,7 @@ func (w *leakWalk) look(p string, size int64) {
 		w.end(fmt.Errorf("more than %d files or %d MiB: search incomplete", mostLeakFiles, mostLeakBytes>>20))
 		return
 	}
-	secrets, err := w.h.Secrets(p)
+	found, err := w.h.Secrets(p)
 	if err != nil {
 		if !absentIn(err) {
 			w.errs = append(w.errs, err)
@@ -175,11 +182,16 @@ func (w *leakWalk) look(p string, size int64) {
 	if slices.Contains(w.Allowed, p) {
 		return
 	}
-	for _, what := range secrets.Shapes {
-		w.found = append(w.found, what+" in "+p+where)
+	report := func(what, kind string) {
+		if !slices.ContainsFunc(w.Allow, func(a secrets.Allowance) bool { return a.Covers(p, kind) }) {
+			w.found = append(w.found, what+" in "+p+where+" ("+kind+")")
+		}
 	}
-	if len(secrets.Names) > 0 && w.namesCount(p) {
-		w.found = append(w.found, "value of "+strings.Join(secrets.Names, ", ")+" in "+p+where)
+	for _, what := range found.Shapes {
+		report(what, secrets.KindOf(what))
+	}
+	if len(found.Names) > 0 && w.namesCount(p) {
+		report("value of "+strings.Join(found.Names, ", "), secrets.NamedKind)
 	}
 }
 

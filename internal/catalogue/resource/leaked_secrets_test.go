@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
+	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 )
 
 // plantedKey looks like a private key to whoever looks for one.
@@ -97,4 +98,15 @@ func TestValidateRefusesNonsenseAboutLeaks(t *testing.T) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
+}
+
+func TestAllowanceAcceptsOneKindInOneFile(t *testing.T) {
+	r := &resource.LeakedSecrets{Places: []string{"/etc"}, Named: []string{"*.env"}}
+	h := hosttest.New().File("/etc/passwd", "").File("/etc/app.env", "DB_PASSWORD=hunter22\n"+plantedKey)
+	expectAt(t, r, h, control.StageImage, control.Fail, "/etc/app.env (private-key)")
+	r.Allow = []secrets.Allowance{{Path: "/etc/app.env", Kind: "private-key", Reason: "a test"}}
+	expectAt(t, r, h, control.StageImage, control.Fail, "value of DB_PASSWORD in /etc/app.env (named-secret)")
+	r.Allow = append(r.Allow, secrets.Allowance{Path: "/etc/app.env", Kind: "named-secret", Reason: "a test"})
+	expectAt(t, r, h, control.StageImage, control.Pass, "none found")
+	expectAt(t, r, h.File("/etc/other.key", plantedKey), control.StageImage, control.Fail, "/etc/other.key")
 }

@@ -52,6 +52,7 @@ func (c *Hardening) Compile(load func() (*baseline.Catalogue, error), layout, di
 		wrong.Append(packer.Split(err)...)
 		return Compiled{}
 	}
+	c.allowLeaks(compiled, wrong)
 	s := Compiled{Profile: compiled.Profile, Notices: compiled.Notices}
 	if s.Digest, err = compiled.Digest(); err != nil {
 		wrong.Add("catalogue", "%w", err)

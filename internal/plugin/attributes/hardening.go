@@ -1,4 +1,4 @@
-//go:generate packer-sdc mapstructure-to-hcl2 -type Hardening,ServerConfig,SigningConfig
+//go:generate packer-sdc mapstructure-to-hcl2 -type Hardening,ServerConfig,SigningConfig,AllowLeakConfig
 
 // Package attributes holds the attributes of a hardening, which the builder, the provisioner and the post-processor for bare metal have in
 // common.
@@ -36,6 +36,9 @@ type Hardening struct {
 	// The path of a file with [waivers](controls.md#waive-a-control), each of which allows a control to
 	// fail until a date. An expired waiver fails the build.
 	Waivers string `mapstructure:"waivers"`
+	// [Allows one finding](image-verification.md#allow-a-finding) of the secret scan to stay in
+	// the image. You can repeat this block. In the builder, a block that matches no finding fails the build.
+	AllowLeak []AllowLeakConfig `mapstructure:"allow_leak"`
 	// The path of the hostcheck binary to install, which must be statically linked (`CGO_ENABLED=0`).
 	// By default, the plugin uses a hostcheck in its own directory, then the copy that a released plugin contains, and
 	// then a hostcheck in `PATH`.
@@ -58,6 +61,19 @@ type ServerConfig struct {
 	// The SHA-256 of the binary in hexadecimal, as the [release data source](release.md) returns it. The
 	// build fails if the binary has a different digest. Without this attribute, the binary is not verified.
 	SHA256 string `mapstructure:"sha256"`
+}
+
+// AllowLeakConfig is the block `allow_leak`.
+type AllowLeakConfig struct {
+	// The path of the file in the image, as the error shows it.
+	Path string `mapstructure:"path" required:"true"`
+	// The kind of finding, as the error shows it, such as `private-key`.
+	Kind string `mapstructure:"kind" required:"true"`
+	// The eight digits that follow the kind in the error. If set, the builder allows only this
+	// particular secret.
+	Fingerprint string `mapstructure:"fingerprint"`
+	// The reason why this secret may be in every copy of the image.
+	Reason string `mapstructure:"reason" required:"true"`
 }
 
 // SigningConfig is the block `signing`.

@@ -7,20 +7,50 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
+// FlatAllowLeakConfig is an auto-generated flat version of AllowLeakConfig.
+// Where the contents of a field with a `mapstructure:,squash` tag are bubbled up.
+type FlatAllowLeakConfig struct {
+	Path        *string `mapstructure:"path" required:"true" cty:"path" hcl:"path"`
+	Kind        *string `mapstructure:"kind" required:"true" cty:"kind" hcl:"kind"`
+	Fingerprint *string `mapstructure:"fingerprint" cty:"fingerprint" hcl:"fingerprint"`
+	Reason      *string `mapstructure:"reason" required:"true" cty:"reason" hcl:"reason"`
+}
+
+// FlatMapstructure returns a new FlatAllowLeakConfig.
+// FlatAllowLeakConfig is an auto-generated flat version of AllowLeakConfig.
+// Where the contents a fields with a `mapstructure:,squash` tag are bubbled up.
+func (*AllowLeakConfig) FlatMapstructure() interface{ HCL2Spec() map[string]hcldec.Spec } {
+	return new(FlatAllowLeakConfig)
+}
+
+// HCL2Spec returns the hcl spec of a AllowLeakConfig.
+// This spec is used by HCL to read the fields of AllowLeakConfig.
+// The decoded values from this spec will then be applied to a FlatAllowLeakConfig.
+func (*FlatAllowLeakConfig) HCL2Spec() map[string]hcldec.Spec {
+	s := map[string]hcldec.Spec{
+		"path":        &hcldec.AttrSpec{Name: "path", Type: cty.String, Required: false},
+		"kind":        &hcldec.AttrSpec{Name: "kind", Type: cty.String, Required: false},
+		"fingerprint": &hcldec.AttrSpec{Name: "fingerprint", Type: cty.String, Required: false},
+		"reason":      &hcldec.AttrSpec{Name: "reason", Type: cty.String, Required: false},
+	}
+	return s
+}
+
 // FlatHardening is an auto-generated flat version of Hardening.
 // Where the contents of a field with a `mapstructure:,squash` tag are bubbled up.
 type FlatHardening struct {
-	ImageVersion *string            `mapstructure:"image_version" required:"true" cty:"image_version" hcl:"image_version"`
-	ImageName    *string            `mapstructure:"image_name" cty:"image_name" hcl:"image_name"`
-	Vault        *FlatServerConfig  `mapstructure:"vault" cty:"vault" hcl:"vault"`
-	OpenBao      *FlatServerConfig  `mapstructure:"openbao" cty:"openbao" hcl:"openbao"`
-	Profile      *string            `mapstructure:"profile" cty:"profile" hcl:"profile"`
-	Parameters   map[string]string  `mapstructure:"parameters" cty:"parameters" hcl:"parameters"`
-	NodeConfigCA *string            `mapstructure:"node_config_ca" cty:"node_config_ca" hcl:"node_config_ca"`
-	SiteControls []string           `mapstructure:"site_controls" cty:"site_controls" hcl:"site_controls"`
-	Waivers      *string            `mapstructure:"waivers" cty:"waivers" hcl:"waivers"`
-	Hostcheck    *string            `mapstructure:"hostcheck" cty:"hostcheck" hcl:"hostcheck"`
-	Signing      *FlatSigningConfig `mapstructure:"signing" cty:"signing" hcl:"signing"`
+	ImageVersion *string               `mapstructure:"image_version" required:"true" cty:"image_version" hcl:"image_version"`
+	ImageName    *string               `mapstructure:"image_name" cty:"image_name" hcl:"image_name"`
+	Vault        *FlatServerConfig     `mapstructure:"vault" cty:"vault" hcl:"vault"`
+	OpenBao      *FlatServerConfig     `mapstructure:"openbao" cty:"openbao" hcl:"openbao"`
+	Profile      *string               `mapstructure:"profile" cty:"profile" hcl:"profile"`
+	Parameters   map[string]string     `mapstructure:"parameters" cty:"parameters" hcl:"parameters"`
+	NodeConfigCA *string               `mapstructure:"node_config_ca" cty:"node_config_ca" hcl:"node_config_ca"`
+	SiteControls []string              `mapstructure:"site_controls" cty:"site_controls" hcl:"site_controls"`
+	Waivers      *string               `mapstructure:"waivers" cty:"waivers" hcl:"waivers"`
+	AllowLeak    []FlatAllowLeakConfig `mapstructure:"allow_leak" cty:"allow_leak" hcl:"allow_leak"`
+	Hostcheck    *string               `mapstructure:"hostcheck" cty:"hostcheck" hcl:"hostcheck"`
+	Signing      *FlatSigningConfig    `mapstructure:"signing" cty:"signing" hcl:"signing"`
 }
 
 // FlatMapstructure returns a new FlatHardening.
@@ -44,6 +74,7 @@ func (*FlatHardening) HCL2Spec() map[string]hcldec.Spec {
 		"node_config_ca": &hcldec.AttrSpec{Name: "node_config_ca", Type: cty.String, Required: false},
 		"site_controls":  &hcldec.AttrSpec{Name: "site_controls", Type: cty.List(cty.String), Required: false},
 		"waivers":        &hcldec.AttrSpec{Name: "waivers", Type: cty.String, Required: false},
+		"allow_leak":     &hcldec.BlockListSpec{TypeName: "allow_leak", Nested: hcldec.ObjectSpec((*FlatAllowLeakConfig)(nil).HCL2Spec())},
 		"hostcheck":      &hcldec.AttrSpec{Name: "hostcheck", Type: cty.String, Required: false},
 		"signing":        &hcldec.BlockSpec{TypeName: "signing", Nested: hcldec.ObjectSpec((*FlatSigningConfig)(nil).HCL2Spec())},
 	}

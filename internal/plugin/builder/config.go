@@ -1,4 +1,4 @@
-//go:generate packer-sdc mapstructure-to-hcl2 -type Config,BootTestConfig,NetbootConfig,SecureBootConfig,PCRPolicyConfig,AllowLeakConfig
+//go:generate packer-sdc mapstructure-to-hcl2 -type Config,BootTestConfig,NetbootConfig,SecureBootConfig,PCRPolicyConfig
 
 package builder
 
@@ -57,10 +57,6 @@ type Config struct {
 	// variable is set, and otherwise to `strongroom/image` in the user's cache directory.
 	CacheDirectory string `mapstructure:"cache_directory"`
 
-	// [Allows one finding](image-verification.md#allow-a-finding) of the secret scan to stay in
-	// the image. You can repeat this block. A block that matches no finding fails the build.
-	AllowLeak []AllowLeakConfig `mapstructure:"allow_leak"`
-
 	// Configures the format `netboot`.
 	Netboot *NetbootConfig `mapstructure:"netboot"`
 
@@ -76,19 +72,6 @@ type Config struct {
 	PCRPolicy *PCRPolicyConfig `mapstructure:"pcr_policy"`
 
 	ctx interpolate.Context
-}
-
-// AllowLeakConfig is the block `allow_leak`.
-type AllowLeakConfig struct {
-	// The path of the file in the image, as the error shows it.
-	Path string `mapstructure:"path" required:"true"`
-	// The kind of finding, as the error shows it, such as `private-key`.
-	Kind string `mapstructure:"kind" required:"true"`
-	// The eight digits that follow the kind in the error. If set, the block allows only this
-	// particular secret.
-	Fingerprint string `mapstructure:"fingerprint"`
-	// The reason why this secret may be in every copy of the image.
-	Reason string `mapstructure:"reason" required:"true"`
 }
 
 // SecureBootConfig is the block `secure_boot`.

@@ -8,35 +8,6 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// FlatAllowLeakConfig is an auto-generated flat version of AllowLeakConfig.
-// Where the contents of a field with a `mapstructure:,squash` tag are bubbled up.
-type FlatAllowLeakConfig struct {
-	Path        *string `mapstructure:"path" required:"true" cty:"path" hcl:"path"`
-	Kind        *string `mapstructure:"kind" required:"true" cty:"kind" hcl:"kind"`
-	Fingerprint *string `mapstructure:"fingerprint" cty:"fingerprint" hcl:"fingerprint"`
-	Reason      *string `mapstructure:"reason" required:"true" cty:"reason" hcl:"reason"`
-}
-
-// FlatMapstructure returns a new FlatAllowLeakConfig.
-// FlatAllowLeakConfig is an auto-generated flat version of AllowLeakConfig.
-// Where the contents a fields with a `mapstructure:,squash` tag are bubbled up.
-func (*AllowLeakConfig) FlatMapstructure() interface{ HCL2Spec() map[string]hcldec.Spec } {
-	return new(FlatAllowLeakConfig)
-}
-
-// HCL2Spec returns the hcl spec of a AllowLeakConfig.
-// This spec is used by HCL to read the fields of AllowLeakConfig.
-// The decoded values from this spec will then be applied to a FlatAllowLeakConfig.
-func (*FlatAllowLeakConfig) HCL2Spec() map[string]hcldec.Spec {
-	s := map[string]hcldec.Spec{
-		"path":        &hcldec.AttrSpec{Name: "path", Type: cty.String, Required: false},
-		"kind":        &hcldec.AttrSpec{Name: "kind", Type: cty.String, Required: false},
-		"fingerprint": &hcldec.AttrSpec{Name: "fingerprint", Type: cty.String, Required: false},
-		"reason":      &hcldec.AttrSpec{Name: "reason", Type: cty.String, Required: false},
-	}
-	return s
-}
-
 // FlatBootTestConfig is an auto-generated flat version of BootTestConfig.
 // Where the contents of a field with a `mapstructure:,squash` tag are bubbled up.
 type FlatBootTestConfig struct {
@@ -67,41 +38,41 @@ func (*FlatBootTestConfig) HCL2Spec() map[string]hcldec.Spec {
 // FlatConfig is an auto-generated flat version of Config.
 // Where the contents of a field with a `mapstructure:,squash` tag are bubbled up.
 type FlatConfig struct {
-	PackerBuildName     *string                       `mapstructure:"packer_build_name" cty:"packer_build_name" hcl:"packer_build_name"`
-	PackerBuilderType   *string                       `mapstructure:"packer_builder_type" cty:"packer_builder_type" hcl:"packer_builder_type"`
-	PackerCoreVersion   *string                       `mapstructure:"packer_core_version" cty:"packer_core_version" hcl:"packer_core_version"`
-	PackerDebug         *bool                         `mapstructure:"packer_debug" cty:"packer_debug" hcl:"packer_debug"`
-	PackerForce         *bool                         `mapstructure:"packer_force" cty:"packer_force" hcl:"packer_force"`
-	PackerOnError       *string                       `mapstructure:"packer_on_error" cty:"packer_on_error" hcl:"packer_on_error"`
-	PackerUserVars      map[string]string             `mapstructure:"packer_user_variables" cty:"packer_user_variables" hcl:"packer_user_variables"`
-	PackerSensitiveVars []string                      `mapstructure:"packer_sensitive_variables" cty:"packer_sensitive_variables" hcl:"packer_sensitive_variables"`
-	ImageVersion        *string                       `mapstructure:"image_version" required:"true" cty:"image_version" hcl:"image_version"`
-	ImageName           *string                       `mapstructure:"image_name" cty:"image_name" hcl:"image_name"`
-	Vault               *attributes.FlatServerConfig  `mapstructure:"vault" cty:"vault" hcl:"vault"`
-	OpenBao             *attributes.FlatServerConfig  `mapstructure:"openbao" cty:"openbao" hcl:"openbao"`
-	Profile             *string                       `mapstructure:"profile" cty:"profile" hcl:"profile"`
-	Parameters          map[string]string             `mapstructure:"parameters" cty:"parameters" hcl:"parameters"`
-	NodeConfigCA        *string                       `mapstructure:"node_config_ca" cty:"node_config_ca" hcl:"node_config_ca"`
-	SiteControls        []string                      `mapstructure:"site_controls" cty:"site_controls" hcl:"site_controls"`
-	Waivers             *string                       `mapstructure:"waivers" cty:"waivers" hcl:"waivers"`
-	Hostcheck           *string                       `mapstructure:"hostcheck" cty:"hostcheck" hcl:"hostcheck"`
-	Signing             *attributes.FlatSigningConfig `mapstructure:"signing" cty:"signing" hcl:"signing"`
-	Distribution        *string                       `mapstructure:"distribution" cty:"distribution" hcl:"distribution"`
-	Architecture        *string                       `mapstructure:"architecture" cty:"architecture" hcl:"architecture"`
-	Mirror              *string                       `mapstructure:"mirror" cty:"mirror" hcl:"mirror"`
-	SecurityMirror      *string                       `mapstructure:"security_mirror" cty:"security_mirror" hcl:"security_mirror"`
-	Snapshot            *string                       `mapstructure:"snapshot" cty:"snapshot" hcl:"snapshot"`
-	LockFile            *string                       `mapstructure:"lock_file" cty:"lock_file" hcl:"lock_file"`
-	Packages            []string                      `mapstructure:"packages" cty:"packages" hcl:"packages"`
-	Formats             []string                      `mapstructure:"formats" cty:"formats" hcl:"formats"`
-	DataPartitionSize   *string                       `mapstructure:"data_partition_size" cty:"data_partition_size" hcl:"data_partition_size"`
-	OutputDirectory     *string                       `mapstructure:"output_directory" cty:"output_directory" hcl:"output_directory"`
-	CacheDirectory      *string                       `mapstructure:"cache_directory" cty:"cache_directory" hcl:"cache_directory"`
-	AllowLeak           []FlatAllowLeakConfig         `mapstructure:"allow_leak" cty:"allow_leak" hcl:"allow_leak"`
-	Netboot             *FlatNetbootConfig            `mapstructure:"netboot" cty:"netboot" hcl:"netboot"`
-	BootTest            *FlatBootTestConfig           `mapstructure:"boot_test" cty:"boot_test" hcl:"boot_test"`
-	SecureBoot          *FlatSecureBootConfig         `mapstructure:"secure_boot" cty:"secure_boot" hcl:"secure_boot"`
-	PCRPolicy           *FlatPCRPolicyConfig          `mapstructure:"pcr_policy" cty:"pcr_policy" hcl:"pcr_policy"`
+	PackerBuildName     *string                          `mapstructure:"packer_build_name" cty:"packer_build_name" hcl:"packer_build_name"`
+	PackerBuilderType   *string                          `mapstructure:"packer_builder_type" cty:"packer_builder_type" hcl:"packer_builder_type"`
+	PackerCoreVersion   *string                          `mapstructure:"packer_core_version" cty:"packer_core_version" hcl:"packer_core_version"`
+	PackerDebug         *bool                            `mapstructure:"packer_debug" cty:"packer_debug" hcl:"packer_debug"`
+	PackerForce         *bool                            `mapstructure:"packer_force" cty:"packer_force" hcl:"packer_force"`
+	PackerOnError       *string                          `mapstructure:"packer_on_error" cty:"packer_on_error" hcl:"packer_on_error"`
+	PackerUserVars      map[string]string                `mapstructure:"packer_user_variables" cty:"packer_user_variables" hcl:"packer_user_variables"`
+	PackerSensitiveVars []string                         `mapstructure:"packer_sensitive_variables" cty:"packer_sensitive_variables" hcl:"packer_sensitive_variables"`
+	ImageVersion        *string                          `mapstructure:"image_version" required:"true" cty:"image_version" hcl:"image_version"`
+	ImageName           *string                          `mapstructure:"image_name" cty:"image_name" hcl:"image_name"`
+	Vault               *attributes.FlatServerConfig     `mapstructure:"vault" cty:"vault" hcl:"vault"`
+	OpenBao             *attributes.FlatServerConfig     `mapstructure:"openbao" cty:"openbao" hcl:"openbao"`
+	Profile             *string                          `mapstructure:"profile" cty:"profile" hcl:"profile"`
+	Parameters          map[string]string                `mapstructure:"parameters" cty:"parameters" hcl:"parameters"`
+	NodeConfigCA        *string                          `mapstructure:"node_config_ca" cty:"node_config_ca" hcl:"node_config_ca"`
+	SiteControls        []string                         `mapstructure:"site_controls" cty:"site_controls" hcl:"site_controls"`
+	Waivers             *string                          `mapstructure:"waivers" cty:"waivers" hcl:"waivers"`
+	AllowLeak           []attributes.FlatAllowLeakConfig `mapstructure:"allow_leak" cty:"allow_leak" hcl:"allow_leak"`
+	Hostcheck           *string                          `mapstructure:"hostcheck" cty:"hostcheck" hcl:"hostcheck"`
+	Signing             *attributes.FlatSigningConfig    `mapstructure:"signing" cty:"signing" hcl:"signing"`
+	Distribution        *string                          `mapstructure:"distribution" cty:"distribution" hcl:"distribution"`
+	Architecture        *string                          `mapstructure:"architecture" cty:"architecture" hcl:"architecture"`
+	Mirror              *string                          `mapstructure:"mirror" cty:"mirror" hcl:"mirror"`
+	SecurityMirror      *string                          `mapstructure:"security_mirror" cty:"security_mirror" hcl:"security_mirror"`
+	Snapshot            *string                          `mapstructure:"snapshot" cty:"snapshot" hcl:"snapshot"`
+	LockFile            *string                          `mapstructure:"lock_file" cty:"lock_file" hcl:"lock_file"`
+	Packages            []string                         `mapstructure:"packages" cty:"packages" hcl:"packages"`
+	Formats             []string                         `mapstructure:"formats" cty:"formats" hcl:"formats"`
+	DataPartitionSize   *string                          `mapstructure:"data_partition_size" cty:"data_partition_size" hcl:"data_partition_size"`
+	OutputDirectory     *string                          `mapstructure:"output_directory" cty:"output_directory" hcl:"output_directory"`
+	CacheDirectory      *string                          `mapstructure:"cache_directory" cty:"cache_directory" hcl:"cache_directory"`
+	Netboot             *FlatNetbootConfig               `mapstructure:"netboot" cty:"netboot" hcl:"netboot"`
+	BootTest            *FlatBootTestConfig              `mapstructure:"boot_test" cty:"boot_test" hcl:"boot_test"`
+	SecureBoot          *FlatSecureBootConfig            `mapstructure:"secure_boot" cty:"secure_boot" hcl:"secure_boot"`
+	PCRPolicy           *FlatPCRPolicyConfig             `mapstructure:"pcr_policy" cty:"pcr_policy" hcl:"pcr_policy"`
 }
 
 // FlatMapstructure returns a new FlatConfig.
@@ -133,6 +104,7 @@ func (*FlatConfig) HCL2Spec() map[string]hcldec.Spec {
 		"node_config_ca":             &hcldec.AttrSpec{Name: "node_config_ca", Type: cty.String, Required: false},
 		"site_controls":              &hcldec.AttrSpec{Name: "site_controls", Type: cty.List(cty.String), Required: false},
 		"waivers":                    &hcldec.AttrSpec{Name: "waivers", Type: cty.String, Required: false},
+		"allow_leak":                 &hcldec.BlockListSpec{TypeName: "allow_leak", Nested: hcldec.ObjectSpec((*attributes.FlatAllowLeakConfig)(nil).HCL2Spec())},
 		"hostcheck":                  &hcldec.AttrSpec{Name: "hostcheck", Type: cty.String, Required: false},
 		"signing":                    &hcldec.BlockSpec{TypeName: "signing", Nested: hcldec.ObjectSpec((*attributes.FlatSigningConfig)(nil).HCL2Spec())},
 		"distribution":               &hcldec.AttrSpec{Name: "distribution", Type: cty.String, Required: false},
@@ -146,7 +118,6 @@ func (*FlatConfig) HCL2Spec() map[string]hcldec.Spec {
 		"data_partition_size":        &hcldec.AttrSpec{Name: "data_partition_size", Type: cty.String, Required: false},
 		"output_directory":           &hcldec.AttrSpec{Name: "output_directory", Type: cty.String, Required: false},
 		"cache_directory":            &hcldec.AttrSpec{Name: "cache_directory", Type: cty.String, Required: false},
-		"allow_leak":                 &hcldec.BlockListSpec{TypeName: "allow_leak", Nested: hcldec.ObjectSpec((*FlatAllowLeakConfig)(nil).HCL2Spec())},
 		"netboot":                    &hcldec.BlockSpec{TypeName: "netboot", Nested: hcldec.ObjectSpec((*FlatNetbootConfig)(nil).HCL2Spec())},
 		"boot_test":                  &hcldec.BlockSpec{TypeName: "boot_test", Nested: hcldec.ObjectSpec((*FlatBootTestConfig)(nil).HCL2Spec())},
 		"secure_boot":                &hcldec.BlockSpec{TypeName: "secure_boot", Nested: hcldec.ObjectSpec((*FlatSecureBootConfig)(nil).HCL2Spec())},

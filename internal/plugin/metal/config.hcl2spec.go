@@ -11,34 +11,35 @@ import (
 // FlatConfig is an auto-generated flat version of Config.
 // Where the contents of a field with a `mapstructure:,squash` tag are bubbled up.
 type FlatConfig struct {
-	PackerBuildName     *string                       `mapstructure:"packer_build_name" cty:"packer_build_name" hcl:"packer_build_name"`
-	PackerBuilderType   *string                       `mapstructure:"packer_builder_type" cty:"packer_builder_type" hcl:"packer_builder_type"`
-	PackerCoreVersion   *string                       `mapstructure:"packer_core_version" cty:"packer_core_version" hcl:"packer_core_version"`
-	PackerDebug         *bool                         `mapstructure:"packer_debug" cty:"packer_debug" hcl:"packer_debug"`
-	PackerForce         *bool                         `mapstructure:"packer_force" cty:"packer_force" hcl:"packer_force"`
-	PackerOnError       *string                       `mapstructure:"packer_on_error" cty:"packer_on_error" hcl:"packer_on_error"`
-	PackerUserVars      map[string]string             `mapstructure:"packer_user_variables" cty:"packer_user_variables" hcl:"packer_user_variables"`
-	PackerSensitiveVars []string                      `mapstructure:"packer_sensitive_variables" cty:"packer_sensitive_variables" hcl:"packer_sensitive_variables"`
-	ImageVersion        *string                       `mapstructure:"image_version" required:"true" cty:"image_version" hcl:"image_version"`
-	ImageName           *string                       `mapstructure:"image_name" cty:"image_name" hcl:"image_name"`
-	Vault               *attributes.FlatServerConfig  `mapstructure:"vault" cty:"vault" hcl:"vault"`
-	OpenBao             *attributes.FlatServerConfig  `mapstructure:"openbao" cty:"openbao" hcl:"openbao"`
-	Profile             *string                       `mapstructure:"profile" cty:"profile" hcl:"profile"`
-	Parameters          map[string]string             `mapstructure:"parameters" cty:"parameters" hcl:"parameters"`
-	NodeConfigCA        *string                       `mapstructure:"node_config_ca" cty:"node_config_ca" hcl:"node_config_ca"`
-	SiteControls        []string                      `mapstructure:"site_controls" cty:"site_controls" hcl:"site_controls"`
-	Waivers             *string                       `mapstructure:"waivers" cty:"waivers" hcl:"waivers"`
-	Hostcheck           *string                       `mapstructure:"hostcheck" cty:"hostcheck" hcl:"hostcheck"`
-	Signing             *attributes.FlatSigningConfig `mapstructure:"signing" cty:"signing" hcl:"signing"`
-	Distribution        *string                       `mapstructure:"distribution" required:"true" cty:"distribution" hcl:"distribution"`
-	URL                 *string                       `mapstructure:"url" required:"true" cty:"url" hcl:"url"`
-	Disk                *string                       `mapstructure:"disk" required:"true" cty:"disk" hcl:"disk"`
-	Overwrite           *bool                         `mapstructure:"overwrite" cty:"overwrite" hcl:"overwrite"`
-	CA                  *string                       `mapstructure:"ca" cty:"ca" hcl:"ca"`
-	Source              *string                       `mapstructure:"source" cty:"source" hcl:"source"`
-	Proxy               *string                       `mapstructure:"proxy" cty:"proxy" hcl:"proxy"`
-	Network             *FlatNetworkConfig            `mapstructure:"network" cty:"network" hcl:"network"`
-	OutputDirectory     *string                       `mapstructure:"output_directory" cty:"output_directory" hcl:"output_directory"`
+	PackerBuildName     *string                          `mapstructure:"packer_build_name" cty:"packer_build_name" hcl:"packer_build_name"`
+	PackerBuilderType   *string                          `mapstructure:"packer_builder_type" cty:"packer_builder_type" hcl:"packer_builder_type"`
+	PackerCoreVersion   *string                          `mapstructure:"packer_core_version" cty:"packer_core_version" hcl:"packer_core_version"`
+	PackerDebug         *bool                            `mapstructure:"packer_debug" cty:"packer_debug" hcl:"packer_debug"`
+	PackerForce         *bool                            `mapstructure:"packer_force" cty:"packer_force" hcl:"packer_force"`
+	PackerOnError       *string                          `mapstructure:"packer_on_error" cty:"packer_on_error" hcl:"packer_on_error"`
+	PackerUserVars      map[string]string                `mapstructure:"packer_user_variables" cty:"packer_user_variables" hcl:"packer_user_variables"`
+	PackerSensitiveVars []string                         `mapstructure:"packer_sensitive_variables" cty:"packer_sensitive_variables" hcl:"packer_sensitive_variables"`
+	ImageVersion        *string                          `mapstructure:"image_version" required:"true" cty:"image_version" hcl:"image_version"`
+	ImageName           *string                          `mapstructure:"image_name" cty:"image_name" hcl:"image_name"`
+	Vault               *attributes.FlatServerConfig     `mapstructure:"vault" cty:"vault" hcl:"vault"`
+	OpenBao             *attributes.FlatServerConfig     `mapstructure:"openbao" cty:"openbao" hcl:"openbao"`
+	Profile             *string                          `mapstructure:"profile" cty:"profile" hcl:"profile"`
+	Parameters          map[string]string                `mapstructure:"parameters" cty:"parameters" hcl:"parameters"`
+	NodeConfigCA        *string                          `mapstructure:"node_config_ca" cty:"node_config_ca" hcl:"node_config_ca"`
+	SiteControls        []string                         `mapstructure:"site_controls" cty:"site_controls" hcl:"site_controls"`
+	Waivers             *string                          `mapstructure:"waivers" cty:"waivers" hcl:"waivers"`
+	AllowLeak           []attributes.FlatAllowLeakConfig `mapstructure:"allow_leak" cty:"allow_leak" hcl:"allow_leak"`
+	Hostcheck           *string                          `mapstructure:"hostcheck" cty:"hostcheck" hcl:"hostcheck"`
+	Signing             *attributes.FlatSigningConfig    `mapstructure:"signing" cty:"signing" hcl:"signing"`
+	Distribution        *string                          `mapstructure:"distribution" required:"true" cty:"distribution" hcl:"distribution"`
+	URL                 *string                          `mapstructure:"url" required:"true" cty:"url" hcl:"url"`
+	Disk                *string                          `mapstructure:"disk" required:"true" cty:"disk" hcl:"disk"`
+	Overwrite           *bool                            `mapstructure:"overwrite" cty:"overwrite" hcl:"overwrite"`
+	CA                  *string                          `mapstructure:"ca" cty:"ca" hcl:"ca"`
+	Source              *string                          `mapstructure:"source" cty:"source" hcl:"source"`
+	Proxy               *string                          `mapstructure:"proxy" cty:"proxy" hcl:"proxy"`
+	Network             *FlatNetworkConfig               `mapstructure:"network" cty:"network" hcl:"network"`
+	OutputDirectory     *string                          `mapstructure:"output_directory" cty:"output_directory" hcl:"output_directory"`
 }
 
 // FlatMapstructure returns a new FlatConfig.
@@ -70,6 +71,7 @@ func (*FlatConfig) HCL2Spec() map[string]hcldec.Spec {
 		"node_config_ca":             &hcldec.AttrSpec{Name: "node_config_ca", Type: cty.String, Required: false},
 		"site_controls":              &hcldec.AttrSpec{Name: "site_controls", Type: cty.List(cty.String), Required: false},
 		"waivers":                    &hcldec.AttrSpec{Name: "waivers", Type: cty.String, Required: false},
+		"allow_leak":                 &hcldec.BlockListSpec{TypeName: "allow_leak", Nested: hcldec.ObjectSpec((*attributes.FlatAllowLeakConfig)(nil).HCL2Spec())},
 		"hostcheck":                  &hcldec.AttrSpec{Name: "hostcheck", Type: cty.String, Required: false},
 		"signing":                    &hcldec.BlockSpec{TypeName: "signing", Nested: hcldec.ObjectSpec((*attributes.FlatSigningConfig)(nil).HCL2Spec())},
 		"distribution":               &hcldec.AttrSpec{Name: "distribution", Type: cty.String, Required: false},
