@@ -18,8 +18,8 @@ type Finding struct {
 	Offset int64  `json:"offset,omitempty"` // in bytes
 	Reason string `json:"reason"`           // such as "Identified a Private Key"
 	Fix    string `json:"fix"`              // remediation
-	// Fingerprint distinguishes secrets of the same kind in a file. It is four bytes of a slow hash, so that it does not reveal a password. It is "" if the file
-	// itself is the finding.
+	// Fingerprint distinguishes secrets of the same kind in a file. It is four bytes of a slow hash, so that it does
+	// not reveal a password. It is "" if the file itself is the finding.
 	Fingerprint string `json:"fingerprint,omitempty"`
 }
 

@@ -1,8 +1,8 @@
 package secrets
 
-// automaton finds words in bytes in a single pass, ignoring case (Aho-Corasick). Its table fits into the processor's cache, unlike that of
-// github.com/BobuSumisu/aho-corasick, which Gitleaks uses and which also needs lower-case input: for the 139 MB of a Vault program, this one takes a quarter of
-// the time.
+// automaton finds words in bytes in a single pass, ignoring case (Aho-Corasick). Its table fits into the processor's
+// cache, unlike that of github.com/BobuSumisu/aho-corasick, which Gitleaks uses and which also needs lower-case input:
+// for the 139 MB of a Vault program, this one takes a quarter of the time.
 type automaton struct {
 	class   [256]uint8
 	classes int
@@ -42,7 +42,8 @@ func newAutomaton(words []string) *automaton {
 	return a
 }
 
-// complete adds the failure transitions: if no word continues, the automaton goes to the longest suffix that begins one.
+// complete adds the failure transitions: if no word continues, the automaton goes to the longest suffix that begins
+// one.
 func (a *automaton) complete() {
 	shorter := make([]int, len(a.words))
 	var queue []int

@@ -123,7 +123,8 @@ func (s *Rules) Match(c *Chunk) []Hit {
 	return hits
 }
 
-// shapeOf returns the rest of the line from a keyword on, as input for the fingerprint of a shape, which does not have the exact end of the secret.
+// shapeOf returns the rest of the line from a keyword on, as input for the fingerprint of a shape, which does not have
+// the exact end of the secret.
 func shapeOf(b []byte, start, end int) []byte {
 	to := min(len(b), end+256)
 	if i := bytes.IndexAny(b[end:to], "\n\x00"); i >= 0 {

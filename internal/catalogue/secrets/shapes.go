@@ -10,7 +10,8 @@ type shape struct {
 	kind string // of its findings
 	what string // its name in reports and recordings
 	// marks are strings of which every such secret contains one, each followed by a line break. They are not a slice,
-	// since a linker places strings next to each other: a mark followed by a name would look like a secret in hostcheck.
+	// since a linker places strings next to each other: a mark followed by a name would look like a secret in
+	// hostcheck.
 	marks string
 	// is reports whether the mark at b[at:end] is part of a secret. It reads at most longestShape bytes around it.
 	is recogniser
@@ -129,8 +130,8 @@ func assigned(set func(byte) bool, n int) recogniser {
 	}
 }
 
-// pemPrivateKey requires "-----BEGIN … PRIVATE KEY-----" and content after it: programs that search for private keys contain the
-// header alone. The line breaks may be escaped as in JSON.
+// pemPrivateKey requires "-----BEGIN … PRIVATE KEY-----" and content after it: programs that search for private keys
+// contain the header alone. The line breaks may be escaped as in JSON.
 func pemPrivateKey(b []byte, at, end int) bool {
 	const begin = "-----BEGIN "
 	start := bytes.LastIndex(b[max(0, at-40):at], []byte(begin))

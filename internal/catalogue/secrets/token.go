@@ -6,13 +6,14 @@ import (
 	"strings"
 )
 
-// HasServerToken reports whether a text contains a token of Vault or OpenBao, also one from before Vault 1.10 (s.…), which in the files of other programs
-// is usually a name.
+// HasServerToken reports whether a text contains a token of Vault or OpenBao, also one from before Vault 1.10 (s.…),
+// which in the files of other programs is usually a name.
 func HasServerToken(text string) bool {
 	return HoldsToken([]byte(text)) && slices.ContainsFunc(vaultToken().FindAllString(text, -1), isServerToken)
 }
 
-// isServerToken reports whether a match of vaultToken is a token and not the name of a host, such as s.example, which is in lower case.
+// isServerToken reports whether a match of vaultToken is a token and not the name of a host, such as s.example, which
+// is in lower case.
 func isServerToken(match string) bool { return match[0] == 'h' || strings.ToLower(match) != match }
 
 // HoldsToken reports whether the bytes contain something with the form of a server's token. It is the expression

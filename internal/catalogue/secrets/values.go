@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// IsReference reports whether the value of a setting for a secret only refers to the secret or stands for it: env://NAME, file:///PATH, a path,
-// ${NAME}, $NAME, {{ name }}, <token>, "...".
+// IsReference reports whether the value of a setting for a secret only refers to the secret or stands for it:
+// env://NAME, file:///PATH, a path, ${NAME}, $NAME, {{ name }}, <token>, "...".
 func IsReference(value string) bool {
 	enclosed := func(begin, end string) bool {
 		return len(value) > len(begin) && strings.HasPrefix(value, begin) && strings.HasSuffix(value, end)
@@ -24,7 +24,8 @@ func isVariable(value string) bool {
 	return ok && name != "" && !strings.ContainsFunc(name, func(c rune) bool { return c != '_' && (c < 'A' || c > 'Z') && (c < '0' || c > '9') })
 }
 
-// isKey recognises keys in base64 that start with a slash like a path: those of AWS have 40 characters, others usually end with "=".
+// isKey recognises keys in base64 that start with a slash like a path: those of AWS have 40 characters, others usually
+// end with "=".
 func isKey(value string) bool {
 	return (len(value) == 40 || strings.HasSuffix(value, "=")) && run([]byte(value), 0, len(value), isBase64) == len(value) &&
 		strings.ContainsAny(value, "0123456789") && strings.ToLower(value) != value
@@ -49,7 +50,8 @@ func isValue(v []byte) bool {
 	return strings.Trim(string(v), "*.xX-_") != "" && !isExample(v)
 }
 
-// isExample recognises what documentation has in place of a secret: your-token, REPLACE_ME, AAAA-BBBB-CCCC-DDDD, and keys of AWS with EXAMPLE in them.
+// isExample recognises what documentation has in place of a secret: your-token, REPLACE_ME, AAAA-BBBB-CCCC-DDDD, and
+// keys of AWS with EXAMPLE in them.
 func isExample(v []byte) bool {
 	if bytes.Contains(v, []byte("EXAMPLE")) {
 		return true
@@ -64,7 +66,8 @@ func isExample(v []byte) bool {
 	return !slices.ContainsFunc(words, func(w string) bool { return len(w) < 4 || strings.Trim(w, w[:1]) != "" })
 }
 
-// assignmentInText matches settings as programs write them, in quotes or without blanks around "=", since sentences contain the same names.
+// assignmentInText matches settings as programs write them, in quotes or without blanks around "=", since sentences
+// contain the same names.
 var assignmentInText = pattern(`([A-Za-z0-9_-]+)"?(?:\s*[=:]\s*"([^"]*)"|=([^\s"';,]+))`)
 
 // Assignments iterates over the names and values of settings in a text: name = "value", "name": "value", NAME=value.
