@@ -4,9 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"path"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
 // ServerFound is the control whose observations name the servers.
@@ -45,7 +48,21 @@ const (
 	bindService = 1 << 10
 	ipcLock     = 1 << 14
 	syslog      = 1 << 34
+
+	harmless = bindService | ipcLock | syslog
 )
+
+// capabilityNames names the capabilities of a set. systemd and setcap accept a number in place of a name.
+func capabilityNames(set uint64) []string {
+	names := map[uint64]string{bindService: "CAP_NET_BIND_SERVICE", ipcLock: "CAP_IPC_LOCK", syslog: "CAP_SYSLOG"}
+	var out []string
+	for bit := range 64 {
+		if set&(1<<bit) != 0 {
+			out = append(out, cmp.Or(names[1<<bit], strconv.Itoa(bit)))
+		}
+	}
+	return out
+}
 
 // auditReader is the unit of Strongroom's nodes that watches the audit log, which only the server's account can read.
 const auditReader = "hostcheck-audit.service"
@@ -59,91 +76,103 @@ var unprivileged = check{
 			return
 		}
 		r.running(func(s *Server) {
-			p, source := s.Process, fmt.Sprintf("/proc/%d/status", s.PID)
-			if slices.Contains(p.UIDs[:], 0) {
-				r.fail(source+" Uid", "an unprivileged account", "root", r.leaveRoot(s)...)
+			x, err := r.rightsOf(s)
+			if err != nil {
+				r.unknown("/etc/passwd, /etc/group", "readable", err)
 				return
 			}
-			user, _ := r.account(s)
-			r.pass(source+" Uid", "an unprivileged account", user)
-			capabilities := s.capabilities()
-			r.hold(p.CapPermitted&^(bindService|ipcLock|syslog) == 0, source+" CapPrm", "none but cap_ipc_lock, cap_syslog and cap_net_bind_service",
-				fmt.Sprintf("%#x", p.CapPermitted),
-				r.dropIn(s, "CapabilityBoundingSet=", "CapabilityBoundingSet="+capabilities, "AmbientCapabilities=", "AmbientCapabilities="+capabilities)...)
-			var others []string
-			for _, o := range processes {
-				if o.UID == p.UIDs[1] && o.ControlGroup != p.ControlGroup && !strings.HasSuffix(o.ControlGroup, "/"+auditReader) {
-					others = append(others, fmt.Sprintf("%s (process %d)", o.Name, o.PID))
-				}
+			p, source := s.Process, fmt.Sprintf("/proc/%d/status", s.PID)
+			if slices.Contains(p.UIDs[:], 0) {
+				r.fail(source+" Uid", "an unprivileged account", "root", x.leaveRoot()...)
+				return
 			}
-			r.hold(len(others) == 0, "/proc/*/status Uid", "no other programs of "+user, list(others, "none"), "# run them as another account, by User= of their units")
+			r.hold(x.isDedicated(), source+" Uid", "an unprivileged account of its own", x.own.Name,
+				"# create an account for the server alone, give it the server's files, and start the server as that account")
+			r.hold(p.CapPermitted&^harmless == 0, source+" CapPrm", "none but cap_ipc_lock, cap_syslog and cap_net_bind_service",
+				fmt.Sprintf("%#x", p.CapPermitted), x.dropCapabilities()...)
+			if s.Container == "" { // whose accounts and groups are its own
+				x.cannotBecomeRoot(source)
+			}
+			x.runsAlone(processes)
 		})
 	},
 }
 
-// capabilities are those that a server needs as an unprivileged account.
-func (s *Server) capabilities() string {
-	var names []string
-	if s.Product.ID == "vault" && !isTrue(s.Setting("disable_mlock")) {
-		names = append(names, "CAP_IPC_LOCK")
+// isDedicated reports whether the server's account is neither a person's nor one that the system gives to many services.
+func (x *rights) isDedicated() bool {
+	if x.own.Contained || mentionsServer(x.own.Name) {
+		return true
 	}
-	if slices.ContainsFunc(s.ports(), func(port uint16) bool { return port < 1024 }) {
-		names = append(names, "CAP_NET_BIND_SERVICE")
-	}
-	return strings.Join(names, " ")
+	person := x.own.UID >= firstPerson && x.own.Shell != "" && !cannotLogIn(x.own)
+	return !person && !slices.Contains([]string{"apache", "daemon", "nginx", "nobody", "www-data"}, x.own.Name)
 }
 
-// leaveRoot returns the commands that let a server run as an account of its own, which needs access to all that root had.
-func (r *run) leaveRoot(s *Server) []string {
-	if s.Container != "" {
-		return r.dropIn(s, "User="+s.Product.Account)
-	}
-	name := s.Product.Account
-	fix := []string{"id " + name + " || useradd --system --user-group --no-create-home --shell /usr/sbin/nologin " + name}
-	if _, dir := s.Storage(); dir != "" {
-		fix = append(fix, fmt.Sprintf("chown -R %s:%[1]s %s", name, quote(dir)))
-	}
-	for _, log := range r.openLogs(s) {
-		fix = append(fix, fmt.Sprintf("chown %s:%[1]s %s", name, quote(log)))
-	}
-	reads := append(s.configFiles(), s.keyFiles()...)
-	for _, file := range slices.Clone(reads) {
-		if info, err := r.Stat(path.Dir(file)); err == nil && info.Mode.Perm()&0o1 == 0 && !slices.Contains(reads, path.Dir(file)) {
-			reads = append(reads, path.Dir(file))
+// powerfulGroups let their members become root, or read the disks or the password hashes.
+var powerfulGroups = strings.Fields("admin disk docker incus-admin kmem libvirt lxd root shadow sudo wheel")
+
+// cannotBecomeRoot checks the groups of the process and the rules of sudo.
+func (x *rights) cannotBecomeRoot(source string) {
+	const want = "no group and no rule of sudo that leads to root"
+	var found []string
+	names := []string{regexp.QuoteMeta(x.own.Name), "#" + fmt.Sprint(x.own.UID), "ALL"}
+	for _, gid := range x.own.Groups {
+		name := x.accounts.GroupName(gid)
+		if names = append(names, "%"+regexp.QuoteMeta(name)); gid == 0 || slices.Contains(powerfulGroups, name) {
+			found = append(found, "group "+name)
 		}
 	}
-	if len(reads) > 0 {
-		fix = append(fix, fmt.Sprintf("chgrp %s %s && chmod g+rX %[2]s", name, quote(reads...)))
+	rule, err := regexp.Compile(`(?m)^\s*(?:[^\s#,]+\s*,\s*)*(?:` + strings.Join(names, "|") + `)(?:\s*,\s*\S+)*\s+\S+\s*=`)
+	if err != nil {
+		x.unknown("/etc/group", want, err)
+		return
 	}
-	settings := []string{"User=" + name, "Group=" + name}
-	if capabilities := s.capabilities(); capabilities != "" {
-		settings = append(settings, "AmbientCapabilities="+capabilities, "LimitMEMLOCK=infinity")
-	}
-	return append(fix, r.dropIn(s, settings...)...)
-}
-
-// account returns the user and the group of a server: names, or numbers for those of a container, which the host may have given to others.
-func (r *run) account(s *Server) (user, group string) {
-	if s.Container != "" {
-		return fmt.Sprint(s.Process.UIDs[1]), fmt.Sprint(s.Process.GIDs[1])
-	}
-	if s.PID != 0 {
-		return r.nameOf("/etc/passwd", s.Process.UIDs[1]), r.nameOf("/etc/group", s.Process.GIDs[1])
-	}
-	unit, _ := r.Unit(r.ctx, s.Unit)
-	user = cmp.Or(unit.Properties["User"], s.Product.Account)
-	return user, cmp.Or(unit.Properties["Group"], user)
-}
-
-func (r *run) nameOf(file string, id uint64) string {
-	number := fmt.Sprint(id)
-	text, _ := r.ReadFile(file)
-	for line := range strings.Lines(string(text)) {
-		if f := strings.Split(line, ":"); len(f) > 2 && f[2] == number {
-			return f[0]
+	for _, file := range x.filesIn("/etc/sudoers", "/etc/sudoers.d") {
+		if x.s.Process.NoNewPrivs { // with which sudo cannot work
+			break
+		}
+		text, err := x.ReadFile(file)
+		if err != nil && !isAbsent(err) {
+			x.unknown(file, want, err)
+		}
+		if rule.Match(text) {
+			found = append(found, "a rule in "+file)
 		}
 	}
-	return number
+	x.hold(len(found) == 0, source+" Groups, /etc/sudoers", want, list(unique(found), "none"),
+		"# take the account "+quote(x.own.Name)+" out of these groups and rules, once its files do not depend on them",
+		x.s.restart())
+}
+
+// runsAlone checks that no other program runs as the server's account, since it could read the server's files.
+func (x *rights) runsAlone(processes []host.ProcessSummary) {
+	s, family := x.s, x.s.family(processes)
+	var others []string
+	for _, p := range processes {
+		sameUnit := (s.Unit != "" || s.Container != "") && p.ControlGroup == s.Process.ControlGroup
+		if p.UID == s.Process.UIDs[1] && !family[p.PID] && !sameUnit && !strings.HasSuffix(p.ControlGroup, "/"+auditReader) {
+			others = append(others, fmt.Sprintf("%s (process %d)", p.Name, p.PID))
+		}
+	}
+	x.hold(len(others) == 0, "/proc/*/status Uid", "no other programs of "+x.own.Name, list(others, "none"),
+		"# run them as another account, by User= of their units")
+}
+
+// dropCapabilities leaves the server the harmless capabilities that it has. The kernel refuses to start a program whose
+// file asks for more than the unit allows, so the file loses the others first.
+func (x *rights) dropCapabilities() []string {
+	var fix []string
+	program := x.realPath(x.s.OnHost(x.s.Binary))
+	if attribute, _ := x.FileCapability(program); capabilityText(attribute, harmless) != capabilityText(attribute, ^uint64(0)) {
+		fix = append(x.needs("setcap", "libcap2-bin", "libcap"), "setcap "+quote(capabilityText(attribute, harmless), program))
+	}
+	kept := strings.Join(capabilityNames(x.s.Process.CapPermitted&harmless), " ")
+	fix = append(fix, x.restrict(x.s, "CapabilityBoundingSet=", "CapabilityBoundingSet="+kept,
+		"AmbientCapabilities=", "AmbientCapabilities="+kept)...)
+	const overridesModes = 1<<1 | 1<<2 // CAP_DAC_OVERRIDE and CAP_DAC_READ_SEARCH
+	if x.s.Process.CapPermitted&overridesModes != 0 {
+		return unsure("first give the account access to the files that it reads through its capabilities:", fix...)
+	}
+	return fix
 }
 
 // list joins names, or says that there are none.
@@ -154,5 +183,3 @@ func list(names []string, none string) string {
 	}
 	return cmp.Or(strings.Join(names, ", "), none)
 }
-
-var handOver = []string{"/bin/chown", "-R"}

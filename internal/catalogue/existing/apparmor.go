@@ -4,28 +4,32 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 )
 
 // profile returns the commands that give a server an AppArmor profile with access to the files that it uses now. The profile begins by reporting, so that
 // nothing fails that the server needs only sometimes.
 func (r *run) profile(s *Server) []string {
-	_, storage := s.Storage()
-	writes := []string{storage}
-	for _, log := range r.openLogs(s) {
-		writes = append(writes, path.Dir(log))
+	file := "/etc/apparmor.d/" + s.Product.Account
+	if r.exists(file) {
+		return []string{"# " + file + " exists: when it covers " + quote(s.Binary) + " and reports no denials, run aa-enforce " + file, s.restart()}
 	}
-	reads := slices.Concat(s.configFiles(), s.keyFiles())
+	var reads, writes []string // AppArmor sees the targets of links.
+	for _, dir := range r.written(s) {
+		writes = append(writes, r.realPath(dir))
+	}
+	for _, file := range slices.Concat(s.configFiles(), r.secretFiles(s), r.trustedFiles(s)) {
+		if target := r.realPath(file); target != file {
+			file = path.Dir(target) + "/*" // A renewal moves the link to a new file.
+		}
+		reads = append(reads, file)
+	}
 	for _, file := range s.configFiles() {
 		reads = append(reads, path.Dir(file)+"/") // which the server lists, if it is the argument
 	}
-	for _, name := range []string{"listener.tcp.tls_cert_file", "listener.tcp.tls_client_ca_file", "license_path"} {
-		if file := s.Setting(name); file != "" {
-			reads = append(reads, s.OnHost(file))
-		}
-	}
 	plugins, library := s.Setting("plugin_directory"), s.Setting("seal.pkcs11.lib")
 	for _, file := range slices.Concat(reads, writes, []string{s.Binary, plugins, library}) {
-		if file != "" && !plainWord.MatchString(file) || s.Container != "" {
+		if file != "" && !plainWord.MatchString(strings.TrimSuffix(file, "*")) || s.Container != "" {
 			return []string{"# write a profile: aa-genprof " + quote(s.Binary)}
 		}
 	}
@@ -47,7 +51,6 @@ func (r *run) profile(s *Server) []string {
 		rules = append(rules, s.OnHost(plugins)+"/** rix,")
 	}
 	rules = append(rules, "owner /{,var/}tmp/{,**} rwk,", "/run/systemd/notify w,", "/{proc,sys}/{,**} r,", "/etc/{machine-id,mime.types,os-release} r,", "/usr/share/mime/** r,")
-	file := "/etc/apparmor.d/" + s.Product.Account
 	lines := []string{"include <tunables/global>", fmt.Sprintf("profile %s %s flags=(complain) {", s.Product.Account, s.Binary)}
 	for _, rule := range rules {
 		lines = append(lines, "  "+rule)
@@ -58,7 +61,8 @@ func (r *run) profile(s *Server) []string {
 	}
 	return append(fix,
 		write(file, append(lines, "}")...), "apparmor_parser --replace "+file, s.restart(),
-		`# when the kernel's log has had no apparmor="ALLOWED" of it for some days, enforce the profile:`,
+		`# when the kernel's log has had no apparmor="ALLOWED" of it for some days, enforce the profile.`,
+		"# It then also confines the command-line client, if that is the same program:",
 		"# sed -i 's/ flags=(complain)//' "+file+" && apparmor_parser --replace "+file,
 	)
 }

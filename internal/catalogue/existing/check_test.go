@@ -52,8 +52,9 @@ func TestHardened(t *testing.T) {
 // A host that was hardened in another way fails nowhere but where the guide wants no SSH.
 func TestHardenedOtherwise(t *testing.T) {
 	m := hardened()
-	m.File("/etc/passwd", "root:x:0:0:root:/root:/bin/bash\nsecrets:x:990:990::/:/bin/false\n").File("/etc/group", "secrets:x:990:\n").
+	m.File("/etc/passwd", "root:x:0:0:root:/root:/bin/bash\nsecrets:x:990:990::/:/bin/false\n").File("/etc/group", "secrets:x:990:\nstaff:x:50:\n").
 		Directory("/usr/local/bin", 0o775).Chown("/usr/local/bin", 0, 50).File("/usr/local/bin/vault_2.2.0", "").
+		Symlink("/usr/local/bin/vault", "vault_2.2.0").
 		File("/srv/secrets/conf/main.json", `{
 			"listener": [{"tcp": {"address": "192.0.2.2:443", "tls_cert_file": "/srv/secrets/tls.crt", "tls_key_file": "/srv/secrets/tls.key",
 				"tls_require_and_verify_client_cert": true}}, {"unix": {"address": "/run/secrets/vault.sock"}}],

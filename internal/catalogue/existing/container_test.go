@@ -64,8 +64,8 @@ func TestContainers(t *testing.T) {
 			}
 		}
 		// On the host the container's account has another name, or none.
-		m.Chown("/etc/vault prod/vault.hcl", 998, 998)
-		if all := verify(t, controls(t)["server-files-protected"], h); !strings.Contains(text(all), "chown root:998 ") {
+		m.Chown("/etc/vault prod/vault.hcl", 998, 0).Chmod("/etc/vault prod/vault.hcl", 0o600)
+		if all := verify(t, controls(t)["server-files-protected"], h); !strings.Contains(text(all), "chgrp 998 ") {
 			t.Errorf("%s: no fix with the number of the group:\n%s", c.group, text(all))
 		}
 	}

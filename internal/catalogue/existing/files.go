@@ -2,31 +2,25 @@ package existing
 
 import (
 	"encoding/json"
-	"errors"
-	"fmt"
-	"io/fs"
 	"path"
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/access"
 )
 
 var filesProtected = check{
 	id: "server-files-protected",
 	verify: func(r *run) {
-		r.configured(func(s *Server) {
-			if s.PID == 0 {
-				r.pending(s.String(), needsStart(s))
-				return
-			}
-			files := append([]string{s.OnHost(s.Binary)}, s.configFiles()...)
-			environment, err := r.environmentFiles(s)
+		r.withRights(func(x *rights) {
+			unit, err := r.unitFiles(x.s)
 			if err != nil {
-				r.unknown(s.Unit, "readable", err)
+				r.unknown(x.s.Unit, "readable", err)
 				return
 			}
-			r.unchangeable(s, append(files, environment...)...)
+			r.allFilesKnown(x.s)
+			// A directory of the configuration counts too, since the server reads each new file in it.
+			x.unchangeable(slices.Concat(r.programs(x.s), x.s.Paths, x.s.configFiles(), unit), r.trustedFiles(x.s))
 		})
 	},
 }
@@ -34,209 +28,193 @@ var filesProtected = check{
 var pluginsProtected = check{
 	id: "plugins-protected",
 	verify: func(r *run) {
-		r.configured(func(s *Server) {
-			dir := s.Setting("plugin_directory")
+		r.withRights(func(x *rights) {
+			dir := x.s.Setting("plugin_directory")
 			if dir == "" {
-				r.pass("plugin_directory", "not set, or closed to the server's account", "not set")
+				r.pass("plugin_directory", "not set, or changed only by root", "not set")
 				return
 			}
-			if s.PID == 0 {
-				r.pending(s.String(), needsStart(s))
-				return
-			}
-			dir = s.OnHost(dir)
-			names, err := r.ReadDir(dir)
-			if err != nil {
+			if _, err := r.ReadDir(x.s.OnHost(dir)); err != nil {
 				r.unknown(dir, "readable", err)
 				return
 			}
-			files := []string{dir}
-			for _, name := range names {
-				files = append(files, path.Join(dir, name))
-			}
-			r.unchangeable(s, files...)
+			x.unchangeable(r.plugins(x.s), nil)
 		})
 	},
-}
-
-// unchangeable checks that a server's account can neither write to files nor replace them.
-func (r *run) unchangeable(s *Server, files ...string) {
-	const want = "closed to the server's account for writing"
-	user, group := r.account(s)
-	if slices.Contains(s.Process.UIDs[:], 0) {
-		r.fail(s.String(), want, "root can change all files", "# see server-unprivileged")
-		return
-	}
-	var writable []string
-	for _, file := range files {
-		found, err := r.writable(s, file)
-		if err != nil {
-			r.unknown(file, want, err)
-			return
-		}
-		for _, p := range found {
-			if !slices.Contains(writable, p) {
-				writable = append(writable, p)
-			}
-		}
-	}
-	var fix []string
-	closing := slices.DeleteFunc(slices.Clone(writable), func(p string) bool {
-		mine := r.needsToWrite(s, p)
-		if mine {
-			fix = append(fix, "# move the files out of "+quote(p)+", in which the server keeps its own")
-		}
-		return mine
-	})
-	if len(closing) > 0 {
-		fix = append(fix, fmt.Sprintf("chown root:%s %s && chmod g=rX,o-w %[2]s", group, quote(closing...)))
-	}
-	got := want
-	if len(writable) > 0 {
-		got = user + " can write to " + list(writable, "")
-	}
-	r.hold(len(writable) == 0, strings.Join(files, ", "), want, got, fix...)
-}
-
-// writable lists what a server's account can write to of a path: the file itself, and directories above it, in which it could replace the rest.
-func (r *run) writable(s *Server, p string) ([]string, error) {
-	if _, err := r.Stat(p); err != nil { // also a loop of symbolic links
-		return nil, err
-	}
-	var out []string
-	for at := p; ; at = path.Dir(at) {
-		info, err := r.Lstat(at)
-		if err != nil {
-			return nil, err
-		}
-		if info.Mode&fs.ModeSymlink != 0 {
-			target := info.Target
-			if !path.IsAbs(target) {
-				target = path.Join(path.Dir(at), target)
-			}
-			more, err := r.writable(s, path.Clean(target))
-			if err != nil {
-				return nil, err
-			}
-			out = append(out, more...)
-			continue
-		}
-		sticky := at != p && info.Mode&fs.ModeSticky != 0 && uint64(info.UID) != s.Process.UIDs[1]
-		if canWrite(s.Process, info) && !sticky {
-			out = append(out, at)
-		}
-		if at == "/" {
-			return out, nil
-		}
-	}
-}
-
-// canWrite reports whether a process may write to a file, or may change its mode as its owner. ACLs appear in the bits of the group.
-func canWrite(p host.Process, info host.FileInfo) bool {
-	switch {
-	case uint64(info.UID) == p.UIDs[1]:
-		return true
-	case uint64(info.GID) == p.GIDs[1], slices.Contains(p.Groups, uint64(info.GID)):
-		return info.Mode.Perm()&0o020 != 0
-	}
-	return info.Mode.Perm()&0o002 != 0
-}
-
-// needsToWrite reports whether a directory is the one of a server's data or logs.
-func (r *run) needsToWrite(s *Server, dir string) bool {
-	_, storage := s.Storage()
-	return dir == storage || slices.ContainsFunc(r.openLogs(s), func(log string) bool { return path.Dir(log) == dir })
 }
 
 var filesClosed = check{
 	id: "secret-files-closed",
 	verify: func(r *run) {
-		r.configured(func(s *Server) {
-			files := s.keyFiles()
-			environment, err := r.environmentFiles(s)
+		r.withRights(func(x *rights) {
+			before := len(r.out)
+			r.allFilesKnown(x.s)
+			for _, file := range r.secretFiles(x.s) {
+				x.closed(file, access.Read, nil)
+			}
+			credentials, err := r.unitSecrets(x.s)
 			if err != nil {
-				r.unknown(s.Unit, "readable", err)
-				return
+				r.unknown(x.s.Unit, "readable", err)
 			}
-			for _, file := range environment {
-				if info, err := r.Stat(file); err != nil || info.Size > 0 {
-					files = append(files, file)
-				}
+			for _, file := range credentials {
+				x.closed(file, 0, nil) // systemd reads it for the server.
 			}
-			for _, file := range files {
-				r.closed(file)
+			for _, log := range r.auditLogs(x.s) {
+				// The server sets the device's mode whenever it opens the file, so chmod would not last.
+				x.closed(log, access.Write, r.shipsLogs,
+					"# enable the audit device of "+quote(log)+" again with mode=0600, or with mode=0640 and a group that has "+
+						"only the program that sends the logs;", "# only root and the server may write to the directories above it")
 			}
-			if len(files) == 0 {
-				r.pass(s.String(), "no files with keys that other accounts can read", "uses no files with keys")
+			if len(r.out) == before {
+				r.pass(x.s.String(), "no files with keys that other accounts can read", "uses no files with keys")
 			}
 		})
 	},
 }
 
-// environmentFiles lists those of a server's unit that exist.
-func (r *run) environmentFiles(s *Server) ([]string, error) {
+// programs lists the code that runs as the server or starts it: the program under each name by which it is started,
+// wrappers, and libraries of the seal.
+func (r *run) programs(s *Server) []string {
+	var out []string
+	for i, program := range []string{s.Binary, r.startedAs(s), s.next, s.Setting("seal.pkcs11.lib")} {
+		if path.IsAbs(program) && (r.exists(s.OnHost(program)) || i == 0) {
+			out = append(out, s.OnHost(program))
+		}
+	}
+	return append(out, slices.DeleteFunc(slices.Clone(s.scripts), func(file string) bool { return !r.exists(file) })...)
+}
+
+// startedAs returns the path by which a server was started, which may be a link or a wrapper. It is "" if that is not
+// known.
+func (r *run) startedAs(s *Server) string {
+	name := s.Arguments[0]
+	if strings.Contains(name, "/") {
+		if !path.IsAbs(name) {
+			return path.Join("/", s.dir, name)
+		}
+		return name
+	}
+	for dir := range strings.SplitSeq(s.Process.Variables["PATH"], ":") {
+		if file := path.Join(dir, name); path.IsAbs(file) && r.exists(s.OnHost(file)) {
+			return file
+		}
+	}
+	return ""
+}
+
+// unitFiles lists the files that define a server's unit, and the programs and scripts that the unit runs.
+func (r *run) unitFiles(s *Server) ([]string, error) {
 	if s.Unit == "" {
 		return nil, nil
 	}
-	unit, err := r.Unit(r.ctx, s.Unit)
+	u, err := r.Unit(r.ctx, s.Unit)
 	if err != nil {
 		return nil, err
 	}
-	var list [][]any // of paths, each with whether it may be missing
-	_ = json.Unmarshal([]byte(unit.Properties["EnvironmentFiles"]), &list)
-	var out []string
-	for _, one := range list {
-		if len(one) == 0 {
-			continue
-		}
-		if file, ok := one[0].(string); ok && r.exists(file) {
-			out = append(out, file)
+	files := strings.Fields(u.Properties["FragmentPath"] + " " + u.Properties["DropInPaths"])
+	for _, step := range []string{"Condition", "StartPre", "Start", "StartPost", "Reload", "Stop", "StopPost"} {
+		for _, words := range commands(u, "Exec"+step) {
+			files = append(append(files, words[0]), scriptsOf(words)...)
 		}
 	}
-	return out, nil
+	files = slices.DeleteFunc(files, func(file string) bool { _, err := r.Stat(file); return !path.IsAbs(file) || isAbsent(err) })
+	return append(files, environmentFiles(r.Host, u)...), nil
 }
 
-// keyFiles lists the files with private keys that the configuration names.
-func (s *Server) keyFiles() []string {
-	var out []string
-	if s.Config == nil || s.Config.Settings == nil {
+// unitSecrets lists the files from which systemd gives the server variables and credentials, unless they are empty.
+func (r *run) unitSecrets(s *Server) ([]string, error) {
+	if s.Unit == "" {
+		return nil, nil
+	}
+	u, err := r.Unit(r.ctx, s.Unit)
+	if err != nil {
+		return nil, err
+	}
+	files := environmentFiles(r.Host, u)
+	var credentials [][2]string // name and source
+	_ = json.Unmarshal([]byte(u.Properties["LoadCredential"]), &credentials)
+	for _, c := range credentials {
+		// A credential that the server reads as a certificate is no secret.
+		public := slices.ContainsFunc(r.trustedFiles(s), func(file string) bool { return path.Base(file) == c[0] })
+		if path.IsAbs(c[1]) && !public {
+			files = append(files, c[1])
+		}
+	}
+	return slices.DeleteFunc(files, func(file string) bool {
+		info, err := r.Stat(file)
+		return isAbsent(err) || err == nil && info.Size == 0
+	}), nil
+}
+
+// plugins lists the plugin directory and what is in it. Vault Enterprise keeps each plugin in a directory of its own.
+func (r *run) plugins(s *Server) []string {
+	if s.Setting("plugin_directory") == "" {
 		return nil
 	}
-	for name, values := range s.Config.Settings.All() {
-		key := name[strings.LastIndexByte(name, '.')+1:]
-		if key != "tls_key_file" && key != "tls_client_key" && key != "tls_client_key_file" && key != "leader_client_key_file" {
-			continue
+	top := s.OnHost(s.Setting("plugin_directory"))
+	out := []string{top}
+	for i := 0; i < len(out); i++ {
+		if out[i] != top && path.Dir(out[i]) != top {
+			break
 		}
-		for _, v := range values {
-			if file := s.OnHost(v.Text); v.Text != "" && !slices.Contains(out, file) {
-				out = append(out, file)
-			}
+		names, _ := r.ReadDir(out[i])
+		for _, name := range names {
+			out = append(out, path.Join(out[i], name))
 		}
 	}
 	return out
 }
 
-// closed checks that accounts other than a file's owner and group cannot get to it: by its own mode, or by that of a directory above it.
-func (r *run) closed(p string) {
-	const want = "closed to other accounts"
-	bits := fs.FileMode(0o7)
-	for at := p; ; at = path.Dir(at) {
-		info, err := r.Stat(at)
-		if err != nil {
-			r.unknown(at, want, err)
-			return
-		}
-		if info.Mode.Perm()&bits == 0 {
-			r.pass(p, want, fmt.Sprintf("%s has mode %04o", at, info.Mode.Perm()))
-			return
-		}
-		if at == "/" {
-			break
-		}
-		bits = 0o1
+// written lists the directories in which a server creates files.
+func (r *run) written(s *Server) []string {
+	_, storage := s.Storage()
+	dirs := []string{storage}
+	for _, log := range r.openLogs(s) {
+		dirs = append(dirs, path.Dir(log))
 	}
-	info, _ := r.Stat(p)
-	r.fail(p, want, fmt.Sprintf("mode %04o", info.Mode.Perm()), "chmod o= "+quote(p))
+	for _, name := range []string{"log_file", "pid_file", "listener.unix.address", "plugin_tmpdir", "ha_storage.raft.path"} {
+		switch value := s.Setting(name); {
+		case value == "":
+		case strings.HasSuffix(value, "/") || name == "plugin_tmpdir" || name == "ha_storage.raft.path":
+			dirs = append(dirs, s.OnHost(value))
+		default:
+			dirs = append(dirs, path.Dir(s.OnHost(value)))
+		}
+	}
+	return unique(dirs)
 }
 
-func isAbsent(err error) bool { return errors.Is(err, fs.ErrNotExist) }
+// secretFiles lists the files with keys or credentials that the server reads.
+func (r *run) secretFiles(s *Server) []string {
+	if s.Config == nil || s.Config.Settings == nil {
+		return nil
+	}
+	private, _, _ := r.namedFiles(s)
+	return unique(private)
+}
+
+// trustedFiles lists the other files that the server's configuration names, such as certificates.
+func (r *run) trustedFiles(s *Server) []string {
+	if s.Config == nil || s.Config.Settings == nil {
+		return nil
+	}
+	_, trusted, _ := r.namedFiles(s)
+	return unique(trusted)
+}
+
+// allFilesKnown reports unknown if the configuration may name files that hostcheck does not know of.
+func (r *run) allFilesKnown(s *Server) {
+	_, _, unknown := r.namedFiles(s)
+	for _, err := range unknown {
+		r.unknown(strings.Join(s.Paths, ", "), "a list of the files that the server reads", err)
+	}
+}
+
+// environmentFiles lists the environment files of a server's unit that exist.
+func (r *run) environmentFiles(s *Server) ([]string, error) {
+	if s.Unit == "" {
+		return nil, nil
+	}
+	u, err := r.Unit(r.ctx, s.Unit)
+	return environmentFiles(r.Host, u), err
+}

@@ -243,9 +243,9 @@ func (s *Server) Storage() (kind, dir string) {
 	}
 	p := s.Setting("storage." + kind + ".path")
 	if kind == "raft" {
-		p = cmp.Or(s.Process.Variables[s.Product.EnvPrefix+"RAFT_PATH"], p)
+		p = cmp.Or(s.Process.Variables[s.Product.EnvPrefix+"RAFT_PATH"], s.Process.Variables["VAULT_RAFT_PATH"], p)
 	}
-	if p != "" && (kind == "raft" || kind == "file" || kind == "pebbledb") {
+	if p != "" && (kind == "raft" || kind == "file" || kind == "file_transactional" || kind == "pebbledb") {
 		dir = s.OnHost(p)
 	}
 	return kind, dir

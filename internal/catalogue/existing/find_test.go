@@ -23,6 +23,10 @@ func describe(s *existing.Server) string {
 
 func TestFind(t *testing.T) {
 	const usual = `vault runs "vault.service" "" /etc/vault.d/vault.hcl raft /opt/vault/data`
+	const stopped = `vault stopped "vault.service" "" /etc/vault.d/vault.hcl raft /opt/vault/data`
+	stoppedWith := func(command string) func(*machine) {
+		return both(stoppedServer, func(m *machine) { m.unit["ExecStart"] = "[[" + command + ",false]]" })
+	}
 	arguments := func(line string) func(*machine) {
 		return func(m *machine) { m.process.Arguments = strings.Fields(line) }
 	}
@@ -59,6 +63,36 @@ func TestFind(t *testing.T) {
 			m.SetUnits(host.UnitStatus{Name: "my-vault.service"}).SetUnit(host.Unit{Name: "my-vault.service", ActiveState: "failed", Properties: m.unit})
 			m.unit = nil
 		}), []string{`vault stopped "my-vault.service" "" /etc/vault.d/vault.hcl raft /opt/vault/data`}},
+		{"wrapped by Nix", func(m *machine) {
+			m.process.Name = ".vault-wrapped"
+			m.SetExecutable(pid, host.Executable{Path: "/nix/store/x/bin/.vault-wrapped"}, "")
+		}, []string{usual}},
+		{"started through a link with another name", both(arguments("secrets server -config=/etc/vault.d/vault.hcl"), func(m *machine) {
+			m.process.Name = "secrets"
+			m.Symlink("/proc/700/exe", "/usr/bin/vault")
+		}), []string{usual}},
+		{"OpenBao behind a link named vault", func(m *machine) { m.SetExecutable(pid, host.Executable{Path: "/usr/bin/bao"}, "") },
+			[]string{strings.Replace(usual, "vault", "openbao", 1)}},
+		{"started by cron", func(m *machine) { m.process.ControlGroup = "/system.slice/cron.service" },
+			[]string{strings.Replace(usual, "vault.service", "", 1)}},
+		{"stopped, behind a shell", stoppedWith(`"/bin/sh",["sh","-c","cd /; exec vault server -config=/etc/vault.d/vault.hcl >>/log 2>&1"]`), []string{stopped}},
+		{"stopped, behind a program", stoppedWith(`"/usr/bin/env",["env","A=b","vault","server","-config","/etc/vault.d/vault.hcl"]`), []string{stopped}},
+		{"stopped, behind a script", both(stoppedWith(`"/opt/start",["/opt/start"]`), func(m *machine) {
+			m.File("/opt/start", "#!/bin/sh\n# vault server -dev\necho vault server starts\nDIR=/etc/vault.d\nexec vault server \\\n  -config=\"${DIR}/vault.hcl\"\n")
+		}), []string{stopped}},
+		{"stopped, with options in a variable", both(stoppedWith(`"/usr/bin/vault",["vault","server","$OPTIONS"]`),
+			withEnvironmentFile(`OPTIONS="-log-level=warn -config=/etc/vault.d/vault.hcl"`)), []string{stopped}},
+		{"stopped, in a unit that systemd has not loaded", both(stoppedServer, func(m *machine) {
+			m.File("/etc/systemd/system/secrets.service", "ExecStart=/usr/bin/vault server").
+				SetUnit(host.Unit{Name: "secrets.service", ActiveState: "inactive", Properties: m.unit})
+			m.unit = nil
+		}), []string{strings.Replace(stopped, "vault.service", "secrets.service", 1)}},
+		{"stopped, under supervisord", both(noServer, func(m *machine) {
+			m.File("/etc/supervisor/conf.d/a.conf", "[program:a]\ncommand = /usr/bin/vault server -config /etc/vault.d/vault.hcl\n")
+		}), []string{strings.Replace(stopped, "vault.service", "", 1)}},
+		{"another program with a command named server", both(arguments("aws-vault server"), func(m *machine) {
+			m.SetExecutable(pid, host.Executable{Path: "/usr/bin/aws-vault"}, "")
+		}), nil},
 		{"agent", arguments("vault agent -config=/etc/vault.d/vault.hcl"), nil},
 		{"client with an argument named server", both(arguments("vault kv get secret server"), func(m *machine) { m.unit = nil }), nil},
 		{"dev mode", arguments("vault server -dev"), []string{`vault runs "vault.service" ""   `}},

@@ -254,7 +254,7 @@ func (r *run) otherProgram(s *Server) string {
 	u, _ := r.Unit(r.ctx, s.Unit)
 	for _, property := range []string{"ExecCondition", "ExecStartPre", "ExecStart", "ExecStartPost"} {
 		for _, words := range commands(u, property) {
-			if fromArguments(words, "") == nil && !slices.Equal(words[:min(len(words), 2)], handOver) {
+			if fromArguments(words, "") == nil && !slices.Equal(append([]string{path.Base(words[0])}, words[1:min(len(words), 2)]...), handOver) {
 				return quote(words[0])
 			}
 		}

@@ -1,13 +1,17 @@
 package existing
 
 import (
+	"errors"
 	"fmt"
+	"net"
+	"net/netip"
 	"path"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/catalogue/access"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
@@ -16,58 +20,112 @@ var logsManaged = check{
 	verify: func(r *run) {
 		r.running(func(s *Server) {
 			for _, log := range r.openLogs(s) {
-				rotated := r.rotated(log)
-				r.hold(rotated, log, "rotated by logrotate", map[bool]string{true: "rotated by logrotate", false: "in no file of /etc/logrotate.d"}[rotated], r.rotate(s, log)...)
+				r.checkRotation(s, log)
 			}
 		})
+		const want = "sent by a program"
 		processes, err := r.Processes()
 		if err != nil {
 			r.unknown("/proc", "a program that sends logs", err)
 			return
 		}
-		shipper := r.shipper(processes)
-		if devices, err := r.AuditDevices(r.ctx); err == nil && slices.ContainsFunc(devices, func(d host.AuditDevice) bool { return d.Type == "socket" }) {
+		shipper, idle := r.shipper(processes)
+		if devices, err := r.AuditDevices(r.ctx); err == nil && slices.ContainsFunc(devices, func(d host.AuditDevice) bool {
+			return d.Type == "socket" && isElsewhere(d.Options["address"])
+		}) {
 			shipper = "the server's audit device of type socket"
 		}
-		r.hold(shipper != "", "logs", "sent by a program", list(nonEmpty(shipper), "no known program that sends logs"),
+		if shipper == "" && idle != "" {
+			r.unknown("logs", want, errors.New(idle+" runs, but reads neither the journal nor a log of the server: "+
+				"check that the logs arrive"))
+			return
+		}
+		r.hold(shipper != "", "logs", want, list(unique([]string{shipper}), "no known program that sends logs"),
 			"# install the agent of your log system, or with rsyslog write such a rule to /etc/rsyslog.d:",
-			`# *.* action(type="omfwd" target="logs.example.com" port="6514" protocol="tcp" StreamDriver="gtls" StreamDriverMode="1" StreamDriverAuthMode="x509/name")`)
+			`# *.* action(type="omfwd" target="logs.example.com" port="6514" protocol="tcp" StreamDriver="gtls" `+
+				`StreamDriverMode="1" StreamDriverAuthMode="x509/name")`)
 	},
 }
 
-// shippers are the beginnings of names of programs and units that send logs to another system.
-var shippers = []string{
-	"alloy", "amazon-cloudwatch-agent", "auditbeat", "datadog-agent", "elastic-agent", "filebeat", "fluent-bit", "fluentd", "google-cloud-ops-agent", "grafana-agent",
-	"logstash", "nxlog", "otelcol", "otelopscol", "promtail", "splunk", "strongroom-ship", "systemd-journal-upload", "td-agent", "telegraf", "vector", "vlagent", "wazuh-agent",
+// shippers are the names of programs and units that can send logs to another system.
+var shippers = strings.Fields(`
+	alloy amazon-cloudwatch-agent datadog-agent elastic-agent filebeat fluent-bit fluentd
+	google-cloud-ops-agent-fluent-bit grafana-agent journalbeat logstash nxlog otelcol otelcol-contrib otelopscol
+	promtail splunk splunkd splunkforwarder td-agent td-agent-bit telegraf vector vlagent wazuh-agent wazuh-logcollec`)
+
+// journalUploaders are the units that do nothing but send the journal.
+var journalUploaders = []string{"strongroom-ship", "systemd-journal-upload", "systemd-netlogd"}
+
+// isOneOf reports whether a process or its unit has one of some names.
+func isOneOf(p host.ProcessSummary, names []string) bool {
+	unit, _ := owner(p.ControlGroup)
+	return slices.Contains(names, p.Name) || slices.Contains(names, strings.ToLower(strings.TrimSuffix(unit, ".service")))
 }
 
-// forwarding matches a rule of rsyslog or a destination of syslog-ng that sends to another system.
-var forwarding = regexp.MustCompile(`(?m)^[^#\n]*(?:\bom(?:fwd|relp|elasticsearch|kafka|http)\b|\s@@?[\w\[(])|^\s*destination\s[^}]*\b(?:network|syslog|tcp|udp)\s*\(`)
-
-// shipper names a program that sends logs; "" for none.
-func (r *run) shipper(processes []host.ProcessSummary) string {
+// shipper names a program that sends the logs. idle names one that could, but is not seen to read them.
+func (r *run) shipper(processes []host.ProcessSummary) (sending, idle string) {
+	var logs []string
+	for _, s := range r.servers {
+		logs = append(logs, r.openLogs(s)...)
+	}
 	for _, p := range processes {
-		unit, _ := owner(p.ControlGroup)
-		for _, name := range shippers {
-			// The kernel keeps 15 characters of a program's name, in which systemd-journald and systemd-journal-upload are the same.
-			if strings.HasPrefix(strings.ToLower(unit), name) || len(name) < 16 && strings.HasPrefix(p.Name, name) {
-				return p.Name
-			}
+		switch {
+		case isOneOf(p, journalUploaders),
+			p.Name == "rsyslogd" && r.forwards(rsyslogTarget, "/etc/rsyslog.conf", "/etc/rsyslog.d"),
+			p.Name == "syslog-ng" && r.forwards(syslogNGTarget, "/etc/syslog-ng/syslog-ng.conf", "/etc/syslog-ng/conf.d"):
+			return p.Name, ""
+		case !isOneOf(p, shippers):
+		case p.Name == "journalctl" || slices.ContainsFunc(r.descriptors(p.PID), func(d descriptor) bool {
+			return slices.Contains(logs, d.file) || systemLog.MatchString(d.file)
+		}):
+			return p.Name, ""
+		default:
+			idle = p.Name
 		}
-		var files []string
-		switch p.Name {
-		case "rsyslogd":
-			files = r.filesIn("/etc/rsyslog.conf", "/etc/rsyslog.d")
-		case "syslog-ng":
-			files = r.filesIn("/etc/syslog-ng/syslog-ng.conf", "/etc/syslog-ng/conf.d")
+	}
+	return "", idle
+}
+
+// shipsLogs reports whether a program that sends logs runs as an account, which then has to read them.
+func (r *run) shipsLogs(a access.Account) bool {
+	processes, _ := r.Processes()
+	return slices.ContainsFunc(processes, func(p host.ProcessSummary) bool {
+		return p.UID == uint64(a.UID) && (isOneOf(p, shippers) || p.Name == "rsyslogd" || p.Name == "syslog-ng")
+	})
+}
+
+var (
+	systemLog = regexp.MustCompile(`^/(var|run)/log/(journal/.*|messages|syslog)$`)
+	// rsyslogTarget matches a rule that sends the server's facilities to a host, which is the last group that matches.
+	rsyslogTarget = regexp.MustCompile(`(?im)^\s*(?:[^#\s]*(?:\*|auth|daemon|local\d)[^#\s]*\s+|(?:if\s|[:&])[^#\n]*\s)?` +
+		`(?:(?:@@?(?:\([^)]*\))?|:omrelp:)(\[[^\]]+\]|[\w.-]+)|` +
+		`action\([^)]*\b(?:target|server|broker)\s*=\s*\[?\s*"([^"]+)")`)
+	syslogNGTarget = regexp.MustCompile(`(?m)^\s*destination\s[^}]*\b(?:network|syslog|tcp|udp)\s*\(\s*["']?([^"'\s)]+)`)
+)
+
+// forwards reports whether the configuration of a syslog daemon sends messages to another machine.
+func (r *run) forwards(target *regexp.Regexp, file, dir string) bool {
+	for _, f := range r.filesIn(file, dir) {
+		if path.Ext(f) != ".conf" {
+			continue
 		}
-		for _, f := range files {
-			if text, _ := r.ReadFile(f); forwarding.Match(text) {
-				return p.Name
+		text, _ := r.ReadFile(f)
+		for _, m := range target.FindAllStringSubmatch(string(text), -1) {
+			if isElsewhere(strings.Join(m[1:], "")) {
+				return true
 			}
 		}
 	}
-	return ""
+	return false
+}
+
+// isElsewhere reports whether an address, with or without a port, is neither a socket file nor the loopback interface.
+func isElsewhere(address string) bool {
+	if name, _, err := net.SplitHostPort(address); err == nil {
+		address = name
+	}
+	ip, err := netip.ParseAddr(strings.Trim(address, "[]"))
+	return address != "" && address != "localhost" && !path.IsAbs(address) && (err != nil || !ip.IsLoopback())
 }
 
 // filesIn lists a configuration file and those in its directory.
@@ -80,30 +138,73 @@ func (r *run) filesIn(file, dir string) []string {
 	return out
 }
 
-// openLogs lists the files that a server has opened for appending: those of its audit devices, without log_file, which the server rotates itself.
-func (r *run) openLogs(s *Server) []string {
-	return host.Derive(r.Host, fmt.Sprintf("logs of %d", s.PID), func(host.Host) []string { return r.findLogs(s) })
-}
+// descriptor is a file that a process has open.
+type descriptor struct{ number, file string }
 
-func (r *run) findLogs(s *Server) []string {
-	dir := fmt.Sprintf("/proc/%d/", s.PID)
-	names, _ := r.ReadDir(dir + "fd")
-	own := strings.TrimSuffix(s.Setting("log_file"), path.Ext(s.Setting("log_file")))
-	var out []string
+func (r *run) descriptors(pid int) []descriptor {
+	dir := fmt.Sprintf("/proc/%d/fd/", pid)
+	names, _ := r.ReadDir(strings.TrimSuffix(dir, "/"))
+	var out []descriptor
 	for _, n := range names {
-		if !r.appends(dir + "fdinfo/" + n) {
-			continue
-		}
-		link, err := r.Lstat(dir + "fd/" + n)
-		file := s.OnHost(link.Target)
-		if err != nil || !path.IsAbs(link.Target) || slices.Contains(out, file) || own != "" && strings.HasPrefix(link.Target, own) {
-			continue
-		}
-		if info, err := r.Stat(file); err == nil && info.Mode.IsRegular() {
-			out = append(out, file)
+		if link, err := r.Lstat(dir + n); err == nil && path.IsAbs(link.Target) {
+			out = append(out, descriptor{n, link.Target})
 		}
 	}
 	return out
+}
+
+// openLogs lists the files to which a server appends: those of its audit devices, and its standard output. log_file is
+// left out, because the server rotates it itself.
+func (r *run) openLogs(s *Server) []string {
+	var out []string
+	for _, d := range r.logsOf(s) {
+		out = append(out, d.file)
+	}
+	return unique(out)
+}
+
+// auditLogs is openLogs without the standard output.
+func (r *run) auditLogs(s *Server) []string {
+	var out []string
+	for _, d := range r.logsOf(s) {
+		if d.number != "1" && d.number != "2" {
+			out = append(out, d.file)
+		}
+	}
+	return unique(out)
+}
+
+func (r *run) logsOf(s *Server) []descriptor {
+	return host.Derive(r.Host, fmt.Sprintf("logs of %d", s.PID), func(host.Host) []descriptor {
+		var out []descriptor
+		for _, d := range r.descriptors(s.PID) {
+			if s.isLogFile(d.file) || !r.appends(fmt.Sprintf("/proc/%d/fdinfo/%s", s.PID, d.number)) {
+				continue
+			}
+			d.file = s.OnHost(d.file)
+			if info, err := r.Stat(d.file); err == nil && info.Mode.IsRegular() {
+				out = append(out, d)
+			}
+		}
+		return out
+	})
+}
+
+// isLogFile reports whether a file is the server's log_file, to whose name some releases add the time.
+func (s *Server) isLogFile(file string) bool {
+	setting := s.Setting("log_file")
+	for i, a := range s.Arguments {
+		if flag, value, assigned := strings.Cut(strings.TrimLeft(a, "-"), "="); flag == "log-file" {
+			if setting = value; !assigned && i+1 < len(s.Arguments) {
+				setting = s.Arguments[i+1]
+			}
+		}
+	}
+	if strings.HasSuffix(setting, "/") {
+		setting += path.Base(s.Product.Binary)
+	}
+	rest, ok := strings.CutPrefix(strings.TrimSuffix(file, path.Ext(file)), strings.TrimSuffix(setting, path.Ext(setting)))
+	return setting != "" && ok && strings.Trim(rest, "-0123456789") == ""
 }
 
 // appends reads the flags with which a file was opened.
@@ -117,33 +218,4 @@ func (r *run) appends(fdinfo string) bool {
 		}
 	}
 	return false
-}
-
-// rotated reports whether a file or pattern of logrotate's configuration names a log.
-func (r *run) rotated(log string) bool {
-	if !r.exists("/usr/sbin/logrotate") {
-		return false
-	}
-	for _, f := range r.filesIn("/etc/logrotate.conf", "/etc/logrotate.d") {
-		text, _ := r.ReadFile(f)
-		for line := range strings.Lines(string(text)) {
-			line, _, _ = strings.Cut(line, "#")
-			for word := range strings.FieldsSeq(line) {
-				if ok, _ := path.Match(strings.Trim(word, `"{`), log); ok {
-					return true
-				}
-			}
-		}
-	}
-	return false
-}
-
-func (r *run) rotate(s *Server, log string) []string {
-	var fix []string
-	if !r.exists("/usr/sbin/logrotate") {
-		fix = append(fix, r.install("logrotate"))
-	}
-	name := s.Product.ID + "-" + strings.TrimSuffix(path.Base(log), path.Ext(log))
-	return append(fix, write("/etc/logrotate.d/"+name, `"`+oneLine(log)+`" {`, "  daily", "  rotate 7", "  compress", "  delaycompress", "  missingok",
-		"  postrotate", "    "+s.reload(), "  endscript", "}"))
 }

@@ -86,7 +86,7 @@ func hardened() *machine {
 	return &machine{
 		Host: h, config: hardenedConfig, firewall: "closed", api: host.ErrNoToken,
 		process: host.Process{
-			PID: pid, Name: "vault", UIDs: [4]uint64{998, 998, 998, 998}, GIDs: [4]uint64{998, 998, 998, 998}, VmSizeKB: 1 << 20, ControlGroup: group, Dumpable: true,
+			PID: pid, Name: "vault", UIDs: [4]uint64{998, 998, 998, 998}, GIDs: [4]uint64{998, 998, 998, 998}, VmSizeKB: 1 << 20, ControlGroup: group, Dumpable: true, NoNewPrivs: true,
 			Limits:    map[string]host.Limit{"Max core file size": {}, "Max open files": {Soft: 65536, Hard: 65536}},
 			Arguments: []string{"/usr/bin/vault", "server", "-config=/etc/vault.d/vault.hcl"},
 		},

@@ -3,6 +3,7 @@ package existing
 import (
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -47,15 +48,48 @@ var sandboxed = check{
 				got := unit.Properties[p.name]
 				r.hold(slices.Contains(p.values, got), s.Unit+" "+p.name, strings.Join(p.values, " or "), got, fix...)
 			}
+			if holes := sandboxHoles(unit); len(holes) > 0 {
+				r.fail(s.Unit, "no setting that lifts the sandbox", list(holes, ""), "# remove it from the unit", s.restart())
+			}
+			if s.PID == 0 {
+				continue
+			}
+			// The unit may have been changed since the start, and systemd leaves out what a container does not allow.
+			first, _ := r.Process(1)
+			mounts := s.Process.Namespaces["mnt"]
+			if unit.Properties["NoNewPrivileges"] == "yes" && !s.Process.NoNewPrivs ||
+				slices.Contains(sandbox[0].values, unit.Properties["ProtectSystem"]) && mounts != "" && mounts == first.Namespaces["mnt"] {
+				r.fail(s.String(), "runs in the sandbox of its unit", "runs without it", s.restart())
+			}
 		}
 	},
+}
+
+// sandboxHoles lists the settings of a unit that undo its sandbox.
+func sandboxHoles(unit host.Unit) []string {
+	var holes []string
+	if strings.Contains(unit.Properties["ExecStartEx"], `"privileged"`) {
+		holes = append(holes, "ExecStart=+…")
+	}
+	for dir := range strings.FieldsSeq(unit.Properties["ReadWritePaths"]) {
+		if dir = path.Clean(strings.TrimLeft(dir, "-+")); slices.Contains([]string{"/", "/boot", "/etc", "/home", "/root", "/usr"}, dir) {
+			holes = append(holes, "ReadWritePaths="+dir)
+		}
+	}
+	return holes
 }
 
 // sandboxFix has all settings that are missing, except those that would take files or devices from the server.
 func (r *run) sandboxFix(s *Server, unit host.Unit) []string {
 	var settings, notes []string
-	_, storage := s.Storage()
-	files := slices.Concat(s.configFiles(), s.keyFiles(), r.openLogs(s), []string{s.Binary, storage})
+	var files []string
+	for _, file := range slices.Concat(s.configFiles(), r.secretFiles(s), r.trustedFiles(s), r.programs(s), r.plugins(s), r.written(s)) {
+		files = append(files, file, r.realPath(file))
+	}
+	files = append(files, s.dir, s.Process.Variables["HOME"]+"/.aws")
+	if !r.exists(files[len(files)-1]) {
+		files = files[:len(files)-1]
+	}
 	inside := func(dirs ...string) string {
 		i := slices.IndexFunc(files, func(f string) bool {
 			return slices.ContainsFunc(dirs, func(dir string) bool { _, in := below(f, dir); return in })
@@ -71,6 +105,12 @@ func (r *run) sandboxFix(s *Server, unit host.Unit) []string {
 		}
 		hidden := ""
 		switch p.name {
+		case "ProtectSystem":
+			for _, dir := range r.written(s) {
+				if top := strings.SplitN(r.realPath(dir)+"/", "/", 3)[1]; top == "boot" || top == "etc" || top == "usr" {
+					hidden = "to write to " + dir
+				}
+			}
 		case "ProtectHome":
 			hidden = inside("/home", "/root", "/run/user")
 		case "PrivateTmp":
@@ -80,8 +120,9 @@ func (r *run) sandboxFix(s *Server, unit host.Unit) []string {
 				hidden = "the device of the HSM"
 			}
 		case "NoNewPrivileges":
-			if locked(s.Process) { // by a capability of the program's file, which then has no effect
-				settings = append(settings, "AmbientCapabilities=CAP_IPC_LOCK")
+			// Capabilities of the program's file then have no effect.
+			if kept := capabilityNames(s.keptCapabilities()); len(kept) > 0 {
+				settings = append(settings, "AmbientCapabilities="+strings.Join(kept, " "))
 			}
 		}
 		if hidden != "" {
@@ -93,7 +134,18 @@ func (r *run) sandboxFix(s *Server, unit host.Unit) []string {
 	if len(settings) == 0 {
 		return notes
 	}
-	return append(notes, r.dropIn(s, settings...)...)
+	return append(notes, r.restrict(s, settings...)...)
+}
+
+// keptCapabilities are the harmless capabilities that a server has, or would need at its start.
+func (s *Server) keptCapabilities() uint64 {
+	if s.PID == 0 || s.Process.UIDs[1] == 0 {
+		return s.neededCapabilities()
+	}
+	if locked(s.Process) {
+		return s.Process.CapPermitted&harmless | ipcLock
+	}
+	return s.Process.CapPermitted & harmless
 }
 
 var confined = check{
@@ -120,7 +172,8 @@ var confined = check{
 			domain := strings.Split(label+":::", ":")[2]
 			r.hold(!slices.Contains(unconfinedDomains, domain), source, want, label, "# install a policy module that has a domain for "+quote(s.Binary))
 			mode := r.value(enforcing)
-			r.hold(mode == "1", enforcing, "1", mode, "setenforce 1 && sed -i 's/^SELINUX=.*/SELINUX=enforcing/' /etc/selinux/config")
+			r.hold(mode == "1", enforcing, "1", mode, unsure("this applies to every program, so wait until ausearch -m avc finds no denials:",
+				"setenforce 1 && sed -i --follow-symlinks 's/^SELINUX=.*/SELINUX=enforcing/' /etc/selinux/config")...)
 		})
 	},
 }

@@ -1,25 +1,109 @@
 package existing
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
 
 var restarted = check{
 	id: "updates-active",
 	verify: func(r *run) {
 		r.running(func(s *Server) {
-			exe, err := r.Executable(s.PID)
-			source := fmt.Sprintf("/proc/%d/exe", s.PID)
-			if err != nil {
-				r.unknown(source, "the program on disk", err)
-				return
-			}
-			r.hold(!exe.Deleted, source, "the program on disk", map[bool]string{true: "a program that was replaced", false: exe.Path}[exe.Deleted], s.restart())
+			r.checkProgram(s)
+			r.checkSettings(s)
 		})
-		for _, file := range []string{"/run/reboot-required", "/run/needs_restarting"} {
-			if _, err := r.Stat(file); err == nil {
-				r.fail(file, "absent", "the kernel or a library was updated", "# reboot, while the server is a standby node")
+		const source, want = "/run/reboot-required, /boot", "no update that waits for a reboot"
+		const fix = "# reboot, while the server is a standby node"
+		if r.exists("/run/reboot-required") || r.exists("/run/needs_restarting") {
+			r.fail(source, want, "the kernel or a library was updated", fix)
+			return
+		}
+		// Most distributions write no such file.
+		kernels := slices.DeleteFunc(r.filesIn("", "/boot"), func(f string) bool { return !strings.HasPrefix(f, "/boot/vmlinuz-") })
+		var newer []string
+		if len(kernels) > 0 {
+			first, err := r.Process(1)
+			if err == nil {
+				newer, err = r.writtenAfter(first.Started, kernels)
+			}
+			if err != nil {
+				r.unknown(source, want, err)
 				return
 			}
 		}
-		r.pass("/run/reboot-required", "absent", "absent")
+		r.hold(len(newer) == 0, source, want, list(newer, "none"), fix)
 	},
+}
+
+// checkProgram checks that a restart would run the same program: that it was not replaced, and that no link or unit
+// leads to another one now.
+func (r *run) checkProgram(s *Server) {
+	source, want := fmt.Sprintf("/proc/%d/exe", s.PID), "the program on disk"
+	exe, err := r.Executable(s.PID)
+	if err != nil {
+		r.unknown(source, want, err)
+		return
+	}
+	if exe.Deleted || !exe.OnDisk && s.files == nil {
+		r.fail(source, want, "a program that was replaced", s.restart())
+		return
+	}
+	for _, name := range []string{r.startedAs(s), s.next} {
+		if s.files != nil || !strings.HasPrefix(name, "/") || r.realPath(name) == exe.Path {
+			continue
+		}
+		script := launchReader{Host: r.Host}.text(name)
+		info, _ := r.Stat(name)
+		// A wrapper names the program. Its age is checked with the settings.
+		if wrapper := info.Size > 0 && info.Size <= mostScriptBytes; wrapper &&
+			(strings.Contains(script, exe.Path) || s.next == "" || s.next == r.startedAs(s)) {
+			continue
+		}
+		r.fail(source, want, fmt.Sprintf("%s, but %s now leads to %s", exe.Path, name, r.realPath(name)), s.restart())
+		return
+	}
+	r.pass(source, want, exe.Path)
+}
+
+// checkSettings checks that the server was started after the last change to its configuration, its scripts and its
+// unit. The other checks read these files, so they describe the running server only then.
+func (r *run) checkSettings(s *Server) {
+	source, want := s.String()+", settings", "no file that was changed after its start"
+	files := slices.Concat(s.configFiles(), r.programs(s))
+	if s.Unit != "" {
+		u, err := r.Unit(r.ctx, s.Unit)
+		if err != nil {
+			r.unknown(s.Unit, "readable", err)
+			return
+		}
+		definition := strings.Fields(u.Properties["FragmentPath"] + " " + u.Properties["DropInPaths"])
+		files = slices.Concat(files, definition, environmentFiles(r.Host, u))
+	}
+	newer, err := r.writtenAfter(s.Process.Started, unique(files))
+	if err != nil {
+		r.unknown(source, want, err)
+		return
+	}
+	r.hold(len(newer) == 0, source, want, list(newer, "none"), s.restart())
+}
+
+// writtenAfter lists the files that were written after a process began.
+func (r *run) writtenAfter(started time.Time, files []string) ([]string, error) {
+	var out []string
+	for _, file := range files {
+		m, err := r.Metadata(file)
+		switch {
+		case isAbsent(err):
+		case err != nil:
+			return nil, err
+		case started.IsZero() && !m.Written.IsZero():
+			return nil, errors.New("the start time of the process cannot be read")
+		case m.Written.After(started):
+			out = append(out, file)
+		}
+	}
+	return out, nil
 }

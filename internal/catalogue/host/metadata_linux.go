@@ -23,6 +23,9 @@ func (r root) Metadata(p string) (Metadata, error) {
 		return Metadata{}, &fs.PathError{Op: "stat", Path: p, Err: err}
 	}
 	out := Metadata{Written: timeOf(file.Mtime), ReadOnly: system.Flags&unix.ST_RDONLY != 0}
+	if changed := timeOf(file.Ctime); out.Written.After(changed) { // It came from a machine whose clock is ahead.
+		out.Written = changed
+	}
 	if born := timeOf(file.Btime); file.Mask&unix.STATX_BTIME != 0 && born.After(out.Written) {
 		out.Written = born
 	}

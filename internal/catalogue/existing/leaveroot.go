@@ -1,0 +1,158 @@
+package existing
+
+import (
+	"cmp"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/catalogue/access"
+)
+
+// The ids that stand for an account and a group that the fix creates.
+const (
+	newUser  = access.NoID - 1
+	newGroup = access.NoID - 1
+)
+
+// handOver begins the command with which a unit gives the server what root has written since the fix was applied.
+var handOver = []string{"chown", "-R"}
+
+// leaveRoot returns the fix that lets a server run as an account of its own, which needs access to all that the server
+// uses. If any part is doubtful, the whole fix is a comment: half of it would keep the server from starting.
+func (x *rights) leaveRoot() []string {
+	s, name := x.s, x.s.Product.Account
+	if s.Container != "" {
+		return x.dropIn(s, "User="+name)
+	}
+	next := &rights{run: x.run, s: s, accounts: x.accounts}
+	var fix []string
+	var listed bool
+	if next.own, listed = x.accounts.ByName(name); !listed {
+		gid, groupListed := x.accounts.GroupID(name)
+		option := "--gid " + name
+		if !groupListed {
+			gid, option = newGroup, "--user-group"
+		}
+		next.own = access.Account{Name: name, UID: newUser, Groups: []uint32{gid}}
+		fix = append(fix, "id "+name+" || useradd --system "+option+" --no-create-home --shell /usr/sbin/nologin "+name)
+	}
+	settings := []string{"User=" + name, "Group=" + next.groupName()}
+	commands, owned, doubt := next.openFiles()
+	fix = append(fix, commands...)
+	if len(owned) > 0 {
+		command := strings.Join(handOver, " ") + " " + quote(name+":"+next.groupName()) + " " + quote(owned...)
+		fix, settings = append(fix, command), append(settings, "ExecStartPre=+"+command)
+		if !plainWord.MatchString(strings.Join(owned, "")) || strings.Contains(command, "%") {
+			doubt = "write the paths in ExecStartPre as systemd reads them"
+		}
+	}
+	if capabilities := capabilityNames(s.neededCapabilities()); len(capabilities) > 0 {
+		settings = append(settings, "AmbientCapabilities="+strings.Join(capabilities, " "), "LimitMEMLOCK=infinity")
+	}
+	fix = append(fix, "# the account also needs the files of all audit devices, and whatever renews keys must keep their group")
+	fix = append(fix, x.dropIn(s, settings...)...)
+	if doubt = cmp.Or(doubt, x.needsRoot()); doubt != "" {
+		return unsure(doubt+", then:", fix...)
+	}
+	return fix
+}
+
+// openFiles returns the commands that let the account read what the server reads, through every directory and link on
+// the way, and lists what the account must own. doubt says what a person has to do first.
+func (x *rights) openFiles() (fix, owned []string, doubt string) {
+	s := x.s
+	needs := map[string]fs.FileMode{}
+	var entries []*access.Entry
+	visit := func(file string, need fs.FileMode) *access.Entry {
+		p, err := access.Resolve(x.Host, file)
+		if err != nil {
+			doubt = "check that the account can use " + quote(file)
+			return nil
+		}
+		if p.Target.Mode.IsDir() && need != 0 {
+			need |= access.Execute
+		}
+		for _, e := range p.Entries {
+			if _, seen := needs[e.Path]; !seen && e.Mode&fs.ModeSymlink == 0 {
+				entries = append(entries, e)
+			}
+			if e.Path == p.Target.Path {
+				needs[e.Path] |= need
+			} else {
+				needs[e.Path] |= access.Execute
+			}
+		}
+		return p.Target
+	}
+	for _, file := range slices.Concat(x.programs(s), x.plugins(s)) {
+		info, _ := x.Stat(file)
+		visit(file, access.Read|info.Mode>>6&access.Execute)
+	}
+	trusted := slices.DeleteFunc(x.trustedFiles(s), func(file string) bool { return !x.exists(file) })
+	for _, file := range slices.Concat(s.Paths, s.configFiles(), x.secretFiles(s), trusted) {
+		visit(file, access.Read)
+	}
+	_, storage := s.Storage()
+	for _, dir := range x.written(s) {
+		e := visit(dir, 0)
+		if e == nil {
+			continue
+		}
+		names, _ := x.ReadDir(e.Path)
+		holdsTrusted := slices.ContainsFunc(entries, func(other *access.Entry) bool {
+			return other.Parent != nil && other.Parent.Path == e.Path
+		})
+		if dir == storage && !x.holdsOnlyData(e.Path) || dir != storage && (holdsTrusted || x.isShared(e, names)) {
+			doubt = "move what the server writes in " + quote(dir) + " to a directory of its own"
+		}
+		owned = append(owned, e.Path)
+	}
+	for _, e := range entries {
+		if slices.Contains(owned, e.Path) {
+			continue
+		}
+		c := x.change(e)
+		c.keep(needs[e.Path])
+		if len(c.commands) > 0 && (e.ReadOnly || x.isHome(e.Path)) {
+			doubt = "move the server's files out of " + quote(e.Path)
+		}
+		fix = append(fix, c.fix()...)
+	}
+	return fix, owned, doubt
+}
+
+// needsRoot says what else may depend on root, or returns "".
+func (x *rights) needsRoot() string {
+	s := x.s
+	if other := x.otherProgram(s); other != "" {
+		return "check that " + other + " works without root"
+	}
+	if s.Setting("seal.pkcs11.lib") != "" {
+		return "give the account access to the HSM"
+	}
+	for _, dir := range []string{".aws", ".azure", ".config/gcloud", ".oci"} {
+		if dir = path.Join(cmp.Or(x.own.Home, "/root"), dir); x.exists(dir) {
+			return "check that the seal and the storage do not need the credentials in " + quote(dir)
+		}
+	}
+	for _, log := range x.openLogs(s) {
+		if rule, ok := x.rotationOf(log); ok && rule.namesOwner {
+			return "let " + quote(rule.file) + " create the new log for the account"
+		}
+	}
+	return ""
+}
+
+// neededCapabilities are those that a server needs as an unprivileged account.
+func (s *Server) neededCapabilities() uint64 {
+	var set uint64
+	if s.Product.ID == "vault" && !isTrue(s.Setting("disable_mlock")) {
+		set |= ipcLock
+	}
+	if slices.ContainsFunc(s.ports(), func(port uint16) bool { return port < 1024 }) {
+		set |= bindService
+	}
+	return set
+}
