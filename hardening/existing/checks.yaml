@@ -18,13 +18,14 @@ checks:
       An attacker who controls the server's process has the rights of its account.
 
   - id: server-files-protected
-    title: The server's account cannot write to its binary or its configuration
+    title: Only root can change the server's program, scripts, unit and configuration
     severity: must
     guide: [B2]
     same_as: vault-config-immutable
     rationale: >-
-      An attacker who controls the server could otherwise replace them and stay. The vendors' packages make the
-      server's account the owner of the configuration.
+      An attacker who controls the server, or another account that can change these files, could otherwise replace
+      them and stay. The vendors' packages make the server's account the owner of the configuration. The server may
+      own its certificates.
 
   - id: tls-only
     title: All listeners require TLS
@@ -75,7 +76,7 @@ checks:
     same_as: memory-core-dumps-off
     rationale: >-
       A core dump contains the server's keys in plaintext. If core_pattern is a pipe, the kernel ignores the limit of
-      the process.
+      the process. Debian's systemd-coredump ignores it too.
 
   - id: kernel-crash-dumps-off
     title: Kernel crash dumps are disabled
@@ -144,12 +145,13 @@ checks:
       A full disk stops the server, and an attacker can change logs that are only on this host.
 
   - id: shell-history-clean
-    title: Shell histories contain no commands with secrets of the server
+    title: Shell histories and home directories contain no secrets of the server
     severity: must
     guide: [B12, B21]
     same_as: shell-history-absent
     rationale: >-
-      Anyone who can read the file or its backup has the tokens and secrets that were typed.
+      Anyone who can read the file or its backup has the tokens and secrets that were typed. The CLI also stores the
+      token of a login in ~/.vault-token.
 
   - id: server-supported
     title: The server's release line still receives fixes
@@ -159,11 +161,12 @@ checks:
       Vulnerabilities that are found after the end of a release line are not fixed in it.
 
   - id: updates-active
-    title: Installed updates are active
+    title: Installed updates and changes to the configuration are active
     severity: should
     guide: [B13]
     rationale: >-
-      A process keeps running the old code, with its vulnerabilities, until it is restarted.
+      A process keeps running the old code, with its vulnerabilities, until it is restarted. The other checks read the
+      files on disk, so they describe the running server only if it was started after the last change.
 
   - id: clock-synchronised
     title: The system clock is synchronised
@@ -173,7 +176,7 @@ checks:
       Tokens, leases and certificates expire by the clock, and the clocks of a cluster must agree.
 
   - id: storage-closed
-    title: Other accounts cannot read the storage directory
+    title: Other accounts cannot read or replace the storage directory
     severity: must
     guide: [B15]
     rationale: >-
@@ -197,7 +200,7 @@ checks:
       server's key.
 
   - id: plugins-protected
-    title: The server's account cannot install plugins
+    title: Only root can install plugins
     severity: must
     guide: [B18]
     same_as: plugin-directory-protected
@@ -211,15 +214,17 @@ checks:
     same_as: vault-config-single
     rationale: >-
       The server merges the files of a directory in an undefined order, so that a restart can change which value
-      applies. Environment variables override settings that the file still shows.
+      applies. Environment variables override settings that the file still shows. Several files are fine as long as
+      they do not give one setting different values.
 
   - id: secret-files-closed
-    title: Other accounts cannot read the server's private keys and environment files
+    title: Other accounts cannot read or replace the server's keys, credentials and audit logs
     severity: must
     guide: [B20]
     rationale: >-
       With the private key, another process can impersonate the server. Environment files often contain the
-      credentials of the seal.
+      credentials of the seal, and audit logs show who uses which secret. The account of a program that sends the logs
+      may read them.
 
   - id: arguments-secretless
     title: No token or unseal key is on a command line
@@ -300,8 +305,9 @@ checks:
     guide: [E12]
     same_as: vault-templates-strict
     rationale: >-
-      Otherwise an identity with a slash in its name can match another path than its own. Releases without the fix of
-      CVE-2026-5006 ignore the setting.
+      Otherwise an identity with a slash in its name can match another path than its own (CVE-2026-5006). Vault
+      ignores the setting before 2.0.4 (Enterprise: 1.21.9, 1.20.14 and 1.19.20), and OpenBao allows slashes before
+      2.6.
 
   # These recommendations concern people and other machines, so a host cannot show whether they are followed.
   - id: users-offboarded

@@ -50,7 +50,7 @@ func (r *run) api(res control.Resource, fix ...string) {
 	}
 	for i := before; i < len(r.out); i++ {
 		if o := &r.out[i]; o.Outcome == control.Pending {
-			if o.Needed = true; o.Got == host.ErrNoToken.Error() {
+			if o.Got == host.ErrNoToken.Error() {
 				o.Got = needsToken
 			}
 		}

@@ -113,6 +113,7 @@ type run struct {
 
 func (r *run) add(o control.Observation) {
 	o.Resource, o.Layer = control.Key{Kind: "effect", Name: r.check.id}, control.Effective
+	o.Needed = o.Outcome == control.Pending // A pass of another part must not hide it.
 	r.out = append(r.out, o)
 }
 

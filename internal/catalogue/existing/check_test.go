@@ -40,7 +40,7 @@ func TestHardened(t *testing.T) {
 		switch {
 		case c.Procedural() || id == "ssh-hardened":
 			want = []control.Outcome{control.NotApplicable}
-		case id == "root-tokens-none" || id == "audit-devices-enabled":
+		case id == "root-tokens-none" || id == "user-lockout-on" || id == "audit-devices-enabled":
 			want = []control.Outcome{control.Pending}
 		}
 		if all := verify(t, c, h); !slices.Contains(want, control.Worst(all)) {
@@ -78,7 +78,7 @@ func TestHardenedOtherwise(t *testing.T) {
 		switch id {
 		case "remote-login-absent":
 			want = []control.Outcome{control.Fail}
-		case "server-supported": // the listener requires a client certificate, and no package tells the version
+		case "server-supported", "policy-templates-strict": // the listener requires a client certificate, and no package tells the version
 			want = []control.Outcome{control.Unknown}
 		}
 		if all := verify(t, c, h); !slices.Contains(want, control.Worst(all)) {

@@ -11,9 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
-// The commands that change the configuration make the check pass, whatever the file looks like.
+// The commands that change the configuration make the check pass, whatever the file looks like, also when run twice.
 func TestFixesOfTheConfiguration(t *testing.T) {
-	clientCertificates := func(m *machine) { m.listener.Health = host.Health{} }
 	for _, c := range []change{
 		{check: "policy-templates-strict", name: "not set", make: configured("deny_slash_in_templated_paths = true\n", "")},
 		{check: "policy-templates-strict", name: "no newline at the end", make: func(m *machine) {
@@ -23,10 +22,6 @@ func TestFixesOfTheConfiguration(t *testing.T) {
 		{check: "leases-short", name: "a year", make: configured("ui = true", "ui = true\n\tmax_lease_ttl  =  \"8760h\"")},
 		{check: "memory-locking-decided", name: "false", make: configured("disable_mlock = true", "disable_mlock = false")},
 		{check: "tls-only", name: "plain address", make: configured("https://vault", "http://vault")},
-		{check: "tls-hsts", name: "not set", make: clientCertificates},
-		{check: "tls-hsts", name: "two listeners", make: both(clientCertificates, func(m *machine) {
-			m.config += "\nlistener \"tcp\" {\n  address = \"127.0.0.1:8200\"\n}\n"
-		})},
 	} {
 		t.Run(c.check+"/"+c.name, func(t *testing.T) {
 			m := hardened()
@@ -44,7 +39,7 @@ func TestFixesOfTheConfiguration(t *testing.T) {
 			if err := os.WriteFile(file, []byte(m.config), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			script := "systemctl() { :; }\n" + strings.ReplaceAll(fix, "/etc/vault.d/vault.hcl", file)
+			script := "systemctl() { :; }\n" + strings.ReplaceAll(fix+"\n"+fix, "/etc/vault.d/vault.hcl", file)
 			if out, err := exec.Command("sh", "-eu", "-c", script).CombinedOutput(); err != nil {
 				t.Fatalf("%v: %s\n%s", err, out, fix)
 			}

@@ -1,6 +1,7 @@
 package existing_test
 
 import (
+	"cmp"
 	"os"
 	"strings"
 	"testing"
@@ -27,11 +28,12 @@ func services(t *testing.T, distribution string) []host.ProcessSummary {
 	if err := yaml.Unmarshal(text, &facts); err != nil {
 		t.Fatal(err)
 	}
+	programs := map[string]string{"cronie": "crond", "openssh-server": "sshd"} // The others are named as their packages.
 	var out []host.ProcessSummary
 	for name, p := range facts.Packages {
 		for _, unit := range p.Units {
 			if strings.HasSuffix(unit, ".service") {
-				out = append(out, host.ProcessSummary{PID: 1000 + len(out), Parent: 1, Name: name, ControlGroup: "/system.slice/" + unit})
+				out = append(out, host.ProcessSummary{PID: 1000 + len(out), Parent: 1, Name: cmp.Or(programs[name], name), ControlGroup: "/system.slice/" + unit})
 			}
 		}
 	}

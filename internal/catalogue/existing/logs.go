@@ -97,7 +97,7 @@ func (r *run) shipsLogs(a access.Account) bool {
 var (
 	systemLog = regexp.MustCompile(`^/(var|run)/log/(journal/.*|messages|syslog)$`)
 	// rsyslogTarget matches a rule that sends the server's facilities to a host, which is the last group that matches.
-	rsyslogTarget = regexp.MustCompile(`(?im)^\s*(?:[^#\s]*(?:\*|auth|daemon|local\d)[^#\s]*\s+|(?:if\s|[:&])[^#\n]*\s)?` +
+	rsyslogTarget = regexp.MustCompile(`(?im)^\s*(?:(?:[^#\s]*[;,])?(?:\*|auth|daemon|local\d)[^#\s]*\s+|(?:if\s|[:&])[^#\n]*\s)?` +
 		`(?:(?:@@?(?:\([^)]*\))?|:omrelp:)(\[[^\]]+\]|[\w.-]+)|` +
 		`action\([^)]*\b(?:target|server|broker)\s*=\s*\[?\s*"([^"]+)")`)
 	syslogNGTarget = regexp.MustCompile(`(?m)^\s*destination\s[^}]*\b(?:network|syslog|tcp|udp)\s*\(\s*["']?([^"'\s)]+)`)
