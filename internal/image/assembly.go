@@ -20,8 +20,8 @@ import (
 
 // Assembly is one bake in progress. Call each step once, in this order: BaseTree, ApplyOverlay, any number of Command,
 // Upload and Download, Finalize, Inspect, RootFilesystem, Verity, Initrd, UnifiedKernel, Disk, Convert, Manifest,
-// Publish. Call LeakGate at any point between Finalize and Manifest; right after Disk it costs no time, because the
-// digest of the disk keeps only one processor busy. Call Close in any case.
+// Publish. Call LeakGate at any point between Finalize and Manifest. The later it is called, the less it has to wait,
+// because RootFilesystem starts the scan in the background. Call Close in any case.
 type Assembly struct {
 	spec    Spec
 	log     *slog.Logger
@@ -32,6 +32,7 @@ type Assembly struct {
 	initrd  background // generates the initrd from BaseTree to Initrd
 	draft   background // builds the draft of the unified kernel image from Finalize to UnifiedKernel
 	hashing background // computes rawSum from Disk to Manifest
+	scan    background // looks for leaks from RootFilesystem to LeakGate
 	rawSum  string
 	result  Result
 	running sync.Mutex // steps do not overlap
@@ -145,6 +146,7 @@ func (a *Assembly) Result() Result { return a.result }
 // artifacts.
 func (a *Assembly) Close() error {
 	a.hashing.stop()
+	a.scan.stop()
 	a.draft.stop()
 	a.initrd.stop()
 	return errors.Join(a.box.close(), a.staging.close())

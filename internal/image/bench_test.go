@@ -68,8 +68,8 @@ func bakeOnce(b *testing.B, spec image.Spec) image.Result {
 	must(b, a.Initrd(ctx))
 	must(b, a.UnifiedKernel(ctx))
 	must(b, a.Disk(ctx))
-	must(b, a.LeakGate(ctx))
 	must(b, a.Convert(ctx))
+	must(b, a.LeakGate(ctx))
 	must(b, a.Manifest(ctx))
 	must(b, a.Publish(ctx))
 	for _, s := range a.Result().Steps {

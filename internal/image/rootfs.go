@@ -13,7 +13,11 @@ func (a *Assembly) RootFilesystem(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("cannot create the root file system: %w", err)
 		}
-		return padTo(a.box.files, "root.squashfs", verityBlock)
+		if err := padTo(a.box.files, "root.squashfs", verityBlock); err != nil {
+			return err
+		}
+		a.startScan(ctx)
+		return nil
 	})
 }
 

@@ -40,9 +40,9 @@ func (b *bake) steps() []multistep.Step {
 		&stepInitrd{assemble{b, "Making the initrd", (*image.Assembly).Initrd}},
 		&stepUnifiedKernel{assemble{b, "Making the unified kernel image", (*image.Assembly).UnifiedKernel}},
 		&stepDisk{assemble{b, "Making the disk", (*image.Assembly).Disk}},
-		// The scan runs here, beside the digest of the disk. Nothing has left the sandbox yet.
-		&stepLeakGate{assemble{b, "Scanning for leaked secrets", (*image.Assembly).LeakGate}},
 		&stepConvert{assemble{b, "Converting the disk", (*image.Assembly).Convert}},
+		// The scan has run beside the steps above. Nothing has left the sandbox yet.
+		&stepLeakGate{assemble{b, "Scanning for leaked secrets", (*image.Assembly).LeakGate}},
 		&stepManifest{bake: b},
 	}
 	if b.plan.boot != nil {
