@@ -150,6 +150,8 @@ plugin-check: build ## packer-sdc's own check of the plugin
 
 # Tests with real programs: Packer, the server, virtual machines.
 PROOF     = STRONGROOM_PACKER='$(PACKER)' VAULT_BINARY='$(VAULT_BINARY)' OPENBAO_BINARY="$${OPENBAO_BINARY:-$(OPENBAO_BINARY)}" $(GO) test -count 1
+# A complete Vault for the few tests that need more than Raft's storage. It is empty where none can be downloaded.
+COMPLETE := export VAULT_RELEASE_BINARY="$${VAULT_RELEASE_BINARY-$$(tools/build --prebuilt vault)}"
 # Prints a line for each package and ends with the slowest and the skipped tests. It fails on a skip that is not allowed.
 REPORT   := tee .build/test.json | $(GO) run ./tools/testreport tools/allowed-skips
 # lint has run go vet already.
@@ -163,7 +165,7 @@ LONGEST  := ./internal/image ./internal/cluster ./internal/lab/faults ./internal
 .PHONY: test
 test: deps plugin lint check-generated ## the checks, the unit tests, real bakes, and boots of a node and of a cluster in QEMU
 	@# Machines come last, and by themselves: their boots and their Raft have deadlines.
-	@mkdir -p .build; { status=0; \
+	@mkdir -p .build; $(COMPLETE); { status=0; \
 		$(QUICK) -p 4 -parallel 4 $$($(GO) list $(LONGEST) ./... | grep -v '/$(MACHINES)$$') || status=1; \
 		$(QUICK) ./$(MACHINES) || status=1; \
 		exit $$status; } | $(REPORT)
@@ -174,7 +176,7 @@ test-slow: deps plugin ## all tests, also those that take too long for make test
 	@tools/deps slow
 	@tools/build otelcol packer-gob nfpm packer-plugin-amazon packer-plugin-googlecompute packer-plugin-vsphere versitygw fake-gcs-server azurite ec2-metadata-mock
 	@# Where OpenBao's site cannot be reached, its tests are skipped.
-	@mkdir -p .build; export OPENBAO_BINARY="$${OPENBAO_BINARY:-$$(tools/build openbao >&2 && tools/build --path openbao)}"; \
+	@mkdir -p .build; $(COMPLETE); export OPENBAO_BINARY="$${OPENBAO_BINARY:-$$(tools/build openbao >&2 && tools/build --path openbao)}"; \
 		$(PROOF) -json -tags bake,boot,slow -p 1 -timeout 8h ./... | $(REPORT)
 
 .PHONY: test-install
@@ -187,7 +189,7 @@ fuzz: ## a million executions of every parser's fuzz target, one after the other
 
 BENCH   ?= .
 FIGURES := $(CURDIR)/.build/figures.md
-MEASURE  = STRONGROOM_FIGURES='$(FIGURES)' GOSS="$$(tools/build --path goss)" $(PROOF) -run '^$$' -bench '$(BENCH)' -p 1 -v -timeout 90m
+MEASURE  = $(COMPLETE); STRONGROOM_FIGURES='$(FIGURES)' GOSS="$$(tools/build --path goss)" $(PROOF) -run '^$$' -bench '$(BENCH)' -p 1 -v -timeout 90m
 # Packages with benchmarks; those that take minutes run once.
 MEASURED = $(sort $(patsubst %/,./%,$(dir $(shell grep -rl --include='*_test.go' '^func Benchmark' cmd internal))))
 ONCE    := ./cmd/hostcheck ./internal/agent ./internal/cluster/restore ./internal/cluster/snapshot ./internal/lab

@@ -32,9 +32,14 @@ func TestVaultComesFromTheFirstAvailableSource(t *testing.T) {
 		image, tests      string // the source of the program that each gets
 		printed           string
 	}{
-		"official release":       {"official conda", forImage, "official", "official", "official", "official release"},
-		"conda-forge":            {"conda", forImage, "official conda", "conda", "conda", "from conda-forge"},
-		"last resort":            {"", forImage, "official conda compiler", "compiler", "compiler", "from its source"},
+		"official release": {"official conda", forImage, "official", "official", "official", "official release"},
+		"conda-forge":      {"conda", forImage, "official conda", "conda", "conda", "from conda-forge"},
+		"last resort":      {"", forImage, "official conda compiler", "compiler", "compiler", "from its source"},
+		"a download alone": {"conda", `[[ $($(tools/build --prebuilt vault)) == conda ]]`, "official conda", "conda", "conda", "from conda-forge"},
+		"a download alone never compiles": {
+			"", `none=$(tools/build --prebuilt vault); [[ -z $none && $(tail -n 1 calls) == conda ]]; ` + forTests,
+			"official conda compiler", "compiler", "compiler", "from its source",
+		},
 		"a download is kept":     {"conda", forImage + forImage, "official conda", "conda", "conda", "from conda-forge"},
 		"the tests compile":      {"conda", forImage + forTests, "official conda compiler", "conda", "compiler", "from conda-forge"},
 		"an image after a build": {"conda", forTests + forImage, "compiler official conda", "conda", "compiler", "from conda-forge"},
