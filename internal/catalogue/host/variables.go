@@ -3,7 +3,9 @@ package host
 import (
 	"slices"
 	"strings"
+	"unicode"
 
+	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 	"github.com/strongroom/strongroom/internal/vault/backends"
 )
 
@@ -21,7 +23,12 @@ func VariableValue(name, value string) (string, bool) {
 	if !ok {
 		return "", false
 	}
-	return redactText(printable([]byte(value))), true
+	return secrets.Redact(strings.Map(func(c rune) rune {
+		if !unicode.IsPrint(c) {
+			return '?' // the value may end up on a terminal
+		}
+		return c
+	}, value)), true
 }
 
 // variableValues returns the settings among the items "NAME=value" of an environment, or nil if there are none.
