@@ -21,6 +21,8 @@ type Account struct {
 	// Contained is set for a process in a container. It gets to its files through mounts, so the directories above
 	// them on the host do not stop it.
 	Contained bool
+
+	placeholder bool
 }
 
 // NoID is an id that no file and no process can have.
@@ -50,7 +52,11 @@ func ReadAccounts(h host.Host) (*Accounts, error) {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return result{err: err}
 		}
-		return result{accounts: parseAccounts(string(passwd), string(group))}
+		accounts := parseAccounts(string(passwd), string(group))
+		if processes, err := h.Processes(); err == nil {
+			accounts.markPlaceholders(processes)
+		}
+		return result{accounts: accounts}
 	})
 	return r.accounts, r.err
 }
@@ -149,8 +155,19 @@ func (a *Accounts) foreign(gid uint32, own Account) bool {
 	return !listed && gid != 0 && (len(own.Groups) == 0 || own.Groups[0] != gid)
 }
 
-// inert reports whether an account's access needs no report. Root can do everything anyway. Red Hat's accounts sync,
-// shutdown, halt and operator are in root's group, but nothing runs as them.
-func (x Account) inert() bool {
-	return x.UID == 0 || x.UID < 12 && len(x.Groups) == 1 && x.Groups[0] == 0
+// inert reports whether an account's access needs no report. Root can do everything anyway.
+func (x Account) inert() bool { return x.UID == 0 || x.placeholder }
+
+// placeholders are accounts that distributions create for tradition's sake, some of them in the groups root, bin or adm.
+var placeholders = []string{"adm", "bin", "halt", "operator", "shutdown", "sync", "sys"}
+
+// markPlaceholders marks those of them as which no process runs.
+func (a *Accounts) markPlaceholders(processes []host.ProcessSummary) {
+	const lastPlaceholder = 11
+	for i := range a.All {
+		x := &a.All[i]
+		x.placeholder = x.UID <= lastPlaceholder && slices.Contains(placeholders, x.Name) &&
+			!strings.HasSuffix(x.Shell, "sh") &&
+			!slices.ContainsFunc(processes, func(p host.ProcessSummary) bool { return p.UID == uint64(x.UID) })
+	}
 }

@@ -112,7 +112,10 @@ func (r Route) String() string {
 
 // Permissions returns what the entry's mode and ACL allow an account now, as acl(5) describes it. The owner can allow
 // itself more.
-func (e *Entry) Permissions(a Account) (fs.FileMode, Route) {
+func (e *Entry) Permissions(a Account) (fs.FileMode, Route) { return e.permissions(a, 0) }
+
+// permissions counts only the groups that are granted all of want: the kernel does not combine them for one request.
+func (e *Entry) permissions(a Account, want fs.FileMode) (fs.FileMode, Route) {
 	mode := e.Mode.Perm()
 	if a.UID == e.UID {
 		return mode >> 6, AsOwner
@@ -134,7 +137,9 @@ func (e *Entry) Permissions(a Account) (fs.FileMode, Route) {
 		case route == AsOther:
 			route = ByGroup
 		}
-		granted |= entry.Permissions & mask
+		if entry.Permissions&mask&want == want {
+			granted |= entry.Permissions & mask
+		}
 	}
 	if route == AsOther {
 		granted = mode & 0o7
@@ -144,7 +149,7 @@ func (e *Entry) Permissions(a Account) (fs.FileMode, Route) {
 
 // allows reports whether an account has permissions on the entry or can give them to itself, and can get to it.
 func (e *Entry) allows(a Account, want fs.FileMode) (Route, bool) {
-	granted, route := e.Permissions(a)
+	granted, route := e.permissions(a, want)
 	if granted&want != want && route != AsOwner {
 		return route, false
 	}

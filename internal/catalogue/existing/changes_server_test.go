@@ -131,7 +131,7 @@ var serverChanges = []change{
 	{"storage-closed", "open, as in the vendors' packages", func(m *machine) { m.Chmod("/opt/vault/data", 0o755) }, control.Fail, "chmod o= /opt/vault/data"},
 	{"storage-closed", "in a closed directory", func(m *machine) { m.Chmod("/opt/vault/data", 0o755).Chmod("/opt/vault", 0o750) }, control.Pass, "no other account gets to it"},
 	{"storage-closed", "in the group of people", both(inGroup("users:x:100:admin"), func(m *machine) { m.Chown("/opt/vault/data", 998, 100).Chmod("/opt/vault/data", 0o750) }),
-		control.Fail, "\nchgrp root /opt/vault/data"},
+		control.Fail, "\nchgrp vault /opt/vault/data"},
 	{"storage-closed", "shared with other files", func(m *machine) { m.Chmod("/opt/vault/data", 0o755).File("/opt/vault/data/www/index.html", "") }, control.Fail, "# move the data out"},
 	{"storage-closed", "a person can replace it", func(m *machine) { m.Chown("/opt/vault", 1000, 1000) }, control.Fail, "admin can write to /opt/vault"},
 	{"storage-closed", "moved by the environment", func(m *machine) {
@@ -153,7 +153,7 @@ var serverChanges = []change{
 	{"secret-files-closed", "the server reads the key as everybody does", func(m *machine) { m.Chown("/opt/vault/tls/tls.key", 0, 0).Chmod("/opt/vault/tls/tls.key", 0o604) },
 		control.Fail, "chgrp vault /opt/vault/tls/tls.key && chmod g=r /opt/vault/tls/tls.key && chmod o= "},
 	{"secret-files-closed", "a service shares the key", both(inGroup("ssl-cert:x:110:postgres,vault"), func(m *machine) { m.Chown("/opt/vault/tls/tls.key", 0, 110) }),
-		control.Fail, "# first give the service of the account postgres"},
+		control.Fail, "# first make sure that the service of the account postgres"},
 	{"secret-files-closed", "an ACL opens the key", func(m *machine) {
 		m.SetMetadata("/opt/vault/tls/tls.key", host.Metadata{ACL: []host.ACLEntry{{ID: 1000, Permissions: 4}, {Group: true, ID: 998, Permissions: 4}}})
 	}, control.Fail, "\nsetfacl -x u:1000 /opt/vault/tls/tls.key\n"},

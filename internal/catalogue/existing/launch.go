@@ -254,7 +254,11 @@ func (r *run) otherProgram(s *Server) string {
 	u, _ := r.Unit(r.ctx, s.Unit)
 	for _, property := range []string{"ExecCondition", "ExecStartPre", "ExecStart", "ExecStartPost"} {
 		for _, words := range commands(u, property) {
-			if fromArguments(words, "") == nil && !slices.Equal(append([]string{path.Base(words[0])}, words[1:min(len(words), 2)]...), handOver) {
+			if len(words) == 3 && words[1] == "-c" && !strings.ContainsAny(words[2], ";&|<>`(") { // A shell that only starts it.
+				words = append(strings.Fields(strings.TrimPrefix(words[2], "exec ")), "")
+			}
+			handsOver := len(words) > 1 && path.Base(words[0]) == handOver[0] && words[1] == handOver[1]
+			if fromArguments(words, "") == nil && !handsOver {
 				return quote(words[0])
 			}
 		}

@@ -105,6 +105,8 @@ func capabilityText(attribute string, mask uint64) string {
 	return strings.Join(clauses, " ")
 }
 
+func isOwner(g access.Grant) bool { return g.Route == access.AsOwner }
+
 // takeWriting returns the fix for accounts that can write to entries.
 func (x *rights) takeWriting(writers []access.Grant) []string {
 	var fix []string
@@ -116,7 +118,7 @@ func (x *rights) takeWriting(writers []access.Grant) []string {
 		}
 		c := x.change(e)
 		had, _ := e.Permissions(x.own)
-		if slices.ContainsFunc(grants, func(g access.Grant) bool { return g.Route == access.AsOwner }) {
+		if slices.ContainsFunc(grants, isOwner) {
 			c.chown(root)
 		}
 		if e.Mode&0o022 != 0 { // With an ACL this sets the mask, which covers all entries.
@@ -149,16 +151,16 @@ func (x *rights) takeReading(readers []access.Grant, need fs.FileMode) []string 
 	if e.Mode.IsDir() && !x.holdsOnlyData(e.Path) {
 		return []string{"# move the data out of " + quote(e.Path) + ", which has other files too, into a directory with mode 0700"}
 	}
-	by := func(route access.Route) bool {
-		return slices.ContainsFunc(readers, func(g access.Grant) bool { return g.Route == route })
-	}
 	c := x.change(e)
-	if by(access.AsOwner) {
+	if slices.ContainsFunc(readers, isOwner) {
 		c.chown(map[bool]access.Account{false: root, true: x.own}[need&access.Write != 0])
 	}
-	if by(access.ByGroup) {
-		c.do("chgrp root")
-		c.GID, c.chowned = 0, true
+	if e.Mode&0o070 != 0 && x.accounts.Shared(e.GID, x.own) { // The former owner may be a member too.
+		group := "root"
+		if c.GID, c.chowned = 0, true; x.hasPrivateGroup() {
+			group, c.GID = x.groupName(), x.own.Groups[0]
+		}
+		c.do("chgrp " + quote(group))
 	}
 	c.ACL = nil
 	for _, entry := range e.ACL {
@@ -180,7 +182,7 @@ func (x *rights) takeReading(readers []access.Grant, need fs.FileMode) []string 
 		c.do("chmod o=")
 	}
 	if service := x.serviceIn(readers); service != "" {
-		return unsure("first give the service of the account "+service+" a file of its own:", c.fix()...)
+		return unsure("first make sure that the service of the account "+service+" does not need it:", c.fix()...)
 	}
 	return c.fix()
 }

@@ -1,6 +1,7 @@
 package existing
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path"
@@ -35,7 +36,7 @@ var sandboxed = check{
 				continue
 			}
 			if s.Unit == "" {
-				r.fail(s.String(), "started by a systemd service", "started by hand", r.sandboxFix(s, host.Unit{})...)
+				r.fail(s.String(), "started by a systemd service of its own", "started by "+cmp.Or(s.Supervisor, "hand"), r.sandboxFix(s, host.Unit{})...)
 				continue
 			}
 			unit, err := r.Unit(r.ctx, s.Unit)

@@ -1,0 +1,176 @@
+//go:build linux
+
+package layouts
+
+import (
+	"bytes"
+	"cmp"
+	"debug/buildinfo"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/catalogue/report"
+)
+
+// withoutPower runs a command without the capabilities that would reach beyond the namespaces.
+var withoutPower = []string{
+	"setpriv", "--bounding-set", "-sys_time,-sys_module,-sys_boot,-sys_rawio,-mac_admin,-syslog", "--",
+}
+
+// machine is a host in namespaces of its own.
+type machine struct {
+	t               testing.TB
+	layout, variant string
+	first           int // its systemd
+}
+
+// server returns the server's program. A release is preferred, since the one that we compile has only Raft's storage.
+func server() string { return cmp.Or(os.Getenv("VAULT_RELEASE_BINARY"), os.Getenv("VAULT_BINARY")) }
+
+// onlyRaft reports whether the server was compiled without its other storage types.
+var onlyRaft = sync.OnceValue(func() bool {
+	info, err := buildinfo.ReadFile(server())
+	return err == nil && slices.Contains(info.Settings, debug.BuildSetting{Key: "-tags", Value: "minimal"})
+})
+
+// buildHostcheck builds the program under test. It skips if no host can be made here.
+func buildHostcheck(t testing.TB) string {
+	t.Helper()
+	if os.Geteuid() != 0 || server() == "" {
+		t.Skip("needs root and VAULT_BINARY: make test")
+	}
+	program := filepath.Join(t.TempDir(), "hostcheck")
+	build := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w", "-o", program, "../../../../cmd/hostcheck")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("build hostcheck: %v\n%s", err, out)
+	}
+	return program
+}
+
+// start makes a host with a layout, and returns when its server is ready.
+func start(t testing.TB, hostcheck, layout, variant string) *machine {
+	t.Helper()
+	if layout == "consul-storage" && onlyRaft() {
+		t.Skip("this Vault was built without Consul's storage")
+	}
+	scripts, err := filepath.Abs("testdata")
+	if err != nil {
+		t.Fatal(err)
+	}
+	group := controlGroup(t)
+	command := slices.Concat(
+		[]string{"sh", "-c", `echo $$ >"$0/cgroup.procs" && exec "$@"`, group},
+		[]string{"unshare", "--mount", "--pid", "--net", "--uts", "--ipc", "--cgroup", "--fork", "--kill-child"},
+		withoutPower,
+		[]string{"sh", filepath.Join(scripts, "boot.sh"), t.TempDir(), scripts, server(), hostcheck},
+	)
+	boot := exec.Command(command[0], command[1:]...)
+	boot.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	var output bytes.Buffer
+	boot.Stdout, boot.Stderr = &output, &output
+	if err := boot.Start(); err != nil {
+		t.Fatal(err)
+	}
+	ended := make(chan struct{})
+	go func() { boot.Wait(); close(ended) }()
+	t.Cleanup(func() { boot.Process.Kill(); <-ended })
+
+	m := &machine{t: t, layout: layout, variant: variant}
+	for {
+		child, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", boot.Process.Pid))
+		fmt.Sscan(string(child), &m.first)
+		// Nothing may enter the host before it has a root of its own.
+		if name, _ := os.ReadFile(fmt.Sprintf("/proc/%d/comm", m.first)); string(name) == "systemd\n" {
+			break
+		}
+		select {
+		case <-ended:
+			t.Fatalf("the host did not start: %s", output.Bytes())
+		case <-time.After(20 * time.Millisecond):
+		}
+	}
+	if disks := m.run("find /dev -type b"); disks != "" {
+		t.Fatalf("the host sees disks of the machine, so no fix may run there:\n%s", disks)
+	}
+	m.run("prepare; setup; restart; begin")
+	return m
+}
+
+// controlGroup makes the control group in which the host's systemd makes its own.
+func controlGroup(t testing.TB) string {
+	t.Helper()
+	mounts, err := exec.Command("findmnt", "--noheadings", "--types", "cgroup2", "--output", "TARGET").Output()
+	if err != nil {
+		t.Fatalf("find the mount of cgroup2: %v", err)
+	}
+	group, err := os.MkdirTemp(strings.Fields(string(mounts))[0], "strongroom-layout-")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		for range 200 { // The kernel ends the processes of a namespace in the background.
+			var dirs []string
+			filepath.WalkDir(group, func(name string, entry fs.DirEntry, err error) error {
+				if err == nil && entry.IsDir() {
+					dirs = append(dirs, name)
+				}
+				return nil
+			})
+			for _, dir := range slices.Backward(dirs) {
+				err = os.Remove(dir)
+			}
+			if err == nil {
+				return
+			}
+			time.Sleep(50 * time.Millisecond)
+		}
+		t.Errorf("remove the host's control group: %v", err)
+	})
+	return group
+}
+
+// command returns a command that runs as root on the host.
+func (m *machine) command(arguments ...string) *exec.Cmd {
+	enter := []string{"--target", fmt.Sprint(m.first), "--mount", "--pid", "--net", "--uts", "--ipc", "--cgroup", "--"}
+	cmd := exec.Command("nsenter", slices.Concat(enter, withoutPower, arguments)...)
+	cmd.Env = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "HOME=/root"}
+	cmd.Env = append(cmd.Env, "VARIANT="+m.variant, fmt.Sprint("ONLY_RAFT=", onlyRaft()))
+	return cmd
+}
+
+// run runs a script that can use the functions of the layout, and returns what it prints.
+func (m *machine) run(script string) string {
+	m.t.Helper()
+	cmd := m.command("sh", "-eu", "-c", `eval "$(cat)"`)
+	cmd.Stdin = strings.NewReader("umask 022; . /.test/common.sh; . /.test/" + m.layout + ".sh\n" + script)
+	var messages bytes.Buffer
+	cmd.Stderr = &messages
+	out, err := cmd.Output()
+	if err != nil {
+		logs, _ := m.command("sh", "-c", "systemctl status --state=failed '*.service'; tail /var/log/server.txt").Output()
+		m.t.Fatalf("%s\n%v: %s%s\n%s", script, err, out, messages.Bytes(), logs)
+	}
+	return string(out)
+}
+
+// verify runs hostcheck, with a token if the server has one.
+func (m *machine) verify() *report.Document {
+	m.t.Helper()
+	text := m.run(`VAULT_TOKEN=$(cat /.test/token 2>/dev/null) hostcheck verify --format json || [ $? -le 2 ]`)
+	document, err := report.ReadJSON(strings.NewReader(text))
+	if err != nil {
+		m.t.Fatalf("%v: %s", err, text)
+	}
+	return document
+}

@@ -1,0 +1,146 @@
+//go:build linux
+
+package layouts
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/report"
+)
+
+// ofTheMachine are the checks that depend on the release of the server, or on the machine that runs the tests, which
+// namespaces share. The tests of internal/lab/stockdebian cover them in virtual machines.
+var ofTheMachine = strings.Fields(`
+	clock-synchronised kernel-crash-dumps-off memory-not-swapped server-confined server-files-limit server-supported
+	policy-templates-strict storage-own-partition`)
+
+// layouts lists the checks that each layout does not meet: in its sound variant, in its unsound variant, and after the
+// fixes of the unsound variant. What remains then needs a person. Every server that is initialised has a root token,
+// and no host sends its logs; these two findings are left out.
+var layouts = []struct{ name, sound, unsound, mended string }{
+	{name: "hashicorp-package", unsound: "logs-managed secret-files-closed server-files-protected storage-closed"},
+	{name: "openbao-package", unsound: "logs-managed server-files-protected storage-closed"},
+	{name: "ansible-role", unsound: "logs-managed server-files-protected server-sandboxed", mended: "server-sandboxed"},
+	{
+		name:    "puppet-module",
+		unsound: "logs-managed secret-files-closed server-files-protected server-sandboxed",
+		mended:  "server-files-protected", // People install their programs beside the server's.
+	},
+	{
+		name:    "supervisord",
+		sound:   "server-sandboxed",
+		unsound: "logs-managed server-files-protected server-sandboxed single-tenant",
+		mended:  "server-sandboxed single-tenant",
+	},
+	{name: "nixos", unsound: "logs-managed secret-files-closed server-sandboxed storage-closed", mended: "server-sandboxed"},
+	{name: "certbot", unsound: "logs-managed server-files-protected server-sandboxed server-unprivileged"},
+	{
+		name:    "consul-storage",
+		unsound: "config-secretless secret-files-closed tls-outgoing",
+		mended:  "config-secretless secret-files-closed tls-outgoing",
+	},
+	{
+		name:    "proxy-in-front",
+		sound:   "single-tenant",
+		unsound: "logs-managed single-tenant tls-certificate-usable tls-only tls-strong",
+		mended:  "single-tenant tls-certificate-usable tls-only tls-strong", // all about the listener without TLS
+	},
+}
+
+// findings calls f for each observation that fails or is unknown.
+func findings(d *report.Document, f func(id string, o report.Observation)) {
+	for _, c := range d.Controls {
+		for _, o := range c.Observations {
+			expected := c.ID == "root-tokens-none" && o.Outcome == control.Fail || c.ID == "logs-managed" && o.Source == "logs"
+			// What a crash leaves behind depends on a setting of the machine's kernel.
+			shared := slices.Contains(ofTheMachine, c.ID) || c.ID == "core-dumps-off" && o.Source == "core_pattern"
+			if (o.Outcome == control.Fail || o.Outcome == control.Unknown) && !expected && !shared {
+				f(c.ID, o)
+			}
+		}
+	}
+}
+
+// requireFindings compares the checks that are not met. An unknown one has a question mark.
+func requireFindings(t *testing.T, when string, d *report.Document, want string) {
+	t.Helper()
+	var got []string
+	var details strings.Builder
+	findings(d, func(id string, o report.Observation) {
+		got = append(got, id+map[control.Outcome]string{control.Unknown: "?"}[o.Outcome])
+		fmt.Fprintf(&details, "%s: %s: %s%s\n%s\n", id, o.Source, o.Got, o.Error, o.Fix)
+	})
+	slices.Sort(got)
+	wanted := slices.Sorted(strings.FieldsSeq(want))
+	if got = slices.Compact(got); !slices.Equal(got, wanted) {
+		t.Errorf("%s, not met:\n got %s\nwant %s\n%s", when, got, wanted, details.String())
+	}
+}
+
+// command matches a line of a fix that is not a comment.
+var command = regexp.MustCompile(`(?m)^[^#\n]`)
+
+// TestLayouts checks each layout. On the unsound variant it pastes every printed fix twice, restarts the server and
+// rotates its logs. The server must then run, its neighbours must have lost nothing, and the findings must be gone.
+func TestLayouts(t *testing.T) {
+	hostcheck := buildHostcheck(t)
+	for _, l := range layouts {
+		t.Run(l.name+" is sound", func(t *testing.T) {
+			t.Parallel()
+			m := start(t, hostcheck, l.name, "sound")
+			requireFindings(t, "at first", m.verify(), l.sound)
+			m.run("neighbours")
+		})
+		t.Run(l.name+" is mended", func(t *testing.T) {
+			t.Parallel()
+			m := start(t, hostcheck, l.name, "unsound")
+			first := m.verify()
+			requireFindings(t, "at first", first, "firewall-inbound firewall-outbound "+l.unsound)
+			before := m.run("neighbours >/dev/null; server_id")
+			for range 2 {
+				findings(first, func(_ string, o report.Observation) { m.run(o.Fix) })
+			}
+			if after := m.run("server_id"); after != before {
+				t.Errorf("the fixes ended the server's process %s", before)
+			}
+			m.run("restart; unseal; rotate; neighbours")
+			last := m.verify()
+			requireFindings(t, "after the fixes", last, "firewall-outbound "+l.mended)
+			findings(last, func(id string, o report.Observation) {
+				if command.MatchString(o.Fix) {
+					t.Errorf("%s still has commands to offer:\n%s", id, o.Fix)
+				}
+			})
+		})
+	}
+}
+
+// TestServerIsFoundInEveryState follows one server through an edit, an upgrade and a stop.
+func TestServerIsFoundInEveryState(t *testing.T) {
+	m := start(t, buildHostcheck(t), "puppet-module", "sound")
+	says := func(id string) string {
+		var all string
+		findings(m.verify(), func(have string, o report.Observation) {
+			if have == id {
+				all += o.Got + o.Error + "\n"
+			}
+		})
+		return all
+	}
+	for _, step := range []struct{ script, check, want string }{
+		{"echo >>/etc/vault/config.json", "updates-active", "/etc/vault/config.json"},
+		{"cp -a /opt/vault-1 /opt/vault-2; ln -sf /opt/vault-2/bin/vault /usr/local/bin/vault", "updates-active", "now leads to /opt/vault-2"},
+		{"systemctl stop vault", "server-found", "systemctl start vault.service"},
+		{"chmod 644 /etc/vault/ssl/vault.key", "secret-files-closed", "every account can read /etc/vault/ssl/vault.key"},
+	} {
+		m.run(step.script)
+		if got := says(step.check); !strings.Contains(got, step.want) {
+			t.Errorf("after %q, %s says %q, want %q", step.script, step.check, got, step.want)
+		}
+	}
+}
