@@ -21,10 +21,9 @@ var argumentsClean = check{
 		}
 		var found []string
 		for _, p := range processes {
-			for _, what := range p.Secrets {
-				if strings.HasPrefix(what, "argument") {
-					found = append(found, fmt.Sprintf("%s (process %d): %s", p.Name, p.PID, what))
-				}
+			what := slices.DeleteFunc(slices.Clone(p.Secrets), func(s string) bool { return !strings.HasPrefix(s, "argument") })
+			if text := list(what, p.InCommand); text != "" {
+				found = append(found, fmt.Sprintf("%s (process %d): %s", p.Name, p.PID, text))
 			}
 			// The environment is read last, and only root may read that of other accounts.
 			if p.Unreadable != "" && !strings.HasPrefix(p.Unreadable, "environ:") {

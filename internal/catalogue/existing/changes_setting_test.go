@@ -92,6 +92,8 @@ var settingChanges = []change{
 	{"arguments-secretless", "an unreadable command line", withProcess(host.ProcessSummary{PID: 5, Unreadable: "cmdline: too large"}),
 		control.Unknown, "cmdline: too large"},
 	{"arguments-secretless", "an unreadable environment", withProcess(host.ProcessSummary{PID: 5, Unreadable: "environ: denied"}), control.Pass, ""},
+	{"arguments-secretless", "behind sudo", withProcess(host.ProcessSummary{PID: 5, Name: "sudo", InCommand: "an unseal key"}),
+		control.Fail, "sudo (process 5): an unseal key"},
 	{"arguments-secretless", "denied", denied("Processes"), control.Unknown, "permission denied"},
 
 	{"leases-short", "a year", configured("ui = true", `max_lease_ttl = "8760h"`), control.Fail, `max_lease_ttl = "768h"`},

@@ -40,7 +40,8 @@ func TestProcesses(t *testing.T) {
 	want := []ProcessSummary{
 		{PID: 1, Parent: 0, Name: "systemd", UID: 998, ControlGroup: "/init.scope"},
 		{PID: 5, Parent: 1, Name: "a) R 9 (b?[2J", UID: 998, ControlGroup: "/system.slice/x.service", Environment: []string{"A", "OTHER", "VAULT_TOKEN"},
-			Secrets: []string{"argument 4: an unseal key", "environment OTHER: a Vault token"}},
+			Secrets:   []string{"argument 4: an unseal key", "environment OTHER: a Vault token"},
+			InCommand: "an unseal key"},
 		{PID: 6, Parent: 1, Name: "sh", UID: 998, Unreadable: "cgroup: no unified control group"},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -65,6 +66,8 @@ func TestArgumentSecrets(t *testing.T) {
 		"vault login":                              "",
 		"vault login -method=userpass username=a":  "",
 		"vault login -method=ldap password=x":      "argument 3: a password",
+		"vault login -method userpass username=a":  "",
+		"vault login -no-print abc":                "argument 3: a token",
 		"vault login abc":                          "argument 2: a token",
 		"vault login token=abc":                    "argument 2: a password",
 		"curl -H X-Vault-Token:" + token:           "argument 2: a Vault token",

@@ -10,6 +10,8 @@ import (
 	"strconv"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 )
 
 // Processes implements Host.
@@ -136,7 +138,7 @@ func (d *procDir) summary(pid int, names map[string]string) (ProcessSummary, boo
 	if b, err = d.read(pid, "cmdline"); err != nil {
 		return p, !gone(err), err
 	}
-	p.Secrets = argumentSecrets(splitZero(b))
+	p.Secrets, p.InCommand = argumentSecrets(splitZero(b)), secrets.InArguments(b)
 	if b, err = d.read(pid, "environ"); err != nil {
 		return p, !gone(err), err
 	}
@@ -199,8 +201,9 @@ func argumentSecrets(arguments [][]byte) []string {
 	for i, a := range arguments {
 		what := ""
 		switch {
-		case holdsToken(a):
+		case secrets.HoldsToken(a):
 			what = "a Vault token"
+		case verb != "" && secrets.TakesValue(string(arguments[i-1])): // -method userpass
 		case verb == "unseal" && len(a) > 0 && a[0] != '-':
 			what = "an unseal key"
 		case verb == "login" && (bytes.HasPrefix(a, []byte("password=")) || bytes.HasPrefix(a, []byte("token="))):
@@ -223,12 +226,12 @@ func argumentSecrets(arguments [][]byte) []string {
 
 // environmentSecrets finds tokens in the values of variables, whatever the variables are called.
 func environmentSecrets(environ []byte) []string {
-	if !holdsToken(environ) {
+	if !secrets.HoldsToken(environ) {
 		return nil
 	}
 	var out []string
 	for _, item := range splitZero(environ) {
-		if name, value, ok := bytes.Cut(item, []byte{'='}); ok && holdsToken(value) {
+		if name, value, ok := bytes.Cut(item, []byte{'='}); ok && secrets.HoldsToken(value) {
 			out = append(out, "environment "+redactText(printable(name))+": a Vault token")
 		}
 	}
