@@ -203,7 +203,7 @@ func (s *Server) read(h host.Host) {
 		s.Paths[i] = s.OnHost(p)
 	}
 	if len(s.Paths) > 0 {
-		s.Config = serverconfig.Read(h, s.Paths...)
+		s.Config = serverconfig.ReadArguments(h, s.Paths...)
 	}
 	for _, file := range s.configFiles() {
 		if m, _ := h.Metadata(file); m.ReadOnly {
