@@ -90,11 +90,11 @@ func build() (dashboard.Dashboard, error) {
 		WithPanel(stacked("Nodes by verdict", "Result of the last verification. Nodes whose agent is down are missing.", 12,
 			query(`sum by (hostcheck_verdict) (`+here(`hostcheck_verdict{job="$job"}`)+`)`, "{{hostcheck_verdict}}"))).
 		WithPanel(listing("Failed and unknown controls", "The reason and the fix are in the node's /report.", 12,
-			`sum by (instance, check, hostcheck_check_status) (`+here(`(hostcheck_check_status{job="$job", hostcheck_check_status=~"fail|unknown"} == 1)`)+`)`))
+			`sum by (instance, check, hostcheck_check_status) (`+here(`(hostcheck_check_status{job="$job", alias_of="", hostcheck_check_status=~"fail|unknown"} == 1)`)+`)`))
 
 	d = d.WithRow(dashboard.NewRowBuilder("Drift")).
 		WithPanel(lines("Failed and unknown controls", "Number of nodes for each control.", 12, "short",
-			query(`count by (check) (`+here(`(hostcheck_check_status{job="$job", hostcheck_check_status=~"fail|unknown"} == 1)`)+`)`, "{{check}}"))).
+			query(`count by (check) (`+here(`(hostcheck_check_status{job="$job", alias_of="", hostcheck_check_status=~"fail|unknown"} == 1)`)+`)`, "{{check}}"))).
 		WithPanel(lines("Drift", "Number of times that a control stopped passing, in five minutes.", 12, "short",
 			query(`sum by (check) (`+here(`increase(hostcheck_drift_total{job="$job"}[5m])`)+`) > 0`, "{{check}}"))).
 		WithPanel(states("Verdict of each node", "Select a single cluster if there are many nodes.", 24,

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/hardening/existing"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 )
 
@@ -97,7 +98,16 @@ func (b *Baseline) Waive(w *Waivers, lapsed func(control.Waiver) bool) error {
 		complain := func(format string, args ...any) {
 			errs = append(errs, fmt.Errorf("%s: waiver for %q: %w", place(w.file, e.line), e.Control, fmt.Errorf(format, args...)))
 		}
+		waiver := e.Waiver
 		c, known := b.Find(e.Control)
+		if other := existing.Counterpart(e.Control); !known && other != "" {
+			// One file can serve baked and existing hosts. If it names both ids, the baseline's own counts.
+			waiver.Control = other
+			c, known = b.Find(other)
+			if known && slices.ContainsFunc(w.entries, func(e waiverEntry) bool { return e.Control == other }) {
+				continue
+			}
+		}
 		switch {
 		case !known:
 			complain("this profile has no such control; list them with imagebuild controls")
@@ -106,7 +116,7 @@ func (b *Baseline) Waive(w *Waivers, lapsed func(control.Waiver) bool) error {
 		case lapsed(e.Waiver):
 			complain("expired (%s): extend or remove the waiver", e.expires)
 		}
-		all = append(all, e.Waiver)
+		all = append(all, waiver)
 	}
 	if err := errors.Join(errs...); err != nil {
 		return err

@@ -2,10 +2,12 @@ package report
 
 import (
 	"io"
+	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/common/expfmt"
 
+	"github.com/strongroom/strongroom/hardening/existing"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 )
@@ -14,7 +16,7 @@ import (
 // family. hostcheck_check_status is an exception and has only the series of the current outcome: all six for each of two hundred
 // controls would be expensive for the Prometheus of a large fleet.
 var (
-	checkStatus  = desc("hostcheck_check_status", "Outcome of each control: 1 for the current one, which is the only series.", "check", "hostcheck_check_status")
+	checkStatus  = desc("hostcheck_check_status", checkStatusHelp, "check", "hostcheck_check_status")
 	checks       = desc("hostcheck_checks", "Number of controls by severity and outcome.", "severity", "status")
 	waiverExpiry = desc("hostcheck_waiver_expiry_timestamp_seconds", "Unix time at which the waiver of a control expires.", "check")
 	verdict      = desc("hostcheck_verdict", "Result of the last verification: 1 for the current one, 0 for the others.", "hostcheck_verdict")
@@ -24,6 +26,13 @@ var (
 	imageInfo    = desc("hostcheck_image_info", "Image that the host has booted. The value is always 1.", "name", "version", "root_hash")
 	hostInfo     = desc("hostcheck_host_info", "Platform (metal, vm or container), virtualization as detected by systemd, and kernel release. The value is always 1.", "platform", "virtualization", "kernel")
 )
+
+// aliasStatus repeats the outcome of a control under its other id, so that one alert serves baked and existing hosts.
+// Only these series have the label alias_of, by which a query that counts controls leaves them out. It is not described,
+// because a registry accepts one set of labels for each name there.
+var aliasStatus = desc("hostcheck_check_status", checkStatusHelp, "check", "hostcheck_check_status", "alias_of")
+
+const checkStatusHelp = "Outcome of each control: 1 for the current one, which is the only series."
 
 func desc(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc(name, help, labels, nil)
@@ -71,6 +80,11 @@ func (m Metrics) Collect(ch chan<- prometheus.Metric) {
 			gauge(waiverExpiry, float64(c.Waiver.Expires.Unix()), c.ID)
 		}
 		gauge(checkStatus, 1, c.ID, c.Outcome.String())
+		other := existing.Counterpart(c.ID)
+		// A site may have given one of its own controls that id.
+		if other != "" && !slices.ContainsFunc(d.Controls, func(c Control) bool { return c.ID == other }) {
+			gauge(aliasStatus, 1, other, c.Outcome.String(), c.ID)
+		}
 	}
 	for _, c := range d.Counts() {
 		gauge(checks, float64(c.Controls), string(c.Severity), c.Outcome.String())

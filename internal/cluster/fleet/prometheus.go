@@ -77,6 +77,11 @@ func (q *queries) metric(name string, matchers ...string) string {
 	return fmt.Sprintf("%s{%s}", name, strings.Join(append([]string{fmt.Sprintf("job=%q", q.job)}, matchers...), ","))
 }
 
+// status selects the outcomes of controls, without the series that repeat one under its other id.
+func (q *queries) status(matchers ...string) string {
+	return q.metric("hostcheck_check_status", append(matchers, `alias_of=""`)...)
+}
+
 func (q *queries) now(expression string) model.Vector {
 	if q.err != nil {
 		return nil
@@ -154,7 +159,7 @@ func (q *queries) nodes(f *Fleet) map[model.LabelValue]string {
 	each(q.metric("hostcheck_last_run_timestamp_seconds"), func(n *Node, s *model.Sample) {
 		n.Verified = time.Unix(int64(s.Value), 0).UTC()
 	})
-	each(q.metric("hostcheck_check_status", `hostcheck_check_status!="pass"`)+" == 1", func(n *Node, s *model.Sample) {
+	each(q.status(`hostcheck_check_status!="pass"`)+" == 1", func(n *Node, s *model.Sample) {
 		var o control.Outcome
 		_ = o.UnmarshalText([]byte(s.Metric["hostcheck_check_status"])) // an unsupported outcome becomes unknown
 		n.Outcomes[string(s.Metric["check"])] = o
@@ -176,7 +181,7 @@ func (q *queries) nodes(f *Fleet) map[model.LabelValue]string {
 
 // outcomes adds the controls, and the passed outcomes of those that do not pass on some node.
 func (q *queries) outcomes(f *Fleet, names map[model.LabelValue]string) {
-	for _, s := range q.now("group by (check) (" + q.metric("hostcheck_check_status") + ")") {
+	for _, s := range q.now("group by (check) (" + q.status() + ")") {
 		f.Controls = append(f.Controls, Control{ID: string(s.Metric["check"])})
 	}
 	sore, byName := map[string]bool{}, map[string]*Node{}
@@ -192,7 +197,7 @@ func (q *queries) outcomes(f *Fleet, names map[model.LabelValue]string) {
 		return
 	}
 	ids := strings.Join(slices.Sorted(maps.Keys(sore)), "|")
-	for _, s := range q.now(q.metric("hostcheck_check_status", `hostcheck_check_status="pass"`, fmt.Sprintf("check=~%q", ids)) + " == 1") {
+	for _, s := range q.now(q.status(`hostcheck_check_status="pass"`, fmt.Sprintf("check=~%q", ids)) + " == 1") {
 		if n := byName[names[s.Metric["instance"]]]; n != nil && n.Verdict != Silent {
 			n.Outcomes[string(s.Metric["check"])] = control.Pass
 		}
@@ -204,7 +209,7 @@ func (q *queries) spans(f *Fleet, names map[model.LabelValue]string) {
 	name := func(m model.Metric) string {
 		return cmp.Or(names[m["instance"]], string(m["instance"])) // a removed node only has its instance
 	}
-	for _, s := range q.history(q.metric("hostcheck_check_status", `hostcheck_check_status=~"fail|unknown"`) + " == 1") {
+	for _, s := range q.history(q.status(`hostcheck_check_status=~"fail|unknown"`) + " == 1") {
 		var o control.Outcome
 		_ = o.UnmarshalText([]byte(s.Metric["hostcheck_check_status"]))
 		f.Spans = append(f.Spans, q.merge(s.Values, Span{Node: name(s.Metric), Control: string(s.Metric["check"]), Outcome: o})...)

@@ -1,0 +1,37 @@
+package baseline_test
+
+import (
+	"testing"
+
+	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/catalogue/baseline"
+	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/existing"
+)
+
+func TestAWaiverCoversBothIDsOfAControl(t *testing.T) {
+	guide, err := hardening.Guide()
+	must(t, err)
+	entry := func(id, owner string) string {
+		return "  - {control: " + id + ", reason: migration, owner: " + owner + ", expires: 2027-01-31}\n"
+	}
+	const ofBaked, ofExisting = "memory-swap-off", "memory-not-swapped"
+	for _, c := range []struct {
+		host     *baseline.Baseline
+		entries  string
+		id, want string // the control of this host, and the owner of its waiver
+	}{
+		{checktest.Compile(t, checktest.Profile()), entry(ofExisting, "old"), ofBaked, "old"},
+		{existing.Baseline(guide), entry(ofBaked, "new"), ofExisting, "new"},
+		{checktest.Compile(t, checktest.Profile()), entry(ofExisting, "old") + entry(ofBaked, "new"), ofBaked, "new"},
+		{existing.Baseline(guide), entry(ofExisting, "old") + entry(ofBaked, "new"), ofExisting, "old"},
+	} {
+		w, err := baseline.ParseWaivers("waivers.yaml", []byte("waivers:\n"+c.entries))
+		must(t, err)
+		must(t, c.host.Waive(w, control.Lapsed(bakedAt)))
+		if got := c.host.Waiver(c.id); got == nil || got.Owner != c.want || len(c.host.Waivers) != 1 {
+			t.Errorf("%s: the waivers are %+v, want one of %s for %s", c.entries, c.host.Waivers, c.want, c.id)
+		}
+	}
+}

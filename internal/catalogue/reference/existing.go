@@ -1,0 +1,34 @@
+package reference
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/strongroom/strongroom/hardening/existing"
+)
+
+// existingHosts lists the checks that `hostcheck verify` runs on a host without a baseline.
+func (r *reference) existingHosts() {
+	r.WriteString(`
+## Checks of existing hosts
+
+On a host that Strongroom did not bake, ` + "`hostcheck verify`" + ` runs these checks instead of the controls above. They
+examine effects, however those were achieved, and keep no server down: a failed **must** check only sets the exit
+status. Where a check means the same as a control, a waiver or an alert for either id covers both.
+[Check a Vault host](../docs/verify.md) describes the command.
+
+| check | severity | guide | what it requires, and why | same as |
+|---|---|---|---|---|
+`)
+	for _, c := range existing.Checks() {
+		severity, why, same := c.Severity, c.Rationale, "–"
+		if c.Procedure != "" {
+			severity, why = "procedure", why+" What to do: "+c.Procedure+"."
+		}
+		if c.SameAs != "" {
+			same = fmt.Sprintf("[%s](#%[1]s)", c.SameAs)
+		}
+		fmt.Fprintf(r, "| %s | %s | %s | **%s.** %s | %s |\n",
+			code(c.ID), severity, strings.Join(c.Guide, ", "), cell(prose(c.Title)), cell(prose(why)), same)
+	}
+}
