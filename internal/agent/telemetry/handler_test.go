@@ -83,7 +83,7 @@ func TestMetrics(t *testing.T) {
 	// Of each state set exactly one series holds.
 	sum := map[string]int{}
 	for line := range strings.Lines(page) {
-		if strings.HasPrefix(line, "hostcheck_check_status{") && strings.HasSuffix(line, " 1\n") {
+		if strings.HasPrefix(line, "hostcheck_check_status{check=") && strings.HasSuffix(line, " 1\n") {
 			sum[line[:strings.Index(line, ",")]]++
 		}
 	}

@@ -46,7 +46,7 @@ func TestReferenceIsWhole(t *testing.T) {
 			}
 		}
 	}
-	anchors := map[string]bool{}
+	anchors := map[string]bool{"checks-of-existing-hosts": strings.Contains(out, "\n## Checks of existing hosts\n")}
 	for _, m := range regexp.MustCompile("(?m)^### `(.*)`$").FindAllStringSubmatch(out, -1) {
 		if anchors[m[1]] {
 			t.Errorf("two sections for %s", m[1])
