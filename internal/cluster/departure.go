@@ -9,9 +9,6 @@ import (
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
-// RetireLockPath is the key of the lock by which one node at a time leaves a cluster.
-const RetireLockPath = quorum.LockPath
-
 const lockHint = "enable the engine, vault secrets enable -path=strongroom -version=2 kv, and give the agents' token the policy strongroom-agent (docs/cluster.md)"
 
 // activeNode sends requests with the agent's token through the local server, which forwards them.
@@ -46,7 +43,8 @@ func (j *Joiner) explain(err error) error {
 	var request *quorum.RequestError
 	switch {
 	case errors.As(err, new(quorum.UnsafeError)):
-		return &Refusal{Kind: ByQuorum, Final: true, Reason: err.Error(), hint: "add another voter first, or use --risk-quorum"}
+		return &Refusal{Kind: ByQuorum, Final: true, Reason: err.Error(),
+			hint: "check the other voters and try again when all are healthy, or add one first; --risk-quorum leaves anyway"}
 	case errors.As(err, new(quorum.LockedError)):
 		return &Refusal{Kind: ByLock, Reason: err.Error(),
 			hint: fmt.Sprintf("wait until that node has left, or %s after it stopped renewing the lock", j.Limits.Lock)}

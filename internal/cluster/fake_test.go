@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 )
@@ -445,7 +446,7 @@ func TestRetireAfterAnElection(t *testing.T) {
 	own.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": []object{
 		{"node_id": "node-1", "address": "10.0.0.1:8201", "voter": true}, {"node_id": "b", "address": "10.0.0.2:8201", "voter": true}, {"node_id": "c", "address": "10.0.0.3:8201", "voter": true}}}}}
 	own.answers["sys/storage/raft/autopilot/state"] = threeAlive()
-	own.answers[RetireLockPath] = object{"data": object{"version": 1, "metadata": object{"version": 1}}}
+	own.answers[quorum.LockPath] = object{"data": object{"version": 1, "metadata": object{"version": 1}}}
 	own.answers["sys/storage/raft/remove-peer"] = []any{http.StatusTemporaryRedirect, http.StatusServiceUnavailable, object{}}
 	asked := 0
 	own.after["sys/storage/raft/remove-peer"] = func() {
@@ -471,7 +472,7 @@ func TestRetireEndsIfOnlyTheOtherMembersKnowOfTheRemoval(t *testing.T) {
 	own.answers["sys/leader"] = object{"leader_address": leader.url}
 	own.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": append(others, object{"node_id": "node-1", "address": "10.0.0.1:8201", "voter": true})}}}
 	own.answers["sys/storage/raft/autopilot/state"] = threeAlive()
-	own.answers[RetireLockPath] = object{"data": object{"version": 1, "metadata": object{"version": 1}}}
+	own.answers[quorum.LockPath] = object{"data": object{"version": 1, "metadata": object{"version": 1}}}
 	own.answers["auth/token/renew-self"] = object{"auth": object{"lease_duration": 3600}}
 	own.answers["sys/storage/raft/remove-peer"] = object{}
 	own.after["sys/storage/raft/remove-peer"] = func() { own.answers["sys/health"] = http.StatusInternalServerError }
@@ -578,7 +579,7 @@ func TestTurn(t *testing.T) {
 				{"node_id": "node-1", "address": "10.0.0.1:8201", "voter": true}, {"node_id": "b", "address": "10.0.0.2:8201", "voter": true}, {"node_id": "c", "address": "10.0.0.3:8201", "voter": true}}}}}
 			own.answers["sys/storage/raft/autopilot/state"] = threeAlive()
 			own.answers["auth/token/renew-self"] = object{"auth": object{"lease_duration": 3600}}
-			own.answers[RetireLockPath] = c.lock
+			own.answers[quorum.LockPath] = c.lock
 			own.after["sys/storage/raft/remove-peer"] = func() { own.answers["sys/health"] = gone }
 			own.answers["sys/storage/raft/remove-peer"] = object{}
 			j := joinerOf(t, own, id, func(o *Options) {

@@ -343,7 +343,7 @@ func TestStandbyRenewsTheLock(t *testing.T) {
 		if err := j.token(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		key := quorum.Key[map[string]string]{API: activeNode{j}, Path: RetireLockPath, Pace: j.Limits.Pace}
+		key := quorum.Key[map[string]string]{API: activeNode{j}, Path: quorum.LockPath, Pace: j.Limits.Pace}
 		for i := range 20 {
 			if err := key.Write(t.Context(), map[string]string{"holder": holder.id}); err != nil {
 				t.Fatalf("write %d: %v", i+1, err)
@@ -362,13 +362,13 @@ func TestPolicyOfTheLock(t *testing.T) {
 		}
 		for _, c := range []struct{ method, path string }{
 			{http.MethodGet, "strongroom/config"}, {http.MethodPost, "strongroom/config"}, {http.MethodGet, "strongroom/metadata/retire"}, {http.MethodDelete, "strongroom/metadata/retire"},
-			{http.MethodDelete, RetireLockPath}, {http.MethodPost, "strongroom/destroy/retire"}, {http.MethodPost, "strongroom/data/other"}, {http.MethodGet, "strongroom/metadata?list=true"},
+			{http.MethodDelete, quorum.LockPath}, {http.MethodPost, "strongroom/destroy/retire"}, {http.MethodPost, "strongroom/data/other"}, {http.MethodGet, "strongroom/metadata?list=true"},
 		} {
 			if err := j.server.Do(t.Context(), vault.Request{Method: c.method, Path: c.path, Token: j.Session.Reveal(), Body: map[string]any{}}, nil); vault.StatusCode(err) != http.StatusForbidden {
 				t.Errorf("%s %s: %v", c.method, c.path, err)
 			}
 		}
-		err := j.server.Write(t.Context(), RetireLockPath, j.Session.Reveal(), map[string]any{"data": map[string]string{"holder": "x"}}, nil)
+		err := j.server.Write(t.Context(), quorum.LockPath, j.Session.Reveal(), map[string]any{"data": map[string]string{"holder": "x"}}, nil)
 		if err == nil || !strings.Contains(err.Error(), "check-and-set parameter required") {
 			t.Errorf("a write that does not say what it replaces: %v", err)
 		}

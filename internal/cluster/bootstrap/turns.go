@@ -6,13 +6,13 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 )
 
 // turns enables the KV engine that the nodes use as a lock, so that only one is removed at a time. It holds a single key, which can only be
 // written with check-and-set.
 func (r *run) turns(ctx context.Context) error {
-	mount, _, _ := strings.Cut(cluster.RetireLockPath, "/")
+	mount, _, _ := strings.Cut(quorum.LockPath, "/")
 	var there struct {
 		Data map[string]struct {
 			Type    string            `json:"type"`

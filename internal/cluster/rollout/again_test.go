@@ -9,6 +9,10 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/vault"
+
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 )
 
 func TestRunningAgainCostsNoFurtherMember(t *testing.T) {
@@ -150,6 +154,26 @@ func TestTokenWithoutAccessToTheKeys(t *testing.T) {
 			p.expect(p.rollout(), "the cluster has 4 members, an even number", "")
 		})
 	}
+}
+
+// recordRefused is a cluster that refuses the record once the rollout holds the lock, as if its token had just expired.
+type recordRefused struct{ *played }
+
+func (c recordRefused) Write(ctx context.Context, path string, body, out any) error {
+	if strings.Contains(c.Key(quorum.LockPath), "holder") && strings.HasPrefix(path, "strongroom/") && path != quorum.LockPath {
+		return &vault.ResponseError{Path: path, StatusCode: http.StatusForbidden, Errors: "permission denied"}
+	}
+	return c.played.Write(ctx, path, body, out)
+}
+
+func TestRefusedRecordIsNoReasonToGoWithoutTheLock(t *testing.T) {
+	play(t, 3, func(t *testing.T, p *played) {
+		r := p.rollout()
+		r.Cluster = recordRefused{p}
+		if p.expect(r, "permission denied", ""); p.hasPrinted("let no node retire") {
+			t.Errorf("%q", p.printed)
+		}
+	})
 }
 
 func TestAddNeverAsksForFewerMachinesThanIntended(t *testing.T) {

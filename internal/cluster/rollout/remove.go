@@ -29,7 +29,7 @@ func (r *run) remove(ctx context.Context, c Cluster, old Member) (next step, wai
 	d.StepDown = func(ctx context.Context) error { return r.stepDown(ctx, old) }
 	d.Require = func(s quorum.State) error {
 		if len(s.Members) != len(c.Members) {
-			return errors.New(members(len(s.Members)) + " now")
+			return errors.New(members(len(s.Members)) + " now, so the next step has to be chosen again")
 		}
 		leaving, _ := s.Find(old.ID)
 		if !old.serves() && leaving.Voter && leaving.Healthy {
@@ -42,7 +42,9 @@ func (r *run) remove(ctx context.Context, c Cluster, old Member) (next step, wai
 		}
 		return nil
 	}
+	locked := false // An error from then on is not about the lock.
 	removePeer := func(ctx context.Context) error {
+		locked = true
 		if err := r.record.update(ctx, func(p *progress) { p.Removed = &removed{old.ID, old.Host} }); err != nil {
 			return err
 		}
@@ -53,7 +55,7 @@ func (r *run) remove(ctx context.Context, c Cluster, old Member) (next step, wai
 		}
 		return nil
 	}
-	if err = d.Run(ctx, removePeer); quorum.NoAccess(err) && !d.Unlocked {
+	if err = d.Run(ctx, removePeer); quorum.NoAccess(err) && !locked && !d.Unlocked {
 		// Tokens with the policy of earlier releases keep working.
 		r.Print(fmt.Sprintf("warning: %v; let no node retire during this rollout (docs/upgrades.md)", err))
 		d.Unlocked = true
