@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/node"
@@ -90,7 +91,7 @@ func (o Options) writeDocument(d source.Document) error {
 }
 
 func (o Options) readDocument() (source.Document, error) {
-	content, err := os.ReadFile(o.path(documentPath))
+	content, err := text.ReadFile(o.path(documentPath))
 	if err != nil {
 		return source.Document{}, fmt.Errorf("cannot read node.hcl of this boot: %w", err)
 	}

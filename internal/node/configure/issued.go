@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
@@ -75,8 +76,8 @@ func certificateNames(config *node.Config, own addresses) []string {
 // stored completes the material with the certificate in a directory, which is renewed after two thirds of its life. Without a valid one both times are zero:
 // on the first run of a boot, or when the CA or the names have changed.
 func (o Options) stored(directory string, m reference.Material, names []string) (_ reference.Material, expires, renewAt time.Time) {
-	cert, certErr := os.ReadFile(o.path(directory + "/tls.crt"))
-	key, keyErr := os.ReadFile(o.path(directory + "/tls.key"))
+	cert, certErr := text.ReadFile(o.path(directory + "/tls.crt"))
+	key, keyErr := text.ReadFile(o.path(directory + "/tls.key"))
 	certs, err := certificates.Parse(cert)
 	if certErr != nil || keyErr != nil || err != nil {
 		return m, expires, renewAt

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -36,7 +36,7 @@ func licenseStanzas(p server.Product, w *hclWriter, l *node.License) {
 // renewLicense replaces the licence. A failed reload restores the old one, so that the next run repeats both.
 func (o Options) renewLicense(ctx context.Context, group owner, license reference.Secret, reload func(context.Context) error) error {
 	path := o.path(licensePath(o.Server))
-	old, err := os.ReadFile(path)
+	old, err := text.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && bytes.Equal(old, license.Reveal()) {
 		return nil // a node without a licence gets one at the next boot, with the setting
 	}

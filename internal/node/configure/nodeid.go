@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/all"
 )
@@ -81,7 +82,7 @@ func (s state) create(machine cloud.MachineID) (string, error) {
 }
 
 func (s state) read() (string, error) {
-	content, err := os.ReadFile(s.id)
+	content, err := text.ReadFile(s.id)
 	if err != nil {
 		return "", fmt.Errorf("cannot read the node id: %w", err)
 	}
@@ -95,7 +96,7 @@ func (s state) read() (string, error) {
 // checkMachine rejects a data partition of another machine. It may be a copy, which cannot be told from a disk that was moved, and two members
 // with the same id and history would destroy the cluster.
 func (s state) checkMachine(id string, machine cloud.MachineID, movedFrom string) error {
-	content, err := os.ReadFile(s.machine)
+	content, err := text.ReadFile(s.machine)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // made on a machine without identifiers
 	}

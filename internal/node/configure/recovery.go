@@ -21,6 +21,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/source"
@@ -102,7 +103,7 @@ func (o Options) checkProtection() []error {
 		errs = append(errs, hints.With(fmt.Errorf("the firmware does not enforce Secure Boot (%s)", state),
 			"sign the image, enroll its keys in the firmware and enable Secure Boot, or bake with data_encryption = none"))
 	}
-	if version, err := os.ReadFile(o.path("/sys/class/tpm/tpm0/tpm_version_major")); err != nil || strings.TrimSpace(string(version)) != "2" {
+	if version, err := text.ReadFile(o.path("/sys/class/tpm/tpm0/tpm_version_major")); err != nil || strings.TrimSpace(string(version)) != "2" {
 		errs = append(errs, hints.With(errors.New("no TPM 2.0 found"), "enable it in the firmware, or bake with data_encryption = none"))
 	}
 	for _, name := range []string{"tpm2-pcr-public-key.pem", "tpm2-pcr-signature.json"} {
@@ -122,7 +123,7 @@ var unusedPCR = strings.Repeat("0", 2*sha256.Size)
 // checkAdditions checks that nothing was added to the signed image. Keys would be sealed to the additions as well, and be lost once those change, as a
 // node.hcl on the ESP does. A node.hcl from any other source is not measured.
 func (o Options) checkAdditions() []error {
-	value, err := os.ReadFile(o.path("/sys/class/tpm/tpm0/pcr-sha256/12"))
+	value, err := text.ReadFile(o.path("/sys/class/tpm/tpm0/pcr-sha256/12"))
 	if err != nil {
 		return []error{fmt.Errorf("cannot read PCR 12: %w", err)}
 	}
@@ -158,7 +159,7 @@ func (o Options) store(where string, sealed []byte) error {
 	if err != nil {
 		return fmt.Errorf("cannot store the recovery key: %w", err)
 	}
-	stored, err := os.ReadFile(file)
+	stored, err := text.ReadFile(file)
 	if err == nil && !bytes.Equal(stored, sealed) {
 		err = errors.New("the content has changed")
 	}
@@ -172,7 +173,7 @@ func (o Options) store(where string, sealed []byte) error {
 func (o Options) uploader() (reference.Reader, error) {
 	material := map[string][]byte{}
 	for _, name := range []string{"tls.crt", "tls.key", "ca.crt"} {
-		content, err := os.ReadFile(o.path(path.Join(node.AgentTLS, name)))
+		content, err := text.ReadFile(o.path(path.Join(node.AgentTLS, name)))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return reference.Reader{}, fmt.Errorf("cannot read the node's TLS material: %w", err)
 		}

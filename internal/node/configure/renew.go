@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
@@ -131,7 +132,7 @@ func (o Options) renewSeal(ctx context.Context, group owner, seal node.Seal, sta
 
 func (o Options) readIdentity() (node.Identity, error) {
 	var id node.Identity
-	content, err := os.ReadFile(o.path(node.IdentityPath))
+	content, err := text.ReadFile(o.path(node.IdentityPath))
 	if errors.Is(err, fs.ErrNotExist) {
 		return id, hints.With(errors.New("this node is not configured"), "check why hostcheck-configure.service fails: journalctl -u hostcheck-configure")
 	}
@@ -150,7 +151,7 @@ func sameFiles(directory string, files map[string][]byte) bool {
 		return false
 	}
 	for name, want := range files {
-		got, err := os.ReadFile(filepath.Join(directory, name))
+		got, err := text.ReadFile(filepath.Join(directory, name))
 		if err != nil || !bytes.Equal(got, want) {
 			return false
 		}
