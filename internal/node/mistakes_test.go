@@ -94,6 +94,7 @@ func TestMessageNamesTheFix(t *testing.T) {
 		{`"https://10.1.2.5:8200"`, `"10.1.2.5:8200"`, "the scheme is not https"},
 		{`"https://10.3.0.8:8200"`, `"https://10.3.0.8:8200/v1/pki"`, "a path, query or fragment is not allowed"},
 		{"api_addr ", "api_adr ", "did you mean api_addr?"},
+		{everyBlock(t), "# to do\n", "the file is empty, or contains only comments\n  hint: it needs at least api_addr"},
 		{"raft {", "raft = {", "raft is a block, not a key"},
 		{"basic_auth       = {", "basic_auth {", "basic_auth is a key, not a block"},
 		{"cluster {\n  name = \"prod-eu1\"\n}", `cluster_name = "prod-eu1"`, "cluster is missing: add cluster { … } with name"},

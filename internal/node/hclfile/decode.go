@@ -19,6 +19,10 @@ func Decode(name string, src []byte, schema Schema, into any) *Block {
 		return file
 	}
 	file.syntax.Body = body
+	if required := schema.requiredNames(); required != "" && len(namesIn(file)) == 0 {
+		file.Fail(file.Start(), "it needs at least "+required, "the file is empty, or contains only comments")
+		return file
+	}
 	d := &decoder{src: src, schema: schema, file: file, misplaced: map[string]bool{}}
 	canonical := d.body(file, schema)
 	d.reportMissing()

@@ -114,16 +114,20 @@ func (s Schema) required(in *Block) []absence {
 			continue
 		}
 		hint := "add " + b.header() + " { … }"
-		var contents []string
-		for _, a := range b.required(nil) {
-			contents = append(contents, a.name)
-		}
-		if len(contents) > 0 {
-			hint += " with " + strings.Join(contents, " and ")
+		if contents := b.requiredNames(); contents != "" {
+			hint += " with " + contents
 		}
 		all = append(all, absence{in, b.Name, prefix + "missing " + b.Name + " block", hint + b.kindsHint()})
 	}
 	return all
+}
+
+func (s Schema) requiredNames() string {
+	var all []string
+	for _, a := range s.required(nil) {
+		all = append(all, a.name)
+	}
+	return strings.Join(all, ", ")
 }
 
 // header is how a block begins.
