@@ -12,8 +12,8 @@ import (
 
 // Bootstrap says how a new cluster is initialized. It contains no secrets.
 type Bootstrap struct {
-	// One of Here, Lock and LockStore selects the node that initializes the cluster: this one, or the first to take a lock
-	// in a directory or in an object store that all candidates share.
+	// One of Here, Lock and LockStore selects the node that initializes the cluster: this one, or the first to take a
+	// lock in a directory or in an object store that all candidates share.
 	Here      bool          `json:"here" hcl:"here,optional"`
 	Lock      string        `json:"lock,omitempty" hcl:"lock,optional" format:"bootstrap path"`
 	LockStore *SnapshotSink `json:"lock_store,omitempty" hcl:"lock_store,block" kinds:"lock store"`

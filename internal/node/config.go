@@ -42,8 +42,8 @@ type Image struct {
 // ConfigErrors are the mistakes in a node.hcl, each with its line and a hint.
 type ConfigErrors = hclfile.Errors
 
-// ConfigPath is the file for node.hcl. It is below /var and not in /etc, because the root file system is the same on all
-// nodes of an image. Whoever prepares the node's disk can write to /var before the first boot.
+// ConfigPath is the file for node.hcl. It is below /var and not in /etc, because the root file system is the same on
+// all nodes of an image. Whoever prepares the node's disk can write to /var before the first boot.
 const ConfigPath = "/var/lib/hostcheck/node.hcl"
 
 // MaxConfigSize limits the parser's work. A node.hcl with a thousand networks takes 30 KiB.

@@ -1,10 +1,11 @@
-// Package node is the schema of node.hcl, the operator's configuration of a node. [Parse] turns its text into a [Config].
-// The package reads no file and opens no connection, so imagebuild validates a node.hcl exactly as a node does.
+// Package node is the schema of node.hcl, the operator's configuration of a node. [Parse] turns its text into a
+// [Config]. The package reads no file and opens no connection, so imagebuild validates a node.hcl exactly as a node
+// does.
 //
 // Each block is one struct in one file, and each key is one field. The field's tags state the key's name, its default
-// and its format (see [hclfile] and vocabulary.go). Where a block's label selects its keys, as for a seal, they are rows
-// of a table instead. A method named check relates the keys of a block to each other, and reach.go compares addresses
-// with the firewall block.
+// and its format (see [hclfile] and vocabulary.go). Where a block's label selects its keys, as for a seal, they are
+// rows of a table instead. A method named check relates the keys of a block to each other, and reach.go compares
+// addresses with the firewall block.
 //
 // The packages below it:
 //

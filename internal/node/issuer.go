@@ -23,8 +23,8 @@ type VaultIssuer struct {
 	Mount     string `hcl:"mount,optional" format:"path" default:"pki"`
 	Role      string `hcl:"role" format:"name"`
 	Namespace string `hcl:"namespace,optional" format:"path"`
-	// TTL is 0 for that of the role. A timer renews the certificate after two thirds of its life, and the last third must
-	// allow some attempts, which are up to an hour apart.
+	// TTL is 0 for that of the role. A timer renews the certificate after two thirds of its life, and the last third
+	// must allow some attempts, which are up to an hour apart.
 	TTL  time.Duration `hcl:"ttl,optional" min:"6h" max:"3650d"`
 	Auth IssuerAuth    `hcl:"auth,block" kinds:"issuer auth"`
 }

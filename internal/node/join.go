@@ -7,7 +7,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node/hclfile"
 )
 
-// Join says how to find the members of the cluster. All methods are tried. Without any, the node is a cluster of its own.
+// Join says how to find the members of the cluster. All methods are tried. Without any, the node is a cluster of its
+// own.
 type Join struct {
 	Leaders  []Leader `json:"leaders,omitempty" hcl:"leader,block"`
 	AutoJoin string   `json:"auto_join,omitempty" hcl:"auto_join,optional" format:"auto_join"`

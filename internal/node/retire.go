@@ -7,8 +7,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node/hclfile"
 )
 
-// RetireShutdown is the source of a termination notice when systemd powers the machine off, instead of rebooting it. The
-// other sources are those of the clouds.
+// RetireShutdown is the source of a termination notice when systemd powers the machine off, instead of rebooting it.
+// The other sources are those of the clouds.
 const RetireShutdown = "shutdown"
 
 // Retire is a retire block: a source of termination notices, after which the node is removed from its cluster.

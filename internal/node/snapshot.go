@@ -23,7 +23,8 @@ type Snapshot struct {
 	// Every is the maximum age of the newest archive in a sink, and KeepFor the maximum age of any archive.
 	Every   time.Duration `json:"every" hcl:"every,optional" min:"15m" max:"3650d" default:"6h"`
 	KeepFor time.Duration `json:"keep_for" hcl:"keep_for,optional" min:"1h" max:"3650d" default:"30d"`
-	// KeepLeast of the newest verified archives are kept whatever their age. KeepMost is 0 if their number is unlimited.
+	// KeepLeast of the newest verified archives are kept whatever their age. KeepMost is 0 if their number is
+	// unlimited.
 	KeepLeast int `json:"keep_least" hcl:"keep_least,optional" min:"1" max:"10000" default:"7"`
 	KeepMost  int `json:"keep_most" hcl:"keep_most,optional" min:"1" max:"10000"`
 	// Role is for the login if node.hcl has an auth block. Otherwise Token is used.

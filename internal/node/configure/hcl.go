@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/hcl/v2/hclwrite"
 )
 
-// hclWriter writes the HCL that a server reads. hclwrite only lays it out, because it would escape strings in a way that
-// the servers do not understand (see hclString).
+// hclWriter writes the HCL that a server reads. hclwrite only lays it out, because it would escape strings in a way
+// that the servers do not understand (see hclString).
 type hclWriter struct{ out bytes.Buffer }
 
 // set writes a string, a bool, or a list of strings.

@@ -26,7 +26,8 @@ func (o Options) resolveAddresses(config *node.Config) (addresses, error) {
 	return addresses{api, cluster}, errors.Join(apiErr, clusterErr)
 }
 
-// identify completes the agent's part of node.hcl with the node's id and with what the templates and references stand for.
+// identify completes the agent's part of node.hcl with the node's id and with what the templates and references stand
+// for.
 func (o Options) identify(config *node.Config, own addresses, in inputs, machine cloud.MachineID) (node.Identity, error) {
 	id := config.Identity
 	id.APIAddr, id.ClusterAddr, id.CA = own.api, own.cluster, string(in.material.CA)

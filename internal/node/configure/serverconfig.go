@@ -94,7 +94,8 @@ func listener(p server.Product, w *hclWriter, baked Baked) {
 
 func telemetry(w *hclWriter, t node.Telemetry) {
 	w.set("prometheus_retention_time", "24h")
-	// Always, because metric names must not contain the host name; disable_hostname in node.hcl is for the agent's metrics.
+	// Always, because metric names must not contain the host name; disable_hostname in node.hcl is for the agent's
+	// metrics.
 	w.set("disable_hostname", true)
 	for _, o := range []struct{ name, value string }{
 		{"statsd_address", t.StatsDAddress}, {"dogstatsd_addr", t.DogStatsDAddr}, {"metrics_prefix", t.MetricsPrefix},

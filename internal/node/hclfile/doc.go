@@ -2,7 +2,8 @@
 // hint. It knows nothing about node.hcl.
 //
 // gohcl does the decoding. This package prepares its input, because gohcl evaluates expressions without a limit, knows
-// neither defaults nor durations, and reports a misspelled key twice. [SchemaOf] reads these tags beside those of gohcl:
+// neither defaults nor durations, and reports a misspelled key twice. [SchemaOf] reads these tags beside those of
+// gohcl:
 //
 //	default:"6h"      the value of a key that is absent
 //	min:"1" max:"10"  the range of an int or a time.Duration; min:"1" on a slice refuses an empty one
