@@ -12,7 +12,8 @@ import (
 var sources = map[string]string{
 	"tools/official": `echo official >>"$TREE/calls"; [[ $AVAILABLE == *official* ]]
 		printf '#!/bin/sh\necho official\n' >"$3"; chmod +x "$3"`,
-	"bin/micromamba": `echo conda >>"$TREE/calls"; [[ $AVAILABLE == *conda* && $* == *"--channel conda-forge"*vault==2.* ]]
+	"bin/micromamba": `[[ $1 == create ]] || exit 0
+		echo conda >>"$TREE/calls"; [[ $AVAILABLE == *conda* && $* == *"--channel conda-forge"*vault==2.* ]]
 		until [[ $1 == --prefix ]]; do shift; done
 		mkdir -p "$2/bin"; printf '#!/bin/sh\necho conda\n' >"$2/bin/vault"; chmod +x "$2/bin/vault"`,
 	"bin/go": `[[ $1 == build ]] || exit 0; echo compiler >>"$TREE/calls"
