@@ -26,7 +26,7 @@ var serverChanges = []change{
 		m.Chown("/opt/vault/tls/tls.key", 0, 110)
 	}), control.Fail, "\nsetfacl -m u:vault:r /opt/vault/tls/tls.key"},
 	{"server-unprivileged", "root with its data among other files", both(asRoot, func(m *machine) { m.File("/opt/vault/data/notes", "") }), control.Fail,
-		"\n# chown -R"},
+		"# move what the server writes in /opt/vault/data"},
 	{"server-unprivileged", "root with its key in root's home", both(asRoot, configured("/opt/vault/tls/tls.key", "/root/tls.key"), func(m *machine) {
 		m.File("/root/tls.key", "")
 	}), control.Fail, "# move the server's files out of /root"},

@@ -163,7 +163,7 @@ func both(changes ...func(*machine)) func(*machine) {
 	}
 }
 
-var changes = slices.Concat(serverChanges, hostChanges, settingChanges)
+var changes = slices.Concat(serverChanges, startChanges, hostChanges, settingChanges)
 
 func coreLimit(pattern string) func(*machine) {
 	return func(m *machine) {

@@ -78,6 +78,9 @@ func (s *Server) findStarter(ctx context.Context, h host.Host, processes []host.
 	if s.Unit == "" {
 		for _, configured := range supervised(h) {
 			s.scripts = append(s.scripts, configured.scripts...)
+			if s.Supervisor == "" && len(s.Paths) > 0 && slices.Equal(configured.Paths, s.Paths) {
+				s.Supervisor = configured.Supervisor
+			}
 		}
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/catalogue/access"
+	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
 var filesProtected = check{
@@ -59,6 +60,7 @@ var filesClosed = check{
 			for _, file := range credentials {
 				x.closed(file, 0, nil) // systemd reads it for the server.
 			}
+			x.scriptsClosed()
 			for _, log := range r.auditLogs(x.s) {
 				// The server sets the device's mode whenever it opens the file, so chmod would not last.
 				x.closed(log, access.Write, r.shipsLogs,
@@ -111,14 +113,18 @@ func (r *run) unitFiles(s *Server) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	return append(r.filesOfUnit(u), environmentFiles(r.Host, u)...), nil
+}
+
+// filesOfUnit is unitFiles without the environment files.
+func (r *run) filesOfUnit(u host.Unit) []string {
 	files := strings.Fields(u.Properties["FragmentPath"] + " " + u.Properties["DropInPaths"])
 	for _, step := range []string{"Condition", "StartPre", "Start", "StartPost", "Reload", "Stop", "StopPost"} {
 		for _, words := range commands(u, "Exec"+step) {
 			files = append(append(files, words[0]), scriptsOf(words)...)
 		}
 	}
-	files = slices.DeleteFunc(files, func(file string) bool { _, err := r.Stat(file); return !path.IsAbs(file) || isAbsent(err) })
-	return append(files, environmentFiles(r.Host, u)...), nil
+	return slices.DeleteFunc(files, func(file string) bool { _, err := r.Stat(file); return !path.IsAbs(file) || isAbsent(err) })
 }
 
 // unitSecrets lists the files from which systemd gives the server variables and credentials, unless they are empty.

@@ -46,7 +46,7 @@ func FuzzFiles(f *testing.F) {
 			t.Errorf("%q is not a path", p)
 		}
 		launchOf(hosttest.New(), host.Unit{Properties: map[string]string{"ExecStart": property, "Environment": property}})
-		launchReader{hosttest.New(), map[string]string{}}.inText(property, 0)
+		newLaunchReader(hosttest.New()).inText(property, 0)
 	})
 }
 

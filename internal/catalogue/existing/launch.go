@@ -1,7 +1,6 @@
 package existing
 
 import (
-	"context"
 	"encoding/json"
 	"os"
 	"path"
@@ -23,6 +22,39 @@ type launch struct {
 type launchReader struct {
 	host.Host
 	variables map[string]string
+	followed  map[string]bool // Scripts may name each other many times.
+}
+
+func newLaunchReader(h host.Host) launchReader {
+	return launchReader{h, map[string]string{}, map[string]bool{}}
+}
+
+// follow returns the text of a file the first time, and "" after that.
+func (l launchReader) follow(file string) string {
+	if l.followed[file] {
+		return ""
+	}
+	l.followed[file] = true
+	return l.text(file)
+}
+
+// startsServer reports whether words of a script start a server, and do not merely name it, as for pgrep.
+func startsServer(words []string) bool {
+	return len(words) > 2 && strings.IndexAny(words[2], "-$") == 0 && fromArguments(words, "") != nil
+}
+
+// daemonCommand returns the command that start-stop-daemon runs, and any other command as it is.
+func daemonCommand(words []string) []string {
+	end := slices.Index(words, "--")
+	if end < 0 || !slices.ContainsFunc(words[:end], func(w string) bool { return path.Base(w) == "start-stop-daemon" }) {
+		return words
+	}
+	for _, option := range []string{"--startas", "-a", "--exec", "-x"} {
+		if i := slices.Index(words[:end], option); i >= 0 {
+			return slices.Concat(words[i+1:i+2], words[end+1:])
+		}
+	}
+	return words
 }
 
 // The limits for following scripts.
@@ -33,21 +65,25 @@ const (
 
 // inCommand finds the server in the words of a command, also in a word that is itself a command, as after sh -c.
 func (l launchReader) inCommand(words []string, depth int) (launch, bool) {
+	words = daemonCommand(words)
 	for i := range words {
 		if depth < mostScriptDepth && strings.Contains(words[i], " ") {
 			if found, ok := l.inText(words[i], depth+1); ok {
 				return found, true
 			}
 		}
-		if arguments := l.expand(words[i:]); fromArguments(arguments, "") != nil {
+		if arguments := l.expand(words[i:]); startsServer(arguments) || depth == 0 && fromArguments(arguments, "") != nil {
 			return launch{arguments: arguments}, true
 		}
 	}
 	for _, word := range words {
+		if word == "[" || word == "[[" || word == "test" { // It only looks at a file, which a later command may read.
+			break
+		}
 		if !path.IsAbs(word) || depth >= mostScriptDepth {
 			continue
 		}
-		if text := l.text(word); strings.HasPrefix(text, "#!") || strings.HasSuffix(word, ".sh") {
+		if text := l.follow(word); strings.HasPrefix(text, "#!") || strings.HasSuffix(word, ".sh") {
 			if found, ok := l.inText(text, depth+1); ok {
 				found.files = append(found.files, word)
 				return found, true
@@ -60,14 +96,27 @@ func (l launchReader) inCommand(words []string, depth int) (launch, bool) {
 var (
 	assignment = regexp.MustCompile(`^\s*(?:export\s+|readonly\s+)?(\w+)\s*=\s*(.*)`)
 	shellWord  = regexp.MustCompile(`(?:"[^"]*"|'[^']*'|[^\s;&|<>"'])+|[;&|<>]`)
+	valueEnd   = regexp.MustCompile(`"[^"]*"|'[^']*'|(;|\s#)`)
 	unquote    = strings.NewReplacer(`"`, "", "'", "")
 )
 
+// assignedValue returns the value in the rest of a line after an equals sign, without a comment or a further command.
+func assignedValue(rest string) string {
+	for _, m := range valueEnd.FindAllStringSubmatchIndex(rest, -1) {
+		if m[2] >= 0 {
+			rest = rest[:m[2]]
+			break
+		}
+	}
+	return unquote.Replace(strings.TrimSpace(rest))
+}
+
 // inText finds the server in a script, or in a supervisor's file with a line "command=…".
 func (l launchReader) inText(text string, depth int) (launch, bool) {
+	var sourced []string
 	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", " ")) {
 		if m := assignment.FindStringSubmatch(line); m != nil {
-			l.variables[m[1]], line = unquote.Replace(strings.TrimSpace(m[2])), m[2]
+			l.variables[m[1]], line = assignedValue(m[2]), m[2]
 		}
 		var words []string
 		for _, word := range append(shellWord.FindAllString(line, -1), ";") {
@@ -76,8 +125,15 @@ func (l launchReader) inText(text string, depth int) (launch, bool) {
 				words = append(words, unquote.Replace(word))
 				continue
 			}
-			if len(words) > 0 && words[0] != "echo" {
+			if file := l.sourcedBy(words); file != "" && depth < mostScriptDepth {
+				sourced = append(sourced, file)
+				if found, ok := l.inText(l.follow(file), depth+1); ok {
+					found.files = append(found.files, sourced...)
+					return found, true
+				}
+			} else if len(words) > 0 && words[0] != "echo" {
 				if found, ok := l.inCommand(words, depth); ok {
+					found.files = append(found.files, sourced...)
 					return found, true
 				}
 			}
@@ -87,6 +143,20 @@ func (l launchReader) inText(text string, depth int) (launch, bool) {
 		}
 	}
 	return launch{}, false
+}
+
+// sourcedBy returns the file that a command reads into the shell, or "".
+func (l launchReader) sourcedBy(words []string) string {
+	if len(words) > 0 && words[0] == "then" {
+		words = words[1:]
+	}
+	if len(words) < 2 || words[0] != "." && words[0] != "source" {
+		return ""
+	}
+	if file := l.expand(words[1:2]); len(file) == 1 && path.IsAbs(file[0]) {
+		return file[0]
+	}
+	return ""
 }
 
 // expand replaces the variables that are known, and splits their values into words.
@@ -122,7 +192,7 @@ func (l launchReader) text(file string) string {
 
 // launchOf reads how a unit starts a server.
 func launchOf(h host.Host, u host.Unit) (launch, bool) {
-	l := launchReader{h, map[string]string{}}
+	l := newLaunchReader(h)
 	for _, words := range commands(u, "ExecStart") {
 		if fromArguments(words, "") == nil || strings.Contains(strings.Join(words, ""), "$") {
 			settings := strings.Join(shellWord.FindAllString(u.Properties["Environment"], -1), "\n")
@@ -171,81 +241,6 @@ func environmentFiles(h host.Host, u host.Unit) []string {
 	return out
 }
 
-// stoppedUnits lists the servers of units that do not run.
-func stoppedUnits(ctx context.Context, h host.Host) []*Server {
-	names := []string{"vault.service", "openbao.service"}
-	add := func(name string) {
-		if strings.HasSuffix(name, ".service") && !strings.HasSuffix(name, "@.service") && !slices.Contains(names, name) {
-			names = append(names, name)
-		}
-	}
-	units, _ := h.Units(ctx)
-	for _, u := range units {
-		if mentionsServer(u.Name) || u.ActiveState == "failed" {
-			add(u.Name)
-		}
-	}
-	const own = "/etc/systemd/system/" // systemd forgets a unit that is neither enabled nor running.
-	files, _ := h.ReadDir(own)
-	for _, name := range files {
-		if info, err := h.Lstat(own + name); mentionsServer(name) ||
-			err == nil && info.Mode.IsRegular() && mentionsServer(launchReader{Host: h}.text(own+name)) {
-			add(name)
-		}
-	}
-	var out []*Server
-	for _, name := range names {
-		u, err := h.Unit(ctx, name)
-		if err != nil || u.LoadState != "loaded" || u.ActiveState == "active" {
-			continue
-		}
-		if found, ok := launchOf(h, u); ok && !slices.ContainsFunc(out, func(s *Server) bool { return s.Unit == u.Name }) {
-			s := fromArguments(found.arguments, "")
-			s.Unit, s.dir = u.Name, strings.TrimLeft(u.Properties["WorkingDirectory"], "!-") // Both mean "may be missing".
-			s.scripts = found.files
-			s.read(h)
-			out = append(out, s)
-		}
-	}
-	return out
-}
-
-func mentionsServer(text string) bool {
-	text = strings.ToLower(text)
-	return strings.Contains(text, "vault") || strings.Contains(text, "bao")
-}
-
-// supervisorFiles are the places in which other supervisors than systemd keep one file or directory for each program.
-var supervisorFiles = []struct{ supervisor, dir, file string }{
-	{"supervisord", "/etc/supervisor/conf.d", ""},
-	{"supervisord", "/etc/supervisord.d", ""},
-	{"runit", "/etc/sv", "run"},
-	{"runit", "/etc/service", "run"},
-	{"s6", "/etc/services.d", "run"},
-	{"an init script", "/etc/init.d", ""},
-}
-
-// supervised lists the servers that other supervisors than systemd are configured to start.
-func supervised(h host.Host) []*Server {
-	var out []*Server
-	for _, place := range supervisorFiles {
-		names, _ := h.ReadDir(place.dir)
-		for _, name := range names {
-			if place.dir == "/etc/init.d" && !mentionsServer(name) {
-				continue
-			}
-			file := path.Join(place.dir, name, place.file)
-			l := launchReader{h, map[string]string{}}
-			if found, ok := l.inText(l.text(file), 1); ok {
-				s := fromArguments(found.arguments, "")
-				s.Supervisor, s.scripts = place.supervisor, append(found.files, file)
-				out = append(out, s)
-			}
-		}
-	}
-	return out
-}
-
 // otherProgram names a program other than the server that its unit runs when it starts, or returns "".
 func (r *run) otherProgram(s *Server) string {
 	if s.Unit == "" || s.Container != "" {
@@ -260,6 +255,9 @@ func (r *run) otherProgram(s *Server) string {
 			handsOver := len(words) > 1 && path.Base(words[0]) == handOver[0] && words[1] == handOver[1]
 			if fromArguments(words, "") == nil && !handsOver {
 				return quote(words[0])
+			}
+			if program := r.realPath(words[0]); !handsOver && !mentionsServer(path.Base(program)) { // a launcher such as snap
+				return quote(program)
 			}
 		}
 	}

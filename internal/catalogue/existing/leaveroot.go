@@ -106,6 +106,7 @@ func (x *rights) openFiles() (fix, owned []string, doubt string) {
 		})
 		if dir == storage && !x.holdsOnlyData(e.Path) || dir != storage && (holdsTrusted || x.isShared(e, names)) {
 			doubt = "move what the server writes in " + quote(dir) + " to a directory of its own"
+			continue // Not even a comment may offer to give it away.
 		}
 		owned = append(owned, e.Path)
 	}
@@ -126,6 +127,9 @@ func (x *rights) openFiles() (fix, owned []string, doubt string) {
 // needsRoot says what else may depend on root, or returns "".
 func (x *rights) needsRoot() string {
 	s := x.s
+	if s.Unit == "" { // Nothing would start it as the account, which would have the files nevertheless.
+		return "prepare a service that starts the server as " + s.Product.Account
+	}
 	if other := x.otherProgram(s); other != "" {
 		return "check that " + other + " works without root"
 	}

@@ -21,6 +21,7 @@ type change struct {
 	access.Entry
 	commands []string
 	chowned  bool
+	granted  bool // The server needs access by its id or that of its group.
 }
 
 func (x *rights) change(e *access.Entry) *change { return &change{rights: x, Entry: *e} }
@@ -41,6 +42,7 @@ func (c *change) keep(need fs.FileMode) {
 		return
 	}
 	letters := strings.ReplaceAll(need.String()[7:], "-", "")
+	c.granted = true
 	groupAdds := c.Mode >> 3 &^ c.Mode & 0o7
 	switch {
 	case c.UID == c.own.UID:
@@ -61,10 +63,24 @@ func (x *rights) hasPrivateGroup() bool {
 	return len(x.own.Groups) > 0 && x.own.Groups[0] != 0 && !x.accounts.Shared(x.own.Groups[0], x.own)
 }
 
+// isDynamic reports whether systemd chooses the id of the server's account at each start.
+func (x *rights) isDynamic() bool {
+	const first, last = 61184, 65519
+	if x.s.Unit == "" || x.own.UID < first || x.own.UID > last {
+		return false
+	}
+	u, _ := x.Unit(x.ctx, x.s.Unit)
+	return u.Properties["DynamicUser"] == "yes"
+}
+
 // fix returns the commands as one line that stops at the first error, after those that install what it needs.
 func (c *change) fix() []string {
 	if len(c.commands) == 0 {
 		return nil
+	}
+	if c.granted && c.isDynamic() {
+		return []string{"# the id of a DynamicUser can change, so let systemd pass " + quote(c.Path) +
+			" to the server by LoadCredential=, and then close it to all but root"}
 	}
 	var install []string
 	if c.chowned && c.Mode.IsRegular() {
@@ -244,10 +260,10 @@ var systemDirectory = map[string]bool{
 	"/usr/local/etc": true, "/var/lib": true, "/var/log": true, "/var/opt": true, "/etc/ssl": true, "/etc/opt": true,
 }
 
-// isHome reports whether a directory is the home of root or of a person.
+// isHome reports whether a directory is the home of root or of a person, also of one as whom the server runs.
 func (x *rights) isHome(dir string) bool {
 	return slices.ContainsFunc(x.accounts.All, func(a access.Account) bool {
-		return a.UID != x.own.UID && path.Clean(a.Home) == dir && dir != "/" && !cannotLogIn(a)
+		return (a.UID != x.own.UID || !x.isDedicated() || a.UID == 0) && path.Clean(a.Home) == dir && dir != "/" && !cannotLogIn(a)
 	})
 }
 

@@ -107,10 +107,18 @@ func (x *rights) unchangeable(files, renewable []string) {
 		if i >= len(files) {
 			writers = slices.DeleteFunc(writers, x.isOwn)
 		}
+		if dir := p.Target.Parent; i < len(files) && p.Target.Mode.IsRegular() && dir.Mode&fs.ModeSticky != 0 && dir.Mode&0o002 != 0 {
+			x.fail(file, want, "in "+dir.Path+", where every account can create it once it is gone, as after a boot",
+				"# move "+quote(file)+" to a directory that only root can write to")
+		}
 		found, seen = append(found, writers...), append(seen, file)
 	}
+	source := list(seen, "")
+	if len(found) > 0 && len(seen) > 2 { // The finding names the files that it is about.
+		source = fmt.Sprintf("%s and %d more files", seen[0], len(seen)-1)
+	}
 	if len(seen) > 0 {
-		x.hold(len(found) == 0, list(seen, ""), want, cmp.Or(describe(found, "write to"), want), x.takeWriting(found)...)
+		x.hold(len(found) == 0, source, want, cmp.Or(describe(found, "write to"), want), x.takeWriting(found)...)
 	}
 }
 

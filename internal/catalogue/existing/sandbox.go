@@ -36,7 +36,7 @@ var sandboxed = check{
 				continue
 			}
 			if s.Unit == "" {
-				r.fail(s.String(), "started by a systemd service of its own", "started by "+cmp.Or(s.Supervisor, "hand"), r.sandboxFix(s, host.Unit{})...)
+				r.fail(s.String(), "started by a systemd service of its own", "started by "+cmp.Or(s.Supervisor, "hand or by a script"), r.sandboxFix(s, host.Unit{})...)
 				continue
 			}
 			unit, err := r.Unit(r.ctx, s.Unit)

@@ -30,6 +30,7 @@ var noPlainSecrets = check{
 			if len(unnamed) > 0 {
 				r.fail(strings.Join(s.Paths, ", "), want, list(unnamed, ""), fix...)
 			}
+			r.startSecretless(s, want)
 			for _, f := range s.Config.Files { // a block that a later file replaces can contain secrets too
 				for _, err := range (backends.Server{Settings: f.Settings}).Unknown() {
 					r.unknown(f.Path, want, fmt.Errorf("%w, nor which of its settings are secrets", err))

@@ -51,7 +51,15 @@ func (r *run) checkProgram(s *Server) {
 		r.fail(source, want, "a program that was replaced", s.restart())
 		return
 	}
-	for _, name := range []string{r.startedAs(s), s.next} {
+	names := []string{r.startedAs(s), s.next}
+	if current := s.currentInSnap(); current != "" { // Its command is a link to snapd's launcher.
+		if now := r.realPath(current); now != r.realPath(exe.Path) && r.exists(current) {
+			r.fail(source, want, fmt.Sprintf("%s, but %s now leads to %s", exe.Path, current, now), s.restart())
+			return
+		}
+		names = nil
+	}
+	for _, name := range names {
 		if s.files != nil || !strings.HasPrefix(name, "/") || r.realPath(name) == exe.Path {
 			continue
 		}

@@ -82,6 +82,9 @@ func Redact(s string) string {
 		prefix, _, _ := strings.Cut(match, ".")
 		return prefix + "." + Redacted
 	})
+	if strings.Contains(s, "unseal") {
+		s = unsealArgument().ReplaceAllString(s, "${1}"+redactedShare)
+	}
 	s = crypt().ReplaceAllString(s, fmt.Sprintf("$$${1}$$%s", Redacted))
 	s = credential().ReplaceAllString(s, "$1:"+Redacted)
 	s = userinfo().ReplaceAllStringFunc(s, func(match string) string {

@@ -71,5 +71,11 @@ func Reveal(variable, text string) (string, bool) {
 	return text, true
 }
 
+// IsSecretVariable reports whether the value of a variable is a secret of a seal or a storage.
+func IsSecretVariable(variable string) bool {
+	is, known := variableRoles()[variable]
+	return known && (is == secret || is == secretOrRef)
+}
+
 // isPath tells a path from JSON or PEM that was pasted in its place.
 func isPath(text string) bool { return len(text) < 512 && !strings.ContainsAny(text, "{\n") }

@@ -26,6 +26,9 @@ func redactFile(p string, b []byte) []byte {
 	if secrets.IsHistory(p) {
 		text = secrets.RedactHistory(text)
 	}
+	if !strings.HasPrefix(text, "{") { // JSON may mention the command, and has digests that look like keys.
+		text = secrets.RedactScript(text)
+	}
 	switch strings.TrimSuffix(path.Base(p), "-") {
 	case "shadow", "gshadow", "passwd", "group":
 		text = secrets.RedactAccounts(text)
