@@ -61,10 +61,3 @@ func (r *run) api(res control.Resource, fix ...string) {
 		}
 	}
 }
-
-func nonEmpty(s string) []string {
-	if s == "" {
-		return nil
-	}
-	return []string{s}
-}
