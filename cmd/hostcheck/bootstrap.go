@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 func bootstrapCommand() *cobra.Command {
@@ -65,7 +66,7 @@ func firstStart(ctx context.Context) error {
 	metadata := own.metadata(log)
 	references := agent.ReferenceReader(id, credentials)
 	references.Secret = secretstore.New(metadata).Read
-	token, err := node.ReadToken(credentials, node.CredentialBootstrapToken)
+	token, err := reference.ReadToken(credentials, node.CredentialBootstrapToken)
 	if err != nil {
 		return err
 	}

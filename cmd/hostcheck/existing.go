@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/existing"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // errNoBaseline reports a host without a baseline: not one that Strongroom has made.
@@ -62,7 +62,7 @@ func withToken(ctx context.Context, h host.Host, log *slog.Logger) (host.Host, f
 		return h, func() {}
 	}
 	var live *host.LiveHost
-	api, err := servers[i].Access(h, node.NewSecret([]byte(token)))
+	api, err := servers[i].Access(h, reference.NewSecret([]byte(token)))
 	if err == nil {
 		live, err = host.Live(host.LiveOptions{API: api})
 	}

@@ -9,12 +9,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/fetch"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/datadisk"
 	"github.com/strongroom/strongroom/internal/node/install"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // installDir is the runtime directory of strongroom-install.service; installSignatures is the output of wipefs, which the unit runs.
@@ -79,12 +80,12 @@ func writeInstallDisk(ctx context.Context, o install.Order, rootHash string) err
 		return err
 	}
 	defer disk.Close()
-	roots, err := node.ConfigServerCAs("/")
+	roots, err := reference.ConfigServerCAs("/")
 	if err != nil {
 		return err
 	}
 	logLine(fmt.Sprintf("writing %s to %s (%s)", o.URL, device, o.Disk))
-	from := node.Fetcher{Allow: configure.Nftables{}.Allow}
+	from := fetch.Fetcher{Allow: configure.Nftables{}.Allow}
 	fetch := func(ctx context.Context, take func(io.Reader) error) error {
 		return from.Stream(ctx, o.URL, roots, o.Image.Size, take)
 	}

@@ -21,7 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/rehearse"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 type rehearseFlags struct {
@@ -182,7 +182,7 @@ func (f *rehearseFlags) run(c *cobra.Command, path string) error {
 	if token, err = text.Line(token); err != nil {
 		return fmt.Errorf("%s: %w", f.tokenFile, err)
 	}
-	o.Token = node.NewSecret(bytes.TrimSpace(token))
+	o.Token = reference.NewSecret(bytes.TrimSpace(token))
 	// The server inherits it: a core dump of an unsealed server has its keys.
 	if err := disableCoreDumps(); err != nil {
 		return fmt.Errorf("disable core dumps: %w", err)
@@ -202,7 +202,7 @@ func (f *rehearseFlags) run(c *cobra.Command, path string) error {
 // unsealLabel begins the lines in which vault operator init prints the keys.
 var unsealLabel = regexp.MustCompile(`^Unseal Key [0-9]+:`)
 
-func parseUnsealKeys(file []byte) (keys []node.Secret, err error) {
+func parseUnsealKeys(file []byte) (keys []reference.Secret, err error) {
 	number := 0
 	for line := range bytes.Lines(file) {
 		number++
@@ -211,7 +211,7 @@ func parseUnsealKeys(file []byte) (keys []node.Secret, err error) {
 			return nil, hints.With(fmt.Errorf("line %d is not an unseal key", number), "write only the keys into the file, one per line")
 		}
 		for key := range bytes.FieldsSeq(line) {
-			keys = append(keys, node.NewSecret(key))
+			keys = append(keys, reference.NewSecret(key))
 		}
 	}
 	return keys, nil

@@ -19,7 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 type restoreFlags struct {
@@ -146,7 +146,7 @@ func (f *restoreFlags) options(archive string) (o restore.Options, err error) {
 			if err != nil {
 				return o, fmt.Errorf("--agent-password-file: %w", err)
 			}
-			o.Agents.Password = node.NewSecret(password)
+			o.Agents.Password = reference.NewSecret(password)
 		}
 	}
 	// Without Vault's default address: what is overwritten must have been named.
@@ -163,6 +163,6 @@ func (f *restoreFlags) options(archive string) (o restore.Options, err error) {
 	if !ok {
 		return o, errors.New("connect to the cluster: the Vault client has an unsupported transport")
 	}
-	o.Address, o.Transport, o.Token = config.Address, transport, node.NewSecret([]byte(os.Getenv(vault.EnvVaultToken)))
+	o.Address, o.Transport, o.Token = config.Address, transport, reference.NewSecret([]byte(os.Getenv(vault.EnvVaultToken)))
 	return o, nil
 }

@@ -27,6 +27,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // auditedCluster is real servers with a file audit device, and the parts of their agents that send requests. The agents have the policy of the first
@@ -106,7 +107,7 @@ func createTokens(s *realServer, n int) {
 // startAgent returns when the node is a voter. Its joiner keeps watching.
 func (c *auditedCluster) startAgent(s *realServer, id node.Identity, credentials string) *auditedAgent {
 	log := slog.New(slog.DiscardHandler)
-	session := cluster.NewSession(node.Secret{}, func() *node.Auth { return &node.Auth{Method: "cert", Mount: "cert", Role: "strongroom-node"} }, certificateOf(credentials))
+	session := cluster.NewSession(reference.Secret{}, func() *node.Auth { return &node.Auth{Method: "cert", Mount: "cert", Role: "strongroom-node"} }, certificateOf(credentials))
 	session.Now = c.now
 	api, member := NewMember(credentials, s.addr, session, log)
 	o := JoinOptions(id, server.Products[0], s.addr, credentials, session, log)

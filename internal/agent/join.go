@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // ReadIdentity reads the node's identity, which configure has derived from node.hcl.
@@ -61,7 +62,7 @@ func AwaitIdentity(ctx context.Context, path string, waits func()) (node.Identit
 
 // NewSession returns the agent's token: from the credential, or by a login with the node's certificate if node.hcl has an auth block.
 func NewSession(credentials, identity string, log *slog.Logger) *cluster.Session {
-	token, err := node.ReadToken(credentials, node.CredentialToken)
+	token, err := reference.ReadToken(credentials, node.CredentialToken)
 	if err != nil {
 		log.Warn("cannot read the agent's token: controls of stage member stay pending", "error", err)
 	}

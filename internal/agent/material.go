@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // material is the node's TLS material, as far as it is valid.
@@ -31,11 +32,11 @@ func readMaterial(credentials string, log *slog.Logger) material {
 }
 
 func readMaterialFrom(dir, credentials string, log *slog.Logger) material {
-	from := node.TLSReferences{Cert: node.DefaultCert, Key: node.DefaultKey, CA: node.DefaultCA}
+	from := reference.TLS{Cert: node.DefaultCert, Key: node.DefaultKey, CA: node.DefaultCA}
 	if _, err := os.Stat(dir); dir != "" && err == nil {
-		from = node.TLSReferences{Cert: file(dir, "tls.crt"), Key: file(dir, "tls.key"), CA: file(dir, "ca.crt")}
+		from = reference.TLS{Cert: file(dir, "tls.crt"), Key: file(dir, "tls.key"), CA: file(dir, "ca.crt")}
 	}
-	read, err := node.Reader{Credentials: credentials}.Material(context.Background(), from)
+	read, err := reference.Reader{Credentials: credentials}.Material(context.Background(), from)
 	if err != nil {
 		log.Warn("TLS material is incomplete", "error", err)
 	}

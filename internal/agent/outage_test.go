@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // The unit of an earlier release has no Restart=, so it stays failed.
@@ -107,7 +108,7 @@ func TestServerProbeAcceptsOwnCertificateAtAnyDate(t *testing.T) {
 			cert, key := ca.Issue(c.leaf, c.host)
 			vault, m := &health{}, newMachine(t)
 			vault.set(map[string]any{"initialized": true, "sealed": false, "standby": false})
-			addr := serve(t, vault, node.Credentials{Material: node.Material{Cert: cert, Key: node.NewSecret(key)}})
+			addr := serve(t, vault, node.Credentials{Material: reference.Material{Cert: cert, Key: reference.NewSecret(key)}})
 			_, err := newServerProbe(m.agent.Server, addr, readMaterial(nodetest.WriteCredentials(t, own), m.agent.Log), m.agent.Log).check(t.Context())
 			if (err == nil) != c.accepted {
 				t.Errorf("error %v, log:\n%s", err, &m.log)

@@ -10,12 +10,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // leave puts material where configure does, as a directory that was not there before.
-func leave(t *testing.T, dir string, m node.Material) {
+func leave(t *testing.T, dir string, m reference.Material) {
 	t.Helper()
 	fresh := t.TempDir()
 	for name, content := range map[string][]byte{"tls.crt": m.Cert, "tls.key": m.Key.Reveal(), "ca.crt": m.CA} {
@@ -68,7 +68,7 @@ func TestRenewable(t *testing.T) {
 	}
 	later := nodetest.Validity{From: time.Now().Add(-time.Hour), Until: time.Now().Add(20 * time.Hour)}
 	cert, key := ca.Issue(later, "node.example")
-	renewed := node.Material{Cert: cert, Key: node.NewSecret(key), CA: ca.PEM}
+	renewed := reference.Material{Cert: cert, Key: reference.NewSecret(key), CA: ca.PEM}
 	leave(t, dir, renewed)
 	if !r.refresh() {
 		t.Error("a new certificate of the same authority ends the agent")

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // condemned is a cloud that terminates this machine.
@@ -38,7 +39,7 @@ func TestHeeds(t *testing.T) {
 		var told []string
 		a := &Agent{Options: Options{
 			Exporter: telemetry.NewExporter(telemetry.Build{}), Log: slog.New(slog.DiscardHandler), StateDir: t.TempDir(), ServerAddr: "https://127.0.0.1:1",
-			Session: cluster.NewSession(node.Secret{}, nil, nil),
+			Session: cluster.NewSession(reference.Secret{}, nil, nil),
 			Journal: telemetry.NewJournal(func(message string, _ journal.Priority, fields map[string]string) error {
 				told = append(told, fields["STRONGROOM_RETIRE_STATE"]+" "+message)
 				return nil

@@ -10,12 +10,13 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // SnapshotSource returns a client for this node's server with a token that may only take snapshots. The token comes from a login with the
 // node's certificate, in a role of its own, or from the reference in node.hcl.
-func SnapshotSource(ctx context.Context, id node.Identity, addr, credentials string, references node.Reader, log *slog.Logger) (*cluster.Source, error) {
-	var given node.Secret
+func SnapshotSource(ctx context.Context, id node.Identity, addr, credentials string, references reference.Reader, log *slog.Logger) (*cluster.Source, error) {
+	var given reference.Secret
 	var login func() *node.Auth
 	if id.Auth != nil {
 		auth := *id.Auth

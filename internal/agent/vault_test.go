@@ -27,6 +27,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // realServer is a Vault or OpenBao of the host's own, on loopback.
@@ -251,7 +252,7 @@ func TestServerMetrics(t *testing.T) {
 			m := newMachine(t)
 			scrape := func(s *realServer, token string) (int, string) {
 				material := readMaterial(nodetest.WriteCredentials(t, creds), m.agent.Log)
-				api := host.NewAPI(host.APIOptions{Address: s.addr, Authorities: material.cas, ServerName: material.name, Token: node.NewSecret([]byte(token))})
+				api := host.NewAPI(host.APIOptions{Address: s.addr, Authorities: material.cas, ServerName: material.name, Token: reference.NewSecret([]byte(token))})
 				w := httptest.NewRecorder()
 				m.agent.Exporter.Handler(telemetry.Probes{ServerMetrics: api.Metrics}, nil, m.agent.Log).
 					ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics/server", nil))

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // openBaoStandby is a node whose server reports neither its connection nor its removal, as OpenBao's.
@@ -21,7 +22,7 @@ func openBaoStandby(t *testing.T) (own *fake, id node.Identity) {
 }
 
 func withAgentToken(o *Options) {
-	o.Session = NewSession(node.NewSecret([]byte("hvs.agent")), nil, nil)
+	o.Session = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil)
 }
 
 func autopilotOf(ids ...string) object {

@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // fake is a server that answers what a test wants, path by path.
@@ -230,7 +231,7 @@ func TestRemovedAndListed(t *testing.T) {
 	listing := func(id string) object {
 		return object{"data": object{"config": object{"servers": []object{{"node_id": id, "address": "10.0.0.1:8201", "voter": true}}}}}
 	}
-	withToken := func(o *Options) { o.Session = NewSession(node.NewSecret([]byte("hvs.agent")), nil, nil) }
+	withToken := func(o *Options) { o.Session = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil) }
 	const refused = "this node was removed from its cluster"
 	var own *fake
 	again := func(o *Options) {
@@ -309,7 +310,7 @@ func TestJoinThroughAStandby(t *testing.T) {
 func TestTokenGoesToTheProvenOnly(t *testing.T) {
 	own, leader, id := pair(t)
 	leader.answers["sys/seal-status"] = object{"type": "awskms"}
-	j := joinerOf(t, own, id, func(o *Options) { o.Session = NewSession(node.NewSecret([]byte("hvs.agent")), nil, nil) })
+	j := joinerOf(t, own, id, func(o *Options) { o.Session = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil) })
 	if err := j.Once(t.Context()); err == nil {
 		t.Fatal("it joined")
 	}
@@ -330,7 +331,7 @@ func TestSession(t *testing.T) {
 	}
 	f := newFake(t, ca, object{"auth/cert/login": []any{auth("hvs.first"), auth("hvs.second")}, "auth/token/renew-self": []any{auth("hvs.first"), http.StatusForbidden}})
 	c := candidate{f.url, "127.0.0.1", string(ca.PEM)}.client(nil)
-	s := NewSession(node.NewSecret([]byte("hvs.given")), func() *node.Auth { return &node.Auth{Method: "cert", Mount: "cert/", Role: "strongroom-node"} }, nil)
+	s := NewSession(reference.NewSecret([]byte("hvs.given")), func() *node.Auth { return &node.Auth{Method: "cert", Mount: "cert/", Role: "strongroom-node"} }, nil)
 	keep := func(want string) {
 		t.Helper()
 		if err := s.Keep(t.Context(), c); err != nil || string(s.Reveal()) != want {
@@ -454,7 +455,7 @@ func TestRetireAfterAnElection(t *testing.T) {
 			own.answers["sys/health"] = gone
 		}
 	}
-	j := joinerOf(t, own, id, func(o *Options) { o.Session = NewSession(node.NewSecret([]byte("hvs.agent")), nil, nil) })
+	j := joinerOf(t, own, id, func(o *Options) { o.Session = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil) })
 	own.answers["auth/token/renew-self"] = object{"auth": object{"lease_duration": 3600}}
 	if err := j.Retire(t.Context(), now(func(string) {})); err != nil {
 		t.Fatal(err)
@@ -478,7 +479,7 @@ func TestRetireEndsIfOnlyTheOtherMembersKnowOfTheRemoval(t *testing.T) {
 	own.after["sys/storage/raft/remove-peer"] = func() { own.answers["sys/health"] = http.StatusInternalServerError }
 	leader.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": others}}}
 	j := joinerOf(t, own, id, func(o *Options) {
-		o.Session, o.Limits.Lock = NewSession(node.NewSecret([]byte("hvs.agent")), nil, nil), time.Second
+		o.Session, o.Limits.Lock = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil), time.Second
 	})
 	if err := j.Retire(t.Context(), now(func(string) {})); err != nil {
 		t.Error(err)
@@ -491,7 +492,7 @@ func TestRetireOfAMemberWhoseServerHangsAsksTheOthers(t *testing.T) {
 		own.answers["sys/health"] = http.StatusInternalServerError
 		leader.answers["auth/token/renew-self"] = object{"auth": object{"lease_duration": 3600}}
 		leader.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": []object{{"node_id": other, "address": "10.0.0.2:8201"}}}}}
-		j := joinerOf(t, own, id, func(o *Options) { o.Session = NewSession(node.NewSecret([]byte("hvs.agent")), nil, nil) })
+		j := joinerOf(t, own, id, func(o *Options) { o.Session = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil) })
 		// A node that has never been a member may be joining right now.
 		expectRefusal(t, j.Retire(t.Context(), now(func(string) {})), ByJoin, false, "the local server does not respond")
 		if err := j.marks.write(memberMark, mark{NodeID: "node-1", At: time.Now()}); err != nil {
@@ -526,7 +527,7 @@ func TestJoinDuringAnElection(t *testing.T) {
 		}
 	}
 	j := joinerOf(t, own, id, func(o *Options) {
-		o.NonVoters, o.Session = true, NewSession(node.NewSecret([]byte("hvs.agent")), nil, nil)
+		o.NonVoters, o.Session = true, NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil)
 	})
 	if err := j.Once(t.Context()); err != nil || !j.Status().Voter {
 		t.Errorf("%v, %+v", err, j.Status())
@@ -541,7 +542,7 @@ func TestRetireListedAndMarked(t *testing.T) {
 	own.answers["sys/health"] = shut
 	leader.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": []object{{"node_id": "node-1", "address": "10.0.0.1:8201", "voter": true}}}}}
 	leader.answers["auth/token/renew-self"] = object{"auth": object{"lease_duration": 3600}}
-	j := joinerOf(t, own, id, func(o *Options) { o.Session = NewSession(node.NewSecret([]byte("hvs.agent")), nil, nil) })
+	j := joinerOf(t, own, id, func(o *Options) { o.Session = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil) })
 	expectRefusal(t, j.Retire(t.Context(), now(func(string) {})), ByJoin, false, "not an unsealed member")
 	if _, err := os.Stat(filepath.Join(j.StateDir, retiredMark)); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the mark: %v", err)
@@ -583,7 +584,7 @@ func TestTurn(t *testing.T) {
 			own.after["sys/storage/raft/remove-peer"] = func() { own.answers["sys/health"] = gone }
 			own.answers["sys/storage/raft/remove-peer"] = object{}
 			j := joinerOf(t, own, id, func(o *Options) {
-				o.Session = NewSession(node.NewSecret([]byte("hvs.agent")), nil, nil)
+				o.Session = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil)
 				o.Limits.Lock = time.Minute
 			})
 			err := j.Retire(t.Context(), now(func(string) {}))

@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // threeNodes is a healthy cluster of three voters.
@@ -97,7 +98,7 @@ func agentPolicy(t *testing.T) string {
 func (m *member) withCertificate(o *Options) {
 	own := func() (*tls.Certificate, error) { return &m.certificate, nil }
 	o.Certificate = own
-	o.Session = NewSession(node.Secret{}, func() *node.Auth { return &node.Auth{Method: "cert", Mount: "cert", Role: "strongroom-node"} }, own)
+	o.Session = NewSession(reference.Secret{}, func() *node.Auth { return &node.Auth{Method: "cert", Mount: "cert", Role: "strongroom-node"} }, own)
 }
 
 // letNodesLogIn does what docs/cluster.md tells the operator to do.

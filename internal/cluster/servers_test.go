@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -322,7 +323,7 @@ func (m *member) joiner(id node.Identity, change ...func(*Options)) (*Joiner, *s
 
 // withRoot gives the joiner the root token, and withToken another one.
 func (w *world) withRoot(o *Options) {
-	o.Session = NewSession(node.NewSecret([]byte(w.token)), nil, nil)
+	o.Session = NewSession(reference.NewSecret([]byte(w.token)), nil, nil)
 }
 
 // raft is the configuration as the leader has it: each id once, each address once.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -24,12 +25,12 @@ type Session struct {
 	// Now is the clock, which may be replaced before the first use.
 	Now func() time.Time
 
-	given       node.Secret
+	given       reference.Secret
 	auth        func() *node.Auth
 	certificate func() (*tls.Certificate, error)
 
 	mu    sync.Mutex
-	token node.Secret
+	token reference.Secret
 	renew time.Time     // zero: never
 	ends  time.Time     // zero: unknown
 	wait  time.Time     // no login before
@@ -54,7 +55,7 @@ const (
 
 // NewSession returns the session of a node. login and certificate are called at each login: node.hcl may not be read
 // yet when the agent starts, and the certificate may have been renewed since. If login returns nil, the token given is used.
-func NewSession(given node.Secret, login func() *node.Auth, certificate func() (*tls.Certificate, error)) *Session {
+func NewSession(given reference.Secret, login func() *node.Auth, certificate func() (*tls.Certificate, error)) *Session {
 	if login == nil {
 		login = func() *node.Auth { return nil }
 	}
@@ -83,7 +84,7 @@ func (s *Session) Reveal() []byte {
 }
 
 // current is the token of the login, or the one that was given where there is no login.
-func (s *Session) current() node.Secret {
+func (s *Session) current() reference.Secret {
 	if s.auth() == nil {
 		return s.given
 	}
@@ -120,7 +121,7 @@ func (s *Session) Keep(ctx context.Context, client *vault.Client) error {
 func (s *Session) Forget() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.token = node.Secret{}
+	s.token = reference.Secret{}
 }
 
 // Doubt has the next Keep renew the token, after the server has refused a request with it. Keep logs in if the token was revoked.
@@ -177,7 +178,7 @@ func (s *Session) tryLogin(ctx context.Context, client *vault.Client, auth node.
 	if response.Auth.Token == "" {
 		return fmt.Errorf("cannot log in by certificate at auth/%s: the response has no token", mount)
 	}
-	s.token = node.NewSecret([]byte(response.Auth.Token))
+	s.token = reference.NewSecret([]byte(response.Auth.Token))
 	s.setTTL(response)
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // sessionAt returns a session that logs in at a fake server, and a function that keeps it as the agent does, every ten seconds.
@@ -14,7 +15,7 @@ func sessionAt(t *testing.T, answers object) (*Session, *fake, func(time.Duratio
 	ca := nodetest.NewCA(t, nodetest.Today())
 	f := newFake(t, ca, answers)
 	client := candidate{f.url, "127.0.0.1", string(ca.PEM)}.client(nil)
-	s := NewSession(node.Secret{}, func() *node.Auth { return &node.Auth{Method: "cert", Mount: "cert", Role: "strongroom-node"} }, nil)
+	s := NewSession(reference.Secret{}, func() *node.Auth { return &node.Auth{Method: "cert", Mount: "cert", Role: "strongroom-node"} }, nil)
 	now := time.Now()
 	s.Now = func() time.Time { return now }
 	return s, f, func(d time.Duration) {

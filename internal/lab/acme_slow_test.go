@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // TestBootACME boots a node without a certificate. It orders one from the PKI of another Vault, which connects to its port 80 meanwhile. That Vault is away
@@ -47,8 +48,8 @@ func TestBootACME(t *testing.T) {
 	booted := startAs(t, authority, vm.Config{
 		Name: vm.DefaultName, Network: segment, Disk: newDisk(t, filepath.Join(image, "disk.raw")), UUID: vm.NewUUID(),
 		Credentials: []vm.Credential{
-			{Name: node.CredentialConfig, Value: node.NewSecret([]byte(config))},
-			{Name: node.CredentialCA, Value: node.NewSecret(authority.CA())},
+			{Name: node.CredentialConfig, Value: reference.NewSecret([]byte(config))},
+			{Name: node.CredentialCA, Value: reference.NewSecret(authority.CA())},
 		},
 	})
 	booted.trust.ServerName = lease.Host() // its certificate is not for the forwarded ports

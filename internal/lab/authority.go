@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // Authority is the certificate authority of one lab. Its key stays in memory.
@@ -95,10 +96,10 @@ func (a *Authority) Credentials(i Identity) ([]vm.Credential, error) {
 		return nil, err
 	}
 	return []vm.Credential{
-		{Name: node.CredentialConfig, Value: node.NewSecret([]byte(i.config()))},
-		{Name: node.CredentialCert, Value: node.NewSecret(certificate)},
-		{Name: node.CredentialKey, Value: node.NewSecret(key)},
-		{Name: node.CredentialCA, Value: node.NewSecret(a.pem)},
+		{Name: node.CredentialConfig, Value: reference.NewSecret([]byte(i.config()))},
+		{Name: node.CredentialCert, Value: reference.NewSecret(certificate)},
+		{Name: node.CredentialKey, Value: reference.NewSecret(key)},
+		{Name: node.CredentialCA, Value: reference.NewSecret(a.pem)},
 	}, nil
 }
 

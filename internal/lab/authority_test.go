@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // The node itself would accept its credentials.
@@ -20,7 +21,7 @@ func TestCredentials(t *testing.T) {
 	if _, err := node.Parse(node.CredentialConfig, given[node.CredentialConfig].Reveal(), node.Image{Server: "vault", ClusterPort: PortRaft}); err != nil {
 		t.Errorf("node.hcl: %v", err)
 	}
-	warnings, err := node.CheckTLS(node.Material{
+	warnings, err := reference.CheckTLS(reference.Material{
 		Cert: given[node.CredentialCert].Reveal(), Key: given[node.CredentialKey], CA: given[node.CredentialCA].Reveal(),
 	}, []string{"127.0.0.1", "10.0.2.65", "node-1.lab", "localhost"}, time.Now())
 	if err != nil || len(warnings) > 0 {
@@ -81,13 +82,13 @@ func newAuthority(t testing.TB) *Authority {
 	return authority
 }
 
-func credentials(t *testing.T, authority *Authority) map[string]node.Secret {
+func credentials(t *testing.T, authority *Authority) map[string]reference.Secret {
 	t.Helper()
 	list, err := authority.Credentials(Identity{Host: "node-1.lab", Address: netip.MustParseAddr("10.0.2.65"), Services: Services{}.withDefaults()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	given := map[string]node.Secret{}
+	given := map[string]reference.Secret{}
 	for _, c := range list {
 		given[c.Name] = c.Value
 	}

@@ -29,6 +29,7 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/poll"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 const firstStartSink = "strongroom.bootstrap.sink-1"
@@ -54,10 +55,10 @@ func TestBootstrap(t *testing.T) {
 			}
 			for i, g := range given {
 				if g.Name == node.CredentialConfig {
-					given[i].Value = node.NewSecret(append(slices.Clone(g.Value.Reveal()), firstStart(holders)...))
+					given[i].Value = reference.NewSecret(append(slices.Clone(g.Value.Reveal()), firstStart(holders)...))
 				}
 			}
-			return append(given, vm.Credential{Name: firstStartSink, Value: node.NewSecret([]byte(sinkToken))}), nil
+			return append(given, vm.Credential{Name: firstStartSink, Value: reference.NewSecret([]byte(sinkToken))}), nil
 		},
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), clusterTimeout)

@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // ClusterOptions of [NewCluster].
@@ -71,8 +71,8 @@ type Cluster struct {
 
 // Keys are the secrets of a cluster, empty until it is initialised.
 type Keys struct {
-	RootToken node.Secret
-	UnsealKey node.Secret // base64; with a shamir seal
+	RootToken reference.Secret
+	UnsealKey reference.Secret // base64; with a shamir seal
 }
 
 func (k Keys) initialised() bool { return len(k.RootToken.Reveal()) > 0 }

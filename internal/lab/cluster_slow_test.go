@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/poll"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 var allThree = []string{"node-1", "node-2", "node-3"}
@@ -251,7 +252,7 @@ func TestClusterRefuses(t *testing.T) {
 		change := func(old, new string) {
 			for i, credential := range given {
 				if credential.Name == node.CredentialConfig {
-					given[i].Value = node.NewSecret([]byte(strings.ReplaceAll(string(credential.Value.Reveal()), old, new)))
+					given[i].Value = reference.NewSecret([]byte(strings.ReplaceAll(string(credential.Value.Reveal()), old, new)))
 				}
 			}
 		}
@@ -260,7 +261,7 @@ func TestClusterRefuses(t *testing.T) {
 			change("    address = \"https://node-1.lab:8200\"\n", "    address = \"https://node-1.lab:8200\"\n    server_name = \"vault.example.net\"\n")
 		case "node-3":
 			change("    address = \"https://node-1.lab:8200\"\n", "    address = \"https://node-1.lab:8200\"\n    ca = \"credential:strongroom.leader.ca\"\n")
-			given = append(given, vm.Credential{Name: "strongroom.leader.ca", Value: node.NewSecret(other.CA())})
+			given = append(given, vm.Credential{Name: "strongroom.leader.ca", Value: reference.NewSecret(other.CA())})
 		case "node-5":
 			change(".lab:8200\"\n  }", ".nowhere.lab:8200\"\n  }")
 			change("https://node-1.nowhere.lab", "https://10.0.2.120")

@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/poll"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // BenchmarkJoinInGuest compares the agent's join, with all its checks, to the server's own retry_join, from the first response of the server's API until it is
@@ -26,7 +27,7 @@ func BenchmarkJoinInGuest(b *testing.B) {
 			if name == byServer {
 				for i, credential := range given {
 					if credential.Name == node.CredentialConfig {
-						given[i].Value = node.NewSecret(withoutJoin(credential.Value.Reveal()))
+						given[i].Value = reference.NewSecret(withoutJoin(credential.Value.Reveal()))
 					}
 				}
 			}

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // member is one node of a cluster, over its reboots.
@@ -28,8 +28,8 @@ type member struct {
 	disk    *vm.Disk
 	node    *Node // nil: down
 	report  *report.Document
-	decided chan struct{} // closed at the node's first verdict
-	token   node.Secret   // of the transit seal
+	decided chan struct{}    // closed at the node's first verdict
+	token   reference.Secret // of the transit seal
 }
 
 func (m *member) running() *Node {

@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 const (
@@ -63,7 +64,7 @@ func TestBootMember(t *testing.T) {
 	key, token := becomeCluster(t, first)
 	powerOff(t, first)
 
-	config.Credentials = []vm.Credential{{Name: node.CredentialToken, Value: node.NewSecret([]byte(token))}}
+	config.Credentials = []vm.Credential{{Name: node.CredentialToken, Value: reference.NewSecret([]byte(token))}}
 	second := start(t, config)
 	requirePass(t, verdictOf(t, second))
 	if _, err := second.vault(t).Sys().UnsealWithContext(t.Context(), key); err != nil {

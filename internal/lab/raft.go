@@ -14,7 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
 	"github.com/strongroom/strongroom/internal/lab/poll"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // agentRole is the role of the cert auth method with which the agents log in.
@@ -67,9 +67,9 @@ func (c *Cluster) initialise(ctx context.Context, m *member) error {
 	if err != nil {
 		return fmt.Errorf("initialise %s: %w", m.name, err)
 	}
-	keys := Keys{RootToken: node.NewSecret([]byte(response.RootToken))}
+	keys := Keys{RootToken: reference.NewSecret([]byte(response.RootToken))}
 	if c.transit == nil {
-		keys.UnsealKey = node.NewSecret([]byte(response.KeysB64[0]))
+		keys.UnsealKey = reference.NewSecret([]byte(response.KeysB64[0]))
 	}
 	c.mu.Lock()
 	c.keys = keys

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // pki is a server from which nodes fetch their TLS material.
@@ -90,8 +91,8 @@ tls {
 	booted = startAs(t, authority, vm.Config{
 		Disk: disk, UUID: vm.NewUUID(), Network: segment,
 		Credentials: []vm.Credential{
-			{Name: node.CredentialConfig, Value: node.NewSecret([]byte(identity.config()))},
-			{Name: node.CredentialCA, Value: node.NewSecret(authority.CA())},
+			{Name: node.CredentialConfig, Value: reference.NewSecret([]byte(identity.config()))},
+			{Name: node.CredentialCA, Value: reference.NewSecret(authority.CA())},
 		},
 	})
 	return booted, func() {

@@ -15,8 +15,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
-	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // TestBootSealPlugin boots an image of OpenBao with the plugin of a seal twice: the gate opens, the server starts the plugin inside its sandbox, and unseals
@@ -47,7 +47,7 @@ func TestBootSealPlugin(t *testing.T) {
 	}
 	var credentials []vm.Credential
 	for _, name := range slices.Sorted(maps.Keys(kms.Credentials)) {
-		credentials = append(credentials, vm.Credential{Name: name, Value: node.NewSecret([]byte(kms.Credentials[name]))})
+		credentials = append(credentials, vm.Credential{Name: name, Value: reference.NewSecret([]byte(kms.Credentials[name]))})
 	}
 	disk, uuid := newDisk(t, filepath.Join(workDir, "sealplugin", "disk.raw")), vm.NewUUID()
 	boot := func() *Node {

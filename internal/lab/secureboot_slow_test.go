@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	identity "github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // TestSecureBoot boots a node with Secure Boot and a TPM. The node's report shows both, and that the PCRs are those that the bake has calculated; so does an
@@ -31,7 +32,7 @@ func TestSecureBoot(t *testing.T) {
 	}
 	node := start(t, vm.Config{
 		Disk: newDisk(t, filepath.Join(dir, "disk.raw")), UUID: vm.NewUUID(), SecureBoot: enrolled(t, dir), TPM: tpm,
-		Credentials: []vm.Credential{{Name: identity.CredentialMeasurements, Value: identity.NewSecret(measurements)}},
+		Credentials: []vm.Credential{{Name: identity.CredentialMeasurements, Value: reference.NewSecret(measurements)}},
 	})
 	document := verdictOf(t, node)
 	requirePass(t, document)

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/poll"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // transit is a Vault server on the host that provides the transit seal. Its storage is in memory: when it ends, the cluster can no longer be
@@ -136,14 +137,14 @@ func (t *transit) setUp(ctx context.Context) error {
 }
 
 // token creates a node's token for the seal.
-func (t *transit) token(ctx context.Context) (node.Secret, error) {
+func (t *transit) token(ctx context.Context) (reference.Secret, error) {
 	secret, err := t.client.Auth().Token().CreateOrphanWithContext(ctx, &vault.TokenCreateRequest{
 		Policies: []string{"seal"}, Period: "24h", NoDefaultPolicy: true, DisplayName: "seal",
 	})
 	if err != nil {
-		return node.Secret{}, fmt.Errorf("create a token for the transit seal: %w", err)
+		return reference.Secret{}, fmt.Errorf("create a token for the transit seal: %w", err)
 	}
-	return node.NewSecret([]byte(secret.Auth.ClientToken)), nil
+	return reference.NewSecret([]byte(secret.Auth.ClientToken)), nil
 }
 
 // block is the seal block of node.hcl.

@@ -69,8 +69,8 @@ func startVault(t *testing.T, b *baseline.Baseline, change ...string) *realServe
 	api, cluster := nodetest.FreePort(t, "127.0.0.1"), nodetest.FreePort(t, "127.0.0.1")
 	// The same file for the server and for the checks, but for where things lie on this machine.
 	config := strings.NewReplacer(append(change, `"[::]:8200"`, fmt.Sprintf(`"127.0.0.1:%d"`, api), `"[::]:8201"`, fmt.Sprintf(`"127.0.0.1:%d"`, cluster))...).
-		Replace(string(configure.ServerConfig(product, node.Identity{NodeID: "node-1", ClusterName: "prod-eu1", Raft: node.Raft{PerformanceMultiplier: 1},
-			APIAddr: "https://" + realName + ":8200", ClusterAddr: "https://127.0.0.1:8201"}, node.Seal{}, baked)))
+		Replace(string(configure.RenderServerConfig(product, node.Config{Identity: node.Identity{NodeID: "node-1", ClusterName: "prod-eu1", Raft: node.Raft{PerformanceMultiplier: 1},
+			APIAddr: "https://" + realName + ":8200", ClusterAddr: "https://127.0.0.1:8201"}}, baked)))
 	moved := strings.NewReplacer(`"/run/vault/`, `"`+run+`/`, `"/var/lib/vault"`, `"`+data+`"`, `127.0.0.1:8201`, fmt.Sprintf("127.0.0.1:%d", cluster)).Replace(config)
 	own := filepath.Join(t.TempDir(), "vault.hcl")
 	for path, content := range map[string]string{run + "/tls/tls.crt": string(cert), run + "/tls/tls.key": string(key),

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -137,7 +138,7 @@ func (r *run) login(ctx context.Context) error {
 func (r *run) agentSession() *cluster.Session {
 	if r.session == nil {
 		auth := r.agentAuth()
-		r.session = cluster.NewSession(node.Secret{}, func() *node.Auth { return &auth }, r.Certificate)
+		r.session = cluster.NewSession(reference.Secret{}, func() *node.Auth { return &auth }, r.Certificate)
 	}
 	return r.session
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // cloudTime bounds one request to a cloud's secret store.
@@ -17,7 +18,7 @@ func Clouds(metadata cloud.Metadata) cloud.Instance { return cloud.NewInstance(m
 
 // OpenLockStore opens the lock_store of node.hcl: any type of snapshot sink that has conditional writes,
 // which a directory lacks.
-func OpenLockStore(s node.SnapshotSink, references node.Reader, metadata cloud.Metadata) (LockStore, error) {
+func OpenLockStore(s node.SnapshotSink, references reference.Reader, metadata cloud.Metadata) (LockStore, error) {
 	sink, err := snapshot.OpenSink(s, references, metadata)
 	if err != nil {
 		return nil, fmt.Errorf("lock_store: %w", err)

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -123,7 +123,7 @@ func (r *run) checkCertificate() error {
 	if err != nil {
 		return fmt.Errorf("CA certificates of the cluster: %w", err)
 	}
-	return node.CheckClient(chain, cas, r.Now())
+	return reference.CheckClient(chain, cas, r.Now())
 }
 
 // verifyHost verifies the host.

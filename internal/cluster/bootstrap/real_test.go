@@ -39,6 +39,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -155,7 +156,7 @@ func (v *server) config(other bool) string {
 	if !other {
 		id.Audit = v.devices()
 	}
-	return strings.ReplaceAll(string(configure.ServerConfig(product, id, node.Seal{}, baked)), "[::]", v.ip)
+	return strings.ReplaceAll(string(configure.RenderServerConfig(product, node.Config{Identity: id}, baked)), "[::]", v.ip)
 }
 
 func (v *server) devices() []node.AuditDevice {
@@ -266,11 +267,11 @@ func (v *server) machine() *machine {
 // references are the tokens that node.hcl refers to.
 type references map[node.Reference]string
 
-func (r references) Line(_ context.Context, ref node.Reference) (node.Secret, error) {
+func (r references) Line(_ context.Context, ref node.Reference) (reference.Secret, error) {
 	if s, ok := r[ref]; ok {
-		return node.NewSecret([]byte(s)), nil
+		return reference.NewSecret([]byte(s)), nil
 	}
-	return node.Secret{}, errors.New("no such reference")
+	return reference.Secret{}, errors.New("no such reference")
 }
 
 func (r references) Certificates(context.Context, node.Reference) ([]byte, error) {
@@ -386,7 +387,7 @@ func survivesEachKill(t *testing.T, w *world) {
 	taken := 0
 	m.options.Snapshot = func(ctx context.Context) error {
 		login := func() *node.Auth { return &node.Auth{Method: "cert", Mount: "cert", Role: "strongroom-snapshot"} }
-		source := cluster.NewSource(v.url(), v.name+".nodes.example.net", string(w.ca.PEM), m.options.Certificate, cluster.NewSession(node.Secret{}, login, m.options.Certificate))
+		source := cluster.NewSource(v.url(), v.name+".nodes.example.net", string(w.ca.PEM), m.options.Certificate, cluster.NewSession(reference.Secret{}, login, m.options.Certificate))
 		archive, err := source.Open(ctx)
 		if err != nil {
 			return err
@@ -719,7 +720,7 @@ func crashes(t *testing.T, w *world) {
 	if err := Run(t.Context(), m.options); err == nil || !strings.Contains(err.Error(), "the root token of this bootstrap is lost") {
 		t.Errorf("after a restart: %v", err)
 	}
-	m.options.Token = node.NewSecret([]byte("hvs.none"))
+	m.options.Token = reference.NewSecret([]byte("hvs.none"))
 	if err := Run(t.Context(), m.options); err == nil || !strings.Contains(err.Error(), "not a valid root token") {
 		t.Errorf("with a token that is none: %v", err)
 	}
@@ -728,7 +729,7 @@ func crashes(t *testing.T, w *world) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.options.Token = node.NewSecret([]byte(made.Auth.ClientToken))
+	m.options.Token = reference.NewSecret([]byte(made.Auth.ClientToken))
 	if err := Run(t.Context(), m.options); err != nil {
 		t.Fatal(err)
 	}

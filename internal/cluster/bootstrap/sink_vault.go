@@ -9,13 +9,14 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // otherVault is another Vault or OpenBao.
 type otherVault struct {
 	server    *cluster.Server
-	token     node.Secret
+	token     reference.Secret
 	namespace string
 }
 

@@ -16,21 +16,21 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // Options of a restore test.
 type Options struct {
-	Archive    string         // path of the archive, encrypted or not
-	Identities []age.Identity // to decrypt the archive
-	Program    string         // path of the Vault or OpenBao binary
-	Config     string         // HCL added to the server's configuration: the seal block of the cluster
-	UnsealKeys []node.Secret  // of the cluster, up to its threshold; only with seal shamir
-	Canary     string         // path of a secret to read from the restored server; empty: none
-	Token      node.Secret    // token of the cluster that may read the canary
-	Directory  string         // for the server's storage, which needs up to four times the size of the archive; empty: os.TempDir
-	Node       Node           // whose limits apply
-	Timeout    time.Duration  // timeout of the whole test
+	Archive    string             // path of the archive, encrypted or not
+	Identities []age.Identity     // to decrypt the archive
+	Program    string             // path of the Vault or OpenBao binary
+	Config     string             // HCL added to the server's configuration: the seal block of the cluster
+	UnsealKeys []reference.Secret // of the cluster, up to its threshold; only with seal shamir
+	Canary     string             // path of a secret to read from the restored server; empty: none
+	Token      reference.Secret   // token of the cluster that may read the canary
+	Directory  string             // for the server's storage, which needs up to four times the size of the archive; empty: os.TempDir
+	Node       Node               // whose limits apply
+	Timeout    time.Duration      // timeout of the whole test
 	Print      func(string)
 	Now        func() time.Time
 }
@@ -59,7 +59,7 @@ type run struct {
 	known  snapshot.Checked
 	server *server
 	limits limits
-	token  node.Secret // of the temporary cluster
+	token  reference.Secret // of the temporary cluster
 	out    snapshot.Rehearsal
 }
 
@@ -156,7 +156,7 @@ func (r *run) initialize(ctx context.Context, content snapshot.Content) error {
 		}
 	}
 	r.server.client.SetToken(made.RootToken)
-	r.token = node.NewSecret([]byte(made.RootToken))
+	r.token = reference.NewSecret([]byte(made.RootToken))
 	if err := r.server.until(ctx, "does not become active", func() error {
 		health, err := r.serving(ctx)
 		if err == nil {

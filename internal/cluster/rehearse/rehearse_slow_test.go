@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // TestRealVaultRestored: a snapshot of a real server is restored in a real one, which then serves what was in it.
@@ -72,7 +72,7 @@ func shamir(t *testing.T, product string) {
 	b := backedUp(t, product, "")
 	other := backedUp(t, product, "")
 	for name, c := range map[string]struct {
-		keys []node.Secret
+		keys []reference.Secret
 		want string // empty: it is restored
 		left bool   // a word about the archive
 	}{

@@ -20,7 +20,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // program is that of a product, from the environment.
@@ -73,8 +73,8 @@ type backup struct {
 	product  string
 	path     string
 	identity *age.X25519Identity
-	keys     []node.Secret // that unseal it
-	token    node.Secret   // that may read the secret
+	keys     []reference.Secret // that unseal it
+	token    reference.Secret   // that may read the secret
 	cluster  string
 }
 
@@ -96,7 +96,7 @@ func backedUp(t *testing.T, product, seal string) backup {
 	}
 	b := backup{product: product}
 	for _, key := range made.KeysB64 {
-		if b.keys = append(b.keys, node.NewSecret([]byte(key))); len(b.keys) <= 2 {
+		if b.keys = append(b.keys, reference.NewSecret([]byte(key))); len(b.keys) <= 2 {
 			if _, err := s.client.Sys().Unseal(key); err != nil {
 				t.Fatal(err)
 			}
@@ -121,7 +121,7 @@ func backedUp(t *testing.T, product, seal string) backup {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.token, b.cluster = node.NewSecret([]byte(token.Auth.ClientToken)), health.ClusterID
+	b.token, b.cluster = reference.NewSecret([]byte(token.Auth.ClientToken)), health.ClusterID
 	var plain bytes.Buffer
 	if err := s.client.Sys().RaftSnapshot(&plain); err != nil {
 		t.Fatal(err)

@@ -9,18 +9,18 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // Options of a restore.
 type Options struct {
-	Archive    string          // path of the archive, encrypted or not
-	Identities []age.Identity  // to decrypt the archive
-	Address    string          // URL of any node of the target cluster, or of its load balancer
-	Transport  *http.Transport // a template for all connections, with TLS settings, proxy and dialer; nil: Go's defaults
-	Token      node.Secret     // of the target cluster
-	Overwrite  string          // id of a cluster that may be overwritten although it is in use
-	Agents     *Agents         // report the free space of the nodes; nil: it is not checked
+	Archive    string           // path of the archive, encrypted or not
+	Identities []age.Identity   // to decrypt the archive
+	Address    string           // URL of any node of the target cluster, or of its load balancer
+	Transport  *http.Transport  // a template for all connections, with TLS settings, proxy and dialer; nil: Go's defaults
+	Token      reference.Secret // of the target cluster
+	Overwrite  string           // id of a cluster that may be overwritten although it is in use
+	Agents     *Agents          // report the free space of the nodes; nil: it is not checked
 	// Unseal is called if the server has sealed itself because the archive has other unseal keys. After it has returned, Run waits until the server is
 	// unsealed. Nil: Run returns with [Result.Sealed].
 	Unseal   func(context.Context) error

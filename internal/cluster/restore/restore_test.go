@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // altered copies an archive with its manifest, and changes one of them. A result of nil leaves the file out.
@@ -66,7 +66,7 @@ func restoresAfterRefusals(t *testing.T, variable string) {
 			r.Archive = altered(t, archive, ".json", func(b []byte) []byte { return []byte(strings.Replace(string(b), "transit", "awskms", 1)) })
 		}, "needs the seal awskms, but the target has transit"},
 		{"no identity", nil, func(r *run) { r.Identities = nil }, "--identity"},
-		{"a wrong token", nil, func(r *run) { r.Token = node.NewSecret([]byte("wrong")) }, "permission denied"},
+		{"a wrong token", nil, func(r *run) { r.Token = reference.NewSecret([]byte("wrong")) }, "permission denied"},
 		{"the id of another cluster", nil, func(r *run) { r.Overwrite = source.id }, "but the target is " + target.id},
 		{"an interruption", interrupt, func(r *run) {
 			r.over(func(sent, _ int) error {

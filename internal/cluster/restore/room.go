@@ -16,14 +16,14 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // Agents says how to ask the nodes' agents.
 type Agents struct {
 	Port     int
 	User     string // empty: node.hcl has no basic_auth
-	Password node.Secret
+	Password reference.Secret
 }
 
 // databaseSize is an upper bound of the database that a server builds from a snapshot, beside its old one. bbolt fills a page of 4 KiB only by half,

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // agent reports the free space of a node; a negative one is not reported.
@@ -48,7 +48,7 @@ func TestChecksTheRoomOfEveryMember(t *testing.T) {
 			}
 			var said strings.Builder
 			r := &run{finder: n.finder(), archive: &archive{unpacked: 1e9}, Options: Options{Print: func(line string) { fmt.Fprintln(&said, line) },
-				Agents: &Agents{Port: 9810, User: "operator", Password: node.NewSecret([]byte("secret"))}}}
+				Agents: &Agents{Port: 9810, User: "operator", Password: reference.NewSecret([]byte("secret"))}}}
 			var err error
 			r.active, err = r.finder.find(t.Context(), "")
 			must(t, err)

@@ -24,8 +24,8 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
-	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -243,7 +243,7 @@ func (s *process) backUp() string {
 // restoring prepares a restore into a server. Every archive with a manifest is verified during its upload, as a large one is.
 func (s *process) restoring(t testing.TB, archive string) *run {
 	r := &run{pace: usualPace, Options: Options{Archive: archive, Identities: []age.Identity{s.w.identity}, Address: "https://" + s.host,
-		Transport: &http.Transport{TLSClientConfig: s.w.trust}, Token: node.NewSecret([]byte(s.root)), Patience: time.Minute, Print: func(line string) { t.Log(line) }}}
+		Transport: &http.Transport{TLSClientConfig: s.w.trust}, Token: reference.NewSecret([]byte(s.root)), Patience: time.Minute, Print: func(line string) { t.Log(line) }}}
 	r.pace.verifyFirst, r.pace.progress = 0, time.Second
 	return r
 }

@@ -31,6 +31,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // program is a server's program and the root hash of the image that it stands for.
@@ -293,7 +294,7 @@ func (f *fleet) join(ctx context.Context, m *machine) error {
 	}
 	passes := func(context.Context) error { return nil }
 	return cluster.New(cluster.Options{
-		Identity: id, Local: m.url(f.api), LocalName: m.ip, NonVoters: f.openbao, Session: cluster.NewSession(node.NewSecret([]byte(f.token)), nil, nil),
+		Identity: id, Local: m.url(f.api), LocalName: m.ip, NonVoters: f.openbao, Session: cluster.NewSession(reference.NewSecret([]byte(f.token)), nil, nil),
 		StateDir: m.dir, LockPath: filepath.Join(m.dir, "join.lock"), CheckBoot: passes, CheckRun: passes, Log: slog.New(slog.DiscardHandler),
 	}).Once(ctx)
 }

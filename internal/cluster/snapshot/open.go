@@ -12,10 +12,11 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/all"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // OpenSinks returns the sinks of the blocks in node.hcl. It sends no request.
-func OpenSinks(blocks []node.SnapshotSink, references node.Reader, metadata cloud.Metadata) ([]Sink, error) {
+func OpenSinks(blocks []node.SnapshotSink, references reference.Reader, metadata cloud.Metadata) ([]Sink, error) {
 	var sinks []Sink
 	for _, s := range blocks {
 		sink, err := OpenSink(s, references, metadata)
@@ -28,7 +29,7 @@ func OpenSinks(blocks []node.SnapshotSink, references node.Reader, metadata clou
 }
 
 // OpenSink returns the sink of one block. It sends no request.
-func OpenSink(s node.SnapshotSink, references node.Reader, metadata cloud.Metadata) (Sink, error) {
+func OpenSink(s node.SnapshotSink, references reference.Reader, metadata cloud.Metadata) (Sink, error) {
 	if s.Type == "file" {
 		return File{Directory: s.Options["directory"]}, nil
 	}
@@ -52,7 +53,7 @@ func OpenSink(s node.SnapshotSink, references node.Reader, metadata cloud.Metada
 const sinkTime = 5 * time.Minute
 
 // storeClient trusts the CA certificates of the image and of the cluster, and follows no redirect.
-func storeClient(references node.Reader) *http.Client {
+func storeClient(references reference.Reader) *http.Client {
 	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: references.RootCAs, Certificates: references.Certificate}
 	client := httpclient.New(config, sinkTime, 1)
 	client.Timeout = 0 // a large archive takes long to read back; the unit has a timeout

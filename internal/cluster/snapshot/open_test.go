@@ -13,10 +13,11 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/azure"
 	"github.com/strongroom/strongroom/internal/cloud/gcp"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 func TestOpenSink(t *testing.T) {
-	references := node.Reader{RootCAs: x509.NewCertPool()}
+	references := reference.Reader{RootCAs: x509.NewCertPool()}
 	for name, c := range map[string]struct {
 		sink node.SnapshotSink
 		want func(Sink) bool
@@ -69,7 +70,7 @@ func TestS3Keys(t *testing.T) {
 	}
 	sink := node.SnapshotSink{Type: "s3", References: map[string]node.Reference{"access_key": node.Reference("file:" + d + "/access"), "secret_key": node.Reference("file:" + d + "/secret")}}
 	keys := func() (sdk.Credentials, error) {
-		s, err := OpenSink(sink, node.Reader{}, nil)
+		s, err := OpenSink(sink, reference.Reader{}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -18,8 +18,8 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // world is real Vaults on loopback whose seal is another one.
@@ -133,7 +133,7 @@ func (v *vault) leads() {
 
 // source is what hostcheck asks, with a token that may do nothing else.
 func (v *vault) source(token string) *cluster.Source {
-	return cluster.NewSource(v.url(), v.name+".example.net", string(v.w.ca.PEM), nil, cluster.NewSession(node.NewSecret([]byte(token)), nil, nil))
+	return cluster.NewSource(v.url(), v.name+".example.net", string(v.w.ca.PEM), nil, cluster.NewSession(reference.NewSecret([]byte(token)), nil, nil))
 }
 
 // limited makes a token with the policy of docs/backup.md.

@@ -23,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // The test program is started again on a machine, in the role of one of hostcheck's units. These variables tell it what to do.
@@ -136,7 +137,7 @@ func (cloud) Release(context.Context, lifecycle.Notice) error {
 
 // takeSnapshot takes a backup by a clock that is wrong by skew. No archive of the test is old enough for its retention.
 func takeSnapshot(ctx context.Context, id node.Identity, skew time.Duration, log *slog.Logger) error {
-	source, err := agent.SnapshotSource(ctx, id, localServer, "", node.Reader{}, log)
+	source, err := agent.SnapshotSource(ctx, id, localServer, "", reference.Reader{}, log)
 	if err != nil {
 		return err
 	}

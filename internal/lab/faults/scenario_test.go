@@ -20,8 +20,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
-	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 const (
@@ -254,7 +254,7 @@ func (s *storm) restoreNewest() {
 	})
 	token := s.initialize(m)
 	options := restore.Options{
-		Archive: newest.archive, Identities: []age.Identity{s.key}, Address: m.url(8200), Token: node.NewSecret(token), Patience: time.Minute,
+		Archive: newest.archive, Identities: []age.Identity{s.key}, Address: m.url(8200), Token: reference.NewSecret(token), Patience: time.Minute,
 		Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: certificates.Pool(s.ca.PEM), ServerName: clusterHost}},
 	}
 	_, err := restore.Run(s.t.Context(), options)

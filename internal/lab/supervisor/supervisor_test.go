@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-
 	"io"
 	"io/fs"
 	"log/slog"
@@ -19,7 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // The test program is the supervisor too, of a lab without machines.
@@ -93,7 +92,7 @@ func (f *fake) Names() []string        { return []string{"node-1", "node-2"} }
 func (f *fake) Cut(name string) error  { return f.set(name, true) }
 func (f *fake) Heal(name string) error { return f.set(name, false) }
 func (f *fake) Kill(name string) error { return &lab.DownError{Name: name} }
-func (f *fake) Keys() lab.Keys         { return lab.Keys{RootToken: node.NewSecret([]byte("root"))} }
+func (f *fake) Keys() lab.Keys         { return lab.Keys{RootToken: reference.NewSecret([]byte("root"))} }
 func (f *fake) CA() []byte             { return []byte("an authority") }
 func (f *fake) Close() error           { return nil }
 func (f *fake) Start(_ context.Context, name string) error {

@@ -8,15 +8,15 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // A secret must not be on the command line, which every user of the host can read.
 func TestCredentialArguments(t *testing.T) {
 	dir := t.TempDir()
 	arguments, err := smbiosArguments(dir, []Credential{
-		{"strongroom.tls.key", node.NewSecret([]byte("secret, with a comma"))},
-		{"other", node.NewSecret(nil)},
+		{"strongroom.tls.key", reference.NewSecret([]byte("secret, with a comma"))},
+		{"other", reference.NewSecret(nil)},
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -33,7 +33,7 @@ func TestCredentialArguments(t *testing.T) {
 	if info, err := os.Stat(first); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("mode %v, error %v; want readable by the owner only", info.Mode(), err)
 	}
-	if _, err := smbiosArguments(dir, []Credential{{"a=b", node.NewSecret(nil)}}); err == nil {
+	if _, err := smbiosArguments(dir, []Credential{{"a=b", reference.NewSecret(nil)}}); err == nil {
 		t.Error("a name that would be read as another credential is accepted")
 	}
 }

@@ -7,13 +7,13 @@ import (
 	"path/filepath"
 	"regexp"
 
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // Credential is a systemd credential.
 type Credential struct {
 	Name  string
-	Value node.Secret
+	Value reference.Secret
 }
 
 var credentialName = regexp.MustCompile(`^[A-Za-z0-9._-]+$`)
