@@ -54,7 +54,7 @@ var serverChanges = []change{
 		"\nchown root /etc/vault.d\n"},
 	{"server-files-protected", "keeps access to what it has owned", func(m *machine) { m.Chown("/etc/vault.d", 998, 0).Chmod("/etc/vault.d", 0o700) }, control.Fail,
 		"chown root /etc/vault.d && chgrp vault /etc/vault.d && chmod g=rx /etc/vault.d"},
-	{"server-files-protected", "a person owns the program", func(m *machine) { m.Chown("/usr/bin/vault", 1000, 1000) }, control.Fail, "admin can write to /usr/bin/vault"},
+	{"server-files-protected", "a person owns the program", func(m *machine) { m.Chown("/usr/bin/vault", 1000, 1000) }, control.Fail, "write access for admin to /usr/bin/vault"},
 	{"server-files-protected", "the program keeps its capabilities", func(m *machine) {
 		m.Chown("/usr/bin/vault", 998, 998).SetFileCapability("/usr/bin/vault", "0100000200440000000000000000000000000000")
 	}, control.Fail, "chown root /usr/bin/vault && setcap cap_net_bind_service,cap_ipc_lock+ep /usr/bin/vault"},
@@ -82,7 +82,7 @@ var serverChanges = []change{
 	}, control.Fail, "# move the files out of /opt/vault/data"},
 	{"server-files-protected", "link to a writable file", func(m *machine) {
 		m.File("/srv/vault", "").Chown("/srv/vault", 998, 998).Symlink("/usr/bin/vault", "../../srv/vault")
-	}, control.Fail, "vault can write to /srv/vault"},
+	}, control.Fail, "write access for vault to /srv/vault"},
 	{"server-files-protected", "root", asRoot, control.Fail, "see server-unprivileged"},
 	{"server-files-protected", "program denied", deniedFile("/usr/bin/vault"), control.Unknown, "permission denied"},
 
@@ -133,7 +133,7 @@ var serverChanges = []change{
 	{"storage-closed", "in the group of people", both(inGroup("users:x:100:admin"), func(m *machine) { m.Chown("/opt/vault/data", 998, 100).Chmod("/opt/vault/data", 0o750) }),
 		control.Fail, "\nchgrp vault /opt/vault/data"},
 	{"storage-closed", "shared with other files", func(m *machine) { m.Chmod("/opt/vault/data", 0o755).File("/opt/vault/data/www/index.html", "") }, control.Fail, "# move the data out"},
-	{"storage-closed", "a person can replace it", func(m *machine) { m.Chown("/opt/vault", 1000, 1000) }, control.Fail, "admin can write to /opt/vault"},
+	{"storage-closed", "a person can replace it", func(m *machine) { m.Chown("/opt/vault", 1000, 1000) }, control.Fail, "write access for admin to /opt/vault"},
 	{"storage-closed", "moved by the environment", func(m *machine) {
 		m.process.Variables = map[string]string{"VAULT_RAFT_PATH": "/srv/raft"}
 		m.Directory("/srv/raft", 0o755)
@@ -159,7 +159,7 @@ var serverChanges = []change{
 	}, control.Fail, "\nsetfacl -x u:1000 /opt/vault/tls/tls.key\n"},
 	{"secret-files-closed", "readable credentials of the seal", both(configured("ui = true", `seal "gcpckms" { credentials = "/etc/kms.json" }`), func(m *machine) {
 		m.File("/etc/kms.json", "{}")
-	}), control.Fail, "every account can read /etc/kms.json"},
+	}), control.Fail, "read access for every account to /etc/kms.json"},
 	{"secret-files-closed", "readable credential of the unit", func(m *machine) {
 		m.File("/etc/token", "x")
 		m.unit["LoadCredential"] = `[["token","/etc/token"]]`

@@ -118,7 +118,7 @@ func (x *rights) unchangeable(files, renewable []string) {
 		source = fmt.Sprintf("%s and %d more files", seen[0], len(seen)-1)
 	}
 	if len(seen) > 0 {
-		x.hold(len(found) == 0, source, want, cmp.Or(describe(found, "write to"), want), x.takeWriting(found)...)
+		x.hold(len(found) == 0, source, want, cmp.Or(describe(found, "write"), want), x.takeWriting(found)...)
 	}
 }
 
@@ -145,10 +145,10 @@ func (x *rights) closed(file string, need fs.FileMode, accepted func(access.Acco
 	if fix == nil {
 		fix = append(x.takeWriting(writers), x.takeReading(readers, need)...)
 	}
-	x.fail(file, want, strings.Join(unique([]string{describe(readers, "read"), describe(writers, "write to")}), "; "), fix...)
+	x.fail(file, want, strings.Join(unique([]string{describe(readers, "read"), describe(writers, "write")}), "; "), fix...)
 }
 
-// describe says who has access: "alex can read /etc/key.pem (by an ACL)".
+// describe says who has access: "read access for alex to /etc/key.pem (mode 0640, by an ACL)".
 func describe(grants []access.Grant, verb string) string {
 	var out []string
 	for _, of := range byEntry(grants) {
@@ -157,8 +157,8 @@ func describe(grants []access.Grant, verb string) string {
 			names, routes = append(names, g.Account.Name), append(routes, g.Route.String())
 		}
 		e := of[0].Entry
-		out = append(out, fmt.Sprintf("%s can %s %s (mode %04o, %s)",
-			list(unique(names), ""), verb, e.Path, e.Mode.Perm(), list(unique(routes), "")))
+		out = append(out, fmt.Sprintf("%s access for %s to %s (mode %04o, %s)",
+			verb, list(unique(names), ""), e.Path, e.Mode.Perm(), list(unique(routes), "")))
 	}
 	return list(out, "")
 }

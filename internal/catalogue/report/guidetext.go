@@ -52,7 +52,7 @@ func writeByGuide(w io.Writer, d *Document, o Options) error {
 		counts = append(counts, fmt.Sprintf("%d %s", len(items), s.title))
 		slices.SortStableFunc(items, func(a, b GuideItem) int { return cmp.Compare(risk(a, controls), risk(b, controls)) })
 		fmt.Fprintf(t, "\n%s\n", t.paint(s.color, s.title))
-		said := "" // what is missing to tell is the same for many items
+		said, saidFor := "", "" // Many items lack the same thing.
 		for _, g := range items {
 			fmt.Fprintf(t, "  %-4s %s\n", page.Printable(g.Item), page.Printable(g.Title))
 			if g.Outcome == control.NotApplicable && o.Verbose {
@@ -66,8 +66,10 @@ func writeByGuide(w io.Writer, d *Document, o Options) error {
 				if missing := c.missing(); missing != "" {
 					if missing != said {
 						fmt.Fprintf(t, "       %s\n", page.Printable(missing))
+					} else if saidFor != g.Item {
+						fmt.Fprintf(t, "       for the same reason\n")
 					}
-					said = missing
+					said, saidFor = missing, g.Item
 					continue
 				}
 				if item := shown[id]; item != "" {

@@ -136,7 +136,7 @@ func TestServerIsFoundInEveryState(t *testing.T) {
 		{"echo >>/etc/vault/config.json", "updates-active", "/etc/vault/config.json"},
 		{"cp -a /opt/vault-1 /opt/vault-2; ln -sf /opt/vault-2/bin/vault /usr/local/bin/vault", "updates-active", "now leads to /opt/vault-2"},
 		{"systemctl stop vault", "server-found", "systemctl start vault.service"},
-		{"chmod 644 /etc/vault/ssl/vault.key", "secret-files-closed", "every account can read /etc/vault/ssl/vault.key"},
+		{"chmod 644 /etc/vault/ssl/vault.key", "secret-files-closed", "read access for every account to /etc/vault/ssl/vault.key"},
 	} {
 		m.run(step.script)
 		if got := says(step.check); !strings.Contains(got, step.want) {
