@@ -54,7 +54,7 @@ func TestCompile(t *testing.T) {
 		profile.SiteControls: func(c *profile.Choice) { c.SiteControls = []string{file("site.yaml", "family: acme\ncontrol: []\n")} },
 		profile.Waivers:      func(c *profile.Choice) { c.Waivers = "/nowhere/waivers.yaml" },
 		profile.NodeConfigCA: func(c *profile.Choice) { c.NodeConfigCA = "/nowhere/ca.pem" },
-		profile.Layout: func(c *profile.Choice) { c.Layout = "rented" },
+		profile.Layout:       func(c *profile.Choice) { c.Layout = "rented" },
 	} {
 		c := good
 		change(&c)
