@@ -81,8 +81,9 @@ func (m overSSH) Download(ctx context.Context, path string, w io.Writer) error {
 	return err
 }
 
-// A machine that the provisioner's hardening made a node meets the items of the guide, also as they are checked on hosts without a baseline: all but two. Vault's
-// release line has ended, and the test has no server for logs.
+// A machine that the provisioner's hardening made a node meets the items of the guide, also as they are checked on hosts
+// without a baseline, except four. Vault's release line has ended, it ignores the setting of E12, the machine has only
+// one partition, and the test has no server for logs.
 func TestVerifyHardenedMachine(t *testing.T) {
 	t.Parallel()
 	m := start(t, "hardened", quickInitrd)
@@ -162,5 +163,5 @@ func TestVerifyHardenedMachine(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	requireGuide(t, document, map[control.Outcome]string{control.Fail: "B11 B13", control.Pending: "B8 B10"})
+	requireGuide(t, document, map[control.Outcome]string{control.Fail: "B11 B13 E8 E12", control.Pending: "B8 B9 B10"})
 }

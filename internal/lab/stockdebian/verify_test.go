@@ -193,7 +193,7 @@ func TestVerifyPackagedVault(t *testing.T) {
 			t.Parallel()
 			s := install(t, start(t, suite, swapFile), "vault", fromPackage)
 			s.record(t, suite)
-			s.verify(t, "", map[control.Outcome]string{control.Fail: "B2 B3 B4 B7 B11 B13 B15 E1 E4 E8 E12", control.Pending: "B8 B10"})
+			s.verify(t, "", map[control.Outcome]string{control.Fail: "B2 B3 B4 B7 B11 B13 B15 E1 E4 E8 E12", control.Pending: "B8 B9 B10"})
 			s.mend(t, s.verify(t, s.root, map[control.Outcome]string{control.Fail: "B2 B3 B4 B7 B8 B10 B11 B13 B15 E1 E4 E8 E12"}))
 			if err := s.Reboot(t.Context()); err != nil {
 				t.Fatal(err)
@@ -201,7 +201,7 @@ func TestVerifyPackagedVault(t *testing.T) {
 			s.unseal(t)
 			s.awaitClock(t)
 			// These need a person, or another machine.
-			s.verify(t, s.auditor(t), map[control.Outcome]string{control.Fail: "B3 B7 B11 B13 E1 E4 E8"})
+			s.verify(t, s.auditor(t), map[control.Outcome]string{control.Fail: "B3 B7 B11 B13 E1 E4 E8 E12"})
 		})
 	}
 }
@@ -216,7 +216,7 @@ func TestVerifyPackagedOpenBao(t *testing.T) {
 	const notApplicable = "B22 B24 E3 E6 E7 E9 E10 E11 E12"
 	s := install(t, start(t, "bookworm", swapFile), "bao", openBao)
 	s.record(t, "openbao")
-	s.verify(t, "", map[control.Outcome]string{control.Fail: "B2 B3 B7 B11 B13 B15 E1 E4 E8", control.Pending: "B8 B10", control.NotApplicable: notApplicable})
+	s.verify(t, "", map[control.Outcome]string{control.Fail: "B2 B3 B7 B11 B13 B15 E1 E4 E8", control.Pending: "B8 B9 B10", control.NotApplicable: notApplicable})
 	s.mend(t, s.verify(t, s.root, map[control.Outcome]string{control.Fail: "B2 B3 B7 B8 B10 B11 B13 B15 E1 E4 E8", control.NotApplicable: notApplicable}))
 	if err := s.Reboot(t.Context()); err != nil {
 		t.Fatal(err)
@@ -234,12 +234,13 @@ func TestVerifyContainer(t *testing.T) {
 			s := install(t, start(t, "containers", ""), "vault", "runtime="+runtime+" disable_mlock=false options='--cap-add IPC_LOCK --ulimit memlock=-1'\n"+inContainer)
 			s.record(t, runtime)
 			s.awaitClock(t)
-			s.verify(t, "", map[control.Outcome]string{control.Fail: "B2 B6 B7 B11 B13 B15 E1 E2 E8 E12", control.Pending: "B8 B10"})
+			s.verify(t, "", map[control.Outcome]string{control.Fail: "B2 B6 B7 B11 B13 B15 E1 E2 E8 E12", control.Pending: "B8 B9 B10"})
 		})
 	}
 }
 
-// A server that was hardened by hand, in another way than by our fixes, reaches all items but two: Vault's release line has ended, and the test needs SSH.
+// A server that was hardened by hand, in another way than by our fixes, reaches all items but three: Vault's release line
+// has ended, it ignores the setting of E12, and the test needs SSH.
 func TestVerifyVaultHardenedByHand(t *testing.T) {
 	t.Parallel()
 	var empty []*vm.Disk
@@ -252,7 +253,7 @@ func TestVerifyVaultHardenedByHand(t *testing.T) {
 	}
 	s := install(t, start(t, "trixie", "", empty...), "vault", byHand)
 	s.record(t, "by-hand")
-	s.verify(t, "", map[control.Outcome]string{control.Fail: "B13 E1", control.Pending: "B8 B10"})
+	s.verify(t, "", map[control.Outcome]string{control.Fail: "B13 E1 E12", control.Pending: "B8 B9 B10"})
 	s.shell(t, s.root, "vault audit enable file file_path=/var/log/secrets/audit.log\nvault audit enable syslog")
-	s.verify(t, s.auditor(t), map[control.Outcome]string{control.Fail: "B13 E1"})
+	s.verify(t, s.auditor(t), map[control.Outcome]string{control.Fail: "B13 E1 E12"})
 }

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"fmt"
 	"os"
+	"os/exec"
 	"syscall"
 	"testing"
 	"time"
@@ -19,14 +20,13 @@ func BenchmarkVerify(b *testing.B) {
 		b.Skip("needs the program of GOSS: make bench")
 	}
 	m := start(b, buildHostcheck(b), "hashicorp-package", "sound")
-	goss, err := os.ReadFile(os.Getenv("GOSS"))
-	if err != nil {
-		b.Fatal(err)
+	// This process must stay small: the kernel counts its memory towards the peak of the programs that it starts.
+	inside := fmt.Sprintf("/proc/%d/root/.test/", m.first)
+	if out, err := exec.Command("cp", os.Getenv("GOSS"), inside+"goss").CombinedOutput(); err != nil {
+		b.Fatalf("%v: %s", err, out)
 	}
-	for name, content := range map[string][]byte{"goss": goss, "goss.yaml": []byte(gossFacts(m))} {
-		if err := os.WriteFile(fmt.Sprintf("/proc/%d/root/.test/%s", m.first, name), content, 0o700); err != nil {
-			b.Fatal(err)
-		}
+	if err := os.WriteFile(inside+"goss.yaml", []byte(gossFacts(m)), 0o600); err != nil {
+		b.Fatal(err)
 	}
 	programs := [2]struct {
 		name    string
