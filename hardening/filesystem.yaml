@@ -247,7 +247,7 @@ controls:
     rationale: >
       A set-user-ID root program runs as root for every user that starts it. Nobody logs in to a node, so su,
       mount and passwd do not need the bit.
-    fix: a provisioner has set the bit after the tree was sealed; remove the bit (chmod ug-s) or the program
+    fix: a provisioner has set the bit after the tree was finalized; remove the bit (chmod ug-s) or the program
     resources:
       - root_tree: {forbid: set-id}
 
