@@ -75,12 +75,16 @@ func TestRecorded(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			h, err := capture.ReplayBytes(recording)
+			var h host.Host
+			h, err = capture.ReplayBytes(recording)
 			if err != nil {
 				t.Fatal(err)
 			}
+			if name == "openbao" || name == "hardened" {
+				h = completed{h}
+			}
 			got := map[control.Outcome]string{}
-			for _, g := range report.New(check.Run(t.Context(), existing.Baseline(guide), "", completed{h}, control.StageRun, check.Options{}), "").Guide {
+			for _, g := range report.New(check.Run(t.Context(), existing.Baseline(guide), "", h, control.StageRun, check.Options{}), "").Guide {
 				if g.Outcome != control.Pass && g.Outcome != control.NotApplicable {
 					got[g.Outcome] = strings.TrimSpace(got[g.Outcome] + " " + g.Item)
 				}
@@ -88,7 +92,7 @@ func TestRecorded(t *testing.T) {
 			if !maps.Equal(got, want) {
 				t.Errorf("got %v, want %v", got, want)
 				for id, c := range controls(t) {
-					if all := verify(t, c, completed{h}); control.Worst(all) == control.Unknown {
+					if all := verify(t, c, h); control.Worst(all) == control.Unknown {
 						t.Logf("%s: %s", id, text(all))
 					}
 				}
