@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	catalogue "github.com/strongroom/strongroom/hardening/existing"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
@@ -25,7 +26,8 @@ func explainCommand() *cobra.Command {
 		Use:   "explain [ID]",
 		Short: "Explain a control: what it requires, why, and how to fix it",
 		Long: `explain describes one control: what it requires and why, which item of the production hardening guide it covers,
-and how to fix a failure. Without an ID, it lists all controls that "hostcheck verify" checks on this host.`,
+and how to fix a failure. Without an ID, it lists all controls that "hostcheck verify" checks on this host. On a host
+without a baseline, the fix depends on the finding, so only "hostcheck verify" prints it.`,
 		Example: "  hostcheck explain memory-swap-off\n  hostcheck explain --format json",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
@@ -48,6 +50,9 @@ and how to fix a failure. Without an ID, it lists all controls that "hostcheck v
 			controls := b.Controls
 			if len(args) > 0 {
 				c, ok := b.Find(args[0])
+				if !ok { // Baked and existing hosts may have different ids for it.
+					c, ok = b.Find(catalogue.Counterpart(args[0]))
+				}
 				if !ok {
 					err := fmt.Errorf("no control %q in this baseline", args[0])
 					return &exit{exitUsage, hints.With(err, "hostcheck explain lists the controls")}

@@ -110,7 +110,7 @@ func (b *Baseline) Waive(w *Waivers, lapsed func(control.Waiver) bool) error {
 		}
 		switch {
 		case !known:
-			complain("this profile has no such control; list them with imagebuild controls")
+			complain("this profile has no such control; list them with imagebuild controls, or on a host with hostcheck explain")
 		case c.Procedural():
 			complain("the control is a procedure, which never fails")
 		case lapsed(e.Waiver):
