@@ -41,6 +41,8 @@ func FuzzFiles(f *testing.F) {
 		h := hosttest.New().File(sshdConfig, ssh).File("/proc/1/mountinfo", mounts).File("/proc/2/mountinfo", mounts)
 		r := &run{ctx: context.Background(), Host: h}
 		r.readSSHD(strings.Fields(property))
+		parseRotations("rules", ssh)
+		capabilityText(mounts, harmless)
 		files, _ := containerFiles(h, 2)
 		if p := files.onHost("/vault/config"); !path.IsAbs(p) {
 			t.Errorf("%q is not a path", p)

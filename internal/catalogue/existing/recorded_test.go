@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 )
 
-// completed fills in what a recording lacks because it is older than a check. The machines had no ACLs, their other
+// completed fills in what a recording lacks because it is older than a check. The machine had no ACLs, its other
 // directories were root's, and the other files that the checks now look for did not exist.
 type completed struct{ host.Host }
 
@@ -80,7 +80,7 @@ func TestRecorded(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if name == "openbao" || name == "hardened" {
+			if name == "openbao" {
 				h = completed{h}
 			}
 			got := map[control.Outcome]string{}
