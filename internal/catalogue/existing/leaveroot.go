@@ -51,7 +51,11 @@ func (x *rights) leaveRoot() []string {
 	if capabilities := capabilityNames(s.neededCapabilities()); len(capabilities) > 0 {
 		settings = append(settings, "AmbientCapabilities="+strings.Join(capabilities, " "), "LimitMEMLOCK=infinity")
 	}
-	fix = append(fix, "# the account also needs the files of all audit devices, and whatever renews keys must keep their group")
+	fix = append(fix, "# check that the account can write to the file of every audit device: a sealed server shows none of them",
+		"# check that the tool that renews the keys gives the new ones the same group")
+	if len(owned) > 0 {
+		fix = append(fix, "# remove the line ExecStartPre after the first restart, because it walks all the data at every start")
+	}
 	fix = append(fix, x.dropIn(s, settings...)...)
 	if doubt = cmp.Or(doubt, x.needsRoot()); doubt != "" {
 		return unsure(doubt+", then:", fix...)
