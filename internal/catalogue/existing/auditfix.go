@@ -24,7 +24,7 @@ func (r *run) enableDevices(s *Server, have []host.AuditDevice, missing int) []s
 		}
 		switch {
 		case s.Product.ID == "openbao" && s.Config != nil:
-			return s.set("", fmt.Sprintf(`audit %q %q { options { %s = %q } }`, kind, name, option, value))
+			return s.set(fmt.Sprintf(`audit %q %q { options { %s = %q } }`, kind, name, option, value))
 		case name != kind:
 			kind = "-path=" + name + " " + kind
 		}

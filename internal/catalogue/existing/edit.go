@@ -18,16 +18,8 @@ import (
 // as the n-th match of a pattern, because line numbers change when other fixes are applied. Each command can be run
 // twice: Vault refuses a file that has a setting twice. If a file has an unusual form, the fix is a comment.
 
-// set returns the commands that write a setting such as "ui = false" into the configuration: at the top level if block
-// is "", and otherwise into each block such as "listener.tcp".
-func (s *Server) set(block, setting string) []string {
-	if block != "" {
-		var fix []string
-		for i := range max(1, s.count(block)) {
-			fix = append(fix, s.setIn(block, i, setting)...)
-		}
-		return fix
-	}
+// set returns the commands that write a setting such as "ui = false" into the top level of the configuration.
+func (s *Server) set(setting string) []string {
 	manual := []string{"# in " + quote(s.configFiles()...) + ":", "# " + setting}
 	var fix []string
 	var last *serverconfig.File
@@ -59,7 +51,8 @@ func (s *Server) set(block, setting string) []string {
 	return []string{fmt.Sprintf("grep -qxF %s %s || %s >> %[2]s", quote(setting), quote(last.Path), add)}
 }
 
-// setIn is set for one block. index counts the blocks of that kind from 0, in the order of the files.
+// setIn is set for one block such as "listener.tcp". index counts the blocks of that kind from 0, in the order of the
+// files.
 func (s *Server) setIn(block string, index int, setting string) []string {
 	kind, label, _ := strings.Cut(block, ".")
 	where := fmt.Sprintf("the %s %q", kind, label)

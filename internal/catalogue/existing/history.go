@@ -15,7 +15,7 @@ import (
 var historiesClean = check{
 	id: "shell-history-clean",
 	verify: func(r *run) {
-		homes, err := r.allHomes()
+		homes, err := r.homes()
 		if err != nil {
 			r.unknown("/etc/passwd, /home", "readable", err)
 			return
@@ -36,24 +36,19 @@ var historiesClean = check{
 
 const cleanHistory = "no tokens, unseal keys or secrets that were written"
 
-// homes lists the home directories of the accounts.
-func (r *run) homes() []string {
-	passwd, _ := r.ReadFile("/etc/passwd")
+// homes lists the home directories of the accounts, and the directories below /home, which may belong to accounts of a
+// directory service or to deleted ones.
+func (r *run) homes() ([]string, error) {
+	passwd, err := r.ReadFile("/etc/passwd")
+	if err != nil {
+		return nil, err
+	}
 	var out []string
 	for line := range strings.Lines(string(passwd)) {
-		if f := strings.Split(line, ":"); len(f) == 7 && path.IsAbs(f[5]) && !slices.Contains(out, path.Clean(f[5])) {
+		if f := strings.Split(line, ":"); len(f) == 7 && path.IsAbs(f[5]) {
 			out = append(out, path.Clean(f[5]))
 		}
 	}
-	return out
-}
-
-// allHomes adds the directories below /home, which may belong to accounts of a directory service or to deleted ones.
-func (r *run) allHomes() ([]string, error) {
-	if _, err := r.ReadFile("/etc/passwd"); err != nil {
-		return nil, err
-	}
-	out := r.homes()
 	names, err := r.ReadDir("/home")
 	if err != nil && !isAbsent(err) {
 		return nil, err

@@ -24,7 +24,7 @@ var lockingDecided = check{
 			case locked(s.Process):
 				r.pass(source, "set, or locked memory", got+", and the memory is locked")
 			case kind == "raft":
-				r.fail(source, "true with integrated storage", got+", and the memory is not locked", append(s.set("", "disable_mlock = true"), s.restart())...)
+				r.fail(source, "true with integrated storage", got+", and the memory is not locked", append(s.set("disable_mlock = true"), s.restart())...)
 			default:
 				r.fail(source, "locked memory", got+", and the memory is not locked", r.dropIn(s, "AmbientCapabilities=CAP_IPC_LOCK", "LimitMEMLOCK=infinity")...)
 			}

@@ -82,7 +82,7 @@ var shortLeases = check{
 					return
 				case seconds > most:
 					// Both are in one fix, since a server whose default exceeds its maximum does not start.
-					fix = append(fix, s.set("", name+` = "768h"`)...)
+					fix = append(fix, s.set(name+` = "768h"`)...)
 				}
 			}
 			r.hold(len(fix) == 0, "default_lease_ttl, max_lease_ttl", want, strings.Join(values, ", "), slices.Concat(
@@ -111,7 +111,7 @@ var strictTemplates = check{
 			case s.Product.ID == "vault" && !set:
 				r.fail(name, "true", list(values, "not set"), slices.Concat(
 					[]string{"# first check that no policy inserts a name or metadata with a slash into a path on purpose"},
-					s.set("", name+" = true"), []string{s.restart()})...)
+					s.set(name+" = true"), []string{s.restart()})...)
 			case err != nil && s.PID == 0:
 				r.pending(s.String(), needsStart(s))
 			case err != nil:

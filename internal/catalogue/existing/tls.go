@@ -96,7 +96,7 @@ func (r *run) advertisesTLS(s *Server, hasPlainListener bool) {
 	secure := "https://" + address[len("http://"):]
 	fix := []string{"# when the listener uses TLS, change " + cmp.Or(variable, "api_addr") + " to " + oneLine(secure)}
 	if variable == "" && !hasPlainListener && plainWord.MatchString(secure) {
-		fix = s.set("", `api_addr = "`+secure+`"`)
+		fix = s.set(`api_addr = "` + secure + `"`)
 	}
 	r.fail(cmp.Or(variable, "api_addr"), "https://…", address, append(fix, s.restart())...)
 }
