@@ -2,7 +2,6 @@ package client_test
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -175,19 +174,6 @@ func TestMembersAreFoundKeptAndDropped(t *testing.T) {
 	expect("without a leader", nil, "!b!")
 	expect("with an old list", &operator.Members{List: all[:2]}, "!b!")
 	expect("after c has left", &operator.Members{Current: true, List: all[1:2]}, "!b")
-}
-
-func TestInTurnStopsAtTheFirstFailure(t *testing.T) {
-	nodes, failure := []*client.Node{{Address: "a"}, {Address: "b"}, {Address: "c"}}, errors.New("failed")
-	var got []error
-	for _, o := range client.InTurn(t.Context(), nodes, func(_ context.Context, n *client.Node) (any, error) {
-		return nil, map[string]error{"b": failure}[n.Address]
-	}) {
-		got = append(got, o.Err)
-	}
-	if !slices.Equal(got, []error{nil, failure, client.ErrSkipped}) {
-		t.Errorf("got %v", got)
-	}
 }
 
 func TestAddresses(t *testing.T) {

@@ -27,17 +27,5 @@ func Each[R any](ctx context.Context, nodes []*Node, ask func(context.Context, *
 	return outcomes
 }
 
-// ErrSkipped is the error of the nodes that [InTurn] has not asked.
+// ErrSkipped is the error of a node that was not asked, because the nodes take turns and an earlier one has failed.
 var ErrSkipped = errors.New("skipped, because an earlier node has failed")
-
-// InTurn asks one node after the other, and stops at the first failure. It is for operations that take a member away.
-func InTurn[R any](ctx context.Context, nodes []*Node, ask func(context.Context, *Node) (R, error)) []Outcome[R] {
-	outcomes := make([]Outcome[R], len(nodes))
-	for i, n := range nodes {
-		outcomes[i] = Outcome[R]{Node: n, Err: ErrSkipped}
-		if i == 0 || outcomes[i-1].Err == nil {
-			outcomes[i].Result, outcomes[i].Err = ask(ctx, n)
-		}
-	}
-	return outcomes
-}

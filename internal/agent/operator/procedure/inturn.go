@@ -3,8 +3,8 @@ package procedure
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/client"
@@ -17,10 +17,24 @@ type Turn struct {
 	RiskQuorum bool
 	// Parameters returns the operation's parameters; nil: they are the StopParameters.
 	Parameters func(StopParameters) any
+	// Change changes one node, if that takes more than one request; nil: it does not. It returns when the node answers
+	// again. [Runner.InTurn] then waits for the server.
+	Change func(context.Context, Visit) Change
 }
 
-// InTurn changes one node after the other, and stops at the first failure. It begins with the servers that do not
-// serve, and ends with the active node, so that there is one election. It waits for each server that has served before.
+// Visit is the part of one node in a [Turn].
+type Visit struct {
+	Member // the node before its change
+	Stop   StopParameters
+	All    []Member // the selected nodes before this change
+	Last   bool     // no node is changed after this one
+}
+
+// InTurn changes one node after the other. It stops at the first node that fails, or after which a member is worse than
+// before. It begins with the servers that do not serve, and ends with the active node, so that there is one election.
+//
+// A server that did not serve before may need the changes of the others, so it does not stop the turn. Its change
+// fails at the end, unless it serves by then.
 func (r Runner) InTurn(ctx context.Context, nodes []*client.Node, t Turn) ([]Change, error) {
 	members := SurveyAll(ctx, nodes, SurveyParameters{})
 	waiting, err := oneCluster(members)
@@ -29,96 +43,153 @@ func (r Runner) InTurn(ctx context.Context, nodes []*client.Node, t Turn) ([]Cha
 	}
 	var changes []Change
 	for _, m := range members {
-		if m.Err != nil { // it may be dead, and each node checks the quorum itself
+		if m.Err != nil { // It may be dead, and each node checks the quorum itself.
 			changes = append(changes, Change{Node: m.Node, Err: m.Err})
 		}
 	}
 	reachable := nodesOf(waiting)
-	for failed := false; len(waiting) > 0; waiting = waiting[1:] {
-		if failed {
-			changes = append(changes, Change{Node: waiting[0].Node, Err: client.ErrSkipped})
+	for len(waiting) > 0 {
+		now := SurveyAll(ctx, reachable, SurveyParameters{})
+		putInOrder(waiting, now)
+		v := Visit{Member: waiting[0], All: now, Last: len(waiting) == 1}
+		waiting = waiting[1:]
+
+		change := r.visit(ctx, t, v)
+		changes = append(changes, change)
+		if change.Err != nil {
+			return append(changes, skipped(waiting)...), nil
+		}
+	}
+	return r.confirmAll(ctx, changes), nil
+}
+
+// putInOrder updates the conditions of the waiting members, and sorts the members by them. Their ids stay those of the
+// first survey, so that a node that has been replaced or rebooted since then refuses its change.
+func putInOrder(waiting, now []Member) {
+	for i, m := range waiting {
+		if fresh, answered := answerOf(now, m.Node); answered {
+			waiting[i].Result.Condition = fresh.Condition
+		}
+	}
+	rank := func(m Member) int {
+		switch m.Result.Condition {
+		case cluster.Active:
+			return 2
+		case cluster.Standby:
+			return 1
+		}
+		return 0
+	}
+	slices.SortStableFunc(waiting, func(a, b Member) int { return rank(a) - rank(b) })
+}
+
+func skipped(members []Member) []Change {
+	var changes []Change
+	for _, m := range members {
+		changes = append(changes, Change{Node: m.Node, Err: client.ErrSkipped})
+	}
+	return changes
+}
+
+// visit changes one node, and waits until nothing is worse than before.
+func (r Runner) visit(ctx context.Context, t Turn, v Visit) Change {
+	v.Stop = StopParameters{RiskQuorum: t.RiskQuorum, Witnesses: witnesses(ctx, v)}
+	c := r.change(ctx, t, v)
+	if c.Err != nil {
+		return c
+	}
+	c.Result.Condition, c.Err = r.awaitReturn(ctx, v, c.Result.Condition)
+	if c.Err != nil {
+		return c
+	}
+	othersMustServe := !v.Last && !t.RiskQuorum
+	if othersMustServe {
+		c.Err = r.awaitOthers(ctx, v)
+	}
+	return c
+}
+
+// witnesses returns the ids of the nodes that serve. Only an admin may name them to a node.
+func witnesses(ctx context.Context, v Visit) []string {
+	hello, err := v.Node.Hello(ctx)
+	if err != nil || !hello.Client.Role.Includes(operator.Admin) {
+		return nil
+	}
+	var ids []string
+	for _, m := range v.All {
+		if m.Result.Condition.Serves() {
+			ids = append(ids, m.Result.NodeID)
+		}
+	}
+	return ids
+}
+
+func (r Runner) change(ctx context.Context, t Turn, v Visit) Change {
+	switch {
+	case t.Change != nil:
+		return t.Change(ctx, v)
+	case t.Operation == operator.Reboot:
+		return r.reboot(ctx, v)
+	case t.Parameters != nil:
+		return r.ask(ctx, v.Member, t.Operation, t.Parameters(v.Stop))
+	}
+	return r.ask(ctx, v.Member, t.Operation, v.Stop)
+}
+
+// reboot returns when the node answers from another boot.
+func (r Runner) reboot(ctx context.Context, v Visit) Change {
+	c := r.ask(ctx, v.Member, operator.Reboot, v.Stop)
+	// The reboot may end the connection before the answer arrives. The boot id then shows what has happened.
+	if c.Err != nil && !errors.Is(c.Err, client.ErrOutcomeUnknown) {
+		return c
+	}
+	s, err := r.await(ctx, v.Node, func(s Survey) bool { return s.BootID != v.Result.BootID })
+	outcome := Outcome{NodeID: v.Result.NodeID, Condition: s.Condition, Summary: "rebooted"}
+	return Change{Node: v.Node, Result: outcome, Err: err}
+}
+
+// asBefore reports whether the server is no worse in a condition than it was before its change.
+func (v Visit) asBefore(now cluster.Condition) bool {
+	before := v.Result.Condition
+	switch {
+	case before.Serves():
+		waitsForHolders := v.Last && now == cluster.AwaitsKeys // No further node depends on them.
+		return now.Serves() || waitsForHolders
+	case before == cluster.Down:
+		return true
+	case before == cluster.Sealed:
+		return now != cluster.Down
+	}
+	return !starting(now)
+}
+
+// awaitReturn waits until the changed server, whose condition is now, is no worse than before.
+func (r Runner) awaitReturn(ctx context.Context, v Visit, now cluster.Condition) (cluster.Condition, error) {
+	if !v.asBefore(now) {
+		s, err := r.await(ctx, v.Node, func(s Survey) bool { return v.asBefore(s.Condition) })
+		return s.Condition, err
+	}
+	if starting(now) && !v.Last {
+		// The next node may need this one for its quorum. If it does not come up, confirmAll reports that.
+		s, err := r.briefly().await(ctx, v.Node, func(s Survey) bool { return !starting(s.Condition) || s.keptDown() })
+		if err == nil {
+			return s.Condition, nil
+		}
+	}
+	return now, nil
+}
+
+// awaitOthers returns an error if another member is worse than it was before the visit, and stays so.
+func (r Runner) awaitOthers(ctx context.Context, v Visit) error {
+	for _, other := range v.All {
+		if other.Node == v.Node || other.Err != nil {
 			continue
 		}
-		now := SurveyAll(ctx, reachable, SurveyParameters{})
-		for i, m := range waiting {
-			same := func(other Member) bool { return other.Node == m.Node && other.Err == nil }
-			if at := slices.IndexFunc(now, same); at >= 0 {
-				waiting[i].Result.Condition = now[at].Result.Condition
-			}
-		}
-		slices.SortStableFunc(waiting, func(a, b Member) int { return rank(a) - rank(b) })
-		change := r.turn(ctx, waiting[0], t, now, len(waiting) == 1)
-		changes, failed = append(changes, change), change.Err != nil
-	}
-	return changes, nil
-}
-
-func nodesOf(members []Member) (nodes []*client.Node) {
-	for _, m := range members {
-		nodes = append(nodes, m.Node)
-	}
-	return nodes
-}
-
-func rank(m Member) int {
-	return slices.Index([]cluster.Condition{cluster.Standby, cluster.Active}, m.Result.Condition)
-}
-
-// startTime is how long a server may take to start after the node has begun to answer.
-const startTime = 30 * time.Second
-
-// turn changes one node. all are the nodes as they are now.
-func (r Runner) turn(ctx context.Context, m Member, t Turn, all []Member, last bool) Change {
-	stop := StopParameters{RiskQuorum: t.RiskQuorum}
-	if hello, err := m.Node.Hello(ctx); err == nil && hello.Client.Role.Includes(operator.Admin) {
-		for _, other := range all {
-			if other.Result.Condition.Serves() {
-				stop.Witnesses = append(stop.Witnesses, other.Result.NodeID)
-			}
+		servedBefore := other.Result.Condition.Serves()
+		_, err := r.briefly().await(ctx, other.Node, func(s Survey) bool { return s.Condition.Serves() || !servedBefore })
+		if err != nil {
+			return fmt.Errorf("this node was changed, and %s is now worse than before: %w", other.Node.Address, err)
 		}
 	}
-	var parameters any = stop
-	if t.Parameters != nil {
-		parameters = t.Parameters(stop)
-	}
-	// Nobody waits for the key holders of the last node.
-	back := func(c cluster.Condition) bool {
-		return c.Serves() || !m.Result.Condition.Serves() || last && c == cluster.AwaitsKeys
-	}
-	if p, upgrades := parameters.(UpgradeParameters); upgrades {
-		// An earlier run may have stopped at this node. No server that works gets an image whose server does not.
-		atRisk := func(other Member) bool { return other.Result.Condition.Serves() && !other.Result.runs(p.RootHash) }
-		if m.Result.runs(p.RootHash) && slices.ContainsFunc(all, atRisk) {
-			back = cluster.Condition.Serves
-		}
-		return r.trial(ctx, m, p, back)
-	}
-	change := r.ask(ctx, m, t.Operation, parameters)
-	reboots := t.Operation == operator.Reboot
-	if reboots && errors.Is(change.Err, client.ErrOutcomeUnknown) { // the boot id will tell
-		change.Result.NodeID, change.Err = m.Result.NodeID, nil
-	}
-	if change.Err != nil || !reboots && back(change.Result.Condition) {
-		return change
-	}
-	s, err := r.await(ctx, m.Node, func(s Survey) bool { return back(s.Condition) && (!reboots || s.BootID != m.Result.BootID) })
-	if change.Result.Condition, change.Err = s.Condition, err; err == nil {
-		change.Result.Condition = r.afterStart(ctx, m.Node, s.Condition)
-	}
-	if reboots {
-		change.Result.Summary = "rebooted"
-	}
-	return change
-}
-
-// afterStart gives a server the time to start. It did not serve before, so it is no failure if it does not now.
-func (r Runner) afterStart(ctx context.Context, n *client.Node, now cluster.Condition) cluster.Condition {
-	starting := []cluster.Condition{cluster.Down, cluster.Sealed}
-	if slices.Contains(starting, now) {
-		r.Wait = min(r.Wait, startTime)
-		if later, err := r.await(ctx, n, func(s Survey) bool { return !slices.Contains(starting, s.Condition) }); err == nil {
-			return later.Condition
-		}
-	}
-	return now
+	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -24,6 +25,8 @@ type Runner struct {
 	Progress func(n *client.Node, sentence string)
 	Wait     time.Duration // for a node to serve again, which may need its key holders
 	Pace     time.Duration // between two surveys of that node
+
+	brief bool // see [Runner.briefly]
 }
 
 // SurveyAll asks all nodes at once. A node that is known by two addresses is returned once.
@@ -62,6 +65,34 @@ func oneCluster(members []Member) (answered []Member, err error) {
 	return answered, nil
 }
 
+func nodesOf(members []Member) (nodes []*client.Node) {
+	for _, m := range members {
+		nodes = append(nodes, m.Node)
+	}
+	return nodes
+}
+
+// answerOf returns the survey of a node, if it is among the members and has answered.
+func answerOf(members []Member, n *client.Node) (s Survey, answered bool) {
+	for _, m := range members {
+		if m.Node == n && m.Err == nil {
+			return m.Result, true
+		}
+	}
+	return Survey{}, false
+}
+
+// eachOf calls change for all nodes at once. The changes are in the order of the nodes.
+func eachOf[R any](ctx context.Context, nodes []client.Outcome[R], change func(context.Context, client.Outcome[R]) Change) []Change {
+	changes := make([]Change, len(nodes))
+	var running sync.WaitGroup
+	for i, n := range nodes {
+		running.Go(func() { changes[i] = change(ctx, n) })
+	}
+	running.Wait()
+	return changes
+}
+
 // ask requests an operation of the boot that was surveyed.
 func (r Runner) ask(ctx context.Context, m Member, operation string, parameters any) Change {
 	o := client.Options{Expect: m.Result.Node, Progress: func(sentence string) { r.Progress(m.Node, sentence) }}
@@ -86,8 +117,7 @@ func (r Runner) await(ctx context.Context, n *client.Node, wanted func(Survey) b
 			state = "the server is sealed, and its key holders must unseal it"
 		}
 		if time.Now().After(end) {
-			return s, hints.With(errors.Join(fmt.Errorf("after %s, %s", r.Wait, state), err),
-				"imagebuild node status shows more; --wait, or --patience in a rollout, waits longer")
+			return s, hints.With(errors.Join(fmt.Errorf("after %s, %s", r.Wait, state), err), r.waitHint())
 		}
 		if state != said {
 			r.Progress(n, "waiting: "+state)
@@ -99,6 +129,13 @@ func (r Runner) await(ctx context.Context, n *client.Node, wanted func(Survey) b
 		case <-time.After(r.Pace):
 		}
 	}
+}
+
+func (r Runner) waitHint() string {
+	if r.brief {
+		return "imagebuild node status shows why"
+	}
+	return "imagebuild node status shows more; --wait, or --patience in a rollout, waits longer"
 }
 
 // Reset resets a node.

@@ -31,10 +31,7 @@ func (r Runner) Upgrade(ctx context.Context, nodes []*client.Node, u Upgrade) ([
 	}
 	nodes = nodesOf(members)
 	onAll := func(step func(context.Context, Member, Upgrade) Change) (changes []Change, failed bool) {
-		changes = client.Each(ctx, nodes, func(ctx context.Context, n *client.Node) (Outcome, error) {
-			c := step(ctx, members[slices.Index(nodes, n)], u)
-			return c.Result, c.Err
-		})
+		changes = eachOf(ctx, members, func(ctx context.Context, m Member) Change { return step(ctx, m, u) })
 		return changes, slices.ContainsFunc(changes, func(c Change) bool { return c.Err != nil })
 	}
 	if changes, failed := onAll(r.Check); failed || u.DryRun {
@@ -48,8 +45,14 @@ func (r Runner) Upgrade(ctx context.Context, nodes []*client.Node, u Upgrade) ([
 
 // Activate reboots one node after the other into the staged image, and stops at the first that falls back.
 func (r Runner) Activate(ctx context.Context, nodes []*client.Node, u Upgrade) ([]Change, error) {
-	return r.InTurn(ctx, nodes, Turn{Operation: operator.Upgrade, RiskQuorum: u.RiskQuorum, Parameters: func(s StopParameters) any {
-		return UpgradeParameters{StopParameters: s, RootHash: u.Image.RootHash, OlderServer: u.OlderServer}
+	return r.InTurn(ctx, nodes, Turn{RiskQuorum: u.RiskQuorum, Change: func(ctx context.Context, v Visit) Change {
+		p := UpgradeParameters{StopParameters: v.Stop, RootHash: u.Image.RootHash, OlderServer: u.OlderServer}
+		// An earlier run may have stopped at this node. No server that works gets an image whose server does not.
+		atRisk := func(other Member) bool { return other.Result.Condition.Serves() && !other.Result.runs(p.RootHash) }
+		if v.Result.runs(p.RootHash) && slices.ContainsFunc(v.All, atRisk) {
+			return r.trial(ctx, v.Member, p, cluster.Condition.Serves)
+		}
+		return r.trial(ctx, v.Member, p, v.asBefore)
 	}})
 }
 
@@ -102,7 +105,7 @@ func (r Runner) trial(ctx context.Context, m Member, p UpgradeParameters, back f
 	case err != nil:
 		c.Err = fmt.Errorf("the outcome of the trial is not known yet: %w", err)
 	case permanent:
-		c.Result = Outcome{NodeID: s.NodeID, Condition: r.afterStart(ctx, m.Node, s.Condition), Summary: "upgraded, and permanent"}
+		c.Result = Outcome{NodeID: s.NodeID, Condition: s.Condition, Summary: "upgraded, and permanent"}
 	case s.Slots.Failure(p.RootHash) != nil:
 		f := s.Slots.Failure(p.RootHash)
 		c.Err = hints.With(errors.New(page.Printable(fmt.Sprintf("the node has fallen back from %s: %s", f.Image, f.Reason))),

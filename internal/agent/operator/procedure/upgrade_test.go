@@ -94,7 +94,7 @@ func TestSecondRunKeepsAnImageWhoseServerIsDownFromTheNodesThatServe(t *testing.
 		if err != nil {
 			t.Fatal(err)
 		}
-		if rebooted.Load() == spared || (changes[0].Err != nil) != spared {
+		if rebooted.Load() == spared || spared && changes[0].Err == nil {
 			t.Errorf("the %s node has rebooted: %t; the error of the other one is %v", other, rebooted.Load(), changes[0].Err)
 		}
 	}
