@@ -15,8 +15,8 @@ parameters:
     when: {layout: [immutable]}
     otherwise: only an immutable node can be upgraded in place
     description: >
-      With two slots, the time from the start of the kernel in which this image has to pass the gate when it is on
-      trial. Otherwise the node returns to its previous image.
+      With two slots, the time from the start of the kernel in which this image has to pass the gate and be reached
+      by an operator when it is on trial. Otherwise the node returns to its previous image.
   - name: upgrade_keys
     type: public_keys
     default: ""
@@ -31,9 +31,9 @@ controls:
     stage: boot
     guide: [E3, E4]
     rationale: >
-      A new image starts once. It becomes permanent between the gate and the start of ${server.name}. If that does not
-      happen in time, the node reboots, and the boot loader starts the previous image. The keys decide whose images the
-      node installs.
+      A new image starts once. It becomes permanent between the gate and the start of ${server.name}, when an operator
+      has reached the node. If that does not happen in time, the node reboots, and the boot loader starts the previous
+      image. The keys decide whose images the node installs.
     fix: ${layout.rebuild}; remove the drop-in, unit file or mask that the report names
     when: {slots: "2"}
     resources:
@@ -86,7 +86,8 @@ controls:
               /efi/EFI/Linux/ r,
               /efi/EFI/Linux/* rw,
               /var/lib/hostcheck/slots/{,*} rwk,
-              /run/hostcheck/slot-{accepted,on-trial} w,
+              /run/hostcheck/slot-{accepted,on-trial,reached} w,
+              /run/hostcheck-operator/counters.json r,
               /run/hostcheck/{configure-error,report.json} r,
               /usr/lib/strongroom/server-release r,
               /proc/cmdline r,

@@ -104,15 +104,69 @@ func TestUpgradeInPlace(t *testing.T) {
 	requireEntries(t, m.config.Disk, "2"+nodeslot.FirstEntry(rootHashOf(t, older))[1:])
 }
 
-// signedSlotImage bakes an image with two slots and encrypted data, and signs its statement.
-func signedSlotImage(t *testing.T, version, timeout string, drift ...overlay.Fragment) string {
-	t.Helper()
-	r := recipe{
-		name: "slots-" + version, version: version, slotSize: testSlotSize, drift: drift,
+// withoutNetworkCard is a site control that passes the gate, and keeps the kernel from loading the card's driver.
+const withoutNetworkCard = `family: site
+controls:
+  - id: site-no-virtio-net
+    title: The driver virtio_net is not loaded
+    severity: must
+    stage: boot
+    rationale: Somebody has taken the driver for unused.
+    fix: bake the image again
+    resources:
+      - kernel_argument: {name: module_blacklist, value: virtio_net}
+`
+
+// TestImageWithoutTheNetworkDriverFallsBack upgrades a machine to an image whose gate passes although nobody can reach
+// it, and then to a good one.
+func TestImageWithoutTheNetworkDriverFallsBack(t *testing.T) {
+	first := signedSlotImage(t, "2.0.0", "20s")
+	cutOff := slotRecipe("2.1.0", "8m") // Its boot waits two minutes for the network.
+	cutOff.controls = withoutNetworkCard
+	unreachable := bakeSigned(t, cutOff)
+	good := signedSlotImage(t, "2.2.0", "10m")
+	m := newSlotMachine(t, first)
+
+	t.Log("the first boot waits for nobody")
+	opened(t, "the first boot", verdictOf(t, m.boot()))
+
+	t.Log("the new image has no network")
+	outcome := m.activate(m.upgradeTo(unreachable))
+	requireReset(t, m.boot(), "becomes permanent when an operator reaches the node", "the trial has failed")
+	m.requireFallback(outcome, "2.1.0", "the gate passed, but no operator reached the node")
+
+	t.Log("the operator reaches the next image")
+	outcome = m.activate(m.upgradeTo(good))
+	opened(t, "after the upgrade", verdictOf(t, m.boot()))
+	if err := <-outcome; err != nil {
+		t.Error(err)
+	}
+	requireConsole(t, m.node, "an operator has reached the node: this image is now permanent")
+	powerOff(t, m.node)
+	requireUndisturbed(t, m.node, "vault")
+	requireEntries(t, m.config.Disk, "2"+nodeslot.FirstEntry(rootHashOf(t, good))[1:])
+}
+
+// slotRecipe describes an image with two slots and encrypted data.
+func slotRecipe(version, timeout string) recipe {
+	return recipe{
+		name: "slots-" + version, version: version, slotSize: testSlotSize,
 		parameters: map[string]string{"data_encryption": "tpm", "trial_timeout": timeout},
 	}
+}
+
+func signedSlotImage(t *testing.T, version, timeout string, drift ...overlay.Fragment) string {
+	t.Helper()
+	r := slotRecipe(version, timeout)
+	r.drift = drift
+	return bakeSigned(t, r)
+}
+
+// bakeSigned bakes an image, signs its statement, and returns its directory.
+func bakeSigned(t *testing.T, r recipe) string {
+	t.Helper()
 	dir := filepath.Join(workDir, r.name)
-	if drift == nil {
+	if r.drift == nil {
 		bakeAndInspect(t, r)
 	} else if err := bake(t.Context(), r); err != nil {
 		t.Fatal(err)

@@ -19,6 +19,9 @@ const CountersPath = "/run/hostcheck-operator/counters.json"
 type Counters struct {
 	Requests []Count   `json:"requests"`  // since the boot
 	CAExpiry time.Time `json:"ca_expiry"` // of the operators' CA that is valid longest
+	// Reached counts the requests that came from other machines, with a valid certificate. The trial of an image waits
+	// for it to rise.
+	Reached uint64 `json:"reached,omitempty"`
 }
 
 // Count is the number of requests with the same labels.

@@ -44,7 +44,7 @@ type Trial struct {
 	Image
 	// AllowOlderServer lets its server open data that a newer server has opened.
 	AllowOlderServer bool `json:"allow_older_server,omitempty"`
-	// Reason is why the trial has given up. It is empty if the trial had no chance to record one.
+	// Reason is why the trial has given up, or what it is waiting for. It is empty if the trial had no chance to record one.
 	Reason string `json:"reason,omitempty"`
 }
 

@@ -3,13 +3,14 @@
 // The EFI system partition contains systemd-boot, and one unified kernel image for each root that may start. The
 // loader starts the entry with the highest number, unless that entry has no tries left. An upgrade takes these steps:
 //
-//	Clear       only the running image has an entry, so the idle slot may be written
-//	MarkStaged  the idle slot and StagedPath are complete; the loader ignores that file
-//	Arm         the file becomes the entry with the highest number, with one try
-//	(boot)      the loader uses up the try, and starts the entry
-//	Accept      the gate has passed: the entry loses its counter, and the old entry is removed
+//	Clear          only the running image has an entry, so the idle slot may be written
+//	MarkStaged     the idle slot and StagedPath are complete; the loader ignores that file
+//	Arm            the file becomes the entry with the highest number, with one try
+//	(boot)         the loader uses up the try, and starts the entry
+//	AwaitOperator  the gate has passed, and the node waits for a request of an operator
+//	Accept         the entry loses its counter, and the old entry is removed
 //
-// Any boot between the last two steps starts the old entry, where Start records the failure. Every step may be
+// Any further boot before Accept starts the old entry, where Start records the failure. Every step may be
 // interrupted and repeated.
 package slot
 

@@ -27,8 +27,10 @@ func (n Node) gateReason(reportPath string) string {
 	switch {
 	case err != nil:
 		return "the gate's report is unreadable: " + err.Error()
-	case len(document.Blocking()) == 0:
-		return "the gate passed, but hostcheck-slot-accept.service did not make the image permanent"
+	case len(document.Blocking()) > 0:
+		return "the gate failed: " + document.Blocking().String()
+	case n.awaitsOperator():
+		return notReached
 	}
-	return "the gate failed: " + document.Blocking().String()
+	return "the gate passed, but hostcheck-slot-accept.service did not make the image permanent"
 }

@@ -38,7 +38,7 @@ func newMachine(t *testing.T) *machine {
 	m.log = slog.New(slog.NewTextHandler(&m.console, nil))
 	m.put(EntriesDir+"/"+FirstEntry(old.RootHash), old.RootHash)
 	m.must(m.boot(old))
-	m.must(m.Accept(m.log))
+	m.must(m.accept())
 	return m
 }
 
@@ -120,7 +120,16 @@ func (m *machine) upgrade(image slotstate.Image, server string) {
 	m.t.Helper()
 	m.must(m.arm(image, server, false))
 	m.must(m.boot(image))
-	m.must(m.Accept(m.log))
+	m.must(m.accept())
+}
+
+// accept does what the unit does after the gate, while an operator keeps asking the node.
+func (m *machine) accept() error {
+	var requests uint64
+	if err := m.AwaitOperator(m.t.Context(), m.log, func() uint64 { requests++; return requests }); err != nil {
+		return err
+	}
+	return m.Accept(m.log)
 }
 
 func (m *machine) has(name string) bool {
@@ -136,7 +145,7 @@ func TestEachUpgradeLeavesOnePermanentEntry(t *testing.T) {
 		if !m.has(trialMark) || m.has(acceptedMark) || !errors.Is(m.Clear(), ErrOnTrial) {
 			t.Fatal("the trial is not protected")
 		}
-		m.must(m.Accept(m.log))
+		m.must(m.accept())
 	}
 	if got := m.files(); !slices.Equal(got, []string{"12-020202020202.efi"}) || !m.has(acceptedMark) {
 		t.Errorf("the entries are %q", got)
@@ -158,7 +167,7 @@ func TestFailedTrialIsRememberedUntilItIsRepeated(t *testing.T) {
 			}
 			for range 2 {
 				m.must(m.boot(old))
-				m.must(m.Accept(m.log))
+				m.must(m.accept())
 				s := m.state()
 				if len(s.Failed) != 1 || s.Failed[0].Image != next || s.Failed[0].Reason != reason || s.FellBack != next.RootHash ||
 					s.Staged != nil || s.Trial != nil || s.NewestServer != "1.21.1" || len(m.files()) != 1 {
@@ -198,7 +207,7 @@ func TestStagedImageStartsOnlyWhileItIsArmed(t *testing.T) {
 	m := newMachine(t)
 	m.must(m.arm(next, "1.21.1", false))
 	m.must(m.Arm(next.RootHash, false))
-	m.must(m.Accept(m.log)) // The old server restarts.
+	m.must(m.accept()) // The old server restarts.
 	m.must(m.Disarm())
 	m.must(m.Disarm())
 	m.must(m.boot(old))
@@ -213,15 +222,15 @@ func TestOlderServerOpensTheDataOnlyIfTheOperatorInsists(t *testing.T) {
 	m := newMachine(t)
 	m.must(m.arm(next, "1.20.9", false))
 	m.must(m.boot(next))
-	if err := m.Accept(m.log); err == nil || !strings.Contains(err.Error(), "1.20.9 must not open data that 1.21.1") {
+	if err := m.accept(); err == nil || !strings.Contains(err.Error(), "1.20.9 must not open data that 1.21.1") {
 		t.Fatalf("got %v", err)
 	}
 	m.must(m.boot(old))
 	m.must(m.arm(next, "1.20.9", true))
 	m.must(m.boot(next))
-	m.must(m.Accept(m.log))
+	m.must(m.accept())
 	m.must(m.boot(next))
-	m.must(m.Accept(m.log))
+	m.must(m.accept())
 }
 
 func TestOldImageThatSomebodyStartsKeepsItsServerDown(t *testing.T) {
@@ -230,7 +239,7 @@ func TestOldImageThatSomebodyStartsKeepsItsServerDown(t *testing.T) {
 	m.put(EntriesDir+"/"+FirstEntry(old.RootHash), old.RootHash)
 	m.run(old.RootHash)
 	m.must(m.Start(m.log, time.Now()))
-	if m.Accept(m.log) == nil {
+	if m.accept() == nil {
 		t.Error("the older server may start")
 	}
 	m.must(m.boot(next))
@@ -257,7 +266,7 @@ func TestDamageStopsATrialButNoPermanentImage(t *testing.T) {
 			m.load()
 			damage(m)
 			started := m.Start(m.log, time.Now())
-			if err := m.Accept(m.log); (err != nil) != trial {
+			if err := m.accept(); (err != nil) != trial {
 				t.Errorf("damaged %s, on trial %t: start: %v; accept: %v", name, trial, started, err)
 			}
 		}
@@ -282,7 +291,7 @@ func TestPowerCutBeforeAnyWriteLeavesANodeThatStartsItsServer(t *testing.T) {
 			opened := false // by the newer server
 			if m.arm(next, "1.22.0", false) == nil && m.boot(next) == nil {
 				if gatePasses {
-					opened = m.Accept(m.log) == nil
+					opened = m.accept() == nil
 				} else if m.GiveUp(m.log, "the gate failed") == nil {
 					_ = m.boot(old) // The cut may come here too.
 				}
@@ -291,7 +300,7 @@ func TestPowerCutBeforeAnyWriteLeavesANodeThatStartsItsServer(t *testing.T) {
 			m.Before = nil
 			running := m.load()
 			m.must(m.Start(m.log, time.Now()))
-			m.must(m.Accept(m.log))
+			m.must(m.accept())
 			s := m.state()
 			if opened && running != next.RootHash || s.NewestServer != m.servers[running] || s.Trial != nil || m.load() != running {
 				t.Fatalf("cut before %q: %.12s runs with the state %+v and the entries %q", cut, running, s, m.files())
@@ -339,19 +348,20 @@ func TestTrialFallsBackIfItsAcceptanceIsNotRecorded(t *testing.T) {
 			m := newMachine(t)
 			m.must(m.arm(next, "1.22.0", false))
 			m.must(m.boot(next))
+			m.put(reachedMark, "")
 			m.Before = func(write string) error {
 				if strings.Contains(write, slotstate.Path) {
 					return errors.New(name)
 				}
 				return nil
 			}
-			if m.Accept(m.log) == nil {
+			if m.accept() == nil {
 				t.Fatal("the server may start")
 			}
 			end(m)
 			m.Before = nil
 			m.must(m.boot(old))
-			if m.must(m.Accept(m.log)); m.state().FellBack != next.RootHash {
+			if m.must(m.accept()); m.state().FellBack != next.RootHash {
 				t.Errorf("the state is %+v", m.state())
 			}
 		})

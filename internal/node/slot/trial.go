@@ -50,7 +50,7 @@ func (n Node) Start(log *slog.Logger, now time.Time) error {
 		return err
 	}
 	if own.counter != "" {
-		log.Info("this image is on trial: the node returns to the other slot unless the gate passes")
+		log.Info("this image is on trial: the node returns to the other slot unless the gate passes and an operator reaches it")
 		return errors.Join(s.mark(trialMark), s.useUp(own)) // Some firmware does not let the loader write.
 	}
 	if s.state.OnTrial(s.running) {
@@ -106,7 +106,8 @@ func (s *step) noteReturn(log *slog.Logger, now time.Time, own entry, others []e
 }
 
 // Accept runs between the gate and each start of the server, which must not start if it fails. It makes a trial
-// permanent, and records the version of the server.
+// permanent if [Node.AwaitOperator] has seen an operator, and records the version of the server. No server has run in a
+// trial, so the way back stays safe until then.
 func (n Node) Accept(log *slog.Logger) error {
 	return n.change(func(s *step) error {
 		server, err := slotstate.ReadServer(s.read)
@@ -122,6 +123,8 @@ func (n Node) Accept(log *slog.Logger) error {
 		switch {
 		case trial && unreadable != nil:
 			return unreadable
+		case trial && !s.reached():
+			return errNotReached
 		case !trial && own.counter != "":
 			return errors.New("this image is on trial, but the node has no record of an upgrade to it")
 		case own.counter != "":
@@ -142,7 +145,7 @@ func (n Node) Accept(log *slog.Logger) error {
 			return err
 		}
 		if trial {
-			log.Info("the gate has passed: this image is now permanent")
+			log.Info("an operator has reached the node: this image is now permanent")
 		}
 		// The loader prefers this entry, and an older server would be refused, so the old entry only takes space.
 		if err := cmp.Or(unreadable, s.removeAll(others, func(e entry) bool { return e.number < own.number })); err != nil {

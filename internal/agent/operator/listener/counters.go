@@ -55,6 +55,8 @@ func (c *counters) add(more operator.Count) {
 	})
 }
 
+func (c *counters) countReach() { c.change(func() { c.Reached++ }) }
+
 func (c *counters) setExpiry(t time.Time) { c.change(func() { c.CAExpiry = t }) }
 
 func (c *counters) change(apply func()) {

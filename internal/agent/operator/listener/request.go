@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
+	"net/netip"
 	"regexp"
 	"strings"
 	"time"
@@ -49,6 +51,9 @@ func (l *Listener) serveRequest(w http.ResponseWriter, r *http.Request) {
 	x.client, err = l.settings.latest().authenticate(r.TLS.PeerCertificates, l.Now())
 	x.log = l.Log.With("operation", short(name), "client", short(x.client.Name), "role", x.client.Role,
 		"serial", x.client.Serial, "from", r.RemoteAddr)
+	if c := connectionOf(r.Context()); err == nil && crossesNetwork(c.RemoteAddr(), c.LocalAddr()) {
+		l.counters.countReach()
+	}
 	l.roles[x.client.Role].wait()
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	switch {
@@ -74,6 +79,18 @@ func (l *Listener) serveRequest(w http.ResponseWriter, r *http.Request) {
 	}
 	x.log.Log(context.Background(), level, "request", "result", result, "took", time.Since(started).Round(time.Millisecond))
 	l.counters.count(x.operation, x.client.Role, result)
+}
+
+// crossesNetwork reports whether a connection comes from another machine. The kernel gives a connection to one of the
+// node's own addresses that address as its source.
+func crossesNetwork(from, to net.Addr) bool {
+	client, clientErr := netip.ParseAddrPort(from.String())
+	own, ownErr := netip.ParseAddrPort(to.String())
+	if clientErr != nil || ownErr != nil {
+		return false
+	}
+	overLoopback := client.Addr().IsLoopback() || own.Addr().IsLoopback()
+	return !overLoopback && client.Addr() != own.Addr()
 }
 
 func (l *Listener) hello(x *exchange) error {

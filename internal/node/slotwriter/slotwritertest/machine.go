@@ -161,11 +161,18 @@ func (m *Machine) Boot(gatePasses bool, images ...*Image) *Image {
 			m.t.Fatalf("the loader starts %s, whose partition %s is missing or damaged", image.Image, id)
 		}
 	}
+	marks, err := filepath.Glob(m.Node.Root + "/run/hostcheck/slot-*")
+	must(m.t, err)
+	for _, mark := range marks {
+		must(m.t, os.Remove(mark))
+	}
 	m.Put("/proc/cmdline", "roothash="+image.RootHash+"\n")
 	m.Put("/etc/os-release", "IMAGE_ID="+image.Name+"\nIMAGE_VERSION="+image.Version+"\n")
 	log := slog.New(slog.DiscardHandler)
 	must(m.t, m.Node.Start(log, time.Now()))
 	if gatePasses {
+		var requests uint64 // of an operator who keeps asking
+		must(m.t, m.Node.AwaitOperator(m.t.Context(), log, func() uint64 { requests++; return requests }))
 		must(m.t, m.Node.Accept(log))
 	} else {
 		must(m.t, m.Node.GiveUp(log, "the gate is closed by swap-off"))
