@@ -87,7 +87,7 @@ func (n *Node) Handlers() worker.Handlers {
 		operator.Reload:   worker.Handle(exclusive(n, (*operation).reload)),
 		operator.Recover:  worker.Handle(exclusive(n, (*operation).recover)),
 		operator.Reset:    worker.Handle(exclusive(n, (*operation).reset)),
-		operator.Upgrade:  worker.Handle(exclusive(n, (*operation).upgrade)),
+		operator.Upgrade:  worker.Handle(n.upgradeOrCancel),
 	}
 }
 
@@ -126,8 +126,11 @@ func (n *Node) lock() (*os.File, error) {
 	}
 	if filelock.Try(lock) != nil {
 		lock.Close()
-		return nil, operator.Errorf(operator.Busy, "wait until it has ended; the journal names its client",
-			"another operation is changing this node")
+		return nil, n.busy()
+	}
+	if err := lock.Truncate(0); err != nil { // The notes are about the previous holder.
+		lock.Close()
+		return nil, err
 	}
 	return lock, nil
 }

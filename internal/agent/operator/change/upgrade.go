@@ -48,10 +48,27 @@ func (o *operation) stage(ctx context.Context, w slotwriter.Writer, p procedure.
 	if err := w.Admit(offer, p.Insist); err != nil {
 		return false, refused(err)
 	}
-	if p.Check {
-		return w.Staged(ctx, offer), nil
+	err = o.cancellable(ctx, func(ctx context.Context) error {
+		if p.Check {
+			staged = w.Staged(ctx, offer)
+			return nil
+		}
+		staged = true
+		return w.Write(ctx, offer, o.call.Upload)
+	})
+	if errors.Is(err, errCancelled) && !p.Check {
+		// No boot starts what was written, even if this fails: only a later operation arms a trial.
+		err = errors.Join(err, w.Node.Clear())
 	}
-	return true, w.Write(ctx, offer, o.call.Upload)
+	return staged, err
+}
+
+// upgradeOrCancel handles [operator.Upgrade]. A cancellation cannot take the lock, because the staging holds it.
+func (n *Node) upgradeOrCancel(ctx context.Context, call *worker.Call, p procedure.UpgradeParameters) (procedure.Outcome, error) {
+	if p.Cancel {
+		return (&operation{n, call}).cancel(ctx)
+	}
+	return exclusive(n, (*operation).upgrade)(ctx, call, p)
 }
 
 // upgrade is a reboot into the staged image. It arms the trial only when the server has stopped, so that a refusal of

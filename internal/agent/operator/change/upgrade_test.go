@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
 )
@@ -227,4 +228,70 @@ func TestUploadThatEndsEarlyStagesNothing(t *testing.T) {
 		t.Errorf("got %v, want a refusal", err)
 	}
 	s.expect(operator.Operator, procedure.Upgrade{}, "upgraded, and permanent", "node-1")
+}
+
+func TestAdminCancelsAStagingThatBlocksTheOtherOperations(t *testing.T) {
+	s := newSlottedSite(t, 1)
+	m, admin := s.machines[0], s.Client(s.Nodes[0], operator.Admin)
+	r := procedure.Runner{Progress: func(*client.Node, string) {}}
+	cancel := func(by *client.Node) procedure.Change { return r.Cancel(t.Context(), []*client.Node{by})[0] }
+	forget := func() error { return r.Forget(t.Context(), []*client.Node{admin})[0].Err }
+
+	// The client sends a part of the image, and then stays connected without sending more.
+	sizes, stream := s.new.Parts().Stream()
+	stalled, release := io.Pipe()
+	defer release.Close()
+	uploader, writing, ended := s.Client(m.api, operator.Operator), make(chan struct{}), make(chan error, 1)
+	go func() {
+		_, err := client.Call[procedure.Staging](t.Context(), uploader, operator.Stage, procedure.StageParameters{Sizes: sizes},
+			client.Options{
+				Upload:     io.MultiReader(io.LimitReader(stream, 2<<20), stalled),
+				UploadSize: sizes.Statement + sizes.Manifest + sizes.Kernel + sizes.Tree + sizes.Root,
+				Progress:   func(string) { close(writing) },
+			})
+		ended <- err
+	}()
+	<-writing
+	if err := forget(); err == nil || !strings.Contains(err.Error(), `"test-operator" is staging`) ||
+		!strings.Contains(err.Error(), "node upgrade --cancel") {
+		t.Errorf("the refusal is %v", err)
+	}
+	if c := cancel(uploader); c.Err == nil || operator.ErrorOf(c.Err).Code != operator.Forbidden {
+		t.Errorf("an operator cancels with %v", c.Err)
+	}
+	if c := cancel(admin); c.Err != nil || c.Result.Summary != "the staging has ended" {
+		t.Fatalf("got %+v", c)
+	}
+	if err := forget(); err != nil {
+		t.Errorf("the node is still busy: %v", err)
+	}
+	if err := <-ended; err == nil || !strings.Contains(err.Error(), `cancelled by "test-admin"`) {
+		t.Errorf("the staging has ended with %v", err)
+	}
+	if m.Boot(true, s.old); m.state().Staged != nil || m.node.has(slot.StagedPath) {
+		t.Errorf("a part of the image is left; the state is %+v", m.state())
+	}
+
+	// The next staging is not cancelled, and a further cancellation leaves a complete image alone.
+	s.expect(operator.Operator, procedure.Upgrade{StageOnly: true}, "has staged 2.0", "")
+	if c := cancel(admin); c.Err != nil || !strings.HasPrefix(c.Result.Summary, "no staging is running") || m.state().Staged == nil {
+		t.Errorf("got %+v and the state %+v", c, m.state())
+	}
+}
+
+func TestCancelEndsNoOtherOperation(t *testing.T) {
+	s := newSlottedSite(t, 1)
+	s.expect(operator.Operator, procedure.Upgrade{StageOnly: true}, "has staged 2.0", "")
+	lock, err := s.machines[0].node.lock()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer lock.Close()
+	r, admin := procedure.Runner{Progress: func(*client.Node, string) {}}, []*client.Node{s.Client(s.Nodes[0], operator.Admin)}
+	if c := r.Cancel(t.Context(), admin)[0]; c.Err != nil || !strings.HasPrefix(c.Result.Summary, "no staging is running") {
+		t.Errorf("got %+v", c)
+	}
+	if err := r.Forget(t.Context(), admin)[0].Err; err == nil || !strings.Contains(err.Error(), "another operation is changing") {
+		t.Errorf("the refusal is %v", err)
+	}
 }

@@ -162,12 +162,19 @@ type UpgradeParameters struct {
 	RootHash    string `json:"root_hash,omitempty"`          // of the staged image
 	OlderServer bool   `json:"allow_older_server,omitempty"` // only an admin may set it
 	Forget      bool   `json:"forget,omitempty"`             // start no image, but forget those that have failed
+	Cancel      bool   `json:"cancel,omitempty"`             // start no image, but end a staging; only an admin may set it
 }
 
 // Validate checks the parameters.
 func (p UpgradeParameters) Validate() error {
-	if p.Forget == (p.RootHash != "") {
-		return errors.New("an upgrade either names the root hash of the staged image, or forgets the failed images")
+	tasks := 0
+	for _, given := range []bool{p.RootHash != "", p.Forget, p.Cancel} {
+		if given {
+			tasks++
+		}
+	}
+	if tasks != 1 {
+		return errors.New("an upgrade either names the root hash of the staged image, forgets the failed images, or cancels a staging")
 	}
 	return nil
 }

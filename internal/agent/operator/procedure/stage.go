@@ -23,6 +23,19 @@ func (r Runner) Stage(ctx context.Context, m Member, u Upgrade) Change {
 	return r.offer(ctx, m, u, true)
 }
 
+// Cancel ends the stagings that are running on the nodes, whoever has begun them.
+func (r Runner) Cancel(ctx context.Context, nodes []*client.Node) []Change {
+	return client.Each(ctx, nodes, func(ctx context.Context, n *client.Node) (Outcome, error) {
+		c := r.ask(ctx, Member{Node: n}, operator.Upgrade, UpgradeParameters{Cancel: true})
+		if c.Err != nil && operator.ErrorOf(c.Err).Code == operator.Malformed { // It does not know the parameter.
+			return c.Result, operator.Errorf(operator.Refused,
+				"interrupt the command that sends the image, or disconnect its machine: the staging then ends within a minute",
+				"the node's hostcheck is too old to cancel a staging")
+		}
+		return c.Result, c.Err
+	})
+}
+
 func (r Runner) offer(ctx context.Context, m Member, u Upgrade, write bool) Change {
 	c := Change{Node: m.Node, Result: Outcome{NodeID: m.Result.NodeID, Condition: m.Result.Condition}}
 	switch s := m.Result; {

@@ -39,6 +39,9 @@ func (c *Call) Progress(format string, args ...any) {
 	_ = c.send(operator.Event{Progress: sentence}) // the operation does not depend on its audience
 }
 
+// EndUpload makes every read of the upload fail, also one that is waiting for a slow client.
+func (c *Call) EndUpload() { _ = c.conn.SetReadDeadline(time.Now()) }
+
 // Item sends one element of a list.
 func (c *Call) Item(item any) error {
 	raw, err := encode(item)
