@@ -18,7 +18,8 @@ type Slots interface {
 	// Stage writes the image to the node's idle slot, unless it is there already.
 	Stage(context.Context, Member) error
 	// Upgrade reboots the node into the staged image, and returns an error unless that has become permanent. The node
-	// itself takes the cluster's lock, checks the quorum and steps down.
+	// itself takes the cluster's lock, checks the quorum and steps down. A node that has booted the image already is
+	// only waited for.
 	Upgrade(context.Context, Member) error
 }
 
@@ -66,6 +67,20 @@ func (r *run) decideInPlace(c Cluster, order []Member, problems []string) (next 
 		return func(ctx context.Context) error { return r.stage(ctx, c, unstaged) }, "", nil
 	}
 	return func(ctx context.Context) error { return r.upgrade(ctx, c, first) }, "", nil
+}
+
+// mayBeOnTrial returns a member that has booted the image and has not started its server. An earlier run may have
+// rebooted it, and it falls back unless this run reaches its operator's API.
+func (r *run) mayBeOnTrial(c Cluster) (Member, bool) {
+	if r.InPlace == nil {
+		return Member{}, false
+	}
+	for _, m := range c.Members {
+		if m.Root == r.Target.Root && m.AgentError != nil {
+			return m, true
+		}
+	}
+	return Member{}, false
 }
 
 // stage writes the image to no member unless all of them accept it.

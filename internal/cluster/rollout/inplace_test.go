@@ -47,7 +47,8 @@ func (s *playedSlots) Upgrade(_ context.Context, m Member) error {
 		return errors.New("it has fallen back")
 	}
 	s.edit(m.Host, func(n *Node) {
-		if n.Root = newRoot; m.ID == s.fails {
+		n.Root, n.AgentError = newRoot, nil
+		if m.ID == s.fails {
 			n.Verdict = check.Fail
 		}
 	})
@@ -108,5 +109,13 @@ func TestInPlaceWaitsForTheMachineThatAReplacingRolloutHasRemoved(t *testing.T) 
 		replacing.Replace = func(context.Context, Member) error { return errors.New("no capacity") }
 		p.expect(replacing, "no capacity", "remove n3")
 		p.expect((&playedSlots{played: p}).rollout(), "the cluster has 2 of 3 members", "")
+	})
+}
+
+func TestInPlaceReachesANodeThatAnEarlierRunHasLeftOnTrial(t *testing.T) {
+	play(t, 3, func(_ *testing.T, p *played) {
+		p.edit("n3", func(n *Node) { n.Root, n.AgentError = newRoot, errors.New("its server has not started") })
+		s := &playedSlots{played: p, staged: []string{"n1", "n2"}}
+		p.expect(s.rollout(), "", "upgrade n3, stage, upgrade n2, upgrade n1")
 	})
 }

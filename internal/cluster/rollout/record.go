@@ -30,6 +30,9 @@ type removed struct {
 	// Foreign means that it has no agent, and Responded that its server could be reached before the removal.
 	Foreign   bool `json:"foreign,omitempty"`
 	Responded bool `json:"responded,omitempty"`
+	// Untouched means that no agent identified it before the removal either, and that no command has begun to start its
+	// successor. Only then is silence at its address no sign of a change.
+	Untouched bool `json:"untouched,omitempty"`
 }
 
 var errTakenOver = errors.New("another rollout has taken over, because this one could not renew " + RecordPath + " in time")

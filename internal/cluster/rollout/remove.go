@@ -25,6 +25,7 @@ var errStaysActive = hints.With(fmt.Errorf("no other node has stayed active afte
 // remove makes one attempt to take a member out of the Raft configuration. The next look at the cluster shows whether it is gone.
 func (r *run) remove(ctx context.Context, c Cluster, old Member) (next step, waitsFor string, err error) {
 	gone := removed{ID: old.ID, Host: old.Host, Foreign: slices.Contains(r.Target.Foreign, old.ID)}
+	gone.Untouched = old.NodeID == ""
 	if gone.Foreign {
 		if !r.proven && len(c.among(r.Target.Foreign)) == 1 {
 			return r.prove(ctx, c, old)

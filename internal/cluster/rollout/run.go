@@ -113,7 +113,8 @@ type step func(context.Context) error
 func (r *run) decide(ctx context.Context, c Cluster) (next step, waitsFor string, err error) {
 	if gone := r.record.get().Removed; gone != nil {
 		if _, listed := c.find(gone.ID); !listed && (r.InPlace == nil || len(c.Members) >= r.Size) {
-			return func(ctx context.Context) error { return r.replaceMachine(ctx, c, *gone) }, "", nil
+			next, waitsFor = r.decideMachine(ctx, c, *gone)
+			return next, waitsFor, nil
 		}
 	}
 	var problems []string // of the members that stay
@@ -128,6 +129,9 @@ func (r *run) decide(ctx context.Context, c Cluster) (next step, waitsFor string
 			problems = append(problems, p)
 		}
 	}
+	if m, found := r.mayBeOnTrial(c); found {
+		return func(ctx context.Context) error { return r.upgrade(ctx, c, m) }, "", nil
+	}
 	order, surplus := c.Order(r.Target), len(c.Members)-r.Size
 	if len(order) > 0 || surplus < 0 {
 		if err := r.Target.Admits(c); err != nil {
@@ -139,7 +143,8 @@ func (r *run) decide(ctx context.Context, c Cluster) (next step, waitsFor string
 		} else {
 			err = r.Target.Fits(ctx, r.Cluster, c)
 		}
-		if r.fits = err == nil; !r.fits {
+		r.fits = err == nil
+		if !r.fits {
 			waitsFor, err = waitIfUnanswered(err)
 			return nil, waitsFor, err
 		}
