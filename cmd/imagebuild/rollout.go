@@ -75,7 +75,8 @@ The rollout stops if a new node could not take over as the active node, because 
 plugin or has shorter lease times than the cluster. It also stops while the cluster is changing its seal.
 
 The cluster stores the rollout's progress and its intended size. After a failure or an interruption, run the same
-command again. It continues where it stopped, and it does not remove a healthy node while another node is missing.
+command again. It continues where it stopped, and it does not remove a healthy node while another node is missing. It does
+not run COMMAND again where a successor may be starting.
 
 The command connects with Vault's environment variables, such as VAULT_ADDR, VAULT_TOKEN, VAULT_CACERT and
 VAULT_CLIENT_CERT, and uses the same certificates for the agents. A node's certificate must be valid either for the

@@ -58,7 +58,8 @@ func (s NodeStatus) Findings(now time.Time) []string {
 func (s Slots) findings() (out []string) {
 	switch {
 	case s.OnTrial(s.Running):
-		out = append(out, fmt.Sprintf("%s is on trial: the node falls back unless its gate passes and an operator reaches it afterwards", s.Trial.Image))
+		out = append(out, fmt.Sprintf("%s is on trial: the node falls back unless its gate passes and an operator then reaches it",
+			s.Trial.Image))
 	case s.Trial != nil:
 		out = append(out, fmt.Sprintf("the next boot is the trial of %s", s.Trial.Image))
 	case s.Staged != nil:

@@ -1,27 +1,79 @@
-package listener
+package listener_test
 
 import (
+	"context"
+	"log/slog"
 	"net"
 	"net/netip"
+	"path/filepath"
 	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/listener"
 )
 
-func TestOnlyAnotherMachineReachesTheNode(t *testing.T) {
-	address := func(text string) net.Addr { return net.TCPAddrFromAddrPort(netip.MustParseAddrPort(text)) }
+// relabelled is a socket on loopback whose connections report other addresses.
+type relabelled struct {
+	net.Listener
+	from, to string
+}
+
+func (r relabelled) Accept() (net.Conn, error) {
+	c, err := r.Listener.Accept()
+	return relabelledConn{c, r.from, r.to}, err
+}
+
+type relabelledConn struct {
+	net.Conn
+	from, to string
+}
+
+func (c relabelledConn) RemoteAddr() net.Addr {
+	return net.TCPAddrFromAddrPort(netip.MustParseAddrPort(c.from))
+}
+
+func (c relabelledConn) LocalAddr() net.Addr {
+	return net.TCPAddrFromAddrPort(netip.MustParseAddrPort(c.to))
+}
+
+func TestOnlyAValidClientOnAnotherMachineReachesTheNode(t *testing.T) {
+	site, n, _ := counting(t)
+	n.Stop()
 	for _, tt := range []struct {
 		from, to string
-		want     bool
+		expired  bool
+		want     uint64
 	}{
-		{"10.0.0.9:40000", "10.0.0.1:9811", true},
-		{"[2001:db8::9]:40000", "[2001:db8::1]:9811", true},
-		{"10.0.0.1:40000", "10.0.0.1:9811", false},
-		{"[::ffff:10.0.0.1]:40000", "10.0.0.1:9811", false},
-		{"127.0.0.2:40000", "10.0.0.1:9811", false},
-		{"10.0.0.1:40000", "127.0.0.1:9811", false},
-		{"[::1]:40000", "[::1]:9811", false},
+		{"192.0.2.9:40000", "192.0.2.1:9811", false, 1},
+		{"[2001:db8::9]:40000", "[2001:db8::1]:9811", false, 1},
+		{"192.0.2.9:40000", "192.0.2.1:9811", true, 0},
+		{"192.0.2.1:40000", "192.0.2.1:9811", false, 0},
+		{"[::ffff:192.0.2.1]:40000", "192.0.2.1:9811", false, 0},
+		{"127.0.0.2:40000", "192.0.2.1:9811", false, 0},
+		{"[::1]:40000", "[::1]:9811", false, 0},
 	} {
-		if got := crossesNetwork(address(tt.from), address(tt.to)); got != tt.want {
-			t.Errorf("from %s to %s: got %t", tt.from, tt.to, got)
+		now := time.Now()
+		if tt.expired {
+			now = now.Add(2 * time.Hour)
+		}
+		counters := filepath.Join(t.TempDir(), "counters")
+		l := must(listener.New(listener.Options{Directory: n.Directory, Socket: n.Socket, Counters: counters,
+			Node: func() (operator.Node, error) { return here, nil }, Now: func() time.Time { return now.Add(time.Minute) },
+			Log: slog.New(slog.DiscardHandler)}))
+		socket := must(net.Listen("tcp", "127.0.0.1:0"))
+		n.Address = socket.Addr().String()
+		ctx, stop := context.WithCancel(t.Context())
+		ended := make(chan error)
+		go func() { ended <- l.Serve(ctx, relabelled{socket, tt.from, tt.to}) }()
+
+		_, err := site.Client(n, operator.Reader).Hello(ctx)
+		stop()
+		if err := <-ended; err != nil {
+			t.Fatal(err)
+		}
+		if got := must(operator.ReadCounters(counters)).Reached; got != tt.want || (err != nil) != tt.expired {
+			t.Errorf("%+v: got the count %d and the error %v", tt, got, err)
 		}
 	}
 }
