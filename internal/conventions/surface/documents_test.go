@@ -5,45 +5,96 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
+	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
+	"github.com/strongroom/strongroom/internal/cluster/fleet"
+	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/conventions/surface"
 	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/image/adopt"
 	"github.com/strongroom/strongroom/internal/image/appraise"
 	"github.com/strongroom/strongroom/internal/image/inspect"
 	"github.com/strongroom/strongroom/internal/image/lock"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/metal"
 	"github.com/strongroom/strongroom/internal/image/netboot"
+	"github.com/strongroom/strongroom/internal/image/rack"
+	"github.com/strongroom/strongroom/internal/image/scan"
 	"github.com/strongroom/strongroom/internal/image/statement"
 	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/node/install"
+	"github.com/strongroom/strongroom/internal/node/preflight"
 )
 
 // Programs of users read these documents: what one has, each later one has too.
 func TestSurfaceOfDocuments(t *testing.T) {
 	all := surface.Promises{}
 	for schema, document := range map[string]any{
-		report.Schema:            report.Document{},
-		image.ManifestSchema:     image.Result{},
-		measure.Schema:           measure.Statement{},
-		netboot.Schema:           netboot.Manifest{},
-		"strongroom.metal/v1":    metal.Manifest{},
-		lock.Schema:              lock.File{},
-		statement.PredicateType:  statement.Predicate{},
-		statement.Schema:         statement.Result{},
-		inspect.Schema:           inspect.Inspection{},
-		inspect.DiffSchema:       inspect.Diff{},
-		attest.Schema:            attest.Document{},
-		appraise.Schema:          appraise.Result{},
-		bootstrap.ReportSchema:   bootstrap.Report{},
-		bootstrap.EnvelopeSchema: bootstrap.Envelope{},
-		snapshot.Schema:          snapshot.Manifest{},
-		snapshot.RehearsalSchema: snapshot.Rehearsal{},
-		"imagebuild lab status":  lab.Status{},
+		report.Schema:                       report.Document{},
+		image.ManifestSchema:                image.Result{},
+		measure.Schema:                      measure.Statement{},
+		netboot.Schema:                      netboot.Manifest{},
+		"strongroom.metal/v1":               metal.Manifest{},
+		lock.Schema:                         lock.File{},
+		statement.PredicateType:             statement.Predicate{},
+		statement.Schema:                    statement.Result{},
+		inspect.Schema:                      inspect.Inspection{},
+		inspect.DiffSchema:                  inspect.Diff{},
+		attest.Schema:                       attest.Document{},
+		appraise.Schema:                     appraise.Result{},
+		bootstrap.ReportSchema:              bootstrap.Report{},
+		bootstrap.EnvelopeSchema:            bootstrap.Envelope{},
+		snapshot.Schema:                     snapshot.Manifest{},
+		snapshot.RehearsalSchema:            snapshot.Rehearsal{},
+		"imagebuild lab status":             lab.Status{},
+		scan.Schema:                         scan.Report{},
+		fleet.Schema:                        fleet.Fleet{},
+		"strongroom.adopt/v1":               adopt.Plan{},
+		"strongroom.roles-plan/v1":          roles.Plan{},
+		"strongroom.node-check/v1 file":     preflight.Result{},
+		"strongroom.rack-plan/v1 machine":   rack.Step{},
+		"strongroom.rack-status/v1 machine": rack.Status{},
 	} {
 		all[schema] = "document"
 		surface.Fields(all, schema, reflect.TypeOf(document), "json")
 	}
 	surface.Keep(t, "documents", all)
+}
+
+// imagebuild meets nodes and installers of other releases, so a message keeps its members. A node refuses a parameter that it does not know,
+// so a client may send a new one only if the user asks for what it does.
+func TestSurfaceOfMessages(t *testing.T) {
+	all := surface.Promises{}
+	for _, op := range operator.Operations() {
+		all["operation "+op.Name] = "operation"
+	}
+	for name, message := range map[string]any{
+		"hello":              operator.Hello{},
+		"request":            operator.Request{},
+		"error":              operator.Error{},
+		"event":              operator.Event{},
+		"status":             operator.NodeStatus{},
+		"logs parameters":    diagnose.Query{},
+		"logs entry":         diagnose.Entry{},
+		"probe":              diagnose.ProbeResult{},
+		"survey parameters":  procedure.SurveyParameters{},
+		"survey":             procedure.Survey{},
+		"stop parameters":    procedure.StopParameters{},
+		"reload parameters":  procedure.ReloadParameters{},
+		"recover parameters": procedure.RecoverParameters{},
+		"reset parameters":   procedure.ResetParameters{},
+		"stage parameters":   procedure.StageParameters{},
+		"stage":              procedure.Staging{},
+		"upgrade parameters": procedure.UpgradeParameters{},
+		"outcome":            procedure.Outcome{},
+		"installer message":  install.Message{},
+		"installer reply":    install.Reply{},
+	} {
+		surface.Fields(all, name, reflect.TypeOf(message), "json")
+	}
+	surface.Keep(t, "messages", all)
 }
