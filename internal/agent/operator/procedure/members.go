@@ -112,7 +112,7 @@ func (r Runner) await(ctx context.Context, n *client.Node, wanted func(Survey) b
 		if err != nil {
 			state = "the node does not answer"
 		} else if s.Slots != nil && s.Slots.OnTrial(s.Slots.Running) {
-			state = "the new image is on trial, and its gate has not passed yet"
+			state = "the new image is on trial, and is not permanent yet"
 		} else if s.Condition == cluster.AwaitsKeys {
 			state = "the server is sealed, and its key holders must unseal it"
 		}

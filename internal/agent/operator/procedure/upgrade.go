@@ -47,13 +47,24 @@ func (r Runner) Upgrade(ctx context.Context, nodes []*client.Node, u Upgrade) ([
 func (r Runner) Activate(ctx context.Context, nodes []*client.Node, u Upgrade) ([]Change, error) {
 	return r.InTurn(ctx, nodes, Turn{RiskQuorum: u.RiskQuorum, Change: func(ctx context.Context, v Visit) Change {
 		p := UpgradeParameters{StopParameters: v.Stop, RootHash: u.Image.RootHash, OlderServer: u.OlderServer}
-		// An earlier run may have stopped at this node. No server that works gets an image whose server does not.
-		atRisk := func(other Member) bool { return other.Result.Condition.Serves() && !other.Result.runs(p.RootHash) }
-		if v.Result.runs(p.RootHash) && slices.ContainsFunc(v.All, atRisk) {
-			return r.trial(ctx, v.Member, p, cluster.Condition.Serves)
-		}
-		return r.trial(ctx, v.Member, p, v.asBefore)
+		return r.trial(ctx, v.Member, p, backAfterUpgrade(v, p.RootHash))
 	}})
+}
+
+// backAfterUpgrade returns the conditions of the visited server in which an upgrade may go on. If an earlier run has
+// rebooted the node, nobody knows how well the server was before.
+func backAfterUpgrade(v Visit, rootHash string) func(cluster.Condition) bool {
+	rebootedEarlier := v.Result.runs(rootHash)
+	othersAtRisk := slices.ContainsFunc(v.All, func(other Member) bool {
+		return other.Result.Condition.Serves() && !other.Result.runs(rootHash)
+	})
+	switch {
+	case rebootedEarlier && othersAtRisk: // No server that works gets an image whose server does not.
+		return cluster.Condition.Serves
+	case rebootedEarlier && v.Result.undecided(rootHash): // The server is down only because of the trial.
+		return func(c cluster.Condition) bool { return !starting(c) }
+	}
+	return v.asBefore
 }
 
 // Forget has the nodes forget the images that have failed on them.
@@ -74,7 +85,7 @@ func (s Survey) undecided(rootHash string) bool {
 }
 
 // trial reboots a node into its staged image, unless an earlier run has, and waits for the outcome. back reports
-// whether the server is as well as it was before.
+// whether the server is as well as it was before. The surveys are also the requests that a node on trial waits for.
 func (r Runner) trial(ctx context.Context, m Member, p UpgradeParameters, back func(cluster.Condition) bool) Change {
 	before := m.Result
 	c := Change{Node: m.Node, Result: Outcome{NodeID: before.NodeID, Condition: before.Condition}}
@@ -101,7 +112,7 @@ func (r Runner) trial(ctx context.Context, m Member, p UpgradeParameters, back f
 	})
 	switch {
 	case err != nil && permanent:
-		c.Err = fmt.Errorf("the image is permanent, because its gate has passed, but %w", err)
+		c.Err = fmt.Errorf("the image is permanent, because its trial has passed, but %w", err)
 	case err != nil:
 		c.Err = fmt.Errorf("the outcome of the trial is not known yet: %w", err)
 	case permanent:

@@ -99,3 +99,39 @@ func TestSecondRunKeepsAnImageWhoseServerIsDownFromTheNodesThatServe(t *testing.
 		}
 	}
 }
+
+func TestSecondRunSucceedsOnlyIfItSeesTheServer(t *testing.T) {
+	site := operatortest.NewSite(t)
+	for condition, succeeds := range map[cluster.Condition]bool{
+		cluster.Standby: true, cluster.AwaitsKeys: true, cluster.Down: false, cluster.Sealed: false, cluster.Leaderless: false,
+	} {
+		n := site.Start("n", worker.Handlers{operator.Survey: func(context.Context, *worker.Call) (any, error) {
+			return procedure.Survey{Node: operator.Node{NodeID: "n"}, Condition: condition, Slots: &operator.Slots{Running: "new"}}, nil
+		}})
+		var u procedure.Upgrade
+		u.Image.RootHash = "new"
+		r := procedure.Runner{Progress: func(*client.Node, string) {}}
+		changes, err := r.Upgrade(t.Context(), []*client.Node{site.Client(n, operator.Operator)}, u)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if (changes[0].Err == nil) != succeeds {
+			t.Errorf("the server is %s, and the error is %v", condition, changes[0].Err)
+		}
+	}
+}
+
+func TestCancelNamesTheRemedyForANodeThatDoesNotKnowIt(t *testing.T) {
+	type earlierParameters struct {
+		Forget bool `json:"forget"`
+	}
+	site := operatortest.NewSite(t)
+	n := site.Start("n", worker.Handlers{
+		operator.Upgrade: worker.Handle(func(context.Context, *worker.Call, earlierParameters) (any, error) { return nil, nil }),
+	})
+	r := procedure.Runner{Progress: func(*client.Node, string) {}}
+	err := r.Cancel(t.Context(), []*client.Node{site.Client(n, operator.Admin)})[0].Err
+	if err == nil || !strings.Contains(err.Error(), "interrupt the command that sends the image") {
+		t.Errorf("got %v", err)
+	}
+}
