@@ -202,6 +202,7 @@ controls:
               audit deny ${server.run}/tls/*.key r,
               audit deny ${server.run}/seal/** r,
               audit deny ${server.run}/settings/*.secret r,
+              audit deny ${server.run}/{,.partial-}previous.json* r,
               audit deny /run/strongroom-recovery/** r,
               audit deny /run/credstore/** r,
               audit deny /{run,var/lib}/hostcheck/operator/identity.pem r,

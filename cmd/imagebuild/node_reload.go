@@ -16,14 +16,17 @@ import (
 func newNodeReloadCommand() *cobra.Command {
 	var f changeFlags
 	var file string
-	var p procedure.ReloadParameters
+	var p procedure.Reload
 	c := &cobra.Command{
 		Use:   "reload",
 		Short: "Apply a changed node.hcl, and return to the old one if the node fails",
 		Long: `reload has a node read node.hcl from its source again, with all certificates and secrets that it refers to. The node
-restarts its server only if the server's configuration has changed, and then as "imagebuild node restart" does. If the
-file is invalid, or the server does not serve again, the node returns to the previous node.hcl. A server that waits
-for its key holders has not failed.
+restarts its server only if the server's configuration has changed, and then as "imagebuild node restart" does.
+
+The change is on trial until new connections have proven it: from this client, from the other members, and from the
+node to its destinations. If one of them is worse than before, if the file is invalid, or if the server does not serve
+again, the node returns to the previous node.hcl and certificates, and the command stops. The node also returns if the
+command is interrupted. A certificate that the new file revokes stays revoked.
 
 A systemd credential cannot change while the machine runs, and on some clouds user data cannot either. For these an
 admin can send the file with --file. The node then uses it at every boot, until the content of the source changes.`,
@@ -44,10 +47,12 @@ admin can send the file with --file. The node then uses it at every boot, until 
 			if err != nil {
 				return err
 			}
-			return f.inTurn(c, nodes, operator.Reload, func(stop procedure.StopParameters) any {
-				p.StopParameters = stop
-				return p
-			})
+			p.RiskQuorum = f.riskQuorum
+			changes, err := f.runner(c).Reload(c.Context(), nodes, p)
+			if err != nil {
+				return err
+			}
+			return f.print(c, changes)
 		},
 	}
 	f.register(c)
@@ -55,6 +60,7 @@ admin can send the file with --file. The node then uses it at every boot, until 
 	f.registerRisk(c)
 	c.Flags().StringVar(&file, "file", "", "send the node.hcl in `FILE`; requires the role admin")
 	c.Flags().BoolVar(&p.Forget, "forget", false, "return from a file that was sent to the source's; requires the role admin")
+	c.Flags().BoolVar(&p.NoProof, "no-proof", false, "keep a change that breaks new connections; requires the role admin")
 	return c
 }
 

@@ -19,6 +19,8 @@ const (
 	RecoveryModePath = "/run/hostcheck/recovery-mode"
 	// KeptConfigPath contains a node.hcl that is used instead of the source's, until the source changes.
 	KeptConfigPath = "/var/lib/hostcheck/kept-config.json"
+	// IgnoredConfigPath is a former KeptConfigPath that the node could not tell from a planted file.
+	IgnoredConfigPath = "/var/lib/hostcheck/ignored-config.json"
 )
 
 // Notices returns a sentence for each file that an operation has left below root, which is "/" on a node.
@@ -30,6 +32,7 @@ func Notices(root string) []string {
 		{GenerateRootPath, "generate-root needs no token until the server restarts"},
 		{RecoveryModePath, "the server runs in recovery mode until it restarts"},
 		{KeptConfigPath, "a reload has kept a node.hcl, which is used instead of the source's until the source changes"},
+		{IgnoredConfigPath, "a kept node.hcl could not be verified, so the node uses the source's: run imagebuild node reload"},
 	} {
 		if _, err := os.Lstat(filepath.Join(root, mark.path)); err == nil {
 			out = append(out, mark.notice)

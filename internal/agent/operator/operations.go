@@ -15,7 +15,9 @@ const (
 	Restart  = "restart"
 	Reboot   = "reboot"
 	Reload   = "reload"
-	Survey   = "survey" // reads the state of Raft, which a recovery is planned from
+	Connect  = "connect" // opens new connections to another member, which prove its reload
+	Confirm  = "confirm" // delivers the client's verdict on a reload
+	Survey   = "survey"  // reads the state of Raft, which a recovery is planned from
 	Recover  = "recover"
 	Reset    = "reset"
 	Stage    = "stage"   // writes an image to the idle slot
@@ -58,6 +60,8 @@ func Operations() []Operation {
 		{Restart, Operator, Changes, "control", 15 * time.Minute},
 		{Reboot, Operator, Changes, "control", 15 * time.Minute},
 		{Reload, Operator, Changes, "control", 30 * time.Minute},
+		{Connect, Operator, Reads, "control", 2 * time.Minute},
+		{Confirm, Operator, Changes, "control", time.Minute},
 		{Survey, Operator, Reads, "control", 2 * time.Minute},
 		{Recover, Admin, Destroys, "control", time.Hour},
 		{Reset, Admin, Destroys, "control", time.Hour},

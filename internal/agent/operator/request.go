@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"net/netip"
 	"strings"
 )
 
@@ -49,7 +50,14 @@ type Request struct {
 type Order struct {
 	Operation string  `json:"operation"`
 	Client    Client  `json:"client"`
+	Origin    Origin  `json:"origin,omitzero"`
 	Request   Request `json:"request"`
+}
+
+// Origin is what a client needs in order to be admitted again.
+type Origin struct {
+	Address netip.Addr `json:"address"`
+	Issuers []string   `json:"issuers"` // the fingerprints of the keys of its certificate's CAs
 }
 
 // ParseRequest reads a request. It reads at most one byte more than [MaxRequest].

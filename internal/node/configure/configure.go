@@ -46,6 +46,10 @@ type Options struct {
 	Now     func() time.Time
 	Random  io.Reader
 	Log     *slog.Logger
+
+	// Run sets these during a reload.
+	trial    *Trial
+	previous *previous
 }
 
 // Run configures the node. It is idempotent.
@@ -57,8 +61,16 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 	if err := o.writeMeasurements(); err != nil {
 		return nil, err
 	}
+	var err error
+	if o.trial, err = readJSON[Trial](o.Root, trialPath); err != nil {
+		return nil, errors.Join(err, o.rescueOperator(ctx, nil))
+	}
+	if o.previous, err = o.rememberPrevious(); err != nil {
+		return nil, errors.Join(err, o.rescueOperator(ctx, nil))
+	}
 	sources := o.sources()
-	document, err := o.choose(func() (source.Document, error) { return o.find(ctx, sources) })
+	zone := sync.OnceValue(func() string { return o.cloudZone(ctx, sources.Zone) })
+	document, err := o.choose(ctx, sources, zone)
 	if err != nil {
 		return nil, errors.Join(err, o.rescueOperator(ctx, nil))
 	}
@@ -68,11 +80,10 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 		o.showPorts(ctx, document)
 		return nil, errors.Join(err, o.rescueOperator(ctx, document.Content))
 	}
-	zone := sync.OnceValue(func() string { return o.cloudZone(ctx, sources.Zone) })
 	// The outbound rules depend on the network's DNS and time servers. A failure here is reported after the steps that
 	// let monitoring and operators in.
 	setupErr := errors.Join(o.applyNetwork(ctx, config.Network, document), o.applyInbound(config),
-		o.applyOutbound(ctx, config, zone), o.applyOperator(ctx, config.Operator, config.TLS.CA))
+		o.applyOutbound(ctx, config, zone), o.operatorOfRun(ctx, config))
 	o.writeDestinations(ctx, config, zone, nil)
 	if len(config.VirtualIPs) > 0 {
 		if err := o.Accept(config.VirtualIPs.Prefixes()); err != nil {
@@ -85,7 +96,7 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 	if err != nil {
 		return nil, errors.Join(setupErr, err)
 	}
-	in, err := o.read(ctx, config, own)
+	in, err := o.inputsOfRun(ctx, config, own)
 	o.endorseOperator(ctx, in.material)
 	o.writeDestinations(ctx, config, zone, in.material.CA)
 	for _, notice := range preflight.Notices(config, o.Baked) {
@@ -123,6 +134,9 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 	}
 	if err := o.writeFingerprint(); err != nil {
 		return nil, err
+	}
+	if o.returning() {
+		return &id, o.forgetPrevious()
 	}
 	return &id, nil
 }

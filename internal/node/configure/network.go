@@ -31,13 +31,11 @@ type Interfaces struct {
 
 // PrepareNetwork writes the network's configuration before the network starts, from the sources that need none. After
 // a mistake the node keeps the network of its image, so that it has a chance to be asked; [Run] reports the mistake.
+// A node.hcl that a reload has kept cannot be trusted this early. If its network differs, Run changes to that.
 func PrepareNetwork(ctx context.Context, o Options) error {
 	document, platform, platformSource, err := o.sources().Offline(ctx)
 	if err != nil {
 		o.Log.WarnContext(ctx, "cannot read all sources before the network starts", "error", err)
-	}
-	if k, _ := readJSON[kept](o.Root, node.KeptConfigPath); k != nil && k.Instead == node.Digest(document.Content) {
-		document.Content = k.Content
 	}
 	state := &netconf.State{}
 	if document.Content != nil {
@@ -131,7 +129,8 @@ func (o Options) find(ctx context.Context, sources *source.Sources) (source.Docu
 		return found, nil
 	}
 	fetched, _ := readJSON[source.Document](o.Root, fetchedPath)
-	if t, _ := readJSON[Trial](o.Root, trialPath); fetched == nil || t != nil && t.Sent == nil {
+	reloadsSource := o.trying() && o.trial.Sent == nil
+	if fetched == nil || reloadsSource {
 		return found, err
 	}
 	o.Log.WarnContext(ctx, "using the node.hcl that was read before the network changed", "error", err)

@@ -70,6 +70,9 @@ func (o Options) applyOperator(ctx context.Context, block *node.Operator, cluste
 		err = checkOperatorCA(ca, []byte(last.ClusterCA))
 	}
 	if err == nil {
+		err = o.checkTriedOperatorCA(ca)
+	}
+	if err == nil {
 		return o.startOperator(ctx, node.OperatorSettings{Block: *block, CA: string(ca), ClusterCA: last.ClusterCA})
 	}
 	if err = fmt.Errorf("operator: ca: %w", err); hasLast {
@@ -104,6 +107,7 @@ func checkOperatorCA(ca, clusterCA []byte) error {
 // service and its port only while the set has elements.
 func (o Options) startOperator(ctx context.Context, s node.OperatorSettings) error {
 	s.Port = o.Baked.OperatorPort
+	s.Block.Revoked = withSerials(s.Block.Revoked, o.heldRevocations())
 	settings, err := json.Marshal(s)
 	if err != nil {
 		return err

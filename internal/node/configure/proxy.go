@@ -29,6 +29,9 @@ func (o Options) applyProxy(ctx context.Context, config *node.Config) error {
 		}
 		return nil
 	}
+	if o.restores() && o.previous.Proxy != nil {
+		return o.writeProxy(*o.previous.Proxy)
+	}
 	settings := config.ProxySettings(o.Baked.MetadataEgress)
 	if from := config.Proxy.Credentials; from != "" {
 		// The exceptions decide how the node reaches a secret store that has the credentials.

@@ -36,6 +36,9 @@ func Renew(ctx context.Context, o Options, reload func(context.Context) error) (
 	if err != nil {
 		return Renewal{}, err
 	}
+	if _, err := os.Stat(o.path(trialPath)); errors.Is(err, fs.ErrNotExist) {
+		_ = o.forgetPrevious() // The operation that has accepted a trial may not delete the copy.
+	}
 	document, err := o.readDocument()
 	if err != nil {
 		return Renewal{}, err

@@ -1,11 +1,15 @@
 package configure
 
 import (
+	"bytes"
+	"context"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
+	"net/netip"
 	"os"
 	"path/filepath"
 
@@ -14,37 +18,47 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/source"
+	"github.com/strongroom/strongroom/internal/node/voucher"
 )
 
 const (
-	// trialPath contains the [Trial]. It is on a tmpfs, so a power cut ends the trial.
+	// trialPath contains the [Trial], followed by its [Verdict]. It is on a tmpfs, so a power cut ends the trial, and
+	// nobody can plant one on the disk.
 	trialPath = "/run/hostcheck/trial.json"
 	// fingerprintPath contains a digest of all that the server reads only when it starts.
 	fingerprintPath = "/run/hostcheck/server.sha256"
 )
 
-// kept is a node.hcl that is used instead of the source's, for as long as the source's does not change. So whoever
-// controls the source always has the last word.
-type kept struct {
-	Content []byte `json:"content"`
-	Instead string `json:"instead_of"` // the digest of the source's node.hcl
-	// Sent says that an admin has sent it. Otherwise it is the last one that worked before the source's failed.
-	Sent bool `json:"sent"`
-}
-
 // Trial is a reload of node.hcl whose result is not known yet. It tells [Run] which node.hcl to use. Before Run uses
 // a new one, it makes sure that the next boot would use the previous one.
 type Trial struct {
+	Token       string `json:"token"`       // a [Verdict] must repeat it
 	Previous    []byte `json:"previous"`    // nil: the node is not configured
+	PreviousID  string `json:"previous_id"` // names the copy of the certificates and secrets of Previous
 	Fingerprint string `json:"fingerprint"` // of the server's files for Previous
 	Sent        []byte `json:"sent"`        // nil: the source is read again
 	Forget      bool   `json:"forget"`      // a node.hcl that was sent earlier no longer counts
+	Terms       Terms  `json:"terms"`
 	Reverted    bool   `json:"reverted"`
-	// Run records the digest of the source's node.hcl, and whether it has used that one.
-	Source     string `json:"source"`
-	FromSource bool   `json:"from_source"`
+	// Run records the digest of the source's node.hcl, whether it has used that one, and the tags for Sent.
+	Source     string   `json:"source"`
+	FromSource bool     `json:"from_source"`
+	Tags       []string `json:"tags"`
 
 	root string
+}
+
+// Terms are what the operation knows about a trial, and [Run] cannot find out.
+type Terms struct {
+	Members []netip.Addr `json:"members"` // cluster_peers must go on admitting them
+	// The operator block must go on admitting the client's address, and one of the CAs that have issued its
+	// certificate. Both are optional.
+	Client  netip.Addr `json:"client"`
+	Issuers []string   `json:"issuers"` // the fingerprints of their keys
+	// NoData says that the server has no data, so that the node may still change its cluster.
+	NoData bool `json:"no_data"`
+	// Vouchers are the client's signatures of the files that the node may have to keep.
+	Vouchers map[voucher.Purpose]*voucher.Voucher `json:"vouchers"`
 }
 
 // Current returns the node.hcl in use, and a value that changes when the server needs a restart.
@@ -56,34 +70,56 @@ func Current(root string) (document []byte, fingerprint string) {
 
 // BeginTrial begins a trial of sent, or of the source's node.hcl if sent is nil.
 func BeginTrial(root string, sent []byte, forget bool) (*Trial, error) {
-	t := &Trial{Sent: sent, Forget: forget, root: root}
+	t := &Trial{Token: rand.Text(), PreviousID: rand.Text(), Sent: sent, Forget: forget, root: root}
 	t.Previous, t.Fingerprint = Current(root)
 	if abandoned, _ := readJSON[Trial](root, trialPath); abandoned != nil {
 		// Nobody knows whether the current one works, or which one the server has read.
-		t.Previous, t.Fingerprint = abandoned.Previous, ""
+		t.Previous, t.PreviousID, t.Fingerprint = abandoned.Previous, abandoned.PreviousID, ""
 	}
 	return t, writeJSON(root, trialPath, t)
+}
+
+// Require sets the terms of the trial.
+func (t *Trial) Require(terms Terms) error {
+	t.Terms = terms
+	return writeJSON(t.root, trialPath, t)
 }
 
 // Accept makes the node.hcl of the trial that of later boots, and ends the trial.
 func (t *Trial) Accept() error {
 	recorded, err := readJSON[Trial](t.root, trialPath)
+	if err != nil {
+		return err
+	}
 	switch {
-	case err != nil:
 	case recorded == nil || recorded.Source == "":
-		err = errors.New("hostcheck configure has not used it")
+		return errors.New("hostcheck configure has not used it")
 	case t.Sent != nil && node.Digest(t.Sent) != recorded.Source:
-		err = writeJSON(t.root, node.KeptConfigPath, kept{t.Sent, recorded.Source, true})
+		err = writeJSON(t.root, node.KeptConfigPath, recorded.keptSent())
 	case t.Sent != nil || recorded.FromSource:
 		err = removeDurably(t.root, node.KeptConfigPath)
 	}
 	if err != nil {
 		return err
 	}
+	t.Source, t.Tags = recorded.Source, recorded.Tags
 	return t.End()
 }
 
-// Revert has the next run use the previous node.hcl, without asking the source.
+// keptSent returns the sent file as the node keeps it.
+func (t *Trial) keptSent() kept {
+	return kept{Content: t.Sent, Instead: t.Source, Sent: true, Tags: t.Tags, Voucher: t.Terms.Vouchers[voucher.Sent]}
+}
+
+// Unvouched reports whether an accepted trial has kept a sent file that the next boot cannot tell from a planted one.
+func (t *Trial) Unvouched() bool {
+	k := t.keptSent()
+	isKept := t.Sent != nil && node.Digest(t.Sent) != t.Source
+	return isKept && len(k.Tags) == 0 && k.Voucher == nil
+}
+
+// Revert has the next run use the previous node.hcl with the certificates and secrets that it had. It asks no source,
+// because the source may be what has failed.
 func (t *Trial) Revert() error {
 	t.Reverted = true
 	return writeJSON(t.root, trialPath, t)
@@ -92,76 +128,71 @@ func (t *Trial) Revert() error {
 // End ends the trial.
 func (t *Trial) End() error { return removeDurably(t.root, trialPath) }
 
-// choose returns the node.hcl to use. find returns the source's.
-func (o Options) choose(find func() (source.Document, error)) (source.Document, error) {
-	t, err := readJSON[Trial](o.Root, trialPath)
-	if err != nil {
-		return source.Document{}, err
+// trying reports whether this run tries what a reload has brought, and returning whether it takes that back.
+func (o Options) trying() bool    { return o.trial != nil && !o.trial.Reverted }
+func (o Options) returning() bool { return o.trial != nil && o.trial.Reverted }
+
+// choose returns the node.hcl to use. zone returns the cloud's zone.
+func (o Options) choose(ctx context.Context, sources *source.Sources, zone func() string) (source.Document, error) {
+	if o.returning() {
+		return source.Document{Source: "the previous node.hcl", Content: o.trial.Previous}, nil
 	}
-	if t != nil && t.Reverted {
-		return source.Document{Source: "the previous node.hcl", Content: t.Previous}, nil
-	}
-	found, err := find()
+	found, err := o.find(ctx, sources)
 	if err != nil {
 		return found, err
 	}
-	k, err := o.keptInsteadOf(found)
-	switch {
-	case err != nil:
+	k, err := o.keptInsteadOf(ctx, found, zone)
+	if err != nil {
 		return found, err
-	case t != nil:
-		return o.try(t, found, k)
-	case k != nil:
-		return source.Document{Source: node.KeptConfigPath, Content: k.Content}, nil
 	}
+	if o.trying() {
+		return o.try(ctx, found, k)
+	}
+	if k != nil {
+		found = source.Document{Source: node.KeptConfigPath, Content: k.Content}
+	}
+	o.releaseRevocations(ctx, found.Content)
 	return found, nil
 }
 
-// keptInsteadOf returns the node.hcl that replaces the source's, or nil. It deletes one that was kept for another.
-func (o Options) keptInsteadOf(found source.Document) (*kept, error) {
-	k, err := readJSON[kept](o.Root, node.KeptConfigPath)
-	if k == nil || err != nil {
-		return nil, err
-	}
-	// Without an operator block in the source, nobody was allowed to send a file.
-	config, invalid := o.parse(found)
-	if k.Instead == node.Digest(found.Content) && (!k.Sent || invalid != nil || config.Operator != nil) {
-		return k, nil
-	}
-	if _, err := os.Stat(o.path(trialPath)); err == nil {
-		return nil, nil // try replaces it in one step
-	}
-	o.Log.Info("the source's node.hcl has changed, so the one that a reload has kept is deleted")
-	return nil, removeDurably(o.Root, node.KeptConfigPath)
-}
-
-func (o Options) try(t *Trial, found source.Document, k *kept) (source.Document, error) {
+// try returns the node.hcl of the trial. found is the source's, and k is in use instead of it, or nil.
+func (o Options) try(ctx context.Context, found source.Document, k *kept) (source.Document, error) {
+	t, tried := o.trial, found
 	t.Source = node.Digest(found.Content)
 	switch {
 	case t.Sent != nil:
-		found = source.Document{Source: "the node.hcl that was sent", Content: t.Sent}
+		tried = source.Document{Source: "the node.hcl that was sent", Content: t.Sent}
+		t.Tags = o.tags(t.keptSent())
 	case k != nil && k.Sent && !t.Forget:
-		found = source.Document{Source: node.KeptConfigPath, Content: k.Content}
+		tried = source.Document{Source: node.KeptConfigPath, Content: k.Content}
 	default:
 		t.FromSource = true
 	}
-	// This comes first, because the next boot is to use a source that has another network.
-	if err := o.keepsNetwork(found); err != nil {
-		return found, err
+	o.holdRevocations(ctx, tried.Content)
+	o.releaseRevocations(ctx, t.Previous)
+
+	// This comes before the previous file is kept, because the next boot is to use a source that has another network.
+	if err := o.keepsNetwork(tried); err != nil {
+		return tried, err
 	}
-	if k == nil && t.Previous != nil && node.Digest(t.Previous) != t.Source {
-		if err := writeJSON(o.Root, node.KeptConfigPath, kept{Content: t.Previous, Instead: t.Source}); err != nil {
-			return found, err
+	sourceHasChanged := k == nil && t.Previous != nil && node.Digest(t.Previous) != t.Source
+	if sourceHasChanged {
+		previous := kept{Content: t.Previous, Instead: t.Source, Voucher: t.Terms.Vouchers[voucher.Previous]}
+		if err := o.keep(previous); err != nil {
+			return tried, err
 		}
 	}
-	return found, writeJSON(o.Root, trialPath, t)
+	if err := o.checkTried(tried); err != nil {
+		return tried, err
+	}
+	return tried, writeJSON(o.Root, trialPath, t)
 }
 
 // writeFingerprint records the server's configuration and the secrets of its seal. A signal reloads the other files.
 func (o Options) writeFingerprint() error {
-	if t, _ := readJSON[Trial](o.Root, trialPath); t != nil && t.Reverted {
-		// The secrets may be new although node.hcl is the previous one, and the server may not have read them.
-		return atomicfile.WriteFile(o.path(fingerprintPath), []byte(t.Fingerprint), 0o600)
+	if o.returning() {
+		// A renewal may have replaced the secrets since the server has read them.
+		return atomicfile.WriteFile(o.path(fingerprintPath), []byte(o.trial.Fingerprint), 0o600)
 	}
 	files := []string{o.path(o.Server.Config)}
 	for _, name := range namesIn(o.path(sealDirectory(o.Server))) {
@@ -178,18 +209,21 @@ func (o Options) writeFingerprint() error {
 	return atomicfile.WriteFile(o.path(fingerprintPath), fmt.Appendf(nil, "%x\n", sum.Sum(nil)), 0o600)
 }
 
-// readJSON returns nil if the file does not exist.
+// maxJSON is the limit of a file with two node.hcl in base64, and their vouchers.
+const maxJSON = 8 * node.MaxConfigSize
+
+// readJSON returns the first value in a file, or nil if the file does not exist.
 func readJSON[T any](root, path string) (*T, error) {
-	content, err := text.ReadFileUpTo(filepath.Join(root, path), 4*node.MaxConfigSize)
+	content, err := text.ReadFileUpTo(filepath.Join(root, path), maxJSON)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
 	value := new(T)
 	if err == nil {
-		err = json.Unmarshal(content, value)
+		err = json.NewDecoder(bytes.NewReader(content)).Decode(value)
 	}
 	if err != nil {
-		return nil, hints.With(fmt.Errorf("cannot read %s: %w", path, err), "replace the node")
+		return nil, hints.With(fmt.Errorf("cannot read %s: %w", path, err), "reboot the node")
 	}
 	return value, nil
 }

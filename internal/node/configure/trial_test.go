@@ -33,7 +33,12 @@ func TestWhichNodeConfigWinsAfterAReload(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			file := func(name string) []byte {
-				content := strings.Replace(config, `"test"`, `"`+name+`"`, 1)
+				content := config + "# " + name + "\n"
+				if name == "!" {
+					content += "mistake = true\n"
+				} else if name != "a" { // More than a comment, which would need no evidence.
+					content += "on_drift = \"stop\"\n"
+				}
 				if name != "closed" {
 					content += "operator { clients = [\"192.0.2.7\"] }\n"
 				}
@@ -78,7 +83,6 @@ func TestWhichNodeConfigWinsAfterAReload(t *testing.T) {
 	}
 }
 
-// The return to the previous node.hcl reads the new secret again, but the server still has the old one.
 func TestRefusedReloadDoesNotHideANewSecretOfTheSeal(t *testing.T) {
 	content := config + `seal "transit" {
   address  = "https://seal.example:8200"

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/link"
 	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
@@ -57,11 +58,13 @@ type Limits struct {
 	Quorum time.Duration // until the cluster can lose this node
 	Back   time.Duration // until a server that has started serves again
 	Settle time.Duration // for which a server that was not restarted must go on serving after a reload
+	Proof  time.Duration // until the client of a reload has delivered its verdict
 	Pace   time.Duration // between two looks at the server
 }
 
 // DefaultLimits are those of a node. A standby needs ten seconds to notice that it has lost the active node.
-var DefaultLimits = Limits{Quorum: time.Minute, Back: 2 * time.Minute, Settle: 12 * time.Second, Pace: 200 * time.Millisecond}
+var DefaultLimits = Limits{Quorum: time.Minute, Back: 2 * time.Minute, Settle: 12 * time.Second, Proof: time.Minute,
+	Pace: 200 * time.Millisecond}
 
 // Node is the node that is changed.
 type Node struct {
@@ -71,7 +74,9 @@ type Node struct {
 	Data   func(context.Context, raftdata.Request) (raftdata.State, error)
 	// Joiner returns a joiner for the current configuration, or an error if the node is not configured.
 	Joiner func() (*cluster.Joiner, error)
-	Limits Limits
+	// Connect opens a new connection; nil: [link.Connect].
+	Connect func(context.Context, link.Endpoint) link.Link
+	Limits  Limits
 	// Reached is called between two changes. An error ends the operation there, like a power cut. It is nil outside
 	// tests.
 	Reached func(point string) error
@@ -85,6 +90,8 @@ func (n *Node) Handlers() worker.Handlers {
 		operator.Restart:  worker.Handle(exclusive(n, (*operation).restart)),
 		operator.Reboot:   worker.Handle(exclusive(n, (*operation).reboot)),
 		operator.Reload:   worker.Handle(exclusive(n, (*operation).reload)),
+		operator.Connect:  worker.Handle(n.connectToMember),
+		operator.Confirm:  worker.Handle(n.confirm),
 		operator.Recover:  worker.Handle(exclusive(n, (*operation).recover)),
 		operator.Reset:    worker.Handle(exclusive(n, (*operation).reset)),
 		operator.Upgrade:  worker.Handle(n.upgradeOrCancel),
@@ -142,7 +149,9 @@ func (n *Node) survey(ctx context.Context, call *worker.Call, p procedure.Survey
 	j, unconfigured := n.Joiner()
 	if unconfigured == nil {
 		s.Cluster, s.Address = j.Identity.ClusterName, cluster.RaftAddress(j.Identity.ClusterAddr)
+		s.APIAddr, s.ConfigDigest = j.Identity.APIAddr, j.Identity.ConfigDigest
 	}
+	s.AwaitsVerdicts = true
 	var err error
 	if s.Slots, err = worker.SlotsAt(n.Root); err != nil {
 		s.SlotsProblem = err.Error()

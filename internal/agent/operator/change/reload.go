@@ -17,41 +17,60 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 )
 
-// reload tries a node.hcl. Until the trial is accepted, a boot uses the previous one: see [configure.Trial].
+// reloading is one reload. Until its trial is accepted, a boot uses the previous node.hcl: see [configure.Trial].
+type reloading struct {
+	*operation
+	procedure.ReloadParameters
+	before baseline
+	trial  *configure.Trial
+
+	summary string
+	started bool // the server was stopped or started for the new node.hcl
+}
+
+// reload tries a node.hcl, and keeps it if new connections prove it.
 func (o *operation) reload(ctx context.Context, p procedure.ReloadParameters) (string, error) {
-	err := errors.Join(o.permit(p.StopParameters), o.notInRecoveryMode())
-	if err == nil && (p.Content != nil || p.Forget) {
-		// node.hcl names the operators' CA, the seal, and the recipients of backups and logs.
-		err = o.adminOnly("replace the node.hcl of the node's source")
-	}
-	if err != nil {
+	if err := o.permitReload(p); err != nil {
 		return "", err
 	}
-	before := o.look(ctx).Condition
+	before, err := o.observe(ctx, p)
+	if err != nil {
+		return "", refused(err)
+	}
 	trial, err := configure.BeginTrial(o.Root, p.Content, p.Forget)
 	if err != nil {
 		return "", refused(err)
 	}
-	var touched bool // the server was stopped
-	var summary string
-	err = o.steps(step{"configure the node", func() error { return o.configure(ctx) }})
+	r := &reloading{operation: o, ReloadParameters: p, before: before, trial: trial}
+	err = o.steps(
+		step{"record the trial", func() error { return trial.Require(o.terms(p, before)) }},
+		step{"configure the node", func() error { return o.configure(ctx) }},
+		step{"check the node's address", func() error { return o.keepsOwnAddress(before) }},
+		step{"apply the change", func() error { return r.apply(ctx) }},
+		step{"prove the change", func() error { return o.prove(ctx, p, trial, before) }},
+		step{"restart the agent", func() error { return r.updateHelpers(ctx) }},
+	)
 	if err == nil {
-		summary, touched, err = o.apply(ctx, p.StopParameters, trial, before)
+		err = trial.Accept()
 	}
-	if err == nil {
-		return summary, o.steps(step{"keep the new node.hcl", trial.Accept})
+	if err != nil {
+		return "", r.fail(context.WithoutCancel(ctx), err)
 	}
-	if trial.Previous == nil {
-		return "", errors.Join(err, trial.End())
+	return r.result(ctx)
+}
+
+func (o *operation) permitReload(p procedure.ReloadParameters) error {
+	if err := errors.Join(o.permit(p.StopParameters), o.notInRecoveryMode()); err != nil {
+		return err
 	}
-	o.call.Progress("returning to the previous node.hcl")
-	if failure := o.revert(context.WithoutCancel(ctx), trial, touched, before); failure != nil {
-		return "", hints.With(fmt.Errorf("%w\nthe return to the previous node.hcl has failed too: %w", err, failure),
-			"the node uses the previous node.hcl at its next boot")
+	if p.Content != nil || p.Forget {
+		// node.hcl names the operators' CA, the seal, and the recipients of backups and logs.
+		return o.adminOnly("replace the node.hcl of the node's source")
 	}
-	e := operator.ErrorOf(err)
-	e.Message = "the node has returned to the previous node.hcl: " + e.Message
-	return "", e
+	if p.NoProof {
+		return o.adminOnly("keep a change without its proof")
+	}
+	return nil
 }
 
 // configure runs hostcheck configure again.
@@ -66,39 +85,63 @@ func (n *Node) configure(ctx context.Context) error {
 	return err
 }
 
-// apply makes the server and the agent use what configure has written.
-func (o *operation) apply(ctx context.Context, p procedure.StopParameters, trial *configure.Trial, before cluster.Condition,
-) (summary string, touched bool, err error) {
-	document, fingerprint := configure.Current(o.Root)
-	changed := !bytes.Equal(document, trial.Previous)
-	summary = map[bool]string{true: "applied the new node.hcl", false: "node.hcl is unchanged"}[changed]
-	running, err := o.Units.Running(ctx, o.Server.Unit)
-	// A signal would also end the exception for generate-root, which the report would go on to show.
-	if err == nil && !o.has(node.GenerateRootPath) {
-		err = o.Units.Reload(ctx, o.Server.Unit)
+// changed reports whether the node uses another node.hcl than before.
+func (r *reloading) changed() bool {
+	document, _ := configure.Current(r.Root)
+	return !bytes.Equal(document, r.trial.Previous)
+}
+
+// apply makes the server use what configure has written.
+func (r *reloading) apply(ctx context.Context) error {
+	r.summary = "node.hcl is unchanged"
+	if r.changed() {
+		r.summary = "applied the new node.hcl"
 	}
+	running, err := r.Units.Running(ctx, r.Server.Unit)
+	if err != nil {
+		return err
+	}
+	if err := r.signal(ctx); err != nil {
+		return err
+	}
+	_, fingerprint := configure.Current(r.Root)
+	needsRestart := fingerprint != r.trial.Fingerprint || r.has(node.GenerateRootPath)
 	switch {
-	case err != nil:
-	case o.notHeld() != nil:
-		summary += "; the server is held down"
-	case !running && before == cluster.Down:
+	case r.notHeld() != nil:
+		r.summary += "; the server is held down"
+	case !running && r.before.condition == cluster.Down:
 		// A server that was down before is no evidence against the new file, which may be one of several fixes.
-		if o.start(ctx) != nil {
-			summary += "; the server still does not start"
+		r.started = true
+		if r.start(ctx) != nil {
+			r.summary += "; the server still does not start"
 		}
-	case fingerprint != trial.Fingerprint || o.has(node.GenerateRootPath):
-		summary += ", and restarted " + o.Server.Name
-		err = o.cycle(ctx, p, o.start)
-		touched = err == nil || operator.ErrorOf(err).Code != operator.Refused
-	case changed && before.Serves():
-		o.call.Progress("the server needs no restart; watching it for %s", o.Limits.Settle)
-		o.await(ctx, o.Limits.Settle, func(now cluster.Condition) bool { return !now.Serves() })
-		err = o.awaitBack(ctx, before)
+	case needsRestart:
+		r.summary += ", and restarted " + r.Server.Name
+		err = r.cycle(ctx, r.StopParameters, r.start)
+		r.started = err == nil || operator.ErrorOf(err).Code != operator.Refused
+	case r.changed() && r.before.condition.Serves():
+		r.call.Progress("the server needs no restart; watching it for %s", r.Limits.Settle)
+		r.await(ctx, r.Limits.Settle, func(now cluster.Condition) bool { return !now.Serves() })
+		err = r.awaitBack(ctx, r.before.condition)
 	}
-	if err == nil && changed {
-		err = o.restartHelpers(ctx)
+	return err
+}
+
+// signal has a running server read its certificate again.
+func (n *Node) signal(ctx context.Context) error {
+	if n.has(node.GenerateRootPath) {
+		return nil // A signal would end the exception for generate-root, which the report would go on to show.
 	}
-	return summary, touched, err
+	return n.Units.Reload(ctx, n.Server.Unit)
+}
+
+// updateHelpers restarts the other services if they have something new to read.
+func (r *reloading) updateHelpers(ctx context.Context) error {
+	newCertificate := !bytes.Equal(r.certificate(), r.before.certificate)
+	if !r.changed() && !newCertificate {
+		return nil
+	}
+	return r.restartHelpers(ctx)
 }
 
 // restartHelpers restarts the services that read their part of node.hcl only when they start.
@@ -111,27 +154,64 @@ func (n *Node) restartHelpers(ctx context.Context) error {
 	return n.Units.Restart(ctx, agentUnit)
 }
 
-// revert returns to the previous node.hcl. A server that was stopped for the new one does not serve, so it needs no
-// check of the quorum.
-func (o *operation) revert(ctx context.Context, trial *configure.Trial, touched bool, before cluster.Condition) error {
-	if err := trial.Revert(); err != nil {
-		return err
+// result describes a reload that was kept.
+func (r *reloading) result(ctx context.Context) (string, error) {
+	if r.trial.Unvouched() {
+		r.summary += "; the next boot may ignore the file, unless a newer imagebuild sends it again"
 	}
-	if err := o.configure(ctx); err != nil {
-		return err
+	// A newer client goes on to the other nodes, which this server may need, and fails at the end.
+	clientWaitsForServer := r.Confirm || r.NoProof
+	if !clientWaitsForServer && r.look(ctx).Condition == cluster.Down {
+		return "", hints.With(fmt.Errorf("the node has kept the reload, but its server is down: %s", r.summary),
+			"imagebuild node status and imagebuild node logs show why")
 	}
-	if err := trial.End(); err != nil {
-		return err
+	return r.summary, nil
+}
+
+// fail returns to the previous node.hcl, and describes the outcome of a reload that has failed with cause.
+func (r *reloading) fail(ctx context.Context, cause error) error {
+	if r.trial.Previous == nil {
+		return errors.Join(cause, r.trial.End())
 	}
-	if touched {
-		return o.steps(
-			step{"stop the server", func() error { return o.stop(ctx) }},
-			o.starting(ctx),
-			step{"wait for the server", func() error { return o.awaitBack(ctx, before) }},
-		)
+	r.call.Progress("returning to the previous node.hcl")
+	if failure := r.revert(ctx); failure != nil {
+		return hints.With(fmt.Errorf("%w\nthe return to the previous node.hcl has failed too: %w", cause, failure),
+			"reload the node again, or reboot it")
 	}
-	if o.has(node.GenerateRootPath) {
+	e := operator.ErrorOf(cause)
+	e.Message = "the node has returned to the previous node.hcl: " + e.Message
+	return e
+}
+
+// revert ends the trial last. If a step fails, the next reload finds the trial, and restarts the server.
+func (r *reloading) revert(ctx context.Context) error {
+	return r.steps(
+		step{"record the return", r.trial.Revert},
+		step{"configure the node as before", func() error { return r.configure(ctx) }},
+		step{"restore the server's certificate", func() error { return r.signal(ctx) }},
+		step{"restore the server's configuration", func() error { return r.restartAgain(ctx) }},
+		step{"end the trial", r.trial.End},
+	)
+}
+
+// restartAgain restarts a server that has read the configuration of the trial.
+func (r *reloading) restartAgain(ctx context.Context) error {
+	if !r.started {
 		return nil
 	}
-	return o.Units.Reload(ctx, o.Server.Unit)
+	if r.look(ctx).Condition.Serves() {
+		// The cluster counts on it again, and its lock has been released.
+		return r.cycle(ctx, r.StopParameters, r.start)
+	}
+	if err := r.stop(ctx); err != nil {
+		return err
+	}
+	err := r.start(ctx)
+	if r.before.condition == cluster.Down {
+		return nil // It is as it was, even if it does not start.
+	}
+	if err != nil {
+		return err
+	}
+	return r.awaitBack(ctx, r.before.condition)
 }

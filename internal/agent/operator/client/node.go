@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -60,21 +61,27 @@ func (s *Session) newNode(address string) *Node {
 
 // Hello asks the node for its id and its boot, and saves its key in the context.
 func (n *Node) Hello(ctx context.Context) (operator.Hello, error) {
+	hello, _, err := n.hello(ctx)
+	return hello, err
+}
+
+// hello also returns the certificates that the node has presented.
+func (n *Node) hello(ctx context.Context) (operator.Hello, []*x509.Certificate, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, 4*connectTimeout, errors.New("the node does not answer"))
 	defer cancel()
 	var hello operator.Hello
 	response, err := n.do(ctx, http.MethodGet, operator.HelloPath, nil, 0)
 	if err != nil {
-		return hello, err
+		return hello, nil, err
 	}
 	defer response.Body.Close()
 	err = json.NewDecoder(io.LimitReader(response.Body, maxReply)).Decode(&hello)
 	if err != nil || !names.IsName(hello.NodeID) || !names.IsName(hello.BootID) {
-		return operator.Hello{}, errors.New("the answer is not that of an operator API")
+		return operator.Hello{}, nil, errors.New("the answer is not that of an operator API")
 	}
 	hello.Key = nodekey.Fingerprint(response.TLS.PeerCertificates[0]) // what the node has proven, not what it says
 	n.session.learn(n.Address, hello.Key, hello.NodeID)
-	return hello, nil
+	return hello, response.TLS.PeerCertificates, nil
 }
 
 // do returns a response with the status 200, or an error.

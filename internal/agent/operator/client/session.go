@@ -1,12 +1,15 @@
 package client
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"sync"
+
+	"github.com/strongroom/strongroom/internal/agent/operator/link"
 )
 
 // Session is the use of one context. It saves what it learns about the nodes in the context file.
@@ -15,6 +18,8 @@ type Session struct {
 	Notice func(string)
 	// AcceptExpired trusts a certificate of the cluster's CA whatever its dates are.
 	AcceptExpired bool
+	// Connect opens a new connection to a server's API; nil: [link.Connect].
+	Connect func(context.Context, link.Endpoint) link.Link
 
 	path, name  string
 	certificate tls.Certificate

@@ -16,17 +16,9 @@ import (
 // verify accepts a node whose key is endorsed by a valid certificate of the cluster's CA for its address, or whose key
 // the context knows. A known key counts at any address, because a node keeps its key when its address changes.
 func (s *Session) verify(address string, chain []*x509.Certificate) error {
-	host, _, _ := net.SplitHostPort(address)
-	endorser, why := nodekey.Endorser(chain)
-	onlyDates := false
+	onlyDates, why := s.certified(address, chain)
 	if why == nil {
-		if name := s.context.ServerName; name != "" && endorser[0].VerifyHostname(name) == nil {
-			host = name
-		}
-		if why = certificates.VerifyAt(endorser, s.clusterCA, host, time.Now()); why == nil {
-			return nil
-		}
-		onlyDates = certificates.VerifyAtAnyDate(endorser, s.clusterCA, host) == nil
+		return nil
 	}
 	key, known := nodekey.Fingerprint(chain[0]), s.entries()
 	if s.knows(key) {
@@ -47,6 +39,23 @@ func (s *Session) verify(address string, chain []*x509.Certificate) error {
 		why = fmt.Errorf("%w, and its key is not the one that this address had before", why)
 	}
 	return hints.With(fmt.Errorf("cannot verify the node: %w", why), hint)
+}
+
+// certified returns the reason why no valid certificate of the cluster's CA endorses a node's key, or nil. onlyDates
+// says that the certificate is valid at another time.
+func (s *Session) certified(address string, chain []*x509.Certificate) (onlyDates bool, why error) {
+	endorser, why := nodekey.Endorser(chain)
+	if why != nil {
+		return false, why
+	}
+	host, _, _ := net.SplitHostPort(address)
+	if name := s.context.ServerName; name != "" && endorser[0].VerifyHostname(name) == nil {
+		host = name
+	}
+	if why = certificates.VerifyAt(endorser, s.clusterCA, host, time.Now()); why == nil {
+		return false, nil
+	}
+	return certificates.VerifyAtAnyDate(endorser, s.clusterCA, host) == nil, why
 }
 
 func (s *Session) knows(key string) bool {

@@ -126,7 +126,7 @@ func (l *Listener) operate(x *exchange, op operator.Operation) error {
 	if err != nil {
 		return err
 	}
-	order := operator.Order{Operation: op.Name, Client: x.client, Request: q}
+	order := operator.Order{Operation: op.Name, Client: x.client, Origin: l.origin(x.request), Request: q}
 	if _, err := order.Check(here); err != nil {
 		return err
 	}

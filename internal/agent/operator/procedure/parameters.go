@@ -9,7 +9,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
-	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 )
 
@@ -22,14 +21,18 @@ type SurveyParameters struct {
 // Survey describes a node.
 type Survey struct {
 	operator.Node
-	Cluster   string            `json:"cluster,omitempty"` // its name; empty: the node is not configured
-	Address   string            `json:"address,omitempty"` // for Raft, as host:port
-	Condition cluster.Condition `json:"condition"`
-	Seal      string            `json:"seal,omitempty"`
-	Held      bool              `json:"held,omitempty"`      // see [node.HeldPath]
-	HeldAt    time.Time         `json:"held_at,omitzero"`    // when a recovery has last held it
-	Resetting bool              `json:"resetting,omitempty"` // see [node.ResetPath]
-	Notices   []string          `json:"notices,omitempty"`
+	Cluster      string            `json:"cluster,omitempty"` // its name; empty: the node is not configured
+	Address      string            `json:"address,omitempty"` // for Raft, as host:port
+	Condition    cluster.Condition `json:"condition"`
+	Seal         string            `json:"seal,omitempty"`
+	Held         bool              `json:"held,omitempty"`      // see [node.HeldPath]
+	HeldAt       time.Time         `json:"held_at,omitzero"`    // when a recovery has last held it
+	Resetting    bool              `json:"resetting,omitempty"` // see [node.ResetPath]
+	Notices      []string          `json:"notices,omitempty"`
+	APIAddr      string            `json:"api_addr,omitempty"`
+	ConfigDigest string            `json:"config_sha256,omitempty"` // of the node.hcl in use
+	// AwaitsVerdicts is false on a node of an earlier release, which refuses the newer [ReloadParameters].
+	AwaitsVerdicts bool `json:"awaits_verdicts,omitempty"`
 	// Slots is nil on a node with one slot, and if SlotsProblem says why they cannot be read.
 	Slots        *operator.Slots `json:"slots,omitempty"`
 	SlotsProblem string          `json:"slots_problem,omitempty"`
@@ -46,24 +49,6 @@ type StopParameters struct {
 	RiskQuorum bool `json:"risk_quorum,omitempty"`
 	// Witnesses are the ids of the nodes that the client has just seen serve. See [cluster.Pause].
 	Witnesses []string `json:"witnesses,omitempty"`
-}
-
-// ReloadParameters are those of [operator.Reload]. Only an admin may set them.
-type ReloadParameters struct {
-	StopParameters
-	Content []byte `json:"content,omitempty"` // a node.hcl to use instead of the source's
-	Forget  bool   `json:"forget,omitempty"`  // return to the source's node.hcl
-}
-
-// Validate checks the parameters.
-func (p ReloadParameters) Validate() error {
-	switch {
-	case len(p.Content) > node.MaxConfigSize:
-		return fmt.Errorf("node.hcl is %d bytes, the maximum is %d", len(p.Content), node.MaxConfigSize)
-	case p.Forget && p.Content != nil:
-		return errors.New("a reload cannot both use a file and forget it")
-	}
-	return nil
 }
 
 // Action is one part of a recovery.

@@ -1,0 +1,225 @@
+package change
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/client"
+	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
+	"github.com/strongroom/strongroom/internal/agent/operator/link"
+	"github.com/strongroom/strongroom/internal/agent/operator/operatortest"
+	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
+	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/catalogue/server"
+	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configure"
+)
+
+// reloadable is a node behind the real API. It plays systemd and configure, and has no server. The words in its
+// node.hcl decide which new connections fail. The tests in internal/lab/operations use real nodes.
+type reloadable struct {
+	Units
+	node *Node
+	id   string
+}
+
+type reloadableSite struct {
+	procedure.Runner
+	machines []*reloadable
+	nodes    []*client.Node
+}
+
+// newReloadableSite returns three nodes, of a cluster whose fourth member is dead. earlier makes them nodes of a
+// release that knows no verdicts.
+func newReloadableSite(t *testing.T, role operator.Role, earlier bool) *reloadableSite {
+	api := operatortest.NewSite(t)
+	s := &reloadableSite{Runner: procedure.Runner{Progress: func(*client.Node, string) {}, Wait: time.Second, Pace: time.Millisecond}}
+	var members []raftdata.Peer
+	for i := range 4 {
+		members = append(members, raftdata.Peer{ID: fmt.Sprint("node-", i), Address: fmt.Sprintf("node-%d:8201", i)})
+	}
+	for _, member := range members[:3] {
+		m := &reloadable{id: member.ID}
+		m.node = &Node{Root: t.TempDir(), Server: server.Products[0], Units: m, Joiner: m.joiner,
+			Limits: Limits{Proof: time.Minute, Pace: time.Millisecond},
+			Data: func(context.Context, raftdata.Request) (raftdata.State, error) {
+				return raftdata.State{Members: members}, nil
+			},
+			Connect: func(_ context.Context, e link.Endpoint) link.Link { return s.connect(m, e) },
+		}
+		err := errors.Join(os.MkdirAll(m.node.path("/run/hostcheck"), 0o755), os.MkdirAll(m.node.path("/var/lib/hostcheck"), 0o755))
+		if err = errors.Join(err, m.use([]byte("previous"))); err != nil {
+			t.Fatal(err)
+		}
+		api.Start(m.id, m.handlers(earlier))
+		s.machines = append(s.machines, m)
+	}
+	session, err := client.Open(api.ContextFile(api.Issue(role)), "test")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(session.Close)
+	session.Connect = func(context.Context, link.Endpoint) link.Link { return link.Link{Stage: link.Silent} }
+	if s.nodes, err = session.Nodes(api.Nodes[0].Address, api.Nodes[1].Address, api.Nodes[2].Address); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func (m *reloadable) handlers(earlier bool) worker.Handlers {
+	handlers := m.node.Handlers()
+	handlers[operator.Survey] = worker.Handle(func(ctx context.Context, c *worker.Call, p procedure.SurveyParameters) (any, error) {
+		survey, err := m.node.survey(ctx, c, p)
+		survey.Condition, survey.AwaitsVerdicts = cluster.Standby, !earlier
+		return survey, err
+	})
+	handlers[operator.Probe] = worker.Handle(func(context.Context, *worker.Call, struct{}) (diagnose.ProbeResult, error) {
+		seal := diagnose.Attempt{Key: "seal", Host: "seal.example", Port: "8200"}
+		if strings.Contains(m.document(), "no seal") {
+			seal.Problem = "no answer"
+		}
+		return diagnose.ProbeResult{Attempts: []diagnose.Attempt{seal}}, nil
+	})
+	if earlier {
+		type parameters struct {
+			procedure.StopParameters
+			Content []byte `json:"content"`
+		}
+		handlers[operator.Reload] = worker.Handle(func(_ context.Context, _ *worker.Call, p parameters) (procedure.Outcome, error) {
+			return procedure.Outcome{Condition: cluster.Standby}, m.use(p.Content)
+		})
+	}
+	return handlers
+}
+
+func (s *reloadableSite) connect(from *reloadable, e link.Endpoint) link.Link {
+	for _, to := range s.machines {
+		blocked := to != from && (strings.Contains(from.document(), "no way out") || strings.Contains(to.document(), "no way in"))
+		if strings.HasPrefix(e.Address, to.id+":") && !blocked {
+			return link.Link{Stage: link.Verified, Addresses: []netip.Addr{netip.MustParseAddr("192.0.2.1")}}
+		}
+	}
+	return link.Link{Stage: link.Silent, Problem: "no answer"}
+}
+
+func (m *reloadable) joiner() (*cluster.Joiner, error) {
+	id := node.Identity{NodeID: m.id, APIAddr: "https://" + m.id + ":8200", ClusterAddr: "https://" + m.id + ":8201"}
+	return cluster.New(cluster.Options{Identity: id, Local: "none://", Log: slog.New(slog.DiscardHandler)}), nil
+}
+
+func (m *reloadable) document() string {
+	document, _ := configure.Current(m.node.Root)
+	return string(document)
+}
+
+func (m *reloadable) use(document []byte) error {
+	return os.WriteFile(m.node.path("/run/hostcheck/node.hcl"), document, 0o600)
+}
+
+func (m *reloadable) Run(_ context.Context, unit string) error {
+	if unit != configureUnit {
+		return errors.New("the server does not start")
+	}
+	path := filepath.Join(m.node.Root, "run/hostcheck/trial.json")
+	content, err := os.ReadFile(path)
+	var trial configure.Trial
+	if err := errors.Join(err, json.Unmarshal(content, &trial)); err != nil {
+		return err
+	}
+	if trial.Reverted {
+		return m.use(trial.Previous)
+	}
+	trial.Source = "digest"
+	content, err = json.Marshal(trial)
+	return errors.Join(err, os.WriteFile(path, content, 0o600), m.use(trial.Sent))
+}
+
+func (*reloadable) Running(context.Context, string) (bool, error) { return false, nil }
+func (*reloadable) Stop(context.Context, string) error            { return nil }
+func (*reloadable) Restart(context.Context, string) error         { return nil }
+func (*reloadable) Reload(context.Context, string) error          { return nil }
+
+func (s *reloadableSite) documents() string {
+	return s.machines[0].document() + ", " + s.machines[1].document() + ", " + s.machines[2].document()
+}
+
+func TestReloadStopsAtTheFirstNodeWhoseNewConnectionsAreWorse(t *testing.T) {
+	const untouched = "previous, previous, previous"
+	for name, c := range map[string]struct {
+		role          operator.Role
+		earlier       bool
+		file          string
+		noProof       bool
+		failure, want string
+	}{
+		"a good file":                  {operator.Admin, false, "good", false, "", "good, good, good"},
+		"the members are shut out":     {operator.Admin, false, "no way in", false, "can no longer connect to the API of the member at node-0", untouched},
+		"the node is shut in":          {operator.Admin, false, "no way out", false, "the node can no longer connect to the API of the member at node-1", untouched},
+		"the seal is out of reach":     {operator.Admin, false, "no seal", false, "the node can no longer connect to seal", untouched},
+		"an admin insists":             {operator.Admin, false, "no seal", true, "", "no seal, no seal, no seal"},
+		"an operator insists":          {operator.Operator, false, "", true, "only an admin may keep a change without its proof", untouched},
+		"a good file for older nodes":  {operator.Admin, true, "good", false, "", "good, good, good"},
+		"a wrong file for older nodes": {operator.Admin, true, "no seal", false, "does not return by itself", "no seal, previous, previous"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newReloadableSite(t, c.role, c.earlier)
+			wish := procedure.Reload{NoProof: c.noProof}
+			if c.file != "" {
+				wish.Content = []byte(c.file)
+			}
+			changes, err := s.Reload(t.Context(), s.nodes, wish)
+			for _, change := range changes {
+				err = errors.Join(err, change.Err)
+			}
+			if (err == nil) != (c.failure == "") || !strings.Contains(fmt.Sprint(err), c.failure) || s.documents() != c.want {
+				t.Errorf("the nodes use %q after: %v", s.documents(), err)
+			}
+		})
+	}
+}
+
+func TestMembersThatAreNotSelectedProveAReloadToo(t *testing.T) {
+	s := newReloadableSite(t, operator.Admin, false)
+	changes, err := s.Reload(t.Context(), s.nodes[:1], procedure.Reload{Content: []byte("no way in")})
+	if err != nil || changes[0].Err == nil || s.machines[0].document() != "previous" {
+		t.Errorf("the node uses %q after %v and %v", s.machines[0].document(), changes, err)
+	}
+}
+
+func TestNodeReturnsIfNoVerdictArrives(t *testing.T) {
+	s := newReloadableSite(t, operator.Admin, false)
+	m := s.machines[0]
+	m.node.Limits.Proof = 10 * time.Millisecond
+	var c procedure.Challenge
+	silent := client.Options{Item: func(item json.RawMessage) error { return json.Unmarshal(item, &c) }}
+	p := procedure.ReloadParameters{Content: []byte("good"), Confirm: true}
+	_, err := client.Call[procedure.Outcome](t.Context(), s.nodes[0], operator.Reload, p, silent)
+	if !strings.Contains(fmt.Sprint(err), "has not confirmed") || m.document() != "previous" || m.node.has(node.KeptConfigPath) {
+		t.Errorf("the node uses %q after: %v", m.document(), err)
+	}
+	_, err = client.Call[struct{}](t.Context(), s.nodes[0], operator.Confirm, procedure.Verdict{Token: c.Token}, client.Options{})
+	if err == nil || operator.ErrorOf(err).Code != operator.Refused {
+		t.Errorf("a late verdict gets: %v", err)
+	}
+}
+
+func TestEarlierClientLearnsThatTheServerIsStillDown(t *testing.T) {
+	s := newReloadableSite(t, operator.Admin, false)
+	p := procedure.ReloadParameters{Content: []byte("good")}
+	_, err := client.Call[procedure.Outcome](t.Context(), s.nodes[0], operator.Reload, p, client.Options{})
+	if m := s.machines[0]; !strings.Contains(fmt.Sprint(err), "its server is down") || m.document() != "good" || !m.node.has(node.KeptConfigPath) {
+		t.Errorf("the node uses %q after: %v", m.document(), err)
+	}
+}

@@ -1,0 +1,67 @@
+package procedure
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/voucher"
+)
+
+// ReloadParameters are those of [operator.Reload].
+type ReloadParameters struct {
+	StopParameters
+	// Only an admin may set these three.
+	Content []byte `json:"content,omitempty"`  // a node.hcl to use instead of the source's
+	Forget  bool   `json:"forget,omitempty"`   // return to the source's node.hcl
+	NoProof bool   `json:"no_proof,omitempty"` // keep the change even if it shuts somebody out
+
+	// Confirm has the node send a [Challenge], and return to the previous node.hcl unless a [Verdict] accepts the change.
+	Confirm bool `json:"confirm,omitempty"`
+	// MembersConnect says that the verdict includes new connections of the other members.
+	MembersConnect bool `json:"members_connect,omitempty"`
+	// Vouchers are the client's signatures of Content, and of the node.hcl in use.
+	Vouchers map[voucher.Purpose]*voucher.Voucher `json:"vouchers,omitempty"`
+}
+
+// Validate checks the parameters.
+func (p ReloadParameters) Validate() error {
+	switch {
+	case len(p.Content) > node.MaxConfigSize:
+		return fmt.Errorf("node.hcl is %d bytes, the maximum is %d", len(p.Content), node.MaxConfigSize)
+	case p.Forget && p.Content != nil:
+		return errors.New("a reload cannot both use a file and forget it")
+	case p.Confirm && p.NoProof:
+		return errors.New("a reload cannot both wait for a proof and do without one")
+	}
+	return nil
+}
+
+// Challenge is the item that [operator.Reload] sends when the change is in effect, and the node waits for the verdict.
+type Challenge struct {
+	Token  string `json:"token"`
+	Sealed bool   `json:"sealed,omitempty"` // the server does not listen on its cluster port
+}
+
+// Verdict are the parameters of [operator.Confirm], which the client requests on a new connection.
+type Verdict struct {
+	Token     string `json:"token"`               // of the [Challenge]
+	Objection string `json:"objection,omitempty"` // what is worse than before; empty: nothing is
+}
+
+// maxObjection is the number of characters in an objection that a node accepts.
+const maxObjection = 2000
+
+// Validate checks the parameters.
+func (v Verdict) Validate() error {
+	if v.Token == "" || len([]rune(v.Objection)) > maxObjection {
+		return fmt.Errorf("a verdict needs a token, and an objection of at most %d characters", maxObjection)
+	}
+	return nil
+}
+
+// ConnectParameters are those of [operator.Connect], whose result is a list of links. The client cannot name an
+// address, so it cannot use the node to explore the node's network.
+type ConnectParameters struct {
+	Member string `json:"member"` // a node id in the Raft configuration
+}

@@ -1,0 +1,190 @@
+package configure_test
+
+import (
+	"crypto/tls"
+	"encoding/json"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	operators "github.com/strongroom/strongroom/internal/agent/operator/authority"
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/voucher"
+)
+
+const operatedConfig = config + operatorBlock
+
+// widened admits another address to the operator's API.
+var widened = strings.Replace(operatedConfig, "192.0.2.9", "198.51.100.66", 1)
+
+// plant writes a kept file for the source. Without further fields, it is as the release 14af6f49 wrote it.
+func (m *operated) plant(source, content string, sent bool, more map[string]any) {
+	fields := map[string]any{"content": []byte(content), "instead_of": node.Digest([]byte(source)), "sent": sent}
+	for name, value := range more {
+		fields[name] = value
+	}
+	encoded, err := json.Marshal(fields)
+	m.must(err)
+	put(m.t, m.Root, node.KeptConfigPath, string(encoded))
+}
+
+func (m *operated) expectBootWith(want string) {
+	m.t.Helper()
+	m.must(m.boot())
+	if got, _ := configure.Current(m.Root); string(got) != want {
+		m.t.Errorf("the node has booted with:%s", got)
+	}
+}
+
+func TestKeptFileWithoutEvidenceCountsOnlyIfItGrantsNothing(t *testing.T) {
+	edited := func(old, new string) string { return strings.Replace(operatedConfig, old, new, 1) }
+	for name, c := range map[string]struct {
+		source, kept string
+		used         bool
+	}{
+		"an operator block that the source lacks": {config, operatedConfig, false},
+		"another client of the operator's API":    {operatedConfig, widened, false},
+		"another CA of the operators":             {operatedConfig, edited("operator {", "operator {\nca = \"file:/var/lib/hostcheck/ca\""), false},
+		"a revocation that is missing":            {operatedConfig, edited(`"00:AB:cd"`, ""), false},
+		"a wider firewall":                        {operatedConfig, edited("192.0.2.7", "192.0.2.0/24"), false},
+		"a key on the disk":                       {operatedConfig, operatedConfig + `tls { key = "file:/var/lib/hostcheck/key" }`, false},
+		"no operator block":                       {operatedConfig, config, false},
+		"a comment":                               {operatedConfig, "# note\n" + operatedConfig, true},
+		"a further revocation":                    {operatedConfig, edited(`"00:AB:cd"`, `"77", "00:AB:cd"`), true},
+		"a narrower firewall":                     {edited("192.0.2.7", "192.0.2.0/24"), operatedConfig, true},
+		"other timeouts of Raft":                  {operatedConfig, operatedConfig + "raft { performance_multiplier = 4 }\n", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, sent := range []bool{true, false} {
+				m := newOperated(t)
+				m.provide(node.CredentialConfig, c.source)
+				m.must(m.boot())
+				m.plant(c.source, c.kept, sent, map[string]any{"tags": []string{""}})
+				if c.used {
+					m.expectBootWith(c.kept)
+				} else {
+					m.expectBootWith(c.source)
+				}
+			}
+		})
+	}
+}
+
+func TestIgnoredFileIsReportedUntilTheNextReload(t *testing.T) {
+	m := newOperated(t)
+	m.must(m.boot())
+	put(t, m.Root, node.KeptConfigPath, "{damaged")
+	m.expectBootWith(operatedConfig)
+	if notices := node.Notices(m.Root); len(notices) != 1 || !strings.Contains(notices[0], "could not be verified") {
+		t.Errorf("the notices are %q", notices)
+	}
+	if m.reload("", configure.Terms{}); len(node.Notices(m.Root)) > 0 {
+		t.Errorf("the notices are %q", node.Notices(m.Root))
+	}
+}
+
+func TestPlantedFileIsNotUsedForAnInvalidSourceOrByAReload(t *testing.T) {
+	m := newOperated(t)
+	m.must(m.boot())
+	m.plant(operatedConfig, widened, true, nil)
+	m.reload("", configure.Terms{})
+	m.expectBootWith(operatedConfig)
+
+	m.provide(node.CredentialConfig, "{")
+	m.plant("{", widened, false, nil)
+	if m.boot() == nil {
+		t.Error("the node has booted with the planted file")
+	}
+}
+
+func TestPlantedFileDoesNotSetUpTheNetwork(t *testing.T) {
+	o, _, _ := immutable(t, config+networkBlock)
+	m := &operated{Options: o, t: t}
+	m.must(os.MkdirAll(o.Root+"/var/lib/hostcheck", 0o755))
+	m.plant(config+networkBlock, config+strings.Replace(networkBlock, ".15/", ".66/", 1), false, nil)
+	if m.must(configure.PrepareNetwork(t.Context(), o)); !strings.Contains(read(t, o.Root, bondFile), ".15/") {
+		t.Error("the node has the planted address")
+	}
+}
+
+func TestTagsDoNotCoverAnotherContent(t *testing.T) {
+	m := newOperated(t)
+	m.must(m.boot())
+	m.reload(operatedConfig+"on_drift = \"stop\"\n", configure.Terms{})
+	var genuine struct{ Tags []string }
+	m.must(json.Unmarshal([]byte(read(t, m.Root, node.KeptConfigPath)), &genuine))
+	m.plant(operatedConfig, widened, true, map[string]any{"tags": genuine.Tags})
+	m.expectBootWith(operatedConfig)
+}
+
+func TestFileOfAnEarlierReleaseIsTaggedWhileItIsInUse(t *testing.T) {
+	m := newOperated(t)
+	m.must(m.boot())
+	m.reload(widened, configure.Terms{})
+	m.plant(operatedConfig, widened, true, nil)
+	m.reload("", configure.Terms{})
+	m.expectBootWith(widened)
+}
+
+func TestVoucherOutlastsTheReplacementOfAllCredentials(t *testing.T) {
+	newCA := func() operators.Pair {
+		ca, err := operators.New("operators", time.Now().Add(time.Hour))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return ca
+	}
+	ca := newCA()
+	for name, c := range map[string]struct {
+		issuer  operators.Pair
+		role    operator.Role
+		purpose voucher.Purpose
+		signed  string
+		revoked bool
+		used    bool
+	}{
+		"an admin":            {ca, operator.Admin, voucher.Sent, widened, false, true},
+		"an operator":         {ca, operator.Operator, voucher.Sent, widened, false, false},
+		"another CA's admin":  {newCA(), operator.Admin, voucher.Sent, widened, false, false},
+		"a revoked admin":     {ca, operator.Admin, voucher.Sent, widened, true, false},
+		"for another file":    {ca, operator.Admin, voucher.Sent, config, false, false},
+		"for another purpose": {ca, operator.Admin, voucher.Previous, widened, false, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newOperated(t)
+			issued, err := operators.Issue(c.issuer, "holder", c.role, time.Now(), time.Minute)
+			m.must(err)
+			holder, err := tls.X509KeyPair(issued.Certificate, issued.Key)
+			m.must(err)
+			v, err := voucher.Sign(holder, c.purpose, node.Digest([]byte(c.signed)))
+			m.must(err)
+			source := operatedConfig
+			if c.revoked {
+				chain, err := certificates.Parse(issued.Certificate)
+				m.must(err)
+				source = strings.Replace(source, "00:AB:cd", chain[0].SerialNumber.Text(16), 1)
+			}
+			m.provide(node.CredentialConfig, source)
+			m.provide(node.CredentialOperatorCA, string(ca.Certificate))
+			m.must(m.boot())
+			m.reload(widened, configure.Terms{Vouchers: map[voucher.Purpose]*voucher.Voucher{voucher.Sent: v}})
+			m.issue(m.cluster, nodetest.Today(), "node.example")
+
+			m.provide(node.CredentialOperatorCA, "")
+			if err := m.boot(); err == nil || !strings.Contains(err.Error(), "cannot check") {
+				t.Errorf("without the operators' CA: got %v", err)
+			}
+			m.provide(node.CredentialOperatorCA, string(ca.Certificate))
+			if c.used {
+				m.expectBootWith(widened)
+			} else {
+				m.expectBootWith(source)
+			}
+		})
+	}
+}

@@ -1,0 +1,108 @@
+package configure
+
+import (
+	"bytes"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/nodekey"
+	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/node/source"
+)
+
+// ifIntended ends the hint of a refusal that depends on the [Terms], which an admin can waive.
+const ifIntended = "; if the change is intended, an admin can pass --no-proof"
+
+// checkTried refuses a node.hcl that is known to be worse than the previous one, before any of it takes effect.
+func (o Options) checkTried(tried source.Document) error {
+	config, invalid := o.parse(tried)
+	if invalid != nil {
+		return nil // Run reports what is wrong.
+	}
+	previous, invalid := o.parse(source.Document{Content: o.trial.Previous})
+	if invalid != nil {
+		return nil // The node is not configured, so nothing can get worse.
+	}
+	terms := o.trial.Terms
+
+	if config.Cluster.Name != previous.Cluster.Name && !terms.NoData {
+		return hints.With(fmt.Errorf("%s is for the cluster %q, and this node belongs to %q",
+			tried.Source, config.Cluster.Name, previous.Cluster.Name), "check that it is this cluster's file")
+	}
+	for _, member := range terms.Members {
+		if admits(previous.Firewall.ClusterPeers, member) && !admits(config.Firewall.ClusterPeers, member) {
+			return hints.With(fmt.Errorf("firewall.cluster_peers would shut out the member at %s", member.Unmap()),
+				"add its network, or remove the member from the cluster first"+ifIntended)
+		}
+	}
+	if admits(operatorClients(previous), terms.Client) && !admits(operatorClients(config), terms.Client) {
+		return hints.With(fmt.Errorf("the operator's API would shut out this client at %s", terms.Client),
+			"add that address to operator.clients"+ifIntended)
+	}
+	return nil
+}
+
+func admits(networks node.Networks, address netip.Addr) bool {
+	address = address.Unmap().WithZone("")
+	return slices.ContainsFunc(networks.Prefixes(), func(p netip.Prefix) bool { return p.Contains(address) })
+}
+
+func operatorClients(config *node.Config) node.Networks {
+	if config.Operator == nil {
+		return nil
+	}
+	return config.Operator.Clients
+}
+
+// checkTriedOperatorCA refuses CA certificates with which the client of a reload could not connect again.
+func (o Options) checkTriedOperatorCA(ca []byte) error {
+	if o.trial == nil || len(o.trial.Terms.Issuers) == 0 {
+		return nil
+	}
+	cas, err := certificates.Parse(ca)
+	if err != nil {
+		return err
+	}
+	issuedClient := func(c *x509.Certificate) bool { return slices.Contains(o.trial.Terms.Issuers, nodekey.Fingerprint(c)) }
+	if !slices.ContainsFunc(cas, issuedClient) {
+		return hints.With(errors.New("it no longer contains the CA of this client's certificate"),
+			"add the new CA beside the old one, and then remove the old one with a certificate of the new one"+ifIntended)
+	}
+	return nil
+}
+
+// checkTriedTLS refuses new TLS material that is not valid now, as a renewal does. A boot has to accept some of that.
+// Material that has not changed passes even if it has expired, because the reload may be about something else.
+func (o Options) checkTriedTLS(config *node.Config, m reference.Material, apiAddr string) error {
+	if !o.trying() || o.previous == nil {
+		return nil
+	}
+	old := o.previous.material()
+	sameCertificate := bytes.Equal(m.Cert, old.Cert)
+	wasInvalid := o.checkRenewed(old, apiAddr) != nil
+	if err := o.checkRenewed(m, apiAddr); err != nil && !(sameCertificate && wasInvalid) {
+		return err
+	}
+	loggedIn := config.Auth != nil && o.checkClient(old.Cert, old.CA) == nil
+	if err := o.checkClient(m.Cert, m.CA); err != nil && loggedIn && !sameCertificate {
+		return fmt.Errorf("the agent could no longer log in: %w", err)
+	}
+	if m.ClientCert == nil || bytes.Equal(m.ClientCert, old.ClientCert) {
+		return nil
+	}
+	chain, err := certificates.Parse(m.ClientCert)
+	if err != nil {
+		return fmt.Errorf("tls: client_cert: %w", err)
+	}
+	if now := o.Now(); now.Before(chain[0].NotBefore) || now.After(chain[0].NotAfter) {
+		return hints.With(errors.New("tls: client_cert: the new certificate has expired or is not valid yet"),
+			"issue a new one, or check the node's clock")
+	}
+	return nil
+}
