@@ -111,6 +111,7 @@ controls:
     title: The driver virtio_net is not loaded
     severity: must
     stage: boot
+    guide: [E4]
     rationale: Somebody has taken the driver for unused.
     fix: bake the image again
     resources:
