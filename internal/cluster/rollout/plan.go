@@ -31,6 +31,9 @@ type Target struct {
 // ForImage is the usual reason of [Target.Outdated].
 const ForImage = "image"
 
+// forDown is the reason for a member that is not healthy, and whose image is unknown.
+const forDown = "down"
+
 // Outdated says why a member is to be replaced; empty: it stays. A healthy member whose image is unknown stays.
 func (t Target) Outdated(m Member) string {
 	switch {
@@ -41,7 +44,7 @@ func (t Target) Outdated(m Member) string {
 	case m.Root == "" && m.Healthy:
 		return ""
 	case m.Root == "":
-		return "down"
+		return forDown
 	case m.Root != t.Root:
 		return ForImage
 	case !t.allowsConfig(m.Node):

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -156,6 +157,8 @@ func (r *run) decide(ctx context.Context, c Cluster) (next step, waitsFor string
 		return nil, fmt.Sprintf("the cluster has %d of %d members: remove the surplus, or pass another --size", len(c.Members), r.Size), nil
 	case len(order) > 0 && r.InPlace != nil:
 		return r.decideInPlace(c, order, problems)
+	case len(order) > 0 && r.Target.Outdated(order[0]) == forDown && r.blind(c):
+		return nil, fmt.Sprintf("no agent answers, so %s may be a new node that is still starting: %v", order[0].ID, order[0].AgentError), nil
 	case len(order) > 0 && !order[0].serves() && surplus >= 0:
 		// The quorum does not count on this member, so the state of the others is no reason to keep it.
 		return r.remove(ctx, c, order[0])
@@ -177,6 +180,13 @@ func (r *run) decide(ctx context.Context, c Cluster) (next step, waitsFor string
 		}
 	}
 	return r.remove(ctx, c, order[0])
+}
+
+// blind reports whether this run gets no report from any agent, although it expects some. The silence of one member then
+// says nothing about that member.
+func (r *run) blind(c Cluster) bool {
+	anyReport := slices.ContainsFunc(c.Members, func(m Member) bool { return m.Root != "" })
+	return !anyReport && len(r.Target.Foreign) == 0
 }
 
 func (r *run) summary() string {

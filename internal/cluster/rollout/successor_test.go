@@ -91,3 +91,14 @@ func TestRolloutDoesNotSucceedWhileTheCommandFailsForAMachineThatAnswers(t *test
 		}
 	})
 }
+
+// The successor waits for its key holders, and the second run has a wrong password for the agents.
+func TestMemberIsNotTakenForDeadWhileNoAgentAnswers(t *testing.T) {
+	play(t, 3, func(_ *testing.T, p *played) {
+		p.Server("n3").Dies = longAgo
+		for _, host := range []string{"n1", "n2", "n3"} {
+			p.agents[host] = Node{AgentError: errors.New("status 401")}
+		}
+		p.expect(p.rollout(), "no agent answers", "")
+	})
+}
