@@ -18,7 +18,7 @@ import (
 
 type recoverFlags struct {
 	changeFlags
-	keep                                      string
+	keep, copy                                string
 	dryRun, noCopy                            bool
 	recoveryMode, generateRoot, undo, discard bool
 }
@@ -28,12 +28,16 @@ func newNodeRecoverCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "recover",
 		Short: "Recover a cluster that has lost its quorum or its addresses",
-		Long: `recover asks all members how far their Raft logs reach, prints a plan, and asks for confirmation. It refuses while any of
-them can see an active node.
+		Long: `recover asks all nodes of the context how far their Raft logs reach, prints a plan, and asks for confirmation. It
+refuses while any of them can see an active node. --node adds nodes to those that are asked, and no others are changed.
 
 If the quorum is lost, the survivor with the most recent log becomes the only member. The other survivors are stopped
-first, and join again with empty data. If a quorum answers at new addresses, all of these members are kept. A node keeps
-a copy of its Raft data before it writes peers.json. If the command is interrupted, run it again.
+first, and join again with empty data. If a quorum answers at new addresses, all of these members are kept, and the most
+recent log wins their election. A node keeps a copy of its Raft data before it writes peers.json or is reset. If the
+command is interrupted, run it again.
+
+If a node has writes that the recovered cluster would lack, the command says how many, and refuses unless --keep names
+the node to go on with.
 
 --recovery-mode and --generate-root apply to one start of the server, and "imagebuild node restart" ends them. Both
 still need the key holders. The command requires the role admin.`,
@@ -59,6 +63,7 @@ still need the key holders. The command requires the role admin.`,
 	flags.BoolVar(&f.recoveryMode, "recovery-mode", false, "start the server of the kept node in recovery mode")
 	flags.BoolVar(&f.generateRoot, "generate-root", false, "only restart the members, and allow generate-root without a token")
 	flags.BoolVar(&f.undo, "undo", false, "only return the node of --keep to its newest copy of the Raft data")
+	flags.StringVar(&f.copy, "copy", "", "with --undo, return to the copy `NAME` instead of the newest one")
 	flags.BoolVar(&f.discard, "discard-copies", false, "only delete the copies of the Raft data")
 	return c
 }
@@ -72,6 +77,8 @@ func (f *recoverFlags) check(c *cobra.Command) error {
 		return errors.New("name a node with --keep")
 	case (f.generateRoot || f.discard) && (f.keep != "" || f.noCopy):
 		return errors.New("--keep and --no-copy do not apply to --generate-root and --discard-copies")
+	case c.Flags().Changed("copy") && (!f.undo || f.copy == ""):
+		return errors.New("--copy requires --undo, and the name of a copy")
 	case f.riskQuorum && !f.generateRoot:
 		return errors.New("--risk-quorum requires --generate-root")
 	}
@@ -83,7 +90,14 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	members := procedure.SurveyAll(c.Context(), nodes, procedure.SurveyParameters{Raft: true})
+	asked := nodes
+	if !f.generateRoot && !f.discard {
+		asked, err = f.withAllKnown(c, nodes)
+	}
+	if err != nil {
+		return err
+	}
+	members := procedure.SurveyAll(c.Context(), asked, procedure.SurveyParameters{Raft: true})
 	out := c.OutOrStdout()
 	if f.json() {
 		out = c.ErrOrStderr()
@@ -91,7 +105,7 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 	if err := printSurvivors(out, members); err != nil {
 		return err
 	}
-	plan, err := f.plan(c, members)
+	plan, err := f.plan(c, members, nodes)
 	if err != nil {
 		return err
 	}
@@ -127,8 +141,13 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 	return f.print(c, f.runner(c).Recover(c.Context(), plan))
 }
 
-func (f *recoverFlags) plan(c *cobra.Command, members []procedure.Member) (procedure.Plan, error) {
-	wish := procedure.Wish{Action: procedure.SetPeers, NoCopy: f.noCopy}
+func (f *recoverFlags) plan(c *cobra.Command, members []procedure.Member, selected []*client.Node) (procedure.Plan, error) {
+	wish := procedure.Wish{Action: procedure.SetPeers, Copy: f.copy, NoCopy: f.noCopy}
+	if len(f.named) > 0 {
+		for _, n := range selected {
+			wish.Only = append(wish.Only, n.Address)
+		}
+	}
 	switch {
 	case f.generateRoot, f.discard:
 		return procedure.Plan{}, nil

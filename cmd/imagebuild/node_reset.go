@@ -21,9 +21,12 @@ func newNodeResetCommand() *cobra.Command {
 data. The node then starts with a new id, and joins the cluster as a new member. It keeps its audit log, its journal
 and the backups of a file sink.
 
-The node refuses unless another member is active, because it may have the last copy of the data. A node that was reset
-does not initialise a new cluster, unless its bootstrap block names the old one in "replaces". The command requires
-the role admin.`,
+The node refuses unless another member is active, because it may have the last copy of the data. The command also
+refuses if a recovery has left the node out, and the node has writes that the cluster lacks. It ends when the server
+runs again, and has joined if it can do so without key holders.
+
+A node that was reset does not initialise a new cluster, unless its bootstrap block names the old one in "replaces". The
+command requires the role admin.`,
 		Example: `  imagebuild node reset --node 10.0.1.13
   imagebuild node reset --node 10.0.1.13 --abandon`,
 		Args: noArguments,
@@ -39,6 +42,16 @@ the role admin.`,
 			if m.Err != nil {
 				return fmt.Errorf("%s: %w", m.Node.Address, m.Err)
 			}
+			if !abandon && !m.Result.Condition.Serves() {
+				all, err := f.withAllKnown(c, nodes)
+				if err != nil {
+					return err
+				}
+				members := procedure.SurveyAll(c.Context(), all, procedure.SurveyParameters{Raft: true})
+				if err := procedure.CheckReset(members, m.Node); err != nil {
+					return err
+				}
+			}
 			c.PrintErrln(page.Printable(fmt.Sprintf("This destroys the data of node %s at %s, in the cluster %q. Its server is %s.",
 				m.Result.NodeID, m.Node.Address, m.Result.Cluster, m.Result.Condition)))
 			if abandon {
@@ -52,9 +65,10 @@ the role admin.`,
 		},
 	}
 	f.register(c)
+	f.registerWait(c)
 	f.registerRisk(c)
 	f.registerYes(c)
 	_ = c.Flags().MarkHidden("all")
-	c.Flags().BoolVar(&abandon, "abandon", false, "destroy the data although no other member is active")
+	c.Flags().BoolVar(&abandon, "abandon", false, "destroy the data although no other member may have it")
 	return c
 }

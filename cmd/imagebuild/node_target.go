@@ -16,6 +16,8 @@ type nodeTarget struct {
 	named         []string
 	all           bool
 	acceptExpired bool
+
+	opened *client.Session
 }
 
 func contextFileFlag(c *cobra.Command, file *string) {
@@ -40,6 +42,8 @@ func (t *nodeTarget) register(c *cobra.Command) {
 // session opens the context. Its notices go to standard error.
 func (t *nodeTarget) session(c *cobra.Command) (*client.Session, error) {
 	switch {
+	case t.opened != nil:
+		return t.opened, nil
 	case t.all && len(t.named) > 0:
 		return nil, &usageError{c.CommandPath(), errors.New("--node and --all are mutually exclusive")}
 	case t.named != nil && len(t.named) == 0: // an unset variable of a script must not mean all nodes
@@ -51,6 +55,7 @@ func (t *nodeTarget) session(c *cobra.Command) (*client.Session, error) {
 	}
 	s.AcceptExpired = t.acceptExpired
 	s.Notice = func(sentence string) { printErrLine(c, "imagebuild: "+page.Printable(sentence)) }
+	t.opened = s
 	return s, nil
 }
 
@@ -77,4 +82,16 @@ func (t *nodeTarget) nodes(c *cobra.Command, operation string) ([]*client.Node, 
 		nodes = append(nodes, m.Node)
 	}
 	return nodes, err
+}
+
+// withAllKnown adds the other nodes of the context to the selected ones, for a decision that must not overlook any.
+func (t *nodeTarget) withAllKnown(c *cobra.Command, selected []*client.Node) ([]*client.Node, error) {
+	if len(t.named) == 0 {
+		return selected, nil
+	}
+	s, err := t.session(c)
+	if err != nil {
+		return nil, err
+	}
+	return s.Including(c.Context(), selected)
 }

@@ -80,7 +80,11 @@ func checkRoute(ctx context.Context, r route, own expectation) (checked, attempt
 		p.problem = &problem{err.Error(), "write https://HOST:PORT", true}
 		return p, unreachable
 	}
-	if p.problem = checkTLS(ctx, at, vault.TLS(certificates.Pool([]byte(r.ca)), r.serverName)); p.problem != nil {
+	verifies := !r.unverified && r.transport == nil
+	if verifies {
+		p.problem = checkTLS(ctx, at, vault.TLS(certificates.Pool([]byte(r.ca)), r.serverName))
+	}
+	if p.problem != nil {
 		return p, unreachable
 	}
 	switch p.client, p.state, err = r.read(ctx); {

@@ -26,8 +26,12 @@ type candidate struct {
 
 // client returns a client that shows certificate, where it is not nil.
 func (c candidate) client(certificate func() (*tls.Certificate, error)) *vault.Client {
-	return vault.New(vault.Options{Address: c.address, CAs: certificates.Pool([]byte(c.ca)), ServerName: c.serverName, Certificate: certificate,
-		Timeout: changeTimeout, AnyDateOnLoopback: true})
+	return vault.New(c.options(certificate))
+}
+
+func (c candidate) options(certificate Certificate) vault.Options {
+	return vault.Options{Address: c.address, CAs: certificates.Pool([]byte(c.ca)), ServerName: c.serverName, Certificate: certificate,
+		Timeout: changeTimeout, AnyDateOnLoopback: true}
 }
 
 // hostPort splits the address, with the default port of https.

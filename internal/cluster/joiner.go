@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"log/slog"
 	"net"
+	"net/http"
 	"sync"
 	"time"
 
@@ -39,9 +40,11 @@ type Options struct {
 	Restart  func(context.Context) error
 	Resolver Resolver // nil: the host's
 	Discover Discover // nil: auto_join is unsupported
-	Report   func(Status)
-	Log      *slog.Logger
-	Limits   Limits // zero: DefaultLimits
+	// Transport replaces the network for requests to the API, for a model of a cluster. It is nil outside tests.
+	Transport http.RoundTripper
+	Report    func(Status)
+	Log       *slog.Logger
+	Limits    Limits // zero: DefaultLimits
 }
 
 // DefaultLockPath is locked during a join, so that an operator and the agent do not join at the same time.
@@ -104,7 +107,8 @@ func New(o Options) *Joiner {
 	if o.StateDir == "" {
 		o.StateDir = DefaultStateDir
 	}
-	server := candidate{o.Local, o.LocalName, o.Identity.CA}.client(o.Certificate)
+	local := route{candidate: candidate{o.Local, o.LocalName, o.Identity.CA}, link: link{transport: o.Transport}}
+	server := local.client(o.Certificate)
 	return &Joiner{Options: o, server: server, marks: marks{o.StateDir}, retry: make(chan struct{}, 1)}
 }
 

@@ -18,7 +18,7 @@ func (j *Joiner) expected(own serverState) expectation {
 }
 
 func (j *Joiner) routes() routes {
-	return routes{j.Identity.Access, []Certificate{j.Certificate, j.ClientCertificate}}
+	return routes{j.Identity.Access, []Certificate{j.Certificate, j.ClientCertificate}, link{transport: j.Transport}}
 }
 
 const tornHint = "stop the server, wipe its storage directory, remove the old peer if there is one, and start the node with a new id"

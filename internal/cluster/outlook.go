@@ -136,6 +136,29 @@ func (j *Joiner) ActiveNode(ctx context.Context, members []string) (active strin
 	return "", running
 }
 
+// serving returns those members whose servers are active, or have a connection to an active node. It accepts any
+// certificate, since expired certificates or a new CA are why a node has to ask in this way. The answer must therefore
+// only confirm what the node has learned from a source that it trusts.
+func (j *Joiner) serving(ctx context.Context, members []string) []string {
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
+	defer cancel()
+	via := j.routes()
+	via.unverified = true
+	serves := make([]string, len(members))
+	var probes sync.WaitGroup
+	for i, member := range members {
+		probes.Go(func() {
+			s := check(ctx, candidate{address: j.apiOf(member)}, expectation{via: via}).state
+			follows := s.leaderCluster != "" && s.healthy && !s.removed
+			if s.active || follows {
+				serves[i] = member
+			}
+		})
+	}
+	probes.Wait()
+	return slices.DeleteFunc(serves, func(member string) bool { return member == "" })
+}
+
 // RaftAddress returns a cluster_addr as the Raft configuration contains it.
 func RaftAddress(clusterAddr string) string {
 	return strings.TrimPrefix(strings.TrimSuffix(clusterAddr, "/"), "https://")

@@ -15,9 +15,11 @@ type Pause struct {
 	Does    string        // for the message that others get: "restarting"
 	Wait    time.Duration // until the cluster can lose this node
 	Members []string      // as for [Joiner.ActiveNode]
-	// Witnessed says that the caller has just seen a quorum of the other voters serve. That replaces the lock and the
-	// roll call if the cluster does not let this node log in, because a restart may be the remedy for that.
+	// Witnessed says that an admin's client has seen a quorum of the other voters serve. If the cluster does not let this
+	// node log in, the node may then stop without the lock, because a restart may be the remedy for that.
 	Witnessed bool
+	// Enough reports whether the members at these cluster addresses are a quorum without this node; nil: it is unknown.
+	Enough func(serving []string) bool
 	// Done receives each completed step, and Waiting the reason of a wait when it changes.
 	Done    func(string)
 	Waiting func(error)
@@ -36,12 +38,11 @@ func (j *Joiner) Pause(ctx context.Context, how Pause, stop func(context.Context
 		how.Done("the quorum does not depend on this node: " + why)
 		return resume, stop(ctx)
 	}
-	if err := asking.mayAsk(ctx); err != nil {
-		if !how.Witnessed || !j.Look(ctx).Condition.Serves() {
-			return resume, failed("as an admin, select all members, so that the client can check the quorum instead",
-				"cannot check the quorum: %v", err)
+	if refused := asking.mayAsk(ctx); refused != nil {
+		if err := j.spareWithoutLock(ctx, how, refused); err != nil {
+			return resume, err
 		}
-		how.Done("this node cannot log in, so it relies on the client, which has seen a quorum of the other voters")
+		how.Done("this node cannot log in to take the lock, but has just seen a quorum of the other voters serve")
 		return resume, stop(ctx)
 	}
 	d := asking.departure(how.Done)
@@ -54,6 +55,21 @@ func (j *Joiner) Pause(ctx context.Context, how Pause, stop func(context.Context
 		})
 	})
 	return func() { d.Release(ctx) }, errors.Join(err, stopErr)
+}
+
+// spareWithoutLock returns nil if the cluster can lose this node, which cannot log in. What the client has seen may be
+// minutes old, so the node looks at the others itself.
+func (j *Joiner) spareWithoutLock(ctx context.Context, how Pause, refused error) error {
+	mayBeRemedy := how.Witnessed || !j.Look(ctx).Condition.Serves()
+	if !mayBeRemedy || how.Enough == nil {
+		return failed("as an admin, select all members, so that the client can check the quorum instead",
+			"cannot check the quorum: %v", refused)
+	}
+	if !how.Enough(j.serving(ctx, how.Members)) {
+		return failed("imagebuild node status shows the other members",
+			"this node cannot log in to take the lock, and too few of the other voters tell it that they serve")
+	}
+	return nil
 }
 
 // counted returns a joiner that reaches the active node, or nil and the reason why the cluster does not count on this
@@ -70,10 +86,11 @@ func (j *Joiner) counted(ctx context.Context, members []string) (asking *Joiner,
 		// A server that does not respond to requests may still vote.
 		for _, active := range j.actives(ctx, members) {
 			asking = j.through(active)
-			if s, err := asking.members(ctx); err == nil {
-				if m, _ := s.Find(j.Identity.NodeID); m.Healthy {
-					return asking, ""
-				}
+			s, err := asking.members(ctx)
+			m, _ := s.Find(j.Identity.NodeID)
+			mayVote := own == Down && err != nil
+			if m.Healthy || mayVote {
+				return asking, ""
 			}
 			return nil, "it has no connection to the active node"
 		}

@@ -7,6 +7,7 @@ import (
 	"encoding/pem"
 	"fmt"
 	"net"
+	"net/http"
 	"slices"
 	"strconv"
 
@@ -21,12 +22,28 @@ type Certificate = func() (*tls.Certificate, error)
 type routes struct {
 	access       node.Access
 	certificates []Certificate // in the order in which they are tried; an element may be nil
+	link
+}
+
+// link is how a node connects to a server. The zero value is the network, with verified certificates.
+type link struct {
+	unverified bool              // see [Joiner.serving]
+	transport  http.RoundTripper // see [Options.Transport]
 }
 
 // route is an address of a member, and the certificate to present there.
 type route struct {
 	candidate
 	certificate Certificate // nil: none
+	link
+}
+
+// client returns a client that takes this route, and shows certificate where it is not nil.
+func (r route) client(certificate Certificate) *vault.Client {
+	o := r.options(certificate)
+	o.Unverified = r.unverified
+	o.Transport = r.transport
+	return vault.New(o)
 }
 
 // attempt is how far a route has led.
@@ -54,13 +71,13 @@ func (r routes) first(c candidate, try func(route) attempt) {
 
 // tryAt presents a certificate only if the server wants one, since the server needs the key for its own request.
 func (r routes) tryAt(c candidate, try func(route) attempt) attempt {
-	result := try(route{c, nil})
+	result := try(route{c, nil, r.link})
 	for _, certificate := range r.certificates {
 		if result != turnedAway || certificate == nil {
 			continue
 		}
 		if _, err := certificate(); err == nil {
-			result = try(route{c, certificate})
+			result = try(route{c, certificate, r.link})
 		}
 	}
 	return result

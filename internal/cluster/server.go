@@ -65,7 +65,7 @@ func Others(ctx context.Context, id node.Identity, resolver Resolver, discover D
 	candidates, err := find(ctx, id, resolver, discover)
 	errs := []error{err}
 	for _, c := range candidates {
-		p := check(ctx, c, expectation{via: routes{id.Access, certificates}})
+		p := check(ctx, c, expectation{via: routes{access: id.Access, certificates: certificates}})
 		switch {
 		case p.state.initialized: // whatever else is wrong with it
 			initialized = append(initialized, c.address)

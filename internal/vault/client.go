@@ -41,6 +41,10 @@ type Options struct {
 	Foreign bool
 	// Dial opens the connections. It may be nil.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Unverified accepts any certificate. Such a client must send no token, and its responses prove nothing.
+	Unverified bool
+	// Transport replaces the network, for a model of a cluster. It is nil outside tests.
+	Transport http.RoundTripper
 }
 
 // Client sends requests to one server. It is safe for concurrent use.
@@ -56,6 +60,10 @@ func New(o Options) *Client {
 	if u, err := url.Parse(o.Address); o.AnyDateOnLoopback && err == nil && net.ParseIP(u.Hostname()).IsLoopback() {
 		ignoreDates(config, u.Hostname())
 	}
+	if o.Unverified {
+		config.InsecureSkipVerify = true
+		config.VerifyConnection = nil
+	}
 	if o.Pinned != nil {
 		pin(config, o.Pinned)
 	}
@@ -67,6 +75,9 @@ func New(o Options) *Client {
 	h.Transport.(*http.Transport).DialContext = o.Dial
 	if !o.Foreign {
 		h.Transport.(*http.Transport).Proxy = nil
+	}
+	if o.Transport != nil {
+		h.Transport = o.Transport
 	}
 	return &Client{strings.TrimSuffix(o.Address, "/"), o.Timeout, h}
 }

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -20,7 +21,11 @@ const (
 	copiesDirectory = "copies"
 	// unfinished is the name of a copy that is being written.
 	unfinished = "unfinished"
-	copyName   = "20060102T150405.000Z"
+	// moving is the name of a copy into which the data is being moved. Unlike an unfinished one, it is never deleted.
+	moving   = "moving"
+	copyName = "20060102T150405.000Z"
+	// undoneSuffix follows the name of a copy that is [Copy.Undone].
+	undoneSuffix = "-undone"
 	// spareRoom is what a copy leaves free, so that the server can write when it starts.
 	spareRoom = 64 << 20
 )
@@ -36,12 +41,24 @@ func (d Directory) copies() ([]Copy, error) {
 	}
 	var out []Copy
 	for _, e := range entries {
-		taken, misnamed := time.Parse(copyName, e.Name())
-		if size, err := sizeOf(d.path(copiesDirectory, e.Name())); misnamed == nil && err == nil {
-			out = append(out, Copy{taken, size})
+		stamp, undone := strings.CutSuffix(e.Name(), undoneSuffix)
+		taken, misnamed := time.Parse(copyName, stamp)
+		size, incomplete := sizeOf(d.path(copiesDirectory, e.Name()))
+		if misnamed == nil && incomplete == nil {
+			out = append(out, Copy{Taken: taken, Bytes: size, Name: e.Name(), Last: d.endOfCopy(e.Name()), Undone: undone})
 		}
 	}
 	return out, nil
+}
+
+// endOfCopy returns where the log of a copy ends, or zero.
+func (d Directory) endOfCopy(name string) Position {
+	var s State
+	in := func(file string) string { return filepath.Join(copiesDirectory, name, filepath.Base(file)) }
+	if errors.Join(d.read(in(appliedFile), &s, readApplied), d.read(in(logFile), &s, readLog)) != nil {
+		return Position{}
+	}
+	return s.Last
 }
 
 func sizeOf(directory string) (size int64, err error) {
@@ -74,10 +91,50 @@ func (d Directory) keepCopy() error {
 			return err
 		}
 	}
-	if err := os.Rename(work, d.path(copiesDirectory, d.Now().UTC().Format(copyName))); err != nil {
+	return d.finishCopy(work, "")
+}
+
+// finishCopy gives a complete copy its name.
+func (d Directory) finishCopy(work, suffix string) error {
+	if err := os.Rename(work, d.path(copiesDirectory, d.Now().UTC().Format(copyName)+suffix)); err != nil {
 		return err
 	}
 	return errors.Join(atomicfile.SyncDirectory(d.path(copiesDirectory)), atomicfile.SyncDirectory(d.Path))
+}
+
+// moveToCopy turns the data into a copy. That needs no room, and also works if the data cannot be read.
+func (d Directory) moveToCopy(suffix string) error {
+	work := d.path(copiesDirectory, moving)
+	interrupted := exists(work)
+	complete := exists(d.path(appliedFile)) && exists(d.path(logFile))
+	if !interrupted && !complete {
+		return nil
+	}
+	if err := os.MkdirAll(work, 0o700); err != nil {
+		return err
+	}
+	for _, name := range databases {
+		err := os.Rename(d.path(name), filepath.Join(work, filepath.Base(name)))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("cannot keep a copy of the Raft data: %w", err)
+		}
+		if err := errors.Join(atomicfile.SyncDirectory(work), d.reached("moved "+name)); err != nil {
+			return err
+		}
+	}
+	return d.finishCopy(work, suffix)
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+func (d Directory) setAside() error {
+	if err := d.moveToCopy(""); err != nil {
+		return err
+	}
+	return d.deleteAllBut(copiesDirectory)
 }
 
 func (d Directory) checkRoom() error {
@@ -120,16 +177,19 @@ func copyFile(from, to string) error {
 	}, atomicfile.Durable)
 }
 
-// undo leaves the copy in place, so that it can be repeated. It needs no more room than the data has freed.
-func (d Directory) undo() error {
-	copies, err := d.copies()
+// undo leaves the copy in place, so that it can be repeated.
+func (d Directory) undo(name string, noCopy bool) error {
+	now, unreadable := d.readFiles()
+	chosen, err := now.CopyFor(name)
 	if err != nil {
-		return err
+		return errors.Join(err, unreadable)
 	}
-	if len(copies) == 0 {
-		return errors.New("this node has no copy of the Raft data")
+	differs := unreadable != nil || now.Last != chosen.Last
+	if differs && !noCopy || exists(d.path(copiesDirectory, moving)) {
+		if err := d.moveToCopy(undoneSuffix); err != nil {
+			return err
+		}
 	}
-	newest := copies[len(copies)-1].Taken.Format(copyName)
 	for _, name := range []string{"raft", appliedFile} {
 		if err := errors.Join(os.RemoveAll(d.path(name)), d.reached("deleted "+name)); err != nil {
 			return err
@@ -140,7 +200,7 @@ func (d Directory) undo() error {
 		return err
 	}
 	for _, name := range databases {
-		if err := copyFile(d.path(copiesDirectory, newest, filepath.Base(name)), d.path(name)); err != nil {
+		if err := copyFile(d.path(copiesDirectory, chosen.Name, filepath.Base(name)), d.path(name)); err != nil {
 			return err
 		}
 		if err := d.reached("restored " + name); err != nil {

@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
@@ -20,6 +21,8 @@ const (
 	appliedFile = "vault.db"
 	logFile     = "raft/raft.db"
 	peersFile   = "raft/peers.json"
+	// leftOutFile is ours, and contains [State.LeftOut].
+	leftOutFile = "raft/left-out.json"
 )
 
 // Directory is the data directory of a server.
@@ -38,11 +41,13 @@ func (d Directory) Do(q Request) (State, error) {
 	case Recover:
 		err = d.whileStopped(func() error { return d.recover(q.Peers, q.NoCopy) })
 	case Undo:
-		err = d.whileStopped(d.undo)
+		err = d.whileStopped(func() error { return d.undo(q.Copy, q.NoCopy) })
 	case Discard:
 		err = d.discard()
 	case Destroy:
-		err = d.whileStopped(d.destroy)
+		err = d.whileStopped(func() error { return d.deleteAllBut() })
+	case SetAside:
+		err = d.whileStopped(d.setAside)
 	default:
 		err = fmt.Errorf("unknown step %.40q", q.Step)
 	}
@@ -74,7 +79,9 @@ func (d Directory) inspect() (State, error) {
 }
 
 // copied reports whether the data is still what the last recovery has copied, because peers.json is pending.
-func copied(s State) bool { return s.Pending && len(s.Copies) > 0 }
+func copied(s State) bool {
+	return s.Pending && slices.ContainsFunc(s.Copies, func(c Copy) bool { return c.Last == s.Last })
+}
 
 func (d Directory) readFiles() (s State, err error) {
 	if s.Copies, err = d.copies(); err != nil {
@@ -83,11 +90,14 @@ func (d Directory) readFiles() (s State, err error) {
 	if err := errors.Join(d.read(appliedFile, &s, readApplied), d.read(logFile, &s, readLog)); err != nil {
 		return s, err
 	}
+	s.LeftOut = d.leftOut()
 	peers, err := text.ReadFile(d.path(peersFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil
 	}
-	if s.Pending, s.Members = true, nil; err == nil {
+	s.Pending = true
+	s.Members = nil
+	if err == nil {
 		err = json.Unmarshal(peers, &s.Members)
 	}
 	if err != nil {
@@ -145,21 +155,43 @@ func (d Directory) recover(peers []Peer, noCopy bool) error {
 	if err := d.reached("copied"); err != nil {
 		return err
 	}
-	content, err := json.MarshalIndent(peers, "", "  ")
+	if err := d.write(leftOutFile, before.Leaving(peers)); err != nil {
+		return err
+	}
+	// Vault's community edition stays sealed if peers.json contains a non-voter, and older clients send them.
+	voters := slices.Clone(peers)
+	for i := range voters {
+		voters[i].NonVoter = false
+	}
+	return d.write(peersFile, voters)
+}
+
+// leftOut returns nothing if the record is missing or damaged. A client then assumes less about the other nodes' logs.
+func (d Directory) leftOut() map[string]Position {
+	var record map[string]Position
+	content, err := text.ReadFile(d.path(leftOutFile))
+	if err != nil || json.Unmarshal(content, &record) != nil {
+		return nil
+	}
+	return record
+}
+
+func (d Directory) write(name string, value any) error {
+	content, err := json.MarshalIndent(value, "", "  ")
 	if err != nil {
 		return err
 	}
-	return atomicfile.WriteFile(d.path(peersFile), content, 0o600, atomicfile.Durable)
+	return atomicfile.WriteFile(d.path(name), content, 0o600, atomicfile.Durable)
 }
 
-// destroy deletes everything that the server has written.
-func (d Directory) destroy() error {
+// deleteAllBut deletes everything that the server has written, and the copies unless their directory is spared.
+func (d Directory) deleteAllBut(spared ...string) error {
 	entries, err := os.ReadDir(d.Path)
 	if err != nil {
 		return err
 	}
 	for _, e := range entries {
-		if e.Name() == "lost+found" {
+		if e.Name() == "lost+found" || slices.Contains(spared, e.Name()) {
 			continue
 		}
 		if err := errors.Join(os.RemoveAll(d.path(e.Name())), d.reached("deleted "+e.Name())); err != nil {

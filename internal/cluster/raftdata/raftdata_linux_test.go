@@ -3,6 +3,7 @@ package raftdata
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/fnv"
 	"os"
@@ -23,6 +24,29 @@ func do(t *testing.T, d Directory, q Request) State {
 		t.Fatalf("%s: %v", q.Step, err)
 	}
 	return s
+}
+
+// cutEverywhere cuts the power after the first change of a step, then after the second one, and so on, until it ends.
+func cutEverywhere(t *testing.T, d Directory, q Request) State {
+	t.Helper()
+	cut := errors.New("the power is cut")
+	for allowed := 0; ; allowed++ {
+		left := allowed
+		d.Reached = func(string) error {
+			left--
+			if left < 0 {
+				return cut
+			}
+			return nil
+		}
+		s, err := d.Do(q)
+		if err == nil {
+			return s
+		}
+		if !errors.Is(err, cut) {
+			t.Fatalf("%s after %d power cuts: %v", q.Step, allowed, err)
+		}
+	}
 }
 
 func TestStepsOnTheDataOfARealServer(t *testing.T) {
@@ -58,7 +82,10 @@ func TestStepsOnTheDataOfARealServer(t *testing.T) {
 	}
 	server.Stop(os.Kill)
 
-	do(t, d, moved)
+	do(t, d, Request{Step: Recover, Peers: []Peer{moved.Peers[0], {ID: "second", Address: "127.0.0.4:1", NonVoter: true}}})
+	if s := do(t, d, Request{Step: Inspect}); s.Member("second").NonVoter {
+		t.Errorf("peers.json contains a non-voter, which the server rejects: %+v", s)
+	}
 	if s := do(t, d, moved); len(s.Copies) != 1 || !s.Pending || !slices.Equal(s.Members, moved.Peers) {
 		t.Errorf("after two recoveries: %+v", s)
 	}
@@ -68,9 +95,27 @@ func TestStepsOnTheDataOfARealServer(t *testing.T) {
 		t.Errorf("after the server has started: %+v", s)
 	}
 	server.Stop(os.Kill)
-	if s := do(t, d, Request{Step: Undo}); !slices.Equal(s.Members, old) || s.Last.Index < told.Index {
-		t.Errorf("after the return to the copy: %+v", s)
+	recovered := do(t, d, Request{Step: Inspect})
+	if at, parted := recovered.PartedFrom("second"); !parted || at != recovered.Copies[0].Last {
+		t.Errorf("the data does not record where it has left the second member out: %+v", recovered)
 	}
+	undone := cutEverywhere(t, d, Request{Step: Undo})
+	if !slices.Equal(undone.Members, old) || undone.Last.Index < told.Index || len(undone.Copies) != 2 {
+		t.Fatalf("after the return to the copy: %+v", undone)
+	}
+	if s := do(t, d, Request{Step: Undo, Copy: undone.Copies[1].Name}); s.Last != recovered.Last {
+		t.Errorf("the return from the copy has led to %+v, want %+v", s.Last, recovered.Last)
+	}
+
+	if s := cutEverywhere(t, d, Request{Step: SetAside}); s.Last.Index != 0 || s.Copies[len(s.Copies)-1].Last != recovered.Last {
+		t.Fatalf("after the data was set aside: %+v", s)
+	}
+	server.NodeID = "reset" // The copy must also work with the id that the node has after a reset.
+	do(t, d, Request{Step: Undo})
+	do(t, d, Request{Step: Recover, Peers: []Peer{{ID: server.NodeID, Address: moved.Peers[0].Address}}})
+	server.Start()
+	server.RequireProof()
+	server.Stop(os.Kill)
 	if s := do(t, d, Request{Step: Discard}); len(s.Copies) != 0 || s.Last.Index == 0 {
 		t.Errorf("after the copies were deleted: %+v", s)
 	}

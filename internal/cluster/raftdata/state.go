@@ -2,8 +2,13 @@ package raftdata
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
+	"maps"
 	"slices"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // Peer is a member of a Raft configuration, in the form of peers.json.
@@ -29,6 +34,10 @@ func (p Position) Compare(other Position) int {
 type Copy struct {
 	Taken time.Time `json:"taken"`
 	Bytes int64     `json:"bytes"`
+	Name  string    `json:"name,omitempty"`
+	Last  Position  `json:"last,omitzero"` // zero: it cannot be read
+	// Undone marks data that a return to another copy has replaced.
+	Undone bool `json:"undone,omitempty"`
 }
 
 // State describes the data of one server.
@@ -40,6 +49,53 @@ type State struct {
 	Removed bool   `json:"removed,omitempty"` // the server has recorded its removal from the cluster
 	Copies  []Copy `json:"copies,omitempty"`  // the oldest first
 	NoRoom  string `json:"no_room,omitempty"` // why a recovery could not keep its copy
+	// LeftOut are the members that recoveries of this server have left out, and where its log ended at that time.
+	LeftOut map[string]Position `json:"left_out,omitempty"`
+}
+
+// PartedFrom returns where the log ended when a recovery left a member out.
+func (s State) PartedFrom(id string) (at Position, parted bool) {
+	at, recorded := s.LeftOut[id]
+	return at, recorded && !s.Lists(id)
+}
+
+// Leaving returns [State.LeftOut] as it is after a recovery with these peers.
+func (s State) Leaving(peers []Peer) map[string]Position {
+	record := map[string]Position{}
+	maps.Copy(record, s.LeftOut)
+	for _, member := range s.Members {
+		record[member.ID] = s.Last
+	}
+	for _, peer := range peers {
+		delete(record, peer.ID)
+	}
+	return record
+}
+
+// CopyFor returns the copy with a name. Without one, it returns the newest copy that is not [Copy.Undone], so that a
+// return which is repeated chooses the same copy.
+func (s State) CopyFor(name string) (Copy, error) {
+	for _, c := range slices.Backward(s.Copies) {
+		isDefault := name == "" && !c.Undone
+		if isDefault || name != "" && c.Name == name {
+			return c, nil
+		}
+	}
+	if name != "" {
+		return Copy{}, hints.With(fmt.Errorf("this node has no copy named %.40q", name),
+			"imagebuild node recover --undo --dry-run lists the copies")
+	}
+	return Copy{}, errors.New("this node has no copy of the Raft data")
+}
+
+// Member returns the member with an id, or the zero value.
+func (s State) Member(id string) Peer {
+	for _, p := range s.Members {
+		if p.ID == id {
+			return p
+		}
+	}
+	return Peer{}
 }
 
 // Lists reports whether the Raft configuration contains a node.
@@ -66,16 +122,18 @@ type Step string
 
 // All steps but Inspect and Discard require a stopped server. Each can be interrupted, and done again.
 const (
-	Inspect Step = "inspect" // changes nothing
-	Recover Step = "recover" // keeps a copy, and writes peers.json
-	Undo    Step = "undo"    // replaces the data by the newest copy
-	Discard Step = "discard" // deletes the copies
-	Destroy Step = "destroy" // deletes the data and the copies
+	Inspect  Step = "inspect"   // changes nothing
+	Recover  Step = "recover"   // keeps a copy, and writes peers.json
+	Undo     Step = "undo"      // sets the data aside as a copy, and replaces it by an earlier copy
+	Discard  Step = "discard"   // deletes the copies
+	Destroy  Step = "destroy"   // deletes the data and the copies
+	SetAside Step = "set-aside" // turns the data into a copy
 )
 
 // Request asks for a step. The answer is the [State] after it.
 type Request struct {
 	Step   Step   `json:"step"`
 	Peers  []Peer `json:"peers,omitempty"`   // for Recover
-	NoCopy bool   `json:"no_copy,omitempty"` // for Recover
+	Copy   string `json:"copy,omitempty"`    // for Undo, as for [State.CopyFor]
+	NoCopy bool   `json:"no_copy,omitempty"` // for Recover and Undo
 }

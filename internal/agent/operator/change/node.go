@@ -117,7 +117,7 @@ func exclusive[P any](n *Node, run func(*operation, context.Context, P) (string,
 		if err != nil {
 			return procedure.Outcome{}, err
 		}
-		outcome := procedure.Outcome{NodeID: call.Node.NodeID, Condition: n.look(ctx).Condition, Summary: summary}
+		outcome := procedure.Outcome{NodeID: call.Node.NodeID, Condition: n.look(ctx).Condition, Summary: summary, HeldAt: n.heldAt()}
 		if j, err := n.Joiner(); err == nil {
 			outcome.NodeID = j.Identity.NodeID // a reset changes it
 		}
@@ -145,11 +145,14 @@ func (n *Node) lock() (*os.File, error) {
 func (n *Node) survey(ctx context.Context, call *worker.Call, p procedure.SurveyParameters) (procedure.Survey, error) {
 	own := n.look(ctx)
 	s := procedure.Survey{Node: call.Node, Condition: own.Condition, Seal: own.Seal, Notices: node.Notices(n.Root),
-		Held: n.has(node.HeldPath), HeldAt: n.heldAt(), Resetting: n.has(node.ResetPath)}
+		Held: n.has(node.HeldPath), HeldAt: n.heldAt(), Resetting: n.has(node.ResetPath), KeepsCopies: true}
 	j, unconfigured := n.Joiner()
 	if unconfigured == nil {
-		s.Cluster, s.Address = j.Identity.ClusterName, cluster.RaftAddress(j.Identity.ClusterAddr)
-		s.APIAddr, s.ConfigDigest = j.Identity.APIAddr, j.Identity.ConfigDigest
+		s.Cluster = j.Identity.ClusterName
+		s.Address = cluster.RaftAddress(j.Identity.ClusterAddr)
+		s.Joins = cluster.Wanted(j.Identity)
+		s.APIAddr = j.Identity.APIAddr
+		s.ConfigDigest = j.Identity.ConfigDigest
 	}
 	s.AwaitsVerdicts = true
 	var err error
@@ -206,6 +209,10 @@ func (n *Node) heldAt() time.Time {
 // mark creates an empty file that survives a power cut, or updates its time.
 func (n *Node) mark(path string) error {
 	if err := os.WriteFile(n.path(path), nil, 0o644); err != nil {
+		return fmt.Errorf("cannot mark the node: %w", err)
+	}
+	// The file system's own clock is too coarse to tell two marks apart.
+	if err := os.Chtimes(n.path(path), time.Time{}, time.Now()); err != nil {
 		return fmt.Errorf("cannot mark the node: %w", err)
 	}
 	return atomicfile.SyncDirectory(filepath.Dir(n.path(path)))

@@ -25,6 +25,9 @@ func (o *operation) recover(ctx context.Context, p procedure.RecoverParameters) 
 	case procedure.GenerateRoot:
 		return o.generateRoot(ctx, p.StopParameters)
 	case procedure.Release:
+		if err := o.refuseOutdated(p.Seen, raftdata.State{}); err != nil {
+			return "", err
+		}
 		return "started the server with the data that it had", o.steps(o.releasing(), o.starting(ctx))
 	}
 	j, err := o.Joiner()
@@ -42,9 +45,10 @@ func (o *operation) recover(ctx context.Context, p procedure.RecoverParameters) 
 	case procedure.Hold:
 		return "stopped the server, and closed the gate", o.steps(o.holding(ctx)...)
 	case procedure.Undo:
-		return o.undo(ctx, data)
+		return o.undo(ctx, p, data)
 	}
 	own := raftdata.Peer{ID: j.Identity.NodeID, Address: cluster.RaftAddress(j.Identity.ClusterAddr)}
+	isOwn := func(peer raftdata.Peer) bool { return peer.ID == own.ID && peer.Address == own.Address }
 	switch {
 	case unreadable != nil:
 		return "", refused(unreadable)
@@ -53,7 +57,7 @@ func (o *operation) recover(ctx context.Context, p procedure.RecoverParameters) 
 			"this node has no Raft data, or was removed from its cluster")
 	case data.NoRoom != "" && !p.NoCopy:
 		return "", refused(errors.New(data.NoRoom))
-	case !slices.ContainsFunc(p.Peers, func(peer raftdata.Peer) bool { peer.NonVoter = false; return peer == own }):
+	case !slices.ContainsFunc(p.Peers, isOwn):
 		return "", operator.Errorf(operator.Refused, "run the recovery again",
 			"the peers do not include this node, which is %s at %s", own.ID, own.Address)
 	}
@@ -131,15 +135,17 @@ func (o *operation) setPeers(ctx context.Context, p procedure.RecoverParameters)
 }
 
 // undo also works if the data cannot be read, which an interrupted undo can cause. The copies are listed even then.
-func (o *operation) undo(ctx context.Context, data raftdata.State) (string, error) {
-	if len(data.Copies) == 0 {
-		return "", operator.Errorf(operator.Refused, "", "this node has no copy of the Raft data")
+func (o *operation) undo(ctx context.Context, p procedure.RecoverParameters, data raftdata.State) (string, error) {
+	chosen, err := data.CopyFor(p.Copy)
+	if err != nil {
+		return "", refused(err)
 	}
 	restore := step{"restore the copy", func() error {
-		_, err := o.Data(ctx, raftdata.Request{Step: raftdata.Undo})
+		_, err := o.Data(ctx, raftdata.Request{Step: raftdata.Undo, Copy: chosen.Name, NoCopy: p.NoCopy})
 		return err
 	}}
-	return "returned to the newest copy of the Raft data", o.steps(append(o.holding(ctx), restore, o.releasing(), o.starting(ctx))...)
+	err = o.steps(append(o.holding(ctx), restore, o.releasing(), o.starting(ctx))...)
+	return "returned to the copy " + chosen.Name + " of the Raft data", err
 }
 
 // HoldIfLeftOut closes the gate of a member that returns after its cluster was recovered without it. Its Raft

@@ -3,9 +3,11 @@ package change
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os"
 
-	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -15,6 +17,10 @@ import (
 
 // membersPath lists the members that the agent has last seen.
 const membersPath = "/var/lib/hostcheck/members.json"
+
+// keepCopyWish is the content of [node.ResetPath] during a reset that keeps a copy, so that a request which only finishes
+// that reset keeps it too.
+const keepCopyWish = "keep a copy\n"
 
 // reset keeps the gate closed from the first deletion until the node has its new id, so that no server ever runs with
 // the old id and other data.
@@ -27,9 +33,15 @@ func (o *operation) reset(ctx context.Context, p procedure.ResetParameters) (str
 			return "", refused(err)
 		}
 	}
+	wish, _ := os.ReadFile(o.path(node.ResetPath))
+	keepCopy := p.KeepCopy || string(wish) == keepCopyWish
+	erase, did := raftdata.Destroy, "destroyed the data"
+	if keepCopy {
+		erase, did = raftdata.SetAside, "set the data aside as a copy"
+	}
 	err := o.steps(
 		step{"leave the cluster", func() error { return nil }},
-		step{"close the gate", func() error { return o.mark(node.ResetPath) }},
+		step{"close the gate", func() error { return o.markReset(keepCopy) }},
 		step{"stop the server", func() error { return o.stop(ctx) }},
 		step{"forget the membership", func() error {
 			if _, was, _ := cluster.FormerMember(o.path(cluster.DefaultStateDir), o.call.Node.NodeID); !was && !hasData {
@@ -38,8 +50,10 @@ func (o *operation) reset(ctx context.Context, p procedure.ResetParameters) (str
 			return cluster.Forget(o.path(cluster.DefaultStateDir), clusterID)
 		}},
 		step{"destroy the data", func() error {
-			o.call.Progress("destroying the data")
-			_, err := o.Data(ctx, raftdata.Request{Step: raftdata.Destroy})
+			_, err := o.Data(ctx, raftdata.Request{Step: erase})
+			if err == nil {
+				o.done(did)
+			}
 			return err
 		}},
 		step{"delete the node id", func() error {
@@ -52,11 +66,17 @@ func (o *operation) reset(ctx context.Context, p procedure.ResetParameters) (str
 	if err != nil {
 		return "", err
 	}
-	// The reset is complete, and the gate may have been closed before it.
 	if err := o.start(ctx); err != nil {
-		return "destroyed the data, and made a new node id; " + operator.ErrorOf(err).Message, nil
+		return "", fmt.Errorf("%s, and made a new node id, but the server does not start: %w", did, err)
 	}
-	return "destroyed the data, and started with a new node id", nil
+	return did + ", and started with a new node id", nil
+}
+
+func (o *operation) markReset(keepCopy bool) error {
+	if !keepCopy {
+		return o.mark(node.ResetPath) // An empty file also fits on a full disk.
+	}
+	return atomicfile.WriteFile(o.path(node.ResetPath), []byte(keepCopyWish), 0o644, atomicfile.Durable)
 }
 
 // leave returns nil if the node's data may be destroyed.

@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -86,7 +87,13 @@ func (o *operation) pause(ctx context.Context, does string, p procedure.StopPara
 	how := cluster.Pause{Does: does, Wait: o.Limits.Quorum, Done: o.done, Waiting: o.waiting}
 	if data, err := o.inspect(ctx); err == nil {
 		how.Members = addresses(data)
-		how.Witnessed = data.Quorum(func(id string) bool { return id != j.Identity.NodeID && slices.Contains(p.Witnesses, id) })
+		othersAreQuorum := func(counts func(raftdata.Peer) bool) bool {
+			return data.Quorum(func(id string) bool { return id != j.Identity.NodeID && counts(data.Member(id)) })
+		}
+		how.Witnessed = othersAreQuorum(func(m raftdata.Peer) bool { return slices.Contains(p.Witnesses, m.ID) })
+		how.Enough = func(serving []string) bool {
+			return othersAreQuorum(func(m raftdata.Peer) bool { return slices.Contains(serving, m.Address) })
+		}
 		if len(data.Members) == 1 {
 			how.Wait = 0 // waiting cannot help
 		}

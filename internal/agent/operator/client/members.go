@@ -47,6 +47,23 @@ func (s *Session) Members(ctx context.Context) ([]Outcome[operator.NodeStatus], 
 	return out, ctx.Err()
 }
 
+// Including returns some nodes, followed by all others that [Session.Members] finds.
+func (s *Session) Including(ctx context.Context, nodes []*Node) ([]*Node, error) {
+	// A node that answers enters the context, and displaces the address that it had before.
+	Each(ctx, nodes, func(ctx context.Context, n *Node) (operator.Hello, error) { return n.Hello(ctx) })
+	if len(s.entries()) == 0 {
+		return nodes, ctx.Err()
+	}
+	members, err := s.Members(ctx)
+	all := slices.Clone(nodes)
+	for _, m := range members {
+		if !slices.Contains(all, m.Node) {
+			all = append(all, m.Node)
+		}
+	}
+	return all, err
+}
+
 // Status requests the status of a node.
 func Status(ctx context.Context, n *Node) (operator.NodeStatus, error) {
 	return Call[operator.NodeStatus](ctx, n, operator.Status, nil, Options{})

@@ -37,7 +37,7 @@ const (
 
 func (s *Session) newNode(address string) *Node {
 	proxy, _ := s.context.proxy() // Load has checked it
-	transport := &http.Transport{
+	var transport http.RoundTripper = &http.Transport{
 		Proxy:               http.ProxyURL(proxy),
 		DialContext:         (&net.Dialer{Timeout: connectTimeout}).DialContext,
 		TLSHandshakeTimeout: 2 * connectTimeout,
@@ -52,6 +52,9 @@ func (s *Session) newNode(address string) *Node {
 			InsecureSkipVerify: true,
 			VerifyConnection:   func(c tls.ConnectionState) error { return s.verify(address, c.PeerCertificates) },
 		},
+	}
+	if s.Transport != nil {
+		transport = s.Transport
 	}
 	return &Node{Address: address, session: s, http: &http.Client{
 		Transport:     transport,
@@ -106,6 +109,15 @@ func (n *Node) do(ctx context.Context, method, path string, body io.Reader, size
 		return nil, fmt.Errorf("the answer is not that of an operator API: HTTP status %d", response.StatusCode)
 	}
 	return nil, printable(refusal.Error)
+}
+
+// MayBeAlive reports whether a request has failed for another reason than the node's silence: the node has refused it,
+// could not be verified, or was never asked because a name server has failed.
+func MayBeAlive(err error) bool {
+	_, refused := errors.AsType[*operator.Error](err)
+	lookup, _ := errors.AsType[*net.DNSError](err)
+	lookupFailed := lookup != nil && !lookup.IsNotFound
+	return refused || lookupFailed || errors.Is(err, errUnverified)
 }
 
 func explain(err error) error {

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"net/http"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -20,6 +21,8 @@ type Session struct {
 	AcceptExpired bool
 	// Connect opens a new connection to a server's API; nil: [link.Connect].
 	Connect func(context.Context, link.Endpoint) link.Link
+	// Transport replaces the network, for a model of a cluster. It is nil outside tests.
+	Transport http.RoundTripper
 
 	path, name  string
 	certificate tls.Certificate

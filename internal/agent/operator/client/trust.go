@@ -13,6 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 )
 
+var errUnverified = errors.New("cannot verify the node")
+
 // verify accepts a node whose key is endorsed by a valid certificate of the cluster's CA for its address, or whose key
 // the context knows. A known key counts at any address, because a node keeps its key when its address changes.
 func (s *Session) verify(address string, chain []*x509.Certificate) error {
@@ -38,7 +40,7 @@ func (s *Session) verify(address string, chain []*x509.Certificate) error {
 	if slices.ContainsFunc(known, func(e Entry) bool { return e.Address == address && e.Key != "" }) {
 		why = fmt.Errorf("%w, and its key is not the one that this address had before", why)
 	}
-	return hints.With(fmt.Errorf("cannot verify the node: %w", why), hint)
+	return hints.With(fmt.Errorf("%w: %w", errUnverified, why), hint)
 }
 
 // certified returns the reason why no valid certificate of the cluster's CA endorses a node's key, or nil. onlyDates

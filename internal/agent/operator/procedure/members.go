@@ -32,13 +32,16 @@ type Runner struct {
 // SurveyAll asks all nodes at once. A node that is known by two addresses is returned once.
 func SurveyAll(ctx context.Context, nodes []*client.Node, p SurveyParameters) []Member {
 	seen := map[operator.Node]bool{}
-	all := client.Each(ctx, nodes, func(ctx context.Context, n *client.Node) (Survey, error) {
-		return client.Call[Survey](ctx, n, operator.Survey, p, client.Options{})
-	})
-	return slices.DeleteFunc(all, func(m Member) bool {
+	return slices.DeleteFunc(surveyEach(ctx, nodes, p), func(m Member) bool {
 		twice := m.Err == nil && seen[m.Result.Node]
 		seen[m.Result.Node] = true
 		return twice
+	})
+}
+
+func surveyEach(ctx context.Context, nodes []*client.Node, p SurveyParameters) []Member {
+	return client.Each(ctx, nodes, func(ctx context.Context, n *client.Node) (Survey, error) {
+		return client.Call[Survey](ctx, n, operator.Survey, p, client.Options{})
 	})
 }
 
@@ -72,14 +75,30 @@ func nodesOf(members []Member) (nodes []*client.Node) {
 	return nodes
 }
 
+// where returns the elements that match.
+func where[T any](all []T, matches func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(element T) bool { return !matches(element) })
+}
+
+// first returns the first member that matches.
+func first(members []Member, matches func(Member) bool) (m Member, found bool) {
+	i := slices.IndexFunc(members, matches)
+	if i < 0 {
+		return Member{}, false
+	}
+	return members[i], true
+}
+
+func isNode(id string) func(Member) bool { return func(m Member) bool { return m.Result.NodeID == id } }
+
+func isAt(address string) func(Member) bool {
+	return func(m Member) bool { return m.Node.Address == address }
+}
+
 // answerOf returns the survey of a node, if it is among the members and has answered.
 func answerOf(members []Member, n *client.Node) (s Survey, answered bool) {
-	for _, m := range members {
-		if m.Node == n && m.Err == nil {
-			return m.Result, true
-		}
-	}
-	return Survey{}, false
+	m, answered := first(members, func(m Member) bool { return m.Node == n && m.Err == nil })
+	return m.Result, answered
 }
 
 // eachOf calls change for all nodes at once. The changes are in the order of the nodes.
@@ -100,32 +119,55 @@ func (r Runner) ask(ctx context.Context, m Member, operation string, parameters 
 	return Change{Node: m.Node, Result: result, Err: err}
 }
 
-// await surveys a node until it is as wanted.
+// await surveys a node until it is as wanted. It returns the last survey.
 func (r Runner) await(ctx context.Context, n *client.Node, wanted func(Survey) bool) (Survey, error) {
+	var s Survey
+	var unanswered error
+	err := r.until(ctx, n, func() error {
+		s, unanswered = client.Call[Survey](ctx, n, operator.Survey, nil, client.Options{})
+		if unanswered == nil && wanted(s) {
+			return nil
+		}
+		return errors.New(describe(s, unanswered))
+	})
+	if err != nil && ctx.Err() == nil {
+		err = errors.Join(err, unanswered)
+	}
+	return s, err
+}
+
+// describe says in a few words what a survey has shown.
+func describe(s Survey, err error) string {
+	switch {
+	case err != nil:
+		return "the node does not answer"
+	case s.Slots != nil && s.Slots.OnTrial(s.Slots.Running):
+		return "the new image is on trial, and is not permanent yet"
+	case s.Condition == cluster.AwaitsKeys:
+		return "the server is sealed, and its key holders must unseal it"
+	}
+	return "the server is " + string(s.Condition)
+}
+
+// until calls look until it returns nil. Any other result says what is missing, and is shown as the progress of n.
+func (r Runner) until(ctx context.Context, n *client.Node, look func() error) error {
 	said := ""
 	for end := time.Now().Add(r.Wait); ; {
-		s, err := client.Call[Survey](ctx, n, operator.Survey, nil, client.Options{})
-		if err == nil && wanted(s) {
-			return s, nil
+		missing := look()
+		switch {
+		case missing == nil:
+			return nil
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case time.Now().After(end):
+			return hints.With(fmt.Errorf("after %s, %w", r.Wait, missing), r.waitHint())
+		case missing.Error() != said:
+			said = missing.Error()
+			r.Progress(n, "waiting: "+said)
 		}
-		state := "the server is " + string(s.Condition)
-		if err != nil {
-			state = "the node does not answer"
-		} else if s.Slots != nil && s.Slots.OnTrial(s.Slots.Running) {
-			state = "the new image is on trial, and is not permanent yet"
-		} else if s.Condition == cluster.AwaitsKeys {
-			state = "the server is sealed, and its key holders must unseal it"
-		}
-		if time.Now().After(end) {
-			return s, hints.With(errors.Join(fmt.Errorf("after %s, %s", r.Wait, state), err), r.waitHint())
-		}
-		if state != said {
-			r.Progress(n, "waiting: "+state)
-		}
-		said = state
 		select {
 		case <-ctx.Done():
-			return s, ctx.Err()
+			return ctx.Err()
 		case <-time.After(r.Pace):
 		}
 	}
@@ -136,9 +178,4 @@ func (r Runner) waitHint() string {
 		return "imagebuild node status shows why"
 	}
 	return "imagebuild node status shows more; --wait, or --patience in a rollout, waits longer"
-}
-
-// Reset resets a node.
-func (r Runner) Reset(ctx context.Context, m Member, p ResetParameters) Change {
-	return r.ask(ctx, m, operator.Reset, p)
 }

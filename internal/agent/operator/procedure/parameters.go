@@ -33,6 +33,9 @@ type Survey struct {
 	ConfigDigest string            `json:"config_sha256,omitempty"` // of the node.hcl in use
 	// AwaitsVerdicts is false on a node of an earlier release, which refuses the newer [ReloadParameters].
 	AwaitsVerdicts bool `json:"awaits_verdicts,omitempty"`
+	Joins          bool `json:"joins,omitempty"` // its node.hcl has a join block
+	// KeepsCopies says that the node knows [ResetParameters.KeepCopy], which an older hostcheck refuses.
+	KeepsCopies bool `json:"keeps_copies,omitempty"`
 	// Slots is nil on a node with one slot, and if SlotsProblem says why they cannot be read.
 	Slots        *operator.Slots `json:"slots,omitempty"`
 	SlotsProblem string          `json:"slots_problem,omitempty"`
@@ -60,7 +63,7 @@ const (
 	Release      Action = "release"       // start a held server as it is
 	SetPeers     Action = "set-peers"     // keep a copy, write peers.json, and start the server
 	RecoveryMode Action = "recovery-mode" // the same, but start the server in recovery mode
-	Undo         Action = "undo"          // return to the newest copy
+	Undo         Action = "undo"          // return to a copy
 	Discard      Action = "discard"       // delete the copies
 	GenerateRoot Action = "generate-root" // restart the server, and allow generate-root without a token
 )
@@ -70,6 +73,7 @@ type RecoverParameters struct {
 	StopParameters
 	Action Action          `json:"action"`
 	Peers  []raftdata.Peer `json:"peers,omitempty"`
+	Copy   string          `json:"copy,omitempty"` // for Undo, the name of a copy; empty: the newest one
 	NoCopy bool            `json:"no_copy,omitempty"`
 	Seen   *Seen           `json:"seen,omitempty"`
 }
@@ -78,7 +82,7 @@ type RecoverParameters struct {
 // confirm a plan. Two admins who keep different nodes each hold the other's first, so at most one of them succeeds.
 type Seen struct {
 	HeldAt time.Time         `json:"held_at,omitzero"`
-	Last   raftdata.Position `json:"last,omitzero"` // zero: the plan does not destroy the node's data
+	Last   raftdata.Position `json:"last,omitzero"` // zero: the plan does not depend on it
 }
 
 // maxPeers is far more than a cluster has.
@@ -122,7 +126,8 @@ func (p RecoverParameters) Validate() error {
 // ResetParameters are those of [operator.Reset].
 type ResetParameters struct {
 	RiskQuorum bool `json:"risk_quorum,omitempty"`
-	Abandon    bool `json:"abandon,omitempty"` // destroy the data although no other member is active
+	Abandon    bool `json:"abandon,omitempty"`   // destroy the data although no other member is active
+	KeepCopy   bool `json:"keep_copy,omitempty"` // set the data aside as a copy, and keep the other copies
 }
 
 // StageParameters are those of [operator.Stage]. The upload is the stream that package slotwriter describes.
@@ -169,4 +174,5 @@ type Outcome struct {
 	NodeID    string            `json:"node_id"`
 	Condition cluster.Condition `json:"condition"` // of the server afterwards
 	Summary   string            `json:"summary"`
+	HeldAt    time.Time         `json:"held_at,omitzero"` // as in [Survey]
 }

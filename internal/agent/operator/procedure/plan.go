@@ -1,22 +1,23 @@
 package procedure
 
 import (
-	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 )
 
 // Wish is what an admin asks of a recovery.
 type Wish struct {
-	Keep   string // the address of the only node to keep; empty: as recommended
-	Action Action // SetPeers, RecoveryMode or Undo
+	// Keep is the address of the node whose log the cluster goes on with; empty: as recommended. By naming it, the admin
+	// gives up what only other nodes have stored.
+	Keep   string
+	Only   []string // the addresses of the nodes that may be changed; empty: all
+	Action Action   // SetPeers, RecoveryMode or Undo
+	Copy   string   // for Undo, the name of the copy; empty: the newest one
 	NoCopy bool
 }
 
@@ -26,214 +27,128 @@ type Plan struct {
 	Hold    []Member // their servers are stopped first
 	Recover []Member // they get the action, with the peers
 	Peers   []raftdata.Peer
-	Release []Member // they were held, and are members of the cluster
-	Reset   []Member // they are reset when the cluster has an active node
-	// Missing are the members that do not answer and are left out.
+	Release []Member // they are members, and their servers are started when the cluster has an active node
+	Reset   []Member // they are reset after that
+	// Missing are the members that are left out, and do not answer or have no usable data.
 	Missing []raftdata.Peer
 	// Warnings are sentences that the admin must read before the confirmation.
 	Warnings []string
 }
 
-// NewPlan plans a recovery from a survey with [SurveyParameters.Raft].
+// NewPlan plans a recovery from a survey of all known nodes with [SurveyParameters.Raft].
 func NewPlan(members []Member, wish Wish) (Plan, error) {
+	members = withoutForeign(members, wish)
 	answered, err := oneCluster(members)
 	if err != nil {
 		return Plan{}, err
 	}
-	if i := slices.IndexFunc(answered, func(m Member) bool { return m.Result.Leader != "" }); i >= 0 {
-		return finish(answered, answered[i], wish)
-	}
-	if wish.Action == Undo {
-		return undo(answered, wish)
-	}
-	survivors := Survivors(answered)
-	if len(survivors) == 0 {
-		return Plan{}, hints.With(errors.New("no node that has answered has usable Raft data"),
-			"restore a backup into a new cluster: docs/restore.md")
-	}
-	best := survivors[0].Result.Raft
-	if i := slices.IndexFunc(survivors, wentAlone(survivors[0])); i >= 0 && wish.Keep == "" {
-		return Plan{}, hints.With(fmt.Errorf("%s was recovered without %s, and each may have writes that the other lacks",
-			survivors[i].Node.Address, survivors[0].Node.Address), "choose one with --keep NODE")
-	}
-	present := func(id string) bool { return slices.ContainsFunc(survivors, isNode(id)) }
-	keep := keepOne
-	if wish.Keep == "" && wish.Action == SetPeers && best.Quorum(present) {
-		keep = keepAll
-	}
-	p, err := keep(answered, survivors, wish)
-	for _, m := range p.Recover {
-		if reason, hint := hints.Split(m.Result.Raft.NoRoom); err == nil && reason != "" && !wish.NoCopy {
-			err = hints.With(fmt.Errorf("%s: %s", m.Node.Address, page.Printable(reason)), page.Printable(hint))
-		}
-	}
-	return p, err
-}
-
-// Survivors returns the nodes that a cluster can be recovered from, the one with the most recent log first.
-func Survivors(members []Member) []Member {
-	survivors := slices.DeleteFunc(slices.Clone(members), func(m Member) bool {
-		s := m.Result
-		return m.Err != nil || s.Problem != "" || s.Address == "" || s.Resetting || s.Raft.Removed || s.Raft.Last.Index == 0 ||
-			!s.Raft.Lists(s.NodeID)
-	})
-	pending := func(m Member) int { return map[bool]int{true: 1}[m.Result.Raft.Pending] }
-	slices.SortStableFunc(survivors, func(a, b Member) int {
-		if order := b.Result.Raft.Last.Compare(a.Result.Raft.Last); order != 0 {
-			return order
-		}
-		return pending(b) - pending(a) // an earlier run has chosen it
-	})
-	return survivors
-}
-
-// wentAlone matches a node that has become a cluster of its own, although best still lists it. Their logs have parted,
-// so their positions cannot be compared.
-func wentAlone(best Member) func(Member) bool {
-	return func(m Member) bool {
-		own := m.Result.Raft
-		return len(own.Members) == 1 && !own.Pending && own.Last != best.Result.Raft.Last && best.Result.Raft.Lists(m.Result.NodeID)
-	}
-}
-
-func isNode(id string) func(Member) bool { return func(m Member) bool { return m.Result.NodeID == id } }
-
-// finish plans what is left of a recovery after the cluster has got an active node. witness has seen that node.
-func finish(answered []Member, witness Member, wish Wish) (Plan, error) {
 	p := Plan{Wish: wish}
-	actives := slices.DeleteFunc(slices.Clone(answered), func(m Member) bool { return m.Result.Condition != cluster.Active })
-	if len(actives) > 1 {
-		return p, hints.With(fmt.Errorf("both %s and %s are active nodes", actives[0].Node.Address, actives[1].Node.Address),
-			"try again; if that lasts, there are two clusters, and you must reset the nodes of one with --abandon")
+	witness, hasActiveNode := first(answered, func(m Member) bool { return m.Result.Leader != "" })
+	switch {
+	case hasActiveNode:
+		err = p.finish(answered, witness)
+	case wish.Action == Undo:
+		err = p.undo(answered)
+	default:
+		err = p.rebuild(members, answered)
 	}
-	if len(actives) == 1 && actives[0].Result.Problem == "" && wish.Action == SetPeers {
-		for _, m := range answered {
-			switch s, listed := m.Result, actives[0].Result.Raft.Lists(m.Result.NodeID); {
-			case s.Held && listed && !s.Resetting:
-				p.Release = append(p.Release, m)
-			case s.Held, s.Resetting, !listed && s.Condition == cluster.Leaderless:
-				p.Reset = append(p.Reset, m)
-			}
-		}
+	if err != nil {
+		return Plan{}, err
 	}
-	if len(p.Release)+len(p.Reset) == 0 {
-		return p, hints.With(fmt.Errorf("the cluster has an active node at %s, which %s can see", page.Printable(witness.Result.Leader), witness.Node.Address),
-			"a cluster with an active node needs no recovery; if that node has failed just now, try again in 15 seconds")
+	if err := p.checkSelection(); err != nil {
+		return Plan{}, err
+	}
+	if err := p.checkCopies(); err != nil {
+		return Plan{}, err
 	}
 	return p, nil
 }
 
-// keepAll plans for survivors that are a quorum. They have every acknowledged write, and the others cannot elect.
-func keepAll(answered, survivors []Member, wish Wish) (Plan, error) {
-	p, needed := Plan{Wish: wish}, false
-	configuration := survivors[0].Result.Raft
-	for _, peer := range configuration.Members {
-		i := slices.IndexFunc(survivors, isNode(peer.ID))
-		if i < 0 {
-			p.Missing = append(p.Missing, peer)
-			continue
-		}
-		peer.Address = survivors[i].Result.Address
-		p.Peers, p.Recover = append(p.Peers, peer), append(p.Recover, survivors[i])
-	}
-	for _, m := range p.Recover {
-		moved := func(peer raftdata.Peer) bool { return !slices.Contains(m.Result.Raft.Members, peer) }
-		needed = needed || m.Result.Held || slices.ContainsFunc(p.Peers, moved)
-	}
-	// Those that an earlier recovery has left out must not be unsealed if they can elect a leader of their own.
-	for _, m := range survivors {
-		leftOut := func(id string) bool { return !configuration.Lists(id) }
-		needed = needed || !m.Result.Held && leftOut(m.Result.NodeID) && m.Result.Raft.Quorum(leftOut)
-	}
-	if !needed {
-		return p, hints.With(errors.New("a quorum of the members answers, and their addresses have not changed"),
-			"unseal or restart their servers, and check that they reach each other; --keep NODE recovers from one node all the same")
-	}
-	p.Hold = slices.Clone(p.Recover)
-	p.leaveOut(answered, true)
-	return p, nil
+func (w Wish) selects(m Member) bool {
+	return len(w.Only) == 0 || m.Node.Address == w.Keep || slices.Contains(w.Only, m.Node.Address)
 }
 
-// keepOne plans a cluster of one node.
-func keepOne(answered, survivors []Member, wish Wish) (Plan, error) {
-	p, kept := Plan{Wish: wish}, survivors[0]
-	if wish.Keep != "" {
-		i := slices.IndexFunc(survivors, func(m Member) bool { return m.Node.Address == wish.Keep })
-		if i < 0 {
-			return p, fmt.Errorf("%s does not answer, or has no usable Raft data", wish.Keep)
-		}
-		kept = survivors[i]
-	}
-	p.Recover, p.Peers = []Member{kept}, []raftdata.Peer{{ID: kept.Result.NodeID, Address: kept.Result.Address}}
-	for _, peer := range kept.Result.Raft.Members {
-		if !slices.ContainsFunc(answered, isNode(peer.ID)) {
-			p.Missing = append(p.Missing, peer)
+// withoutForeign leaves out the nodes that the admin has not selected, and whose cluster has another name than that of
+// any selected node. An old address of the context may lead to one.
+func withoutForeign(members []Member, wish Wish) []Member {
+	var names []string
+	for _, m := range members {
+		if wish.selects(m) && m.Result.Cluster != "" {
+			names = append(names, m.Result.Cluster)
 		}
 	}
-	for _, peer := range p.Missing {
-		switch {
-		case !runs(peer, answered):
-		case wish.Keep == "":
-			return p, hints.With(fmt.Errorf("the server of the member %s is running at %s, but its node has not answered this command",
-				page.Printable(peer.ID), page.Printable(peer.Address)),
-				"select that node too and make its API reachable, or switch it off; --keep NODE leaves it out all the same")
-		default:
-			p.warn("The server of the missing member at %s is running. Switch it off before you continue.", peer.Address)
-		}
-	}
-	newest := kept.Result.Raft.Last == survivors[0].Result.Raft.Last
-	if !newest {
-		p.warn("%s has a more recent log, whose last writes are lost. The other nodes are held, but not reset.", survivors[0].Node.Address)
-	}
-	if len(p.Missing) > 0 {
-		p.warn("A write that only the missing members have stored is lost. If they can be started, start them instead.")
-	}
-	p.leaveOut(answered, newest && wish.Action == SetPeers)
-	return p, nil
+	return where(members, func(m Member) bool {
+		isForeign := len(names) > 0 && m.Result.Cluster != "" && !slices.Contains(names, m.Result.Cluster)
+		return !isForeign
+	})
 }
 
-// runs reports whether a node can see the server of a member that has not answered. Another node may have its address.
-func runs(missing raftdata.Peer, answered []Member) bool {
-	host := func(address string) string {
-		name, _, _ := net.SplitHostPort(address)
-		return name
+// checkSelection refuses a plan that changes a node which the admin has not selected.
+func (p *Plan) checkSelection() error {
+	for _, m := range slices.Concat(p.Hold, p.Recover, p.Release, p.Reset) {
+		if !p.selects(m) {
+			return hints.With(fmt.Errorf("the recovery must also change %s, which is not selected", m.Node.Address),
+				"name that node too, or leave out --node")
+		}
 	}
-	return slices.ContainsFunc(answered, func(m Member) bool { return slices.Contains(m.Result.Running, missing.Address) }) &&
-		!slices.ContainsFunc(answered, func(m Member) bool { return host(m.Result.Address) == host(missing.Address) })
+	return nil
 }
 
-// leaveOut holds the nodes with data that are not recovered, so that they cannot form a second cluster.
-func (p *Plan) leaveOut(answered []Member, reset bool) {
-	for _, m := range answered {
-		s := m.Result
-		if slices.ContainsFunc(p.Recover, isNode(s.NodeID)) || s.Resetting || s.Problem == "" && s.Raft.Last.Index == 0 {
-			continue
-		}
-		p.Hold = append(p.Hold, m)
-		if s.Problem != "" || s.Address == "" {
-			p.warn("%s may have more recent data, but cannot be used. It is held, but not reset.", m.Node.Address)
-		} else if reset {
-			p.Reset = append(p.Reset, m)
-		}
-	}
-	if len(p.Missing) > 0 {
-		p.warn("Make sure that the missing members are switched off. Members that are only cut off can form a second cluster.")
-	}
+// checkCopies refuses a plan in which a node has no room for its copy.
+func (p *Plan) checkCopies() error {
 	if p.NoCopy {
 		p.warn("No copy of the Raft data is kept.")
+		return nil
 	}
+	for _, m := range slices.Concat(p.Recover, p.Reset) {
+		reason, hint := hints.Split(m.Result.Raft.NoRoom)
+		if p.Action == Undo {
+			hint = "enlarge the disk, or pass --no-copy, which destroys the node's present data"
+		}
+		if reason != "" && !m.Result.Resetting {
+			return hints.With(fmt.Errorf("%s: %s", m.Node.Address, page.Printable(reason)), page.Printable(hint))
+		}
+	}
+	for _, m := range p.Reset {
+		if !m.Result.KeepsCopies {
+			p.warn("%s keeps no copy of its Raft data, because its hostcheck is too old for that.", m.Node.Address)
+		}
+	}
+	return nil
 }
 
-// undo plans the return of one node to its newest copy.
-func undo(answered []Member, wish Wish) (Plan, error) {
-	p := Plan{Wish: wish}
-	i := slices.IndexFunc(answered, func(m Member) bool { return m.Node.Address == wish.Keep })
-	if i < 0 {
-		return p, fmt.Errorf("%s does not answer", wish.Keep)
+// giveUp refuses to go on without what only one node has stored, unless the admin has chosen the node to keep.
+func (p *Plan) giveUp(m Member, lost surplus, hint string) error {
+	if p.Keep == "" {
+		return hints.With(fmt.Errorf("%s %s", m.Node.Address, lost.because), hint)
 	}
-	p.Recover = answered[i : i+1]
-	p.warn("Everything that was written to this node since the copy was taken is lost.")
-	return p, nil
+	p.warn("%s %s. The cluster goes on without these writes.", m.Node.Address, lost.because)
+	return nil
+}
+
+// undo plans the return of one node to a copy.
+func (p *Plan) undo(answered []Member) error {
+	m, found := first(answered, isAt(p.Keep))
+	if !found {
+		return fmt.Errorf("%s does not answer", p.Keep)
+	}
+	p.Recover = []Member{m}
+	chosen, err := m.Result.Raft.CopyFor(p.Copy)
+	switch {
+	case err != nil && m.Result.Problem == "":
+		return fmt.Errorf("%s: %w", m.Node.Address, err)
+	case err != nil || chosen.Last.Index == 0:
+		p.warn("The node goes on without everything that was written to it since the copy was taken.")
+	case chosen.Last != m.Result.Raft.Last:
+		p.warn("The node goes on without at least %d log entries that were written since the copy %s was taken.",
+			beyond(m.Result.Raft.Last, chosen.Last.Index), chosen.Name)
+	}
+	for _, other := range m.Result.Raft.Copies {
+		if other.Name != chosen.Name {
+			p.warn("The node also has a copy that ends at index %d. Choose it with --copy %s.", other.Last.Index, other.Name)
+		}
+	}
+	return nil
 }
 
 func (p *Plan) warn(format string, args ...any) {
@@ -248,25 +163,33 @@ func (p Plan) Steps() []string {
 		for _, m := range members {
 			names = append(names, m.Node.Address)
 		}
-		if slices.Sort(names); len(names) > 0 {
+		slices.Sort(names)
+		if len(names) > 0 {
 			out = append(out, fmt.Sprintf(format, strings.Join(names, ", ")))
 		}
 	}
 	add(p.Hold, "Stop the server on %s, and keep it down.")
 	switch {
 	case p.Action == Undo:
-		add(p.Recover, "Replace the Raft data on %s by its newest copy, and start the server.")
+		add(p.Recover, "Replace the Raft data on %s by its copy, and start the server.")
 	case p.Action == RecoveryMode:
 		add(p.Recover, "Make %s the only member, and start its server in recovery mode.")
-	case len(p.Recover) == 1:
+	case len(p.Peers) == 1:
 		add(p.Recover, "Make %s the only member, and start its server.")
-	default:
+	case len(p.Release) == 0:
 		add(p.Recover, "Make %s the members, at their present addresses, and start their servers.")
+	default:
+		add(slices.Concat(p.Recover, p.Release), "Make %s the members, at their present addresses, and start their servers.")
+		add(p.Recover, "Begin with %s, so that the most recent log wins the election.")
 	}
 	for _, peer := range p.Missing {
 		out = append(out, fmt.Sprintf("Leave out the missing member %s, which was at %s.", peer.ID, peer.Address))
 	}
-	add(p.Release, "Start the server on %s.")
-	add(p.Reset, "When the cluster has an active node, destroy the data on %s, which then joins with a new node id.")
+	add(p.Release, "When the cluster has an active node, start the server on %s.")
+	if p.NoCopy {
+		add(p.Reset, "When the cluster has an active node, destroy the data on %s, which then joins with a new node id.")
+	} else {
+		add(p.Reset, "When the cluster has an active node, set the data on %s aside, which then joins with a new node id.")
+	}
 	return out
 }

@@ -3,6 +3,7 @@ package procedure
 import (
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"testing"
 
@@ -14,7 +15,7 @@ import (
 
 // member is a leaderless member of a cluster of five, which are named a to e.
 func member(id string, term, index uint64, changes ...func(*Survey)) Member {
-	s := Survey{Node: operator.Node{NodeID: id}, Cluster: "prod", Address: id + ":8201", Condition: cluster.Leaderless}
+	s := Survey{Node: operator.Node{NodeID: id}, Cluster: "prod", Address: id + ":8201", Condition: cluster.Leaderless, KeepsCopies: true}
 	s.Raft.Last = raftdata.Position{Term: term, Index: index}
 	for _, other := range "abcde" {
 		s.Raft.Members = append(s.Raft.Members, raftdata.Peer{ID: string(other), Address: string(other) + ":8201"})
@@ -31,6 +32,20 @@ func TestPlanOfARecovery(t *testing.T) {
 	alone := func(s *Survey) { s.Raft.Members = []raftdata.Peer{{ID: s.NodeID, Address: s.Address}} }
 	active := func(s *Survey) { s.Condition, s.Leader = cluster.Active, s.Address }
 	sees := func(running ...string) func(*Survey) { return func(s *Survey) { s.Running = running } }
+	damaged := func(s *Survey) { s.Problem = "damaged" }
+	removed := func(s *Survey) { s.Raft.Removed = true }
+	pending := func(s *Survey) { s.Raft.Pending = true }
+	old := func(s *Survey) { s.KeepsCopies = false }
+	lastIsNonVoter := func(s *Survey) { s.Raft.Members[4].NonVoter = true }
+	// wentOn makes a node one that was recovered alone when its log ended at a position.
+	wentOn := func(term, index uint64) func(*Survey) {
+		return func(s *Survey) {
+			before := raftdata.State{Last: raftdata.Position{Term: term, Index: index}, Members: s.Raft.Members}
+			alone(s)
+			s.Raft.LeftOut = before.Leaving(s.Raft.Members)
+		}
+	}
+	unasked := func(err error) Member { return Member{Node: &client.Node{Address: "e"}, Err: err} }
 	dead := Member{Node: &client.Node{Address: "e"}, Err: errors.New("no route")}
 	for name, c := range map[string]struct {
 		members []Member
@@ -42,11 +57,58 @@ func TestPlanOfARecovery(t *testing.T) {
 		"an older log is kept on request, and the newer one is not destroyed": {
 			members: []Member{member("a", 5, 100), member("b", 6, 98)}, wish: Wish{Keep: "a"},
 			want: "hold b, recover a, release , reset , 3 missing"},
-		"unreadable data is not destroyed": {members: []Member{member("a", 5, 9), member("b", 0, 0, func(s *Survey) { s.Problem = "damaged" })},
+		"unreadable data may be more recent": {members: []Member{member("a", 5, 9), member("b", 0, 0, damaged)},
+			want: "b may have a more recent log"},
+		"unreadable data is not destroyed": {members: []Member{member("a", 5, 9), member("b", 0, 0, damaged)}, wish: Wish{Keep: "a"},
 			want: "hold b, recover a, release , reset , 3 missing"},
-		"a removed or empty node is not chosen": {
-			members: []Member{member("a", 9, 9, func(s *Survey) { s.Raft.Removed = true }), member("b", 5, 5), member("c", 0, 0)},
-			want:    "hold a, recover b, release , reset a, 2 missing"},
+		"a quorum does not need unreadable data": {
+			members: []Member{member("a", 5, 9, moved), member("b", 5, 9), member("c", 5, 9), member("d", 0, 0, damaged)},
+			want:    "hold abcd, recover abc, release , reset , 2 missing"},
+		"a removed or empty node is not chosen": {members: []Member{member("a", 5, 5, removed), member("b", 5, 5), member("c", 0, 0)},
+			want: "hold a, recover b, release , reset a, 2 missing"},
+		"the more recent log of a removed node is not given up unasked": {members: []Member{member("a", 9, 9, removed), member("b", 5, 5)},
+			want: "a has a more recent log, and b lacks at least 4 of its log entries"},
+		"the admin is told what a choice costs": {members: []Member{member("a", 5, 100), member("b", 5, 150)}, wish: Wish{Keep: "a"},
+			want: "a lacks at least 50 of its log entries"},
+		"older logs that could win the election start after it": {
+			members: []Member{member("d", 5, 9, moved), member("e", 5, 9, moved), member("a", 5, 59, moved)},
+			want:    "hold ade, recover ad, release e, reset , 2 missing"},
+		"a non-voter becomes a voter": {
+			members: []Member{member("a", 5, 9, moved, lastIsNonVoter), member("b", 5, 9), member("c", 5, 9), member("e", 5, 9)},
+			want:    "hold abce, recover abce, release , reset , 1 missing [e becomes a voter"},
+		"a peers.json that the server has rejected is written again": {
+			members: []Member{member("a", 5, 9, pending, lastIsNonVoter), member("b", 5, 9, pending), member("c", 5, 9, pending)},
+			want:    "hold abc, recover abc"},
+		"two nodes at one address are refused before any is stopped": {
+			members: []Member{member("a", 5, 9), member("b", 5, 9), member("c", 5, 9, func(s *Survey) { s.Address = "b:8201" })},
+			want:    "correct cluster_addr"},
+		"the node to keep is never reset": {members: []Member{member("a", 4, 60, alone, active), member("b", 9, 5000, held)},
+			wish: Wish{Keep: "b"}, want: "cannot keep b"},
+		"a node that was spared is not reset unasked, although the cluster's log has outgrown it": {
+			members: []Member{member("a", 7, 900, wentOn(5, 100), active), member("b", 5, 150, held)},
+			want:    "a lacks at least 50 of its log entries\n  hint: --keep a"},
+		"a node that was spared is reset on request": {
+			members: []Member{member("a", 7, 900, wentOn(5, 100), active), member("b", 5, 150, held)}, wish: Wish{Keep: "a"},
+			want: "reset b, 0 missing [b was left out"},
+		"an old node is not reset if it cannot keep a copy of what only it has": {
+			members: []Member{member("a", 7, 900, wentOn(5, 100), active), member("b", 5, 150, held, old)}, wish: Wish{Keep: "a"},
+			want: "too old to keep a copy"},
+		"a later term does not hide what a recovery has left out": {
+			members: []Member{member("a", 7, 900, wentOn(5, 100)), member("b", 5, 150), member("c", 5, 150), member("d", 5, 150)},
+			want:    "b was left out of a recovery"},
+		"a node that was prepared to be alone is not started beside an active node": {
+			members: []Member{member("a", 5, 9, wentOn(5, 9), pending, held), member("b", 6, 12, active)},
+			want:    "release , reset a"},
+		"a node of another cluster with the same name is not chosen": {
+			members: []Member{member("a", 5, 9), member("x", 8, 80, alone)}, want: "a may belong to another cluster"},
+		"a node that is not selected is asked, but not changed": {members: []Member{member("a", 5, 9), member("b", 5, 50)},
+			wish: Wish{Only: []string{"a"}}, want: "must also change"},
+		"a failing name server is no proof of death": {members: []Member{member("a", 5, 9), unasked(&net.DNSError{IsTimeout: true})},
+			want: "e could not be asked"},
+		"a node that refuses the client is alive": {
+			members: []Member{member("a", 5, 9), unasked(operator.Errorf(operator.Unauthenticated, "", "no"))}, want: "e could not be asked"},
+		"the name of a deleted machine is not found": {members: []Member{member("a", 5, 9), unasked(&net.DNSError{IsNotFound: true})},
+			want: "recover a"},
 		"recovery mode destroys nothing": {members: []Member{member("a", 5, 9), member("b", 5, 8)}, wish: Wish{Action: RecoveryMode},
 			want: "hold b, recover a, release , reset , 3 missing"},
 		"a quorum at new addresses is kept": {members: []Member{member("a", 5, 9, moved), member("b", 5, 9, moved), member("c", 5, 8)},
@@ -102,13 +164,18 @@ func TestPlanOfARecovery(t *testing.T) {
 				}
 				return out
 			}
-			got := fmt.Sprintf("hold %s, recover %s, release %s, reset %s, %d missing",
-				ids(p.Hold), ids(p.Recover), ids(p.Release), ids(p.Reset), len(p.Missing))
+			got := fmt.Sprintf("hold %s, recover %s, release %s, reset %s, %d missing %s",
+				ids(p.Hold), ids(p.Recover), ids(p.Release), ids(p.Reset), len(p.Missing), p.Warnings)
 			if err != nil {
 				got = err.Error()
 			} else if len(p.Recover) > 0 {
 				if err := (RecoverParameters{Action: p.Action, Peers: p.Peers}).Validate(); err != nil {
 					t.Error(err)
+				}
+			}
+			for _, peer := range p.Peers {
+				if peer.NonVoter {
+					t.Errorf("peers.json contains the non-voter %s", peer.ID)
 				}
 			}
 			if !strings.Contains(got, c.want) {

@@ -2,6 +2,7 @@ package procedure
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -10,100 +11,147 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 )
 
+// recovery is a plan that is being executed.
+type recovery struct {
+	Runner
+	Plan
+	changes []Change                   // the last one of each node
+	heldAt  map[*client.Node]time.Time // of the nodes that this recovery has held; zero: the node does not say
+}
+
 // Recover executes a plan, and stops at the first failure. It returns the last change of each node.
 func (r Runner) Recover(ctx context.Context, p Plan) []Change {
-	var changes []Change
-	// all asks the members at once, and reports whether all have succeeded.
-	all := func(members []Member, operation string, parameters func(Member) any) (ok bool) {
-		ok = true
-		for _, c := range r.askAll(ctx, members, operation, parameters) {
-			changes = append(slices.DeleteFunc(changes, func(old Change) bool { return old.Node == c.Node }), c)
-			ok = ok && c.Err == nil
-		}
-		return ok
+	v := &recovery{Runner: r, Plan: p, heldAt: map[*client.Node]time.Time{}}
+	steps := []func(context.Context) bool{v.hold, v.setPeers}
+	if p.Action == SetPeers {
+		steps = append(steps, v.awaitElection, v.release, v.reset)
 	}
-	release := same(RecoverParameters{Action: Release})
-	if !all(p.Hold, operator.Recover, p.holding) {
-		// Nothing has changed yet, and the node that has refused may have seen an active node.
-		heldHere := slices.DeleteFunc(slices.Clone(p.Hold), func(m Member) bool {
-			return m.Result.Held || slices.ContainsFunc(changes, func(c Change) bool { return c.Node == m.Node && c.Err != nil })
-		})
-		all(heldHere, operator.Recover, release)
-		return changes
-	}
-	if !all(p.Recover, operator.Recover, p.recovering) || !all(p.Release, operator.Recover, release) || p.Action != SetPeers {
-		return changes
-	}
-	for i, c := range changes {
-		if !slices.Contains(nodesOf(p.Recover), c.Node) {
-			continue
-		}
-		// The key holders are awaited only if there is more to do.
-		s, err := r.await(ctx, c.Node, func(s Survey) bool {
-			return s.Condition.Serves() || s.Condition == cluster.AwaitsKeys && len(p.Reset) == 0
-		})
-		if changes[i].Result.Condition, changes[i].Err = s.Condition, err; err != nil {
-			return changes
+	for _, step := range steps {
+		if !step(ctx) {
+			break
 		}
 	}
-	r.findActive(ctx, changes)
-	all(p.Reset, operator.Reset, same(ResetParameters{}))
-	return changes
+	return v.changes
 }
 
-// findActive asks the standbys again until one has become active, because the winner of an election counts as a standby
-// for a moment. It gives up without an error, since the active node may be a member that needed no change.
-func (r Runner) findActive(ctx context.Context, changes []Change) {
-	anyIs := func(want cluster.Condition) bool {
-		return slices.ContainsFunc(changes, func(c Change) bool { return c.Result.Condition == want })
+// record notes the changes, and reports whether all have succeeded.
+func (v *recovery) record(changes []Change) bool {
+	for _, c := range changes {
+		v.changes = slices.DeleteFunc(v.changes, func(old Change) bool { return old.Node == c.Node })
+		v.changes = append(v.changes, c)
 	}
-	const rounds = 40
-	for i := 0; i < rounds && anyIs(cluster.Standby) && !anyIs(cluster.Active); i++ {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(r.Pace):
-		}
-		for j, c := range changes {
-			if c.Result.Condition != cluster.Standby {
-				continue
-			}
-			if s, err := client.Call[Survey](ctx, c.Node, operator.Survey, nil, client.Options{}); err == nil && s.Condition.Serves() {
-				changes[j].Result.Condition = s.Condition
-			}
-		}
-	}
+	return !slices.ContainsFunc(changes, func(c Change) bool { return c.Err != nil })
 }
 
-func (p Plan) holding(m Member) any {
-	seen := &Seen{HeldAt: m.Result.HeldAt}
-	if slices.Contains(nodesOf(p.Reset), m.Node) {
-		seen.Last = m.Result.Raft.Last
+// seen returns what a node must still be like, so that two recoveries cannot both go on.
+func (v *recovery) seen(m Member) *Seen {
+	heldAt, heldHere := v.heldAt[m.Node]
+	switch {
+	case !heldHere:
+		return &Seen{HeldAt: m.Result.HeldAt}
+	case heldAt.IsZero():
+		return nil
 	}
-	return RecoverParameters{Action: Hold, Seen: seen}
+	return &Seen{HeldAt: heldAt}
 }
 
-func (p Plan) recovering(m Member) any {
-	parameters := RecoverParameters{Action: p.Action, Peers: p.Peers, NoCopy: p.NoCopy}
-	if !slices.Contains(nodesOf(p.Hold), m.Node) { // otherwise the node has checked that when this plan held it
-		parameters.Seen = &Seen{HeldAt: m.Result.HeldAt}
-	}
-	return parameters
-}
-
-// same gives all members the same parameters.
-func same(parameters any) func(Member) any { return func(Member) any { return parameters } }
-
-func (r Runner) askAll(ctx context.Context, members []Member, operation string, parameters func(Member) any) []Change {
-	return client.Each(ctx, nodesOf(members), func(ctx context.Context, n *client.Node) (Outcome, error) {
-		m := members[slices.Index(nodesOf(members), n)]
-		c := r.ask(ctx, m, operation, parameters(m))
-		return c.Result, c.Err
+// hold stops the servers. If a node refuses, it starts the others again, because that node may have seen an active one.
+func (v *recovery) hold(ctx context.Context) bool {
+	changes := eachOf(ctx, v.Hold, func(ctx context.Context, m Member) Change {
+		seen := &Seen{HeldAt: m.Result.HeldAt, Last: m.Result.Raft.Last}
+		return v.ask(ctx, m, operator.Recover, RecoverParameters{Action: Hold, Seen: seen})
 	})
+	for _, c := range changes {
+		if c.Err == nil {
+			v.heldAt[c.Node] = c.Result.HeldAt
+		}
+	}
+	if v.record(changes) {
+		return true
+	}
+	newlyHeld := where(v.Hold, func(m Member) bool {
+		_, heldHere := v.heldAt[m.Node]
+		return heldHere && !m.Result.Held
+	})
+	v.record(eachOf(ctx, newlyHeld, v.start))
+	return false
 }
 
-// DiscardCopies deletes the copies of the Raft data on the members that have answered.
+func (v *recovery) start(ctx context.Context, m Member) Change {
+	return v.ask(ctx, m, operator.Recover, RecoverParameters{Action: Release, Seen: v.seen(m)})
+}
+
+func (v *recovery) setPeers(ctx context.Context) bool {
+	return v.record(eachOf(ctx, v.Plan.Recover, func(ctx context.Context, m Member) Change {
+		p := RecoverParameters{Action: v.Action, Peers: v.Peers, Copy: v.Copy, NoCopy: v.NoCopy, Seen: v.seen(m)}
+		return v.ask(ctx, m, operator.Recover, p)
+	}))
+}
+
+// awaitElection waits until the recovered servers serve, and one of them is active. It waits for their key holders only
+// if there is more to do.
+func (v *recovery) awaitElection(ctx context.Context) bool {
+	recovered := where(v.changes, func(c Change) bool { return slices.Contains(nodesOf(v.Plan.Recover), c.Node) })
+	if len(recovered) == 0 {
+		return true
+	}
+	isLastStep := len(v.Release)+len(v.Plan.Reset) == 0
+	err := v.until(ctx, recovered[0].Node, func() error {
+		now := surveyEach(ctx, nodesOf(v.Plan.Recover), SurveyParameters{})
+		for i, c := range recovered {
+			s, _ := answerOf(now, c.Node)
+			recovered[i].Result.Condition = s.Condition
+		}
+		return elected(now, isLastStep)
+	})
+	if err != nil {
+		recovered[0].Err = err
+	}
+	return v.record(recovered)
+}
+
+// elected returns what the recovered nodes are still waiting for, or nil.
+func elected(now []Member, leaveToHolders bool) error {
+	withHolders := func(m Member) bool { return leaveToHolders && m.Result.Condition == cluster.AwaitsKeys }
+	sealed := slices.ContainsFunc(now, withHolders)
+	for _, m := range now {
+		waitsForSealed := sealed && m.Result.Condition == cluster.Leaderless
+		if !m.Result.Condition.Serves() && !withHolders(m) && !waitsForSealed {
+			return errors.New("at " + m.Node.Address + ", " + describe(m.Result, m.Err))
+		}
+	}
+	// The winner of an election counts as a standby for a moment.
+	if !sealed && !slices.ContainsFunc(now, isActive) {
+		return errors.New("no server is active")
+	}
+	return nil
+}
+
+func (v *recovery) release(ctx context.Context) bool {
+	return v.record(eachOf(ctx, v.Release, func(ctx context.Context, m Member) Change {
+		c := v.start(ctx, m)
+		if c.Err != nil {
+			return c
+		}
+		return v.confirm(ctx, c, intended)
+	}))
+}
+
+func (v *recovery) reset(ctx context.Context) bool {
+	return v.record(eachOf(ctx, v.Plan.Reset, func(ctx context.Context, m Member) Change {
+		return v.Runner.Reset(ctx, m, ResetParameters{KeepCopy: m.Result.KeepsCopies && !v.NoCopy})
+	}))
+}
+
+// DiscardCopies deletes the copies of the Raft data on the members. One that has not answered is a failure.
 func (r Runner) DiscardCopies(ctx context.Context, members []Member) ([]Change, error) {
-	answered, err := oneCluster(members)
-	return r.askAll(ctx, answered, operator.Recover, same(RecoverParameters{Action: Discard})), err
+	if _, err := oneCluster(members); err != nil {
+		return nil, err
+	}
+	return eachOf(ctx, members, func(ctx context.Context, m Member) Change {
+		if m.Err != nil {
+			return Change{Node: m.Node, Err: m.Err}
+		}
+		return r.ask(ctx, m, operator.Recover, RecoverParameters{Action: Discard})
+	}), nil
 }

@@ -1,0 +1,57 @@
+package procedure
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/client"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster"
+)
+
+// CheckReset returns an error if a node has stored writes that its cluster lacks, because a recovery has left it out.
+// members is a survey of all known nodes with [SurveyParameters.Raft]. The node itself checks that the cluster has an
+// active node.
+func CheckReset(members []Member, n *client.Node) error {
+	m, answered := first(members, func(m Member) bool { return m.Node == n && m.Err == nil })
+	if !answered || !hasData(m) || m.Result.Condition.Serves() {
+		return nil
+	}
+	sameCluster := where(members, func(other Member) bool { return other.Err == nil && other.Result.Cluster == m.Result.Cluster })
+	for _, active := range where(sameCluster, isActive) {
+		isOrdinaryMember := !m.Result.Held && active.Result.Raft.Lists(m.Result.NodeID)
+		if isOrdinaryMember || active.Result.Problem != "" {
+			continue
+		}
+		lost := surplusOf(m, withRecordsOfMembers(active, sameCluster))
+		if lost.entries > 0 {
+			return hints.With(fmt.Errorf("%s %s", n.Address, lost.because),
+				"imagebuild node recover --keep "+active.Node.Address+" resets the node and keeps a copy; --abandon destroys the data")
+		}
+	}
+	return nil
+}
+
+// Reset resets a node, and waits until its server runs again. If the node can join a cluster without key holders, it
+// also waits for that.
+func (r Runner) Reset(ctx context.Context, m Member, p ResetParameters) Change {
+	c := r.ask(ctx, m, operator.Reset, p)
+	if c.Err != nil {
+		return c
+	}
+	c = r.briefly().confirm(ctx, c, intended)
+	if c.Err != nil || c.Result.Condition.Serves() {
+		return c
+	}
+	s, err := client.Call[Survey](ctx, m.Node, operator.Survey, SurveyParameters{Raft: true}, client.Options{})
+	if err != nil {
+		c.Err = fmt.Errorf("%s, but the node no longer answers: %w", c.Result.Summary, err)
+		return c
+	}
+	joinsByItself := s.Joins && s.Leader != "" && s.Seal != "shamir"
+	if !joinsByItself {
+		return c
+	}
+	return r.confirm(ctx, c, cluster.Condition.Serves)
+}
