@@ -8,9 +8,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"net/netip"
 	"os"
-	"reflect"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -69,6 +67,7 @@ func (o Options) keptInsteadOf(ctx context.Context, found source.Document, zone 
 		return nil, nil
 	}
 	if trusted, err := o.trusts(ctx, *k, found, zone); !trusted {
+		o.holdRevocations(ctx, k.Content) // The file may be genuine, and they only take access away.
 		return nil, err
 	}
 	if !slices.Equal(k.Tags, o.tags(*k)) {
@@ -82,7 +81,12 @@ func (o Options) keptInsteadOf(ctx context.Context, found source.Document, zone 
 // trusts reports whether the node may use a kept file instead of the source's. An error means that it cannot tell yet.
 func (o Options) trusts(ctx context.Context, k kept, found source.Document, zone func() string) (bool, error) {
 	sourceIsOnSamePartition := found.Source == node.ConfigPath // Whoever can plant the file can then write the source.
-	if o.isTagged(k) || o.isInUse(k) || sourceIsOnSamePartition || o.grantsNothing(k, found) {
+	if o.isTagged(k) || o.isInUse(k) || sourceIsOnSamePartition {
+		return true, nil
+	}
+	seedKeys, err := o.sources().SeedKeys()
+	requiresSignatures := err != nil || len(seedKeys) > 0
+	if !requiresSignatures && o.grantsNothing(k, found) {
 		return true, nil
 	}
 	if k.Voucher == nil {
@@ -185,43 +189,4 @@ func (o Options) operatorsOf(ctx context.Context, found source.Document, zone fu
 	reader.Fetcher.Allow = o.Firewall.Allow
 	cluster, _ := reader.Certificates(ctx, clusterCA) // The image's CAs may be enough.
 	return reader.WithCAs(cluster).Certificates(ctx, block.CA)
-}
-
-// grantsNothing reports whether the file differs from the source's only in ways that give nobody access: in comments,
-// in the raft block, by further revocations, and by narrower lists of clients.
-func (o Options) grantsNothing(k kept, found source.Document) bool {
-	base, invalid := o.parse(found)
-	if invalid != nil {
-		return false
-	}
-	other, invalid := o.parse(source.Document{Source: found.Source, Content: k.Content})
-	if invalid != nil || other.Operator == nil {
-		return false
-	}
-	if len(withSerials(other.Operator.Revoked, base.Operator.Revoked)) > len(other.Operator.Revoked) {
-		return false
-	}
-	other.Raft, other.Operator.Revoked = base.Raft, base.Operator.Revoked
-
-	lists := func(c *node.Config) []*node.Networks {
-		f := &c.Firewall
-		return []*node.Networks{&c.Operator.Clients, &f.APIClients, &f.ClusterPeers, &f.Monitoring, &f.LoadBalancers}
-	}
-	for i, list := range lists(other) {
-		if allowed := *lists(base)[i]; within(*list, allowed) {
-			*list = allowed
-		}
-	}
-	return reflect.DeepEqual(base, other)
-}
-
-// within reports whether each of the inner networks is part of an outer one.
-func within(inner, outer node.Networks) bool {
-	for _, p := range inner.Prefixes() {
-		contains := func(q netip.Prefix) bool { return q.Contains(p.Addr()) && q.Bits() <= p.Bits() }
-		if !slices.ContainsFunc(outer.Prefixes(), contains) {
-			return false
-		}
-	}
-	return true
 }

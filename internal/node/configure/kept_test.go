@@ -1,9 +1,11 @@
 package configure_test
 
 import (
+	"crypto/ed25519"
 	"crypto/tls"
 	"encoding/json"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	operators "github.com/strongroom/strongroom/internal/agent/operator/authority"
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
@@ -54,6 +57,8 @@ func TestKeptFileWithoutEvidenceCountsOnlyIfItGrantsNothing(t *testing.T) {
 		"a wider firewall":                        {operatedConfig, edited("192.0.2.7", "192.0.2.0/24"), false},
 		"a key on the disk":                       {operatedConfig, operatedConfig + `tls { key = "file:/var/lib/hostcheck/key" }`, false},
 		"no operator block":                       {operatedConfig, config, false},
+		"longer leases":                           {operatedConfig + "server { max_lease_ttl = \"2h\" }", operatedConfig + "server { ui = true }", false},
+		"the web UI":                              {operatedConfig + "server { max_lease_ttl = \"2h\" }", operatedConfig + "server {\nui = true\nmax_lease_ttl = \"2h\"\n}", true},
 		"a comment":                               {operatedConfig, "# note\n" + operatedConfig, true},
 		"a further revocation":                    {operatedConfig, edited(`"00:AB:cd"`, `"77", "00:AB:cd"`), true},
 		"a narrower firewall":                     {edited("192.0.2.7", "192.0.2.0/24"), operatedConfig, true},
@@ -73,6 +78,24 @@ func TestKeptFileWithoutEvidenceCountsOnlyIfItGrantsNothing(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestImageWithSeedKeysTakesOnlyTheRevocationsOfAFileWithoutEvidence(t *testing.T) {
+	m := newOperated(t)
+	public, _, err := ed25519.GenerateKey(nil)
+	m.must(err)
+	key, err := signature.PublicPEM(public)
+	m.must(err)
+	m.must(os.MkdirAll(m.Root+"/usr/lib/strongroom", 0o755))
+	put(t, m.Root, "usr/lib/strongroom/seed-keys.pem", string(key))
+	m.must(m.boot())
+	m.plant(operatedConfig, strings.Replace(operatedConfig, `"00:AB:cd"`, `"00:AB:cd", "77"`, 1), true, nil)
+	m.expectBootWith(operatedConfig)
+	if s, _, _ := m.api(); !slices.Equal(s.Block.Revoked, []string{"abcd", "77"}) {
+		t.Errorf("the API refuses %v", s.Block.Revoked)
+	}
+	m.reload(widened, configure.Terms{})
+	m.expectBootWith(widened)
 }
 
 func TestIgnoredFileIsReportedUntilTheNextReload(t *testing.T) {
