@@ -15,6 +15,8 @@ const (
 	assessInterval = time.Hour
 	// obstacleInterval is the longest interval while there is an obstacle, which somebody may be removing.
 	obstacleInterval = 10 * time.Minute
+	// assessTries is how often a new node asks before it joins without an answer.
+	assessTries = 3
 )
 
 // assessment is the last comparison of this node with what its cluster needs.
@@ -23,6 +25,15 @@ type assessment struct {
 	since     time.Time // when they have changed
 	next      time.Time
 	leader    string // cluster address of the active node at that time
+}
+
+// fatal returns the first fatal obstacle.
+func (a assessment) fatal() (o takeover.Obstacle, found bool) {
+	i := slices.IndexFunc(a.obstacles, func(o takeover.Obstacle) bool { return o.Fatal })
+	if i < 0 {
+		return o, false
+	}
+	return a.obstacles[i], true
 }
 
 // assess finds out what would go wrong if this node became active. What the token may not read is no obstacle, and is
@@ -34,10 +45,10 @@ func (j *Joiner) assess(ctx context.Context, client *vault.Client) error {
 	a, unchecked := &j.assessed, takeover.Kinds
 	var found []takeover.Obstacle
 	if j.Session.HasToken() {
-		ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+		limited, cancel := context.WithTimeout(ctx, changeTimeout)
 		defer cancel()
 		var needs takeover.Needs
-		err := forwarded(ctx, j.Limits.Pace, func(ctx context.Context) (err error) {
+		err := forwarded(limited, j.Limits.Pace, func(ctx context.Context) (err error) {
 			needs, err = takeover.Read(ctx, takeover.ReaderOf(client, j.Session.Reveal()))
 			return err
 		})
@@ -47,7 +58,7 @@ func (j *Joiner) assess(ctx context.Context, client *vault.Client) error {
 		}
 		own := j.Abilities()
 		own.Tolerate = j.Identity.Join.Tolerate
-		found = needs.Obstacles(ctx, own)
+		found = needs.Obstacles(ctx, own) // without the limit, which the digests of large plugins could exceed each time
 		unchecked = slices.DeleteFunc(slices.Clone(unchecked), func(k takeover.Kind) bool {
 			return needs.Unread[k] == "" || slices.Contains(own.Tolerate, string(k))
 		})
@@ -72,27 +83,41 @@ func (j *Joiner) assess(ctx context.Context, client *vault.Client) error {
 	return nil
 }
 
-// fitToJoin refuses the join if there is any obstacle: a voter can win the next election.
+// fitToJoin refuses the join if there is a fatal obstacle, because a voter can win the next election. Other obstacles
+// are only reported: a cluster that lacks a member is in greater danger. For the same reason the node joins unchecked if
+// the cluster does not say what it needs, as when its audit devices block every request.
 func (j *Joiner) fitToJoin(ctx context.Context, client *vault.Client) error {
-	if err := j.assess(ctx, client); err != nil || len(j.assessed.obstacles) == 0 {
-		return err
+	err := j.assess(ctx, client)
+	for try := 1; err != nil && try < assessTries; try++ {
+		if err := sleep(ctx, 5*j.Limits.Pace); err != nil {
+			return err
+		}
+		err = j.assess(ctx, client)
 	}
-	return unfit("this node does not join, because it could not take over as the active node", j.assessed.obstacles[0])
+	if o, found := j.assessed.fatal(); found {
+		return unfit("this node does not join, because it could not take over as the active node", o)
+	}
+	if err != nil {
+		j.Log.WarnContext(ctx, "joining without a check whether this node could become active", "error", err)
+		j.update(func(s *Status) { s.Unchecked = takeover.Kinds })
+	}
+	return nil
 }
 
 // fitToServe returns an error if a member must not report that it is ready. The active node always may, so that no
 // finding takes all members out of their load balancer.
 func (j *Joiner) fitToServe(ctx context.Context, own serverState) error {
 	a := &j.assessed
-	fatal := func() int { return slices.IndexFunc(a.obstacles, func(o takeover.Obstacle) bool { return o.Fatal }) }
-	if !time.Now().Before(a.next) || a.leader != own.leaderCluster || fatal() >= 0 && !own.active {
+	_, wasFatal := a.fatal()
+	due := !time.Now().Before(a.next) || a.leader != own.leaderCluster
+	if due || wasFatal && !own.active {
 		a.leader = own.leaderCluster
 		if err := j.assess(ctx, j.server); err != nil {
 			j.Log.WarnContext(ctx, "cannot tell whether this node could become active", "error", err)
 		}
 	}
-	if i := fatal(); i >= 0 && !own.active {
-		return unfit("this node could not take over as the active node", a.obstacles[i])
+	if o, found := a.fatal(); found && !own.active {
+		return unfit("this node could not take over as the active node", o)
 	}
 	return nil
 }

@@ -2,9 +2,11 @@ package cluster
 
 import (
 	"context"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/report"
@@ -25,19 +27,39 @@ func auditFile(path string) object {
 
 var longLeases = object{"data": object{"config": object{"default_lease_ttl": 3600, "max_lease_ttl": 2764800}}}
 
-func TestNodeWithAnObstacleDoesNotJoin(t *testing.T) {
-	for tolerated, joins := range map[string]bool{"audit": false, "leases": true} {
+func TestOnlyAFatalObstacleKeepsANodeFromJoining(t *testing.T) {
+	socket := object{"type": "socket", "options": object{"address": "receiver.example:601"}}
+	lost := object{"type": "file", "options": object{"file_path": "/srv/audit.log"}}
+	audit := func(devices object) object { return object{"sys/audit": object{"data": devices}} }
+	for name, c := range map[string]struct {
+		answers   object
+		tolerate  []string
+		joins     bool
+		obstacles int
+	}{
+		"a receiver that is down":     {audit(object{"socket/": socket, "syslog/": object{"type": "syslog"}}), nil, true, 1},
+		"shorter lease times":         {object{"sys/internal/ui/mounts/sys": longLeases}, nil, true, 1},
+		"a cluster that does not say": {object{"sys/audit": http.StatusInternalServerError}, nil, true, 0},
+		"no usable audit device":      {audit(object{"file/": lost}), nil, false, 1},
+		"neither file nor socket":     {audit(object{"file/": lost, "socket/": socket}), nil, false, 2},
+		"another kind is tolerated":   {audit(object{"file/": lost}), []string{"leases"}, false, 1},
+		"its kind is tolerated":       {audit(object{"file/": lost}), []string{"audit"}, true, 0},
+	} {
 		own, leader, id := pair(t)
-		leader.answers["sys/internal/ui/mounts/sys"] = longLeases
-		id.Join.Tolerate = []string{tolerated}
+		maps.Copy(leader.answers, c.answers)
+		id.Join.Tolerate = c.tolerate
 		j := joinerOf(t, own, id, withDefaultImage)
+		abilities := j.Abilities()
+		abilities.Connect = func(context.Context, string, string) error { return syscall.ECONNREFUSED }
+		j.Abilities = func() takeover.Node { return abilities }
 		_ = j.Once(t.Context()) // the fake never joins
 		s := j.Status()
-		if own.count("sys/storage/raft/join") > 0 != joins || (s.State == Unfit) == joins {
-			t.Errorf("tolerating %s: %+v", tolerated, s)
+		joined := own.count("sys/storage/raft/join") > 0
+		if joined != c.joins || (s.State == Unfit) == c.joins || len(s.Obstacles) != c.obstacles {
+			t.Errorf("%s: joined %t, %+v", name, joined, s)
 		}
-		if !joins && (!strings.Contains(s.Reason, "max_lease_ttl of 24h") || !strings.Contains(s.Hint, "tolerate")) {
-			t.Errorf("%+v", s)
+		if name == "a cluster that does not say" && !slices.Equal(s.Unchecked, takeover.Kinds) {
+			t.Errorf("%s: only %v is reported as unchecked", name, s.Unchecked)
 		}
 	}
 }

@@ -37,6 +37,13 @@ func (s NodeStatus) Findings(now time.Time) []string {
 	if s.Join != nil && s.Join.Reason != "" {
 		add("the join is in the state %s: %s", s.Join.State, s.Join.Reason)
 	}
+	if s.Join != nil {
+		for _, reason := range s.Join.Obstacles {
+			if !strings.Contains(s.Join.Reason, reason) {
+				add("the node has an obstacle to becoming active: %s", reason)
+			}
+		}
+	}
 	if c := s.Certificate; c != nil && now.After(c.NotAfter) {
 		add("the certificate expired at %s", c.NotAfter.UTC().Format(time.RFC3339))
 	}

@@ -61,6 +61,8 @@ type Verification struct {
 type JoinStatus struct {
 	State  string `json:"state"`
 	Reason string `json:"reason,omitempty"`
+	// Obstacles say what would fail or be lost if this node became the active node.
+	Obstacles []string `json:"obstacles,omitempty"`
 }
 
 // UnitStatus is the state of a systemd unit.

@@ -57,7 +57,11 @@ type mount struct {
 	Version     string `json:"running_plugin_version"`
 	SHA256      string `json:"running_sha256"` // empty: the plugin is built in
 	Deprecation string `json:"deprecation_status"`
+
+	running bool // the active node is known to run it; read only if it is pending removal
 }
+
+func (m mount) pendingRemoval() bool { return m.Deprecation == "pending removal" }
 
 // plugin is an external plugin that the cluster uses.
 type plugin struct {
@@ -149,6 +153,12 @@ func (r *reading) readMounts(ctx context.Context) {
 	maps.Copy(r.mounts, engines)
 	for path, m := range methods {
 		r.mounts["auth/"+path] = m
+	}
+	for path, m := range r.mounts {
+		if m.pendingRemoval() && r.err == nil {
+			m.running, _ = isLoaded(ctx, r.read, path) // without the evidence, the obstacle is not fatal
+			r.mounts[path] = m
+		}
 	}
 }
 

@@ -31,7 +31,7 @@ type Obstacle struct {
 	Kind         Kind
 	Reason, Hint string
 	// Fatal means that the node would certainly fail at something that the active node does now. Other obstacles may
-	// affect all members alike, so they must not take a member out of service.
+	// affect all members alike, so they must neither take a member out of service nor keep a new one from joining.
 	Fatal bool
 }
 
@@ -62,8 +62,10 @@ func (n Needs) auditObstacles(ctx context.Context, node Node) (found []Obstacle)
 			}
 		}
 	}
+	// Sockets alone are never fatal, because their receivers may be down for all members.
+	noneUsable := unopened > 0 && len(found) == len(n.devices)
 	for i := range found {
-		found[i].Fatal = unopened == len(n.devices)
+		found[i].Fatal = noneUsable
 	}
 	return found
 }
@@ -89,8 +91,8 @@ func (node Node) cannotOpen(d device) string {
 func (n Needs) pluginObstacles(ctx context.Context, node Node) (found []Obstacle) {
 	for _, name := range slices.Sorted(maps.Keys(n.mounts)) {
 		// The other servers run it only because of an environment variable, which a node does not set.
-		if m := n.mounts[name]; m.Deprecation == "pending removal" {
-			found = append(found, Obstacle{Kind: Plugins, Hint: "disable the mount",
+		if m := n.mounts[name]; m.pendingRemoval() {
+			found = append(found, Obstacle{Kind: Plugins, Hint: "disable the mount", Fatal: m.running,
 				Reason: fmt.Sprintf("the mount %s uses the built-in plugin %s, which is pending removal", name, m.Type)})
 		}
 	}

@@ -100,6 +100,7 @@ func TestObstacles(t *testing.T) {
 		"a database plugin":          {database("database"), "the catalog for database engines needs the plugin oracle"},
 		"no database engine":         {database("kv"), ""},
 		"pending removal":            {responses{"sys/auth": `{"a/": {"type": "app-id", "deprecation_status": "pending removal"}}`}, "the mount auth/a/ uses"},
+		"pending removal, in use":    {responses{"sys/auth": `{"a/": {"type": "app-id", "deprecation_status": "pending removal"}}`, "sys/mounts/auth/a/tune": `{}`}, "fatal: the mount auth/a/ uses"},
 		"the same lease times":       {responses{"sys/internal/ui/mounts/sys": `{"config": {"default_lease_ttl": 3600, "max_lease_ttl": 2764800}}`}, ""},
 		"a longer maximum":           {responses{"sys/internal/ui/mounts/sys": `{"config": {"max_lease_ttl": 2764801}}`}, "the node's max_lease_ttl of 768h"},
 		"a longer default":           {responses{"sys/mounts/sys/tune": `{"default_lease_ttl": 7200, "max_lease_ttl": 7200}`}, "the node's default_lease_ttl of 1h"},

@@ -86,6 +86,9 @@ func (in *Informant) answer(ctx context.Context, conn net.Conn) {
 	}
 	if j := in.Exporter.Join(); j != nil {
 		a.Join = &operator.JoinStatus{State: j.State, Reason: j.Reason}
+		for _, o := range j.Obstacles {
+			a.Join.Obstacles = append(a.Join.Obstacles, o.Reason)
+		}
 	}
 	if in.readMembers(ctx, membersFreshFor); in.members != nil {
 		a.Members = &operator.Members{Current: true, List: in.members}
