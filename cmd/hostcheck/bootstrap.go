@@ -11,7 +11,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/cloud/discover"
 	"github.com/strongroom/strongroom/internal/cloud/secretstore"
 	"github.com/strongroom/strongroom/internal/cluster"
@@ -85,22 +84,17 @@ func firstStart(ctx context.Context) error {
 		}
 		first = func(ctx context.Context) error { return takeSnapshot(ctx, false) }
 	}
+	verify := verifier()
 	return bootstrap.Run(ctx, bootstrap.Options{
 		Identity: id, Server: server, Product: own.server.ID, Certificate: certificate, Token: token,
 		Others: func(ctx context.Context) (initialized []string, err error) {
 			return cluster.Others(ctx, id, nil, finder.Find, certificate, agent.ClientCertificate)
 		},
 		Verify: func(ctx context.Context) error {
-			for _, stage := range []control.Stage{control.StageBoot, control.StageRun} {
-				d, err := verifyThisHost(ctx, stage, host.LiveOptions{})
-				if err == nil {
-					err = agent.RequirePass(d)
-				}
-				if err != nil {
-					return err
-				}
+			if err := verify(ctx, control.StageBoot); err != nil {
+				return err
 			}
-			return nil
+			return verify(ctx, control.StageRun)
 		},
 		References: references, Clouds: bootstrap.Clouds(metadata), Snapshot: first, Backups: backups, StateDir: cluster.DefaultStateDir,
 		Directory: node.BootstrapDirectory, KeyPath: bootstrap.KeyPath, LockPath: cluster.DefaultLockPath, LockStore: locks,

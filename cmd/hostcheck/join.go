@@ -13,7 +13,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 )
@@ -82,16 +81,9 @@ func newJoiner(report func(cluster.Status)) (*cluster.Joiner, node.Identity, err
 	o := agent.JoinOptions(id, own.server, own.serverAddr(), credentials, session, log)
 	o.Discover = own.discover(log)
 	o.Report = report
-	verify := func(stage control.Stage) func(context.Context) error {
-		return func(ctx context.Context) error {
-			d, err := verifyThisHost(ctx, stage, host.LiveOptions{})
-			if err != nil {
-				return err
-			}
-			return agent.RequirePass(d)
-		}
-	}
-	o.CheckBoot, o.CheckRun = verify(control.StageBoot), verify(control.StageRun)
+	verify := verifier()
+	o.CheckBoot = func(ctx context.Context) error { return verify(ctx, control.StageBoot) }
+	o.CheckRun = func(ctx context.Context) error { return verify(ctx, control.StageRun) }
 	return cluster.New(o), id, nil
 }
 

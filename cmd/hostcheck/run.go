@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"maps"
 	"net/netip"
@@ -85,7 +86,7 @@ func runAgent(ctx context.Context) error {
 				return nil, err
 			}
 			defer h.Close()
-			d, err := runChecks(ctx, stage, h)
+			d, err := runChecks(ctx, stage, h, check.Options{}) // the next run finds a digest that took too long
 			if mounts, mountsErr := h.Mounts(); mountsErr == nil {
 				changeable := reads.Watchable(mounts)
 				maps.Copy(changeable, agent.MemoryEvents(own.server.Unit, ownUnit))
@@ -186,22 +187,38 @@ func thisNode(log *slog.Logger) baked {
 	return own
 }
 
-// verifyThisHost runs the checks once against the live host.
-func verifyThisHost(ctx context.Context, stage control.Stage, options host.LiveOptions) (*report.Document, error) {
-	h, err := host.Live(options)
-	if err != nil {
-		return nil, err
+// verifier returns a function that fails unless the live host passes a stage. Its runs share their digests, so that a
+// caller who tries again does not read the server's program again.
+func verifier() func(context.Context, control.Stage) error {
+	options := host.LiveOptions{Digests: &host.Digests{}}
+	return func(ctx context.Context, stage control.Stage) error {
+		h, err := host.Live(options)
+		if err != nil {
+			return err
+		}
+		defer h.Close()
+		d, err := runChecks(ctx, stage, h, patiently())
+		if err != nil {
+			return err
+		}
+		return agent.RequirePass(d)
 	}
-	defer h.Close()
-	return runChecks(ctx, stage, h)
 }
 
-func runChecks(ctx context.Context, stage control.Stage, h host.Host) (*report.Document, error) {
+// patiently are the options of a command that ends after its verification. It waits for the digest of a large program,
+// which it would otherwise begin again each time, and says so.
+func patiently() check.Options {
+	return check.Options{Progress: host.BytesHashed, Slow: func(id string) {
+		fmt.Fprintf(os.Stderr, "%s: still computing digests, %d MiB so far\n", id, host.BytesHashed()>>20)
+	}}
+}
+
+func runChecks(ctx context.Context, stage control.Stage, h host.Host, options check.Options) (*report.Document, error) {
 	b, digest, err := loadBaseline(h, "")
 	if err != nil {
 		return nil, err
 	}
-	return report.New(check.Run(ctx, b, digest, h, stage, check.Options{}), programVersion), nil
+	return report.New(check.Run(ctx, b, digest, h, stage, options), programVersion), nil
 }
 
 // revision is the commit that the binary was built from; empty if the build did not record it.

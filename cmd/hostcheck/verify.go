@@ -138,7 +138,7 @@ func verify(ctx context.Context, f verifyFlags) error {
 	case f.waivers != "":
 		return &exit{exitUsage, fmt.Errorf("--waivers %s: this host has a baseline, which contains its waivers", f.waivers)}
 	}
-	result := check.Run(ctx, b, digest, h, stage, check.Options{})
+	result := check.Run(ctx, b, digest, h, stage, patiently())
 	doc := report.New(result, programVersion)
 	if f.publish {
 		if err := telemetry.Publish(doc, slog.New(slog.NewTextHandler(os.Stderr, nil))); err != nil {

@@ -4,6 +4,7 @@ package check
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -19,6 +20,11 @@ type Options struct {
 	Parallel int           // controls at once; 0 means 4
 	Timeout  time.Duration // for one control; 0 means 20 s, long enough for a slow machine, since it is for reads that hang
 	Now      func() time.Time
+	// Progress returns a number that grows while a large file is read, such as [host.BytesHashed]. A control then gets
+	// one more Timeout whenever the number has grown in the last. nil: Timeout is final.
+	Progress func() int64
+	// Slow is told the id of a control each time that it gets more time; it may be nil.
+	Slow func(id string)
 }
 
 // Verdict is the result of a run.
@@ -97,12 +103,10 @@ func Run(ctx context.Context, b *baseline.Baseline, digest string, h host.Host, 
 			defer func() { w.end() }()
 			for i := range next {
 				c := b.Controls[i]
-				cctx, cancel := context.WithTimeout(ctx, orDefault(opts.Timeout, 20*time.Second))
-				obs, ok := w.check(cctx, c)
+				obs, ok := w.check(ctx, c, opts)
 				if !ok {
 					w = newWorker(b, h, stage)
 				}
-				cancel()
 				waiver := b.Waiver(c.ID)
 				waive(obs, waiver, r.Started)
 				r.Controls[i] = ControlResult{Control: c, Outcome: control.Worst(obs), Observations: obs, Waiver: waiver}
@@ -139,7 +143,7 @@ func unitsOf(b *baseline.Baseline) []string {
 // One checks a single control and reads nothing from the host that this control does not need.
 func One(ctx context.Context, b *baseline.Baseline, c control.Control, h host.Host, stage control.Stage) ControlResult {
 	w := newWorker(b, &snapshot{Host: h}, stage)
-	obs, ok := w.check(ctx, c)
+	obs, ok := w.check(ctx, c, Options{Timeout: math.MaxInt64}) // only ctx limits it
 	if ok {
 		w.end()
 	}

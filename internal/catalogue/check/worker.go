@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime/debug"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
@@ -36,17 +37,56 @@ func newWorker(b *baseline.Baseline, h host.Host, stage control.Stage) worker {
 // end stops the goroutine, at once or when the call that it hangs in returns.
 func (w worker) end() { close(w.controls) }
 
-// check gives the observations of a control. When the context ends first, ok is false and the worker has been stopped.
-func (w worker) check(ctx context.Context, c control.Control) (obs []control.Observation, ok bool) {
-	done := make(chan []control.Observation, 1)
-	w.controls <- job{ctx, c, done}
-	select {
-	case obs := <-done:
-		return obs, true
-	case <-ctx.Done():
-		w.end()
-		return []control.Observation{unknown(c, fmt.Errorf("check did not finish: %w", ctx.Err()))}, false
+// check gives the observations of a control. When it does not finish, ok is false and the worker has been stopped.
+func (w worker) check(ctx context.Context, c control.Control, opts Options) (obs []control.Observation, ok bool) {
+	obs, late, err := w.try(ctx, c, opts)
+	if err == nil && late && control.Worst(obs) != control.Pass {
+		// What the control asked after its timeout was refused. By now the digests are known, so this run is in time.
+		obs, _, err = w.try(ctx, c, opts)
 	}
+	if err != nil {
+		w.end()
+		return []control.Observation{unknown(c, fmt.Errorf("check did not finish: %w", err))}, false
+	}
+	return obs, true
+}
+
+// try runs a control once, and waits until it ends or a whole timeout passes without progress. late means that it took
+// longer than one timeout.
+func (w worker) try(ctx context.Context, c control.Control, opts Options) (obs []control.Observation, late bool, err error) {
+	timeout := orDefault(opts.Timeout, 20*time.Second)
+	limited, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	done := make(chan []control.Observation, 1)
+	progress := opts.progress()
+	w.controls <- job{limited, c, done}
+	ticks := time.NewTicker(timeout)
+	defer ticks.Stop()
+	for {
+		select {
+		case obs := <-done:
+			return obs, late, nil
+		case <-ctx.Done():
+			return nil, late, ctx.Err()
+		case <-ticks.C:
+		}
+		before := progress
+		progress = opts.progress()
+		if progress == before {
+			return nil, late, context.DeadlineExceeded
+		}
+		late = true
+		if opts.Slow != nil {
+			opts.Slow(c.ID)
+		}
+	}
+}
+
+func (o Options) progress() int64 {
+	if o.Progress == nil {
+		return 0
+	}
+	return o.Progress()
 }
 
 // observe verifies the resources of one control.

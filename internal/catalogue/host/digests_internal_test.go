@@ -23,3 +23,19 @@ func TestFailedReadOfAProgramIsNotRemembered(t *testing.T) {
 		}
 	}
 }
+
+func TestDigestReportsItsProgress(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "program"), make([]byte, 1<<20), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	tree, err := Tree(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer tree.Close()
+	before := BytesHashed()
+	if _, err := tree.Digest("/program"); err != nil || BytesHashed()-before < 1<<20 {
+		t.Errorf("%d bytes, error %v", BytesHashed()-before, err)
+	}
+}

@@ -1,5 +1,13 @@
 package host
 
+import "sync/atomic"
+
+var hashed atomic.Int64
+
+// BytesHashed returns how much this process has read for the digests of files. It grows for as long as a digest makes
+// progress, which tells a slow machine from a read that hangs.
+func BytesHashed() int64 { return hashed.Load() }
+
 // Executable is the program that a process runs.
 type Executable struct {
 	Path    string `json:"path"`    // at the start of the process

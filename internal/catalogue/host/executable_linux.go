@@ -76,6 +76,7 @@ func (r readerAt) ReadAt(b []byte, offset int64) (int, error) {
 		case n == 0:
 			return 0, io.EOF
 		default:
+			hashed.Add(int64(n))
 			return n, nil
 		}
 	}
