@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
+	"github.com/strongroom/strongroom/internal/cluster/rollout"
 	"github.com/strongroom/strongroom/internal/image/rollouttarget"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/preflight"
@@ -35,9 +36,10 @@ func newNodeCheckCommand() *cobra.Command {
 		Long: `check reads each FILE as a node would, and reports every mistake with its line. For a valid file, it prints the
 configuration that the node would give its server. It runs on Linux, macOS and Windows. The name - is standard input.
 
-With --image, it also checks that the file fits that image: its ports, the bounds of the server's settings, its plugins
-and its server. Only the image's manifest.json is needed. Before the bake, you can describe the image with --profile and
---set instead. With neither --image nor --set, a setting that needs a parameter of the bake is only a notice.
+With --image, it also checks that the file fits that image: its ports, the bounds of the server's settings, its plugins,
+its server, its encryption, and the release that baked it. Only the image's manifest.json is needed. Before the bake,
+you can describe the image with --profile and --set instead. With neither --image nor --set, a setting that needs a
+parameter of the bake is only a notice.
 
 The command reads no certificates or secrets, and connects to nothing. Templates in addresses are printed as they are
 written, and the node's id as NODE-ID. The exit status is 1 if a file has a mistake.`,
@@ -108,10 +110,15 @@ func bakedImage(name string) (image preflight.Image, rootHash string, err error)
 		return image, "", hints.With(fmt.Errorf("the manifest of %s does not list the parameters of its bake", name),
 			"describe the image with --profile and --set instead")
 	}
+	image, err = describeImage(t)
+	return image, t.Root, err
+}
+
+func describeImage(t rollout.Target) (image preflight.Image, err error) {
 	image.Parameters = t.Parameters
 	image.Release, _ = release.Parse(t.Release)
 	image.Server, err = server.Find(t.Server)
-	return image, t.Root, err
+	return image, err
 }
 
 // checkNodeFile treats a file that cannot be read as one with a mistake, so that the others are still checked.

@@ -97,3 +97,16 @@ func TestNodeCheckReportsEveryFileAsJSON(t *testing.T) {
 		t.Errorf("got %s", out)
 	}
 }
+
+func TestSeedAndRolloutRefuseWhatANodeWould(t *testing.T) {
+	encrypted := manifestWith(t, func(p map[string]string) { p["data_encryption"] = "tpm" })
+	config, seed := writeTemporary(t, "node.hcl", checkedNode), filepath.Join(t.TempDir(), "seed.iso")
+	for _, command := range [][]string{
+		{"node", "seed", config, "--image", encrypted, "--output", seed},
+		{"rollout", encrypted, "--node-config", config},
+	} {
+		if code, _, errs := cli(command...); code != 1 || !strings.Contains(errs, "no recovery block") {
+			t.Errorf("%v: exit status %d\n%s", command, code, errs)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -93,6 +94,9 @@ func (f *nodeSeedFlags) run(c *cobra.Command, name string) error {
 	files, inputs, err := seed.ReadCredentials(f.credentials)
 	if err != nil {
 		return err
+	}
+	if err := preflight.CheckCredentials(checked.Config, files, time.Now()); err != nil {
+		return fmt.Errorf("a node would refuse the credentials, so no seed was written: %w", err)
 	}
 	for _, input := range append(inputs, name, f.key) {
 		in, _ := os.Stat(input)

@@ -96,6 +96,9 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
 			if err != nil {
 				return err
 			}
+			if err := checkNodeConfigs(c, target, &f); err != nil {
+				return err
+			}
 			target.Tolerate = f.tolerate
 			source, err := f.source()
 			if err != nil {

@@ -10,10 +10,13 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/spf13/cobra"
+
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/rollout"
+	"github.com/strongroom/strongroom/internal/node/preflight"
 )
 
 // rolloutPlan is what a rollout would do.
@@ -38,6 +41,38 @@ type plannedNode struct {
 	AgentError string `json:"agent_error,omitempty"`
 	Order      int    `json:"order,omitempty"`  // the node's place among those that are replaced, from 1
 	Reason     string `json:"reason,omitempty"` // why the node is replaced
+}
+
+// checkNodeConfigs refuses a rollout whose new nodes would refuse one of the files of --node-config.
+func checkNodeConfigs(c *cobra.Command, target rollout.Target, f *rolloutFlags) error {
+	if len(f.configs) == 0 {
+		return nil
+	}
+	if len(target.Parameters) == 0 {
+		c.PrintErrln("warning: the image's manifest lists no parameters, so --node-config is not checked against the image")
+		return nil
+	}
+	image, err := describeImage(target)
+	if err != nil {
+		return err
+	}
+	image.Past = []preflight.Moment{preflight.Bootstrap} // the cluster exists
+	if f.inPlace.on {
+		image.Past = append(image.Past, preflight.FirstBoot)
+	}
+	mistakes := 0
+	for _, name := range f.configs {
+		result, err := checkNodeFile(c.InOrStdin(), name, image)
+		if err != nil {
+			return err
+		}
+		printFindings(c, result)
+		mistakes += len(result.Mistakes)
+	}
+	if mistakes > 0 {
+		return fmt.Errorf("found %s in --node-config, so nothing was changed", page.Plural(mistakes, "mistake", "mistakes"))
+	}
+	return nil
 }
 
 // printPlan shows what a rollout would do.

@@ -116,7 +116,7 @@ func (s serverState) compare(own expectation) *problem {
 			direction = "behind"
 		}
 		return &problem{fmt.Sprintf("has a clock that is %s %s this node's", s.clock.Abs().Round(time.Second), direction),
-			"check the time servers of both: chronyc tracking", false}
+			"check the time servers of both; imagebuild node logs chrony, or chronyc tracking, shows their state", false}
 	case s.seal != "" && own.seal != "" && s.seal != own.seal:
 		return &problem{fmt.Sprintf("has seal type %s, this node has %s", s.seal, own.seal), "give this node the seal of the cluster in node.hcl", true}
 	case own.clusterName != "" && s.clusterName != "" && s.clusterName != own.clusterName:

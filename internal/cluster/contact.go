@@ -28,7 +28,7 @@ func (j *Joiner) contact(ctx context.Context, own serverState) error {
 		return failed(contactHint, "this node has no connection to the active node: %s", vault.Reason(err))
 	}
 	if _, listed := state.Servers[j.Identity.NodeID]; !listed {
-		return failed("if it was removed, wipe the node's data partitions and start it with a new id", "the active node does not list this node (%s)", j.Identity.NodeID)
+		return failed("if it was removed, "+resetHint, "the active node does not list this node (%s)", j.Identity.NodeID)
 	}
 	return nil
 }

@@ -70,7 +70,7 @@ func explainJoin(message string) *Refusal {
 		final              bool
 	}{
 		{"already has state", "the server has a Raft log without its data: its storage was wiped in part, or it lost power during a join", tornHint, true},
-		{"has been removed from the HA cluster", "this node was removed from its cluster", "wipe the node's data partitions and bring it up with a new id", true},
+		{"has been removed from the HA cluster", "this node was removed from its cluster", resetHint, true},
 		{"incompatible seal types", "the active node has another seal type", "give this node the seal of the cluster in node.hcl", true},
 		{"error decrypting challenge", "this node's seal cannot decrypt data of the cluster's seal: it has another key, or no permission to use it", "give this node the key of the cluster's seal", false},
 		{"removal of too many servers", "the cluster has dead peers at this node's address, and removing them would break its quorum", "remove the dead peers yourself: sys/storage/raft/remove-peer", true},
@@ -95,7 +95,7 @@ func (j *Joiner) unseal(ctx context.Context, p *pass) (State, error) {
 		own, err := readState(ctx, j.server)
 		switch {
 		case err != nil:
-			err = failed("check the server's unit: systemctl status", "the local server stopped responding: %s", vault.Reason(err))
+			err = failed(serverLogHint, "the local server stopped responding: %s", vault.Reason(err))
 		case own.removed && !p.staleRemoval:
 			err = j.removed(ctx, p, own)
 			return err != nil, err
@@ -116,7 +116,7 @@ func (j *Joiner) unseal(ctx context.Context, p *pass) (State, error) {
 			j.Log.WarnContext(ctx, "restarting the server: it sealed itself because it seemed to be removed, and auto-unseal runs at its start only", "issue", slowReplay)
 			err = j.Restart(ctx)
 		case own.reportsRemoved:
-			err = failed("restart the server's unit", "the server sealed itself because it seemed to be removed, and auto-unseal (%s) runs at its start only", own.seal)
+			err = failed("restart the server: imagebuild node restart", "the server sealed itself because it seemed to be removed, and auto-unseal (%s) runs at its start only", own.seal)
 		default:
 			err = failed("check that this node reaches the seal's key service and has permission to use the key; imagebuild node logs, or journalctl, shows the server's log", "the server is sealed (%s)", own.seal)
 		}

@@ -21,7 +21,7 @@ func (j *Joiner) routes() routes {
 	return routes{j.Identity.Access, []Certificate{j.Certificate, j.ClientCertificate}, link{transport: j.Transport}}
 }
 
-const tornHint = "stop the server, wipe its storage directory, remove the old peer if there is one, and start the node with a new id"
+const tornHint = "run imagebuild node reset for this node; with a shell, you can instead stop the server, wipe its storage directory, remove the old peer if there is one, and start the node with a new id"
 
 // find looks for members until one can be joined.
 func (j *Joiner) find(ctx context.Context, p *pass) (State, error) {
@@ -55,7 +55,7 @@ func (j *Joiner) find(ctx context.Context, p *pass) (State, error) {
 		}
 		refusal := noLeader(all)
 		if noneInitialized(all) {
-			refusal = failed("initialize the first node: hostcheck bootstrap, or operator init", "there is no cluster yet: %s", refusal.Reason)
+			refusal = failed("initialize the first node: give it a bootstrap block in node.hcl, or run operator init", "there is no cluster yet: %s", refusal.Reason)
 			j.state = NoneYet
 			j.waiting(refusal)
 			j.update(func(s *Status) { s.State = NoneYet })
@@ -129,7 +129,7 @@ func conflict(id node.Identity, members []vault.RaftServer) error {
 	for _, m := range members {
 		switch {
 		case m.ID == id.NodeID && m.Address != address:
-			return refuse("give this node a new id (delete /var/lib/hostcheck/node-id on empty data partitions); if the old node no longer exists, remove its peer first",
+			return refuse("give this node empty state and data partitions, and with them a new id; if the old node no longer exists, remove its peer first",
 				"the cluster has a member with this node's id (%s) at another address, %s", m.ID, m.Address)
 		case m.ID != id.NodeID && m.Address == address:
 			return refuse("remove that peer if its node no longer exists: sys/storage/raft/remove-peer, server_id "+m.ID,

@@ -18,7 +18,7 @@ func (j *Joiner) listed(ctx context.Context, p *pass) (State, error) {
 		own, err := readState(ctx, j.server)
 		switch {
 		case err != nil:
-			err = failed("check the server's unit: systemctl status", "the local server stopped responding: %s", vault.Reason(err))
+			err = failed(serverLogHint, "the local server stopped responding: %s", vault.Reason(err))
 		case own.removed && !p.staleRemoval:
 			err = j.removed(ctx, p, own)
 			return err != nil, err
@@ -87,7 +87,7 @@ func (j *Joiner) membership(ctx context.Context, p *pass) (next State, voter boo
 	switch {
 	case i < 0:
 		// OpenBao does not report itself as removed.
-		return "", false, refuse("if it was removed, wipe the node's data partitions and start it with a new id", "the active node does not list this node (%s)", j.Identity.NodeID)
+		return "", false, refuse("if it was removed, "+resetHint, "the active node does not list this node (%s)", j.Identity.NodeID)
 	case members[i].Voter:
 		j.vote = awaitedVote{}
 		return Ready, true, nil

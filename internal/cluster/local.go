@@ -32,7 +32,7 @@ func (j *Joiner) notRetired() error {
 }
 
 func checkFailed(err error) *Refusal {
-	return &Refusal{Kind: ByGate, Reason: err.Error(), hint: "run hostcheck verify to see which controls fail"}
+	return &Refusal{Kind: ByGate, Reason: err.Error(), hint: FailedControlsHint}
 }
 
 // api waits until the local server responds.
@@ -40,7 +40,7 @@ func (j *Joiner) api(ctx context.Context, p *pass) (State, error) {
 	err := until(ctx, j.Limits.API, j.Limits.Pace, 8*j.Limits.Pace, func(ctx context.Context) (bool, error) {
 		var err error
 		if p.own, err = readState(ctx, j.server); err != nil {
-			err = failed("check the server's unit; imagebuild node logs, or journalctl, shows its log", "the local server does not respond at %s: %s", j.Local, vault.Reason(err))
+			err = failed(serverLogHint, "the local server does not respond at %s: %s", j.Local, vault.Reason(err))
 			j.waiting(err)
 			return false, err
 		}
@@ -68,7 +68,7 @@ func (j *Joiner) local(ctx context.Context, p *pass) (State, error) {
 	case err != nil:
 		return "", refuse("check the file; on a node that never joined it can be deleted", "cannot tell whether this node was a member: %v", err)
 	case member != nil && member.NodeID == j.Identity.NodeID:
-		return "", refuse("remove the old peer (hostcheck leave --retire, or sys/storage/raft/remove-peer), and create a node with a new id and empty data partitions",
+		return "", refuse("run imagebuild node reset for this node; or remove the old peer (sys/storage/raft/remove-peer), and create a node with a new id and empty data partitions",
 			"this node (%s) was a member since %s, and its server has no data: the data was wiped or lost", member.NodeID, stamp(member.At))
 	}
 	return Find, nil
@@ -83,8 +83,9 @@ func (j *Joiner) checkRun(ctx context.Context, _ *pass) (State, error) {
 }
 
 // passesRun repeats the checks of stage run until they pass or time out: the server locks its memory and opens its ports a moment after its start.
+// The limit does not interrupt a verification, whose digests the next process would have to begin again.
 func (j *Joiner) passesRun(ctx context.Context) error {
-	return until(ctx, j.Limits.Listed, 5*j.Limits.Pace, 40*j.Limits.Pace, func(ctx context.Context) (bool, error) {
+	return until(ctx, j.Limits.Listed, 5*j.Limits.Pace, 40*j.Limits.Pace, func(context.Context) (bool, error) {
 		if err := j.CheckRun(ctx); err != nil {
 			err := checkFailed(err)
 			j.waiting(err)

@@ -18,6 +18,15 @@ const (
 	ByLock                   // of leave: another node is being retired
 )
 
+// Hints that several refusals share. An immutable node has no shell, so each begins with what works from a workstation.
+const (
+	// FailedControlsHint is for a host that does not pass verification.
+	FailedControlsHint = "imagebuild node status lists the failed controls, and the agent's /report their fixes; " +
+		"with a shell, so does hostcheck verify"
+	serverLogHint = "check the server's unit; imagebuild node logs, or journalctl, shows its log"
+	resetHint     = "run imagebuild node reset for this node, or wipe the node's data partitions, so that it starts with a new id"
+)
+
 // Refusal is the error of a join or leave. A final one lasts until somebody changes something; another may pass by itself.
 type Refusal struct {
 	Kind   Kind

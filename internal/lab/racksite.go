@@ -137,6 +137,8 @@ func rackInventory(r *emptyrack.Rack, o RackSiteOptions, seal *transit) ([]byte,
 	if shared += "}\n"; !vm.KVMUsable() {
 		shared += "raft { performance_multiplier = 10 }\n"
 	}
+	// An image that encrypts its data requires this block, and the others ignore it.
+	shared += fmt.Sprintf("recovery {\n  recipients = [%q]\n  deliver_to = [%q]\n}\n", holder.Recipient(), node.OnNode)
 	indented := "  " + strings.ReplaceAll(strings.TrimSpace(shared), "\n", "\n  ")
 	text := fmt.Appendf(nil, sharedInventory, o.Image, o.SeedKey, emptyrack.DiskSerial, r.Address, emptyrack.Interface,
 		network.Machines, network.Host, indented)

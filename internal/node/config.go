@@ -78,7 +78,7 @@ func Parse(name string, src []byte, image Image) (*Config, error) {
 		return nil, ConfigErrors{{File: name, Line: 1, Column: 1, Problem: problem, Hint: "merge networks into larger ones"}}
 	}
 	c := &Config{}
-	file := hclfile.Decode(name, src, schema(image), c)
+	file := hclfile.Decode(name, src, Schema(image), c)
 	c.check(file, image)
 	c.checkReach(file)
 	if err := file.Err(); err != nil {
@@ -89,7 +89,8 @@ func Parse(name string, src []byte, image Image) (*Config, error) {
 	return c, nil
 }
 
-func schema(image Image) hclfile.Schema {
+// Schema describes the keys and blocks of node.hcl for an image.
+func Schema(image Image) hclfile.Schema {
 	s := hclfile.SchemaOf(reflect.TypeFor[Config](), vocabulary(image))
 	s.Elsewhere = inServerBlock
 	return s

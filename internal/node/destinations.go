@@ -165,6 +165,15 @@ func toCloud(host cloud.Host, o cloud.Options, zone string) Destination {
 	return to(host(o, zone))
 }
 
+// DestinationOf returns the server from which the node reads a reference, unless it is a credential or a file.
+func DestinationOf(r Reference) (d Destination, remote bool) {
+	list := remoteReference(r).destinations("")
+	if len(list) == 0 {
+		return d, false
+	}
+	return list[0], true
+}
+
 // remoteReference gives a [Reference], which belongs to another package, its destination.
 type remoteReference Reference
 

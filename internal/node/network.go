@@ -27,7 +27,7 @@ func ParseNetwork(src []byte, image Image) *netconf.Network {
 		return nil
 	}
 	c := &Config{}
-	at := hclfile.Decode("node.hcl", src, schema(image), c).Block("network")
+	at := hclfile.Decode("node.hcl", src, Schema(image), c).Block("network")
 	if !at.Valid() || c.Network == nil {
 		return nil
 	}

@@ -44,7 +44,7 @@ func ParseOperator(src []byte, image Image) (block *Operator, clusterCA Referenc
 		return nil, ""
 	}
 	c := &Config{}
-	at := hclfile.Decode("node.hcl", src, schema(image), c).Block("operator")
+	at := hclfile.Decode("node.hcl", src, Schema(image), c).Block("operator")
 	if !at.Valid() || c.Operator == nil {
 		return nil, ""
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // wholeSchema is that of OpenBao, which has every seal.
-func wholeSchema() hclfile.Schema { return schema(Image{Server: "openbao", ClusterPort: 8201}) }
+func wholeSchema() hclfile.Schema { return Schema(Image{Server: "openbao", ClusterPort: 8201}) }
 
 // Later releases accept every node.hcl of this one: its keys with their types, and the labels.
 func TestSurface(t *testing.T) {

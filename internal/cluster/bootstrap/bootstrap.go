@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -59,6 +60,10 @@ type Limits struct {
 
 // DefaultLimits are those of a node. Members that start together are up within minutes.
 var DefaultLimits = Limits{API: 2 * time.Minute, Others: 5 * time.Minute, Active: 5 * time.Minute, Interval: time.Second}
+
+// startAgain is the remedy for a bootstrap that cannot go on while its cluster is still empty.
+const startAgain = "run imagebuild node reset --abandon for this node; " +
+	"with a shell, you can instead stop the server, wipe its storage and " + node.BootstrapDirectory + ", and start again"
 
 // KeyPath has the key with which the next run decrypts the root token. It is on a tmpfs, so a reboot deletes it.
 const KeyPath = "/run/hostcheck/bootstrap.key"
@@ -122,7 +127,8 @@ func (r *run) all(ctx context.Context) error {
 		return nothingToDo("this node has initialised the cluster at " + stamp(*r.state.Finished) + ": nothing to do")
 	}
 	if r.state != nil && r.state.NodeID != r.Identity.NodeID {
-		return hints.With(fmt.Errorf("the bootstrap was started by a node with another id (%s)", r.state.NodeID), "wipe the data partitions of this node and start again")
+		return hints.With(fmt.Errorf("the bootstrap was started by a node with another id (%s)", r.state.NodeID),
+			"run imagebuild node reset for this node, or wipe its data partitions and start again")
 	}
 	for _, s := range steps {
 		if r.state != nil && r.state.done(s.name) {
@@ -170,11 +176,16 @@ func (r *run) wipe() {
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 
-// until calls f until it returns nil or the limit has passed. Then it returns the last error.
-func until(ctx context.Context, limit, interval time.Duration, f func(context.Context) error) error {
+// reminderIntervals is how many intervals pass between two lines about the same wait: half a minute on a node.
+const reminderIntervals = 30
+
+// until calls f until it returns nil or the limit has passed. Then it returns the last error. Meanwhile it prints what
+// it waits for.
+func (r *run) until(ctx context.Context, limit time.Duration, f func(context.Context) error) error {
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var last error
+	var printed time.Time
 	for {
 		err := f(limited)
 		var nothing nothingToDo
@@ -185,12 +196,17 @@ func until(ctx context.Context, limit, interval time.Duration, f func(context.Co
 			err = last // the reason, rather than the cancellation of the last request
 		}
 		last = err
+		if time.Since(printed) >= reminderIntervals*r.Limits.Interval {
+			reason, _ := hints.Split(err.Error())
+			r.Print("waiting: " + page.Printable(reason))
+			printed = time.Now()
+		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-limited.Done():
 			return err
-		case <-time.After(interval):
+		case <-time.After(r.Limits.Interval):
 		}
 	}
 }

@@ -3,16 +3,16 @@ package bootstrap
 import (
 	"context"
 	"crypto/x509"
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
-	"path/filepath"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -59,13 +59,14 @@ func (r *run) initialize(ctx context.Context) error {
 	case own.Initialized && r.state == nil:
 		return nothingToDo("the server is initialised already: nothing to do")
 	case own.Initialized:
-		return hints.With(errors.New("the server was initialised, but its response was lost: nobody has the keys of this cluster"), r.wipeHint())
+		return hints.With(errors.New("the server was initialised, but its response was lost: nobody has the keys of this cluster"), wipeHint)
 	}
-	if err := until(ctx, r.Limits.Others, r.Limits.Interval, r.checkOthers); err != nil {
+	if err := r.until(ctx, r.Limits.Others, r.checkOthers); err != nil {
 		return err
 	}
-	// Retry: soon after a boot the clock may not be synchronised yet.
-	if err := until(ctx, r.Limits.Others, r.Limits.Interval, r.verifyHost); err != nil {
+	// Retry: soon after a boot the clock may not be synchronised yet. The limit does not interrupt a verification, whose
+	// digests the next process would have to begin again.
+	if err := r.until(ctx, r.Limits.Others, func(context.Context) error { return r.verifyHost(ctx) }); err != nil {
 		return err
 	}
 	if err := r.checkEarlier(ctx); err != nil {
@@ -74,7 +75,8 @@ func (r *run) initialize(ctx context.Context) error {
 	if err := r.checkSinks(ctx); err != nil {
 		return err
 	}
-	if err := r.checkPGPKeys(); err != nil {
+	subject := preflight.Node{Config: &node.Config{Identity: r.Identity}, Now: r.Now()}
+	if err := subject.Refuses(preflight.Bootstrap); err != nil {
 		return err
 	}
 	if err := r.checkCertificate(); err != nil {
@@ -129,36 +131,16 @@ func (r *run) checkCertificate() error {
 // verifyHost verifies the host.
 func (r *run) verifyHost(ctx context.Context) error {
 	if err := r.Verify(ctx); err != nil {
-		return hints.With(fmt.Errorf("this host does not pass verification: %w", err), "hostcheck verify --stage run lists the failed controls and their fixes")
+		return hints.With(fmt.Errorf("this host does not pass verification: %w", err), cluster.FailedControlsHint)
 	}
 	return nil
 }
 
-func (r *run) wipeHint() string {
-	return "the cluster is still empty: stop the server, wipe its storage and " + filepath.Join(r.Directory, progressFile) + ", and start again"
-}
-
-// checkPGPKeys checks the OpenPGP keys. The server would only notice an invalid one after it has initialised itself.
-func (r *run) checkPGPKeys() error {
-	var errs []error
-	for _, s := range r.config.Shares {
-		if s.PGP == "" {
-			continue
-		}
-		key, err := base64.StdEncoding.DecodeString(s.PGP)
-		if err == nil {
-			err = checkPGPKey(key, r.Now())
-		}
-		if err != nil {
-			errs = append(errs, hints.With(fmt.Errorf("share %s: cannot encrypt to the OpenPGP key: %w", s.Name, err), "export a valid key with an encryption subkey: gpg --export FINGERPRINT | base64 -w0"))
-		}
-	}
-	return errors.Join(errs...)
-}
+const wipeHint = "the cluster is still empty: " + startAgain
 
 // awaitServer waits until the local server responds.
 func (r *run) awaitServer(ctx context.Context) (own cluster.ServerState, err error) {
-	err = until(ctx, r.Limits.API, r.Limits.Interval, func(ctx context.Context) (err error) {
+	err = r.until(ctx, r.Limits.API, func(ctx context.Context) (err error) {
 		if own, err = r.Server.State(ctx); err != nil {
 			return hints.With(fmt.Errorf("the local server does not respond: %s", vault.Reason(err)), "check that the server's unit is running; imagebuild node logs, or journalctl, shows its log")
 		}
@@ -171,7 +153,7 @@ func (r *run) awaitServer(ctx context.Context) (own cluster.ServerState, err err
 func (r *run) adopt(own cluster.ServerState) error {
 	if !own.Initialized {
 		return hints.With(errors.New("this node has initialised its server before, but the server's storage is empty: it was wiped or lost"),
-			"the delivered shares are worthless: wipe "+r.Directory+" too, empty the sinks, and start again")
+			"the delivered shares are worthless: empty the sinks; then "+startAgain)
 	}
 	return nil
 }
@@ -208,7 +190,7 @@ func (r *run) initServer(ctx context.Context, seal string) (initResponse, error)
 	defer func() { clear(raw) }()
 	if err := r.Server.Do(ctx, vault.Request{Method: http.MethodPut, Path: "sys/init", Body: request}, &raw); err != nil {
 		if own, looked := r.Server.State(ctx); looked == nil && own.Initialized {
-			return initResponse{}, hints.With(fmt.Errorf("the server was initialised, but its response was lost: %s", vault.Reason(err)), r.wipeHint())
+			return initResponse{}, hints.With(fmt.Errorf("the server was initialised, but its response was lost: %s", vault.Reason(err)), wipeHint)
 		}
 		return initResponse{}, hints.With(fmt.Errorf("cannot initialise the server: %s", vault.Reason(err)), "if it is about a key, export one with an encryption subkey: gpg --export FINGERPRINT | base64 -w0")
 	}
@@ -257,7 +239,7 @@ func (r *run) saveKeys(response initResponse, seal string) error {
 // unseal waits until the server is unsealed and active. With seal shamir it unseals it, if this run still has the keys in memory; otherwise the key
 // holders have to. Any other seal unseals by itself.
 func (r *run) unseal(ctx context.Context) error {
-	return until(ctx, r.Limits.Active, r.Limits.Interval, func(ctx context.Context) error {
+	return r.until(ctx, r.Limits.Active, func(ctx context.Context) error {
 		own, err := r.Server.State(ctx)
 		switch {
 		case err != nil:

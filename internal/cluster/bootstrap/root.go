@@ -101,7 +101,7 @@ func (r *run) rootToken(ctx context.Context) ([]byte, error) {
 	}
 	return nil, hints.With(fmt.Errorf("the root token of this bootstrap is lost: %w", err),
 		"have the key holders generate one (operator generate-root), and provide it as credential "+node.CredentialBootstrapToken+
-			"; or, since this cluster is still empty, stop the server, wipe its storage and "+r.Directory+", empty the sinks, and start again")
+			"; or, since this cluster is still empty, empty the sinks and "+startAgain)
 }
 
 // isRoot checks that a token is valid and has the policy root.

@@ -34,7 +34,7 @@ func (r *run) turns(ctx context.Context) error {
 		return err
 	}
 	// A new KV engine rejects requests for a moment, until it has set itself up.
-	return until(ctx, r.Limits.API, r.Limits.Interval, func(ctx context.Context) error {
+	return r.until(ctx, r.Limits.API, func(ctx context.Context) error {
 		return r.asRoot(ctx, http.MethodPost, mount+"/config", map[string]any{"cas_required": true, "max_versions": 1}, nil)
 	})
 }

@@ -9,11 +9,15 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/node/render"
 )
 
 // NodeConfig reads and validates node.hcl for the nodes of an image. It must not contain secrets, because everybody with access to the launch template can read it.
@@ -28,7 +32,30 @@ func NodeConfig(path string, image Image) ([]byte, error) {
 	if what := secretIn(content); what != "" {
 		return nil, hints.With(fmt.Errorf("%s contains %s, which would be readable in the launch template", path, what), "use a reference such as \"credential:strongroom.seal.token\" (docs/node-config.md)")
 	}
-	return content, parseNodeConfig(filepath.Base(path), content, image)
+	if err := parseNodeConfig(filepath.Base(path), content, image); err != nil {
+		return content, err
+	}
+	return content, fitNodeConfig(filepath.Base(path), content, image)
+}
+
+// fitNodeConfig applies the other rules of a boot, if the manifest describes the image well enough.
+func fitNodeConfig(name string, content []byte, image Image) error {
+	product, unknownServer := server.Find(image.Server)
+	_, unknownParameters := render.BakedFrom(image.Parameters)
+	if described := unknownServer == nil && unknownParameters == nil; !described {
+		return nil
+	}
+	// The template may be for a cluster that exists, whose nodes ignore the bootstrap block.
+	past := []preflight.Moment{preflight.Bootstrap}
+	result, err := preflight.Check(name, content, preflight.Image{Server: product, Parameters: image.Parameters, Past: past})
+	if err != nil || result.Valid {
+		return err
+	}
+	var lines []string
+	for _, mistake := range result.Mistakes {
+		lines = append(lines, mistake.Text(name))
+	}
+	return fmt.Errorf("the nodes would reject this configuration:\n%s", strings.Join(lines, "\n"))
 }
 
 func parseNodeConfig(name string, content []byte, image Image) error {

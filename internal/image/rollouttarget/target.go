@@ -71,8 +71,7 @@ func Read(name string, configs []string) (rollout.Target, error) {
 	return t, addProof(&t, filepath.Join(dir, proofName))
 }
 
-// digestOf reads a node.hcl. A wrong file would make every node look outdated. Only its syntax is checked, because the image may have a newer
-// hostcheck with more keys.
+// digestOf reads a node.hcl. A wrong file would make every node look outdated. Package preflight checks its content.
 func digestOf(name string) (string, error) {
 	content, err := text.ReadFile(name)
 	if err != nil {

@@ -85,12 +85,14 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 	setupErr := errors.Join(o.applyNetwork(ctx, config.Network, document), o.applyInbound(config),
 		o.applyOutbound(ctx, config, zone), o.operatorOfRun(ctx, config))
 	o.writeDestinations(ctx, config, zone, nil)
+	version := o.serverVersion(ctx)
+	subject := preflight.Node{Config: config, Baked: o.Baked, OpenBao: version, OwnsNetwork: o.Interfaces != nil}
+	setupErr = errors.Join(setupErr, subject.Refuses(preflight.EveryBoot))
 	if len(config.VirtualIPs) > 0 {
 		if err := o.Accept(config.VirtualIPs.Prefixes()); err != nil {
 			return nil, errors.Join(setupErr, err)
 		}
 	}
-	version := o.serverVersion(ctx)
 	pluginErr := o.findSealPlugins(ctx, config, version)
 	own, err := o.resolveAddresses(config)
 	if err != nil {
@@ -102,7 +104,7 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 	for _, notice := range preflight.Notices(config, o.Baked) {
 		o.Log.WarnContext(ctx, notice.Text(document.Source))
 	}
-	if err := errors.Join(setupErr, preflight.Fit(config, o.Baked, version), pluginErr, err); err != nil {
+	if err := errors.Join(setupErr, pluginErr, err); err != nil {
 		return nil, err
 	}
 	if in.notRenewed != nil {

@@ -18,7 +18,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/source"
 )
 
@@ -62,10 +61,7 @@ func PrepareNetwork(ctx context.Context, o Options) error {
 // applyNetwork makes the network block effective if [PrepareNetwork] could not read it, and waits for the interfaces.
 func (o Options) applyNetwork(ctx context.Context, block *netconf.Network, document source.Document) error {
 	if o.Interfaces == nil {
-		if block == nil {
-			return nil
-		}
-		return preflight.ErrNetworkInstalled
+		return nil // package preflight refuses a block
 	}
 	state, err := netconf.ReadState(o.Root)
 	if err != nil {

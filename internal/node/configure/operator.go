@@ -14,11 +14,10 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/base/certificates"
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
+	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
@@ -52,8 +51,7 @@ func (o Options) applyOperator(ctx context.Context, block *node.Operator, cluste
 		return o.stopOperator()
 	}
 	if o.Baked.OperatorPort == 0 {
-		return hints.With(errors.New("operator: this host was hardened by a release without the operator's API"),
-			"bake the image or harden the host again, or remove the operator block")
+		return nil // package preflight refuses the block
 	}
 	limited, cancel := context.WithTimeout(ctx, operatorTimeout)
 	defer cancel()
@@ -67,7 +65,7 @@ func (o Options) applyOperator(ctx context.Context, block *node.Operator, cluste
 		ca, err = []byte(last.CA), nil
 	}
 	if err == nil {
-		err = checkOperatorCA(ca, []byte(last.ClusterCA))
+		err = preflight.CheckOperatorCA(ca, []byte(last.ClusterCA))
 	}
 	if err == nil {
 		err = o.checkTriedOperatorCA(ca)
@@ -79,28 +77,6 @@ func (o Options) applyOperator(ctx context.Context, block *node.Operator, cluste
 		err = errors.Join(err, o.startOperator(ctx, last))
 	}
 	return err
-}
-
-// checkOperatorCA refuses the cluster's CA and its issuer. Every node and many clients of the server hold a certificate
-// of that CA, and the server itself may be able to issue more.
-func checkOperatorCA(ca, clusterCA []byte) error {
-	operators, err := certificates.Parse(ca)
-	if err != nil {
-		return err
-	}
-	cluster, _ := certificates.Parse(clusterCA) // empty if it could not be read
-	for _, c := range operators {
-		if !c.IsCA {
-			return hints.With(fmt.Errorf("the certificate of %q is not a CA", c.Subject), "imagebuild node ca create makes one")
-		}
-		if slices.ContainsFunc(cluster, func(other *x509.Certificate) bool {
-			return slices.Equal(c.RawSubjectPublicKeyInfo, other.RawSubjectPublicKeyInfo) || other.CheckSignatureFrom(c) == nil
-		}) {
-			return hints.With(fmt.Errorf("%q is the cluster's CA or its issuer", c.Subject),
-				"use a CA that issues only the certificates of operators; imagebuild node ca create makes one")
-		}
-	}
-	return nil
 }
 
 // startOperator fills the firewall's set before it writes the settings, which start the service: the gate allows the
@@ -244,7 +220,7 @@ func (o Options) renewOperator(ctx context.Context, config *node.Config, m refer
 	o.endorseOperator(ctx, m)
 	ca, err := o.reader().WithCAs(m.CA).Certificates(ctx, last.Block.CA)
 	if err == nil {
-		err = checkOperatorCA(ca, m.CA)
+		err = preflight.CheckOperatorCA(ca, m.CA)
 	}
 	if last.ClusterCA = string(m.CA); err == nil {
 		last.CA = string(ca)

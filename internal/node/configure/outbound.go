@@ -9,11 +9,9 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"strconv"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/outbound"
 )
@@ -28,16 +26,15 @@ func (o Options) applyOutbound(ctx context.Context, config *node.Config, zone fu
 		o.awaitResolver(ctx, false)
 		return errors.Join(o.Firewall.Replace(OutboundSets(nil, false)), o.applyProxy(ctx, config))
 	}
-	port, err := strconv.ParseUint(o.Baked.Parameters[node.ResolverParameter], 10, 16)
-	if err != nil {
-		return hints.With(errors.New("this host's firewall supports neither the proxy block nor names and ports in egress"),
-			"bake the image or harden the host again with this release")
+	port := o.Baked.ResolverPort()
+	if port == 0 {
+		return nil // package preflight refuses the file
 	}
 	rules := config.EgressRules(apiZone(config, zone))
 	if err := o.Firewall.Replace(OutboundSets(rules, true)); err != nil {
 		return fmt.Errorf("cannot update the firewall sets: %w", err)
 	}
-	if err := o.writePlan(uint16(port), rules); err != nil {
+	if err := o.writePlan(port, rules); err != nil {
 		return err
 	}
 	o.awaitResolver(ctx, true)

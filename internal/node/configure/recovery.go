@@ -23,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/source"
 )
@@ -63,11 +64,8 @@ func Recover(ctx context.Context, o Options) (Recovery, error) {
 	if err != nil {
 		return none, err
 	}
-	errs := o.checkProtection()
-	if config.Recovery == nil {
-		errs = append(errs, hints.With(errors.New("node.hcl has no recovery block"),
-			`add recovery { … } with recipients = ["age1…"] and deliver_to = ["node"]: docs/secure-boot.md`))
-	}
+	subject := preflight.Node{Config: config, Baked: o.Baked, Encrypts: true}
+	errs := append(o.checkProtection(), subject.Refuses(preflight.FirstBoot))
 	if err := errors.Join(errs...); err != nil {
 		return none, fmt.Errorf("cannot create the data partitions: %w", err)
 	}

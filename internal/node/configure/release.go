@@ -12,11 +12,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/vault/release"
 )
-
-// pluginSeals are the seals that OpenBao can have as plugins.
-var pluginSeals = []string{"awskms", "azurekeyvault", "gcpckms", "ocikms", "pkcs11"}
 
 // serverVersion returns the version of OpenBao in the image, and warns if the settings of node.hcl may differ in it. None depends on Vault's.
 func (o Options) serverVersion(ctx context.Context) release.Version {
@@ -53,7 +51,7 @@ func (o Options) findSealPlugins(ctx context.Context, config *node.Config, v rel
 
 // sealPlugin returns the SHA-256 of the seal's plugin in the image; empty: the server has the seal built in.
 func (o Options) sealPlugin(ctx context.Context, seal string, v release.Version) (string, error) {
-	if o.Server.ID != "openbao" || !slices.Contains(pluginSeals, seal) {
+	if o.Server.ID != "openbao" || !slices.Contains(preflight.PluginSeals, seal) {
 		return "", nil
 	}
 	path := plugins.Directory(o.Server) + "/" + seal

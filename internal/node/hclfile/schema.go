@@ -42,6 +42,7 @@ type Key struct {
 	Format   Format   // of the value, or of each element of a list; nil: any text
 	OneOf    []string // the allowed values; nil: any
 	NonEmpty bool     // of a list
+	Duration bool     // its canonical spelling is a number of nanoseconds
 }
 
 // Type is the shape of a value.
@@ -113,7 +114,7 @@ func keyOf(name string, required bool, f reflect.StructField, v Vocabulary) Key 
 	k := Key{Name: name, Required: required, Default: f.Tag.Get("default")}
 	switch low, high := f.Tag.Get("min"), f.Tag.Get("max"); {
 	case f.Type == reflect.TypeFor[time.Duration]():
-		k.Format = durationBetween(low, high)
+		k.Format, k.Duration = durationBetween(low, high), true
 	case f.Type.Kind() == reflect.Int:
 		k.Format = numberBetween(low, high)
 	case f.Type.Kind() == reflect.Bool:

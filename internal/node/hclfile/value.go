@@ -46,7 +46,7 @@ func (d *decoder) list(in *Block, k Key, e hclsyntax.Expression) cty.Value {
 	}
 	if len(items) == 0 && k.NonEmpty {
 		hint := "add a value"
-		if _, err := k.parse(""); err != nil { // its hint says what a value looks like
+		if _, err := k.Parse(""); err != nil { // its hint says what a value looks like
 			_, hint = hints.Split(err.Error())
 		}
 		in.Fail(e.Range(), hint, "%s is empty", k.Name)
@@ -118,9 +118,9 @@ func literalHint(e hclsyntax.Expression) string {
 
 // canonical checks a text against the key, and reports an error at this place.
 func (k Key) canonical(in *Block, text string, at hcl.Range) cty.Value {
-	value, err := k.parse(text)
+	value, err := k.Parse(text)
 	if trimmed := strings.TrimFunc(text, blank); err != nil && trimmed != text {
-		value, err = k.parse(trimmed) // only now, so that a text that is valid with its spaces keeps them
+		value, err = k.Parse(trimmed) // only now, so that a text that is valid with its spaces keeps them
 	}
 	if err != nil {
 		problem, hint := hints.Split(err.Error())
@@ -132,7 +132,8 @@ func (k Key) canonical(in *Block, text string, at hcl.Range) cty.Value {
 	return cty.StringVal(value)
 }
 
-func (k Key) parse(text string) (string, error) {
+// Parse checks a text against the key, and returns its canonical spelling.
+func (k Key) Parse(text string) (string, error) {
 	if k.OneOf != nil {
 		i := slices.IndexFunc(k.OneOf, func(word string) bool { return strings.EqualFold(word, text) })
 		if i < 0 {
@@ -151,7 +152,7 @@ func (k Key) parse(text string) (string, error) {
 func (k Key) several(text string) bool {
 	parts := strings.Fields(strings.ReplaceAll(text, ",", " "))
 	return len(parts) > 1 && !slices.ContainsFunc(parts, func(part string) bool {
-		_, err := k.parse(part)
+		_, err := k.Parse(part)
 		return err != nil
 	})
 }

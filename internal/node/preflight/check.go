@@ -1,16 +1,15 @@
 package preflight
 
 import (
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
-	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/addresstemplate"
 	"github.com/strongroom/strongroom/internal/node/render"
@@ -28,6 +27,8 @@ type Image struct {
 	Assumed bool
 	// Installed means that the host is not an immutable node.
 	Installed bool
+	// Past are the moments that the nodes have behind them, whose rules do not apply.
+	Past []Moment
 }
 
 // Result is the result of [Check].
@@ -38,6 +39,7 @@ type Result struct {
 	Notices  []Finding `json:"notices"`
 
 	// The other fields are set only for a valid file.
+	Config       *node.Config       `json:"-"`
 	Digest       string             `json:"digest,omitempty"` // as in the report of a node that uses the file
 	ServerConfig string             `json:"server_config,omitempty"`
 	References   []node.Reference   `json:"references,omitempty"` // which the node must be able to read
@@ -76,10 +78,6 @@ func Check(name string, content []byte, image Image) (Result, error) {
 		r.Mistakes = findings(err)
 		return r, nil
 	}
-	var openBao release.Version
-	if image.Server.ID == "openbao" {
-		openBao = image.Release
-	}
 	against := baked.Image(image.Server.ID)
 	config, err := node.Parse(name, document.Content, against)
 	var misfit error
@@ -92,36 +90,49 @@ func Check(name string, content []byte, image Image) (Result, error) {
 		return r, nil
 	}
 	r.Mistakes = append(r.Mistakes, checkTemplates(config, document.Content, baked)...)
-	if image.Installed && config.Network != nil {
-		r.Mistakes = append(r.Mistakes, findings(ErrNetworkInstalled)...)
-	}
-	if misfit = errors.Join(misfit, Fit(config, baked, openBao), knownTo(config, image.Parameters)); image.Assumed {
-		for _, f := range findings(misfit) {
-			f.Message = "an image with the default parameters would refuse this: " + f.Message
-			r.Notices = append(r.Notices, f)
+	if unknown := unknownTo(image.Parameters); unknown != nil {
+		r.Mistakes = append(r.Mistakes, refusedByEarlier(content, config, node.Schema(against), unknown)...)
+		if len(r.Mistakes) > 0 {
+			return r, nil // the rules would report some of them again
 		}
-	} else {
-		r.Mistakes = append(r.Mistakes, findings(misfit)...)
 	}
-	r.Notices = append(r.Notices, slices.Concat(Notices(config, baked), zoneNotice(config))...)
-	if r.Valid = len(r.Mistakes) == 0; r.Valid {
-		r.Digest, r.References, r.Destinations = node.Digest(document.Content), config.References(), config.Destinations("")
-		config.NodeID, config.Audit = sampleNodeID, render.AuditDevices(image.Server, config.Audit)
-		r.ServerConfig = string(render.ServerConfig(image.Server, *config, baked))
+	n := image.node(config, baked)
+	assumed := findings(misfit)
+	for _, rule := range rules {
+		switch {
+		case slices.Contains(image.Past, rule.at):
+		case image.Assumed && rule.cause == byParameter:
+			assumed = append(assumed, findings(rule.check(n))...)
+		default:
+			r.Mistakes = append(r.Mistakes, findings(rule.check(n))...)
+		}
 	}
+	for _, f := range assumed {
+		f.Message = "an image with the default parameters would refuse this: " + f.Message
+		r.Notices = append(r.Notices, f)
+	}
+	r.Notices = append(r.Notices, slices.Concat(Notices(config, baked), zoneNotice(config), n.sealNotices())...)
+	if len(r.Mistakes) > 0 {
+		return r, nil
+	}
+	r.Valid, r.Config, r.Digest = true, config, node.Digest(document.Content)
+	r.References, r.Destinations = config.References(), config.Destinations("")
+	sample := *config
+	sample.NodeID, sample.Audit = sampleNodeID, render.AuditDevices(image.Server, config.Audit)
+	r.ServerConfig = string(render.ServerConfig(image.Server, sample, baked))
 	return r, nil
 }
 
-// zoneNotice announces the one setting that a node adds to the printed configuration.
-func zoneNotice(config *node.Config) []Finding {
-	const key = "autopilot_redundancy_zone"
-	if config.License == nil || config.Server == nil || config.Server.Top().Block(settings.Raft).Get(key) != nil {
-		return nil
+// node describes a node of the image.
+func (i Image) node(config *node.Config, baked render.Baked) Node {
+	n := Node{
+		Config: config, Baked: baked, Now: time.Now(),
+		OwnsNetwork: !i.Installed, Encrypts: i.Parameters["data_encryption"] == "tpm",
 	}
-	return []Finding{{
-		Message: "in a cloud, the node uses its zone as " + key + ", and the cluster then keeps only one voter in each zone",
-		Hint:    `unless the members are in three zones or more, set ` + key + ` = "" in storage "raft" of the server block`,
-	}}
+	if i.Server.ID == "openbao" {
+		n.OpenBao = i.Release
+	}
+	return n
 }
 
 // findings lists every mistake in an error, also those that a console has no room for.
@@ -167,27 +178,4 @@ func checkTemplates(config *node.Config, content []byte, baked render.Baked) (li
 		}
 	}
 	return list
-}
-
-// knownTo refuses the blocks that the hostcheck of an older image does not know. Each came with a parameter of the
-// bake, which tells the images apart.
-func knownTo(config *node.Config, parameters map[string]string) error {
-	var errs []error
-	for _, block := range []struct {
-		name      string
-		used      bool
-		parameter string
-	}{
-		{"the server block", config.Server != nil, "extra_server_settings"},
-		{"a disabled seal", config.Seal.Previous != nil, "extra_server_settings"},
-		{"the operator block", config.Operator != nil, "operator_port"},
-		{"the network block", config.Network != nil, node.NetworkParameter},
-		{"the proxy block, or names and ports in egress", config.StrictEgress(), node.ResolverParameter},
-	} {
-		if _, known := parameters[block.parameter]; block.used && !known {
-			errs = append(errs, hints.With(fmt.Errorf("the image was baked by a release that does not know %s", block.name),
-				"bake the image again with this release"))
-		}
-	}
-	return errors.Join(errs...)
 }

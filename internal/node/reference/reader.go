@@ -1,6 +1,7 @@
 package reference
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
@@ -23,6 +24,7 @@ const referenceTimeout = 15 * time.Second
 // Reader reads the values of references.
 type Reader struct {
 	Credentials string            // $CREDENTIALS_DIRECTORY
+	Given       map[string][]byte // the credentials by name, in place of that directory; nil on a node
 	Root        string            // root of files; empty: /
 	RootCAs     *x509.CertPool    // trusted for https; nil: those of the image
 	Certificate []tls.Certificate // client certificate for https: the node's, if it has one
@@ -82,6 +84,9 @@ func CredentialHint(name string) string {
 }
 
 func (r Reader) credential(name string, limit int64) ([]byte, error) {
+	if given, ok := r.Given[name]; ok {
+		return text.ReadAll(bytes.NewReader(given), limit)
+	}
 	if r.Credentials == "" {
 		return nil, hints.With(errors.New("$CREDENTIALS_DIRECTORY is not set"), "run it as hostcheck-configure.service, and pass the credential to the node: "+CredentialHint(name))
 	}

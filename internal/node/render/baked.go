@@ -67,6 +67,12 @@ func (b Baked) Image(server string) node.Image {
 	return image
 }
 
+// ResolverPort is the port of the resolver for names in firewall.egress; 0: the baseline is older than the resolver.
+func (b Baked) ResolverPort() uint16 {
+	n, _ := port(b.Parameters, node.ResolverParameter)
+	return uint16(n)
+}
+
 func missing(name string) error {
 	return fmt.Errorf("parameter %s of the baseline: missing; the image was baked by another version of Strongroom", name)
 }

@@ -1,16 +1,13 @@
 package inventory
 
 import (
-	"encoding/pem"
 	"fmt"
 	"maps"
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/seed"
 )
 
@@ -41,33 +38,5 @@ func (inv *Inventory) credentials(m *Machine) (map[string][]byte, error) {
 	if err := seed.CheckSize(files); err != nil {
 		return nil, err
 	}
-	return files, checkTLS(m.Config, files)
-}
-
-// checkTLS checks the TLS material if all of it is among the credentials.
-func checkTLS(c *node.Config, files map[string][]byte) error {
-	from := reference.TLS{Cert: c.TLS.Cert, Key: c.TLS.Key, CA: c.TLS.CA}
-	var plain [3][]byte
-	for i, r := range []node.Reference{from.Cert, from.Key, from.CA} {
-		kind, name := r.Split()
-		if kind != "credential" || c.TLS.Issuer != nil {
-			return nil
-		}
-		blocks, err := certificates.Blocks(files[name])
-		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
-		}
-		for _, b := range blocks {
-			if isKey := strings.HasSuffix(b.Type, "PRIVATE KEY"); isKey == (i == 1) || from.Cert != from.Key {
-				plain[i] = append(plain[i], pem.EncodeToMemory(&b.Block)...)
-			}
-		}
-	}
-	var hosts []string
-	if !node.Templated(c.APIAddr) {
-		hosts = []string{node.Host(c.APIAddr)}
-	}
-	material := reference.Material{Cert: plain[0], Key: reference.NewSecret(plain[1]), CA: plain[2], From: from}
-	_, err := reference.CheckTLS(material, hosts, time.Now())
-	return err
+	return files, preflight.CheckCredentials(m.Config, files, time.Now())
 }

@@ -66,10 +66,7 @@ func (inv *Inventory) checkNode(m *Machine, image preflight.Image) (preflight.Re
 		return result, err
 	}
 	if result.Valid {
-		m.references = result.References
-		if m.Config, err = node.Parse(inv.Path, m.NodeHCL, node.ImageOf(image.Server.ID, image.Parameters)); err != nil {
-			return result, err
-		}
+		m.Config, m.references = result.Config, result.References
 	}
 	if len(result.Mistakes)+len(result.Notices) == 0 {
 		return result, nil

@@ -1,14 +1,14 @@
-package bootstrap
+// Package pgpkey checks whether one can encrypt to an OpenPGP public key.
+//
+// Its parser (RFC 9580) reads only what that takes. It does not verify signatures, which is up to the holder of the key.
+// An OpenPGP library would cost every hostcheck command 1.1 MiB (docs/decisions.md); the tests compare this parser with one.
+package pgpkey
 
 import (
 	"encoding/binary"
 	"errors"
 	"time"
 )
-
-// The server notices that it cannot encrypt to a key only after it has initialised itself, when the key shares are lost. So the key is checked before.
-// This parser (RFC 9580) reads only what that takes. It does not verify signatures, which is up to the holder of the key. An OpenPGP library
-// would cost every hostcheck command 1.1 MiB (docs/decisions.md); the tests compare this parser with one.
 
 // pgpKey is a key or subkey, with the properties from its signatures.
 type pgpKey struct {
@@ -31,8 +31,8 @@ const (
 
 var errNotPGP = errors.New("not an OpenPGP public key in binary form")
 
-// checkPGPKey returns an error if one cannot encrypt to an OpenPGP key.
-func checkPGPKey(key []byte, now time.Time) error {
+// CheckEncrypts returns an error if one cannot encrypt to an OpenPGP key.
+func CheckEncrypts(key []byte, now time.Time) error {
 	var keys []pgpKey
 	for len(key) > 0 {
 		tag, body, rest, ok := pgpPacket(key)

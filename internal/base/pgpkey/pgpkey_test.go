@@ -1,4 +1,4 @@
-package bootstrap
+package pgpkey
 
 import (
 	"bytes"
@@ -50,7 +50,7 @@ func TestMayEncrypt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			_, b := pgpEntity(t, &c.config, c.change)
 			now := time.Now().Add(time.Minute)
-			err := checkPGPKey(b, now)
+			err := CheckEncrypts(b, now)
 			if (err == nil) != c.want {
 				t.Errorf("got %v", err)
 			}
@@ -62,7 +62,7 @@ func TestMayEncrypt(t *testing.T) {
 				t.Errorf("the library says %t", takes)
 			}
 			for i := range b {
-				_ = checkPGPKey(b[:i], now)
+				_ = CheckEncrypts(b[:i], now)
 			}
 		})
 	}
@@ -80,5 +80,5 @@ func FuzzMayEncrypt(f *testing.F) {
 	f.Add(b)
 	f.Add([]byte{0xc6, 0xff, 0xff, 0xff, 0xff, 0xff})
 	f.Add([]byte{0x99, 0, 6, 4, 0, 0, 0, 0, 1})
-	f.Fuzz(func(_ *testing.T, b []byte) { _ = checkPGPKey(b, time.Unix(1800000000, 0)) })
+	f.Fuzz(func(_ *testing.T, b []byte) { _ = CheckEncrypts(b, time.Unix(1800000000, 0)) })
 }

@@ -1,0 +1,35 @@
+package lab
+
+import (
+	"maps"
+	"net"
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
+	"github.com/strongroom/strongroom/internal/image/rack/inventory"
+	"github.com/strongroom/strongroom/internal/lab/emptyrack"
+	"github.com/strongroom/strongroom/internal/lab/network"
+	"github.com/strongroom/strongroom/internal/node/preflight"
+)
+
+func TestInventoryOfTheLabFitsAnImageWithEncryptedData(t *testing.T) {
+	m := &emptyrack.Machine{Name: "vault-1", MAC: net.HardwareAddr{2, 0, 0, 0, 0, 1}, Address: network.Machines.Addr().Next()}
+	m.BMC.Address, m.BMC.Username, m.BMC.Fingerprint = "https://192.0.2.1", "admin", strings.Repeat("ab", 32)
+	rack := &emptyrack.Rack{Address: netip.MustParseAddr("192.0.2.2"), Machines: []*emptyrack.Machine{m}}
+	text, err := rackInventory(rack, RackSiteOptions{Image: "/image", SeedKey: "/seed.key"}, &transit{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	written, err := inventory.Parse("rack.hcl", text)
+	if err != nil {
+		t.Fatal(err)
+	}
+	profile := checktest.Compile(t, checktest.Profile()).Profile
+	profile.Parameters = maps.Clone(profile.Parameters)
+	profile.Parameters["data_encryption"] = "tpm"
+	if _, err := written.Check(preflight.Image{Server: checktest.Product(t, profile), Parameters: profile.Parameters}); err != nil {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,130 @@
+package preflight
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
+)
+
+// CheckCredentials reads credentials as a new node does, and returns why it would refuse them. files are the
+// credentials by their names. What node.hcl takes from elsewhere is not checked.
+func CheckCredentials(config *node.Config, files map[string][]byte, now time.Time) error {
+	c := credentials{config, reference.Reader{Given: files}, now}
+	ctx := context.Background() // nothing waits
+	return errors.Join(c.checkTLS(ctx), c.checkOperatorCA(ctx), c.checkSeals(ctx), c.checkLicense(ctx))
+}
+
+type credentials struct {
+	config *node.Config
+	reader reference.Reader
+	now    time.Time
+}
+
+// given reports whether all references name one of the files.
+func (c credentials) given(references ...node.Reference) bool {
+	return !slices.ContainsFunc(references, func(r node.Reference) bool {
+		kind, name := r.Split()
+		return kind != "credential" || c.reader.Given[name] == nil
+	})
+}
+
+func (c credentials) checkTLS(ctx context.Context) error {
+	from := c.config.TLS.References()
+	if !c.given(from.Cert, from.Key, from.CA) {
+		return nil
+	}
+	material, err := c.reader.Material(ctx, from)
+	if err != nil {
+		return err
+	}
+	var hosts []string
+	if !node.Templated(c.config.APIAddr) {
+		hosts = []string{node.Host(c.config.APIAddr)}
+	}
+	if _, err := reference.CheckTLS(material, hosts, c.now); err != nil {
+		return err
+	}
+	if !c.mayInitialise() {
+		return nil
+	}
+	chain, _ := certificates.Parse(material.Cert) // CheckTLS has parsed both
+	cas, _ := certificates.Parse(material.CA)
+	if err := reference.CheckClient(chain, cas, c.now); err != nil {
+		return fmt.Errorf("bootstrap: %w", err)
+	}
+	return nil
+}
+
+func (c credentials) mayInitialise() bool {
+	b := c.config.Bootstrap
+	return b != nil && (b.Here || b.Lock != "" || b.LockStore != nil)
+}
+
+func (c credentials) checkOperatorCA(ctx context.Context) error {
+	if c.config.Operator == nil || !c.given(c.config.Operator.CA) {
+		return nil
+	}
+	var clusterCA []byte
+	if c.given(c.config.TLS.CA) {
+		clusterCA, _ = c.reader.Certificates(ctx, c.config.TLS.CA) // checkTLS reports the error
+	}
+	ca, err := c.reader.Certificates(ctx, c.config.Operator.CA)
+	if err == nil {
+		err = CheckOperatorCA(ca, clusterCA)
+	}
+	if err != nil {
+		return fmt.Errorf("operator: ca: %w", err)
+	}
+	return nil
+}
+
+func (c credentials) checkSeals(ctx context.Context) error {
+	var errs []error
+	for _, seal := range c.config.Seal.All() {
+		for _, f := range seal.Files {
+			if c.given(f.Reference) {
+				_, err := c.reader.SealFile(ctx, f)
+				errs = append(errs, err)
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (c credentials) checkLicense(ctx context.Context) error {
+	if c.config.License == nil || !c.given(c.config.License.Key) {
+		return nil
+	}
+	_, err := c.reader.License(ctx, c.config.License.Key)
+	return err
+}
+
+// CheckOperatorCA refuses the cluster's CA and its issuer. Every node and many clients of the server hold a certificate
+// of that CA, and the server itself may be able to issue more.
+func CheckOperatorCA(ca, clusterCA []byte) error {
+	operators, err := certificates.Parse(ca)
+	if err != nil {
+		return err
+	}
+	cluster, _ := certificates.Parse(clusterCA) // empty if it could not be read
+	for _, c := range operators {
+		if !c.IsCA {
+			return hints.With(fmt.Errorf("the certificate of %q is not a CA", c.Subject), "imagebuild node ca create makes one")
+		}
+		if slices.ContainsFunc(cluster, func(other *x509.Certificate) bool {
+			return slices.Equal(c.RawSubjectPublicKeyInfo, other.RawSubjectPublicKeyInfo) || other.CheckSignatureFrom(c) == nil
+		}) {
+			return hints.With(fmt.Errorf("%q is the cluster's CA or its issuer", c.Subject),
+				"use a CA that issues only the certificates of operators; imagebuild node ca create makes one")
+		}
+	}
+	return nil
+}

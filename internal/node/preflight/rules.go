@@ -1,0 +1,169 @@
+package preflight
+
+import (
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/pgpkey"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/vault/release"
+)
+
+// Moment is when a node applies a rule.
+type Moment int
+
+// The moments.
+const (
+	EveryBoot Moment = iota // in hostcheck configure
+	FirstBoot               // in hostcheck recovery, which runs only until the data partitions exist
+	Bootstrap               // in hostcheck bootstrap, unless the cluster exists
+	// Attempt is for what a node finds out by trying to connect. Only a workstation applies these rules.
+	Attempt
+)
+
+// cause says whether another value of a parameter of the bake would lift a refusal.
+type cause bool
+
+const (
+	byParameter cause = true
+	byOther     cause = false
+)
+
+// Node is what the rules know about a node.
+type Node struct {
+	Config  *node.Config
+	Baked   render.Baked
+	OpenBao release.Version // zero: the version is unknown, or the server is Vault
+	// OwnsNetwork means that the node sets up its network, which an installed host leaves to its distribution.
+	OwnsNetwork bool
+	// Encrypts means that the node encrypts its data partitions.
+	Encrypts bool
+	Now      time.Time
+}
+
+// rules are all refusals that follow from node.hcl and the image. What follows from node.hcl alone is in [node.Parse].
+var rules = []struct {
+	at    Moment
+	cause cause
+	check func(Node) error
+}{
+	{EveryBoot, byOther, Node.checkNetwork},
+	{EveryBoot, byOther, Node.checkOutbound},
+	{EveryBoot, byOther, Node.checkOperator},
+	{EveryBoot, byParameter, Node.checkLogs},
+	{EveryBoot, byOther, Node.checkStaticSeal},
+	{EveryBoot, byOther, Node.checkAuditFormat},
+	{FirstBoot, byParameter, Node.checkRecovery},
+	{Bootstrap, byOther, Node.checkPGPKeys},
+	{Attempt, byOther, Node.checkReferencesAreAllowed},
+	{Attempt, byParameter, Node.checkMetadataIsAllowed},
+}
+
+// Refuses returns every reason why the node refuses its node.hcl at a moment, or nil.
+func (n Node) Refuses(at Moment) error {
+	var errs []error
+	for _, rule := range rules {
+		if rule.at == at {
+			errs = append(errs, rule.check(n))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (n Node) checkNetwork() error {
+	if n.Config.Network == nil || n.OwnsNetwork {
+		return nil
+	}
+	return hints.With(errors.New("network: only an immutable node sets up its network from node.hcl"),
+		"remove the network block, and configure the network with the tools of the distribution")
+}
+
+func (n Node) checkOutbound() error {
+	if !n.Config.StrictEgress() || n.Baked.ResolverPort() != 0 {
+		return nil
+	}
+	return hints.With(errors.New("this host's firewall supports neither the proxy block nor names and ports in egress"),
+		"bake the image or harden the host again with this release")
+}
+
+func (n Node) checkOperator() error {
+	if n.Config.Operator == nil || n.Baked.OperatorPort != 0 {
+		return nil
+	}
+	return hints.With(errors.New("operator: this host was hardened by a release without the operator's API"),
+		"bake the image or harden the host again, or remove the operator block")
+}
+
+func (n Node) checkLogs() error {
+	switch logs := n.Config.Logs; {
+	case logs == nil:
+	case !n.Baked.LogShipping:
+		return hints.With(errors.New("logs: this image was baked without log shipping"),
+			"bake it with the parameter log_shipping = journal-upload, or remove the logs block")
+	case logs.Port() != strconv.Itoa(n.Baked.LogPort):
+		return hints.With(
+			fmt.Errorf("logs: receiver: port %s, but this image allows port %d only", logs.Port(), n.Baked.LogPort),
+			"bake the image with the parameter log_port = "+logs.Port())
+	}
+	return nil
+}
+
+func (n Node) knowsOpenBao() bool { return n.OpenBao != release.Version{} }
+
+func (n Node) checkStaticSeal() error {
+	isStatic := func(s *node.Seal) bool { return s.Type == "static" }
+	lacksSeal := n.knowsOpenBao() && !release.StaticSeal.In(n.OpenBao)
+	if !lacksSeal || !slices.ContainsFunc(n.Config.Seal.All(), isStatic) {
+		return nil
+	}
+	return hints.With(fmt.Errorf("OpenBao %s has no seal static", n.OpenBao),
+		"bake an image with OpenBao "+release.StaticSeal.Since.String()+" or later")
+}
+
+func (n Node) checkAuditFormat() error {
+	isJSONx := func(d node.AuditDevice) bool { return d.Options["format"] == "jsonx" }
+	lacksFormat := n.knowsOpenBao() && release.WithoutJSONx.In(n.OpenBao)
+	if !lacksFormat || !slices.ContainsFunc(n.Config.Audit, isJSONx) {
+		return nil
+	}
+	return hints.With(fmt.Errorf("OpenBao %s has no audit format jsonx", n.OpenBao),
+		"remove format from the audit block of node.hcl")
+}
+
+func (n Node) checkRecovery() error {
+	if !n.Encrypts || n.Config.Recovery != nil {
+		return nil
+	}
+	return hints.With(errors.New("node.hcl has no recovery block, which an image with data_encryption = tpm requires"),
+		`add recovery { … } with recipients = ["age1…"] and deliver_to = ["node"]: docs/secure-boot.md`)
+}
+
+// checkPGPKeys checks the holders' OpenPGP keys. The server would only notice an unusable one after it has initialised
+// itself, when the shares are lost.
+func (n Node) checkPGPKeys() error {
+	if n.Config.Bootstrap == nil {
+		return nil
+	}
+	var errs []error
+	for _, share := range n.Config.Bootstrap.Shares {
+		if share.PGP == "" {
+			continue
+		}
+		key, err := base64.StdEncoding.DecodeString(share.PGP)
+		if err == nil {
+			err = pgpkey.CheckEncrypts(key, n.Now)
+		}
+		if err != nil {
+			errs = append(errs, hints.With(fmt.Errorf("share %s: cannot encrypt to the OpenPGP key: %w", share.Name, err),
+				"export a valid key with an encryption subkey: gpg --export FINGERPRINT | base64 -w0; "+
+					"if the cluster exists already, remove the bootstrap block"))
+		}
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,151 @@
+package preflight_test
+
+import (
+	"bytes"
+	"encoding/base64"
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/ProtonMail/go-crypto/openpgp"
+	"github.com/ProtonMail/go-crypto/openpgp/packet"
+
+	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/preflight"
+)
+
+const (
+	ageKey    = "age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"
+	addresses = `cluster { name = "test" }
+api_addr     = "https://node.example:8200"
+cluster_addr = "https://10.1.2.3:8201"
+`
+	// plain has four lines.
+	plain    = addresses + `firewall { egress = ["10.3.0.0/16"] }` + "\n"
+	recovery = "recovery {\nrecipients = [\"" + ageKey + "\"]\ndeliver_to = [\"node\"]\n}\n"
+	secret   = "arn:aws:secretsmanager:eu-central-1:123456789012:secret:key"
+)
+
+func defaultImage(t *testing.T) preflight.Image {
+	profile := checktest.Compile(t, checktest.Profile()).Profile
+	return preflight.Image{Server: checktest.Product(t, profile), Parameters: profile.Parameters}
+}
+
+// mistakes returns the mistakes of a file as text.
+func mistakes(t *testing.T, content string, image preflight.Image) string {
+	t.Helper()
+	r, err := preflight.Check("node.hcl", []byte(content), image)
+	if err != nil || r.Valid != (len(r.Mistakes) == 0) {
+		t.Fatalf("%v, %+v", err, r)
+	}
+	var all string
+	for _, m := range r.Mistakes {
+		all += m.Text("node.hcl") + "\n"
+	}
+	return all
+}
+
+// bootstrapWithPGP returns a bootstrap block whose holder's key was made a month ago, and is valid for some time.
+func bootstrapWithPGP(t *testing.T, valid time.Duration) string {
+	e, err := openpgp.NewEntity("holder", "", "holder@example.net", &packet.Config{
+		Algorithm: packet.PubKeyAlgoEdDSA, KeyLifetimeSecs: uint32(valid.Seconds()),
+		Time: func() time.Time { return time.Now().AddDate(0, -1, 0) },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var key bytes.Buffer
+	if err := e.Serialize(&key); err != nil {
+		t.Fatal(err)
+	}
+	return fmt.Sprintf(`bootstrap {
+  here      = true
+  threshold = 1
+  nodes     = ["node.example"]
+  share "holder" {
+    pgp = %q
+    sink "file" { path = "/var/lib/hostcheck/bootstrap/share" }
+  }
+  login "admins" {
+    policy = "admin"
+    names  = ["admin.example"]
+  }
+  login "glass" {
+    policy = "break-glass"
+    names  = ["glass.example"]
+  }
+  provisioner {
+    age = %q
+    sink "file" { path = "/var/lib/hostcheck/bootstrap/provisioner" }
+  }
+}
+`, base64.StdEncoding.EncodeToString(key.Bytes()), ageKey)
+}
+
+func TestCheckAppliesTheRulesOfEveryMoment(t *testing.T) {
+	usual := defaultImage(t)
+	with := func(parameter, value string, past ...preflight.Moment) preflight.Image {
+		image := usual
+		image.Parameters, image.Past = maps.Clone(usual.Parameters), past
+		image.Parameters[parameter] = value
+		return image
+	}
+	assumed, installed, inCluster := usual, usual, usual
+	assumed.Assumed, installed.Installed, inCluster.Past = true, true, []preflight.Moment{preflight.Bootstrap}
+	expired := plain + bootstrapWithPGP(t, time.Hour)
+	ca := func(from string) string { return fmt.Sprintf("tls { ca = %q }\n", from) }
+	for name, c := range map[string]struct {
+		content string
+		image   preflight.Image
+		want    string
+	}{
+		"encryption without recovery":      {plain, with("data_encryption", "tpm"), "no recovery block"},
+		"encryption with recovery":         {plain + recovery, with("data_encryption", "tpm"), ""},
+		"partitions that exist":            {plain, with("data_encryption", "tpm", preflight.FirstBoot), ""},
+		"a valid OpenPGP key":              {plain + bootstrapWithPGP(t, 365*24*time.Hour), usual, ""},
+		"an expired OpenPGP key":           {expired, usual, "share holder: cannot encrypt"},
+		"the same, without an image":       {expired, assumed, "share holder: cannot encrypt"},
+		"the same, in a cluster":           {expired, inCluster, ""},
+		"a network on an installed host":   {plain + "network { hostname = \"a\" }\n", installed, "only an immutable node"},
+		"a reference within egress":        {plain + ca("https://10.3.0.1/ca"), usual, ""},
+		"a reference outside egress":       {plain + ca("https://10.4.0.1/ca"), usual, "does not allow 10.4.0.1"},
+		"a name that egress may contain":   {plain + ca("https://pki.example/ca"), usual, ""},
+		"a name without any egress":        {addresses + "firewall {}\n" + ca("https://pki.example/ca"), usual, "does not allow pki.example"},
+		"a reference to a member's API":    {addresses + "firewall { cluster_peers = [\"10.4.0.1\"] }\n" + ca("https://10.4.0.1:8200/ca"), usual, ""},
+		"a reference with strict egress":   {addresses + "firewall { strict_egress = true }\n" + ca("https://10.4.0.1/ca"), usual, ""},
+		"a secret store":                   {plain + ca(secret), usual, ""},
+		"a secret store, without metadata": {plain + ca(secret), with("metadata_egress", ""), "requires the cloud's metadata service"},
+	} {
+		if got := mistakes(t, c.content, c.image); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestCredentialsAreReadAsANodeReadsThem(t *testing.T) {
+	ca, operators := nodetest.NewCA(t, nodetest.Today()), nodetest.NewCA(t, nodetest.Today())
+	cert, key := ca.Issue(nodetest.Today(), "node.example")
+	otherCert, otherKey := ca.Issue(nodetest.Today(), "other.example")
+	r, err := preflight.Check("node.hcl", []byte(plain+`operator { clients = ["10.0.0.1"] }`+"\n"), defaultImage(t))
+	if err != nil || !r.Valid {
+		t.Fatal(err, r.Mistakes)
+	}
+	type files = map[string][]byte
+	for want, changed := range map[string]files{
+		"":                           {},
+		"not valid for node.example": {node.CredentialCert: otherCert, node.CredentialKey: otherKey},
+		node.CredentialKey:           {node.CredentialKey: otherKey},
+		"is the cluster's CA":        {node.CredentialOperatorCA: ca.PEM},
+	} {
+		given := files{node.CredentialCert: cert, node.CredentialKey: key, node.CredentialCA: ca.PEM, node.CredentialOperatorCA: operators.PEM}
+		maps.Copy(given, changed)
+		err := preflight.CheckCredentials(r.Config, given, time.Now())
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
