@@ -102,6 +102,9 @@ controls:
               /run/systemd/private rw,
               /run/hostcheck/{configure-error,node.json,report.json,tls/tls.crt} r,
               /var/lib/hostcheck/{members.json,node-id,slots/state.json} r,
+              # The addresses of the network ports.
+              /sys/class/net/ r,
+              /sys/devices/**/net/*/{address,bonding_slave/perm_hwaddr} r,
               /proc/cmdline r,
               # The baseline, which is opened from the root.
               / r,

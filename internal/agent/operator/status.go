@@ -13,6 +13,8 @@ type NodeStatus struct {
 	Cluster string    `json:"cluster,omitempty"`
 	APIAddr string    `json:"api_addr,omitempty"`
 	Image   Image     `json:"image"`
+	// MACs are the addresses of the machine's network ports. Nodes of earlier releases report none.
+	MACs []string `json:"macs,omitempty"`
 
 	ConfigDigest string `json:"config_sha256,omitempty"` // of the node.hcl in effect
 	// ConfigureError is why the last attempt to apply node.hcl has failed.

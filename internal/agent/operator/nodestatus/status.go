@@ -48,6 +48,7 @@ func (r Reader) Handle(ctx context.Context, call *worker.Call, _ struct{}) (oper
 	defer cancel()
 	s := operator.NodeStatus{Node: call.Node, Time: time.Now().UTC(), Notices: node.Notices(r.Root)}
 	s.Image.Hostcheck = r.Version
+	s.MACs = r.macs()
 	// Each part sets other fields.
 	parts := []struct {
 		name string
