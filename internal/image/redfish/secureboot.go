@@ -72,23 +72,54 @@ func (m *Machine) secureBoot(ctx context.Context, s system) (state secureBootSta
 	return state, err
 }
 
+// Admission is what firmware does with a program that a certificate has signed.
+type Admission int
+
+// The admissions.
+const (
+	Unchecked Admission = iota // Secure Boot is off, so it starts any program
+	Trusted                    // Secure Boot is on, and db contains the certificate
+	Refused                    // Secure Boot is on, and db lacks the certificate
+)
+
+// Admits reads what the firmware does with a certificate from its next start on. It changes nothing, and fails as
+// [Machine.Enrol] does if the BMC cannot enrol certificates.
+func (m *Machine) Admits(ctx context.Context, c *x509.Certificate) (_ Admission, err error) {
+	defer m.wrap(&err, "read the Secure Boot keys")
+	_, state, err := m.keyDatabase(ctx)
+	switch {
+	case err != nil || !state.enabled:
+		return Unchecked, err
+	case state.trusts(c):
+		return Trusted, nil
+	}
+	return Refused, nil
+}
+
+// keyDatabase returns the state of a machine whose BMC can enrol certificates.
+func (m *Machine) keyDatabase(ctx context.Context) (s system, state secureBootState, err error) {
+	if s, err = m.system(ctx); err != nil {
+		return s, state, err
+	}
+	state, err = m.secureBoot(ctx, s)
+	switch {
+	case err != nil:
+	case state.db == "":
+		err = unsupported("the BMC gives no access to the key database", enrolByHand)
+	case state.mode == schemas.SetupModeSecureBootModeType || state.mode == schemas.AuditModeSecureBootModeType:
+		err = unsupported("the firmware has no platform key, so it would enforce nothing",
+			"restore the default keys in the firmware's menu, or "+enrolByHand)
+	}
+	return s, state, err
+}
+
 // Enrol adds a certificate to db and then enables Secure Boot, unless that is done already. Both take effect at the
 // machine's next start. The vendor's keys stay, because the option ROMs of the machine's cards need them.
 func (m *Machine) Enrol(ctx context.Context, c *x509.Certificate) (changed bool, err error) {
 	defer m.wrap(&err, "enrol the Secure Boot certificate")
-	s, err := m.system(ctx)
+	s, state, err := m.keyDatabase(ctx)
 	if err != nil {
 		return false, err
-	}
-	state, err := m.secureBoot(ctx, s)
-	switch {
-	case err != nil:
-		return false, err
-	case state.db == "":
-		return false, unsupported("the BMC gives no access to the key database", enrolByHand)
-	case state.mode == schemas.SetupModeSecureBootModeType || state.mode == schemas.AuditModeSecureBootModeType:
-		return false, unsupported("the firmware has no platform key, so it would enforce nothing",
-			"restore the default keys in the firmware's menu, or "+enrolByHand)
 	}
 	if !state.trusts(c) {
 		err := m.session.post(ctx, state.db.String(), map[string]any{"CertificateType": schemas.PEMCertificateType,

@@ -29,6 +29,7 @@ type Step string
 // install. It may send each message several times.
 const (
 	StepHello     Step = "hello"     // asks for the assignment
+	StepExamined  Step = "examined"  // has a [Finding], and asks what to do with the disk
 	StepProgress  Step = "progress"  // has a sentence for the operator
 	StepErased    Step = "erased"    // the disk is empty now
 	StepSeed      Step = "seed"      // the image is written and verified: asks for the seed
@@ -43,6 +44,10 @@ type Message struct {
 	RootHash string `json:"root_hash"` // of the installer's image
 	Step     Step   `json:"step"`
 	Text     string `json:"text,omitempty"`
+	// Examines says that the installer knows [Assignment.Examine]. Those of earlier images do not. They also take a
+	// disk that looks empty for erased.
+	Examines bool     `json:"examines,omitempty"`
+	Finding  *Finding `json:"finding,omitempty"` // nil until the installer has looked at the disk
 }
 
 // Assignment is what an installer has to do.
@@ -50,6 +55,9 @@ type Assignment struct {
 	Disk    string `json:"disk,omitempty"`  // a selector
 	Erase   bool   `json:"erase,omitempty"` // destroy the node that is on the disk
 	Install bool   `json:"install,omitempty"`
+	// Examine makes the installer send StepExamined before it writes. The reply to that replaces the assignment, so the
+	// run that has seen the disk decides, even if another run has started the installer.
+	Examine bool `json:"examine,omitempty"`
 }
 
 // Reply is the server's answer.

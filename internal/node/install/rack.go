@@ -36,6 +36,7 @@ type Rack struct {
 
 	session session
 	roots   *x509.CertPool
+	finding *Finding
 }
 
 type session struct {
@@ -111,14 +112,23 @@ func (r *Rack) Examine(s datadisk.Selector, signatures []byte) (datadisk.State, 
 // Run carries out the assignment on a disk in the state that Examine has returned.
 func (r *Rack) Run(ctx context.Context, disk Target, state datadisk.State) error {
 	progress := func(sentence string) { r.tell(ctx, StepProgress, sentence) }
-	switch {
-	case state == datadisk.Foreign:
+	if state == datadisk.Foreign {
 		return errors.New("the disk has foreign data")
+	}
+	r.finding = find(disk, r.session.Disk, state)
+	if r.session.Examine {
+		reply, err := r.insist(ctx, StepExamined)
+		if err != nil {
+			return err
+		}
+		r.session.Erase = reply.Erase
+		r.session.Install = reply.Install
+	}
+	switch {
 	case r.session.Erase:
-		if state != datadisk.Empty {
-			if err := Erase(ctx, disk, progress); err != nil {
-				return err
-			}
+		// A disk that looks empty is erased too, because only its first MiB has been read.
+		if err := Erase(ctx, disk, progress); err != nil {
+			return err
 		}
 		if _, err := r.insist(ctx, StepErased); err != nil {
 			return err
@@ -144,10 +154,12 @@ func (r *Rack) Run(ctx context.Context, disk Target, state datadisk.State) error
 		progress("writing the image to the disk " + r.session.Disk)
 		return writeWithSeed(ctx, disk, disk.Size(), r.Order.Image, download, seed, progress)
 	})
-	if err == nil {
-		r.tell(ctx, StepInstalled, "installed: restarting from the disk")
+	if err != nil {
+		return err
 	}
-	return err
+	r.finding = find(disk, r.session.Disk, datadisk.Installed)
+	r.tell(ctx, StepInstalled, "installed: restarting from the disk")
+	return nil
 }
 
 // Failed tells the server why the installation has stopped, and returns the same error, which may be nil.
@@ -181,7 +193,11 @@ func (r *Rack) insist(ctx context.Context, step Step) (reply Reply, err error) {
 }
 
 func (r *Rack) send(ctx context.Context, step Step, sentence string) (reply Reply, err error) {
-	message, _ := json.Marshal(Message{identify(r.Root), r.RootHash, step, sentence}) // It contains only text.
+	m := Message{Identity: identify(r.Root), RootHash: r.RootHash, Step: step, Text: sentence, Examines: true}
+	if step != StepFailed { // Its text may be long, and a message has a limit.
+		m.Finding = r.finding
+	}
+	message, _ := json.Marshal(m) // It contains only bytes, text and booleans.
 	body, err := r.Fetcher.Post(ctx, r.url(), r.roots, message, 2*seedRoom)
 	if err != nil {
 		return Reply{}, err

@@ -1,0 +1,51 @@
+package install
+
+import (
+	"io"
+
+	"github.com/strongroom/strongroom/internal/base/gpt"
+	"github.com/strongroom/strongroom/internal/base/volume"
+	"github.com/strongroom/strongroom/internal/node/datadisk"
+	"github.com/strongroom/strongroom/internal/node/seed"
+)
+
+// Finding is what a disk says about itself. It contains no secret.
+type Finding struct {
+	Selector string `json:"selector"`       // by which the installer has found the disk
+	Node     bool   `json:"node,omitempty"` // it has the partitions of Strongroom
+	// ID is the UUID of the seed's partition, which is new at each installation. It is empty without such a partition.
+	ID string `json:"id,omitempty"`
+	// Config is the node.hcl of the seed, unless that cannot be read or does not fit into a message.
+	Config []byte `json:"config,omitempty"`
+}
+
+// find describes a disk in the state that [Rack.Examine] has returned. What cannot be read stays empty.
+func find(disk Target, selector string, state datadisk.State) *Finding {
+	f := &Finding{Selector: selector, Node: state == datadisk.Installed || state == datadisk.Ours}
+	if !f.Node {
+		return f
+	}
+	table, err := gpt.Read(disk, disk.Size())
+	if err != nil || table.Best() == nil {
+		return f
+	}
+	for _, p := range table.Best().Partitions {
+		if p.Label == seedLabel {
+			f.ID = p.UUID
+			f.Config = seedConfig(io.NewSectionReader(disk, p.Start, p.Size))
+		}
+	}
+	return f
+}
+
+func seedConfig(partition io.ReaderAt) []byte {
+	v, err := volume.Open(partition)
+	if err != nil {
+		return nil
+	}
+	files, err := v.Files()
+	if err != nil || len(files[seed.Config]) > MaxMessage/2 {
+		return nil
+	}
+	return files[seed.Config]
+}
