@@ -10,8 +10,10 @@ import (
 	"github.com/strongroom/strongroom/internal/image/redfish"
 )
 
-// cleanupTimeout bounds the requests that put a BMC back in order, which are also sent after an interruption.
-const cleanupTimeout = 30 * time.Second
+// cleanupContext is for the requests that put a BMC back in order, which are also sent after an interruption.
+func cleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+}
 
 func lacking(err error) bool {
 	return errors.Is(err, redfish.ErrUnsupported) || errors.Is(err, redfish.ErrLicence)
@@ -20,6 +22,7 @@ func lacking(err error) bool {
 // arm sets the machine's next boot to the installer, by the first method that works. The caller calls disarm, also
 // after an error.
 func (s *server) arm(ctx context.Context, v *visit) error {
+	v.armed = true
 	methods, err := v.methods()
 	for i, method := range methods {
 		v.method = method
@@ -37,63 +40,45 @@ func (s *server) arm(ctx context.Context, v *visit) error {
 
 // disarm undoes arm, so that no later boot depends on this server.
 func (s *server) disarm(ctx context.Context, v *visit) {
-	if v.bmc == nil {
+	if v.bmc == nil || !v.armed {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	v.armed = false
+	ctx, cancel := cleanupContext(ctx)
 	defer cancel()
 	if err := errors.Join(v.bmc.CancelBoot(ctx), v.bmc.Eject(ctx, s.base(v.machine, redfish.Medium))); err != nil {
 		v.say("warning: the one-time boot or the virtual medium may still be set: " + err.Error())
 	}
 }
 
-// enrols reports whether the firmware gets the certificate. The firmware of a member that keeps its disk does not,
-// because encrypted data no longer open after a change of the keys.
-func (m *machine) enrols(k *kit, erase bool) bool {
-	return m.BMC != nil && m.BMC.SecureBoot != "leave" && k.certificate != nil && (erase || !m.listed)
-}
-
-// boot takes a machine through its installer.
+// boot starts the installer of a machine that is off, or that has no BMC. It returns when the installer has finished,
+// or when a held visit has its finding.
 func (s *server) boot(ctx context.Context, v *visit) error {
-	if v.bmc == nil {
-		v.method = redfish.PXE
-		s.expect(v)
-		v.say("start it from the network now; the server answers to " + v.MAC)
-	} else if err := s.start(ctx, v); err != nil {
+	if err := s.start(ctx, v); err != nil {
 		s.disarm(ctx, v)
 		return err
 	}
 	return s.await(ctx, v, s.rack.Limits.Wait)
 }
 
-// start begins with cutting the power, because some BMCs refuse changes during the self-test, and because the installer
+// start needs the machine to be off, because some BMCs refuse changes during the self-test, and because the installer
 // of an earlier run must not call once the visit has begun.
 func (s *server) start(ctx context.Context, v *visit) error {
-	if err := v.bmc.PowerOff(ctx); err != nil {
-		return err
+	if v.bmc == nil {
+		v.method = redfish.PXE
+		s.expect(v)
+		v.say("start it from the network now; the server answers to " + v.MAC)
+		return nil
 	}
-	if v.enrols(s.kit, v.Erase) {
-		switch changed, err := v.bmc.Enrol(ctx, s.certificate); {
-		case lacking(err):
-			v.say("notice: the Secure Boot certificate was not enrolled: " + err.Error())
-		case err != nil:
+	if v.enrolFirst {
+		if err := s.enrol(ctx, v); err != nil {
 			return err
-		default:
-			if v.secure = true; changed {
-				v.say("enrolled the Secure Boot certificate")
-			}
 		}
 	}
 	if err := s.arm(ctx, v); err != nil {
 		return err
 	}
-	err := v.change(func(r *record) error {
-		if !r.hasSecrets() {
-			*r = record{Stage: started, Since: time.Now().UTC(), MAC: v.MAC}
-		}
-		return nil
-	})
-	if err != nil {
+	if err := v.noteBoot(); err != nil {
 		return err
 	}
 	s.expect(v)
@@ -101,18 +86,38 @@ func (s *server) start(ctx context.Context, v *visit) error {
 	return v.bmc.PowerOn(ctx)
 }
 
+// carryOut lets the installer of a held visit do its work, now that the disk has been checked. The machine boots a
+// second time if its firmware must change first, or if its installer cannot go on. The result is the visit that ends.
+func (s *server) carryOut(ctx context.Context, v *visit) (*visit, error) {
+	enrol, err := s.needsEnrolment(ctx, v)
+	if err != nil {
+		return v, err
+	}
+	if !enrol && v.canGoOn() {
+		v.release()
+		return v, s.await(ctx, v, s.rack.Limits.Wait)
+	}
+	if v.bmc == nil {
+		v.say("its installer is that of an earlier image: start it from the network once more")
+	} else if err := v.bmc.PowerOff(ctx); err != nil {
+		return v, err
+	}
+	s.dismiss(v.machine)
+	again := newVisit(v.machine, v.Assignment)
+	again.enrolFirst = enrol
+	again.secure = v.secure
+	return again, s.boot(ctx, again)
+}
+
 // errNoCall is the error of await for an installer that has not called at all.
 var errNoCall = errors.New("its installer has not called")
 
-// await returns when the installer has finished, or a node answers instead. first is how long the installer may take to
-// call.
+// await returns when the installer has finished, when a held visit has its finding, or when a node answers instead.
+// first is how long the installer may take to call.
 func (s *server) await(ctx context.Context, v *visit, first time.Duration) error {
-	deadline, arrived := time.NewTimer(first), v.arrived
-	defer func() {
-		if arrived != nil {
-			s.disarm(ctx, v)
-		}
-	}()
+	defer s.disarm(ctx, v)
+	deadline := time.NewTimer(first)
+	arrived := v.arrived
 	look := time.NewTicker(s.rack.Limits.Pace)
 	defer look.Stop()
 	for {
@@ -127,24 +132,44 @@ func (s *server) await(ctx context.Context, v *visit, first time.Duration) error
 			deadline.Reset(s.rack.Limits.Wait)
 		case err := <-v.alarm:
 			return err
+		case f := <-v.found:
+			v.finding = &f
+			return nil
 		case err := <-v.ended:
 			return s.end(ctx, v, err)
 		case <-look.C:
 			// The firmware may have booted a node from the disk, or the installer's last message may have been lost.
-			if !v.Erase {
-				if n, _ := v.ask(ctx); n != nil {
-					return nil
-				}
+			if !v.nodeHasStarted(ctx) || len(v.found) > 0 || len(v.ended) > 0 {
+				continue
 			}
+			if v.Erase {
+				return hints.With(errors.New("it has started its node instead of the installer"), s.bootHint())
+			}
+			return nil
 		case <-deadline.C:
 			if closed(v.arrived) {
 				return hints.With(fmt.Errorf("its installer has made no progress for %s", s.rack.Limits.Wait),
 					"read its console")
 			}
-			return hints.With(fmt.Errorf("%w within %s", errNoCall, first), "read its console; it must boot by UEFI, get "+
-				"an address by DHCP, trust the image if Secure Boot is on, and reach "+s.url.Host)
+			return hints.With(fmt.Errorf("%w within %s", errNoCall, first), s.bootHint())
 		}
 	}
+}
+
+func (s *server) bootHint() string {
+	return "read its console; it must boot by UEFI, get an address by DHCP, trust the image if Secure Boot is on, and " +
+		"reach " + s.url.Host
+}
+
+// nodeHasStarted reports whether a node answers at the machine's address that has started from the machine's disk.
+func (v *visit) nodeHasStarted(ctx context.Context) bool {
+	// The old node may run on other hardware, or until somebody restarts its machine.
+	oldNodeMayRun := v.mayHaveMoved() || v.bmc == nil
+	if v.Erase && (oldNodeMayRun || closed(v.arrived)) {
+		return false
+	}
+	n, _ := v.ask(ctx)
+	return n != nil
 }
 
 // end switches a machine off whose installer has nothing more to do, so that the next run can start it.
@@ -152,12 +177,10 @@ func (s *server) end(ctx context.Context, v *visit, err error) error {
 	if err == nil && v.Install {
 		return nil
 	}
-	err = errors.Join(err, v.change(func(r *record) error {
-		if r.Stage == started {
-			*r = record{}
-		}
-		return nil
-	}))
+	if v.isHeld() {
+		return errors.Join(err, s.withdraw(ctx, v))
+	}
+	err = errors.Join(err, v.forgetBoot())
 	if v.bmc == nil {
 		return err
 	}

@@ -1,13 +1,14 @@
 package rack
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/node/install"
 )
 
@@ -21,7 +22,8 @@ type Erasure struct {
 }
 
 // Erase removes one machine from its cluster if the cluster can lose it, and destroys the content of its disk. The
-// installer refuses a disk that has anything but the partitions of Strongroom.
+// member is removed only after the installer has shown that the disk is the right one and can be used. Until then, a
+// failure leaves the machine as it was.
 func (r *Rack) Erase(ctx context.Context, e Erasure) error {
 	machines, done, err := r.observe(ctx, []string{e.Name})
 	if err != nil {
@@ -32,14 +34,7 @@ func (r *Rack) Erase(ctx context.Context, e Erasure) error {
 }
 
 func (m *machine) erase(ctx context.Context, e Erasure) error {
-	r := m.rack
-	if err := errors.Join(m.recordErr, m.bmcErr, m.checkAddresses(), m.checkPowerCut()); err != nil {
-		return err
-	}
-	if err := m.checkBootstrap(); err != nil && e.Replace {
-		return err
-	}
-	if _, err := m.methods(); err != nil {
+	if err := m.checkErasure(e); err != nil {
 		return err
 	}
 	k, err := m.kitFor(ctx, e)
@@ -47,40 +42,109 @@ func (m *machine) erase(ctx context.Context, e Erasure) error {
 		return err
 	}
 	defer k.close()
-	s, err := r.serve(k, []*machine{m})
+	s, err := m.rack.serve(k, []*machine{m})
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	var leaving *quorum.Departure
-	if !e.Abandon {
-		if leaving, err = m.departure(ctx); err != nil {
-			return err
-		}
-	}
-	if err := e.Confirm(page.PrintableLines(m.describe(e, leaving))); err != nil {
+	v := heldVisit(m, install.Assignment{Erase: true, Install: e.Replace})
+	leaving, err := s.getConsent(ctx, v, e)
+	if err != nil {
 		return err
 	}
-	v := newVisit(m, install.Assignment{Erase: true, Install: e.Replace})
-	if leaving != nil && m.bmc != nil && m.node != nil {
-		// A working member must not be removed if its BMC then turns out to be unable to boot the installer.
-		err := s.arm(ctx, v)
-		if s.disarm(ctx, v); err != nil {
-			return err
-		}
-	}
-	if !e.Abandon { // The answer may have taken long, so the cluster is asked again.
-		if err := m.leave(ctx); err != nil {
-			return err
-		}
-	}
-	if err := m.set(record{Stage: erasing, MAC: m.MAC, UUID: m.record.UUID, NodeID: m.nodeID()}); err != nil {
+	if err := m.stop(ctx, leaving); err != nil {
 		return err
 	}
-	if err := s.boot(ctx, v); err != nil || !e.Replace {
+	if err := s.giveUpNode(ctx, v, leaving); err != nil {
+		return errors.Join(err, s.withdraw(ctx, v))
+	}
+	v, err = s.carryOut(ctx, v)
+	if err != nil || !e.Replace {
 		return err
 	}
 	return m.follow(ctx, s, v, m.nodeID())
+}
+
+// checkErasure returns why the machine must not or cannot be taken through the installer.
+func (m *machine) checkErasure(e Erasure) error {
+	if err := cmp.Or(m.recordErr, m.bmcErr, m.checkIdentity(), m.checkOwnRecord(), m.checkPowerCut()); err != nil {
+		return err
+	}
+	// A node that refuses the connection can be replaced. An address that cannot be tried would fail the new node too.
+	untried := m.node == nil && dialFailed(m.nodeErr) && !silent(m.nodeErr)
+	if untried && !m.off() && !e.Abandon {
+		return m.unasked()
+	}
+	if e.Replace {
+		if err := m.checkBootstrap((*machine).mayBeMember); err != nil {
+			return err
+		}
+	}
+	_, err := m.methods()
+	return err
+}
+
+// getConsent asks the cluster and the operator, and tries the BMC. It returns nil if no member is to be removed.
+func (s *server) getConsent(ctx context.Context, v *visit, e Erasure) (*departure, error) {
+	leaving, err := v.departure(ctx, e)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.planFirstBoot(ctx, v); err != nil {
+		return nil, err
+	}
+	if err := e.Confirm(page.PrintableLines(v.describe(e, leaving))); err != nil {
+		return nil, err
+	}
+	// The answer may have taken long, so everybody is asked again.
+	v.refresh(ctx)
+	if err := cmp.Or(ctx.Err(), v.checkErasure(e)); err != nil {
+		return nil, err
+	}
+	again, err := v.departure(ctx, e)
+	if err != nil {
+		return nil, err
+	}
+	if again != nil && (leaving == nil || leaving.Member != again.Member) {
+		return nil, hints.With(fmt.Errorf("it has become the member %s meanwhile", again.Member), "run the command again")
+	}
+	if again != nil && v.bmc != nil && !v.off() {
+		// A working member must not be stopped if its BMC then turns out to be unable to boot the installer.
+		err = s.arm(ctx, v)
+		s.disarm(ctx, v)
+	}
+	return again, err
+}
+
+// giveUpNode boots the installer, checks the disk, and only then removes the member. It writes nothing to a node's disk.
+func (s *server) giveUpNode(ctx context.Context, v *visit, leaving *departure) error {
+	if err := s.boot(ctx, v); err != nil {
+		return err
+	}
+	if v.finding == nil {
+		return hints.With(errors.New("the installer of an earlier run has finished"), "run the command again")
+	}
+	if !v.canGoOn() && v.bmc != nil { // It is restarting from its disk, or has to be started again in any case.
+		if err := v.bmc.PowerOff(ctx); err != nil {
+			return err
+		}
+	}
+	if err := v.checkDiskToErase(ctx, *v.finding); err != nil {
+		return err
+	}
+	unrecordedMember := v.listed() && !v.record.hasSecrets()
+	nodeIsElsewhere := !v.finding.Node && (v.newHardware() || unrecordedMember)
+	if nodeIsElsewhere && !v.Install {
+		return hints.With(errors.New("its disk has no node, so its secrets may be on the disk of another machine"),
+			"set mac and bmc to those of the machine that was installed; replace accepts a disk without a node")
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if leaving != nil {
+		return leaving.remove(ctx)
+	}
+	return v.noteErasing(false)
 }
 
 // kitFor reads the machine's credentials only if it is installed again.
@@ -91,7 +155,8 @@ func (m *machine) kitFor(ctx context.Context, e Erasure) (*kit, error) {
 	return m.rack.openKit(ctx)
 }
 
-func (m *machine) describe(e Erasure, leaving *quorum.Departure) string {
+func (v *visit) describe(e Erasure, leaving *departure) string {
+	m := v.machine
 	text := fmt.Sprintf("This destroys everything on the disk %s of %s (%s), including its audit log.\n", m.Disk, m.Name, m.MAC)
 	if h := m.hardware; m.BMC != nil {
 		text += fmt.Sprintf("The BMC %s restarts its %s %s with the serial number %q, which is %s.\n", m.BMC.Address,
@@ -102,9 +167,15 @@ func (m *machine) describe(e Erasure, leaving *quorum.Departure) string {
 		text += "The cluster is not asked. It may lose its quorum, and this may be the last copy of its data."
 	case leaving == nil:
 		text += "The machine is not a member of the cluster " + m.Config.ClusterName + "."
+	case leaving.beforeStop:
+		text += fmt.Sprintf("The member %s is removed from the cluster %s before the disk can be checked, because the "+
+			"cluster has no quorum while it is stopped.", leaving.Member, m.Config.ClusterName)
 	default:
-		text += fmt.Sprintf("First the member %s is removed from the cluster %s, which can lose it.", leaving.Member,
-			m.Config.ClusterName)
+		text += fmt.Sprintf("When the installer has checked the disk, the member %s is removed from the cluster %s, "+
+			"which can lose it.", leaving.Member, m.Config.ClusterName)
+	}
+	if v.enrolFirst {
+		text += "\nThe firmware gets the image's certificate before the disk can be checked, which locks encrypted data."
 	}
 	if e.Replace {
 		text += "\nThe machine is then installed again, and gets its secrets once more."

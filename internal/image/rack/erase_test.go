@@ -42,14 +42,18 @@ func newCluster(t *testing.T) (*site, *named) {
 	return s, c
 }
 
-func TestReplaceRemovesTheActiveMemberBeforeItCutsThePower(t *testing.T) {
+func TestReplaceStopsTheActiveMemberAfterItsStepDownAndRemovesItBeforeItErases(t *testing.T) {
 	t.Parallel() // The cluster's roll call takes seconds.
 	s, c := newCluster(t)
 	b := s.machines[0]
-	old := b.node().NodeID
+	old, before := b.node().NodeID, b.content()
 	c.After = func(path string) error {
-		if b.node() == nil || path == "sys/storage/raft/remove-peer "+old && c.Active == old {
-			t.Errorf("at %s the member is off already, or is still active", path)
+		if b.node() == nil && c.Active == old {
+			t.Errorf("at %s the active member is off", path)
+		}
+		examined := len(b.targets()) == 2 && bytes.Equal(before, b.content())
+		if path == "sys/storage/raft/remove-peer "+old && !examined {
+			t.Error("at the removal, the installer has not started, or has changed the disk")
 		}
 		return nil
 	}

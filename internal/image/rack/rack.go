@@ -4,6 +4,9 @@
 // the image, and then fetches its seed: node.hcl and the credentials, signed. It keeps the seed in a partition, so the
 // node never needs the server again. internal/node/install has the installer and the protocol.
 //
+// Nothing is destroyed on the inventory's word alone. guard.go compares the hardware with the records before a power
+// cut. The installer then reports what is on the disk and waits, and disk.go decides whether it may go on.
+//
 // Each run looks at the BMCs and the nodes, and does what is missing. Only what cannot be seen is recorded, above all
 // that a machine has received its secrets.
 package rack
@@ -31,11 +34,15 @@ type Rack struct {
 	RootHash  string // of the image
 	// Ask requests the status of the node at an address. See [Through].
 	Ask func(ctx context.Context, address string) (operator.NodeStatus, error)
-	// Cluster connects to the cluster with a token. It is called only to remove a member.
+	// Cluster connects to the cluster with a token. Only the removal of a member depends on it. It may be nil.
 	Cluster func() (quorum.API, error)
 	// Say shows a printable sentence about a machine, or about the rack if the name is empty. Calls may overlap.
 	Say    func(name, sentence string)
 	Limits Limits
+
+	// A model of a rack sets these in place of Redfish and of the servers' ports.
+	connect func(context.Context, *inventory.Machine) (controller, error)
+	listen  func(*server) error
 }
 
 // Limits bound a run.

@@ -38,6 +38,10 @@ type server struct {
 	mu     sync.Mutex
 	visits []*visit
 	heard  time.Time // when an installer has last made progress
+
+	installations sync.WaitGroup // of the machines that do not wait for the others
+	restarts      chan struct{}  // is full while a restart that nobody vouches for is under way
+	badRestart    string         // the machine whose restart has not found an empty disk; restarts guards it
 }
 
 // The names of the files that the bundle does not contain.
@@ -48,7 +52,11 @@ const (
 
 // serve starts the servers that the machines need. Their ports also keep two runs from installing at the same time.
 func (r *Rack) serve(k *kit, machines []*machine) (_ *server, err error) {
-	s := &server{kit: k, rack: r, files: netboot.Handler(k.bundle, k.manifest, slog.New(slog.DiscardHandler))}
+	s := &server{kit: k, rack: r, files: netboot.Handler(k.bundle, k.manifest, slog.New(slog.DiscardHandler)),
+		restarts: make(chan struct{}, 1)}
+	if r.listen != nil {
+		return s, r.listen(s)
+	}
 	defer func() {
 		if err != nil {
 			s.close()

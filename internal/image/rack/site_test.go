@@ -39,7 +39,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/seed"
 )
 
-const diskSize = 6 << 20
+const imageSize, diskSize = 2 << 20, 6 << 20
 
 var rootHash = strings.Repeat("ab", 32)
 
@@ -136,11 +136,16 @@ func newSite(t *testing.T, machines int, options ...bmctest.Options) *site {
 
 // bake writes a bundle whose disk image has a real partition table.
 func (s *site) bake() {
-	dir := filepath.Join(s.dir, "image", "netboot")
 	partitioned(s.t, filepath.Join(s.dir, "disk.raw"), "strongroom-root")
 	disk, err := os.ReadFile(filepath.Join(s.dir, "disk.raw"))
 	must(s.t, err)
-	disk = disk[:2<<20]
+	s.bundle(disk[:imageSize])
+}
+
+// bundle replaces the netboot bundle.
+func (s *site) bundle(disk []byte) {
+	dir := filepath.Join(s.dir, "image", "netboot")
+	must(s.t, os.RemoveAll(dir))
 	m := netboot.Manifest{RootHash: rootHash}
 	for role, content := range map[netboot.Role][]byte{netboot.UnifiedKernel: []byte("installer"), netboot.Kernel: {1},
 		netboot.Initrd: {2}, netboot.Root: {3}, netboot.Disk: disk} {
@@ -148,10 +153,10 @@ func (s *site) bake() {
 		m.Files = append(m.Files, netboot.File{Role: role, Name: netboot.NameOf(role, sum), Size: int64(len(content)), SHA256: sum})
 		put(s.t, filepath.Join(dir, netboot.NameOf(role, sum)), content)
 	}
-	s.order = install.Order{Image: install.Image{SHA256: digest.Bytes(disk), Size: int64(len(disk)), Disk: diskSize},
+	s.order = install.Order{Image: install.Image{SHA256: digest.Bytes(disk), Size: imageSize, Disk: diskSize},
 		URL: fmt.Sprintf("https://localhost:%d/v1/%s", nodetest.FreePort(s.t, "127.0.0.1"), m.File(netboot.Disk).Name)}
 	m.CommandLine = "roothash=" + rootHash + " " + s.order.Arguments()
-	_, err = netboot.Finish(s.t.Context(), dir, m, nil)
+	_, err := netboot.Finish(s.t.Context(), dir, m, nil)
 	must(s.t, err)
 }
 
@@ -251,6 +256,16 @@ func (b *box) node() *operator.NodeStatus {
 		return nil
 	}
 	return b.status
+}
+
+// ports returns the MAC addresses that the hardware has, whatever the inventory says.
+func (b *box) ports() (macs []string) {
+	files, _ := filepath.Glob(filepath.Join(b.root, "sys/class/net/*/address"))
+	for _, file := range files {
+		content, _ := os.ReadFile(file)
+		macs = append(macs, string(content))
+	}
+	return macs
 }
 
 func (b *box) disk() string { return filepath.Join(b.root, "dev/sda") }
@@ -367,7 +382,7 @@ func (b *box) bootDisk(ctx context.Context) {
 		b.mu.Lock()
 		b.boot, b.seed = ctx, files
 		b.status = &operator.NodeStatus{Node: operator.Node{NodeID: p.UUID, BootID: rand.Text()}, Cluster: "test",
-			Image: operator.Image{RootHash: rootHash}, ConfigDigest: node.Digest(files[seed.Config]), GateOpen: true,
+			MACs: b.ports(), Image: operator.Image{RootHash: rootHash}, ConfigDigest: node.Digest(files[seed.Config]), GateOpen: true,
 			Verdict: &operator.Verification{Verdict: "pass", Stage: "member"},
 			Server:  operator.ServerStatus{State: operator.ServerStandby, Role: "follower", Leader: "https://leader"}}
 		b.mu.Unlock()

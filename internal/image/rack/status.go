@@ -44,7 +44,7 @@ func (r *Rack) Status(ctx context.Context, names ...string) ([]Status, error) {
 
 func (m *machine) status() Status {
 	s := Status{Name: m.Name, Address: m.Address, Power: strings.ToLower(string(m.hardware.Power)), Notices: m.notices()}
-	for _, err := range []error{m.recordErr, m.bmcErr, m.checkAddresses()} {
+	for _, err := range []error{m.recordErr, m.bmcErr, m.checkIdentity()} {
 		if err != nil {
 			s.Problems = append(s.Problems, err.Error())
 		}

@@ -8,7 +8,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/image/redfish"
 	"github.com/strongroom/strongroom/internal/node/install"
 )
 
@@ -20,7 +19,8 @@ func (r *Rack) Up(ctx context.Context, selection Selection) error {
 		return err
 	}
 	defer done()
-	callers := installing(machines, selection.Restart)
+	decisions := decideAll(ctx, machines, selection.Restart)
+	callers := installing(machines, decisions)
 	kit, err := r.prepare(ctx, callers)
 	if err != nil {
 		return err
@@ -33,9 +33,14 @@ func (r *Rack) Up(ctx context.Context, selection Selection) error {
 		}
 		defer s.close()
 	}
+	for _, m := range callers {
+		if !m.bootstrapsUnasked() {
+			s.installations.Add(1)
+		}
+	}
 	turns := make(chan struct{}, r.Limits.Parallel)
 	err = each(machines, func(m *machine) error {
-		err := m.up(ctx, s, turns, selection.Restart)
+		err := m.up(ctx, s, turns, decisions[m])
 		if err != nil && ctx.Err() == nil && len(machines) > 1 {
 			reason, _ := hints.Split(err.Error())
 			m.say("failed: " + reason)
@@ -52,10 +57,9 @@ func (r *Rack) Up(ctx context.Context, selection Selection) error {
 	return err
 }
 
-func (m *machine) up(ctx context.Context, s *server, turns chan struct{}, restart bool) error {
-	action, detail, err := m.decide(restart)
-	if err != nil {
-		return err
+func (m *machine) up(ctx context.Context, s *server, turns chan struct{}, d decision) error {
+	if d.action == Blocked {
+		return d.err
 	}
 	for _, notice := range m.notices() {
 		m.say("notice: " + notice)
@@ -64,22 +68,23 @@ func (m *machine) up(ctx context.Context, s *server, turns chan struct{}, restar
 		m.say("notice: " + m.bmcErr.Error())
 	}
 	var v *visit
-	switch action {
+	var err error
+	switch d.action {
 	case Nothing:
-		m.say(detail)
+		m.say(d.detail)
 		return m.noteInstalled(m.node.NodeID)
 	case Wait:
-		m.say(detail)
+		m.say(d.detail)
 	case PowerOn:
 		m.say("powering on, to boot from its disk")
-		err = m.bmc.PowerOn(ctx)
+		err = m.powerOnFromDisk(ctx)
 	case Install:
 		defer s.dismiss(m)
-		v, err = s.install(ctx, m, turns)
+		v, err = s.inOrder(ctx, m, turns, s.install)
 	case Resume:
 		defer s.dismiss(m)
-		m.say(detail)
-		v, err = s.resume(ctx, m, turns)
+		m.say(d.detail)
+		v, err = s.inOrder(ctx, m, turns, s.resume)
 	}
 	if err != nil {
 		return err
@@ -87,43 +92,137 @@ func (m *machine) up(ctx context.Context, s *server, turns chan struct{}, restar
 	return m.follow(ctx, s, v, "")
 }
 
+// installation is [server.install] or [server.resume]. Its visit is nil if the machine has turned out to run a node.
+type installation func(ctx context.Context, m *machine, turns chan struct{}) (*visit, error)
+
+// inOrder lets a machine that would initialise a cluster without asking the others go last. If the records are lost,
+// only the others' disks can show that the cluster exists.
+func (s *server) inOrder(ctx context.Context, m *machine, turns chan struct{}, run installation) (*visit, error) {
+	if !m.bootstrapsUnasked() {
+		defer s.installations.Done()
+		return run(ctx, m, turns)
+	}
+	m.say("its join block does not list all machines, so it is installed after the others")
+	s.installations.Wait()
+	return run(ctx, m, turns)
+}
+
 // install boots the installer when it is the machine's turn. A machine without a BMC starts whenever somebody starts
 // it.
 func (s *server) install(ctx context.Context, m *machine, turns chan struct{}) (*visit, error) {
 	if m.bmc != nil {
-		select {
-		case turns <- struct{}{}:
-			defer func() { <-turns }()
-		case <-ctx.Done():
+		if !take(ctx, turns) {
 			return nil, ctx.Err()
 		}
-		// The turn may have been long in coming, and somebody may have started the machine meanwhile.
-		if n, _ := m.ask(ctx); n != nil {
-			return nil, nil
-		}
-		if power, err := m.bmc.Power(ctx); err != nil {
-			return nil, err
-		} else if m.off() && power != redfish.Off {
-			return nil, errors.New("somebody else has switched it on, so it is left alone")
-		}
+		defer func() { <-turns }()
 	}
-	v := newVisit(m, install.Assignment{Install: true})
-	return v, s.boot(ctx, v)
+	v := heldVisit(m, install.Assignment{Install: true})
+	examine := s.examine
+	if unvouched := m.bmc != nil && !m.off() && len(m.members) == 0; unvouched {
+		examine = s.examineAlone
+	}
+	if err := examine(ctx, v); err != nil {
+		return v, err
+	}
+	return s.installIfFit(ctx, v)
+}
+
+// examine boots the installer, and returns when it has reported the disk. The visit has no finding if the machine has
+// started a node instead.
+func (s *server) examine(ctx context.Context, v *visit) error {
+	// The turn may have been long in coming, and somebody may have started the machine meanwhile.
+	n, err := v.ask(ctx)
+	if n != nil {
+		return nil
+	}
+	if cuts := v.bmc != nil && !v.off(); cuts && !silent(err) {
+		return fmt.Errorf("it is left on, because it may have become a node: %w", err)
+	}
+	if err := s.planFirstBoot(ctx, v); err != nil {
+		return err
+	}
+	if err := v.cutPower(ctx); err != nil {
+		return err
+	}
+	return s.boot(ctx, v)
+}
+
+// examineAlone is examine for a running machine while no node lists the members. All silent machines may be members
+// that this computer cannot reach. So they restart one at a time, and only as long as their disks are empty.
+func (s *server) examineAlone(ctx context.Context, v *visit) error {
+	if !take(ctx, s.restarts) {
+		return ctx.Err()
+	}
+	defer func() { <-s.restarts }()
+	if s.badRestart != "" {
+		return hints.With(fmt.Errorf("it is left on, because the restart of %s has not found an empty disk, and this "+
+			"machine may be a node too", s.badRestart), "check that this computer can reach "+v.Address)
+	}
+	err := s.examine(ctx, v)
+	if empty := v.finding != nil && !v.finding.Node; !empty {
+		s.badRestart = v.Name
+	}
+	return err
+}
+
+// installIfFit lets a held installer go on, unless its disk is another machine's or would start a second cluster.
+func (s *server) installIfFit(ctx context.Context, v *visit) (*visit, error) {
+	if v.finding == nil {
+		return v, nil
+	}
+	err := v.checkDiskToBoot(*v.finding)
+	if getsSecrets := !v.finding.Node && !v.record.hasSecrets(); err == nil && getsSecrets {
+		err = v.checkBootstrap((*machine).mayHaveData)
+	}
+	if err != nil {
+		return v, errors.Join(err, s.withdraw(ctx, v))
+	}
+	return s.carryOut(ctx, v)
+}
+
+// mayHaveData is mayBeMember with what this run has learned about the machine, after its installation has ended.
+func (m *machine) mayHaveData() bool {
+	if m.mayBeMember() {
+		return true
+	}
+	// A selected machine that is not a node and has not received its secrets has failed, or has a node on its disk.
+	now, err := readRecord(m.recordPath)
+	knownEmpty := err == nil && now.Installer != ""
+	return m.selected && m.node == nil && !knownEmpty
 }
 
 // resume serves the installer that an earlier run has started. A machine that has its secrets may be booting from its
 // disk, so only one without them is started again.
 func (s *server) resume(ctx context.Context, m *machine, turns chan struct{}) (*visit, error) {
-	v := newVisit(m, install.Assignment{Install: true})
+	v := heldVisit(m, install.Assignment{Install: true})
+	v.armed = true
 	s.expect(v)
+	patience := s.rack.Limits.Grace
 	if m.record.hasSecrets() {
-		return v, s.await(ctx, v, s.rack.Limits.Wait)
+		patience = s.rack.Limits.Wait
 	}
-	if err := s.await(ctx, v, s.rack.Limits.Grace); !errors.Is(err, errNoCall) {
+	err := s.await(ctx, v, patience)
+	if err == nil {
+		return s.installIfFit(ctx, v)
+	}
+	if !errors.Is(err, errNoCall) || m.record.hasSecrets() {
 		return v, err
 	}
 	s.dismiss(m)
+	if err := m.checkRestart(); err != nil {
+		return v, fmt.Errorf("%w, and it is not started again: %w", errNoCall, err)
+	}
 	return s.install(ctx, m, turns)
+}
+
+// take puts a value into a channel that limits some work. It reports false if the context has ended first.
+func take(ctx context.Context, places chan struct{}) bool {
+	select {
+	case places <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	}
 }
 
 // follow shows the node's progress until it is a verified member. A node may wait for others to be installed, so its
@@ -143,7 +242,7 @@ func (m *machine) follow(ctx context.Context, s *server, v *visit, former string
 			m.say("waiting for the node to answer at " + m.Address)
 		case waiting != nil:
 			m.say("cannot ask the node yet: " + waiting.Error())
-		case n.NodeID == former:
+		case former != "" && n.NodeID == former:
 			waiting = hints.With(fmt.Errorf("the old node still answers at %s", m.Address), "switch its machine off")
 			m.say(waiting.Error())
 		case m.checkNode(n) != nil:

@@ -299,9 +299,14 @@ func TestTheCertificateIsEnrolledWhereTheBMCCan(t *testing.T) {
 	block, _ := pem.Decode(s.ca.PEM)
 	put(t, filepath.Join(s.dir, "image", "secure-boot", "db.cer"), block.Bytes)
 	must(t, s.up())
-	start := s.machines[0].Machine.Starts()[0]
+	starts := s.machines[0].Machine.Starts()
+	if len(starts) != 2 || starts[0].SecureBoot || len(starts[0].Certificates) > 0 {
+		t.Fatalf("the firmware was changed before the installer had seen the disk: %+v", starts)
+	}
+	s.machines[1].wantBoots(bmc.HTTP)
+	start := starts[1]
 	if n := len(start.Certificates); !start.SecureBoot || n == 0 || !bytes.Equal(start.Certificates[n-1].Raw, block.Bytes) {
-		t.Errorf("the first boot was %+v", start)
+		t.Errorf("the boot of the installation was %+v", start)
 	}
 	s.awaitSaid("m2: notice: the Secure Boot certificate was not enrolled")
 }

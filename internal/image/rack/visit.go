@@ -24,16 +24,26 @@ import (
 type visit struct {
 	*machine
 	install.Assignment
-	method redfish.Method // empty: an earlier run has started the machine
-	secure bool           // Secure Boot is on, with the image's certificate
+	method     redfish.Method // empty: an earlier run has started the machine
+	armed      bool           // the BMC may have a one-time boot
+	enrolFirst bool           // the firmware gets the certificate before this boot
+	secure     bool           // Secure Boot is on
+	withdrawn  bool
+	finding    *install.Finding // that await has taken from found
 
-	arrived chan struct{} // closed at the installer's first message
-	news    chan struct{} // gets a value at each message that is not a repetition
-	ended   chan error    // gets the installer's result
-	alarm   chan error    // gets an error if a second installer calls
+	arrived chan struct{}        // closed at the installer's first message
+	news    chan struct{}        // gets a value at each message that is not a repetition
+	found   chan install.Finding // gets what the disk of a held visit says about itself
+	ended   chan error           // gets the installer's result
+	alarm   chan error           // gets an error if a second installer calls
 
 	mu        sync.Mutex
 	installer string // the fingerprint of the only key that the server talks to
+	held      bool   // the installer may neither erase nor get secrets yet
+	reported  bool   // found has got its value
+	waiting   bool   // the held installer will take the assignment when it is released
+	stray     bool   // the BMC's machine runs the installer, and is not the machine of the inventory
+	gone      bool   // the installer has restarted the machine from its disk
 	disputed  bool
 	erased    bool
 	seen      map[string]bool // the steps and texts of its messages
@@ -42,7 +52,41 @@ type visit struct {
 func newVisit(m *machine, a install.Assignment) *visit {
 	a.Disk = m.Disk
 	return &visit{machine: m, Assignment: a, arrived: make(chan struct{}), news: make(chan struct{}, 1),
-		ended: make(chan error, 1), alarm: make(chan error, 1), seen: map[string]bool{}}
+		found: make(chan install.Finding, 1), ended: make(chan error, 1), alarm: make(chan error, 1),
+		seen: map[string]bool{}}
+}
+
+// heldVisit returns a visit whose installer reports the disk, and gets its assignment only after [visit.release].
+func heldVisit(m *machine, a install.Assignment) *visit {
+	v := newVisit(m, a)
+	v.held = true
+	return v
+}
+
+func (v *visit) release() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.held = false
+}
+
+func (v *visit) isHeld() bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.held
+}
+
+// canGoOn reports whether the held installer can carry out the assignment in this boot.
+func (v *visit) canGoOn() bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.waiting
+}
+
+// inInstaller reports whether the BMC's machine runs the installer, so that a power cut costs nothing.
+func (v *visit) inInstaller() bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.stray || v.installer != "" && !v.gone
 }
 
 // expect begins a visit, and ends an earlier visit of the same machine.
@@ -102,6 +146,7 @@ func (s *server) answer(m install.Message, from netip.Addr, key string) (install
 	if v == nil {
 		s.say(fmt.Sprintf("an installer at %s is not expected; its MAC addresses are %.200s", from,
 			strings.Join(slices.DeleteFunc(m.MACs, func(mac string) bool { return strings.Trim(mac, "0:") == "" }), ", ")))
+		s.noticeStray(m)
 		return install.Reply{}, errUnexpected
 	}
 	if err := v.recognize(m, from); err != nil {
@@ -121,6 +166,9 @@ func (s *server) answer(m install.Message, from netip.Addr, key string) (install
 			"unless the machine has restarted, somebody imitates it; if its secrets were sent, revoke them"))
 		return install.Reply{}, errUnexpected
 	}
+	if v.held && v.hold(m) {
+		return install.Reply{}, errHeld
+	}
 	reply, err := v.step(m, s.seeds[v.Name].Reveal())
 	if err != nil {
 		notify(v.ended, err)
@@ -136,6 +184,50 @@ func (s *server) answer(m install.Message, from netip.Addr, key string) (install
 	defer s.mu.Unlock()
 	s.heard = time.Now()
 	return reply, nil
+}
+
+// noticeStray ends the visit whose BMC has started a machine without the expected MAC address.
+func (s *server) noticeStray(m install.Message) {
+	v := s.find(func(v *visit) bool { return v.hasUUID(m.UUID) && !closed(v.arrived) })
+	if v == nil || m.RootHash != s.rack.RootHash {
+		return
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.stray = true
+	notify(v.ended, hints.With(fmt.Errorf("the BMC %s has started a machine without the MAC address %s, whose disk is "+
+		"unchanged", v.BMC.Address, v.MAC), "correct the BMC's address or mac in the inventory"))
+}
+
+// errHeld makes the installer ask again.
+var errHeld = errors.New("the disk and the cluster are being checked first")
+
+// hold passes on what a message says about the disk, and reports whether the installer must wait.
+//
+// The installer of an earlier image cannot be asked to examine the disk. It is told to install, which destroys nothing:
+// it restarts from a disk that has a node, and writes an empty disk up to where it needs the seed.
+func (v *visit) hold(m install.Message) bool {
+	var f install.Finding
+	switch {
+	case m.Step == install.StepExamined && m.Finding != nil && m.Finding.Selector == v.Disk:
+		f = *m.Finding
+		v.waiting = true
+	case m.Step == install.StepSeed:
+		v.waiting = !v.Erase
+	case m.Step == install.StepErased: // An earlier run has let it erase.
+		v.waiting = m.Examines || !v.Erase
+	case m.Step == install.StepPresent && v.Erase:
+		f.Node = true
+		v.waiting = false
+		v.gone = true
+	default:
+		return false
+	}
+	if !v.reported {
+		v.reported = true
+		notify(v.found, f)
+	}
+	return true
 }
 
 // recognize returns why a caller with the machine's MAC address is not its installer.
@@ -177,6 +269,12 @@ func sameUUID(a, b string) bool {
 func (v *visit) step(m install.Message, seed []byte) (reply install.Reply, err error) {
 	switch m.Step {
 	case install.StepHello:
+		reply.Assignment = v.firstAssignment(m)
+	case install.StepExamined:
+		if v.held || m.Finding == nil || m.Finding.Selector != v.Disk {
+			return reply, hints.With(errors.New("the installer of an earlier run has examined another disk"),
+				"run the command again")
+		}
 		reply.Assignment = v.Assignment
 	case install.StepProgress:
 		v.say(m.Text)
@@ -197,11 +295,16 @@ func (v *visit) step(m install.Message, seed []byte) (reply install.Reply, err e
 			v.say("its node.hcl and its secrets were sent")
 		}
 	case install.StepInstalled, install.StepPresent:
+		v.gone = true
 		if v.Erase && !v.erased {
 			return reply, hints.With(errors.New("the installer of an earlier run has finished, and has not erased the disk"),
 				"run the command again")
 		}
-		if err = v.noteInstalled(""); err == nil {
+		err = v.noteInstalled("")
+		if err == nil {
+			err = v.noteDisk(v.ownDisk(m))
+		}
+		if err == nil {
 			v.say(m.Text)
 			notify(v.ended, nil)
 		}
@@ -211,6 +314,28 @@ func (v *visit) step(m install.Message, seed []byte) (reply install.Reply, err e
 		err = fmt.Errorf("the installer has sent the unknown message %.40q", m.Step)
 	}
 	return reply, err
+}
+
+// ownDisk returns the id of the disk that an installer has written, or has found with the machine's node, or "".
+func (v *visit) ownDisk(m install.Message) string {
+	if m.Finding == nil {
+		return ""
+	}
+	if m.Step == install.StepInstalled || v.diskOwner(*m.Finding) == v.machine {
+		return m.Finding.ID
+	}
+	return ""
+}
+
+// firstAssignment is the reply to an installer's hello.
+func (v *visit) firstAssignment(m install.Message) install.Assignment {
+	switch {
+	case m.Examines:
+		return install.Assignment{Disk: v.Disk, Examine: true}
+	case v.held:
+		return install.Assignment{Disk: v.Disk, Install: true}
+	}
+	return v.Assignment
 }
 
 // deliver records that the installer gets the secrets, before it does. The same installer may ask again, because the
