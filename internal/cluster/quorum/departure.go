@@ -85,6 +85,13 @@ func (d *Departure) allows(s State) error {
 			return err
 		}
 	}
+	m, _ := s.Find(d.Member)
+	staysListed := d.Does != ""
+	mayBePromoted := !m.Voter && m.Healthy && !m.Spare()
+	if staysListed && mayBePromoted {
+		// Autopilot goes on calling a stopped server healthy for some seconds, and may make it a voter meanwhile.
+		return s.canMissOneMoreVoter(d.Member)
+	}
 	return s.CanLose(d.Member, d.Tolerate)
 }
 

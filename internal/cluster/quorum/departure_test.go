@@ -67,6 +67,25 @@ func TestDepartureRefusesAfterARecentDeath(t *testing.T) {
 	}
 }
 
+// Autopilot may promote a non-voter that has just stopped, because it calls it healthy for ten more seconds.
+func TestNonVoterStopsOnlyIfTheClusterCanLoseItAsAVoter(t *testing.T) {
+	atEveryPhase(t, []string{"a", "b", "c", "new"}, func(t *testing.T, c *quorumtest.Cluster, at string) {
+		c.Server("new").NonVoter = true
+		restart := departure(c, "new")
+		restart.Does = "restarting"
+		if err := restart.Run(t.Context(), nothing); err != nil {
+			t.Errorf("%s: in a healthy cluster: %v", at, err)
+		}
+		c.Server("c").Dies = time.Now()
+		if err := restart.Run(t.Context(), nothing); !errors.As(err, new(UnsafeError)) {
+			t.Errorf("%s: after the death of a voter: %v", at, err)
+		}
+		if err := departure(c, "new").Run(t.Context(), nothing); err != nil {
+			t.Errorf("%s: its removal costs nothing, and is refused: %v", at, err)
+		}
+	})
+}
+
 func TestHeartbeatsOfAMemberThatAppliesNothingDoNotCount(t *testing.T) {
 	atEveryPhase(t, three, func(t *testing.T, c *quorumtest.Cluster, at string) {
 		c.Server("c").Hangs = time.Now().Add(-time.Millisecond)

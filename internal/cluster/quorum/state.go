@@ -97,4 +97,23 @@ func (s State) CanLose(id string, tolerate bool) error {
 	return nil
 }
 
+// canMissOneMoreVoter returns an [UnsafeError] unless the healthy voters stay a quorum if the non-voter id is promoted
+// while it is down.
+func (s State) canMissOneMoreVoter(id string) error {
+	healthy, voters := 0, 1
+	for _, m := range s.Members {
+		if m.Voter {
+			voters++
+		}
+		if m.Voter && m.Healthy {
+			healthy++
+		}
+	}
+	if healthy < majority(voters) {
+		return UnsafeError(fmt.Sprintf("%s is about to become a voter, and without it the cluster then has no quorum: %d of %d voters are healthy",
+			id, healthy, voters))
+	}
+	return nil
+}
+
 func majority(voters int) int { return voters/2 + 1 }
