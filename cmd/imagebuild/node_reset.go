@@ -42,15 +42,12 @@ command requires the role admin.`,
 			if m.Err != nil {
 				return fmt.Errorf("%s: %w", m.Node.Address, m.Err)
 			}
-			if !abandon && !m.Result.Condition.Serves() {
-				all, err := f.withAllKnown(c, nodes)
-				if err != nil {
-					return err
-				}
-				members := procedure.SurveyAll(c.Context(), all, procedure.SurveyParameters{Raft: true})
-				if err := procedure.CheckReset(members, m.Node); err != nil {
-					return err
-				}
+			session, err := f.session(c)
+			if err == nil && !abandon {
+				err = procedure.CheckReset(c.Context(), session, m)
+			}
+			if err != nil {
+				return err
 			}
 			c.PrintErrln(page.Printable(fmt.Sprintf("This destroys the data of node %s at %s, in the cluster %q. Its server is %s.",
 				m.Result.NodeID, m.Node.Address, m.Result.Cluster, m.Result.Condition)))

@@ -25,7 +25,8 @@ func (o *operation) recover(ctx context.Context, p procedure.RecoverParameters) 
 	case procedure.GenerateRoot:
 		return o.generateRoot(ctx, p.StopParameters)
 	case procedure.Release:
-		if err := o.refuseOutdated(p.Seen, raftdata.State{}); err != nil {
+		data, _ := o.inspect(ctx) // Data that cannot be read is as the client has seen it.
+		if err := o.refuseOutdated(p.Seen, data); err != nil {
 			return "", err
 		}
 		return "started the server with the data that it had", o.steps(o.releasing(), o.starting(ctx))
@@ -81,7 +82,7 @@ func (o *operation) refuseOutdated(seen *procedure.Seen, data raftdata.State) er
 	const hint = "make sure that nobody else is recovering the cluster, and run imagebuild node recover again"
 	switch {
 	case seen == nil:
-	case !seen.HeldAt.Equal(o.heldAt()):
+	case !seen.HeldAt.Equal(o.heldAt()), seen.Members != nil && !slices.Equal(seen.Members, data.Members):
 		return operator.Errorf(operator.Refused, hint, "another recovery has changed this node since the plan was made")
 	case seen.Last.Index > 0 && seen.Last != data.Last:
 		return operator.Errorf(operator.Refused, hint, "this node's Raft log has changed since the plan was made")

@@ -94,5 +94,6 @@ func (o *operation) leave(ctx context.Context, p procedure.ResetParameters, data
 	case p.Abandon || !hasData:
 		return nil
 	}
-	return hints.With(err, "imagebuild node recover saves a cluster that has lost its quorum; --abandon destroys the data all the same")
+	return hints.With(err, "if a node is active, let this one reach it through its join block; imagebuild node recover saves a "+
+		"cluster that has lost its quorum; --abandon destroys the data all the same")
 }

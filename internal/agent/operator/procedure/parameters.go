@@ -83,6 +83,8 @@ type RecoverParameters struct {
 type Seen struct {
 	HeldAt time.Time         `json:"held_at,omitzero"`
 	Last   raftdata.Position `json:"last,omitzero"` // zero: the plan does not depend on it
+	// Members shows a recovery that has ended since the plan was made. Only nodes with [Survey.KeepsCopies] know it.
+	Members []raftdata.Peer `json:"members,omitempty"`
 }
 
 // maxPeers is far more than a cluster has.

@@ -48,17 +48,26 @@ func (v *recovery) seen(m Member) *Seen {
 	heldAt, heldHere := v.heldAt[m.Node]
 	switch {
 	case !heldHere:
-		return &Seen{HeldAt: m.Result.HeldAt}
+		return surveyed(m)
 	case heldAt.IsZero():
 		return nil
 	}
 	return &Seen{HeldAt: heldAt}
 }
 
+func surveyed(m Member) *Seen {
+	seen := &Seen{HeldAt: m.Result.HeldAt}
+	if m.Result.KeepsCopies {
+		seen.Members = m.Result.Raft.Members
+	}
+	return seen
+}
+
 // hold stops the servers. If a node refuses, it starts the others again, because that node may have seen an active one.
 func (v *recovery) hold(ctx context.Context) bool {
 	changes := eachOf(ctx, v.Hold, func(ctx context.Context, m Member) Change {
-		seen := &Seen{HeldAt: m.Result.HeldAt, Last: m.Result.Raft.Last}
+		seen := surveyed(m)
+		seen.Last = m.Result.Raft.Last
 		return v.ask(ctx, m, operator.Recover, RecoverParameters{Action: Hold, Seen: seen})
 	})
 	for _, c := range changes {

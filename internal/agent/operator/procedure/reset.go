@@ -11,11 +11,21 @@ import (
 )
 
 // CheckReset returns an error if a node has stored writes that its cluster lacks, because a recovery has left it out.
-// members is a survey of all known nodes with [SurveyParameters.Raft]. The node itself checks that the cluster has an
-// active node.
-func CheckReset(members []Member, n *client.Node) error {
-	m, answered := first(members, func(m Member) bool { return m.Node == n && m.Err == nil })
-	if !answered || !hasData(m) || m.Result.Condition.Serves() {
+// It asks all nodes of the session. The node itself checks that the cluster has an active node.
+func CheckReset(ctx context.Context, session *client.Session, target Member) error {
+	if target.Result.Condition.Serves() {
+		return nil
+	}
+	nodes, err := session.Including(ctx, []*client.Node{target.Node})
+	if err != nil {
+		return err
+	}
+	members := SurveyAll(ctx, nodes, SurveyParameters{Raft: true})
+	m := members[0]
+	if m.Err != nil {
+		return fmt.Errorf("%s: %w", m.Node.Address, m.Err)
+	}
+	if !hasData(m) {
 		return nil
 	}
 	sameCluster := where(members, func(other Member) bool { return other.Err == nil && other.Result.Cluster == m.Result.Cluster })
@@ -26,7 +36,7 @@ func CheckReset(members []Member, n *client.Node) error {
 		}
 		lost := surplusOf(m, withRecordsOfMembers(active, sameCluster))
 		if lost.entries > 0 {
-			return hints.With(fmt.Errorf("%s %s", n.Address, lost.because),
+			return hints.With(fmt.Errorf("%s %s", m.Node.Address, lost.because),
 				"imagebuild node recover --keep "+active.Node.Address+" resets the node and keeps a copy; --abandon destroys the data")
 		}
 	}
