@@ -1,14 +1,11 @@
 package faults
 
 import (
-	"cmp"
 	"fmt"
 	"os"
-	"strconv"
-	"strings"
-	"sync"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/lab/world"
 )
 
@@ -31,42 +28,14 @@ func TestMain(m *testing.M) {
 }
 
 func TestFaultsCostNeitherDataNorQuorum(t *testing.T) {
-	var selected []int
-	for part := range strings.SplitSeq(cmp.Or(os.Getenv(seedsVariable), "1-3"), ",") {
-		from, to, _ := strings.Cut(part, "-")
-		for seed := number(t, seedsVariable, from); seed <= number(t, seedsVariable, cmp.Or(to, from)); seed++ {
-			selected = append(selected, seed)
-		}
-	}
-	atOnce := 3
-	if n := os.Getenv(atOnceVariable); n != "" {
-		atOnce = number(t, atOnceVariable, n)
-	}
-	var seeds sync.WaitGroup
-	slots := make(chan struct{}, atOnce)
-	for _, seed := range selected {
-		slots <- struct{}{}
-		seeds.Go(func() {
-			defer func() { <-slots }()
-			t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-				t.Cleanup(func() {
-					if t.Failed() {
-						t.Logf("To run this seed again:\n\t%s=%d go test ./internal/lab/faults", seedsVariable, seed)
-					}
-				})
-				if world.Enter(t) {
-					scenario(t, uint64(seed))
-				}
-			})
+	testsuite.RunSeeds(t, testsuite.Seeds(t, seedsVariable, "1-3"), atOnceVariable, func(t *testing.T, seed uint64) {
+		t.Cleanup(func() {
+			if t.Failed() {
+				t.Logf("To run this seed again:\n\t%s=%d go test ./internal/lab/faults", seedsVariable, seed)
+			}
 		})
-	}
-	seeds.Wait()
-}
-
-func number(t *testing.T, variable, text string) int {
-	n, err := strconv.Atoi(text)
-	if err != nil || n < 1 {
-		t.Fatalf("%s: %q is not a positive number", variable, text)
-	}
-	return n
+		if world.Enter(t) {
+			scenario(t, seed)
+		}
+	})
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
+	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
 )
 
 // Image is what a [Node] boots: the units of hostcheck and the server, the firewall and the journal of a real overlay,
@@ -21,6 +22,7 @@ import (
 type Image struct {
 	Hostcheck, Server string // the programs
 	directory         string
+	first             *slotwritertest.Image // see [World.InstallSlots]
 }
 
 const units = "/usr/lib/systemd/system/"
@@ -96,7 +98,7 @@ func (w *World) NewImageOf(profile control.Profile, controls *regexp.Regexp, hos
 		}
 	}
 	w.Shell(`systemd-sysusers --root=$1 && cp /etc/protocols /etc/services $1/etc`, directory)
-	return &Image{hostcheck, server, directory}
+	return &Image{Hostcheck: hostcheck, Server: server, directory: directory}
 }
 
 // Add puts a file into the image, below /usr or /etc. Nodes see it from their next boot.

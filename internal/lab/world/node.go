@@ -149,6 +149,9 @@ func (n *Node) Move(address string) {
 	n.w.Shell(`ip -n $1 -4 address flush dev eth0 && ip -n $1 address add $2/24 dev eth0`, n.name, address)
 }
 
+// Path returns where the test finds a file of the machine's /var.
+func (n *Node) Path(name string) string { return filepath.Join(n.directory, name) }
+
 // Journal returns the output of journalctl for the machine.
 func (n *Node) Journal(arguments ...string) string {
 	out, _ := exec.Command("journalctl", append(arguments, "--directory", n.directory+"/var/log/journal")...).CombinedOutput()

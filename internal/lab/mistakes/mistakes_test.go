@@ -1,0 +1,85 @@
+package mistakes
+
+import (
+	"fmt"
+	"os"
+	"runtime/debug"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/authority"
+	"github.com/strongroom/strongroom/internal/base/testsuite"
+	"github.com/strongroom/strongroom/internal/lab/world"
+)
+
+const (
+	// seedsVariable selects the seeds of either test.
+	seedsVariable = "STRONGROOM_MISTAKE_SEEDS"
+	// atOnceVariable is the number of seeds that run in containers at the same time.
+	atOnceVariable = "STRONGROOM_MISTAKES_AT_ONCE"
+)
+
+func newAdmin(t *testing.T) (operators, admin authority.Pair) {
+	operators, err := authority.New("operators", time.Now().Add(24*time.Hour))
+	must(t, err)
+	admin, err = authority.Issue(operators, "test", operator.Admin, time.Now(), 12*time.Hour)
+	must(t, err)
+	return operators, admin
+}
+
+func TestMistakesInTheModel(t *testing.T) {
+	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // The heap is tiny, and each request leaves a buffer behind.
+	_, admin := newAdmin(t)
+	seeds := testsuite.Seeds(t, seedsVariable, "1-2000")
+	succeeded := map[verb]int{}
+	for _, seed := range seeds {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			directory := inMemory(t)
+			synctest.Test(t, func(t *testing.T) {
+				told := draw(seed)
+				if play(t, newModel(t, told, seed, directory, admin), told) {
+					succeeded[told.Verb]++
+				}
+			})
+		})
+	}
+	t.Logf("the commands that have exited with 0: %v", succeeded)
+	// Commands that refuse everything would pass all seeds.
+	for v := range mistakesOf {
+		if succeeded[v] < len(seeds)/200 {
+			t.Errorf("%s has succeeded in only %d of %d seeds", v, succeeded[v], len(seeds))
+		}
+	}
+}
+
+func TestMistakesInContainers(t *testing.T) {
+	programs := world.Build(t, "hostcheck")
+	testsuite.RunSeeds(t, testsuite.Seeds(t, seedsVariable, usualSeeds()), atOnceVariable, func(t *testing.T, seed uint64) {
+		if !world.Enter(t) {
+			return
+		}
+		told := draw(seed)
+		place := newContainers(t, told, programs)
+		succeeded := play(t, place, told)
+		place.Summary(fmt.Sprintf("%s with %s, in a cluster that %s; exit status 0: %t", told.Verb, told.Mistake, told.History, succeeded))
+	})
+}
+
+func usualSeeds() string {
+	if testsuite.Slow {
+		return "1-20"
+	}
+	return "1-2"
+}
+
+// inMemory returns a directory in which the many flushes of the operations cost nothing.
+func inMemory(t *testing.T) string {
+	directory, err := os.MkdirTemp("/dev/shm", "strongroom-test-")
+	if err != nil {
+		return t.TempDir()
+	}
+	t.Cleanup(func() { must(t, os.RemoveAll(directory)) })
+	return directory
+}

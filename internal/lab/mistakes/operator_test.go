@@ -1,0 +1,113 @@
+package mistakes
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/client"
+	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
+)
+
+// command is a command line of imagebuild node, which the operator confirms.
+type command struct {
+	verb    verb
+	session *client.Session
+	node    string // --node; empty: --all
+	keep    string // --keep
+	file    []byte // --file
+	forget  bool   // --forget
+	bad     bool   // the image does not work
+	// reading is how long the operator takes to confirm a plan.
+	reading time.Duration
+	// progress gets each sentence of a node, and asking is called just before a node is asked to restart.
+	progress func(address string)
+	asking   func()
+}
+
+// run does what the command does, and returns an error if its exit status is not 0.
+func (s *scene) run(ctx context.Context, c command) ([]procedure.Change, error) {
+	s.logf("$ %s --node %q --keep %q", c.verb, c.node, c.keep)
+	r := procedure.Runner{Wait: patience, Pace: time.Second, Progress: func(n *client.Node, sentence string) {
+		s.logf("  %s: %s", n.Address, sentence)
+		if c.progress != nil {
+			c.progress(n.Address)
+		}
+	}}
+	changes, err := s.execute(ctx, r, c)
+	for _, change := range changes {
+		s.logf("  %s: %s, %s", change.Node.Address, change.Result.Condition, change.Result.Summary)
+		err = errors.Join(err, change.Err)
+	}
+	s.logf("  %s has ended with the error %v", c.verb, err)
+	return changes, err
+}
+
+func (s *scene) execute(ctx context.Context, r procedure.Runner, c command) ([]procedure.Change, error) {
+	nodes, err := c.selected(ctx)
+	if err != nil {
+		return nil, err
+	}
+	switch c.verb {
+	case recovers:
+		return s.recover(ctx, r, c, nodes)
+	case resets:
+		return s.reset(ctx, r, c, nodes[0])
+	case reloads:
+		return r.Reload(ctx, nodes, procedure.Reload{Content: c.file, Forget: c.forget})
+	case upgrades:
+		return s.Upgrade(ctx, r, nodes, !c.bad)
+	case reboots:
+		return r.InTurn(ctx, nodes, procedure.Turn{Operation: operator.Reboot})
+	}
+	return r.InTurn(ctx, nodes, procedure.Turn{Operation: operator.Restart, Parameters: func(p procedure.StopParameters) any {
+		if c.asking != nil {
+			c.asking()
+		}
+		return p
+	}})
+}
+
+func (c command) selected(ctx context.Context) ([]*client.Node, error) {
+	if c.node != "" {
+		return c.session.Nodes(c.node)
+	}
+	return c.session.Including(ctx, nil)
+}
+
+func (s *scene) recover(ctx context.Context, r procedure.Runner, c command, nodes []*client.Node) ([]procedure.Change, error) {
+	all, err := c.session.Including(ctx, nodes)
+	if err != nil {
+		return nil, err
+	}
+	wish := procedure.Wish{Action: procedure.SetPeers, Keep: c.keep}
+	if c.node != "" {
+		wish.Only = []string{nodes[0].Address}
+	}
+	plan, err := procedure.NewPlan(procedure.SurveyAll(ctx, all, procedure.SurveyParameters{Raft: true}), wish)
+	if err != nil {
+		return nil, err
+	}
+	s.logf("  %q\n  %q", plan.Steps(), plan.Warnings)
+	namesCost := func(warning string) bool { return strings.Contains(warning, "log entries") }
+	if c.keep != "" && slices.ContainsFunc(plan.Warnings, namesCost) {
+		s.requireOnlyWritesOf(s.machineAt(c.keep))
+	}
+	time.Sleep(c.reading)
+	return r.Recover(ctx, plan), nil
+}
+
+func (s *scene) reset(ctx context.Context, r procedure.Runner, c command, n *client.Node) ([]procedure.Change, error) {
+	m := procedure.SurveyAll(ctx, []*client.Node{n}, procedure.SurveyParameters{})[0]
+	if m.Err != nil {
+		return nil, m.Err
+	}
+	if err := procedure.CheckReset(ctx, c.session, m); err != nil {
+		return nil, err
+	}
+	time.Sleep(c.reading)
+	return []procedure.Change{r.Reset(ctx, m, procedure.ResetParameters{})}, nil
+}

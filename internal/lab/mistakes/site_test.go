@@ -1,0 +1,78 @@
+package mistakes
+
+import (
+	"context"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator/authority"
+	"github.com/strongroom/strongroom/internal/agent/operator/client"
+	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
+	"github.com/strongroom/strongroom/internal/cluster"
+)
+
+// site has the machines of a story. It begins with a whole cluster of the voters, and with the stranger if the story
+// needs one. Key holders unseal each server that waits for them.
+type site interface {
+	// Kill cuts the power of a machine, and Start switches it on. Neither waits.
+	Kill(machine int)
+	Start(machine int)
+	// Move gives all machines new addresses while they are off.
+	Move()
+	// Impair cuts one machine off from the other members, and keeps the server of another from starting after its next
+	// boot. Either may be nobody. It ends the impairments of the previous call.
+	Impair(cutOff, broken int)
+	// AllowLogins decides whether the agents' token is valid.
+	AllowLogins(allowed bool)
+	// Publish puts a certificate that is valid, or has expired, where the machines read theirs.
+	Publish(valid bool)
+	// File returns a node.hcl that contains a mistake, or else a harmless change that needs a restart.
+	File(mistake) []byte
+	// Upgrade takes the nodes to an image that works, or to one that does not.
+	Upgrade(ctx context.Context, r procedure.Runner, nodes []*client.Node, works bool) ([]procedure.Change, error)
+
+	// Session returns an admin's session whose context knows these nodes.
+	Session(nodes []client.Entry) *client.Session
+	Address(machine int) string
+	NodeID(machine int) string
+
+	// The other methods look at the machines without the code that is being tested.
+
+	// Write reports whether a machine's server has acknowledged a write, and Read whether it returns the key.
+	Write(machine int, key string) bool
+	Read(machine int, key string) (found bool, err error)
+	// Stores reports whether the key is in a machine's Raft data, or with copies also in a copy of that data.
+	Stores(machine int, key string, copies bool) bool
+	Condition(machine int) cluster.Condition
+	// Trusted reports whether a new client accepts the certificate of a machine's server.
+	Trusted(machine int) bool
+	// Starts counts how often a machine's server has started.
+	Starts(machine int) int
+	// Lapses describes what has gone wrong in moments that only a model can observe.
+	Lapses() []string
+	// Slack is how much later than a command a test may see the same state.
+	Slack() time.Duration
+}
+
+// openSession writes a context, and opens it.
+func openSession(t *testing.T, directory string, admin authority.Pair, clusterCA []byte, nodes []client.Entry) *client.Session {
+	path := filepath.Join(directory, "contexts.yaml")
+	must(t, client.Update(path, func(f *client.File) error {
+		f.Current = "test"
+		f.Contexts["test"] = &client.Context{
+			ClusterCA: string(clusterCA), Certificate: string(admin.Certificate), Key: string(admin.Key), Nodes: nodes,
+		}
+		return nil
+	}))
+	session, err := client.Open(path, "")
+	must(t, err)
+	return session
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
