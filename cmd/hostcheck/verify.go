@@ -37,6 +37,7 @@ type verifyFlags struct {
 	format   string
 	output   string
 	verbose  bool
+	aliases  bool
 	publish  bool
 	waivers  string
 	// standing means that the flags select no stage, root, baseline or publication: the host is judged as it stands.
@@ -91,6 +92,7 @@ reaches all nodes at the same time, such as an expired waiver.`,
 	cmd.Flags().StringVarP(&f.output, "output", "o", "", "write the report to `FILE` (atomically) instead of standard output")
 	cmd.Flags().StringVar(&f.waivers, "waivers", "", "on a host without a baseline, accept the failures that `FILE` lists")
 	cmd.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "also show the controls that pass (formats text and sarif)")
+	cmd.Flags().BoolVar(&f.aliases, "alias-series", false, "also list the second ids of controls in hostcheck_check_status (format prometheus)")
 	cmd.Flags().BoolVar(&f.publish, "publish", false, "act as the gate, and publish the report for the agent and the journal")
 	return cmd
 }
@@ -145,7 +147,7 @@ func verify(ctx context.Context, f verifyFlags) error {
 			return &exit{exitUnknown, err}
 		}
 	}
-	options := report.Options{Verbose: f.verbose, Brief: f.publish}
+	options := report.Options{Verbose: f.verbose, Brief: f.publish, AliasSeries: f.aliases}
 	if f.output == "" {
 		options.Color = wantsColor(os.Stdout)
 		err = report.Write(os.Stdout, doc, format, options)

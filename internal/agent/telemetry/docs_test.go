@@ -107,7 +107,7 @@ func TestPrometheusRules(t *testing.T) {
 	if err != nil {
 		t.Skip("needs Debian's package prometheus (make deps)")
 	}
-	test := exec.Command(promtool, "test", "rules", "strongroom.rules.test.yml")
+	test := exec.Command(promtool, "test", "rules", "strongroom.rules.test.yml", "strongroom.aliases.rules.test.yml")
 	test.Dir = dir
 	if out, err := test.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)

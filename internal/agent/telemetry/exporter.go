@@ -23,6 +23,7 @@ type Exporter struct {
 	registry  *prometheus.Registry
 	report    atomic.Pointer[report.Document]
 	gateOpen  atomic.Bool
+	aliases   atomic.Bool
 	join      atomic.Pointer[Join]
 	node      atomic.Pointer[Node]
 	server    atomic.Pointer[Server]
@@ -96,6 +97,9 @@ func (e *Exporter) SetGate(open bool) {
 		e.notifyPush()
 	}
 }
+
+// SetAliasSeries sets [report.Metrics.AliasSeries].
+func (e *Exporter) SetAliasSeries(on bool) { e.aliases.Store(on) }
 
 // GateOpen returns the last value of SetGate.
 func (e *Exporter) GateOpen() bool { return e.gateOpen.Load() }
@@ -180,7 +184,7 @@ func (e *Exporter) Collect(ch chan<- prometheus.Metric) {
 		gauge(tlsExpiry, seconds(t), name)
 	}
 	if d := e.Report(); d != nil {
-		report.Metrics{Document: d}.Collect(ch)
+		report.Metrics{Document: d, AliasSeries: e.aliases.Load()}.Collect(ch)
 	}
 }
 

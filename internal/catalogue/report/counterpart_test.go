@@ -8,21 +8,48 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 )
 
-func TestAnAlertForEitherIDSeesTheControl(t *testing.T) {
+func failing(ids ...string) *report.Document {
+	d := report.New(result(), "1.2.3")
+	d.Controls, d.Guide = nil, nil
+	for _, id := range ids {
+		d.Controls = append(d.Controls, report.Control{ID: id, Family: "test", Severity: control.Must, Outcome: control.Fail})
+	}
+	return d
+}
+
+func TestSecondIDsAreInAMetricOfTheirOwn(t *testing.T) {
 	for id, other := range map[string]string{"memory-swap-off": "memory-not-swapped", "remote-login-absent": "ssh-absent"} {
-		var out strings.Builder
-		d := &report.Document{Controls: []report.Control{{ID: id, Severity: control.Must, Outcome: control.Fail}}}
-		if err := report.WritePrometheus(&out, d); err != nil {
-			t.Fatal(err)
-		}
-		for _, series := range []string{
-			`hostcheck_check_status{check="` + id + `",hostcheck_check_status="fail"} 1`,
-			`hostcheck_check_status{alias_of="` + id + `",check="` + other + `",hostcheck_check_status="fail"} 1`,
-			`hostcheck_checks{severity="must",status="fail"} 1`,
+		own := `hostcheck_check_status{check="` + id + `",hostcheck_check_status="fail"} 1`
+		second := `{alias_of="` + id + `",check="` + other + `",hostcheck_check_status="fail"} 1`
+		for aliasSeries, want := range map[bool][]string{
+			false: {"hostcheck_check_alias_status" + second, own},
+			true:  {"hostcheck_check_alias_status" + second, own, "hostcheck_check_status" + second},
 		} {
-			if !strings.Contains(out.String(), series+"\n") {
-				t.Errorf("no series %s in:\n%s", series, out.String())
+			out := string(write(t, failing(id), report.Prometheus, report.Options{AliasSeries: aliasSeries}))
+			if n := strings.Count(out, "\nhostcheck_check_"); n != len(want) {
+				t.Errorf("AliasSeries %v: %d series, want %d:\n%s", aliasSeries, n, len(want), out)
 			}
+			for _, series := range append(want, `hostcheck_checks{severity="must",status="fail"} 1`) {
+				if !strings.Contains(out, "\n"+series+"\n") {
+					t.Errorf("AliasSeries %v: no series %s in:\n%s", aliasSeries, series, out)
+				}
+			}
+		}
+	}
+}
+
+func TestASiteControlKeepsAnIDThatIsASecondOne(t *testing.T) {
+	out := write(t, failing("memory-swap-off", "memory-not-swapped"), report.Prometheus, report.Options{AliasSeries: true})
+	if strings.Contains(string(out), "alias_of") {
+		t.Errorf("a control is listed under the id of another:\n%s", out)
+	}
+}
+
+func TestNoOtherFormatListsASecondID(t *testing.T) {
+	for _, format := range []report.Format{report.Text, report.JSON, report.JUnit, report.SARIF, report.OSCAL, report.HTML} {
+		out := string(write(t, failing("memory-swap-off"), format, report.Options{Verbose: true, AliasSeries: true}))
+		if !strings.Contains(out, "memory-swap-off") || strings.Contains(out, "memory-not-swapped") {
+			t.Errorf("%s:\n%s", format, out)
 		}
 	}
 }

@@ -47,6 +47,8 @@ type Options struct {
 	Color   bool // escape sequences for a terminal (text)
 	Verbose bool // also what passes: with its facts (text), as results (SARIF)
 	Brief   bool // only what needs attention, for the console of a node (text)
+	// AliasSeries is [Metrics.AliasSeries] (Prometheus).
+	AliasSeries bool
 }
 
 // Write writes a document in a format.
@@ -67,7 +69,7 @@ func Write(w io.Writer, d *Document, f Format, o Options) error {
 	case HTML:
 		err = WriteHTML(b, d)
 	case Prometheus:
-		err = WritePrometheus(b, d)
+		err = Metrics{Document: d, AliasSeries: o.AliasSeries}.write(b)
 	default:
 		_, err = ParseFormat(string(f))
 	}

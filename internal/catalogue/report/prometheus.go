@@ -27,10 +27,13 @@ var (
 	hostInfo     = desc("hostcheck_host_info", "Platform (metal, vm or container), virtualization as detected by systemd, and kernel release. The value is always 1.", "platform", "virtualization", "kernel")
 )
 
-// aliasStatus repeats the outcome of a control under its other id, so that one alert serves baked and existing hosts.
-// Only these series have the label alias_of, by which a query that counts controls leaves them out. It is not described,
-// because a registry accepts one set of labels for each name there.
-var aliasStatus = desc("hostcheck_check_status", checkStatusHelp, "check", "hostcheck_check_status", "alias_of")
+// aliasStatus repeats the outcome of a control under its other id, so that one alert serves baked and existing hosts. Its labels are those of
+// aliasInCheckStatus, so that a recording rule only has to change the name.
+var aliasStatus = desc("hostcheck_check_alias_status", "Outcome of each control that has a second id, under that id. The value is always 1.",
+	"check", "hostcheck_check_status", "alias_of")
+
+// aliasInCheckStatus is for [Metrics.AliasSeries]. It is not described, because a registry accepts one set of labels for each name there.
+var aliasInCheckStatus = desc("hostcheck_check_status", checkStatusHelp, "check", "hostcheck_check_status", "alias_of")
 
 const checkStatusHelp = "Outcome of each control: 1 for the current one, which is the only series."
 
@@ -39,11 +42,16 @@ func desc(name, help string, labels ...string) *prometheus.Desc {
 }
 
 // Metrics collects the metrics of a report for Prometheus. The agent serves them too, so that alerts and dashboards work for both.
-type Metrics struct{ Document *Document }
+type Metrics struct {
+	Document *Document
+	// AliasSeries also adds the second ids to hostcheck_check_status, for alerts that were written for the release 14af6f49. A query that does
+	// not exclude the label alias_of then counts those controls twice.
+	AliasSeries bool
+}
 
 // Describe implements prometheus.Collector.
 func (Metrics) Describe(ch chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{checkStatus, checks, waiverExpiry, verdict, lastRun, stage, baselineInfo, imageInfo, hostInfo} {
+	for _, d := range []*prometheus.Desc{checkStatus, aliasStatus, checks, waiverExpiry, verdict, lastRun, stage, baselineInfo, imageInfo, hostInfo} {
 		ch <- d
 	}
 }
@@ -80,10 +88,13 @@ func (m Metrics) Collect(ch chan<- prometheus.Metric) {
 			gauge(waiverExpiry, float64(c.Waiver.Expires.Unix()), c.ID)
 		}
 		gauge(checkStatus, 1, c.ID, c.Outcome.String())
-		other := existing.Counterpart(c.ID)
-		// A site may have given one of its own controls that id.
-		if other != "" && !slices.ContainsFunc(d.Controls, func(c Control) bool { return c.ID == other }) {
-			gauge(aliasStatus, 1, other, c.Outcome.String(), c.ID)
+		alias := d.secondID(c.ID)
+		if alias == "" {
+			continue
+		}
+		gauge(aliasStatus, 1, alias, c.Outcome.String(), c.ID)
+		if m.AliasSeries {
+			gauge(aliasInCheckStatus, 1, alias, c.Outcome.String(), c.ID)
 		}
 	}
 	for _, c := range d.Counts() {
@@ -91,17 +102,28 @@ func (m Metrics) Collect(ch chan<- prometheus.Metric) {
 	}
 }
 
+// secondID returns the other id of a control, or "". A control has none if a site has given that id to a control of its own.
+func (d *Document) secondID(id string) string {
+	other := existing.Counterpart(id)
+	if other == "" || slices.ContainsFunc(d.Controls, func(c Control) bool { return c.ID == other }) {
+		return ""
+	}
+	return other
+}
+
 // WritePrometheus writes the metrics of a report, and the results for the hardening guide, as a file for node_exporter's textfile collector.
-func WritePrometheus(w io.Writer, d *Document) error {
+func WritePrometheus(w io.Writer, d *Document) error { return Metrics{Document: d}.write(w) }
+
+func (m Metrics) write(w io.Writer) error {
 	guide := prometheus.NewGaugeVec(prometheus.GaugeOpts{
 		Name: "hostcheck_guide_status",
 		Help: "Outcome of each item of the hardening guide: 1 for the current one, which is the only series.",
 	}, []string{"item", "level", "hostcheck_guide_status"})
-	for _, g := range d.Guide {
+	for _, g := range m.Document.Guide {
 		guide.WithLabelValues(page.Printable(g.Item), string(g.Level), g.Outcome.String()).Set(1)
 	}
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(Metrics{d}, guide)
+	registry.MustRegister(m, guide)
 	families, err := registry.Gather()
 	if err != nil {
 		return err

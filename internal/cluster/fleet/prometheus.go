@@ -77,7 +77,8 @@ func (q *queries) metric(name string, matchers ...string) string {
 	return fmt.Sprintf("%s{%s}", name, strings.Join(append([]string{fmt.Sprintf("job=%q", q.job)}, matchers...), ","))
 }
 
-// status selects the outcomes of controls, without the series that repeat one under its other id.
+// status selects the outcomes of controls, without the series that repeat one under its other id, as nodes of the
+// release 14af6f49 and nodes with alias_series do.
 func (q *queries) status(matchers ...string) string {
 	return q.metric("hostcheck_check_status", append(matchers, `alias_of=""`)...)
 }
