@@ -26,6 +26,7 @@ type Catalogue struct {
 	guideLines []int         // line of each item
 	entries    []entry
 	declared   map[string]string // "family memory", "parameter console" → position
+	siteNames  map[string]string // the stored names of a site's parameters, by the names that the catalogue uses too
 	notices    []string          // about what a site's file probably does not mean
 	units      fs.FS             // unit files and other files that are copied to nodes unchanged
 }
@@ -303,6 +304,7 @@ func (c *Catalogue) validate(from int) []error {
 			}
 		}
 	}
+	yieldPorts(c.Parameters, nil, params)
 	if err := portsApart(c.Parameters, params); err != nil {
 		errs = append(errs, err)
 	}
@@ -380,7 +382,7 @@ func (c *Catalogue) validateEntry(e entry, params map[string]string) []error {
 	}
 	vars, err := c.variablesWhere(params, e.when)
 	if err == nil {
-		_, err = e.control(vars)
+		_, err = e.control(c.variablesFor(e, vars))
 	}
 	if err != nil {
 		complain(err)
@@ -395,7 +397,7 @@ func (c *Catalogue) validateEntry(e entry, params map[string]string) []error {
 			errs = append(errs, fmt.Errorf("%s: %w", place(e.file, r.node.Line), err))
 			continue
 		}
-		res, err := decodeResource(r.node, vars)
+		res, err := decodeResource(r.node, c.variablesFor(e, vars))
 		if err != nil {
 			errs = append(errs, inFile(e.file, err))
 			continue

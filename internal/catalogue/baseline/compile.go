@@ -47,11 +47,12 @@ func (c *Catalogue) Compile(p control.Profile) (*Baseline, error) {
 		return nil, err
 	}
 	b := &Baseline{Profile: resolved, Guide: c.Guide, Notices: slices.Concat(c.notices, c.scriptNotices())}
-	keys := map[control.Key]statement{}
+	var statements []statement
 	for _, e := range c.entries {
 		if !e.applies(resolved) {
 			continue
 		}
+		vars := c.variablesFor(e, vars)
 		ctl, err := e.control(vars)
 		if err != nil {
 			return nil, fmt.Errorf("%s: control %q: %w", place(e.file, e.line), e.id, err)
@@ -65,11 +66,7 @@ func (c *Catalogue) Compile(p control.Profile) (*Baseline, error) {
 			if err != nil {
 				return nil, inFile(e.file, err)
 			}
-			// A site may have stated the same thing before the catalogue did.
-			if other, taken := keys[res.Key()]; taken && (!e.site || other.site || !reflect.DeepEqual(res, other.resource)) {
-				return nil, fmt.Errorf("%s: %w: %s is in control %s and in control %s (%s)", place(e.file, n.Line), ErrStatedTwice, res.Key(), e.id, other.control, other.place)
-			}
-			keys[res.Key()] = statement{e.id, place(e.file, n.Line), e.site, res}
+			statements = append(statements, statement{e.id, place(e.file, n.Line), e.site, res})
 			ctl.Resources = append(ctl.Resources, res)
 		}
 		if len(ctl.Resources) == 0 {
@@ -82,6 +79,10 @@ func (c *Catalogue) Compile(p control.Profile) (*Baseline, error) {
 	})
 	b.static, err = readStatic(c.units, resolved)
 	if err != nil {
+		return nil, err
+	}
+	b.yield(statements)
+	if err := statedOnce(statements, resolved); err != nil {
 		return nil, err
 	}
 	return b, b.complete()
@@ -114,6 +115,37 @@ type statement struct {
 	resource       control.Resource
 }
 
+// statedOnce refuses two resources with the same key, unless one is the catalogue's and the other can stand beside it.
+func statedOnce(statements []statement, p control.Profile) error {
+	last := map[control.Key]statement{}
+	for _, s := range statements {
+		key := s.resource.Key()
+		other, taken := last[key]
+		last[key] = s
+		if !taken {
+			continue
+		}
+		followsCatalogue := s.site && !other.site
+		if !followsCatalogue || !canStandBeside(s.resource, other.resource, p) {
+			return fmt.Errorf("%s: %w: %s is in control %s and in control %s (%s)", s.place, ErrStatedTwice, key, s.control, other.control, other.place)
+		}
+	}
+	return nil
+}
+
+// canStandBeside reports whether a site may state a resource with the key of one of the catalogue, which it may have done before the catalogue
+// did. Both are verified, so neither weakens the other.
+func canStandBeside(theirs, ours control.Resource, p control.Profile) bool {
+	if reflect.DeepEqual(theirs, ours) {
+		return true
+	}
+	onlyChecks := func(r control.Resource) bool {
+		files, err := r.Render(p)
+		return err == nil && len(files) == 0
+	}
+	return !reserved("resource", ours.Key().String()) && (onlyChecks(theirs) || onlyChecks(ours))
+}
+
 // control returns the control with resolved texts, without its resources.
 func (e entry) control(vars variables) (control.Control, error) {
 	var errs []error
@@ -142,6 +174,7 @@ func (c *Catalogue) resolve(p control.Profile) (control.Profile, error) {
 	_, err := distribution.Find(p.Layout, p.Distribution)
 	errs = append(errs, err)
 
+	p.Parameters = c.WithStoredNames(p.Parameters)
 	values := map[string]string{}
 	declared := map[string]bool{}
 	for _, param := range c.Parameters {
@@ -189,11 +222,9 @@ func selects(when map[string][]string, p control.Profile) bool {
 		case "family":
 			value = string(distribution.FamilyOf(p.Distribution))
 		case privilegedPort:
-			if value == "" { // a site may have a parameter of this name
-				value = "off"
-				if slices.Contains(httpsPorts, p.Parameters["api_port"]) || slices.Contains(httpsPorts, p.Parameters["cluster_port"]) {
-					value = "on"
-				}
+			value = "off"
+			if slices.Contains(httpsPorts, p.Parameters["api_port"]) || slices.Contains(httpsPorts, p.Parameters["cluster_port"]) {
+				value = "on"
 			}
 		}
 		if !slices.Contains(allowed, value) && (value == "" || !slices.Contains(allowed, anyValue)) {

@@ -141,6 +141,7 @@ func DecodeBytes(raw []byte) (*Baseline, string, error) {
 			return nil, "", fmt.Errorf("decode baseline: %s: %w", part.name, err)
 		}
 	}
+	separateEarlierParameters(b.Profile.Parameters)
 	if doc["guide"] != nil {
 		if err := readGuide(strictjson.NewReader(doc["guide"]), &d, &b.Guide); err != nil {
 			return nil, "", fmt.Errorf("decode baseline: guide: %w", err)

@@ -51,7 +51,8 @@ func setBy(text string) map[string]bool {
 func (c *Catalogue) scriptNotices() []string {
 	builtIn := map[string]bool{}
 	for _, p := range c.Parameters[:c.builtIn] {
-		builtIn[p.Name] = true
+		_, isHidden := c.siteNames[p.Name]
+		builtIn[p.Name] = !isHidden
 	}
 	var notices []string
 	var look func(file string, n *yaml.Node)

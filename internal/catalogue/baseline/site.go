@@ -3,7 +3,6 @@ package baseline
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"regexp"
 	"slices"
 )
@@ -35,15 +34,14 @@ func siteFamily(_, family string) error {
 	return nil
 }
 
-// With returns the catalogue with additional site controls, which are written and checked like those of the catalogue. Their families, IDs,
-// parameters and resources must be new, except for a resource that
-// the catalogue has with the same fields. They need a reference in guide or refs.
+// With returns the catalogue with additional site controls, which are written and checked like those of the catalogue. They need a reference in
+// guide or refs. They may use any name that is not reserved, and may repeat a resource of the catalogue with the same fields.
 func (c *Catalogue) With(files ...File) (*Catalogue, error) {
 	if len(files) == 0 {
 		return c, nil
 	}
 	all := *c
-	all.entries, all.Parameters, all.declared = slices.Clone(c.entries), slices.Clone(c.Parameters), maps.Clone(c.declared)
+	all.entries, all.Parameters, all.declared = slices.Clone(c.entries), slices.Clone(c.Parameters), c.reservedDeclarations()
 	all.notices = slices.Clone(c.notices)
 	all.builtIn = len(c.Parameters)
 	var errs []error
@@ -53,6 +51,8 @@ func (c *Catalogue) With(files ...File) (*Catalogue, error) {
 	for i := len(c.entries); i < len(all.entries); i++ {
 		all.entries[i].site = true
 	}
+	all.yieldControls()
+	all.separateParameters()
 	errs = append(errs, all.validate(len(c.entries))...)
 	if err := errors.Join(errs...); err != nil {
 		return nil, err

@@ -29,7 +29,7 @@ type Control struct {
 // Resource is a part of the desired state, such as a sysctl. It is immutable. Render and Verify use the same fields, so that images and checks
 // cannot diverge.
 type Resource interface {
-	// Key is unique in a baseline.
+	// Key is unique among the controls of the catalogue, and among those of a site.
 	Key() Key
 	// Validate checks the fields when the catalogue or a baseline is loaded.
 	Validate() error

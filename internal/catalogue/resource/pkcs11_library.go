@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -24,9 +25,14 @@ type PKCS11Library struct {
 	Path    string   `yaml:"path" json:"path"`                 // the absolute path of the library
 	Files   []string `yaml:"files" json:"files,omitempty"`     // further files and directories that the library reads
 	Devices []string `yaml:"devices" json:"devices,omitempty"` // devices below /dev, and sockets elsewhere
+	// DropIn is the name of the drop-in for the devices. The default is "pkcs11-devices".
+	DropIn string `yaml:"drop_in" json:"drop_in,omitempty"`
 }
 
 func (l *PKCS11Library) Key() control.Key { return control.Key{Kind: "pkcs11_library", Name: l.Unit} }
+
+// DropInName returns DropIn, or its default.
+func (l *PKCS11Library) DropInName() string { return cmp.Or(l.DropIn, "pkcs11-devices") }
 
 // paths returns the library and its files. The catalogue is also validated with a library that is not set.
 func (l *PKCS11Library) paths() []string { return append(strings.Fields(l.Path), l.Files...) }
@@ -35,6 +41,7 @@ func (l *PKCS11Library) Validate() error {
 	var r require
 	r.that(strings.HasSuffix(l.Unit, ".service"), "unit %q is not a service", l.Unit)
 	r.that(l.Group != "*" && accountName.MatchString(l.Group), "group %q is not the name of a group", l.Group)
+	r.that(slugName.MatchString(l.DropInName()), "drop_in %q is not a slug", l.DropIn)
 	r.that(l.Path != "" || len(l.Files)+len(l.Devices) == 0, "files and devices have no effect without a library")
 	for _, name := range slices.Concat(l.paths(), l.Devices) {
 		err := plugins.CheckPath(name)
@@ -56,7 +63,7 @@ func (l *PKCS11Library) Render(control.Profile) ([]overlay.Fragment, error) {
 		return nil, nil
 	}
 	return []overlay.Fragment{
-		overlay.File("/usr/lib/systemd/system/"+l.Unit+".d/50-pkcs11-devices.conf", "[Service]\n"+unit.String()),
+		overlay.File("/usr/lib/systemd/system/"+l.Unit+".d/50-"+l.DropInName()+".conf", "[Service]\n"+unit.String()),
 		overlay.File("/usr/lib/udev/rules.d/99-strongroom-pkcs11-"+l.Group+".rules", rules.String()),
 	}, nil
 }

@@ -60,3 +60,10 @@ func (p Product) Variables() map[string]string {
 		"server.config": p.Config, "server.run": p.Run, "server.data": p.Data, "server.audit": p.Audit, "server.env": p.EnvPrefix,
 	}
 }
+
+// RecoveryUnits returns the name of the unit that runs the server in recovery mode, and the name that it has instead on a host whose site
+// controls have a unit of the first name.
+func (p Product) RecoveryUnits() (usual, other string) {
+	name := strings.TrimSuffix(p.Unit, ".service")
+	return name + "-recovery.service", name + "-recovery-strongroom.service"
+}

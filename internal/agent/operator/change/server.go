@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -18,7 +17,11 @@ import (
 
 // recoveryUnit runs the server in recovery mode. It shares the drop-ins of the server's unit, and so its sandbox.
 func (n *Node) recoveryUnit() string {
-	return strings.TrimSuffix(n.Server.Unit, ".service") + "-recovery.service"
+	usual, other := n.Server.RecoveryUnits()
+	if n.has("/usr/lib/systemd/system/" + other) {
+		return other
+	}
+	return usual
 }
 
 func (o *operation) done(did string)   { o.call.Progress("%s", did) }

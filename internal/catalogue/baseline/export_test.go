@@ -1,0 +1,3 @@
+package baseline
+
+var Reserved = reserved
