@@ -32,6 +32,13 @@ parameters:
     type: port
     default: "9810"
     description: The port on which hostcheck serves metrics, its report and health checks.
+  - name: alias_series
+    type: string
+    default: "off"
+    one_of: ["off", "on"]
+    description: >
+      With on, the metric hostcheck_check_status also lists the second ids of controls, with the label alias_of. Use it
+      only for alerts that select them there, because other queries then count those controls twice.
   - name: log_port
     type: number
     default: "19532"

@@ -30,7 +30,6 @@ func (a *Agent) identify(ctx context.Context) {
 	a.applied.since = info.ModTime()
 	a.driftStop.wanted = id.StopOnDrift
 	a.Exporter.SetNode(telemetry.Node{ID: id.NodeID, Cluster: id.ClusterName, Seal: id.Seal, Config: id.ConfigDigest})
-	a.Exporter.SetAliasSeries(id.Telemetry.AliasSeries)
 	if err := a.access.Set(id.Telemetry.BasicAuth, id.Telemetry.ClientCA); err != nil {
 		a.Log.ErrorContext(ctx, "invalid access rules for telemetry: some clients are refused", "error", err)
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -82,27 +81,5 @@ func TestIdentityComesLateAndChanges(t *testing.T) {
 	}
 	if log := m.log.String(); !strings.Contains(log, `not a bcrypt hash`) || strings.Contains(log, "a-password") {
 		t.Errorf("log:\n%s", log)
-	}
-}
-
-func TestAliasSeriesFollowNodeHCL(t *testing.T) {
-	for _, on := range []bool{false, true} {
-		a := newMachine(t).agent
-		a.Identity = filepath.Join(t.TempDir(), "node.json")
-		content, err := json.Marshal(node.Identity{Telemetry: node.Telemetry{AliasSeries: on}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(a.Identity, content, 0o600); err != nil {
-			t.Fatal(err)
-		}
-		a.identify(t.Context())
-		a.Exporter.SetReport(&report.Document{Controls: []report.Control{{ID: "memory-swap-off", Severity: control.Must}}}, false)
-		w := httptest.NewRecorder()
-		a.Exporter.Handler(telemetry.Probes{Alive: a.alive}, &a.access, a.Log).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
-		page := w.Body.String()
-		if !strings.Contains(page, "\nhostcheck_check_alias_status{") || strings.Contains(page, "\nhostcheck_check_status{alias_of=") != on {
-			t.Errorf("alias_series = %v:\n%s", on, page)
-		}
 	}
 }

@@ -19,8 +19,6 @@ type Telemetry struct {
 	DogStatsDTags   []string `json:"dogstatsd_tags,omitempty" hcl:"dogstatsd_tags,optional" format:"StatsD tag"`
 	DisableHostname bool     `json:"disable_hostname,omitempty" hcl:"disable_hostname,optional" default:"true"`
 	MetricsPrefix   string   `json:"metrics_prefix,omitempty" hcl:"metrics_prefix,optional" format:"metrics prefix"`
-	// AliasSeries adds the second ids of controls to the metric hostcheck_check_status.
-	AliasSeries bool `json:"alias_series,omitempty" hcl:"alias_series,optional"`
 	// BasicAuth maps the users of /metrics and /report to their bcrypt hashes. In node.hcl a value can also be a
 	// reference to the hash. Empty: no authentication.
 	BasicAuth map[string]string `json:"basic_auth,omitempty" hcl:"basic_auth,optional"`

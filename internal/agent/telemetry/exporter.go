@@ -23,7 +23,6 @@ type Exporter struct {
 	registry  *prometheus.Registry
 	report    atomic.Pointer[report.Document]
 	gateOpen  atomic.Bool
-	aliases   atomic.Bool
 	join      atomic.Pointer[Join]
 	node      atomic.Pointer[Node]
 	server    atomic.Pointer[Server]
@@ -97,9 +96,6 @@ func (e *Exporter) SetGate(open bool) {
 		e.notifyPush()
 	}
 }
-
-// SetAliasSeries sets [report.Metrics.AliasSeries].
-func (e *Exporter) SetAliasSeries(on bool) { e.aliases.Store(on) }
 
 // GateOpen returns the last value of SetGate.
 func (e *Exporter) GateOpen() bool { return e.gateOpen.Load() }
@@ -184,7 +180,7 @@ func (e *Exporter) Collect(ch chan<- prometheus.Metric) {
 		gauge(tlsExpiry, seconds(t), name)
 	}
 	if d := e.Report(); d != nil {
-		report.Metrics{Document: d, AliasSeries: e.aliases.Load()}.Collect(ch)
+		report.Metrics{Document: d}.Collect(ch)
 	}
 }
 

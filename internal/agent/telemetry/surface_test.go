@@ -35,8 +35,8 @@ func everything() *telemetry.Exporter {
 	e.ExportOperator("testdata/operator-counters.json")
 	e.SetRoles(telemetry.Roles{Readable: true, States: []roles.State{{Role: "admins", Expires: time.Now()}}})
 	e.SetAuditLog(&telemetry.AuditLog{Size: 2, Available: 1, Written: time.Now()})
-	e.SetAliasSeries(true)
 	e.SetReport(document(func(d *report.Document) {
+		d.Profile.Parameters = map[string]string{"alias_series": "on"}
 		d.Controls[2].Outcome = control.Waived
 		d.Controls[2].Waiver = &report.Waiver{Expires: time.Now()}
 	}), false)

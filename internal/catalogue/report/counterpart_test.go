@@ -38,6 +38,16 @@ func TestSecondIDsAreInAMetricOfTheirOwn(t *testing.T) {
 	}
 }
 
+func TestTheParameterAliasSeriesAddsSecondIDs(t *testing.T) {
+	for value, want := range map[string]int{"off": 1, "on": 2} {
+		d := failing("memory-swap-off")
+		d.Profile.Parameters = map[string]string{"alias_series": value}
+		if out := string(write(t, d, report.Prometheus, report.Options{})); strings.Count(out, "\nhostcheck_check_status{") != want {
+			t.Errorf("alias_series=%s:\n%s", value, out)
+		}
+	}
+}
+
 func TestASiteControlKeepsAnIDThatIsASecondOne(t *testing.T) {
 	out := write(t, failing("memory-swap-off", "memory-not-swapped"), report.Prometheus, report.Options{AliasSeries: true})
 	if strings.Contains(string(out), "alias_of") {

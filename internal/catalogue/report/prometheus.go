@@ -45,7 +45,7 @@ func desc(name, help string, labels ...string) *prometheus.Desc {
 type Metrics struct {
 	Document *Document
 	// AliasSeries also adds the second ids to hostcheck_check_status, for alerts that were written for the release 14af6f49. A query that does
-	// not exclude the label alias_of then counts those controls twice.
+	// not exclude the label alias_of then counts those controls twice. The baseline's parameter alias_series has the same effect.
 	AliasSeries bool
 }
 
@@ -82,6 +82,7 @@ func (m Metrics) Collect(ch chan<- prometheus.Metric) {
 			state(stage, s.String(), d.Stage == s)
 		}
 	}
+	aliasSeries := m.AliasSeries || d.Profile.Parameters["alias_series"] == "on"
 	for i := range d.Controls {
 		c := &d.Controls[i]
 		if c.Waiver != nil {
@@ -93,7 +94,7 @@ func (m Metrics) Collect(ch chan<- prometheus.Metric) {
 			continue
 		}
 		gauge(aliasStatus, 1, alias, c.Outcome.String(), c.ID)
-		if m.AliasSeries {
+		if aliasSeries {
 			gauge(aliasInCheckStatus, 1, alias, c.Outcome.String(), c.ID)
 		}
 	}
