@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/hardening"
 )
 
 func TestBlockSlotsSelectsTheLayoutAndTheControls(t *testing.T) {
@@ -63,10 +65,14 @@ controls:
 		theirs, ours string
 		block        any
 	}{{"2", "1", nil}, {"4", "2", map[string]any{}}} {
-		b, err := prepare(t, with(map[string]any{"slots": c.block, "signing": map[string]any{"key": "key.pem"},
+		b := &Builder{Catalogue: hardening.Load}
+		_, warnings, err := b.Prepare(with(map[string]any{"slots": c.block, "signing": map[string]any{"key": "key.pem"},
 			"site_controls": []string{site}, "parameters": map[string]string{"slots": c.theirs}}))
 		if err != nil {
 			t.Fatal(err)
+		}
+		if len(warnings) != 1 || !strings.Contains(warnings[0], "site_slots") {
+			t.Errorf("the warnings are %q", warnings)
 		}
 		if got := b.plan.spec.Parameters; got["site_slots"] != c.theirs || got["slots"] != c.ours {
 			t.Errorf("the site has %q slots, and the disk has %q; want %s and %s", got["site_slots"], got["slots"], c.theirs, c.ours)
