@@ -64,7 +64,8 @@ func TestReloadIsKeptOnlyIfNewConnectionsProveIt(t *testing.T) {
 	}
 
 	t.Log("The clients of the API are shut out, by a file that also needs a restart.")
-	returns(s.admin, edited(`api_clients   = ["10.99.0.1"]`, `api_clients = ["10.98.0.1"]`, "multiplier = 3", "multiplier = 4"),
+	returns(s.admin, edited(`api_clients   = ["10.99.0.1"]`, `api_clients = ["10.98.0.1"]`,
+		"10.99.0.0/24", "10.99.0.8/29", "multiplier = 3", "multiplier = 4"),
 		"this client can no longer connect to the server's API")
 	t.Log("The node gives the others an address that is not its own.")
 	_, standbys := s.roles()
