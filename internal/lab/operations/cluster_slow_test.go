@@ -59,6 +59,7 @@ type site struct {
 	servers         []*vault.Client
 	admin, operator []*client.Node
 	ca              *nodetest.CA
+	operators       authority.Pair
 	sessions        map[operator.Role]*client.Session
 }
 
@@ -87,6 +88,7 @@ func newSiteWith(t testing.TB, variable string, parameters map[string]string, pr
 	s.ca = ca
 	operators, err := authority.New("operators", time.Now().Add(time.Hour))
 	s.must(err)
+	s.operators = operators
 	for i := range 3 {
 		m := s.NewNode(fmt.Sprint("node-", i+1), host(i), image, 256)
 		certificate, key := ca.Issue(nodetest.Today(), host(i))

@@ -6,8 +6,10 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,24 +22,52 @@ import (
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 )
 
-// replaceCredential changes what a running machine reads at its next reload.
-func (s *site) replaceCredential(i int, name string, content []byte) {
-	machine := []string{"node-1", "node-2", "node-3"}[i]
-	s.must(os.WriteFile(filepath.Join(world.Directory, machine, "credentials", name), content, 0o600))
+// fromFiles has a node read its TLS material from files, which unlike credentials can change while it runs.
+const fromFiles = config + `tls {
+  cert = "file:/var/lib/hostcheck/tls.crt"
+  key  = "file:/var/lib/hostcheck/tls.key"
+  ca   = "file:/var/lib/hostcheck/ca.crt"
+}
+`
+
+// publish writes the files of fromFiles on one machine.
+func (s *site) publish(i int, issuer *nodetest.CA, trusted []byte) {
+	certificate, key := issuer.Issue(nodetest.Today(), host(i))
+	directory := filepath.Join(world.Directory, fmt.Sprint("node-", i+1), "var/lib/hostcheck")
+	for name, content := range map[string][]byte{"tls.crt": certificate, "tls.key": key, "ca.crt": trusted} {
+		s.must(os.WriteFile(filepath.Join(directory, name), content, 0o600))
+	}
 }
 
-// requireTrusted waits until a new client that trusts the first CA can connect to each server.
-func (s *site) requireTrusted() {
+// requireCertificatesOf waits until a new client that trusts one CA can connect to each server.
+func (s *site) requireCertificatesOf(ca *nodetest.CA) {
 	s.t.Helper()
 	for i := range s.machines {
 		s.eventually("a new client can connect", func() error {
-			conn, err := tls.Dial("tcp", host(i)+":8200", &tls.Config{RootCAs: certificates.Pool(s.ca.PEM)})
+			conn, err := tls.Dial("tcp", host(i)+":8200", &tls.Config{RootCAs: certificates.Pool(ca.PEM)})
 			if err != nil {
 				return err
 			}
 			return conn.Close()
 		})
 	}
+}
+
+// requireReturn runs a reload that the first node has to take back.
+func (s *site) requireReturn(nodes []*client.Node, wish procedure.Reload, why string) {
+	s.t.Helper()
+	changes, err := s.Reload(s.t.Context(), nodes, wish)
+	s.must(err)
+	s.requireError(changes[0].Err, operator.Failed, "has returned to the previous node.hcl")
+	s.requireError(changes[0].Err, operator.Failed, why)
+	s.t.Log(changes[0].Err)
+	for _, c := range changes[1:] {
+		if !errors.Is(c.Err, client.ErrSkipped) {
+			s.t.Errorf("%s had its turn after a failure: %v", c.Node.Address, c.Err)
+		}
+	}
+	s.requireCertificatesOf(s.ca)
+	s.requireWhole()
 }
 
 func TestReloadIsKeptOnlyIfNewConnectionsProveIt(t *testing.T) {
@@ -48,47 +78,19 @@ func TestReloadIsKeptOnlyIfNewConnectionsProveIt(t *testing.T) {
 	edited := func(pairs ...string) procedure.Reload {
 		return procedure.Reload{Content: []byte(strings.NewReplacer(pairs...).Replace(config))}
 	}
-	returns := func(nodes []*client.Node, wish procedure.Reload, why string) {
-		t.Helper()
-		changes, err := s.Reload(t.Context(), nodes, wish)
-		s.must(err)
-		s.requireError(changes[0].Err, operator.Failed, "has returned to the previous node.hcl")
-		s.requireError(changes[0].Err, operator.Failed, why)
-		for _, c := range changes[1:] {
-			if !errors.Is(c.Err, client.ErrSkipped) {
-				t.Errorf("%s had its turn after a failure: %v", c.Node.Address, c.Err)
-			}
-		}
-		s.requireTrusted()
-		s.requireWhole()
-	}
+	// This file also needs a restart, so the return needs another one.
+	withoutClients := edited(`api_clients   = ["10.99.0.1"]`, "", "10.99.0.0/24", "10.99.0.8/29", "multiplier = 3", "multiplier = 4")
+	s.requireReturn(s.admin, withoutClients, "this client can no longer connect to the server's API")
 
-	t.Log("The clients of the API are shut out, by a file that also needs a restart.")
-	returns(s.admin, edited(`api_clients   = ["10.99.0.1"]`, `api_clients = ["10.98.0.1"]`,
-		"10.99.0.0/24", "10.99.0.8/29", "multiplier = 3", "multiplier = 4"),
-		"this client can no longer connect to the server's API")
-	t.Log("The node gives the others an address that is not its own.")
 	_, standbys := s.roles()
-	i := standbys[0]
-	one := s.admin[i : i+1]
-	returns(one, edited(`{{ GetInterfaceIP \"eth0\" }}:8201`, "10.99.0.77:8201"), "the cluster port of the node itself")
-	returns(one, edited(`{{ GetInterfaceIP \"eth0\" }}:8201`, host(standbys[1])+":8201"), "belongs to the member")
-	returns(one, edited(`operator { clients = ["10.99.0.1"] }`, `operator { clients = ["10.99.0.2"] }`), "shut out this client")
+	one := s.admin[standbys[0]:][:1]
+	const clusterAddr = `{{ GetInterfaceIP \"eth0\" }}:8201`
+	s.requireReturn(one, edited(clusterAddr, "10.99.0.77:8201"), "the cluster port of the node itself")
+	s.requireReturn(one, edited(clusterAddr, host(standbys[1])+":8201"), "belongs to the member")
+	s.requireReturn(one, edited(`{ clients = ["10.99.0.1"] }`, `{ clients = ["10.99.0.2"] }`), "shut out this client")
+	s.requireReturn(one, edited(`"prod"`, `"staging"`), `is for the cluster "staging"`)
 
-	t.Log("The node gets a certificate of a CA that only the node itself trusts.")
-	next := nodetest.NewCA(t, nodetest.Today())
-	certificate, key := next.Issue(nodetest.Today(), host(i))
-	s.replaceCredential(i, node.CredentialCA, []byte(string(s.ca.PEM)+string(next.PEM)))
-	s.replaceCredential(i, node.CredentialCert, certificate)
-	s.replaceCredential(i, node.CredentialKey, key)
-	returns(one, procedure.Reload{}, "can no longer connect to the API of the member at "+host(i))
-	s.requireError(s.turn(one, operator.Reload, nil), operator.Failed, "the API of the node itself") // as an earlier client asks
-	s.requireTrusted()
-
-	t.Log("A dead member blocks nothing, and the node returns by itself if its client is interrupted.")
-	certificate, key = s.ca.Issue(nodetest.Today(), host(i))
-	s.replaceCredential(i, node.CredentialCert, certificate)
-	s.replaceCredential(i, node.CredentialKey, key)
+	// A dead member blocks nothing, and the node returns by itself if its client is interrupted.
 	s.machines[standbys[1]].Kill()
 	s.must(errorOf(s.Reload(t.Context(), one, procedure.Reload{})))
 	ctx, interrupt := context.WithCancel(t.Context())
@@ -107,4 +109,37 @@ func TestReloadIsKeptOnlyIfNewConnectionsProveIt(t *testing.T) {
 		}
 		return err
 	})
+}
+
+func TestReloadChangesTheCAOnlyInTheOrderOfTheRunbook(t *testing.T) {
+	s := newSite(t, "VAULT_BINARY")
+	if s == nil {
+		return
+	}
+	next := nodetest.NewCA(t, nodetest.Today())
+	both := slices.Concat(s.ca.PEM, next.PEM)
+	nodes := s.nodesAs(operator.Admin, s.operators, &nodetest.CA{PEM: both})
+	wish := procedure.Reload{Content: []byte(fromFiles)}
+	_, standbys := s.roles()
+	i := standbys[0]
+	one := nodes[i:][:1]
+
+	s.publish(i, next, next.PEM)
+	s.requireReturn(one, wish, "the node can no longer connect to the API of the member")
+	s.publish(i, next, both)
+	s.requireReturn(one, wish, "can no longer connect to the API of the member at "+host(i))
+	asEarlierClient := func(procedure.StopParameters) any { return procedure.ReloadParameters{Content: wish.Content} }
+	s.requireError(s.turn(one, operator.Reload, asEarlierClient), operator.Failed, "the API of the node itself")
+	s.requireCertificatesOf(s.ca)
+
+	for _, step := range []struct {
+		issuer  *nodetest.CA
+		trusted []byte
+	}{{s.ca, both}, {next, both}, {next, next.PEM}} {
+		for i := range s.machines {
+			s.publish(i, step.issuer, step.trusted)
+		}
+		s.must(errorOf(s.Reload(t.Context(), nodes, wish)))
+		s.requireCertificatesOf(step.issuer)
+	}
 }
