@@ -72,7 +72,7 @@ func newContainers(t *testing.T, told story, programs string) *containers {
 		c.images = map[bool]*slotwritertest.Image{true: slotwritertest.NewImage(t, "2.0", 1<<20), false: slotwritertest.NewImage(t, "3.0", 2<<20)}
 	}
 	image := c.NewImage(programs+"/hostcheck", os.Getenv("VAULT_BINARY"), parameters)
-	image.Add("/usr/lib/systemd/system/vault.service.d/broken.conf", []byte("[Service]\nExecStartPre=/usr/bin/test ! -e "+brokenMark+"\n"), 0o644)
+	image.Add("/usr/lib/systemd/system/vault.service.d/broken.conf", []byte("[Service]\nExecStartPre=+/usr/bin/test ! -e "+brokenMark+"\n"), 0o644)
 
 	all := c.members()
 	if c.Mistake == wrongCluster {

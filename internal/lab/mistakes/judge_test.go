@@ -62,6 +62,21 @@ func (s *scene) judgeSuccess(c command, changes []procedure.Change) {
 	}
 }
 
+// judgeFailure checks that a right command works in a whole cluster. What an interrupted command has begun on a node
+// goes on there, so its repetition may have to wait for that.
+func (s *scene) judgeFailure(err error) {
+	if !s.hasNoExcuse() {
+		return
+	}
+	repeat := func() bool {
+		_, err = s.run(s.t.Context(), s.commandFor(s.Verb))
+		return err == nil
+	}
+	if s.Mistake != interruption || !within(patience, repeat) {
+		s.t.Errorf("needless failure: %v", err)
+	}
+}
+
 // judgeCommand checks that the command has made nothing worse, whatever its exit status.
 func (s *scene) judgeCommand(before observation) {
 	for i, starts := range before.starts {

@@ -39,7 +39,7 @@ func TestMistakesInTheModel(t *testing.T) {
 			directory := inMemory(t)
 			synctest.Test(t, func(t *testing.T) {
 				told := draw(seed)
-				if play(t, newModel(t, told, seed, directory, admin), told) {
+				if play(t, newModel(t, told, seed, directory, admin), told) == nil {
 					succeeded[told.Verb]++
 				}
 			})
@@ -62,8 +62,8 @@ func TestMistakesInContainers(t *testing.T) {
 		}
 		told := draw(seed)
 		place := newContainers(t, told, programs)
-		succeeded := play(t, place, told)
-		place.Summary(fmt.Sprintf("%s with %s, in a cluster that %s; exit status 0: %t", told.Verb, told.Mistake, told.History, succeeded))
+		err := play(t, place, told)
+		place.Summary(fmt.Sprintf("%s with %s, in a cluster that %s; its error: %.200v", told.Verb, told.Mistake, told.History, err))
 	})
 }
 

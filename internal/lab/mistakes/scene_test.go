@@ -33,8 +33,8 @@ type scene struct {
 	required []string // those of them that the cluster must still return
 }
 
-// play runs a story, and returns whether the command has exited with 0.
-func play(t *testing.T, place site, told story) (succeeded bool) {
+// play runs a story, and returns the error of its command.
+func play(t *testing.T, place site, told story) error {
 	s := &scene{site: place, story: told, t: t, began: time.Now(), watcher: place.Session(nil), off: map[int]bool{}}
 	defer func() {
 		if t.Failed() {
@@ -43,11 +43,14 @@ func play(t *testing.T, place site, told story) (succeeded bool) {
 	}()
 	s.stage()
 	before := s.observe()
-	succeeded = s.act()
+	err := s.act()
+	if err != nil {
+		s.judgeFailure(err)
+	}
 	s.judgeCommand(before)
 	s.repair()
 	s.judgeCluster()
-	return succeeded
+	return err
 }
 
 func (s *scene) logf(format string, args ...any) {
@@ -219,8 +222,8 @@ func (s *scene) entries() (all []client.Entry) {
 	return all
 }
 
-// act runs the command of the story with its mistake, and reports whether it has exited with 0.
-func (s *scene) act() bool {
+// act runs the command of the story with its mistake, and returns its error.
+func (s *scene) act() error {
 	ctx := s.t.Context()
 	c := s.mistaken(s.commandFor(s.Verb))
 	switch s.Mistake {
@@ -241,7 +244,7 @@ func (s *scene) act() bool {
 	if err == nil {
 		s.judgeSuccess(c, changes)
 	}
-	return err == nil
+	return err
 }
 
 // commandFor returns a verb as the manual has it.
@@ -308,7 +311,7 @@ func (s *scene) atMoment(c command, happen func(address string)) command {
 }
 
 // runWithSecondOperator runs two commands at once. Their success is not judged, since each changes what the other saw.
-func (s *scene) runWithSecondOperator(c command) bool {
+func (s *scene) runWithSecondOperator(c command) error {
 	other := s.commandFor(s.OtherVerb)
 	if s.OtherVerb == recovers {
 		other.keep = s.Address(s.Victim)
@@ -321,7 +324,7 @@ func (s *scene) runWithSecondOperator(c command) bool {
 	operators.Go(func() { _, _ = s.run(s.t.Context(), other) })
 	_, err := s.run(s.t.Context(), c)
 	operators.Wait()
-	return err == nil
+	return err
 }
 
 // repair is the next morning. The causes are removed, and a rested operator follows the manual and the hints.

@@ -100,6 +100,13 @@ func (s story) members() []int {
 
 func (s story) uses(v verb) bool { return s.Verb == v || s.OtherVerb == v }
 
+// hasNoExcuse reports whether the command must succeed, because it is right and the cluster is whole.
+func (s story) hasNoExcuse() bool {
+	isWhole := s.History == runs && len(s.Off) == 0 && s.CutOff == nobody && s.Broken == nobody
+	isRight := s.Mistake == noMistake || s.Mistake == interruption || s.Mistake == lostContext
+	return isWhole && isRight && s.Verb != recovers
+}
+
 func (s story) String() string {
 	type fields story
 	return fmt.Sprintf("%+v", fields(s))
