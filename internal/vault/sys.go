@@ -45,6 +45,12 @@ func (c *Client) Health(ctx context.Context) (Health, error) {
 	if err := c.Read(ctx, healthPath, nil, &h); err != nil {
 		return Health{}, err
 	}
+	// For ten seconds after its start, a standby reports a healthy connection even if no node is active. It learns the
+	// replication mode only from an answer of the active node.
+	neverAnswered := h.Standby && h.ReplicationDRMode == "unknown"
+	if neverAnswered && h.HAConnectionHealthy != nil {
+		h.HAConnectionHealthy = new(false)
+	}
 	return h, nil
 }
 

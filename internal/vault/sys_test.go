@@ -110,6 +110,21 @@ func TestIncompleteResponses(t *testing.T) {
 	}
 }
 
+func TestAStandbyIsConnectedOnlyAfterTheActiveNodeHasAnswered(t *testing.T) {
+	var body string
+	client := serve(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, body) })
+	for mode, want := range map[string]bool{"unknown": false, "disabled": true, "secondary": true} {
+		body = strings.Replace(standbyHealth, "secondary", mode, 1)
+		h, err := client.Health(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if *h.HAConnectionHealthy != want {
+			t.Errorf("with the replication mode %q, the standby is connected: %t", mode, !want)
+		}
+	}
+}
+
 func FuzzResponses(f *testing.F) {
 	for _, b := range []string{standbyHealth, sealStatus, leader, configuration, autopilotState, `{"errors":["1 error occurred:\n\t* permission denied\n\n"]}`, "null"} {
 		f.Add([]byte(b))
