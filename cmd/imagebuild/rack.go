@@ -218,7 +218,7 @@ func newRackUpCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "up [MACHINE...]",
 		Short: "Install the machines, and wait until they are verified members",
-		Long: `up serves the image, boots each machine that is off into the installer once, and gives it its node.hcl and its secrets.
+		Long: `up serves the image, boots each machine that is off into the installer, and gives it its node.hcl and its secrets.
 It shows each machine's progress until it is a verified member. A machine that fails does not stop the others.
 
 Run again, up does only what is missing. It never restarts a node, and never writes to a disk that is not empty. The
@@ -247,7 +247,9 @@ func newRackEraseCommand(replace bool) *cobra.Command {
 	const leaves = `
 
 A member is removed only if the cluster can lose it. That needs VAULT_ADDR, VAULT_CACERT and a VAULT_TOKEN with the
-policy of a rollout. A disk with other partitions than those of Strongroom is never touched. The command asks first.`
+policy of a rollout. The member is removed only after the installer has checked the disk, and returns if that fails.
+The disk of another machine, or one with other partitions than those of Strongroom, is never touched. The command asks
+first.`
 	c := &cobra.Command{
 		Use:     "erase MACHINE",
 		Short:   "Remove a machine from its cluster, erase its disk, and switch it off",

@@ -180,9 +180,13 @@ func (s *server) end(ctx context.Context, v *visit, err error) error {
 	if v.isHeld() {
 		return errors.Join(err, s.withdraw(ctx, v))
 	}
-	err = errors.Join(err, v.forgetBoot())
-	if v.bmc == nil {
-		return err
+	if v.bmc != nil {
+		if offErr := v.bmc.PowerOff(ctx); offErr != nil {
+			return errors.Join(err, offErr) // The record stays, because the next run knows the hardware by it.
+		}
 	}
-	return errors.Join(err, v.bmc.PowerOff(ctx))
+	if err != nil {
+		return errors.Join(err, v.forgetBoot())
+	}
+	return v.set(record{})
 }

@@ -162,10 +162,12 @@ func (m *machine) checkDoubtfulCut(state quorum.State) error {
 }
 
 // survivesStop reports whether the healthy voters are a quorum while a member is stopped and not yet removed.
+// Autopilot goes on calling a stopped non-voter healthy for some seconds, and may make it a voter meanwhile.
 func survivesStop(state quorum.State, id string) bool {
 	voters, healthyOthers := 0, 0
 	for _, member := range state.Members {
-		if !member.Voter {
+		mayBePromoted := member.ID == id && member.Healthy && !member.Spare()
+		if !member.Voter && !mayBePromoted {
 			continue
 		}
 		voters++

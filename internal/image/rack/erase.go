@@ -132,11 +132,14 @@ func (s *server) giveUpNode(ctx context.Context, v *visit, leaving *departure) e
 	if err := v.checkDiskToErase(ctx, *v.finding); err != nil {
 		return err
 	}
-	unrecordedMember := v.listed() && !v.record.hasSecrets()
+	unrecordedMember := leaving != nil && !v.record.hasSecrets()
 	nodeIsElsewhere := !v.finding.Node && (v.newHardware() || unrecordedMember)
 	if nodeIsElsewhere && !v.Install {
 		return hints.With(errors.New("its disk has no node, so its secrets may be on the disk of another machine"),
 			"set mac and bmc to those of the machine that was installed; replace accepts a disk without a node")
+	}
+	if !v.finding.Node && v.record.Stage != erasing {
+		v.say("warning: its disk shows no node; if the node's disk is elsewhere, that disk still has its secrets")
 	}
 	if err := ctx.Err(); err != nil {
 		return err

@@ -144,7 +144,31 @@ func (m *machine) checkRestart() error {
 		return hints.With(fmt.Errorf("it is on, and may be %s, which no machine block describes", m.outsiders[0].Name),
 			"correct the addresses in the inventory; if the machine's console shows that it is not in use, shut it down there")
 	}
+	if other := m.possibleEarlierNode(); other != nil && !m.canLoseAnyNode() {
+		return hints.With(fmt.Errorf("it is on, and nothing shows that it is not the machine of %s, which the cluster "+
+			"cannot lose", other.Name), "restore rack.state; if the machine's console shows that it is not in use, shut it down there")
+	}
 	return m.checkPowerCut()
+}
+
+// possibleEarlierNode is possibleOwner among the nodes that answer, and are too old to report their hardware.
+func (m *machine) possibleEarlierNode() *machine {
+	return m.possibleOwner(func(other *machine) bool { return other.node == nil || len(other.node.MACs) > 0 })
+}
+
+// canLoseAnyNode reports whether the voters that answer are a quorum even without one of them.
+func (m *machine) canLoseAnyNode() bool {
+	voters, answering := 0, 0
+	for _, member := range m.members {
+		if !member.Voter {
+			continue
+		}
+		voters++
+		if c := m.machineOf(member); c != nil && c.node != nil {
+			answering++
+		}
+	}
+	return answering-1 > voters/2
 }
 
 // checkUnseenEnrolment returns an error if the firmware must not be changed before the installer has seen the disk.
@@ -213,13 +237,18 @@ func (m *machine) mayBeMember() bool {
 // possibleOwner returns another machine that may be a member, and whose hardware this may be because nothing proves
 // the opposite. elsewhere reports whether a machine's node is known to run on other hardware.
 func (m *machine) possibleOwner(elsewhere func(*machine) bool) *machine {
+	return m.confusable(func(other *machine) bool { return other.mayBeMember() && !elsewhere(other) })
+}
+
+// confusable returns another machine that matches, and that no record tells apart from this hardware, or nil.
+func (m *machine) confusable(matches func(*machine) bool) *machine {
 	provenOwn := m.record.proven() && !m.exchanged()
 	if provenOwn || m.runsOwnNode() {
 		return nil
 	}
 	for _, other := range slices.Concat(m.others(), m.outsiders) {
 		// A proven record names other hardware, or checkOtherRecords would have failed.
-		if other.mayBeMember() && !other.record.proven() && !elsewhere(other) {
+		if !other.record.proven() && matches(other) {
 			return other
 		}
 	}

@@ -46,11 +46,16 @@ func (r *Rack) prepare(ctx context.Context, machines []*machine) (*kit, error) {
 	var errs []error
 	for _, m := range machines {
 		files, err := r.Inventory.SeedFiles(m.Machine)
-		var image []byte
-		if err == nil {
-			image, err = seed.Image(files, k.key)
+		if err != nil {
+			errs = append(errs, err)
+			continue
 		}
-		k.seeds[m.Name], errs = reference.NewSecret(image), append(errs, err)
+		image, err := seed.Image(files, k.key)
+		if err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		k.seeds[m.Name] = reference.NewSecret(image)
 	}
 	if err := errors.Join(errs...); err != nil {
 		k.close()

@@ -1,6 +1,6 @@
 // Package rack takes the machines of an inventory from empty disks to members of a cluster, and back.
 //
-// A machine boots the installer of a netboot bundle once. The installer asks this package's server for its disk, writes
+// A machine boots the installer of a netboot bundle. The installer asks this package's server for its disk, writes
 // the image, and then fetches its seed: node.hcl and the credentials, signed. It keeps the seed in a partition, so the
 // node never needs the server again. internal/node/install has the installer and the protocol.
 //

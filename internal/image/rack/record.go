@@ -180,7 +180,11 @@ func (m *machine) noteBoot() error {
 		if r.hasSecrets() {
 			r.Booted = m.MAC
 		} else {
-			*r = record{Stage: started, Since: time.Now().UTC(), MAC: m.MAC}
+			known := record{Stage: started, Since: time.Now().UTC(), MAC: m.MAC}
+			if r.MAC == m.MAC {
+				known.UUID = r.UUID
+			}
+			*r = known
 		}
 		return nil
 	})

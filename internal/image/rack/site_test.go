@@ -112,6 +112,7 @@ func newSite(t *testing.T, machines int, options ...bmctest.Options) *site {
 	private, err := nodekey.Encode(s.key)
 	must(t, err)
 	put(t, filepath.Join(s.dir, "seed.key"), private)
+	put(t, filepath.Join(s.dir, "operators.pem"), nodetest.NewCA(t, nodetest.Today()).PEM)
 	s.bake()
 	public, err := signature.PublicPEM(s.key.Public())
 	must(t, err)
@@ -190,7 +191,7 @@ func (s *site) load(server ...string) {
 	text := fmt.Sprintf(`image = "image"
 seed_key = "seed.key"
 disk = "size:%d"
-credentials = ["strongroom.tls.ca=ca.pem", "strongroom.operator.ca=ca.pem"]
+credentials = ["strongroom.tls.ca=ca.pem", "strongroom.operator.ca=operators.pem"]
 boot_server {
   http_port = %d
   %s

@@ -118,7 +118,9 @@ func (s *server) install(ctx context.Context, m *machine, turns chan struct{}) (
 	}
 	v := heldVisit(m, install.Assignment{Install: true})
 	examine := s.examine
-	if unvouched := m.bmc != nil && !m.off() && len(m.members) == 0; unvouched {
+	cuts := m.bmc != nil && !m.off()
+	unvouched := len(m.members) == 0 || m.possibleEarlierNode() != nil
+	if cuts && unvouched {
 		examine = s.examineAlone
 	}
 	if err := examine(ctx, v); err != nil {
@@ -147,8 +149,8 @@ func (s *server) examine(ctx context.Context, v *visit) error {
 	return s.boot(ctx, v)
 }
 
-// examineAlone is examine for a running machine while no node lists the members. All silent machines may be members
-// that this computer cannot reach. So they restart one at a time, and only as long as their disks are empty.
+// examineAlone is examine for a running machine while no node lists the members, or names its hardware. All silent
+// machines may then be members. So they restart one at a time, and only as long as their disks are empty.
 func (s *server) examineAlone(ctx context.Context, v *visit) error {
 	if !take(ctx, s.restarts) {
 		return ctx.Err()

@@ -44,10 +44,18 @@ func (s *site) background(ctx context.Context) func() error {
 	return func() error { return <-result }
 }
 
-// holdAt stops the installer at the first line with a text, until release is called.
+// holdAt stops the installer at the first line with a text, until release is called. If the installer does not get
+// there, the test fails and reached is closed all the same, so that nobody waits for ever.
 func (b *box) holdAt(text string) (reached chan struct{}, release func()) {
 	reached, released := make(chan struct{}), make(chan struct{})
 	var held atomic.Bool
+	patience := time.AfterFunc(time.Minute, func() {
+		if !held.Swap(true) {
+			b.site.t.Errorf("the installer of %s has not printed %q", b.name, text)
+			close(reached)
+		}
+	})
+	b.site.t.Cleanup(func() { patience.Stop() })
 	b.hook = func(ctx context.Context, line string) {
 		if strings.Contains(line, text) && !held.Swap(true) {
 			close(reached)

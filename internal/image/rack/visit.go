@@ -279,16 +279,18 @@ func (v *visit) step(m install.Message, seed []byte) (reply install.Reply, err e
 	case install.StepProgress:
 		v.say(m.Text)
 	case install.StepErased:
+		v.erased = true
+		v.say("its disk is erased")
+		if !v.Install {
+			notify(v.ended, nil)
+			break
+		}
 		err = v.change(func(r *record) error {
 			if r.Stage == erasing {
-				*r = record{Stage: started, MAC: v.MAC}
+				*r = record{Stage: started, MAC: v.MAC, UUID: r.UUID}
 			}
 			return nil
 		})
-		v.erased = true
-		if v.say("its disk is erased"); err == nil && !v.Install {
-			notify(v.ended, v.set(record{}))
-		}
 	case install.StepSeed:
 		if err = v.change(v.deliver); err == nil {
 			reply.Seed = seed
