@@ -39,6 +39,33 @@ func (a *Accounts) Who(p Path, own Account) (readers, writers []Grant) {
 	return readers, writers
 }
 
+// Gains lists the accounts that get a permission when the owner, the group, the mode or the ACL of an entry changes. own
+// is the account that uses the file, and it may get what is in meant.
+func (a *Accounts) Gains(before, after *Entry, own Account, meant fs.FileMode) []Account {
+	gained := func(x Account) fs.FileMode { return after.attainable(x) &^ before.attainable(x) }
+	var out []Account
+	if own.UID != 0 && gained(own)&^meant != 0 {
+		out = append(out, own)
+	}
+	unlisted := a.unlisted(Path{Entries: []*Entry{before, after}}, own)
+	for _, x := range slices.Concat([]Account{Anybody}, a.All, unlisted) {
+		isOwn := x.UID == own.UID && x.UID != NoID
+		if !x.inert() && !isOwn && gained(x) != 0 {
+			out = append(out, x)
+		}
+	}
+	return out
+}
+
+// attainable returns the permissions that an account has on an entry, or can give to itself as its owner.
+func (e *Entry) attainable(x Account) fs.FileMode {
+	granted, route := e.Permissions(x)
+	if route == AsOwner {
+		return Read | Write | Execute
+	}
+	return granted
+}
+
 // changes reports whether an account can change the path through one of its entries.
 func (p Path) changes(x Account, e *Entry) (Route, bool) {
 	if !e.Mode.IsDir() {

@@ -147,6 +147,15 @@ func (e *Entry) permissions(a Account, want fs.FileMode) (fs.FileMode, Route) {
 	return granted, route
 }
 
+// Allows reports whether an account can use the entry now, without changing any permissions first.
+func (e *Entry) Allows(a Account, want fs.FileMode) bool {
+	granted, _ := e.permissions(a, want)
+	if granted&want != want {
+		return false
+	}
+	return e.Parent == nil || a.Contained || e.Parent.Allows(a, Execute)
+}
+
 // allows reports whether an account has permissions on the entry or can give them to itself, and can get to it.
 func (e *Entry) allows(a Account, want fs.FileMode) (Route, bool) {
 	granted, route := e.permissions(a, want)

@@ -88,14 +88,24 @@ var unprivileged = check{
 			}
 			r.hold(x.isDedicated(), source+" Uid", "an unprivileged account of its own", x.own.Name,
 				"# create an account for the server alone, give it the server's files, and start the server as that account")
-			r.hold(p.CapPermitted&^harmless == 0, source+" CapPrm", "none but cap_ipc_lock, cap_syslog and cap_net_bind_service",
-				fmt.Sprintf("%#x", p.CapPermitted), x.dropCapabilities()...)
+			x.hasOnlyHarmlessCapabilities(source + " CapPrm")
 			if s.Container == "" { // whose accounts and groups are its own
 				x.cannotBecomeRoot(source)
 			}
 			x.runsAlone(processes)
 		})
 	},
+}
+
+func (x *rights) hasOnlyHarmlessCapabilities(source string) {
+	const want = "none but cap_ipc_lock, cap_syslog and cap_net_bind_service"
+	permitted := x.s.Process.CapPermitted
+	got := fmt.Sprintf("%#x", permitted)
+	if permitted&^harmless == 0 {
+		x.pass(source, want, got)
+		return
+	}
+	x.fail(source, want, got, x.dropCapabilities()...)
 }
 
 // isDedicated reports whether the server's account is neither a person's nor one that the system gives to many services.
@@ -138,9 +148,11 @@ func (x *rights) cannotBecomeRoot(source string) {
 			found = append(found, "a rule in "+file)
 		}
 	}
-	x.hold(len(found) == 0, source+" Groups, /etc/sudoers", want, list(unique(found), "none"),
-		"# take the account "+quote(x.own.Name)+" out of these groups and rules, once its files do not depend on them",
-		x.s.restart())
+	fix := "# take the account " + quote(x.own.Name) + " out of these groups and rules, once its files and devices do not depend on them"
+	if !x.isDedicated() { // It may be the only way for a person to become root.
+		fix = "# leave the account " + quote(x.own.Name) + " as it is, and start the server as an account of its own"
+	}
+	x.hold(len(found) == 0, source+" Groups, /etc/sudoers", want, list(unique(found), "none"), fix, x.s.restart())
 }
 
 // runsAlone checks that no other program runs as the server's account, since it could read the server's files.
@@ -166,13 +178,16 @@ func (x *rights) dropCapabilities() []string {
 		fix = append(x.needs("setcap", "libcap2-bin", "libcap"), "setcap "+quote(capabilityText(attribute, harmless), program))
 	}
 	kept := strings.Join(capabilityNames(x.s.Process.CapPermitted&harmless), " ")
-	fix = append(fix, x.restrict(x.s, "CapabilityBoundingSet=", "CapabilityBoundingSet="+kept,
+	fix = append(fix, x.dropIn(x.s, "CapabilityBoundingSet=", "CapabilityBoundingSet="+kept,
 		"AmbientCapabilities=", "AmbientCapabilities="+kept)...)
 	const overridesModes = 1<<1 | 1<<2 // CAP_DAC_OVERRIDE and CAP_DAC_READ_SEARCH
 	if x.s.Process.CapPermitted&overridesModes != 0 {
 		return unsure("first give the account access to the files that it reads through its capabilities:", fix...)
 	}
-	return fix
+	if device := x.device(x.s); device != "" {
+		return unsure("first check that the server can use "+device+" without these capabilities:", fix...)
+	}
+	return x.restrict(x.s, fix...)
 }
 
 // list joins names, or says that there are none.

@@ -9,10 +9,14 @@ import (
 
 // profile returns the commands that give a server an AppArmor profile with access to the files that it uses now. The profile begins by reporting, so that
 // nothing fails that the server needs only sometimes.
-func (r *run) profile(s *Server) []string {
+func (r *run) profile(s *Server, label string) []string {
 	file := "/etc/apparmor.d/" + s.Product.Account
 	if r.exists(file) {
 		return []string{"# " + file + " exists: when it covers " + quote(s.Binary) + " and reports no denials, run aa-enforce " + file, s.restart()}
+	}
+	if name := r.loadedProfile(s, label); name != "" { // A second one would replace it, or keep it from being attached.
+		return []string{"# the profile " + quote(name) + " is loaded: when it covers " + quote(s.Binary) +
+			" and reports no denials, enforce it with aa-enforce", s.restart()}
 	}
 	var reads, writes []string // AppArmor sees the targets of links.
 	for _, dir := range r.written(s) {
@@ -62,9 +66,24 @@ func (r *run) profile(s *Server) []string {
 	return append(fix,
 		write(file, append(lines, "}")...), "apparmor_parser --replace "+file, s.restart(),
 		`# when the kernel's log has had no apparmor="ALLOWED" of it for some days, enforce the profile.`,
+		"# Seal and unseal the server in that time: only then does it use some devices and files.",
 		"# It then also confines the command-line client, if that is the same program:",
 		"# sed -i 's/ flags=(complain)//' "+file+" && apparmor_parser --replace "+file,
 	)
+}
+
+// loadedProfile names a profile that the kernel already has for a server, or returns "". label is that of its process.
+func (r *run) loadedProfile(s *Server, label string) string {
+	if name, _, confined := strings.Cut(label, " ("); confined {
+		return name
+	}
+	profiles, _ := r.AppArmor()
+	for _, p := range profiles {
+		if p.Name == s.Product.Account || p.Name == s.Binary {
+			return p.Name
+		}
+	}
+	return ""
 }
 
 func unique(names []string) []string {

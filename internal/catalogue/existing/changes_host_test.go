@@ -96,8 +96,8 @@ var hostChanges = []change{
 		m.firewall = "stock"
 		m.SetListeners(host.Listener{Protocol: "tcp", Address: "0.0.0.0", Port: 2022})
 	}), control.Fail, "{ 22, 2022, 8200, 8201 }"},
-	{"firewall-inbound", "fix with ufw", func(m *machine) { m.firewall = "stock"; m.Special("/usr/sbin/ufw", 0o755) }, control.Fail, "ufw allow 8200/tcp\nufw allow 8201/tcp\nufw default deny incoming\nufw --force enable"},
-	{"firewall-inbound", "fix with firewalld", func(m *machine) { m.firewall = "stock"; m.Special("/usr/bin/firewall-offline-cmd", 0o755) }, control.Fail, "--add-port=8200/tcp --add-port=8201/tcp"},
+	{"firewall-inbound", "fix with ufw", func(m *machine) { m.firewall = "stock"; m.Special("/usr/sbin/ufw", 0o755) }, control.Fail, "# ufw does not show this table"},
+	{"firewall-inbound", "fix with firewalld", func(m *machine) { m.firewall = "stock"; m.Special("/usr/bin/firewall-offline-cmd", 0o755) }, control.Fail, "# firewalld does not show this table"},
 	{"firewall-inbound", "no rules in a cloud", func(m *machine) { m.firewall = "stock"; m.File("/sys/class/dmi/id/sys_vendor", "Amazon EC2\n") }, control.Unknown, "a firewall of AWS may deny it"},
 	{"firewall-inbound", "iptables-legacy", func(m *machine) { m.firewall = "stock"; m.File("/proc/1/net/ip_tables_names", "filter\n") }, control.Unknown, "iptables-legacy (filter)"},
 	{"firewall-inbound", "ufw", func(m *machine) { m.firewall = "ufw" }, control.Pass, ""},
@@ -108,9 +108,9 @@ var hostChanges = []change{
 	{"firewall-inbound", "denied", denied("Ruleset"), control.Unknown, "permission denied"},
 
 	{"firewall-outbound", "fix with ufw", func(m *machine) { m.firewall = "ufw"; m.Special("/usr/sbin/ufw", 0o755) }, control.Fail,
-		"ufw allow out 53,80,443,8200,8201/tcp\nufw allow out 53,67,123,547/udp\n# allow"},
+		"tcp dport { 53, 80, 443, 8200, 8201 } accept"},
 	{"firewall-outbound", "ufw", func(m *machine) { m.firewall = "ufw" }, control.Fail, "# complete the file, then load it:\n# nft -f /etc/vault-output.nft\n"},
-	{"firewall-outbound", "fix keeps SSH", both(withSSH(""), func(m *machine) { m.firewall = "stock" }), control.Fail, "tcp sport { 22, 8200, 8201 } accept"},
+	{"firewall-outbound", "fix keeps SSH", both(withSSH(""), func(m *machine) { m.firewall = "stock" }), control.Fail, "tcp flags & (syn | ack) != syn accept"},
 	{"firewall-outbound", "iptables", func(m *machine) { m.firewall = "iptables" }, control.Pass, ""},
 	{"firewall-outbound", "denied", denied("Ruleset"), control.Unknown, "permission denied"},
 

@@ -1,6 +1,7 @@
 package existing
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -44,6 +45,8 @@ func (r *run) synchronise() []string {
 		return []string{"# " + running + " runs: check that it reaches its time servers, and that its configuration has rtcsync"}
 	case running != "":
 		return []string{"# " + running + " runs: check that it reaches its time servers"}
+	case unit != "" && r.servesTime(unit):
+		return unsure(unit+" also answers other machines. If it may:", "systemctl enable --now "+unit)
 	case unit != "":
 		return []string{"systemctl enable --now " + unit}
 	}
@@ -55,6 +58,17 @@ func (r *run) synchronise() []string {
 	default:
 		return []string{install, "systemctl enable --now chronyd"}
 	}
+}
+
+// chronyAllows matches the directive with which chrony becomes a server.
+var chronyAllows = regexp.MustCompile(`(?m)^\s*allow\b`)
+
+// servesTime reports whether a time service opens a port for other machines when it starts.
+func (r *run) servesTime(unit string) bool {
+	if strings.HasPrefix(unit, "chrony") {
+		return chronyAllows.MatchString(r.value("/etc/chrony.conf") + "\n" + r.value("/etc/chrony/chrony.conf"))
+	}
+	return strings.HasPrefix(unit, "ntp")
 }
 
 // runningProgram returns the first of some programs that runs, or "" if none is seen.

@@ -23,8 +23,8 @@ func (s *Server) ancestors(processes []host.ProcessSummary) []host.ProcessSummar
 	return line[min(1, len(line)):]
 }
 
-// family returns the ids of a server's process, of those above it, and of those below it, such as its plugins.
-func (s *Server) family(processes []host.ProcessSummary) map[int]bool {
+// descendants returns the ids of a server's process and of those below it, such as its plugins.
+func (s *Server) descendants(processes []host.ProcessSummary) map[int]bool {
 	out := map[int]bool{s.PID: s.PID != 0}
 	for grown := true; grown; {
 		grown = false
@@ -34,6 +34,12 @@ func (s *Server) family(processes []host.ProcessSummary) map[int]bool {
 			}
 		}
 	}
+	return out
+}
+
+// family returns the ids of a server's process, of those above it, and of those below it.
+func (s *Server) family(processes []host.ProcessSummary) map[int]bool {
+	out := s.descendants(processes)
 	for _, p := range s.ancestors(processes) {
 		out[p.PID] = true
 	}

@@ -28,7 +28,7 @@ var outboundDenied = check{
 }
 
 // firewall follows the first packet of a connection between this host and a stranger, to each unused port.
-func (r *run) firewall(hook string, fix func() []string) {
+func (r *run) firewall(hook string, fix func(nft.Ruleset) []string) {
 	source, want := "nftables, hook "+hook, "unused ports denied"
 	rules, err := r.Ruleset(r.ctx)
 	if err != nil {
@@ -67,12 +67,12 @@ func (r *run) firewall(hook string, fix func() []string) {
 		r.unknown(source, want, fmt.Errorf("decided by what hostcheck cannot read completely: %s", strings.Join(by, "; ")))
 	}
 	if by := found[nft.Accepted]; len(by) > 0 {
-		r.accepted(source, want, "accepted by "+strings.Join(by, "; "), fix)
+		r.accepted(source, want, "accepted by "+strings.Join(by, "; "), fix(rules))
 	}
 }
 
 // accepted records connections that nftables lets through. Something that is not visible here may still deny them.
-func (r *run) accepted(source, want, got string, fix func() []string) {
+func (r *run) accepted(source, want, got string, fix []string) {
 	var legacy []string
 	for _, file := range []string{"/proc/1/net/ip_tables_names", "/proc/1/net/ip6_tables_names"} {
 		legacy = append(legacy, strings.Fields(r.value(file))...)
@@ -83,7 +83,7 @@ func (r *run) accepted(source, want, got string, fix func() []string) {
 	case cloud != "":
 		r.unknown(source, want, fmt.Errorf("%s; a firewall of %s may deny it, which is not visible from this host", got, cloud))
 	default:
-		r.fail(source, want, got, fix()...)
+		r.fail(source, want, got, fix...)
 	}
 }
 

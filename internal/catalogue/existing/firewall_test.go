@@ -50,9 +50,16 @@ func TestTheFixForTheFirewallClosesNothingThatIsInUse(t *testing.T) {
 		{"the cluster's port of each listener", both(noRules, addListener("address = \"{{ GetPrivateIP }}:443\"\ncluster_address = \":9000\"")),
 			control.Fail, "{ 443, 8200, 8201, 9000 }", ""},
 		{"Consul", both(noRules, othersListen), control.Fail, "udp dport { 8301 } accept", "8500"},
-		{"Consul with ufw", both(noRules, othersListen, ufw), control.Fail, "ufw allow 8301/tcp\nufw allow 8301/udp", ""},
+		{"Consul with ufw", both(noRules, othersListen, ufw), control.Fail, "udp dport { 8301 } accept", "ufw allow"},
 		{"keepalived", both(noRules, runs(50, 1, "keepalived", 0, "/system.slice/keepalived.service")), control.Fail, "# nft -f", "\nnft -f"},
-		{"a router with ufw", both(noRules, ufw, withFile("/proc/sys/net/ipv4/ip_forward", "1\n")), control.Fail, "# ufw --force", "\nufw"},
+		{"a router with ufw", both(noRules, ufw, withFile("/proc/sys/net/ipv4/ip_forward", "1\n")), control.Fail, "\nnft -f", "hook forward"},
+		{"mosh", both(noRules, withFile("/usr/bin/mosh-server", "")), control.Fail, "udp dport 60000-61000 accept", ""},
+		{"an address of SSH with a port", both(noRules, withSSH("ListenAddress [::]:2200\nListenAddress 2001:db8::2\n")),
+			control.Fail, "{ 22, 2200, 8200, 8201 }", ""},
+		{"SSH is stopped", both(noRules, withFile("/etc/ssh/sshd_config", "Port 2222\n"), func(m *machine) {
+			m.SetUnit(host.Unit{Name: "ssh.service", ActiveState: "inactive"})
+		}), control.Fail, "{ 2222, 8200, 8201 }", ""},
+		{"the host has rules of its own", func(m *machine) { m.firewall = "docker" }, control.Fail, "# nft -f", "\nnft -f"},
 		{"the ports cannot be read", both(noRules, denied("Listeners")), control.Fail, "# nft -f", "\nnft -f"},
 		{"nftables.service stays off", noRules, control.Fail, "systemctl enable vault-input-rules.service", "enable nftables"},
 		{"the file exists", both(noRules, withFile("/etc/vault-input.nft", "")), control.Fail, "# nft -f", "policy drop"},

@@ -6,7 +6,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
 )
+
+// The fixes in this file add a table of their own to nftables, and never change the rules of ufw, firewalld or iptables.
+// A packet has to pass every table, so a further table cannot open anything, whatever the others contain. A rule that
+// allows a port in the host's own firewall would open it to every source and on every interface.
 
 // openPorts are the ports at which other machines reach this host today. A fix closes none of them.
 type openPorts struct {
@@ -36,111 +42,79 @@ func (r *run) openPorts() openPorts {
 	return open
 }
 
-// otherProtocols are programs that receive packets without a port, such as those of VRRP, IPsec and OSPF.
-var otherProtocols = []string{"bird", "charon", "charon-systemd", "keepalived", "ospfd", "pluto", "ucarp"}
-
-// The programs that manage a firewall. Their rules and those of nftables.service would delete each other.
-const (
-	ufwProgram       = "/usr/sbin/ufw"
-	firewalldProgram = "/usr/bin/firewall-offline-cmd"
-)
-
-// firewallManager returns the program with which this host's firewall is changed, or "" for plain nftables.
-func (r *run) firewallManager() string {
-	switch {
-	case r.exists(ufwProgram) && !r.active("firewalld.service"):
-		return ufwProgram
-	case r.exists(firewalldProgram):
-		return firewalldProgram
-	}
-	return ""
+// untouched are the rules that let pass all but the first packets of TCP and UDP connections.
+var untouched = []string{
+	"meta l4proto != { tcp, udp } accept # ICMP, and tunnels and routing protocols such as ESP, GRE and VRRP",
+	"ct state established,related accept",
+	"tcp flags & (syn | ack) != syn accept # also connections that are older than these rules",
 }
 
-// inboundFix denies all ports but those that are in use, with the firewall that the host has.
-func (r *run) inboundFix() []string {
+// inboundFix denies all ports but those that are in use.
+func (r *run) inboundFix(loaded nft.Ruleset) []string {
 	open := r.openPorts()
+	rules := slices.Concat(
+		[]string{"iifname lo accept"},
+		untouched,
+		[]string{"udp sport 67 udp dport 68 accept # DHCP", "ip6 saddr fe80::/10 udp dport 546 accept # DHCPv6"},
+		acceptPorts("tcp dport", open.tcp, " # better: only from the networks that need them"),
+		acceptPorts("udp dport", open.udp, ""))
+	if r.exists("/usr/bin/mosh-server") {
+		rules = append(rules, "udp dport 60000-61000 accept # mosh opens one of these for each login")
+	}
 	var fix []string
 	if len(open.others) > 0 {
 		fix = []string{"# other ports stay open too; close those that are not needed. They are in use: " + joinPorts(open.others, ", ")}
 	}
-	manager := r.firewallManager()
-	switch manager {
-	case ufwProgram:
-		for _, port := range open.withProtocols() {
-			fix = append(fix, "ufw allow "+port)
-		}
-		fix = append(fix, "ufw default deny incoming", "ufw --force enable")
-	case firewalldProgram:
-		if ports := open.withProtocols(); len(ports) > 0 {
-			fix = append(fix, "firewall-offline-cmd --zone=public --add-port="+strings.Join(ports, " --add-port="))
-		}
-		fix = append(fix, `[ "$(firewall-offline-cmd --get-default-zone)" = public ] || firewall-offline-cmd --set-default-zone=public`,
-			"systemctl enable firewalld && systemctl restart firewalld")
-	default:
-		fix = append(fix, r.loadRules("input", true, slices.Concat(
-			[]string{
-				"iifname lo accept",
-				"ct state established,related accept",
-				"meta l4proto { icmp, igmp, ipv6-icmp } accept",
-				"ip6 saddr fe80::/10 udp dport 546 accept # DHCPv6",
-			},
-			acceptPorts("tcp dport", open.tcp, " # better: only from the networks that need them"),
-			acceptPorts("udp dport", open.udp, ""))...)...)
-	}
-	switch program := r.runningProgram(otherProtocols...); {
-	case open.err != nil:
-		return unsure("hostcheck could not read which ports are in use. Add them first:", fix...)
-	case program != "":
-		return unsure(program+" needs other protocols than TCP and UDP. Allow them first:", fix...)
-	case manager == firewalldProgram && r.active("firewalld.service"):
-		return unsure("firewalld runs, and its restart drops the rules that are not permanent. Check the zone of each interface, then:", fix...)
-	case manager != "" && r.value("/proc/sys/net/ipv4/ip_forward") == "1":
-		return unsure("this also stops the packets that the host forwards, as for containers. Allow them first:", fix...)
+	fix = append(fix, r.loadRules("input", true, rules...)...)
+	if doubt := r.mayNeedMorePorts(open, loaded); doubt != "" {
+		return unsure(doubt, fix...)
 	}
 	return fix
 }
 
-// withProtocols returns the ports as ufw and firewalld write them: 22/tcp.
-func (o openPorts) withProtocols() []string {
-	var out []string
-	for _, port := range o.tcp {
-		out = append(out, fmt.Sprintf("%d/tcp", port))
+// portOpeners are programs that receive connections at ports on which no socket listens now.
+var portOpeners = []string{"fwknopd", "keepalived", "knockd", "kube-proxy"}
+
+// mayNeedMorePorts says why the host may need other ports than those that are in use now, or returns "".
+func (r *run) mayNeedMorePorts(open openPorts, loaded nft.Ruleset) string {
+	if open.err != nil {
+		return "hostcheck could not read which ports are in use. Add them first:"
 	}
-	for _, port := range o.udp {
-		out = append(out, fmt.Sprintf("%d/udp", port))
+	if filtersInput(loaded) {
+		return "the host has rules of its own, which may keep a way in open that is not in use now, such as a VPN. " +
+			"Narrow the rule that the finding names, or add those ports to this table, which opens nothing:"
 	}
-	return out
+	if program := r.runningProgram(portOpeners...); program != "" {
+		return program + " may need ports on which nothing listens now. Add them first:"
+	}
+	return ""
 }
 
-// outboundFix prepares rules and leaves it to a person to apply them, who knows what the server connects to.
-func (r *run) outboundFix() []string {
-	allowed := openPorts{tcp: sortedPorts(append(r.serverPorts(), 53, 80, 443)), udp: []uint16{53, 67, 123, 547}}
-	const complete = "# allow what the seal, the storage, audit devices, auth methods and secrets engines connect to, and then:"
-	switch r.firewallManager() {
-	case ufwProgram:
-		const mostPorts = 15 // in one rule
-		var fix []string
-		for ports := range slices.Chunk(allowed.tcp, mostPorts) {
-			fix = append(fix, "ufw allow out "+joinPorts(ports, ",")+"/tcp")
-		}
-		return append(fix, "ufw allow out "+joinPorts(allowed.udp, ",")+"/udp", complete, "# ufw default deny outgoing")
-	case firewalldProgram:
-		name := r.client() + "-output"
-		policy := "firewall-offline-cmd --policy=" + name
-		return []string{
-			"firewall-offline-cmd --get-policies | grep -qw " + name + " || firewall-offline-cmd --new-policy=" + name,
-			policy + " --add-ingress-zone=HOST", policy + " --add-egress-zone=ANY",
-			policy + " --add-protocol=icmp --add-protocol=ipv6-icmp",
-			policy + " --add-port=" + strings.Join(allowed.withProtocols(), " --add-port="),
-			complete, "# " + policy + " --set-target=REJECT && systemctl restart firewalld",
+// filtersInput reports whether somebody has given the host rules for inbound connections.
+func filtersInput(loaded nft.Ruleset) bool {
+	for _, table := range loaded.Tables {
+		for _, chain := range table.Chains {
+			decides := len(chain.Rules) > 0 || chain.Policy == "drop"
+			if chain.Hook == "input" && decides {
+				return true
+			}
 		}
 	}
+	return false
+}
+
+// outboundFix prepares rules and leaves it to a person to apply them, who knows what the host connects to.
+func (r *run) outboundFix(nft.Ruleset) []string {
+	tcp := sortedPorts(append(r.serverPorts(), 53, 80, 443))
 	return r.loadRules("output", false, slices.Concat(
-		[]string{"oifname lo accept", "ct state established,related accept", "meta l4proto { icmp, igmp, ipv6-icmp } accept"},
-		acceptPorts("tcp sport", r.openPorts().tcp, " # connections from before the first rule, which the kernel has not tracked"),
-		acceptPorts("udp dport", allowed.udp, " # DNS, DHCP, NTP"),
-		acceptPorts("tcp dport", allowed.tcp, " # DNS, updates and cloud services, other members of the cluster"),
-		[]string{"# add what the seal, the storage, audit devices, auth methods and secrets engines connect to"})...)
+		[]string{"oifname lo accept"},
+		untouched,
+		acceptPorts("udp dport", []uint16{53, 67, 123, 547}, " # DNS, DHCP, NTP"),
+		acceptPorts("tcp dport", tcp, " # DNS, updates and cloud services, other members of the cluster"),
+		[]string{
+			"# add what the seal, the storage, audit devices, auth methods and secrets engines connect to",
+			"# add what logins depend on: a VPN, a tunnel, a directory service, the provider of a second factor",
+		})...)
 }
 
 // acceptPorts returns the rule of nftables for some ports, or nothing if there are none: an empty set is an error.
@@ -170,7 +144,22 @@ func (r *run) loadRules(hook string, now bool, rules ...string) []string {
 	if !now {
 		load = unsure("complete the file, then load it:", load...)
 	}
-	return append(fix, load...)
+	fix = append(fix, load...)
+	if manager := r.firewallManager(); manager != "" {
+		fix = append(fix, "# "+manager+" does not show this table: a port that you open there must also be open in "+file)
+	}
+	return fix
+}
+
+// firewallManager names the program with which people change this host's firewall, or returns "" for plain nftables.
+func (r *run) firewallManager() string {
+	switch {
+	case r.exists("/usr/sbin/ufw") && !r.active("firewalld.service"):
+		return "ufw"
+	case r.exists("/usr/bin/firewall-offline-cmd"):
+		return "firewalld"
+	}
+	return ""
 }
 
 // loadAtBoot returns the commands that load a file of rules at each boot. It does not enable nftables.service, whose

@@ -1,6 +1,8 @@
 package existing
 
 import (
+	"cmp"
+	"fmt"
 	"path"
 	"regexp"
 	"strings"
@@ -8,8 +10,8 @@ import (
 )
 
 // A fix is a shell script. Its commands can be pasted as they are, also twice, and what only a person can decide is a
-// comment. No command restarts the server, which may be sealed afterwards, takes anything from other users of the host,
-// or closes the way by which the operator is logged in.
+// comment. No command restarts the server, which may be sealed afterwards. No command gives anybody more access, closes
+// a way into the host, or takes a file or a device from the server or from other users of the host.
 
 // unsure turns a fix into comments, below the reason why a person has to look at it first.
 func unsure(reason string, fix ...string) []string {
@@ -36,18 +38,27 @@ func (r *run) dropIn(s *Server, settings ...string) []string {
 		return []string{"# in the system's configuration, give " + quote(s.Unit) + " these settings: " + all, s.restart()}
 	}
 	dir := "/etc/systemd/system/" + s.Unit + ".d"
-	file := dir + "/" + r.check.id + ".conf" // one for each check, so that no fix replaces another
 	content := append([]string{"[Service]"}, settings...)
-	return []string{"mkdir -p " + quote(dir), write(file, content...), "systemctl daemon-reload", s.restart()}
+	return []string{"mkdir -p " + quote(dir), write(r.dropInFile(dir, content), content...), "systemctl daemon-reload", s.restart()}
 }
 
-// restrict is dropIn for settings that take rights away. They apply to all programs of the unit, and hostcheck knows
-// only what the server needs.
-func (r *run) restrict(s *Server, settings ...string) []string {
-	if other := r.otherProgram(s); other != "" {
-		return unsure("first check that "+other+" works with these settings:", r.dropIn(s, settings...)...)
+// dropInFile names the file for a drop-in. It replaces no other content, since the unit would lose what an earlier fix
+// or a person has set there. systemd reads a file with a number after the file without one.
+func (r *run) dropInFile(dir string, content []string) string {
+	file := dir + "/" + r.check.id + ".conf"
+	for n := 2; r.exists(file) && r.value(file) != strings.Join(content, "\n"); n++ {
+		file = fmt.Sprintf("%s/%s_%d.conf", dir, r.check.id, n)
 	}
-	return r.dropIn(s, settings...)
+	return file
+}
+
+// restrict returns a fix that takes rights from a server's unit, or comments if hostcheck does not know what all the
+// programs and libraries of the unit need.
+func (r *run) restrict(s *Server, fix ...string) []string {
+	if other := cmp.Or(r.otherProgram(s), r.library(s)); other != "" {
+		return unsure("first check that "+other+" works with these settings:", fix...)
+	}
+	return fix
 }
 
 // readOnly reports whether a file is on a file system that is mounted read-only.

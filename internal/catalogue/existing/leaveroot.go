@@ -3,7 +3,6 @@ package existing
 import (
 	"cmp"
 	"io/fs"
-	"path"
 	"slices"
 	"strings"
 
@@ -42,7 +41,11 @@ func (x *rights) leaveRoot() []string {
 	commands, owned, doubt := next.openFiles()
 	fix = append(fix, commands...)
 	if len(owned) > 0 {
-		command := strings.Join(handOver, " ") + " " + quote(name+":"+next.groupName()) + " " + quote(owned...)
+		owner := name
+		if next.hasPrivateGroup() { // Other members would get what the modes allow the group.
+			owner += ":" + next.groupName()
+		}
+		command := strings.Join(handOver, " ") + " " + quote(owner) + " " + quote(owned...)
 		fix, settings = append(fix, command), append(settings, "ExecStartPre=+"+command)
 		if !plainWord.MatchString(strings.Join(owned, "")) || strings.Contains(command, "%") {
 			doubt = "write the paths in ExecStartPre as systemd reads them"
@@ -57,7 +60,7 @@ func (x *rights) leaveRoot() []string {
 		fix = append(fix, "# remove the line ExecStartPre after the first restart, because it walks all the data at every start")
 	}
 	fix = append(fix, x.dropIn(s, settings...)...)
-	if doubt = cmp.Or(doubt, x.needsRoot()); doubt != "" {
+	if doubt = cmp.Or(doubt, x.needsRoot(), next.hasOtherUsers()); doubt != "" {
 		return unsure(doubt+", then:", fix...)
 	}
 	return fix
@@ -123,6 +126,9 @@ func (x *rights) openFiles() (fix, owned []string, doubt string) {
 		if len(c.commands) > 0 && (e.ReadOnly || x.isHome(e.Path)) {
 			doubt = "move the server's files out of " + quote(e.Path)
 		}
+		if c.widens() != "" {
+			doubt = "let the account, and nobody else, use " + quote(e.Path)
+		}
 		fix = append(fix, c.fix()...)
 	}
 	return fix, owned, doubt
@@ -137,17 +143,27 @@ func (x *rights) needsRoot() string {
 	if other := x.otherProgram(s); other != "" {
 		return "check that " + other + " works without root"
 	}
-	if s.Setting("seal.pkcs11.lib") != "" {
-		return "give the account access to the HSM"
+	if device := x.device(s); device != "" {
+		return "give the account access to " + device
 	}
-	for _, dir := range []string{".aws", ".azure", ".config/gcloud", ".oci"} {
-		if dir = path.Join(cmp.Or(x.own.Home, "/root"), dir); x.exists(dir) {
-			return "check that the seal and the storage do not need the credentials in " + quote(dir)
-		}
+	if dirs := x.cloudCredentials(cmp.Or(x.own.Home, "/root")); len(dirs) > 0 {
+		return "check that the seal and the storage do not need the credentials in " + quote(dirs...)
 	}
 	for _, log := range x.openLogs(s) {
 		if rule, ok := x.rotationOf(log); ok && rule.namesOwner {
 			return "let " + quote(rule.file) + " create the new log for the account"
+		}
+	}
+	return ""
+}
+
+// hasOtherUsers says what to do if another program runs as the account, since it would get the server's keys and data.
+// Otherwise it returns "".
+func (x *rights) hasOtherUsers() string {
+	processes, _ := x.Processes()
+	for _, p := range processes {
+		if p.UID == uint64(x.own.UID) {
+			return "run " + quote(p.Name) + " as another account than " + quote(x.own.Name)
 		}
 	}
 	return ""

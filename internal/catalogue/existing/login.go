@@ -8,8 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"github.com/strongroom/strongroom/internal/catalogue/access"
 )
 
 // loginDaemons are the programs through which somebody logs in from another machine.
@@ -122,7 +120,7 @@ func (r *run) onlyKeys(d *sshDaemon) {
 		case s.name == "KbdInteractiveAuthentication" && !strings.EqualFold(d.settings["usepam"], "yes"):
 			r.pass(source, "no", got+", which does nothing without UsePAM")
 		case off:
-			r.fail(source, "no", d.matches[exception][1]+" in a Match block", "# remove "+s.name+" from the Match blocks")
+			r.fail(source, "no", d.matches[exception][1]+" in a Match block", d.removeExceptions(s.name))
 		default:
 			r.fail(source, "no", got, r.disable(d, s.name)...)
 		}
@@ -138,63 +136,6 @@ func keysRequired(methods string) bool {
 	return len(lists) > 0 && !slices.ContainsFunc(lists, func(list string) bool {
 		return !slices.Contains(strings.Split(list, ","), "publickey")
 	})
-}
-
-// disable returns the fix that sets a setting to no. It is a command only if that locks nobody out.
-func (r *run) disable(d *sshDaemon, name string) []string {
-	line := name + " no"
-	if d.flags[strings.ToLower(name)] {
-		return []string{"# remove -o " + name + " from the command line of sshd"}
-	}
-	// The first value of a setting counts, and a repetition does no harm.
-	fix := []string{"sed -i --follow-symlinks '1i " + line + "' " + quote(d.file)}
-	// Where systemd listens, the daemon starts with the next connection, and sshd -t needs a directory of the service.
-	if unit := r.service("ssh.service", "sshd.service"); unit != "" && r.active(unit) && d.file == sshdConfig {
-		fix = append(fix, "sshd -t && systemctl try-reload-or-restart "+unit)
-	} else if !d.started.IsZero() {
-		fix = append(fix, "# reload sshd")
-	}
-	content, _ := r.ReadFile(d.file)
-	switch lockedOut := r.lockedOut(d); {
-	case r.readOnly(d.file) || len(content) == 0 || strings.HasPrefix(d.file, "/usr/"):
-		return []string{"# when everybody logs in with a key, and not as root, set " + line + " in the configuration of sshd"}
-	case name == "PermitRootLogin":
-		return unsure("when another account can log in with a key and use sudo:", fix...)
-	case lockedOut != "":
-		return unsure("when "+lockedOut+" can log in with a key:", fix...)
-	}
-	return fix
-}
-
-// directoryService matches a line of nsswitch.conf with accounts that /etc/passwd does not list.
-var directoryService = regexp.MustCompile(`(?m)^passwd:[^#\n]*\b(sss|ldap|winbind|nis|oslogin|aad)\b`)
-
-// lockedOut names who may be unable to log in without a password, or returns "" if everybody has a key.
-func (r *run) lockedOut(d *sshDaemon) string {
-	const everybody = "everybody"
-	accounts, err := access.ReadAccounts(r.Host)
-	keyFiles := strings.Fields(cmp.Or(d.settings["authorizedkeysfile"], ".ssh/authorized_keys"))
-	if err != nil || strings.EqualFold(d.settings["pubkeyauthentication"], "no") || d.settings["authenticationmethods"] != "" ||
-		!slices.Contains(keyFiles, ".ssh/authorized_keys") || directoryService.MatchString(r.value("/etc/nsswitch.conf")) {
-		return everybody
-	}
-	var without []string
-	people := 0
-	for _, a := range accounts.All {
-		shell := path.Base(cmp.Or(a.Shell, "sh"))
-		if !strings.HasSuffix(shell, "sh") && (a.UID < 1000 || a.UID >= 60000) || // An account for SFTP needs no shell.
-			a.UID == 0 && !strings.EqualFold(d.settings["permitrootlogin"], "yes") {
-			continue
-		}
-		people++
-		if info, err := r.Stat(path.Join("/", a.Home, ".ssh/authorized_keys")); err != nil || info.Size == 0 {
-			without = append(without, a.Name)
-		}
-	}
-	if people == 0 {
-		return everybody
-	}
-	return list(without, "")
 }
 
 // dropbearOnlyKeys checks Dropbear, whose settings are flags: -s disables passwords, and -w logins as root.

@@ -8,7 +8,11 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
-func adminHasKey(m *machine) { m.File("/home/admin/.ssh/authorized_keys", "ssh-ed25519 A") }
+func adminHasKey(m *machine) {
+	m.File(adminKeys, "ssh-ed25519 A").Chown("/home/admin", 1000, 1000)
+}
+
+const adminKeys = "/home/admin/.ssh/authorized_keys"
 
 // sshdWith gives the daemon of withSSH some flags.
 func sshdWith(flags string) func(*machine) {
@@ -50,6 +54,34 @@ func TestTheSettingsOfTheRunningSSHDaemonCount(t *testing.T) {
 		{"Dropbear with passwords", both(dropbear("-EF", "-p", "22", "-P/run/sw.pid"), withFile("/etc/ssh/sshd_config", goodSSH)), control.Fail, "-s -w", ""},
 		{"Dropbear with keys", dropbear("-EFs", "-w"), control.Pass, "", ""},
 		{"another daemon", runs(50, 1, "tinysshd", 0, "/"), control.Unknown, "tinysshd", ""},
+	})
+}
+
+// The tests of package layouts log in to a real daemon. These are the cases that it cannot set up cheaply.
+func TestTheFixForSSHIsACommandOnlyIfEverybodyKeepsAWayIn(t *testing.T) {
+	const passwords = "PermitRootLogin no\nUsePAM yes\n"
+	comment := func(name, says, config string, changes ...func(*machine)) finding {
+		return finding{name, both(withSSH(passwords+config), adminHasKey, both(changes...)), control.Fail, says, "\nsed "}
+	}
+	const admin, everybody = "# when admin can", "# when everybody"
+	expect(t, "ssh-hardened", []finding{
+		{"a type of key that is listed", both(withSSH(passwords+"PubkeyAcceptedAlgorithms rsa-sha2-512,ssh-ed25519\n"), adminHasKey),
+			control.Fail, "\nsed ", ""},
+		comment("a type of key that is not listed", admin, "PubkeyAcceptedAlgorithms rsa-sha2-512\n"),
+		comment("a type of key that has ended", admin, "", withFile(adminKeys, "ssh-dss A")),
+		comment("a key in a comment", admin, "", withFile(adminKeys, "# ssh-ed25519 A")),
+		comment("a key for one command", admin, "", withFile(adminKeys, `command="backup" ssh-ed25519 A`)),
+		comment("keys that the account cannot read", admin, "", func(m *machine) { m.Chmod(adminKeys, 0o600) }),
+		comment("an encrypted home", admin, "", withFile("/home/admin/.ecryptfs/auto-mount", "")),
+		comment("revoked keys", everybody, "RevokedKeys /etc/ssh/revoked\n"),
+		comment("an unknown source of accounts", everybody, "", withFile("/etc/nsswitch.conf", "passwd: files extrausers\n")),
+		comment("a service with a shell of its own", "# when git can", "", withFile("/etc/passwd",
+			"admin:x:1000:1000::/home/admin:/bin/bash\ngit:x:120:120::/srv/git:/usr/bin/git-shell\nsync:x:4:4::/bin:/bin/sync\n")),
+		comment("changes that the daemon has not read", "a reload also applies", "", sshdWith(""), func(m *machine) {
+			m.SetMetadata("/etc/ssh/sshd_config", host.Metadata{Written: m.listener.Checked.Add(time.Hour)})
+		}),
+		{"a Match block enables its second factor", withSSH(goodSSH + "UsePAM yes\nMatch User admin\nKbdInteractiveAuthentication yes\n" +
+			"AuthenticationMethods publickey,keyboard-interactive:pam\n"), control.Fail, "# keep KbdInteractiveAuthentication", "remove"},
 	})
 }
 

@@ -3,7 +3,6 @@ package existing
 import (
 	"encoding/binary"
 	"encoding/hex"
-	"fmt"
 	"io/fs"
 	"path"
 	"slices"
@@ -12,51 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/access"
 )
 
-// The fixes in this file change owners, modes and ACLs. Each works on a copy of the file's entry, so that it can see
-// whether the server still has the access that it needs afterwards, and give it back if not.
-
-// change collects the commands for one file.
-type change struct {
-	*rights
-	access.Entry
-	commands []string
-	chowned  bool
-	granted  bool // The server needs access by its id or that of its group.
-}
-
-func (x *rights) change(e *access.Entry) *change { return &change{rights: x, Entry: *e} }
-
-func (c *change) do(command string) { c.commands = append(c.commands, command+" "+quote(c.Path)) }
-
-func (c *change) chown(a access.Account) {
-	c.do("chown " + quote(a.Name))
-	c.UID, c.chowned = a.UID, true
-}
-
-var root = access.Account{Name: "root"}
-
-// keep gives the server permissions that it lacks: through its group if that exposes the file to nobody and takes it
-// from nobody, and otherwise through an ACL.
-func (c *change) keep(need fs.FileMode) {
-	if have, _ := c.Permissions(c.own); have&need == need || c.own.UID == 0 {
-		return
-	}
-	letters := strings.ReplaceAll(need.String()[7:], "-", "")
-	c.granted = true
-	groupAdds := c.Mode >> 3 &^ c.Mode & 0o7
-	switch {
-	case c.UID == c.own.UID:
-		c.do("chmod u+" + letters)
-	case len(c.ACL) > 0 || !c.hasPrivateGroup() || c.GID != 0 && c.GID != c.own.Groups[0] && groupAdds != 0:
-		c.do("setfacl -m " + quote("u:"+c.own.Name+":"+letters))
-	default:
-		if c.GID != c.own.Groups[0] {
-			c.do("chgrp " + quote(c.groupName()))
-			c.chowned = true
-		}
-		c.do("chmod g=" + letters)
-	}
-}
+// The fixes in this file take access to the server's files from other accounts.
 
 // hasPrivateGroup reports whether the server's group has no other members.
 func (x *rights) hasPrivateGroup() bool {
@@ -71,36 +26,6 @@ func (x *rights) isDynamic() bool {
 	}
 	u, _ := x.Unit(x.ctx, x.s.Unit)
 	return u.Properties["DynamicUser"] == "yes"
-}
-
-// fix returns the commands as one line that stops at the first error, after those that install what it needs.
-func (c *change) fix() []string {
-	if len(c.commands) == 0 {
-		return nil
-	}
-	if c.granted && c.isDynamic() {
-		return []string{"# the id of a DynamicUser can change, so let systemd pass " + quote(c.Path) +
-			" to the server by LoadCredential=, and then close it to all but root"}
-	}
-	var install []string
-	if c.chowned && c.Mode.IsRegular() {
-		attribute, err := c.FileCapability(c.Path)
-		if err != nil {
-			return unsure("note what getcap prints for this file, and set it again afterwards:", c.commands...)
-		}
-		if attribute != "" { // The kernel removes capabilities when the owner or the group changes.
-			c.do("setcap " + quote(capabilityText(attribute, ^uint64(0))))
-			install = c.needs("setcap", "libcap2-bin", "libcap")
-		}
-	}
-	line := strings.Join(c.commands, " && ")
-	if strings.Contains(line, "setfacl ") {
-		install = append(install, c.needs("setfacl", "acl", "acl")...)
-	}
-	if c.ReadOnly {
-		return unsure("this file system is read-only, so make the change where the file comes from:", line)
-	}
-	return append(install, line)
 }
 
 // capabilityText writes the attribute security.capability as setcap reads it, with only the capabilities in a mask.
@@ -138,8 +63,7 @@ func (x *rights) takeWriting(writers []access.Grant) []string {
 			c.chown(root)
 		}
 		if e.Mode&0o022 != 0 { // With an ACL this sets the mask, which covers all entries.
-			c.do("chmod go-w")
-			c.Mode &^= 0o022
+			c.chmod("go-w", c.Mode&^0o022)
 		}
 		c.keep(had &^ access.Write)
 		switch service := x.serviceIn(grants); {
@@ -172,27 +96,16 @@ func (x *rights) takeReading(readers []access.Grant, need fs.FileMode) []string 
 		c.chown(map[bool]access.Account{false: root, true: x.own}[need&access.Write != 0])
 	}
 	if e.Mode&0o070 != 0 && x.accounts.Shared(e.GID, x.own) { // The former owner may be a member too.
-		group := "root"
-		if c.GID, c.chowned = 0, true; x.hasPrivateGroup() {
-			group, c.GID = x.groupName(), x.own.Groups[0]
-		}
-		c.do("chgrp " + quote(group))
+		c.leaveGroup(need)
 	}
-	c.ACL = nil
 	for _, entry := range e.ACL {
-		switch {
-		case entry.Group && entry.ID == e.GID:
-			entry.ID = c.GID
-		case entry.Group && x.accounts.Shared(entry.ID, x.own):
-			c.do(fmt.Sprintf("setfacl -x g:%d", entry.ID))
-			continue
-		case !entry.Group && entry.ID != x.own.UID:
-			c.do(fmt.Sprintf("setfacl -x u:%d", entry.ID))
-			continue
+		ofFile := entry.Group && entry.ID == e.GID
+		ofOthers := entry.Group && x.accounts.Shared(entry.ID, x.own) || !entry.Group && entry.ID != x.own.UID
+		if ofOthers && !ofFile {
+			c.removeFromACL(entry)
 		}
-		c.ACL = append(c.ACL, entry)
 	}
-	c.Mode &^= 0o007
+	c.Mode &^= 0o007 // The server gets its own access before it loses that of all accounts.
 	c.keep(need)
 	if e.Mode&0o007 != 0 {
 		c.do("chmod o=")

@@ -11,16 +11,18 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
-// sandbox are settings of the unit that the guide names, with the values that have the effect.
+// sandbox are settings of the unit that the guide names, with the values that have the effect. A fix sets the one that
+// takes the least from the server.
 var sandbox = []struct {
-	name   string
-	values []string
+	name    string
+	values  []string
+	mildest string
 }{
-	{"ProtectSystem", []string{"full", "strict"}},
-	{"ProtectHome", []string{"yes", "read-only", "tmpfs"}},
-	{"PrivateTmp", []string{"yes", "disconnected"}},
-	{"PrivateDevices", []string{"yes"}},
-	{"NoNewPrivileges", []string{"yes"}},
+	{"ProtectSystem", []string{"full", "strict"}, "full"},
+	{"ProtectHome", []string{"yes", "read-only", "tmpfs"}, "read-only"},
+	{"PrivateTmp", []string{"yes", "disconnected"}, "yes"},
+	{"PrivateDevices", []string{"yes"}, "yes"},
+	{"NoNewPrivileges", []string{"yes"}, "yes"},
 }
 
 const sandboxID = "server-sandboxed"
@@ -83,59 +85,73 @@ func sandboxHoles(unit host.Unit) []string {
 // sandboxFix has all settings that are missing, except those that would take files or devices from the server.
 func (r *run) sandboxFix(s *Server, unit host.Unit) []string {
 	var settings, notes []string
-	var files []string
-	for _, file := range slices.Concat(s.configFiles(), r.secretFiles(s), r.trustedFiles(s), r.programs(s), r.plugins(s), r.written(s)) {
-		files = append(files, file, r.realPath(file))
-	}
-	files = append(files, s.dir, s.Process.Variables["HOME"]+"/.aws")
-	if !r.exists(files[len(files)-1]) {
-		files = files[:len(files)-1]
-	}
-	inside := func(dirs ...string) string {
-		i := slices.IndexFunc(files, func(f string) bool {
-			return slices.ContainsFunc(dirs, func(dir string) bool { _, in := below(f, dir); return in })
-		})
-		if i < 0 {
-			return ""
-		}
-		return files[i]
-	}
 	for _, p := range sandbox {
 		if slices.Contains(p.values, unit.Properties[p.name]) {
 			continue
 		}
-		hidden := ""
-		switch p.name {
-		case "ProtectSystem":
-			for _, dir := range r.written(s) {
-				if top := strings.SplitN(r.realPath(dir)+"/", "/", 3)[1]; top == "boot" || top == "etc" || top == "usr" {
-					hidden = "to write to " + dir
-				}
-			}
-		case "ProtectHome":
-			hidden = inside("/home", "/root", "/run/user")
-		case "PrivateTmp":
-			hidden = inside("/tmp", "/var/tmp")
-		case "PrivateDevices":
-			if s.Setting("seal.pkcs11.lib") != "" {
-				hidden = "the device of the HSM"
-			}
-		case "NoNewPrivileges":
-			// Capabilities of the program's file then have no effect.
-			if kept := capabilityNames(s.keptCapabilities()); len(kept) > 0 {
-				settings = append(settings, "AmbientCapabilities="+strings.Join(kept, " "))
-			}
-		}
-		if hidden != "" {
-			notes = append(notes, fmt.Sprintf("# %s=%s is possible when the server does not need %s", p.name, p.values[0], oneLine(hidden)))
+		setting := p.name + "=" + p.mildest
+		if needed := r.takenBy(p.name, s); needed != "" {
+			notes = append(notes, "# "+setting+" is possible when the server does not need "+oneLine(needed))
 			continue
 		}
-		settings = append(settings, p.name+"="+p.values[0])
+		// With this setting, the capabilities of the program's file have no effect.
+		if kept := capabilityNames(s.keptCapabilities()); p.name == "NoNewPrivileges" && len(kept) > 0 {
+			settings = append(settings, "AmbientCapabilities="+strings.Join(kept, " "))
+		}
+		settings = append(settings, setting)
 	}
 	if len(settings) == 0 {
 		return notes
 	}
-	return append(notes, r.restrict(s, settings...)...)
+	return append(notes, r.restrict(s, r.dropIn(s, settings...)...)...)
+}
+
+// takenBy names what a setting of the sandbox would take from a server, or returns "".
+func (r *run) takenBy(setting string, s *Server) string {
+	switch setting {
+	case "ProtectSystem":
+		for _, dir := range r.written(s) {
+			if firstBelow([]string{r.realPath(dir)}, "/boot", "/efi", "/etc", "/usr") != "" {
+				return "to write to " + dir
+			}
+		}
+	case "ProtectHome":
+		return firstBelow(r.usedFiles(s), "/home", "/root", "/run/user")
+	case "PrivateTmp":
+		return firstBelow(r.usedFiles(s), "/tmp", "/var/tmp")
+	case "PrivateDevices": // In most releases of systemd it implies NoNewPrivileges.
+		if device := r.device(s); device != "" {
+			return device
+		}
+		if len(r.plugins(s)) > 1 { // The first is their directory.
+			return "a device for one of its plugins"
+		}
+		return s.furtherCapabilities()
+	case "NoNewPrivileges":
+		return s.furtherCapabilities()
+	}
+	return ""
+}
+
+// firstBelow returns the first of some files that is in one of some directories, or "" if none is.
+func firstBelow(files []string, dirs ...string) string {
+	for _, file := range files {
+		for _, dir := range dirs {
+			if _, in := below(file, dir); in {
+				return file
+			}
+		}
+	}
+	return ""
+}
+
+// furtherCapabilities names the capabilities of an unprivileged server that a fix does not pass on, or returns "".
+func (s *Server) furtherCapabilities() string {
+	further := s.Process.CapPermitted &^ s.Process.CapAmbient &^ harmless
+	if s.Process.UIDs[1] == 0 || further == 0 {
+		return ""
+	}
+	return "the capabilities " + strings.Join(capabilityNames(further), ", ") + " of its program"
 }
 
 // keptCapabilities are the harmless capabilities that a server has, or would need at its start.
@@ -167,7 +183,7 @@ var confined = check{
 			}
 			label := strings.TrimRight(string(b), "\x00\n")
 			if !selinux {
-				r.hold(strings.HasSuffix(label, "(enforce)"), source, want, label, r.profile(s)...)
+				r.hold(strings.HasSuffix(label, "(enforce)"), source, want, label, r.profile(s, label)...)
 				return
 			}
 			domain := strings.Split(label+":::", ":")[2]

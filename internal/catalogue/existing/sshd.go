@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"path"
 	"slices"
 	"strconv"
@@ -26,6 +27,8 @@ type sshDaemon struct {
 	ports    []uint16
 	started  time.Time // zero if it starts with each connection, or that is not known
 	err      error     // why its settings are not known
+
+	addressPorts []uint16 // those that ListenAddress names
 }
 
 // sshDaemons returns the servers of OpenSSH that run, or the one that systemd starts for a connection.
@@ -107,6 +110,12 @@ func (d *sshDaemon) add(name, value string, conditional bool) string {
 	case name == "port":
 		port, _ := strconv.ParseUint(value, 10, 16)
 		d.ports = append(d.ports, uint16(port))
+	case name == "listenaddress":
+		address, _, _ := strings.Cut(value, " ") // A routing domain may follow.
+		if _, _, err := net.SplitHostPort(address); err == nil {
+			_, port := splitAddress(address)
+			d.addressPorts = append(d.addressPorts, port)
+		}
 	case !isSet:
 		d.settings[name] = value
 	}
@@ -206,11 +215,16 @@ func (r *run) staleFile(d *sshDaemon) string {
 	return ""
 }
 
-// sshPorts returns the ports that the configuration of SSH names.
+// sshPorts returns the ports that the configuration of SSH names, also if its daemon is stopped at the moment.
 func (r *run) sshPorts() []uint16 {
+	daemons := r.sshDaemons()
+	if len(daemons) == 0 && r.service("ssh.service", "sshd.service") != "" {
+		daemons = append(daemons, r.readSSHD(nil))
+	}
 	var out []uint16
-	for _, d := range r.sshDaemons() {
-		if out = append(out, d.ports...); len(d.ports) == 0 {
+	for _, d := range daemons {
+		out = slices.Concat(out, d.ports, d.addressPorts)
+		if len(d.ports) == 0 {
 			out = append(out, 22)
 		}
 	}

@@ -71,7 +71,7 @@ func TestStock(t *testing.T) {
 			"audit-devices-enabled", "firewall-outbound", "kernel-crash-dumps-off", "logs-managed", "memory-locking-decided", "memory-not-swapped", "policy-templates-strict",
 			"remote-login-absent", "server-confined", "server-files-protected", "ssh-hardened", "storage-closed", "storage-own-partition", "tls-certificate-usable", "tls-hsts",
 		},
-			[]string{"systemctl try-reload-or-restart sshd.service", "swapoff /dev/dm-1\nsed -i", "--policy=vault-output --add-egress-zone=ANY"}, []string{"apt", " ssh.service", "nft -f", "nftables", "ufw"}},
+			[]string{"systemctl try-reload-or-restart sshd.service", "swapoff /dev/dm-1\nsed -i", "firewalld does not show"}, []string{"apt", " ssh.service", "firewall-offline-cmd", "ufw"}},
 		{"Fedora, Vault", stockFedora(t), []string{
 			"audit-devices-enabled", "firewall-outbound", "logs-managed", "memory-locking-decided", "policy-templates-strict", "remote-login-absent", "server-confined",
 			"server-files-protected", "ssh-hardened", "storage-closed", "storage-own-partition", "tls-certificate-usable", "tls-hsts",
@@ -85,7 +85,7 @@ func TestStock(t *testing.T) {
 			"policy-templates-strict", "remote-login-absent", "server-confined", "server-files-protected", "ssh-hardened", "storage-closed", "storage-own-partition",
 			"tls-certificate-usable", "tls-hsts",
 		},
-			[]string{"disable --now ssh.service ssh.socket", "disable --now apport.service", "ufw allow 22/tcp", "swapoff /swap.img\nsed -i"}, []string{"dnf", "sshd.service", "nft -f", "try-reload"}},
+			[]string{"disable --now ssh.service ssh.socket", "disable --now apport.service", "tcp dport { 22, 8200, 8201 } accept", "swapoff /swap.img\nsed -i"}, []string{"dnf", "sshd.service", "ufw allow", "try-reload"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			c.host.api = nil // with a token

@@ -38,7 +38,7 @@ var singleTenant = check{
 				tenants, programs = append(tenants, program+" of no service"), append(programs, program)
 			}
 		}
-		var fix []string
+		fix := []string{"# keep what people need to log in, such as a VPN, and what the seal needs, such as the service of an HSM"}
 		if len(units) > 0 {
 			fix = append(fix, "# move what is needed to other machines, and stop the rest: systemctl disable --now "+quote(units...))
 		}

@@ -81,8 +81,8 @@ func (r *run) enableTLS(s *Server, name string, b *listenerBlock) []string {
 	case certificate == "" || key == "" || !r.exists(s.OnHost(certificate)) || !r.exists(s.OnHost(key)):
 		return []string{"# give the listener for " + name + " a tls_cert_file and a tls_key_file, and remove tls_disable", s.restart()}
 	}
-	return append(s.setIn("listener.tcp", b.index, "tls_disable = false"),
-		"# after the restart, clients and proxies have to use https for "+name, s.restart())
+	fix := append(s.setIn("listener.tcp", b.index, "tls_disable = false"), s.restart())
+	return unsure("this shuts out all who use "+name+" now. When clients, proxies and members are ready for https:", fix...)
 }
 
 // advertisesTLS checks the address to which the server redirects clients. The scheme of cluster_addr does not matter,
@@ -95,7 +95,9 @@ func (r *run) advertisesTLS(s *Server, hasPlainListener bool) {
 	}
 	secure := "https://" + address[len("http://"):]
 	fix := []string{"# when the listener uses TLS, change " + cmp.Or(variable, "api_addr") + " to " + oneLine(secure)}
-	if variable == "" && !hasPlainListener && plainWord.MatchString(secure) {
+	_, port := splitAddress(strings.TrimSuffix(address, "/"))
+	leadsToTLS := !hasPlainListener && slices.Contains(s.ports(), port) // Another port is that of a load balancer.
+	if variable == "" && leadsToTLS && plainWord.MatchString(secure) {
 		fix = s.set(`api_addr = "` + secure + `"`)
 	}
 	r.fail(cmp.Or(variable, "api_addr"), "https://…", address, append(fix, s.restart())...)

@@ -68,12 +68,16 @@ func start(t testing.TB, hostcheck, layout, variant string) *machine {
 	if err != nil {
 		t.Fatal(err)
 	}
+	program := server()
+	if layout == withoutServer {
+		program = "/bin/false"
+	}
 	group := controlGroup(t)
 	command := slices.Concat(
 		[]string{"sh", "-c", `echo $$ >"$0/cgroup.procs" && exec "$@"`, group},
 		[]string{"unshare", "--mount", "--pid", "--net", "--uts", "--ipc", "--cgroup", "--fork", "--kill-child"},
 		withoutPower,
-		[]string{"sh", filepath.Join(scripts, "boot.sh"), t.TempDir(), scripts, server(), hostcheck},
+		[]string{"sh", filepath.Join(scripts, "boot.sh"), t.TempDir(), scripts, program, hostcheck, debianPackages(t)},
 	)
 	boot := exec.Command(command[0], command[1:]...)
 	boot.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
@@ -106,6 +110,43 @@ func start(t testing.TB, hostcheck, layout, variant string) *machine {
 	m.run("prepare; setup; restart; begin")
 	return m
 }
+
+// withoutServer is the layout that has only a firewall and SSH.
+const withoutServer = "ways-in"
+
+// debianPackages returns a directory with the packages that the hosts unpack. They are not installed on this machine,
+// where they would start sshd and bring a firewall.
+func debianPackages(t testing.TB) string {
+	t.Helper()
+	dir, err := downloadPackages()
+	if err != nil {
+		t.Fatalf("%v\nhint: apt-get update", err)
+	}
+	return dir
+}
+
+var downloadPackages = sync.OnceValues(func() (string, error) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		return "", err
+	}
+	dir := filepath.Join(cache, "strongroom", "layouts")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return "", err
+	}
+	for _, name := range []string{"openssh-server", "libwrap0", "ufw", "iptables"} {
+		if have, _ := filepath.Glob(filepath.Join(dir, name+"_*.deb")); len(have) > 0 {
+			continue
+		}
+		// An interrupted download leaves no file in the directory itself.
+		download := exec.Command("sh", "-ec", `cd "$(mktemp -d -p .)"; apt-get download "$0"; mv ./*.deb ..; rmdir "$PWD"`, name)
+		download.Dir = dir
+		if out, err := download.CombinedOutput(); err != nil {
+			return "", fmt.Errorf("download %s: %w: %s", name, err, out)
+		}
+	}
+	return dir, nil
+})
 
 // controlGroup makes the control group in which the host's systemd makes its own.
 func controlGroup(t testing.TB) string {

@@ -29,7 +29,7 @@ var layouts = []struct{ name, sound, unsound, mended string }{
 	{
 		name:    "puppet-module",
 		unsound: "logs-managed secret-files-closed server-files-protected server-sandboxed",
-		mended:  "server-files-protected", // People install their programs beside the server's.
+		mended:  "server-files-protected server-sandboxed", // People install programs beside the server, and it has a TPM.
 	},
 	{
 		name:    "supervisord",
@@ -86,7 +86,8 @@ func requireFindings(t *testing.T, when string, d *report.Document, want string)
 var command = regexp.MustCompile(`(?m)^[^#\n]`)
 
 // TestLayouts checks each layout. On the unsound variant it pastes every printed fix twice, restarts the server and
-// rotates its logs. The server must then run, its neighbours must have lost nothing, and the findings must be gone.
+// rotates its logs. The server must then run, its neighbours must have lost nothing, the same machines and people must
+// get in as before, and the findings must be gone.
 func TestLayouts(t *testing.T) {
 	hostcheck := buildHostcheck(t)
 	for _, l := range layouts {
@@ -100,7 +101,9 @@ func TestLayouts(t *testing.T) {
 			t.Parallel()
 			m := start(t, hostcheck, l.name, "unsound")
 			first := m.verify()
-			requireFindings(t, "at first", first, "firewall-inbound firewall-outbound "+l.unsound)
+			requireFindings(t, "at first", first, "firewall-inbound firewall-outbound remote-login-absent ssh-hardened "+l.unsound)
+			waysIn := m.waysIn()
+			waysIn.require(t, "lan 203.0.113.3 tcp 8200", "operator logs in from lan")
 			before := m.run("neighbours >/dev/null; server_id")
 			for range 2 {
 				findings(first, func(_ string, o report.Observation) { m.run(o.Fix) })
@@ -109,8 +112,10 @@ func TestLayouts(t *testing.T) {
 				t.Errorf("the fixes ended the server's process %s", before)
 			}
 			m.run("restart; unseal; rotate; neighbours")
+			waysIn.requireSame(t, m.waysIn())
 			last := m.verify()
-			requireFindings(t, "after the fixes", last, "firewall-outbound "+l.mended)
+			// A person has to decide whether root may log in.
+			requireFindings(t, "after the fixes", last, "firewall-outbound remote-login-absent ssh-hardened "+l.mended)
 			findings(last, func(id string, o report.Observation) {
 				if command.MatchString(o.Fix) {
 					t.Errorf("%s still has commands to offer:\n%s", id, o.Fix)

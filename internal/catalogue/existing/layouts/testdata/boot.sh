@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs as process 1 of new namespaces. Makes a root file system in memory, and starts systemd there.
-# Arguments: an empty directory, the directory of these scripts, the server's program, hostcheck.
+# Arguments: an empty directory, the directory of these scripts, the server's program, hostcheck, a directory of packages.
 set -eu
 umask 022
 mount -t tmpfs -o mode=755 none "$1"
@@ -36,7 +36,7 @@ ln -s fd/2 dev/stderr
 for file in alternatives ld.so.cache login.defs os-release protocols services; do cp -a "/etc/$file" etc/; done
 mkdir etc/ssl
 cp /etc/ssl/openssl.cnf etc/ssl/
-cp "$2"/*.sh .test/
+cp "$2"/*.sh "$5"/*.deb .test/
 install -m 755 "$3" .test/server
 install -m 755 "$4" usr/local/sbin/hostcheck
 printf '%s\n' root:x:0:0::/root:/bin/bash nobody:x:65534:65534::/nonexistent:/usr/sbin/nologin >etc/passwd

@@ -70,12 +70,76 @@ PrivateDevices=yes
 NoNewPrivileges=yes
 LimitCORE=0'
 
-# prepare gives every host a person, and a sound host a firewall and a rule for its audit logs.
+# unpack PACKAGE... puts the files of Debian's packages on the host.
+unpack() {
+	for package; do dpkg-deb --fsys-tarfile "/.test/${package}_"*.deb | tar -x --keep-directory-symlink -C /; done
+}
+
+# networks connects the host to two other machines, which are network namespaces: lan on eth1, and vpn on wg0.
+networks() {
+	connect lan eth1 203.0.113 2001:db8:1:
+	connect vpn wg0 100.64.0 2001:db8:2:
+}
+
+# connect MACHINE INTERFACE IPV4-PREFIX IPV6-PREFIX gives the host the addresses that end in 2, and the machine 3 and 4.
+connect() {
+	ip netns add "$1"
+	printf '%s\n' "link add $2 type veth peer name eth0 netns $1" "address add $3.2/24 dev $2" \
+		"address add $4:2/64 dev $2 nodad" "link set $2 up" | ip -batch -
+	printf '%s\n' "address add $3.3/24 dev eth0" "address add $3.4/24 dev eth0" "address add $4:3/64 dev eth0 nodad" \
+		'link set eth0 up' | ip -netns "$1" -batch -
+}
+
+# openssh starts sshd with its defaults and PAM. The operator has a password and a key.
+openssh() {
+	unpack openssh-server libwrap0
+	service_account sshd
+	mkdir -p /etc/ssh /etc/pam.d /run/sshd /.test/keys
+	echo 'passwd: files' >/etc/nsswitch.conf
+	printf '%s required pam_unix.so\n' auth account session | sed '1s/$/ nodelay/' >/etc/pam.d/sshd
+	printf '%s\n' '#!/bin/sh' 'echo secret' | install /dev/stdin /.test/askpass
+	ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/ssh_host_ed25519_key
+	give_password operator
+	give_key operator
+	# shellcheck disable=SC2016
+	unit ssh Type=notify 'ExecStart=/usr/sbin/sshd -D' 'ExecReload=/bin/kill -HUP $MAINPID'
+	sshd_config
+}
+
+# sshd_config LINE... starts sshd with these settings.
+sshd_config() {
+	printf '%s\n' 'HostKey /etc/ssh/ssh_host_ed25519_key' 'UsePAM yes' "$@" >/etc/ssh/sshd_config
+	systemctl restart ssh
+}
+
+give_password() { usermod --password "$(openssl passwd -1 secret)" "$1"; }
+
+give_key() {
+	ssh-keygen -q -t ed25519 -N '' -f "/.test/keys/$1"
+	home=$(getent passwd "$1" | cut -d: -f6)
+	install -d -o "$1" -m 700 "$home/.ssh"
+	install -o "$1" -m 600 "/.test/keys/$1.pub" "$home/.ssh/authorized_keys"
+}
+
+# logs_in MACHINE ADDRESS ACCOUNT OPTION... offers the account's key, if it has one, and its password.
+logs_in() {
+	machine=$1 target=$3@$2 key=/.test/keys/$3 && shift 3
+	SSH_ASKPASS=/.test/askpass SSH_ASKPASS_REQUIRE=force nsenter "--net=/run/netns/$machine" ssh -F none -i "$key" \
+		-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o KexAlgorithms=curve25519-sha256 \
+		-o NumberOfPasswordPrompts=1 "$@" "$target" true </dev/null 2>/dev/null
+}
+
+# prepare gives every host a person. A sound host gets a firewall and a rule for its audit logs, and an unsound host gets
+# SSH and other machines that connect to it.
 prepare() {
 	await systemctl is-active multi-user.target
 	: >/.test/curl
 	useradd --create-home --groups users --shell /bin/bash operator
-	sound || return 0
+	if ! sound; then
+		networks
+		openssh
+		return
+	fi
 	nft 'table inet filter {
 		chain input { type filter hook input priority 0; policy drop; iif lo accept; ct state established accept; tcp dport 8200 accept; }
 		chain output { type filter hook output priority 0; policy drop; oif lo accept; ct state established accept; }

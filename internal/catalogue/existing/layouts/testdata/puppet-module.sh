@@ -25,7 +25,15 @@ setup() {
 	chmod 644 /etc/vault/ssl/vault.key
 	chgrp users /usr/local/bin
 	chmod 775 /usr/local/bin
-	unit vault User=vault 'ExecStart=/usr/local/bin/vault server -config=/etc/vault/config.json'
+	groupadd --system tss
+	mknod -m 660 /dev/tpmrm0 c 1 5 # A second /dev/zero stands in for a TPM.
+	chgrp tss /dev/tpmrm0
+	unit vault User=vault SupplementaryGroups=tss 'ExecStart=/usr/local/bin/vault server -config=/etc/vault/config.json'
 }
 
-neighbours() { as operator deploy && { sound || as operator touch /usr/local/bin/new; }; }
+neighbours() {
+	as operator deploy
+	sound && return
+	as operator touch /usr/local/bin/new
+	test -c "/proc/$(server_id)/root/dev/tpmrm0"
+}
