@@ -45,9 +45,9 @@ func TestFixesOfTheFirewallOpenAndCloseNoWayIn(t *testing.T) {
 		{"no rules", ":", true},
 		{"ufw is off and remembers a rule against SSH", "with_ufw; ufw deny 22/tcp", true},
 		{"ufw admits only a VPN", "with_ufw; ufw allow in on wg0; ufw --force enable", false},
-		{"iptables denies one source, and IPv6 is closed",
+		{"iptables denies one source and all of IPv6",
 			"with_iptables; iptables -A INPUT -s 203.0.113.4 -j DROP; ip6tables -A INPUT -p tcp -j DROP", false},
-		{"nftables admits a VPN, and a port for rescue",
+		{"nftables admits a VPN and a port for rescue",
 			"input drop 'iifname { lo, wg0 } accept' 'meta l4proto ipv6-icmp accept' 'tcp dport 2222 accept'", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
