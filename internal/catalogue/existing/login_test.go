@@ -73,6 +73,8 @@ func TestTheFixForSSHIsACommandOnlyIfEverybodyKeepsAWayIn(t *testing.T) {
 		comment("a key for one command", admin, "", withFile(adminKeys, `command="backup" ssh-ed25519 A`)),
 		comment("keys that the account cannot read", admin, "", func(m *machine) { m.Chmod(adminKeys, 0o600) }),
 		comment("an encrypted home", admin, "", withFile("/home/admin/.ecryptfs/auto-mount", "")),
+		comment("one-time passwords for a shared account", "# when nobody logs in through pam_exec", "", withFile("/etc/pam.d/sshd",
+			"auth requisite pam_exec.so quiet expose_authtok /usr/local/bin/vault-ssh-helper\nauth optional pam_unix.so\n")),
 		comment("revoked keys", everybody, "RevokedKeys /etc/ssh/revoked\n"),
 		comment("an unknown source of accounts", everybody, "", withFile("/etc/nsswitch.conf", "passwd: files extrausers\n")),
 		comment("a service with a shell of its own", "# when git can", "", withFile("/etc/passwd",

@@ -3,6 +3,7 @@ package existing
 import (
 	"cmp"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -38,6 +39,9 @@ func (r *run) disable(d *sshDaemon, name string) []string {
 	}
 	if who := r.lockedOut(d); who != "" {
 		return unsure("when "+who+" can log in with a key:", fix...)
+	}
+	if module := r.furtherPAMModule(); module != "" {
+		return unsure("when nobody logs in through "+module+", which needs this setting:", fix...)
 	}
 	if file := r.staleFile(d); file != "" {
 		return unsure("a reload also applies the changes to "+quote(file)+" that sshd has not read. When they are meant:", fix...)
@@ -138,6 +142,30 @@ func (r *run) hasUnlistedAccounts() bool {
 }
 
 func isDirectoryService(source string) bool { return source != "files" && source != "systemd" }
+
+// pamFiles are those from which distributions take the authentication of sshd.
+var pamFiles = []string{"/etc/pam.d/sshd", "/etc/pam.d/common-auth", "/etc/pam.d/password-auth"}
+
+// pamAuthentication matches a line that authenticates. Its group is the module.
+var pamAuthentication = regexp.MustCompile(`(?m)^\s*-?auth\s[^#\n]*?\b(pam_\w+)\.so`)
+
+// usualPAMModules admit nobody who does not know the account's own password.
+var usualPAMModules = strings.Fields(`
+	pam_cap pam_deny pam_env pam_faildelay pam_faillock pam_localuser pam_nologin pam_permit pam_sepermit pam_succeed_if
+	pam_tally2 pam_unix pam_usertype`)
+
+// furtherPAMModule names a module by which other people than the holder of an account's key may log in to it, such as
+// the one for Vault's one-time passwords. It returns "" if there is none.
+func (r *run) furtherPAMModule() string {
+	for _, file := range pamFiles {
+		for _, m := range pamAuthentication.FindAllStringSubmatch(r.value(file), -1) {
+			if !slices.Contains(usualPAMModules, m[1]) {
+				return m[1]
+			}
+		}
+	}
+	return ""
+}
 
 // admitsByPassword reports whether somebody may log in to an account with a password.
 func (d *sshDaemon) admitsByPassword(a access.Account) bool {

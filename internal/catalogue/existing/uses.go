@@ -1,11 +1,13 @@
 package existing
 
 import (
+	"io/fs"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/catalogue/access"
 	"github.com/strongroom/strongroom/internal/vault/backends"
 )
 
@@ -55,17 +57,43 @@ func (r *run) device(s *Server) string {
 			return quote(file)
 		}
 	}
-	if s.Unit != "" {
-		unit, _ := r.Unit(r.ctx, s.Unit)
-		if strings.Contains(unit.Properties["DeviceAllow"], "/dev/") {
+	x, err := r.rightsOf(s)
+	if err != nil {
+		return ""
+	}
+	return x.grantedDevice()
+}
+
+// grantedDevice names a device to which the unit, a group or the device's own permissions admit the server, or returns "".
+func (x *rights) grantedDevice() string {
+	var groups []string
+	if x.s.Unit != "" {
+		const ofProtectClock = `[["char-rtc","r"]]`
+		unit, _ := x.Unit(x.ctx, x.s.Unit)
+		if !slices.Contains([]string{"", "[]", ofProtectClock}, unit.Properties["DeviceAllow"]) {
 			return "the devices in DeviceAllow"
 		}
+		groups = strings.Fields(unit.Properties["SupplementaryGroups"])
 	}
-	if x, err := r.rightsOf(s); err == nil {
-		for _, gid := range x.own.Groups {
-			if name := x.accounts.GroupName(gid); slices.Contains(deviceGroups, name) {
-				return "the devices of the group " + name
-			}
+	for _, gid := range x.own.Groups {
+		groups = append(groups, x.accounts.GroupName(gid))
+	}
+	for _, name := range groups {
+		if slices.Contains(deviceGroups, name) {
+			return "the devices of the group " + name
+		}
+	}
+	if x.own.UID == 0 || x.own.UID == access.NoID {
+		return ""
+	}
+	names, _ := x.ReadDir("/dev")
+	for _, name := range names {
+		p, err := access.Resolve(x.Host, "/dev/"+name)
+		if err != nil || p.Target.Mode&fs.ModeDevice == 0 || commonDevice.MatchString(p.Target.Path) {
+			continue
+		}
+		if p.Target.Allows(x.own, access.Read) && !p.Target.Allows(access.Anybody, access.Read) {
+			return quote(p.Target.Path)
 		}
 	}
 	return ""
@@ -123,7 +151,7 @@ func (r *run) mentionedPaths(s *Server) []string {
 	return unique(out)
 }
 
-// openFilesOf lists what a server and its plugins have open. systemd opens the standard input and output for them.
+// openFilesOf lists what a server and its plugins have open.
 func (r *run) openFilesOf(s *Server) []string {
 	if s.PID == 0 {
 		return nil
@@ -132,9 +160,7 @@ func (r *run) openFilesOf(s *Server) []string {
 	var out []string
 	for pid := range s.descendants(processes) {
 		for _, d := range r.descriptors(pid) {
-			if !slices.Contains([]string{"0", "1", "2"}, d.number) {
-				out = append(out, d.file)
-			}
+			out = append(out, d.file)
 		}
 	}
 	return unique(out)

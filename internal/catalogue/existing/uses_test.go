@@ -1,6 +1,7 @@
 package existing_test
 
 import (
+	"io/fs"
 	"strings"
 	"testing"
 
@@ -52,6 +53,10 @@ func TestTheSandboxTakesNoFileFromTheServer(t *testing.T) {
 			control.Fail, "\nProtectHome=read-only\nPrivateDevices=yes", ""},
 		keeps("the tokens of an HSM may be in a home", "ProtectHome", withDevice["a seal"]),
 		keeps("a plugin may open a device later", "PrivateDevices", both(withBlock(`plugin_directory = "/opt/p"`), withFile("/opt/p/a", ""))),
+		keeps("a device that belongs to the account", "PrivateDevices", func(m *machine) {
+			m.Special("/dev/tpmrm0", fs.ModeDevice|fs.ModeCharDevice|0o660).Chown("/dev/tpmrm0", 0, 998)
+		}),
+		keeps("the group of a stopped server", "PrivateDevices", both(stoppedServer, func(m *machine) { m.unit["SupplementaryGroups"] = "tss" })),
 		keeps("an open file", "ProtectHome", hasOpen("/home/admin/tokens.db")),
 		keeps("the credentials of a cloud", "ProtectHome", both(withFile("/home/vault/.oci/config", ""), func(m *machine) {
 			m.process.Variables = map[string]string{"HOME": "/home/vault"}

@@ -103,7 +103,7 @@ openssh() {
 	give_key operator
 	# shellcheck disable=SC2016
 	unit ssh Type=notify 'ExecStart=/usr/sbin/sshd -D' 'ExecReload=/bin/kill -HUP $MAINPID'
-	sshd_config
+	sshd_config 'PasswordAuthentication yes'
 }
 
 # sshd_config LINE... starts sshd with these settings.
