@@ -30,22 +30,31 @@ func (r *run) enableDevices(s *Server, have []host.AuditDevice, missing int) []s
 		}
 		return []string{fmt.Sprintf("%s audit enable %s %s=%s", r.client(), kind, option, value)}
 	}
-	var fix []string
+	var fix, syslog []string
+	hasOther := missing < neededDevices
 	if r.hasSyslog(s) && !slices.ContainsFunc(have, func(d host.AuditDevice) bool { return d.Type == "syslog" }) {
-		fix, missing = enable("syslog", "tag", s.Product.ID+"-audit"), missing-1
+		syslog = enable("syslog", "tag", s.Product.ID+"-audit")
+		missing--
 	}
 	dir, file := s.Product.Audit, s.Product.Audit+"/audit.log"
 	if missing > 0 && !slices.ContainsFunc(have, func(d host.AuditDevice) bool { return d.Options["file_path"] == file }) {
-		add := enable("file", "file_path", file)
+		fix = enable("file", "file_path", file)
 		if !r.exists(dir) {
 			user, group := r.account(s)
-			add = append([]string{"install -d -o " + quote(user) + " -g " + quote(group) + " -m 700 " + dir}, add...)
+			fix = append([]string{"install -d -o " + quote(user) + " -g " + quote(group) + " -m 700 " + dir}, fix...)
 		}
 		if why := r.cannotLogTo(s, dir); why != "" {
-			add = unsure(why, add...)
+			fix = unsure(why, fix...)
+		} else {
+			hasOther = true
 		}
-		fix, missing = append(add, fix...), missing-1
+		missing--
 	}
+	if syslog != nil && !hasOther {
+		syslog = unsure("the server refuses requests that no device records, and syslog can refuse a long record. "+
+			"When another device works on every node:", syslog...)
+	}
+	fix = append(fix, syslog...)
 	if missing > 0 {
 		fix = append(fix, "# enable another device: syslog, a socket, or a file on another disk")
 	}

@@ -66,7 +66,8 @@ var chronyAllows = regexp.MustCompile(`(?m)^\s*allow\b`)
 // servesTime reports whether a time service opens a port for other machines when it starts.
 func (r *run) servesTime(unit string) bool {
 	if strings.HasPrefix(unit, "chrony") {
-		return chronyAllows.MatchString(r.value("/etc/chrony.conf") + "\n" + r.value("/etc/chrony/chrony.conf"))
+		files := append(r.filesIn("/etc/chrony/chrony.conf", "/etc/chrony/conf.d"), r.filesIn("/etc/chrony.conf", "/etc/chrony.d")...)
+		return slices.ContainsFunc(files, func(file string) bool { return chronyAllows.MatchString(r.value(file)) })
 	}
 	return strings.HasPrefix(unit, "ntp")
 }

@@ -175,7 +175,7 @@ func (r *run) plugins(s *Server) []string {
 func (r *run) written(s *Server) []string {
 	_, storage := s.Storage()
 	dirs := []string{storage}
-	for _, log := range r.openLogs(s) {
+	for _, log := range append(r.openLogs(s), r.filesOfAuditDevices(s)...) {
 		dirs = append(dirs, path.Dir(log))
 	}
 	for _, name := range []string{"log_file", "pid_file", "listener.unix.address", "plugin_tmpdir", "ha_storage.raft.path"} {

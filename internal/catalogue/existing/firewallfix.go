@@ -90,12 +90,16 @@ func (r *run) mayNeedMorePorts(open openPorts, loaded nft.Ruleset) string {
 	return ""
 }
 
+// inboundHooks see a packet on its way to a socket. A rule before the hook input can redirect it to a port on loopback,
+// or exempt it from the tracking of connections.
+var inboundHooks = []string{"prerouting", "input"}
+
 // filtersInput reports whether somebody has given the host rules for inbound connections.
 func filtersInput(loaded nft.Ruleset) bool {
 	for _, table := range loaded.Tables {
 		for _, chain := range table.Chains {
 			decides := len(chain.Rules) > 0 || chain.Policy == "drop"
-			if chain.Hook == "input" && decides {
+			if slices.Contains(inboundHooks, chain.Hook) && decides {
 				return true
 			}
 		}
@@ -176,9 +180,12 @@ func (r *run) loadAtBoot(name, file string) []string {
 		return []string{fmt.Sprintf(`grep -qsF %s %s || printf '\ninclude "%%s"\n' %[1]s >> %[2]s`, file, boot)}
 	}
 	unit := name + "-rules.service"
+	// By default a unit waits for sysinit.target, which waits for the network on a host with cloud-init. systemd would end
+	// that cycle by leaving out any of its units.
 	return []string{
-		write("/etc/systemd/system/"+unit, "[Unit]", "After=nftables.service", "Before=network-pre.target",
-			"Wants=network-pre.target", "[Service]", "Type=oneshot", "ExecStart=/usr/sbin/nft -f "+file,
+		write("/etc/systemd/system/"+unit,
+			"[Unit]", "DefaultDependencies=no", "After=nftables.service", "Before=network-pre.target", "Wants=network-pre.target",
+			"[Service]", "Type=oneshot", "ExecStart=/usr/sbin/nft -f "+file,
 			"[Install]", "WantedBy=multi-user.target"),
 		"systemctl enable " + unit,
 	}

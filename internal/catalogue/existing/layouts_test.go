@@ -53,7 +53,7 @@ func stockUbuntu(t *testing.T) *machine {
 	m.SetUnit(host.Unit{Name: "ssh.service", ActiveState: "inactive"}).SetUnit(host.Unit{Name: "ssh.socket", ActiveState: "active"}).
 		File("/etc/ssh/sshd_config", "Include /etc/ssh/sshd_config.d/*.conf\nKbdInteractiveAuthentication no\nUsePAM yes\n").
 		File("/etc/ssh/sshd_config.d/50-cloud-init.conf", "PasswordAuthentication yes\n").
-		File("/home/admin/.ssh/authorized_keys", "ssh-ed25519 A").
+		File("/home/admin/.ssh/authorized_keys", publicKey).
 		Special("/usr/sbin/ufw", 0o755).Special("/usr/sbin/apparmor_parser", 0o755).
 		File("/proc/sys/kernel/core_pattern", "|/usr/share/apport/apport -p%p -s%s -c%c -d%d -P%P -u%u -g%g -F%F -- %E\n").File("/proc/sys/fs/suid_dumpable", "2\n").
 		SetUnit(host.Unit{Name: "apport.service", ActiveState: "active"}).

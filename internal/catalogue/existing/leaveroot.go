@@ -146,6 +146,13 @@ func (x *rights) needsRoot() string {
 	if device := x.device(s); device != "" {
 		return "give the account access to " + device
 	}
+	for _, file := range x.mentionedPaths(s) {
+		info, _ := x.Stat(file)
+		isOwn := file == s.Setting("listener.unix.address")
+		if info.Mode&fs.ModeSocket != 0 && !isOwn { // The other end may also ask who connects, as PostgreSQL does.
+			return "check that the account can use the socket " + quote(file)
+		}
+	}
 	if dirs := x.cloudCredentials(cmp.Or(x.own.Home, "/root")); len(dirs) > 0 {
 		return "check that the seal and the storage do not need the credentials in " + quote(dirs...)
 	}

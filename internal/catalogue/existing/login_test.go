@@ -9,10 +9,13 @@ import (
 )
 
 func adminHasKey(m *machine) {
-	m.File(adminKeys, "ssh-ed25519 A").Chown("/home/admin", 1000, 1000)
+	m.File(adminKeys, publicKey).Chown("/home/admin", 1000, 1000)
 }
 
 const adminKeys = "/home/admin/.ssh/authorized_keys"
+
+// publicKey has the form of a key, and consists of zeros.
+const publicKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
 
 // sshdWith gives the daemon of withSSH some flags.
 func sshdWith(flags string) func(*machine) {
@@ -42,6 +45,8 @@ func TestTheSettingsOfTheRunningSSHDaemonCount(t *testing.T) {
 		{"edited and not reloaded", edited, control.Unknown, "reload sshd", ""},
 		{"edited and reloaded", both(edited, withFile("/run/sshd.pid", "600"), written("/run/sshd.pid", 2*time.Hour)), control.Pass, "", ""},
 		{"a comment after a value", withSSH("PermitRootLogin no # policy\nPasswordAuthentication=no\n"), control.Pass, "", ""},
+		{"Match all replaces a setting", withSSH(goodSSH + "Match all\nPasswordAuthentication yes\n"), control.Fail, "in a Match block", ""},
+		{"Match all adds settings", withSSH("Match User a\nX11Forwarding no\nMatch all\n" + goodSSH), control.Pass, "", ""},
 		{"a Match block needs no key", withSSH(passwords + "AuthenticationMethods publickey\nMatch User a\nAuthenticationMethods any\n"), control.Fail, "got yes", ""},
 		{"an included directory cannot be read", both(withSSH("Include conf.d/*\n"+goodSSH), withFile("/etc/ssh/conf.d/a", ""), deniedFile("/etc/ssh/conf.d")),
 			control.Unknown, "permission denied", ""},
@@ -69,12 +74,23 @@ func TestTheFixForSSHIsACommandOnlyIfEverybodyKeepsAWayIn(t *testing.T) {
 			control.Fail, "\nsed ", ""},
 		comment("a type of key that is not listed", admin, "PubkeyAcceptedAlgorithms rsa-sha2-512\n"),
 		comment("a type of key that has ended", admin, "", withFile(adminKeys, "ssh-dss A")),
-		comment("a key in a comment", admin, "", withFile(adminKeys, "# ssh-ed25519 A")),
-		comment("a key for one command", admin, "", withFile(adminKeys, `command="backup" ssh-ed25519 A`)),
+		comment("a key in a comment", admin, "", withFile(adminKeys, "# "+publicKey)),
+		comment("a key for one command", admin, "", withFile(adminKeys, `command="backup" `+publicKey)),
 		comment("keys that the account cannot read", admin, "", func(m *machine) { m.Chmod(adminKeys, 0o600) }),
 		comment("an encrypted home", admin, "", withFile("/home/admin/.ecryptfs/auto-mount", "")),
 		comment("one-time passwords for a shared account", "# when nobody logs in through pam_exec", "", withFile("/etc/pam.d/sshd",
 			"auth requisite pam_exec.so quiet expose_authtok /usr/local/bin/vault-ssh-helper\nauth optional pam_unix.so\n")),
+		comment("a module in a file that another includes", "# when nobody logs in through pam_radius_auth", "",
+			withFile("/etc/pam.d/sshd", "auth substack remote\n"), withFile("/etc/pam.d/remote", "@include /etc/site/pam\n"),
+			withFile("/etc/site/pam", "auth [success=done default=ignore] pam_radius_auth.so\n")),
+		comment("a module in the distribution's file", "# when nobody logs in through pam_oath", "",
+			withFile("/usr/lib/pam.d/sshd", "auth sufficient pam_oath.so\n")),
+		comment("a module of another service", "# when nobody logs in through pam_oath", "PAMServiceName otp\n",
+			withFile("/etc/pam.d/otp", "auth sufficient pam_oath.so\n")),
+		{"the usual modules, in files that include each other", both(withSSH(passwords), adminHasKey,
+			withFile("/etc/pam.d/sshd", "@include common-auth\nsession optional pam_motd.so\n# auth required pam_oath.so\n"),
+			withFile("/etc/pam.d/common-auth", "auth [success=1 default=ignore] pam_unix.so nullok\n@include sshd\n")),
+			control.Fail, "\nsed ", ""},
 		comment("revoked keys", everybody, "RevokedKeys /etc/ssh/revoked\n"),
 		comment("an unknown source of accounts", everybody, "", withFile("/etc/nsswitch.conf", "passwd: files extrausers\n")),
 		comment("a service with a shell of its own", "# when git can", "", withFile("/etc/passwd",

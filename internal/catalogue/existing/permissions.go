@@ -113,7 +113,15 @@ func (x *rights) takeReading(readers []access.Grant, need fs.FileMode) []string 
 	if service := x.serviceIn(readers); service != "" {
 		return unsure("first make sure that the service of the account "+service+" does not need it:", c.fix()...)
 	}
+	if isOfTheSystem(e.Path) {
+		return unsure("other programs may read "+quote(e.Path)+", so give the server a file of its own. If none does:", c.fix()...)
+	}
 	return c.fix()
+}
+
+// isOfTheSystem reports whether a file is one with settings for all programs, such as /etc/environment.
+func isOfTheSystem(file string) bool {
+	return slices.Contains([]string{"/etc", "/etc/default", "/etc/sysconfig"}, path.Dir(file)) && !mentionsServer(file)
 }
 
 // firstPerson is the lowest id that distributions give to people.

@@ -84,28 +84,38 @@ func (r *run) readSSHD(words []string) *sshDaemon {
 		case 'f':
 			d.file = path.Join("/", value)
 		case 'p':
-			d.add("port", value, false)
+			d.add("port", value, global)
 		case 'o':
 			name, setting, assigned := strings.Cut(value, "=")
 			if !assigned && i+1 < len(words) {
 				i++
 				setting = words[i]
 			}
-			d.flags[d.add(name, setting, false)] = true
+			d.flags[d.add(name, setting, global)] = true
 		}
 	}
-	d.err = r.readSSHDFile(d, d.file, false, 0)
+	d.err = r.readSSHDFile(d, d.file, global, 0)
 	return d
 }
 
+// scope says to which connections a line of the configuration applies.
+type scope int
+
+const (
+	global    scope = iota
+	matchAll        // to all, and like every Match block it replaces a global value
+	matchSome       // to some
+)
+
 // add records a setting, and returns its name as the daemon has it.
-func (d *sshDaemon) add(name, value string, conditional bool) string {
+func (d *sshDaemon) add(name, value string, in scope) string {
 	if name = strings.ToLower(name); name == "challengeresponseauthentication" { // its name in older releases
 		name = "kbdinteractiveauthentication"
 	}
-	_, isSet := d.settings[name]
+	earlier, isSet := d.settings[name]
+	replaces := in == matchAll && isSet && value != earlier
 	switch {
-	case conditional:
+	case in == matchSome || replaces:
 		d.matches = append(d.matches, [2]string{name, value})
 	case name == "port":
 		port, _ := strconv.ParseUint(value, 10, 16)
@@ -126,7 +136,7 @@ func (d *sshDaemon) add(name, value string, conditional bool) string {
 const maxIncludeDepth, maxSSHDFiles = 16, 1000
 
 // readSSHDFile reads one file. A Match block lasts until the next one or the end of its file.
-func (r *run) readSSHDFile(d *sshDaemon, file string, inMatch bool, depth int) error {
+func (r *run) readSSHDFile(d *sshDaemon, file string, outer scope, depth int) error {
 	if depth > maxIncludeDepth || len(d.files) > maxSSHDFiles {
 		return fmt.Errorf("%s includes itself, or too many files", file)
 	}
@@ -135,7 +145,7 @@ func (r *run) readSSHDFile(d *sshDaemon, file string, inMatch bool, depth int) e
 		return err
 	}
 	d.files = append(d.files, file)
-	conditional := inMatch
+	in := outer
 	for line := range strings.Lines(string(text)) {
 		f := strings.FieldsFunc(line, func(c rune) bool { return strings.ContainsRune(" \t=\"\r\n", c) })
 		if comment := slices.IndexFunc(f, func(word string) bool { return word[0] == '#' }); comment >= 0 {
@@ -146,7 +156,10 @@ func (r *run) readSSHDFile(d *sshDaemon, file string, inMatch bool, depth int) e
 		}
 		switch value := strings.Join(f[1:], " "); strings.ToLower(f[0]) {
 		case "match":
-			conditional = inMatch || !strings.EqualFold(value, "all")
+			in = matchSome
+			if outer != matchSome && strings.EqualFold(value, "all") {
+				in = matchAll
+			}
 		case "include":
 			for _, pattern := range f[1:] {
 				if !path.IsAbs(pattern) {
@@ -155,7 +168,7 @@ func (r *run) readSSHDFile(d *sshDaemon, file string, inMatch bool, depth int) e
 				included, err := r.expand(path.Clean(pattern))
 				for _, name := range included {
 					if err == nil {
-						err = r.readSSHDFile(d, name, conditional, depth+1)
+						err = r.readSSHDFile(d, name, in, depth+1)
 					}
 				}
 				if err != nil {
@@ -163,7 +176,7 @@ func (r *run) readSSHDFile(d *sshDaemon, file string, inMatch bool, depth int) e
 				}
 			}
 		default:
-			d.add(f[0], value, conditional)
+			d.add(f[0], value, in)
 		}
 	}
 	return nil

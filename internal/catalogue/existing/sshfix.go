@@ -2,10 +2,13 @@ package existing
 
 import (
 	"cmp"
+	"encoding/base64"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
+
+	"golang.org/x/crypto/ssh"
 
 	"github.com/strongroom/strongroom/internal/catalogue/access"
 )
@@ -40,7 +43,7 @@ func (r *run) disable(d *sshDaemon, name string) []string {
 	if who := r.lockedOut(d); who != "" {
 		return unsure("when "+who+" can log in with a key:", fix...)
 	}
-	if module := r.furtherPAMModule(); module != "" {
+	if module := r.furtherPAMModule(d); module != "" {
 		return unsure("when nobody logs in through "+module+", which needs this setting:", fix...)
 	}
 	if file := r.staleFile(d); file != "" {
@@ -143,8 +146,11 @@ func (r *run) hasUnlistedAccounts() bool {
 
 func isDirectoryService(source string) bool { return source != "files" && source != "systemd" }
 
-// pamFiles are those from which distributions take the authentication of sshd.
-var pamFiles = []string{"/etc/pam.d/sshd", "/etc/pam.d/common-auth", "/etc/pam.d/password-auth"}
+// pamDirectories contain the files of PAM: those of the host, then those of the distribution.
+var pamDirectories = []string{"/etc/pam.d", "/usr/lib/pam.d", "/usr/etc/pam.d"}
+
+// pamInclude matches a line that takes the authentication from another file. Its group is the file.
+var pamInclude = regexp.MustCompile(`(?m)^\s*(?:@include|-?auth\s+(?:include|substack))\s+(\S+)`)
 
 // pamAuthentication matches a line that authenticates. Its group is the module.
 var pamAuthentication = regexp.MustCompile(`(?m)^\s*-?auth\s[^#\n]*?\b(pam_\w+)\.so`)
@@ -156,12 +162,32 @@ var usualPAMModules = strings.Fields(`
 
 // furtherPAMModule names a module by which other people than the holder of an account's key may log in to it, such as
 // the one for Vault's one-time passwords. It returns "" if there is none.
-func (r *run) furtherPAMModule() string {
-	for _, file := range pamFiles {
-		for _, m := range pamAuthentication.FindAllStringSubmatch(r.value(file), -1) {
+func (r *run) furtherPAMModule(d *sshDaemon) string {
+	names := []string{cmp.Or(d.settings["pamservicename"], "sshd")}
+	for i := 0; i < len(names) && i < maxSSHDFiles; i++ {
+		text := r.pamFile(names[i])
+		for _, m := range pamAuthentication.FindAllStringSubmatch(text, -1) {
 			if !slices.Contains(usualPAMModules, m[1]) {
 				return m[1]
 			}
+		}
+		for _, m := range pamInclude.FindAllStringSubmatch(text, -1) {
+			if !slices.Contains(names, m[1]) {
+				names = append(names, m[1])
+			}
+		}
+	}
+	return ""
+}
+
+// pamFile returns the text of the file that PAM reads for a name, or "" if there is none.
+func (r *run) pamFile(name string) string {
+	if path.IsAbs(name) {
+		return r.value(name)
+	}
+	for _, dir := range pamDirectories {
+		if file := path.Join(dir, name); r.exists(file) {
+			return r.value(file)
 		}
 	}
 	return ""
@@ -198,11 +224,22 @@ func (r *run) hasUsableKey(d *sshDaemon, a access.Account) bool {
 	}
 	for line := range strings.Lines(r.value(file)) {
 		// A line that begins with options, such as from= or command=, may not let its owner work.
-		if words := strings.Fields(line); len(words) > 1 && d.acceptsKeyType(words[0]) {
+		words := strings.Fields(line)
+		if len(words) > 1 && d.acceptsKeyType(words[0]) && isWholeKey(words[0], words[1]) {
 			return true
 		}
 	}
 	return false
+}
+
+// isWholeKey reports whether a text is a public key of a type. A key that was wrapped when it was pasted is not.
+func isWholeKey(keyType, text string) bool {
+	encoded, err := base64.StdEncoding.DecodeString(text)
+	if err != nil {
+		return false
+	}
+	key, err := ssh.ParsePublicKey(encoded)
+	return err == nil && key.Type() == keyType
 }
 
 // keyTypes are the types of keys that OpenSSH accepts by default.

@@ -151,6 +151,23 @@ func (r *run) mentionedPaths(s *Server) []string {
 	return unique(out)
 }
 
+// filesOfAuditDevices lists the files that a server opens when it becomes the active node. It needs a token.
+func (r *run) filesOfAuditDevices(s *Server) []string {
+	if s != r.asked() {
+		return nil
+	}
+	devices, _ := r.AuditDevices(r.ctx)
+	var out []string
+	for _, d := range devices {
+		file := d.Options["file_path"]
+		isStream := standardStream.MatchString(file) || strings.HasPrefix(file, "/dev/")
+		if d.Type == "file" && path.IsAbs(file) && !isStream {
+			out = append(out, s.OnHost(file))
+		}
+	}
+	return out
+}
+
 // openFilesOf lists what a server and its plugins have open.
 func (r *run) openFilesOf(s *Server) []string {
 	if s.PID == 0 {

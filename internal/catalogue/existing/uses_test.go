@@ -15,6 +15,11 @@ func hasOpen(file string) func(*machine) {
 	return func(m *machine) { m.File(file, "").Symlink("/proc/700/fd/12", file) }
 }
 
+// auditsTo gives the cluster an audit device whose file this node does not have open.
+func auditsTo(file string) func(*machine) {
+	return both(withFile(file, ""), withDevices(host.AuditDevice{Path: "a/", Type: "file", Options: map[string]string{"file_path": file}}))
+}
+
 // withDevice are the signs that a server uses a device.
 var withDevice = map[string]func(*machine){
 	"a seal":              withBlock(`seal "pkcs11" { lib = "/usr/lib/libtpm2_pkcs11.so" }`),
@@ -65,7 +70,45 @@ func TestTheSandboxTakesNoFileFromTheServer(t *testing.T) {
 			both(withBlock(`service_registration "consul" { address = "unix:///tmp/consul.sock" }`), withFile("/tmp/consul.sock", ""))),
 		keeps("the socket of an audit device", "PrivateTmp", both(withFile("/tmp/audit.sock", ""),
 			withDevices(host.AuditDevice{Path: "a/", Type: "socket", Options: map[string]string{"address": "/tmp/audit.sock"}}))),
+		keeps("an audit log that only the active node opens", "ProtectSystem", auditsTo("/usr/local/vault/log/audit.log")),
 		keeps("a capability that reads files", "NoNewPrivileges", func(m *machine) { m.process.CapPermitted = 1 << 2 }),
+	})
+}
+
+func TestTheServerKeepsWhatItUsedAsRoot(t *testing.T) {
+	expect(t, "server-unprivileged", []finding{
+		{"an audit log that only the active node opens", both(asRoot, auditsTo("/var/log/vault/audit.log")),
+			control.Fail, "\nchown -R vault:vault /opt/vault/data /var/log/vault\n", ""},
+		{"a socket", both(asRoot, withBlock(`service_registration "consul" { address = "unix:///run/consul.sock" }`),
+			func(m *machine) { m.Special("/run/consul.sock", fs.ModeSocket|0o600) }),
+			control.Fail, "# check that the account can use the socket /run/consul.sock", "\nUser="},
+	})
+}
+
+func TestNoFixClosesAFileOfTheSystem(t *testing.T) {
+	reads := func(file string) func(*machine) {
+		return func(m *machine) {
+			m.File(file, "https_proxy=http://proxy.example.net\n")
+			m.unit["EnvironmentFiles"] = `[["` + file + `",false]]`
+		}
+	}
+	expect(t, "secret-files-closed", []finding{
+		{"the variables of all programs", reads("/etc/environment"), control.Fail, "# other programs may read /etc/environment", "\nchmod"},
+		{"the proxy of all programs", reads("/etc/sysconfig/proxy"), control.Fail, "# other programs may read", "\nchmod"},
+		{"the server's own variables", reads("/etc/default/vault"), control.Fail, "\nchmod o= /etc/default/vault", ""},
+	})
+}
+
+// A server refuses every request while none of its audit devices works.
+func TestNoFixMakesAClusterDependOnSyslog(t *testing.T) {
+	hasSyslog := func(m *machine) { m.Special("/dev/log", fs.ModeSocket|0o666) }
+	hasPeers := configured(`storage "raft" {`, `storage "raft" {`+"\n"+`retry_join { leader_api_addr = "https://b:8200" }`)
+	const command = "\nvault audit enable syslog"
+	expect(t, "audit-devices-enabled", []finding{
+		{"after a file", both(hasSyslog, withDevices()), control.Fail, command, ""},
+		{"the file has to wait", both(hasSyslog, withDevices(), withFile("/var/log/vault/other", "")),
+			control.Fail, "# vault audit enable syslog", command},
+		{"other nodes may have no syslog", both(hasSyslog, withDevices(), hasPeers), control.Fail, "# vault audit enable syslog", command},
 	})
 }
 
@@ -89,6 +132,9 @@ func TestNoFixWidensAccess(t *testing.T) {
 		}), control.Fail, "# the profile vault is loaded", "complain"},
 	})
 	expect(t, "clock-synchronised", []finding{
+		{"chrony would open a port", both(withFile("/etc/chrony/conf.d/site.conf", "allow all\n"), func(m *machine) {
+			m.SetClock(host.Clock{}).SetUnit(host.Unit{Name: "chrony.service", ActiveState: "inactive"})
+		}), control.Fail, "# systemctl enable", "\nsystemctl"},
 		{"ntpd would open a port", func(m *machine) {
 			m.SetClock(host.Clock{}).SetUnit(host.Unit{Name: "ntpsec.service", ActiveState: "inactive"})
 		}, control.Fail, "# systemctl enable", "\nsystemctl"},

@@ -49,13 +49,33 @@ func buildHostcheck(t testing.TB) string {
 	if os.Geteuid() != 0 || server() == "" {
 		t.Skip("needs root and VAULT_BINARY: make test")
 	}
-	program := filepath.Join(t.TempDir(), "hostcheck")
+	program, err := compileHostcheck()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return program
+}
+
+var compileHostcheck = sync.OnceValues(func() (string, error) {
+	program := filepath.Join(programs, "hostcheck")
 	build := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w", "-o", program, "../../../../cmd/hostcheck")
 	build.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build hostcheck: %v\n%s", err, out)
+		return "", fmt.Errorf("build hostcheck: %w\n%s", err, out)
 	}
-	return program
+	return program, nil
+})
+
+// programs is the directory for what the tests build once.
+var programs string
+
+func TestMain(m *testing.M) {
+	var err error
+	if programs, err = os.MkdirTemp("", "strongroom-layouts-"); err != nil {
+		panic(err)
+	}
+	defer os.RemoveAll(programs)
+	m.Run()
 }
 
 // start makes a host with a layout, and returns when its server is ready.
@@ -120,30 +140,24 @@ func debianPackages(t testing.TB) string {
 	t.Helper()
 	dir, err := downloadPackages()
 	if err != nil {
-		t.Fatalf("%v\nhint: apt-get update", err)
+		t.Fatal(err)
 	}
 	return dir
 }
 
 var downloadPackages = sync.OnceValues(func() (string, error) {
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		return "", err
-	}
-	dir := filepath.Join(cache, "strongroom", "layouts")
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return "", err
-	}
-	for _, name := range []string{"openssh-server", "libwrap0", "ufw", "iptables"} {
-		if have, _ := filepath.Glob(filepath.Join(dir, name+"_*.deb")); len(have) > 0 {
-			continue
+	cache := os.Getenv("STRONGROOM_CACHE")
+	if cache == "" {
+		user, err := os.UserCacheDir()
+		if err != nil {
+			return "", err
 		}
-		// An interrupted download leaves no file in the directory itself.
-		download := exec.Command("sh", "-ec", `cd "$(mktemp -d -p .)"; apt-get download "$0"; mv ./*.deb ..; rmdir "$PWD"`, name)
-		download.Dir = dir
-		if out, err := download.CombinedOutput(); err != nil {
-			return "", fmt.Errorf("download %s: %w: %s", name, err, out)
-		}
+		cache = filepath.Join(user, "strongroom")
+	}
+	dir := filepath.Join(cache, "layouts")
+	download := exec.Command("sh", "testdata/download.sh", dir, "openssh-server", "libwrap0", "ufw", "iptables")
+	if out, err := download.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("download Debian's packages: %w\n%s", err, out)
 	}
 	return dir, nil
 })

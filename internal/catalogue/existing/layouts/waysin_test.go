@@ -4,6 +4,7 @@ package layouts
 
 import (
 	"net"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -37,6 +38,7 @@ func (m *machine) listen(address string) {
 }
 
 func TestFixesOfTheFirewallOpenAndCloseNoWayIn(t *testing.T) {
+	t.Parallel()
 	hostcheck := buildHostcheck(t)
 	for _, c := range []struct {
 		name, rules string
@@ -72,8 +74,43 @@ func TestFixesOfTheFirewallOpenAndCloseNoWayIn(t *testing.T) {
 	}
 }
 
+func TestFixOfTheFirewallKeepsAPortThatIsRedirectedToLoopback(t *testing.T) {
+	t.Parallel()
+	m := start(t, buildHostcheck(t), withoutServer, "unsound")
+	var err error
+	m.inNetwork("", func() { err = os.WriteFile("/proc/sys/net/ipv4/conf/all/route_localnet", []byte("1"), 0) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.run(`nft 'table ip nat { chain in { type nat hook prerouting priority dstnat; tcp dport 8443 dnat to 127.0.0.1:8500; }; }'`)
+	m.listen("127.0.0.1:8500")
+	before := m.waysIn()
+	before.require(t, "lan 203.0.113.3 tcp 8443")
+	m.paste("firewall-inbound")
+	before.requireSame(t, m.waysIn())
+}
+
+// cloud-init waits for the network before sysinit.target. systemd ends a cycle by leaving out any of its units, which
+// can be the network.
+func TestFixOfTheFirewallKeepsTheOrderOfTheBoot(t *testing.T) {
+	t.Parallel()
+	m := start(t, buildHostcheck(t), withoutServer, "unsound")
+	m.paste("firewall-inbound")
+	said := m.run(`cd /etc/systemd/system
+		test -e multi-user.target.wants/vault-input-rules.service
+		cp sysinit.target network-pre.target
+		unit network ExecStart=/bin/true '[Unit]' DefaultDependencies=no After=network-pre.target
+		unit cloud-init ExecStart=/bin/true '[Unit]' DefaultDependencies=no After=network.service Before=sysinit.target
+		printf '%s\n' 'Wants=network.service cloud-init.service' >>multi-user.target
+		SYSTEMD_UNIT_PATH=$PWD systemd-analyze verify --man=no multi-user.target 2>&1`)
+	if strings.Contains(said, "cycle") {
+		t.Error(said)
+	}
+}
+
 // A VPN or a tunnel uses UDP, a protocol without ports, or a connection that the host has opened and that is idle.
 func TestFixOfTheFirewallKeepsTunnels(t *testing.T) {
+	t.Parallel()
 	m := start(t, buildHostcheck(t), withoutServer, "unsound")
 	lan := origins[0]
 	check := func(err error) {
@@ -123,6 +160,7 @@ func TestFixOfTheFirewallKeepsTunnels(t *testing.T) {
 }
 
 func TestFixesOfSSHLockNobodyOut(t *testing.T) {
+	t.Parallel()
 	hostcheck := buildHostcheck(t)
 	for _, c := range []struct {
 		name, setup, who string
@@ -139,6 +177,11 @@ func TestFixesOfSSHLockNobodyOut(t *testing.T) {
 			`give_password root; sshd_config 'Match Address 100.64.0.0/24' 'PermitRootLogin yes'`, "root", false},
 		{"root is the only login", `give_password root; give_key root; sshd_config 'AllowUsers root'`, "root", false},
 		{"sshd refuses a key for its mode", "chmod 666 /home/operator/.ssh/authorized_keys; sshd_config", "operator", false},
+		{"sshd cannot enter the directory of a key",
+			"chown root /home/operator/.ssh; sshd_config", "operator", false},
+		{"a key was cut when it was pasted",
+			"fold -w 60 /.test/keys/operator.pub >/home/operator/.ssh/authorized_keys; sshd_config", "operator", false},
+		{"Match all takes no keys", `sshd_config 'PubkeyAuthentication yes' 'Match all' 'PubkeyAuthentication no'`, "operator", false},
 		{"a key is valid from one network",
 			`sed -i 's|^|from="100.64.0.0/24" |' /home/operator/.ssh/authorized_keys; sshd_config`, "operator", false},
 	} {
