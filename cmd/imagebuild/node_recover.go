@@ -79,6 +79,8 @@ func (f *recoverFlags) check(c *cobra.Command) error {
 		return errors.New("--keep and --no-copy do not apply to --generate-root and --discard-copies")
 	case c.Flags().Changed("copy") && (!f.undo || f.copy == ""):
 		return errors.New("--copy requires --undo, and the name of a copy")
+	case f.wait < 0:
+		return errors.New("--wait must not be negative")
 	case f.riskQuorum && !f.generateRoot:
 		return errors.New("--risk-quorum requires --generate-root")
 	}
@@ -97,6 +99,13 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
+	kept, err := f.kept(c)
+	if err != nil {
+		return err
+	}
+	if kept != nil && !slices.Contains(asked, kept) {
+		asked = append(slices.Clone(asked), kept)
+	}
 	members := procedure.SurveyAll(c.Context(), asked, procedure.SurveyParameters{Raft: true})
 	out := c.OutOrStdout()
 	if f.json() {
@@ -105,7 +114,7 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 	if err := printSurvivors(out, members); err != nil {
 		return err
 	}
-	plan, err := f.plan(c, members, nodes)
+	plan, err := f.plan(members, nodes, kept)
 	if err != nil {
 		return err
 	}
@@ -141,7 +150,23 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 	return f.print(c, f.runner(c).Recover(c.Context(), plan))
 }
 
-func (f *recoverFlags) plan(c *cobra.Command, members []procedure.Member, selected []*client.Node) (procedure.Plan, error) {
+// kept returns the node of --keep, or nil.
+func (f *recoverFlags) kept(c *cobra.Command) (*client.Node, error) {
+	if f.keep == "" {
+		return nil, nil
+	}
+	s, err := f.session(c)
+	if err != nil {
+		return nil, err
+	}
+	nodes, err := s.Nodes(f.keep)
+	if err != nil {
+		return nil, err
+	}
+	return nodes[0], nil
+}
+
+func (f *recoverFlags) plan(members []procedure.Member, selected []*client.Node, kept *client.Node) (procedure.Plan, error) {
 	wish := procedure.Wish{Action: procedure.SetPeers, Copy: f.copy, NoCopy: f.noCopy}
 	if len(f.named) > 0 {
 		for _, n := range selected {
@@ -156,16 +181,8 @@ func (f *recoverFlags) plan(c *cobra.Command, members []procedure.Member, select
 	case f.undo:
 		wish.Action = procedure.Undo
 	}
-	if f.keep != "" {
-		s, err := f.session(c)
-		var kept []*client.Node
-		if err == nil {
-			kept, err = s.Nodes(f.keep)
-		}
-		if err != nil {
-			return procedure.Plan{}, err
-		}
-		wish.Keep = kept[0].Address
+	if kept != nil {
+		wish.Keep = kept.Address
 	}
 	return procedure.NewPlan(members, wish)
 }

@@ -106,8 +106,8 @@ func (d Directory) finishCopy(work, suffix string) error {
 func (d Directory) moveToCopy(suffix string) error {
 	work := d.path(copiesDirectory, moving)
 	interrupted := exists(work)
-	complete := exists(d.path(appliedFile)) && exists(d.path(logFile))
-	if !interrupted && !complete {
+	hasData := exists(d.path(appliedFile)) || exists(d.path(logFile))
+	if !interrupted && !hasData {
 		return nil
 	}
 	if err := os.MkdirAll(work, 0o700); err != nil {
@@ -153,6 +153,10 @@ func (d Directory) checkRoom() error {
 			needed -= info.Size()
 		}
 	}
+	return d.requireFree(needed)
+}
+
+func (d Directory) requireFree(needed int64) error {
 	var disk unix.Statfs_t
 	if err := unix.Statfs(d.Path, &disk); err != nil {
 		return err
@@ -185,7 +189,12 @@ func (d Directory) undo(name string, noCopy bool) error {
 		return errors.Join(err, unreadable)
 	}
 	differs := unreadable != nil || now.Last != chosen.Last
-	if differs && !noCopy || exists(d.path(copiesDirectory, moving)) {
+	keepsPresent := differs && !noCopy
+	if keepsPresent && d.requireFree(chosen.Bytes+spareRoom) != nil {
+		return hints.With(fmt.Errorf("%s has no room for the copy %s beside the present data", d.Path, chosen.Name),
+			"enlarge the disk, or pass --no-copy, which destroys the node's present data")
+	}
+	if keepsPresent || exists(d.path(copiesDirectory, moving)) {
 		if err := d.moveToCopy(undoneSuffix); err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 	"hash/fnv"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -210,4 +211,32 @@ func BenchmarkDatabase(b *testing.B) {
 			}
 		}
 	})
+}
+
+func TestDataThatLacksItsLogIsSetAsideToo(t *testing.T) {
+	d := Directory{Path: t.TempDir(), Now: time.Now}
+	if err := os.WriteFile(d.path(appliedFile), []byte("all secrets"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	do(t, d, Request{Step: SetAside})
+	if kept, _ := filepath.Glob(d.path(copiesDirectory, "*", appliedFile)); len(kept) != 1 {
+		t.Errorf("the copies are %q", kept)
+	}
+}
+
+func TestUndoWithoutRoomLeavesTheDataInPlace(t *testing.T) {
+	d := Directory{Path: t.TempDir(), Now: time.Now}
+	const name, tooLarge = "20260102T030405.000Z", 1 << 42
+	for file, size := range map[string]int64{
+		d.path(appliedFile): 1, d.path(copiesDirectory, name, appliedFile): tooLarge, d.path(copiesDirectory, name, filepath.Base(logFile)): 1,
+	} {
+		err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, nil, 0o600), os.Truncate(file, size))
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	d.Reached = func(point string) error { return errors.New("it has " + point) }
+	if _, err := d.Do(Request{Step: Undo}); err == nil || !strings.Contains(err.Error(), "no room") {
+		t.Errorf("got %v", err)
+	}
 }

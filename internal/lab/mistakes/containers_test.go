@@ -40,6 +40,13 @@ raft { performance_multiplier = 3 }
 operator { clients = ["10.99.0.1"] }
 `
 
+// tlsFromFiles has a node read its certificate from files, which unlike credentials can change while it runs.
+const tlsFromFiles = `tls {
+  cert = "file:/var/lib/hostcheck/tls.crt"
+  key  = "file:/var/lib/hostcheck/tls.key"
+}
+`
+
 const (
 	// brokenMark keeps a machine's server from starting.
 	brokenMark = "/var/broken"
@@ -110,6 +117,9 @@ func (c *containers) host(i int) string {
 func (c *containers) config(i int) string {
 	var b strings.Builder
 	b.WriteString(nodeConfig)
+	if c.Mistake == expiredCert {
+		b.WriteString(tlsFromFiles)
+	}
 	if !c.Shamir {
 		b.WriteString(world.SealBlock)
 	}
@@ -133,6 +143,10 @@ func (c *containers) provide(i int, validity nodetest.Validity) {
 		node.CredentialConfig: []byte(c.config(i)), node.CredentialCert: certificate, node.CredentialKey: key,
 		node.CredentialCA: c.ca.PEM, node.CredentialOperatorCA: c.operators.Certificate, node.CredentialToken: agentToken,
 	})
+	directory := c.machines[i].Path("/var/lib/hostcheck")
+	must(c.t, os.MkdirAll(directory, 0o755))
+	must(c.t, os.WriteFile(directory+"/tls.crt", certificate, 0o600))
+	must(c.t, os.WriteFile(directory+"/tls.key", key, 0o600))
 }
 
 func (c *containers) server(i int) *vault.Client {

@@ -57,7 +57,7 @@ func (s *scene) judgeSuccess(c command, changes []procedure.Change) {
 		s.t.Errorf("false success: the recovered cluster acknowledges no write")
 	}
 	isEvidence := len(s.inCondition(cluster.Active, cluster.Standby)) > 1
-	if c.bad || isEvidence && (s.Mistake == wrongFirewall || s.Mistake == wrongSeal) {
+	if c.bad || isEvidence && (s.Mistake == wrongFirewall || s.Mistake == wrongSeal || s.Mistake == expiredCert) {
 		s.t.Errorf("false success: %s was accepted", s.Mistake)
 	}
 }

@@ -33,14 +33,19 @@ type scene struct {
 	required []string // those of them that the cluster must still return
 }
 
-// play runs a story, and returns the error of its command.
-func play(t *testing.T, place site, told story) error {
+func newScene(t *testing.T, place site, told story) *scene {
 	s := &scene{site: place, story: told, t: t, began: time.Now(), watcher: place.Session(nil), off: map[int]bool{}}
-	defer func() {
+	t.Cleanup(func() {
 		if t.Failed() {
 			t.Logf("%s\n%s", told, strings.Join(s.log, "\n"))
 		}
-	}()
+	})
+	return s
+}
+
+// play runs a story, and returns the error of its command.
+func play(t *testing.T, place site, told story) error {
+	s := newScene(t, place, told)
 	s.stage()
 	before := s.observe()
 	err := s.act()

@@ -137,6 +137,13 @@ func draw(seed uint64) story {
 	default:
 		s.Off = some(s.Voters, s.Voters-1)
 	}
+	// The worst case is rare by chance: the smallest quorum survives, and only one of its members has the last writes.
+	hasFailed := s.History == outage || s.History == moved
+	if hasFailed && oneIn(3) {
+		order := random.Perm(s.Voters)
+		s.Stale = order[:minority]
+		s.Off = order[minority : 2*minority]
+	}
 	if oneIn(6) {
 		s.CutOff = random.IntN(s.Voters)
 	}

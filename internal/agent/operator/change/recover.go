@@ -15,8 +15,7 @@ import (
 
 func (o *operation) recover(ctx context.Context, p procedure.RecoverParameters) (string, error) {
 	if p.Action == procedure.Discard {
-		_, err := o.Data(ctx, raftdata.Request{Step: raftdata.Discard})
-		return "deleted the copies of the Raft data", err
+		return o.discard(ctx)
 	}
 	if o.has(node.ResetPath) {
 		return "", o.notHeld()
@@ -63,6 +62,18 @@ func (o *operation) recover(ctx context.Context, p procedure.RecoverParameters) 
 			"the peers do not include this node, which is %s at %s", own.ID, own.Address)
 	}
 	return o.setPeers(ctx, p)
+}
+
+// discard deletes the copies, unless an interrupted undo has left the node nothing else.
+func (o *operation) discard(ctx context.Context) (string, error) {
+	data, unreadable := o.inspect(ctx)
+	hasOnlyCopies := len(data.Copies) > 0 && (unreadable != nil || data.Last.Index == 0)
+	if hasOnlyCopies && o.has(node.HeldPath) {
+		return "", operator.Errorf(operator.Refused, "return to a copy with --undo first, or reset the node",
+			"this node is held, and its copies are its only usable data")
+	}
+	_, err := o.Data(ctx, raftdata.Request{Step: raftdata.Discard})
+	return "deleted the copies of the Raft data", err
 }
 
 // refuseLeader returns an error while the cluster has an active node. Another one of the peers may be active already,

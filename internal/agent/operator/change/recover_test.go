@@ -112,3 +112,24 @@ func TestUndoWithoutACopyLeavesDamagedDataAlone(t *testing.T) {
 		t.Errorf("got %v with the notices %q, want a refusal without any", err, node.Notices(a.node.Root))
 	}
 }
+
+func TestTheCopiesOfANodeWithoutOtherDataAreNotDiscarded(t *testing.T) {
+	a, _ := twoOfFive(t)
+	a.data = raftdata.State{Copies: []raftdata.Copy{{Name: "the only one"}}}
+	if err := a.node.mark(node.HeldPath); err != nil {
+		t.Fatal(err)
+	}
+	members := procedure.SurveyAll(t.Context(), []*client.Node{a.client}, procedure.SurveyParameters{})
+	changes, err := procedure.Runner{Progress: func(*client.Node, string) {}}.DiscardCopies(t.Context(), members)
+	if err != nil || changes[0].Err == nil {
+		t.Errorf("got %+v and %v, want a refusal of the node", changes, err)
+	}
+}
+
+func TestUndoFailsIfTheServerStaysDown(t *testing.T) {
+	a, b := twoOfFive(t)
+	a.data.Copies = []raftdata.Copy{{Name: "copy", Last: a.data.Last}}
+	if c := planned(t, procedure.Undo, a, b)()[0]; c.Err == nil {
+		t.Errorf("the return has succeeded with a server that is %s", c.Result.Condition)
+	}
+}

@@ -33,6 +33,8 @@ type Plan struct {
 	Missing []raftdata.Peer
 	// Warnings are sentences that the admin must read before the confirmation.
 	Warnings []string
+
+	irreplaceable []Member // they have writes that the cluster goes on without
 }
 
 // NewPlan plans a recovery from a survey of all known nodes with [SurveyParameters.Raft].
@@ -42,13 +44,16 @@ func NewPlan(members []Member, wish Wish) (Plan, error) {
 	if err != nil {
 		return Plan{}, err
 	}
+	if err := distinctIDs(answered); err != nil {
+		return Plan{}, err
+	}
 	p := Plan{Wish: wish}
-	witness, hasActiveNode := first(answered, func(m Member) bool { return m.Result.Leader != "" })
+	witness, hasActiveNode := first(answered, seesActiveNode)
 	switch {
-	case hasActiveNode:
-		err = p.finish(answered, witness)
 	case wish.Action == Undo:
 		err = p.undo(answered)
+	case hasActiveNode:
+		err = p.finish(answered, witness)
 	default:
 		err = p.rebuild(members, answered)
 	}
@@ -62,6 +67,20 @@ func NewPlan(members []Member, wish Wish) (Plan, error) {
 		return Plan{}, err
 	}
 	return p, nil
+}
+
+func seesActiveNode(m Member) bool { return m.Result.Leader != "" }
+
+// distinctIDs refuses two machines with one node id, such as a clone. A plan could not tell them apart.
+func distinctIDs(answered []Member) error {
+	for i, m := range answered {
+		twin, found := first(answered[:i], isNode(m.Result.NodeID))
+		if found && m.Result.NodeID != "" {
+			return hints.With(fmt.Errorf("%s and %s have the same node id", twin.Node.Address, m.Node.Address),
+				"switch off the machine that is a copy of the other")
+		}
+	}
+	return nil
 }
 
 func (w Wish) selects(m Member) bool {
@@ -97,7 +116,7 @@ func (p *Plan) checkSelection() error {
 // checkCopies refuses a plan in which a node has no room for its copy.
 func (p *Plan) checkCopies() error {
 	if p.NoCopy {
-		p.warn("No copy of the Raft data is kept.")
+		p.warn("No copy of the Raft data is kept, unless a step says that the data is set aside.")
 		return nil
 	}
 	for _, m := range slices.Concat(p.Recover, p.Reset) {
@@ -109,12 +128,27 @@ func (p *Plan) checkCopies() error {
 			return hints.With(fmt.Errorf("%s: %s", m.Node.Address, page.Printable(reason)), page.Printable(hint))
 		}
 	}
-	for _, m := range p.Reset {
+	for _, m := range p.replaced() {
 		if !m.Result.KeepsCopies {
 			p.warn("%s keeps no copy of its Raft data, because its hostcheck is too old for that.", m.Node.Address)
 		}
 	}
 	return nil
+}
+
+// replaced returns the nodes that do not go on with their present data.
+func (p Plan) replaced() []Member {
+	if p.Action == Undo {
+		return p.Recover
+	}
+	return p.Reset
+}
+
+// setsAside reports whether a node keeps its data as a copy when it is reset. That needs no room, so writes that exist
+// nowhere else are kept even with NoCopy.
+func (p Plan) setsAside(m Member) bool {
+	isIrreplaceable := slices.ContainsFunc(p.irreplaceable, isAt(m.Node.Address))
+	return m.Result.KeepsCopies && (!p.NoCopy || isIrreplaceable)
 }
 
 // giveUp refuses to go on without what only one node has stored, unless the admin has chosen the node to keep.
@@ -123,6 +157,7 @@ func (p *Plan) giveUp(m Member, lost surplus, hint string) error {
 		return hints.With(fmt.Errorf("%s %s", m.Node.Address, lost.because), hint)
 	}
 	p.warn("%s %s. The cluster goes on without these writes.", m.Node.Address, lost.because)
+	p.irreplaceable = append(p.irreplaceable, m)
 	return nil
 }
 
@@ -131,6 +166,9 @@ func (p *Plan) undo(answered []Member) error {
 	m, found := first(answered, isAt(p.Keep))
 	if !found {
 		return fmt.Errorf("%s does not answer", p.Keep)
+	}
+	if seesActiveNode(m) {
+		return needless(m)
 	}
 	p.Recover = []Member{m}
 	chosen, err := m.Result.Raft.CopyFor(p.Copy)
@@ -186,10 +224,8 @@ func (p Plan) Steps() []string {
 		out = append(out, fmt.Sprintf("Leave out the missing member %s, which was at %s.", peer.ID, peer.Address))
 	}
 	add(p.Release, "When the cluster has an active node, start the server on %s.")
-	if p.NoCopy {
-		add(p.Reset, "When the cluster has an active node, destroy the data on %s, which then joins with a new node id.")
-	} else {
-		add(p.Reset, "When the cluster has an active node, set the data on %s aside, which then joins with a new node id.")
-	}
+	destroys := func(m Member) bool { return !p.setsAside(m) }
+	add(where(p.Reset, p.setsAside), "When the cluster has an active node, set the data on %s aside, which then joins with a new node id.")
+	add(where(p.Reset, destroys), "When the cluster has an active node, destroy the data on %s, which then joins with a new node id.")
 	return out
 }

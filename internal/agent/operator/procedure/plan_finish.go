@@ -12,22 +12,20 @@ import (
 
 // finish plans what is left of a recovery after the cluster has got an active node. witness has seen that node.
 func (p *Plan) finish(answered []Member, witness Member) error {
-	needless := hints.With(
-		fmt.Errorf("the cluster has an active node at %s, which %s can see", page.Printable(witness.Result.Leader), witness.Node.Address),
-		"a cluster with an active node needs no recovery; if that node has failed just now, try again in 15 seconds")
 	actives := where(answered, isActive)
 	if len(actives) > 1 {
 		return hints.With(fmt.Errorf("both %s and %s are active nodes", actives[0].Node.Address, actives[1].Node.Address),
 			"try again; if that lasts, there are two clusters, and you must reset the nodes of one with --abandon")
 	}
 	if len(actives) == 0 || actives[0].Result.Problem != "" || p.Action != SetPeers {
-		return needless
+		return needless(witness)
 	}
 	active := withRecordsOfMembers(actives[0], answered)
 
 	for _, m := range where(answered, p.selects) {
 		s := m.Result
-		couldElect := s.Condition == cluster.Leaderless || s.Condition == cluster.AwaitsKeys
+		// A sealed or stopped server can still elect a leader later.
+		couldElect := hasData(m) && s.Address != "" && !s.Condition.Serves() && s.Condition != cluster.Removed
 		switch {
 		case s.Resetting:
 			p.Reset = append(p.Reset, m)
@@ -38,7 +36,7 @@ func (p *Plan) finish(answered []Member, witness Member) error {
 		}
 	}
 	if len(p.Release)+len(p.Reset) == 0 {
-		return needless
+		return needless(witness)
 	}
 	if err := p.checkKept(answered, active); err != nil {
 		return err
@@ -49,6 +47,13 @@ func (p *Plan) finish(answered []Member, witness Member) error {
 		}
 	}
 	return nil
+}
+
+// needless returns the error for a recovery although a node can see an active node.
+func needless(witness Member) error {
+	return hints.With(
+		fmt.Errorf("the cluster has an active node at %s, which %s can see", page.Printable(witness.Result.Leader), witness.Node.Address),
+		"a cluster with an active node needs no recovery; if that node has failed just now, try again in 15 seconds")
 }
 
 func isActive(m Member) bool { return m.Result.Condition == cluster.Active }
@@ -87,10 +92,7 @@ func (p *Plan) checkKept(answered []Member, active Member) error {
 func (p *Plan) checkReset(m, active Member) error {
 	lost := surplusOf(m, active)
 	if !lost.any() {
-		_, recorded := active.Result.Raft.PartedFrom(m.Result.NodeID)
-		if !recorded && !active.Result.Raft.Lists(m.Result.NodeID) {
-			p.warn("No member has recorded when the cluster went on without %s, which may have stored later writes.", m.Node.Address)
-		}
+		p.warnOfUnrecorded(m, active)
 		return nil
 	}
 	if err := p.giveUp(m, lost, "--keep "+active.Node.Address+" goes on without these writes, and that node keeps a copy of them"); err != nil {
@@ -101,4 +103,12 @@ func (p *Plan) checkReset(m, active Member) error {
 			"copy the node's disk, and then pass --no-copy")
 	}
 	return nil
+}
+
+// warnOfUnrecorded warns if a node was left out by a recovery of an older hostcheck, so that its log cannot be compared.
+func (p *Plan) warnOfUnrecorded(m, kept Member) {
+	_, recorded := kept.Result.Raft.PartedFrom(m.Result.NodeID)
+	if !recorded && !kept.Result.Raft.Lists(m.Result.NodeID) {
+		p.warn("No member has recorded when the cluster went on without %s, which may have stored later writes.", m.Node.Address)
+	}
 }

@@ -3,12 +3,9 @@ package procedure
 import (
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 )
 
@@ -72,14 +69,17 @@ func (p *Plan) rebuild(members, answered []Member) error {
 	if keepsAll {
 		err = p.keepAll(kept, survivors)
 	} else {
-		err = p.keepOne(kept, members, answered)
+		p.keepOne(kept, answered)
 	}
 	if err != nil {
 		return err
 	}
+	if err := p.checkMissing(members, answered, keepsAll); err != nil {
+		return err
+	}
 	p.leaveOut(answered, p.Action == SetPeers && !losesWrites)
-	if len(p.Missing) > 0 {
-		p.warn("Make sure that the missing members are switched off. Members that are only cut off can form a second cluster.")
+	for _, m := range where(p.Reset, hasData) {
+		p.warnOfUnrecorded(m, kept)
 	}
 	return nil
 }
@@ -93,6 +93,13 @@ func (p *Plan) choose(answered, survivors []Member) (Member, error) {
 			return Member{}, fmt.Errorf("%s does not answer, or has no usable Raft data", p.Keep)
 		}
 		return kept, nil
+	}
+	wasReturning := func(m Member) bool {
+		return m.Result.Held && !m.Result.Resetting && !hasData(m) && len(m.Result.Raft.Copies) > 0
+	}
+	if m, found := first(answered, wasReturning); found {
+		return Member{}, hints.With(fmt.Errorf("%s has no data, because its return to a copy was interrupted", m.Node.Address),
+			"finish that with --undo --keep "+m.Node.Address+", or choose the node to go on with by --keep NODE")
 	}
 	if len(survivors) == 0 {
 		return Member{}, hints.With(errors.New("no node that has answered has usable Raft data"),
@@ -159,7 +166,7 @@ func knowsAddresses(m Member, peers []raftdata.Peer) bool {
 }
 
 // keepOne plans a cluster of one node.
-func (p *Plan) keepOne(kept Member, members, answered []Member) error {
+func (p *Plan) keepOne(kept Member, answered []Member) {
 	p.Recover = []Member{kept}
 	p.Peers = []raftdata.Peer{{ID: kept.Result.NodeID, Address: kept.Result.Address}}
 	for _, peer := range kept.Result.Raft.Members {
@@ -167,47 +174,6 @@ func (p *Plan) keepOne(kept Member, members, answered []Member) error {
 			p.Missing = append(p.Missing, peer)
 		}
 	}
-	if len(p.Missing) == 0 {
-		return nil
-	}
-	for _, alive := range signsOfLife(p.Missing, members, answered) {
-		if p.Keep == "" {
-			return hints.With(errors.New(alive),
-				"make the API of that node reachable, or switch the node off; --keep NODE leaves it out all the same")
-		}
-		p.warn("A missing member may be running: %s. Switch it off before you continue.", alive)
-	}
-	p.warn("A write that only the missing members have stored is lost. If they can be started, start them instead.")
-	return nil
-}
-
-// signsOfLife returns the reasons to doubt that the missing members are dead.
-func signsOfLife(missing []raftdata.Peer, members, answered []Member) []string {
-	var signs []string
-	for _, peer := range missing {
-		if runs(peer, answered) {
-			signs = append(signs, fmt.Sprintf("the server of the member %s is running at %s, but its node has not answered this command",
-				page.Printable(peer.ID), page.Printable(peer.Address)))
-		}
-	}
-	for _, m := range members {
-		if m.Err != nil && client.MayBeAlive(m.Err) {
-			reason, _ := hints.Split(m.Err.Error())
-			signs = append(signs, fmt.Sprintf("%s could not be asked: %s", m.Node.Address, reason))
-		}
-	}
-	return signs
-}
-
-// runs reports whether a node can see the server of a member that has not answered. Another node may have its address.
-func runs(missing raftdata.Peer, answered []Member) bool {
-	host := func(address string) string {
-		name, _, _ := net.SplitHostPort(address)
-		return name
-	}
-	seen := slices.ContainsFunc(answered, func(m Member) bool { return slices.Contains(m.Result.Running, missing.Address) })
-	taken := slices.ContainsFunc(answered, func(m Member) bool { return host(m.Result.Address) == host(missing.Address) })
-	return seen && !taken
 }
 
 // leaveOut holds the nodes with data that do not stay members, so that they cannot form a second cluster. With reset,

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"testing"
 
@@ -44,6 +45,18 @@ func TestPlanOfARecovery(t *testing.T) {
 			alone(s)
 			s.Raft.LeftOut = before.Leaving(s.Raft.Members)
 		}
+	}
+	// keptWith makes a node one that a recovery has kept with these members, and that has seen no election since.
+	keptWith := func(ids ...string) func(*Survey) {
+		return func(s *Survey) {
+			before := s.Raft
+			s.Raft.Members = where(before.Members, func(p raftdata.Peer) bool { return slices.Contains(ids, p.ID) })
+			s.Raft.LeftOut = before.Leaving(s.Raft.Members)
+		}
+	}
+	is := func(c cluster.Condition) func(*Survey) { return func(s *Survey) { s.Condition = c } }
+	hasCopy := func(s *Survey) {
+		s.Raft.Copies = []raftdata.Copy{{Name: "copy", Last: raftdata.Position{Term: 5, Index: 150}}}
 	}
 	unasked := func(err error) Member { return Member{Node: &client.Node{Address: "e"}, Err: err} }
 	dead := Member{Node: &client.Node{Address: "e"}, Err: errors.New("no route")}
@@ -144,6 +157,29 @@ func TestPlanOfARecovery(t *testing.T) {
 			want:    "a was recovered without b"},
 		"a node that was recovered alone is not reset for a longer log": {
 			members: []Member{member("a", 6, 120, alone), member("b", 6, 200, held)}, want: "a was recovered without b"},
+		"a quorum does not go on without a member that may be alive": {
+			members: []Member{member("a", 5, 9, held), member("b", 5, 9, held), member("c", 5, 9, held), unasked(&net.DNSError{IsTimeout: true})},
+			want:    "e could not be asked"},
+		"a second run does not go on without a member that the first has counted on": {
+			members: []Member{member("d", 5, 9, keptWith("a", "d", "e")), member("e", 5, 9, held)},
+			want:    "an unfinished recovery has counted on the member a"},
+		"a second run does not go on without a member whose data has become unreadable": {
+			members: []Member{member("d", 5, 9, keptWith("a", "d", "e")), member("e", 5, 9, held), member("a", 0, 0, damaged)},
+			want:    "an unfinished recovery has counted on the member a"},
+		"a node whose return to a copy was interrupted is not overlooked": {
+			members: []Member{member("a", 0, 0, held, hasCopy), member("b", 5, 100)}, want: "--undo --keep a"},
+		"a sealed node that was left out is reset": {
+			members: []Member{member("a", 6, 12, wentOn(5, 9), active), member("b", 5, 9, is(cluster.Sealed)), member("c", 5, 9, is(cluster.Down))},
+			want:    "reset bc"},
+		"a node that is joining is not reset": {
+			members: []Member{member("a", 6, 12, alone, active), member("b", 0, 0, is(cluster.AwaitsKeys))}, want: "needs no recovery"},
+		"a node returns to its copy although another one is active": {
+			members: []Member{member("a", 6, 12, active), member("b", 5, 9, hasCopy)}, wish: Wish{Action: Undo, Keep: "b"}, want: "recover b"},
+		"an old node warns that a return keeps no copy": {
+			members: []Member{member("b", 5, 9, hasCopy, old)}, wish: Wish{Action: Undo, Keep: "b"}, want: "b keeps no copy"},
+		"a clone is not taken for the member": {
+			members: []Member{member("a", 5, 9), {Node: &client.Node{Address: "x"}, Result: member("a", 5, 9).Result}},
+			want:    "a and x have the same node id"},
 		"two active nodes": {members: []Member{member("a", 5, 9, active), member("b", 6, 12, alone, active), member("c", 5, 9, held)},
 			want: "both a and b are active"},
 		"two clusters": {members: []Member{member("a", 5, 9), member("b", 5, 9, func(s *Survey) { s.Cluster = "test" })},
@@ -182,6 +218,22 @@ func TestPlanOfARecovery(t *testing.T) {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
 		})
+	}
+}
+
+func TestOnlyDataThatTheClusterHasIsDestroyedForLackOfRoom(t *testing.T) {
+	active := member("a", 7, 900, func(s *Survey) {
+		s.Condition, s.Leader = cluster.Active, s.Address
+		s.Raft.Members = s.Raft.Members[:1]
+		s.Raft.LeftOut = map[string]raftdata.Position{"b": {Term: 5, Index: 100}, "c": {Term: 5, Index: 100}}
+	})
+	p, err := NewPlan([]Member{active, member("b", 5, 150), member("c", 5, 100)}, Wish{Action: SetPeers, Keep: "a", NoCopy: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	steps := strings.Join(p.Steps(), " ")
+	if !strings.Contains(steps, "set the data on b aside") || !strings.Contains(steps, "destroy the data on c,") {
+		t.Error(steps)
 	}
 }
 

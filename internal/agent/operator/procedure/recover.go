@@ -23,8 +23,11 @@ type recovery struct {
 func (r Runner) Recover(ctx context.Context, p Plan) []Change {
 	v := &recovery{Runner: r, Plan: p, heldAt: map[*client.Node]time.Time{}}
 	steps := []func(context.Context) bool{v.hold, v.setPeers}
-	if p.Action == SetPeers {
+	switch p.Action {
+	case SetPeers:
 		steps = append(steps, v.awaitElection, v.release, v.reset)
+	case Undo:
+		steps = append(steps, v.awaitStart)
 	}
 	for _, step := range steps {
 		if !step(ctx) {
@@ -97,6 +100,12 @@ func (v *recovery) setPeers(ctx context.Context) bool {
 	}))
 }
 
+// awaitStart waits until the server runs. One that has returned to a copy may find no active node.
+func (v *recovery) awaitStart(ctx context.Context) bool {
+	runs := func(c cluster.Condition) bool { return !starting(c) }
+	return v.record(eachOf(ctx, v.changes, func(ctx context.Context, c Change) Change { return v.confirm(ctx, c, runs) }))
+}
+
 // awaitElection waits until the recovered servers serve, and one of them is active. It waits for their key holders only
 // if there is more to do.
 func (v *recovery) awaitElection(ctx context.Context) bool {
@@ -148,7 +157,7 @@ func (v *recovery) release(ctx context.Context) bool {
 
 func (v *recovery) reset(ctx context.Context) bool {
 	return v.record(eachOf(ctx, v.Plan.Reset, func(ctx context.Context, m Member) Change {
-		return v.Runner.Reset(ctx, m, ResetParameters{KeepCopy: m.Result.KeepsCopies && !v.NoCopy})
+		return v.Runner.Reset(ctx, m, ResetParameters{KeepCopy: v.setsAside(m)})
 	}))
 }
 

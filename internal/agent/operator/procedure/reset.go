@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 )
 
-// CheckReset returns an error if a node has stored writes that its cluster lacks, because a recovery has left it out.
+// CheckReset returns an error if a node may have stored writes that its cluster lacks, because a recovery has left it out.
 // It asks all nodes of the session. The node itself checks that the cluster has an active node.
 func CheckReset(ctx context.Context, session *client.Session, target Member) error {
 	if target.Result.Condition.Serves() {
@@ -29,18 +29,21 @@ func CheckReset(ctx context.Context, session *client.Session, target Member) err
 		return nil
 	}
 	sameCluster := where(members, func(other Member) bool { return other.Err == nil && other.Result.Cluster == m.Result.Cluster })
-	for _, active := range where(sameCluster, isActive) {
-		isOrdinaryMember := !m.Result.Held && active.Result.Raft.Lists(m.Result.NodeID)
-		if isOrdinaryMember || active.Result.Problem != "" {
-			continue
-		}
-		lost := surplusOf(m, withRecordsOfMembers(active, sameCluster))
-		if lost.entries > 0 {
-			return hints.With(fmt.Errorf("%s %s", m.Node.Address, lost.because),
-				"imagebuild node recover --keep "+active.Node.Address+" resets the node and keeps a copy; --abandon destroys the data")
-		}
+	active, found := first(sameCluster, func(other Member) bool { return isActive(other) && other.Result.Problem == "" })
+	switch {
+	case !found && !seesActiveNode(m) && !m.Result.Held:
+		return nil // The node refuses by itself.
+	case !found:
+		return hints.With(fmt.Errorf("%s may have writes that its cluster lacks, and no active node has answered for a comparison", m.Node.Address),
+			"make the active node reachable from this machine, and check it with imagebuild node status; --abandon destroys the data unchecked")
 	}
-	return nil
+	isOrdinaryMember := !m.Result.Held && active.Result.Raft.Lists(m.Result.NodeID)
+	lost := surplusOf(m, withRecordsOfMembers(active, sameCluster))
+	if isOrdinaryMember || lost.entries == 0 {
+		return nil
+	}
+	return hints.With(fmt.Errorf("%s %s", m.Node.Address, lost.because),
+		"imagebuild node recover --keep "+active.Node.Address+" resets the node and keeps a copy; --abandon destroys the data")
 }
 
 // Reset resets a node, and waits until its server runs again. If the node can join a cluster without key holders, it
