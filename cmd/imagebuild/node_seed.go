@@ -83,6 +83,7 @@ func (f *nodeSeedFlags) run(c *cobra.Command, name string) error {
 	if err != nil {
 		return fmt.Errorf("cannot read node.hcl: %w", err)
 	}
+	image.Past = []preflight.Moment{preflight.Bootstrap} // checkFounder applies those rules
 	checked, err := preflight.Check(name, content, image)
 	if err != nil {
 		return err
@@ -97,6 +98,9 @@ func (f *nodeSeedFlags) run(c *cobra.Command, name string) error {
 	}
 	if err := preflight.CheckCredentials(checked.Config, files, time.Now()); err != nil {
 		return fmt.Errorf("a node would refuse the credentials, so no seed was written: %w", err)
+	}
+	if err := checkFounder(c, checked, files); err != nil {
+		return err
 	}
 	for _, input := range append(inputs, name, f.key) {
 		in, _ := os.Stat(input)
@@ -131,5 +135,20 @@ func (f *nodeSeedFlags) run(c *cobra.Command, name string) error {
 	}
 	c.PrintErrf("wrote %s with node.hcl and %s\n", page.Printable(f.output),
 		page.Plural(len(files)-1, "credential", "credentials"))
+	return nil
+}
+
+// checkFounder applies the rules of the bootstrap. They stop only the seed of a node that cannot join, because any
+// other seed may be for a cluster that exists.
+func checkFounder(c *cobra.Command, checked preflight.Result, files map[string][]byte) error {
+	err := preflight.CheckFounder(checked.Config, files, time.Now())
+	if err == nil {
+		return nil
+	}
+	if !preflight.MayJoin(checked.Config) {
+		return fmt.Errorf("the node could not initialise its cluster, so no seed was written: %w", err)
+	}
+	c.PrintErrf("%s: notice: the node could not initialise a new cluster: %s\n", page.Printable(checked.File),
+		page.PrintableLines(err.Error()))
 	return nil
 }

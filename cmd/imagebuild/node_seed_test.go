@@ -10,9 +10,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/base/volume"
+	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/seed"
 )
 
@@ -22,15 +24,16 @@ func TestNodeSeed(t *testing.T) {
 	private := string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
 	public, _ := signature.PublicPEM(key.Public())
 	config, keyFile := writeTemporary(t, "node.hcl", checkedNode), writeTemporary(t, "seed.key", private)
-	tlsKey, output := writeTemporary(t, "strongroom.tls.key", "key"), filepath.Join(t.TempDir(), "seed.iso")
+	tlsKey, output := writeTemporary(t, "strongroom.tls.key", private), filepath.Join(t.TempDir(), "seed.iso")
 
 	for want, args := range map[string][]string{
-		"no seed was written":        {writeTemporary(t, "node.hcl", "api_addr = 1\n")},
-		"no credential has the name": {config, "--credential", "tls.key=" + tlsKey},
-		"given twice":                {config, "--credential", tlsKey, "--credential", filepath.Dir(tlsKey)},
-		"would replace the input":    {config, "--output", config},
-		"accepts only signed seeds":  {config, "--set", "seed_keys=" + string(public)},
-		"is not a public key":        {config, "--set", "seed_keys=" + private},
+		"no seed was written":          {writeTemporary(t, "node.hcl", "api_addr = 1\n")},
+		"no credential has the name":   {config, "--credential", "tls.key=" + tlsKey},
+		"would refuse the credentials": {config, "--credential", writeTemporary(t, "strongroom.tls.crt", "junk"), "--credential", tlsKey},
+		"given twice":                  {config, "--credential", tlsKey, "--credential", filepath.Dir(tlsKey)},
+		"would replace the input":      {config, "--output", config},
+		"accepts only signed seeds":    {config, "--set", "seed_keys=" + string(public)},
+		"is not a public key":          {config, "--set", "seed_keys=" + private},
 	} {
 		code, _, stderr := cli(append([]string{"node", "seed", "--output", output}, args...)...)
 		if _, err := os.Stat(output); code == 0 || err == nil || !strings.Contains(stderr, want) {
@@ -56,10 +59,41 @@ func TestNodeSeed(t *testing.T) {
 		t.Fatal(err)
 	}
 	files, err := v.Files()
-	if err != nil || string(files[seed.Config]) != checkedNode || string(files["strongroom.tls.key"]) != "key" {
+	if err != nil || string(files[seed.Config]) != checkedNode || string(files["strongroom.tls.key"]) != private {
 		t.Errorf("files %q, %v", files, err)
 	}
 	if err := seed.Verify(files, []crypto.PublicKey{key.Public()}); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestSeedOfANodeThatMayJoinOnlyWarnsOfTheBootstrap(t *testing.T) {
+	const join = "auth \"cert\" {}\njoin {\n  leader { address = \"https://vault-2.example.net:8200\" }\n}\n"
+	const alone = "auth \"cert\" {}\n"
+	expired, valid := nodetest.BootstrapWithPGP(t, time.Hour), nodetest.BootstrapWithPGP(t, 365*24*time.Hour)
+	ca := nodetest.NewCA(t, nodetest.Today())
+	cert, key := ca.IssueFor([]x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, nodetest.Today(), "vault-1.example.net")
+	var forServers []string
+	for name, content := range map[string][]byte{"crt": cert, "key": key, "ca": ca.PEM} {
+		forServers = append(forServers, "--credential", writeTemporary(t, "strongroom.tls."+name, string(content)))
+	}
+	for name, c := range map[string]struct {
+		blocks string
+		flags  []string
+		code   int
+		want   string
+	}{
+		"an expired key":                {expired + join, nil, exitOK, "notice: the node could not initialise a new cluster: share holder"},
+		"the same, with nobody to join": {expired + alone, nil, exitFailure, "share holder: cannot encrypt"},
+		"a certificate for servers":     {valid + join, forServers, exitOK, "is for servers only"},
+		"that, with nobody to join":     {valid + alone, forServers, exitFailure, "is for servers only"},
+	} {
+		output := filepath.Join(t.TempDir(), "seed.iso")
+		command := []string{"node", "seed", writeTemporary(t, "node.hcl", checkedNode+c.blocks), "--output", output}
+		code, _, stderr := cli(append(command, c.flags...)...)
+		_, err := os.Stat(output)
+		if code != c.code || (err == nil) != (code == exitOK) || !strings.Contains(stderr, c.want) {
+			t.Errorf("%s: exit %d, output: %v, want %q in:\n%s", name, code, err, c.want, stderr)
+		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/rollout"
 	"github.com/strongroom/strongroom/internal/image/rack"
 	"github.com/strongroom/strongroom/internal/image/rack/inventory"
+	"github.com/strongroom/strongroom/internal/node/preflight"
 )
 
 func newRackCommand() *cobra.Command {
@@ -57,8 +58,17 @@ func (f *rackFlags) registerWait(c *cobra.Command) {
 	c.Flags().DurationVar(&f.limits.Wait, "wait", f.limits.Wait, "give up on a machine after this `TIME` without progress")
 }
 
+// These are the moments whose rules give only notices when a command reads the inventory.
+var (
+	// The rack applies the rules of a first start to the machines that it installs.
+	whileInstalling   = []preflight.Moment{preflight.FirstBoot, preflight.Bootstrap}
+	withoutInstalling = []preflight.Moment{preflight.EveryBoot, preflight.FirstBoot, preflight.Bootstrap, preflight.Attempt}
+	// Only the nodes could say whether the cluster exists.
+	withoutConnecting = []preflight.Moment{preflight.Bootstrap}
+)
+
 // load reads and checks the inventory. The result cannot ask nodes yet.
-func (f *rackFlags) load(c *cobra.Command) (*rack.Rack, error) {
+func (f *rackFlags) load(c *cobra.Command, lenient []preflight.Moment) (*rack.Rack, error) {
 	if f.limits.Parallel < 1 || f.limits.Wait <= 0 {
 		return nil, &usageError{c.CommandPath(), errors.New("--parallel and --wait must be greater than zero")}
 	}
@@ -70,6 +80,7 @@ func (f *rackFlags) load(c *cobra.Command) (*rack.Rack, error) {
 	if r.Image, r.RootHash, err = bakedImage(inv.Image); err != nil {
 		return nil, fmt.Errorf("%s: image: %w", inv.Path, err)
 	}
+	r.Image.Lenient = lenient
 	notices, err := inv.Check(r.Image)
 	for _, notice := range notices {
 		c.PrintErrln(notice)
@@ -77,8 +88,8 @@ func (f *rackFlags) load(c *cobra.Command) (*rack.Rack, error) {
 	return r, err
 }
 
-func (f *rackFlags) open(c *cobra.Command) (*rack.Rack, error) {
-	r, err := f.load(c)
+func (f *rackFlags) open(c *cobra.Command, lenient []preflight.Moment) (*rack.Rack, error) {
+	r, err := f.load(c, lenient)
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +128,7 @@ nothing. The exit status is 1 if a machine is blocked.`,
 		if nodeHCL {
 			return f.printNodeHCL(c, names)
 		}
-		r, err := f.open(c)
+		r, err := f.open(c, whileInstalling)
 		if err != nil {
 			return err
 		}
@@ -142,7 +153,7 @@ func (f *rackFlags) printNodeHCL(c *cobra.Command, names []string) error {
 	if len(names) != 1 {
 		return &usageError{c.CommandPath(), errors.New("--node-hcl needs the name of exactly one machine")}
 	}
-	r, err := f.load(c)
+	r, err := f.load(c, withoutConnecting)
 	if err != nil {
 		return err
 	}
@@ -166,7 +177,7 @@ or if a machine is neither off nor a verified member.`,
 	f.register(c)
 	format := formatFlag(c, textOrJSON)
 	c.RunE = func(c *cobra.Command, names []string) error {
-		r, err := f.open(c)
+		r, err := f.open(c, withoutInstalling)
 		if err != nil {
 			return err
 		}
@@ -226,7 +237,7 @@ nodes do not need it for later boots.`,
 		Example: `  imagebuild rack up
   imagebuild rack up --inventory fra-2.hcl vault-4 vault-5`,
 		RunE: func(c *cobra.Command, names []string) error {
-			r, err := f.open(c)
+			r, err := f.open(c, whileInstalling)
 			if err != nil {
 				return err
 			}
@@ -262,7 +273,11 @@ first.`
 			return nil
 		},
 		RunE: func(c *cobra.Command, args []string) error {
-			r, err := f.open(c)
+			lenient := withoutInstalling
+			if replace {
+				lenient = whileInstalling
+			}
+			r, err := f.open(c, lenient)
 			if err != nil {
 				return err
 			}

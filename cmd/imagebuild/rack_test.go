@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/client"
@@ -15,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/lab/bmc"
 	"github.com/strongroom/strongroom/internal/lab/bmc/bmctest"
+	"github.com/strongroom/strongroom/internal/node/nodetest"
 )
 
 func TestRackCommandsReportEachMachine(t *testing.T) {
@@ -24,7 +26,7 @@ func TestRackCommandsReportEachMachine(t *testing.T) {
 			return nil, errors.New("the machine is off")
 		}
 		return operator.NodeStatus{Node: c.Node, Image: operator.Image{Name: "vault", Version: "1.4.0"}, GateOpen: true,
-			Verdict: &operator.Verification{Verdict: "pass", Stage: "run"},
+			Verdict: &operator.Verification{Verdict: "pass", Stage: "member"},
 			Server:  operator.ServerStatus{State: operator.ServerActive, Role: "leader"}}, nil
 	}})
 	contexts := operators.ContextFile(operators.Issue(operator.Reader))
@@ -35,6 +37,7 @@ func TestRackCommandsReportEachMachine(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("BMC_PASSWORD", b.Password)
+	image := manifestWith(t, func(map[string]string) {})
 	text := fmt.Sprintf(`image    = %q
 seed_key = "seed.key"
 machine "one" {
@@ -52,12 +55,22 @@ machine "one" {
     api_addr     = "https://one.test:8200"
     cluster_addr = "https://one.test:8201"
     operator { clients = ["10.0.0.1"] }
-    firewall { api_clients = ["10.0.0.1"] }
+    firewall {
+      api_clients   = ["10.0.0.1"]
+      log_receivers = ["10.1.3.4"]
+    }
   }
 }
-`, manifestWith(t, func(map[string]string) {}), b.Config.Address, b.Config.Username, b.Config.Fingerprint)
+`, image, b.Config.Address, b.Config.Username, b.Config.Fingerprint)
 	good := writeTemporary(t, "rack.hcl", text)
 	bad := writeTemporary(t, "bad.hcl", strings.Replace(text, "api_addr ", "api_adr ", 1))
+	withBlocks := func(blocks string) string {
+		return writeTemporary(t, "rack.hcl", strings.Replace(text, "node {\n", "node {\n"+blocks, 1))
+	}
+	expired := withBlocks("auth \"cert\" {}\n" + nodetest.BootstrapWithPGP(t, time.Hour))
+	unshipped := withBlocks("logs { receiver = \"https://10.1.3.4:19532\" }\n")
+	encrypted := manifestWith(t, func(p map[string]string) { p["data_encryption"] = "tpm" })
+	noRecovery := writeTemporary(t, "rack.hcl", strings.Replace(text, image, encrypted, 1))
 	for _, c := range []struct {
 		inventory, arguments string
 		ok                   bool
@@ -67,9 +80,18 @@ machine "one" {
 		{good, "status --format json", true, `"schema": "strongroom.rack-status/v1"`},
 		{good, "plan --node-hcl one", true, `cluster { name = "prod" }`},
 		{good, "plan", false, `install_disk = "rack"`},
+		{noRecovery, "status", true, "notice: node.hcl of one: node.hcl has no recovery block"},
+		{noRecovery, "erase one", false, "has no netboot bundle"},
+		{noRecovery, "plan --node-hcl one", false, "no recovery block"},
+		{unshipped, "status", true, "without log shipping"},
+		{unshipped, "plan", false, "without log shipping"},
+		{expired, "plan --node-hcl one", true, "share holder: cannot encrypt"},
 		{good, "up", true, "one: it is a verified member"},
 		{good, "status", true, "on     vault 1.4.0  pass     active  leader"},
 		{good, "plan", true, "one      nothing  it is a verified member"},
+		{expired, "status", true, "share holder: cannot encrypt"},
+		{expired, "plan", true, "it is a verified member"},
+		{noRecovery, "up one", true, "it is a verified member"},
 		{good, "up two", false, `has no machine "two"`},
 		{good, "up --parallel 0", false, "greater than zero"},
 		{good, "erase", false, "exactly one machine"},

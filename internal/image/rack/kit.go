@@ -50,6 +50,10 @@ func (r *Rack) prepare(ctx context.Context, machines []*machine) (*kit, error) {
 			errs = append(errs, err)
 			continue
 		}
+		if err := m.checkFirstStart(files); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", m.Name, err))
+			continue
+		}
 		image, err := seed.Image(files, k.key)
 		if err != nil {
 			errs = append(errs, err)

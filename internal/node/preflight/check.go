@@ -29,6 +29,8 @@ type Image struct {
 	Installed bool
 	// Past are the moments that the nodes have behind them, whose rules do not apply.
 	Past []Moment
+	// Lenient are the moments that the nodes may not go through, whose refusals are only notices.
+	Lenient []Moment
 }
 
 // Result is the result of [Check].
@@ -101,7 +103,9 @@ func Check(name string, content []byte, image Image) (Result, error) {
 	for _, rule := range rules {
 		switch {
 		case slices.Contains(image.Past, rule.at):
-		case image.Assumed && rule.cause == byParameter:
+		case slices.Contains(image.Lenient, rule.at):
+			r.Notices = append(r.Notices, findings(rule.check(n))...)
+		case image.Assumed && len(rule.parameters) > 0:
 			assumed = append(assumed, findings(rule.check(n))...)
 		default:
 			r.Mistakes = append(r.Mistakes, findings(rule.check(n))...)
@@ -121,6 +125,15 @@ func Check(name string, content []byte, image Image) (Result, error) {
 	sample.NodeID, sample.Audit = sampleNodeID, render.AuditDevices(image.Server, config.Audit)
 	r.ServerConfig = string(render.ServerConfig(image.Server, sample, baked))
 	return r, nil
+}
+
+// Refuses is [Node.Refuses] for a node of the image.
+func (i Image) Refuses(config *node.Config, at Moment) error {
+	baked, err := render.BakedFrom(i.Parameters)
+	if err != nil {
+		return err
+	}
+	return i.node(config, baked).Refuses(at)
 }
 
 // node describes a node of the image.

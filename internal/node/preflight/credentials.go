@@ -15,7 +15,8 @@ import (
 )
 
 // CheckCredentials reads credentials as a new node does, and returns why it would refuse them. files are the
-// credentials by their names. What node.hcl takes from elsewhere is not checked.
+// credentials by their names. What node.hcl takes from elsewhere is not checked, and neither is what only
+// [CheckFounder] requires.
 func CheckCredentials(config *node.Config, files map[string][]byte, now time.Time) error {
 	c := credentials{config, reference.Reader{Given: files}, now}
 	ctx := context.Background() // nothing waits
@@ -28,20 +29,14 @@ type credentials struct {
 	now    time.Time
 }
 
-// given reports whether all references name one of the files.
-func (c credentials) given(references ...node.Reference) bool {
-	return !slices.ContainsFunc(references, func(r node.Reference) bool {
-		kind, name := r.Split()
-		return kind != "credential" || c.reader.Given[name] == nil
-	})
+// given reports whether a reference names one of the files.
+func (c credentials) given(r node.Reference) bool {
+	kind, name := r.Split()
+	return kind == "credential" && c.reader.Given[name] != nil
 }
 
 func (c credentials) checkTLS(ctx context.Context) error {
-	from := c.config.TLS.References()
-	if !c.given(from.Cert, from.Key, from.CA) {
-		return nil
-	}
-	material, err := c.reader.Material(ctx, from)
+	material, err := c.reader.Parts(ctx, c.config.TLS.References(), c.given)
 	if err != nil {
 		return err
 	}
@@ -49,23 +44,21 @@ func (c credentials) checkTLS(ctx context.Context) error {
 	if !node.Templated(c.config.APIAddr) {
 		hosts = []string{node.Host(c.config.APIAddr)}
 	}
-	if _, err := reference.CheckTLS(material, hosts, c.now); err != nil {
-		return err
-	}
-	if !c.mayInitialise() {
-		return nil
-	}
-	chain, _ := certificates.Parse(material.Cert) // CheckTLS has parsed both
-	cas, _ := certificates.Parse(material.CA)
-	if err := reference.CheckClient(chain, cas, c.now); err != nil {
-		return fmt.Errorf("bootstrap: %w", err)
-	}
-	return nil
+	return reference.CheckTLSParts(material, hosts, c.now)
 }
 
-func (c credentials) mayInitialise() bool {
-	b := c.config.Bootstrap
-	return b != nil && (b.Here || b.Lock != "" || b.LockStore != nil)
+// checkLogin checks that the bootstrap can log in with the node's certificate.
+func (c credentials) checkLogin(ctx context.Context) error {
+	material, _ := c.reader.Parts(ctx, c.config.TLS.References(), c.given) // checkTLS reports the errors
+	chain, _ := certificates.Parse(material.Cert)
+	if len(chain) == 0 {
+		return nil
+	}
+	cas, _ := certificates.Parse(material.CA)
+	if len(cas) == 0 {
+		cas = chain[:1] // Only the certificate's own usages can be checked.
+	}
+	return reference.CheckClient(chain, cas, c.now)
 }
 
 func (c credentials) checkOperatorCA(ctx context.Context) error {

@@ -27,14 +27,6 @@ const (
 	Attempt
 )
 
-// cause says whether another value of a parameter of the bake would lift a refusal.
-type cause bool
-
-const (
-	byParameter cause = true
-	byOther     cause = false
-)
-
 // Node is what the rules know about a node.
 type Node struct {
 	Config  *node.Config
@@ -50,19 +42,20 @@ type Node struct {
 // rules are all refusals that follow from node.hcl and the image. What follows from node.hcl alone is in [node.Parse].
 var rules = []struct {
 	at    Moment
-	cause cause
 	check func(Node) error
+	// parameters are those of the bake whose other values would lift the refusal.
+	parameters []parameter
 }{
-	{EveryBoot, byOther, Node.checkNetwork},
-	{EveryBoot, byOther, Node.checkOutbound},
-	{EveryBoot, byOther, Node.checkOperator},
-	{EveryBoot, byParameter, Node.checkLogs},
-	{EveryBoot, byOther, Node.checkStaticSeal},
-	{EveryBoot, byOther, Node.checkAuditFormat},
-	{FirstBoot, byParameter, Node.checkRecovery},
-	{Bootstrap, byOther, Node.checkPGPKeys},
-	{Attempt, byOther, Node.checkReferencesAreAllowed},
-	{Attempt, byParameter, Node.checkMetadataIsAllowed},
+	{EveryBoot, Node.checkNetwork, nil},
+	{EveryBoot, Node.checkOutbound, nil},
+	{EveryBoot, Node.checkOperator, nil},
+	{EveryBoot, Node.checkLogs, []parameter{logShipping, logPort}},
+	{EveryBoot, Node.checkStaticSeal, nil},
+	{EveryBoot, Node.checkAuditFormat, nil},
+	{FirstBoot, Node.checkRecovery, []parameter{dataEncryption}},
+	{Bootstrap, Node.checkPGPKeys, nil},
+	{Attempt, Node.checkReferencesAreAllowed, nil},
+	{Attempt, Node.checkMetadataIsAllowed, []parameter{metadataEgress}},
 }
 
 // Refuses returns every reason why the node refuses its node.hcl at a moment, or nil.

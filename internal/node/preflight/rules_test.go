@@ -1,16 +1,11 @@
 package preflight_test
 
 import (
-	"bytes"
-	"encoding/base64"
 	"fmt"
 	"maps"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/ProtonMail/go-crypto/openpgp"
-	"github.com/ProtonMail/go-crypto/openpgp/packet"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/node"
@@ -49,43 +44,6 @@ func mistakes(t *testing.T, content string, image preflight.Image) string {
 	return all
 }
 
-// bootstrapWithPGP returns a bootstrap block whose holder's key was made a month ago, and is valid for some time.
-func bootstrapWithPGP(t *testing.T, valid time.Duration) string {
-	e, err := openpgp.NewEntity("holder", "", "holder@example.net", &packet.Config{
-		Algorithm: packet.PubKeyAlgoEdDSA, KeyLifetimeSecs: uint32(valid.Seconds()),
-		Time: func() time.Time { return time.Now().AddDate(0, -1, 0) },
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	var key bytes.Buffer
-	if err := e.Serialize(&key); err != nil {
-		t.Fatal(err)
-	}
-	return fmt.Sprintf(`bootstrap {
-  here      = true
-  threshold = 1
-  nodes     = ["node.example"]
-  share "holder" {
-    pgp = %q
-    sink "file" { path = "/var/lib/hostcheck/bootstrap/share" }
-  }
-  login "admins" {
-    policy = "admin"
-    names  = ["admin.example"]
-  }
-  login "glass" {
-    policy = "break-glass"
-    names  = ["glass.example"]
-  }
-  provisioner {
-    age = %q
-    sink "file" { path = "/var/lib/hostcheck/bootstrap/provisioner" }
-  }
-}
-`, base64.StdEncoding.EncodeToString(key.Bytes()), ageKey)
-}
-
 func TestCheckAppliesTheRulesOfEveryMoment(t *testing.T) {
 	usual := defaultImage(t)
 	with := func(parameter, value string, past ...preflight.Moment) preflight.Image {
@@ -96,7 +54,7 @@ func TestCheckAppliesTheRulesOfEveryMoment(t *testing.T) {
 	}
 	assumed, installed, inCluster := usual, usual, usual
 	assumed.Assumed, installed.Installed, inCluster.Past = true, true, []preflight.Moment{preflight.Bootstrap}
-	expired := plain + bootstrapWithPGP(t, time.Hour)
+	expired := plain + nodetest.BootstrapWithPGP(t, time.Hour)
 	ca := func(from string) string { return fmt.Sprintf("tls { ca = %q }\n", from) }
 	for name, c := range map[string]struct {
 		content string
@@ -106,7 +64,7 @@ func TestCheckAppliesTheRulesOfEveryMoment(t *testing.T) {
 		"encryption without recovery":      {plain, with("data_encryption", "tpm"), "no recovery block"},
 		"encryption with recovery":         {plain + recovery, with("data_encryption", "tpm"), ""},
 		"partitions that exist":            {plain, with("data_encryption", "tpm", preflight.FirstBoot), ""},
-		"a valid OpenPGP key":              {plain + bootstrapWithPGP(t, 365*24*time.Hour), usual, ""},
+		"a valid OpenPGP key":              {plain + nodetest.BootstrapWithPGP(t, 365*24*time.Hour), usual, ""},
 		"an expired OpenPGP key":           {expired, usual, "share holder: cannot encrypt"},
 		"the same, without an image":       {expired, assumed, "share holder: cannot encrypt"},
 		"the same, in a cluster":           {expired, inCluster, ""},
@@ -146,6 +104,41 @@ func TestCredentialsAreReadAsANodeReadsThem(t *testing.T) {
 		err := preflight.CheckCredentials(r.Config, given, time.Now())
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+func TestEachPartOfTheTLSMaterialIsCheckedWithoutTheOthers(t *testing.T) {
+	ca := nodetest.NewCA(t, nodetest.Today())
+	cert, key := ca.Issue(nodetest.Today(), "node.example")
+	otherCert, otherKey := ca.Issue(nodetest.Today(), "other.example")
+	lastMonth := nodetest.Validity{From: time.Now().AddDate(0, -2, 0), Until: time.Now().AddDate(0, -1, 0)}
+	oldCert, oldKey := ca.Issue(lastMonth, "node.example")
+	junk := []byte("junk")
+	r, err := preflight.Check("node.hcl", []byte(plain), defaultImage(t))
+	if err != nil || !r.Valid {
+		t.Fatal(err, r.Mistakes)
+	}
+	for name, c := range map[string]struct {
+		cert, key, ca []byte
+		want          string
+	}{
+		"a pair":                 {cert: cert, key: key},
+		"a certificate and a CA": {cert: cert, ca: ca.PEM},
+		"a key":                  {key: key},
+		"junk as the pair":       {cert: junk, key: junk, want: node.CredentialCert},
+		"another key":            {cert: cert, key: otherKey, want: node.CredentialKey},
+		"an expired pair":        {cert: oldCert, key: oldKey, want: "expired at"},
+		"another node's pair":    {cert: otherCert, key: otherKey, want: "not valid for node.example"},
+		"an expired certificate": {cert: oldCert, want: "expired at"},
+		"another CA":             {cert: cert, ca: nodetest.NewCA(t, nodetest.Today()).PEM, want: "does not chain"},
+		"junk as the key":        {key: junk, want: node.CredentialKey},
+		"junk as the CA":         {ca: junk, want: node.CredentialCA},
+	} {
+		given := map[string][]byte{node.CredentialCert: c.cert, node.CredentialKey: c.key, node.CredentialCA: c.ca}
+		err := preflight.CheckCredentials(r.Config, given, time.Now())
+		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
 }

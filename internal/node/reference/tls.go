@@ -1,6 +1,7 @@
 package reference
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -32,23 +33,52 @@ func CheckTLS(m Material, hosts []string, now time.Time) (warnings []string, err
 		return nil, invalidValue(m.From.CA, err)
 	}
 
+	return checkChain(m.From, leaf, chain, cas, hosts, now)
+}
+
+// CheckTLSParts is [CheckTLS] for material of which only some parts are known. The others are empty.
+func CheckTLSParts(m Material, hosts []string, now time.Time) error {
+	if len(m.Cert) == 0 {
+		return nil
+	}
+	leaf, chain, err := parseChain(m.Cert)
+	if err != nil {
+		return invalidValue(m.From.Cert, err)
+	}
+	if key := m.Key.Reveal(); len(key) > 0 {
+		if _, err := tls.X509KeyPair(m.Cert, key); err != nil {
+			return invalidValue(m.From.Key, err)
+		}
+	}
+	cas := []*x509.Certificate{leaf} // Without a CA, the certificate vouches for itself.
+	if len(m.CA) > 0 {
+		if cas, err = certificates.Parse(m.CA); err != nil {
+			return invalidValue(m.From.CA, err)
+		}
+	}
+	_, err = checkChain(m.From, leaf, chain, cas, hosts, now)
+	return err
+}
+
+// checkChain checks the dates of a certificate, its chain and its names.
+func checkChain(from TLS, leaf *x509.Certificate, chain, cas []*x509.Certificate, hosts []string, now time.Time) (warnings []string, err error) {
 	var errs []error
 	if now.After(leaf.NotAfter) {
-		errs = append(errs, hints.With(fmt.Errorf("certificate %s in %s expired at %s (this node's clock: %s)", leaf.Subject, m.From.Cert.Name(),
+		errs = append(errs, hints.With(fmt.Errorf("certificate %s in %s expired at %s (this node's clock: %s)", leaf.Subject, from.Cert.Name(),
 			leaf.NotAfter.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339)),
-			"issue a new certificate and replace "+m.From.Cert.Name()))
+			"issue a new certificate and replace "+from.Cert.Name()))
 	}
 	at, err := verifyChain(leaf, chain, cas, now, x509.ExtKeyUsageServerAuth)
 	if err != nil {
-		errs = append(errs, hints.With(fmt.Errorf("certificate %s in %s does not chain up to a CA in %s: %w", leaf.Subject, m.From.Cert.Name(), m.From.CA.Name(), err),
-			"append the intermediate certificates to "+m.From.Cert.Name()+", and put the root certificate into "+m.From.CA.Name()))
+		errs = append(errs, hints.With(fmt.Errorf("certificate %s in %s does not chain up to a CA in %s: %w", leaf.Subject, from.Cert.Name(), from.CA.Name(), err),
+			"append the intermediate certificates to "+from.Cert.Name()+", and put the root certificate into "+from.CA.Name()))
 	} else if at.After(now) {
 		warnings = append(warnings, fmt.Sprintf("certificate %s in %s is not valid before %s, and this node's clock is at %s: the clock may be behind",
-			leaf.Subject, m.From.Cert.Name(), at.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339)))
+			leaf.Subject, from.Cert.Name(), at.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339)))
 	}
 	for _, host := range hosts {
 		if err := leaf.VerifyHostname(host); err != nil {
-			errs = append(errs, hints.With(fmt.Errorf("certificate %s in %s is not valid for %s: %w", leaf.Subject, m.From.Cert.Name(), host, err),
+			errs = append(errs, hints.With(fmt.Errorf("certificate %s in %s is not valid for %s: %w", leaf.Subject, from.Cert.Name(), host, err),
 				"issue it with "+host+" as a subject alternative name"))
 		}
 	}
@@ -112,4 +142,22 @@ func parseChain(b []byte) (leaf *x509.Certificate, chain []*x509.Certificate, er
 		return nil, nil, hints.With(errors.New("the first certificate is a CA certificate"), "put the node's own certificate first")
 	}
 	return certs[0], certs[1:], nil
+}
+
+// Parts reads the parts of the TLS material for which known reports true.
+func (r Reader) Parts(ctx context.Context, from TLS, known func(Reference) bool) (Material, error) {
+	m := Material{From: from}
+	var caErr, err error
+	if known(from.CA) {
+		m.CA, caErr = r.Certificates(ctx, from.CA)
+	}
+	switch {
+	case known(from.Cert) && known(from.Key):
+		m.Cert, m.Key, err = r.Pair(ctx, from.Cert, from.Key)
+	case known(from.Cert):
+		m.Cert, err = r.Certificates(ctx, from.Cert)
+	case known(from.Key):
+		m.Key, err = r.privateKey(ctx, from.Key)
+	}
+	return m, errors.Join(err, caErr)
 }
