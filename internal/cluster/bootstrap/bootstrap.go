@@ -61,10 +61,6 @@ type Limits struct {
 // DefaultLimits are those of a node. Members that start together are up within minutes.
 var DefaultLimits = Limits{API: 2 * time.Minute, Others: 5 * time.Minute, Active: 5 * time.Minute, Interval: time.Second}
 
-// startAgain is the remedy for a bootstrap that cannot go on while its cluster is still empty.
-const startAgain = "run imagebuild node reset --abandon for this node; " +
-	"with a shell, you can instead stop the server, wipe its storage and " + node.BootstrapDirectory + ", and start again"
-
 // KeyPath has the key with which the next run decrypts the root token. It is on a tmpfs, so a reboot deletes it.
 const KeyPath = "/run/hostcheck/bootstrap.key"
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -51,11 +52,40 @@ func (r *run) checkEarlier(ctx context.Context) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	ids = slices.Compact(slices.Sorted(slices.Values(append(ids, r.config.Replaces...))))
+	return hints.With(fmt.Errorf("a cluster named %s exists or has existed, so this node does not initialise another: %s", r.Identity.ClusterName, strings.Join(evidence, "; ")),
+		"if that cluster runs, name its members in the join block of a new node; if it is lost, restore it (docs/restore.md); "+
+			"to start an empty cluster in its place, "+r.addReplaces(ids))
+}
+
+// addReplaces is the instruction after which the traces of some clusters no longer prevent a new one.
+func (r *run) addReplaces(ids []string) string {
+	ids = slices.Compact(slices.Sorted(slices.Values(slices.Concat(ids, r.config.Replaces))))
 	for i, id := range ids {
 		ids[i] = fmt.Sprintf("%q", id)
 	}
-	return hints.With(fmt.Errorf("a cluster named %s exists or has existed, so this node does not initialise another: %s", r.Identity.ClusterName, strings.Join(evidence, "; ")),
-		"if that cluster runs, name its members in the join block of a new node; if it is lost, restore it (docs/restore.md); "+
-			"to start an empty cluster in its place, add replaces = ["+strings.Join(ids, ", ")+"] to the bootstrap block")
+	return "add replaces = [" + strings.Join(ids, ", ") + "] to the bootstrap block"
+}
+
+// startAgain is the remedy for a bootstrap that cannot go on while its cluster is still empty. clusterID may be empty.
+// The node that a reset leaves must pass [run.checkEarlier], and must get the lock under its new id.
+func (r *run) startAgain(clusterID string) string {
+	ids := []string{node.UnknownCluster} // what a reset records while the server is sealed or down
+	if clusterID != "" {
+		ids = append(ids, clusterID)
+	}
+	if r.StateDir != "" {
+		if marked, _, _ := cluster.FormerMember(r.StateDir, r.Identity.NodeID); marked != "" {
+			ids = append(ids, marked)
+		}
+	}
+	steps := []string{r.addReplaces(ids)}
+	switch {
+	case r.config.Lock != "":
+		steps = append(steps, "delete the lock "+filepath.Join(r.config.Lock, lockName))
+	case r.LockStore != nil:
+		steps = append(steps, "delete the lock "+r.LockStore.Name()+lockName)
+	}
+	steps = append(steps, "and then run imagebuild node reset --abandon for this node")
+	return strings.Join(steps, ", ") + "; with a shell, you can replace the reset: stop the server, wipe its storage and " +
+		node.BootstrapDirectory + ", and restart the machine; if other nodes have joined, see docs/cluster.md"
 }

@@ -2,17 +2,21 @@ package bootstrap
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/nodetest"
 )
 
 // backupsOf returns a sink with one archive for each cluster id. The archive of an empty id has no manifest.
@@ -101,5 +105,51 @@ func TestReplacedNodeStartsNoSecondCluster(t *testing.T) {
 	m.options.Identity.Bootstrap.Replaces = []string{"c1"}
 	if err := Run(t.Context(), m.options); err != nil || !strings.Contains(m.said.String(), "the cluster is ready") {
 		t.Errorf("%v, said %s", err, m.said.String())
+	}
+}
+
+func TestHintAfterALostResponseLeadsToACluster(t *testing.T) {
+	w := newWorld(t, "vault", "VAULT_BINARY")
+	lock, stateDir := t.TempDir(), t.TempDir()
+	start := func(number int) *machine {
+		m := w.start(number, w.seal).machine()
+		m.options.StateDir = stateDir
+		m.options.Identity.Bootstrap.Here, m.options.Identity.Bootstrap.Lock = false, lock
+		return m
+	}
+	m := start(1)
+	m.killedAt("initialize: answered")
+	var own cluster.ServerState
+	nodetest.Eventually(t, "the server is active", time.Minute, func() (err error) {
+		if own, err = m.options.Server.State(t.Context()); err == nil && !own.Active {
+			return errors.New("it is not")
+		}
+		return err
+	})
+	refusal := fmt.Sprint(Run(t.Context(), m.options))
+
+	// The operator does what the hint says. The reset records the cluster, and gives the node a new id.
+	m = start(3)
+	if list := regexp.MustCompile(`replaces = (\[.*?\])`).FindStringSubmatch(refusal); list != nil {
+		if err := json.Unmarshal([]byte(list[1]), &m.options.Identity.Bootstrap.Replaces); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if path := filepath.Join(lock, lockName); strings.Contains(refusal, "delete the lock "+path) {
+		if err := os.Remove(path); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := cluster.Forget(stateDir, own.ClusterID); err != nil {
+		t.Fatal(err)
+	}
+	if err := Run(t.Context(), m.options); err != nil || !strings.Contains(m.said.String(), "the cluster is ready") {
+		t.Errorf("after %s\ngot %v, and %s", refusal, err, m.said.String())
+	}
+
+	// The reset of a server that is sealed or down cannot record the id.
+	r := &run{config: m.options.Identity.Bootstrap, Options: Options{StateDir: t.TempDir(), Limits: DefaultLimits}}
+	if err := errors.Join(cluster.Forget(r.StateDir, ""), r.checkEarlier(t.Context())); err != nil {
+		t.Error(err)
 	}
 }

@@ -59,7 +59,7 @@ func (r *run) initialize(ctx context.Context) error {
 	case own.Initialized && r.state == nil:
 		return nothingToDo("the server is initialised already: nothing to do")
 	case own.Initialized:
-		return hints.With(errors.New("the server was initialised, but its response was lost: nobody has the keys of this cluster"), wipeHint)
+		return hints.With(errors.New("the server was initialised, but its response was lost: nobody has the keys of this cluster"), "the cluster is still empty: "+r.startAgain(own.ClusterID))
 	}
 	if err := r.until(ctx, r.Limits.Others, r.checkOthers); err != nil {
 		return err
@@ -136,8 +136,6 @@ func (r *run) verifyHost(ctx context.Context) error {
 	return nil
 }
 
-const wipeHint = "the cluster is still empty: " + startAgain
-
 // awaitServer waits until the local server responds.
 func (r *run) awaitServer(ctx context.Context) (own cluster.ServerState, err error) {
 	err = r.until(ctx, r.Limits.API, func(ctx context.Context) (err error) {
@@ -153,7 +151,7 @@ func (r *run) awaitServer(ctx context.Context) (own cluster.ServerState, err err
 func (r *run) adopt(own cluster.ServerState) error {
 	if !own.Initialized {
 		return hints.With(errors.New("this node has initialised its server before, but the server's storage is empty: it was wiped or lost"),
-			"the delivered shares are worthless: empty the sinks; then "+startAgain)
+			"the delivered shares are worthless: empty the sinks; then "+r.startAgain(r.state.ClusterID))
 	}
 	return nil
 }
@@ -190,7 +188,7 @@ func (r *run) initServer(ctx context.Context, seal string) (initResponse, error)
 	defer func() { clear(raw) }()
 	if err := r.Server.Do(ctx, vault.Request{Method: http.MethodPut, Path: "sys/init", Body: request}, &raw); err != nil {
 		if own, looked := r.Server.State(ctx); looked == nil && own.Initialized {
-			return initResponse{}, hints.With(fmt.Errorf("the server was initialised, but its response was lost: %s", vault.Reason(err)), wipeHint)
+			return initResponse{}, hints.With(fmt.Errorf("the server was initialised, but its response was lost: %s", vault.Reason(err)), "the cluster is still empty: "+r.startAgain(own.ClusterID))
 		}
 		return initResponse{}, hints.With(fmt.Errorf("cannot initialise the server: %s", vault.Reason(err)), "if it is about a key, export one with an encryption subkey: gpg --export FINGERPRINT | base64 -w0")
 	}

@@ -101,7 +101,7 @@ func (r *run) rootToken(ctx context.Context) ([]byte, error) {
 	}
 	return nil, hints.With(fmt.Errorf("the root token of this bootstrap is lost: %w", err),
 		"have the key holders generate one (operator generate-root), and provide it as credential "+node.CredentialBootstrapToken+
-			"; or, since this cluster is still empty, empty the sinks and "+startAgain)
+			"; or, since this cluster is still empty, empty the sinks; then "+r.startAgain(r.state.ClusterID))
 }
 
 // isRoot checks that a token is valid and has the policy root.
