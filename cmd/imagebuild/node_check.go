@@ -110,7 +110,7 @@ func bakedImage(name string) (image preflight.Image, rootHash string, err error)
 		return image, "", hints.With(fmt.Errorf("the manifest of %s does not list the parameters of its bake", name),
 			"describe the image with --profile and --set instead")
 	}
-	image, err = describeImage(t)
+	image, err = describeImage(t.Target)
 	return image, t.Root, err
 }
 

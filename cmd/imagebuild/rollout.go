@@ -69,7 +69,11 @@ With --adopt, it also replaces servers that have no agent, which moves an existi
 With --in-place, it keeps the machines, their data and their node ids, and needs no COMMAND. The nodes must have two
 slots, and the rollout reaches them through the operator API, as imagebuild node upgrade does. It stages the image on
 all nodes, and then reboots one at a time in the same order. It stops at the first node that falls back to its previous
-image. Pass --dry-run to see the plan, and whether every node accepts the image.
+image. Pass --dry-run to see the plan, and whether every node accepts the image. Here --node-config only checks the
+nodes' files against the image.
+
+Without --node-config, the rollout warns if the image may refuse a node.hcl that the members have accepted. If the reason
+is a parameter of the bake, such as data_encryption, it removes no working member until a node of the image has joined.
 
 The rollout stops if a new node could not take over as the active node, because it cannot use an audit device, lacks a
 plugin or has shorter lease times than the cluster. It also stops while the cluster is changing its seal.
@@ -92,14 +96,10 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
 			if err != nil {
 				return &usageError{c.CommandPath(), err}
 			}
-			target, err := rollouttarget.Read(f.image, f.configs)
+			target, err := f.target(c)
 			if err != nil {
 				return err
 			}
-			if err := checkNodeConfigs(c, target, &f); err != nil {
-				return err
-			}
-			target.Tolerate = f.tolerate
 			source, err := f.source()
 			if err != nil {
 				return err
@@ -148,7 +148,7 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
 	f.format = formatFlag(c, textOrJSON)
 	c.Flags().StringVar(&f.image, "image", "", "output `DIR` of the bake; the same as the argument IMAGE")
 	c.Flags().IntVar(&f.size, "size", 0, "intended number of members (default: the size that an unfinished rollout stored, or else the current size)")
-	c.Flags().StringArrayVar(&f.configs, "node-config", nil, "also replace nodes whose node.hcl differs from `FILE`; repeat the flag if the nodes use different files")
+	c.Flags().StringArrayVar(&f.configs, "node-config", nil, "check `FILE` against the image, and also replace nodes whose node.hcl differs from it; repeat the flag if the nodes use different files")
 	c.Flags().BoolVar(&f.all, "all", false, "replace every node, whatever it runs")
 	c.Flags().StringVar(&f.add, "add", "", "shell `COMMAND` that starts a spare machine, so that each new node joins before an old one is removed")
 	c.Flags().BoolVar(&f.adopt, "adopt", false, "also replace members that have no agent; requires --add")
@@ -162,6 +162,21 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
 	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "only print the plan, also with COMMAND or --in-place")
 	f.inPlace.register(c)
 	return c
+}
+
+// target reads the image and the files of --node-config, and checks that they fit each other.
+func (f *rolloutFlags) target(c *cobra.Command) (rollout.Target, error) {
+	read, err := rollouttarget.Read(f.image, f.configs)
+	if err != nil {
+		return rollout.Target{}, err
+	}
+	target := read.Target
+	target.Tolerate = f.tolerate
+	if f.inPlace.on { // An upgrade delivers no node.hcl, so another file does not make a node outdated.
+		target.Checked = target.Configs
+		target.Configs = nil
+	}
+	return target, checkNodeConfigs(c, read, f)
 }
 
 // plans reports whether the command line only asks for the plan.

@@ -31,7 +31,7 @@ func (f *inPlaceFlags) register(c *cobra.Command) {
 func (f *inPlaceFlags) mistakes(c *cobra.Command, command []string) (mistakes []error) {
 	foreign, problem := []string{"context", "context-file", "retry", "allow-older", "allow-older-server"}, "requires"
 	if f.on {
-		foreign, problem = []string{"all", "add", "adopt", "node-config"}, "replaces machines, so it excludes"
+		foreign, problem = []string{"all", "add", "adopt"}, "replaces machines, so it excludes"
 	}
 	for _, name := range foreign {
 		if c.Flags().Changed(name) {

@@ -131,3 +131,45 @@ func TestReplaceBy(t *testing.T) {
 		t.Errorf("%q, %v", out.String(), err)
 	}
 }
+
+func TestRolloutInPlaceChecksNodeConfig(t *testing.T) {
+	encrypted := manifestWith(t, func(p map[string]string) { p["data_encryption"] = "tpm" })
+	t.Setenv("VAULT_TOKEN", "")
+	t.Setenv("HOME", t.TempDir())
+	for content, want := range map[string]string{
+		checkedNode: "VAULT_TOKEN", // The partitions exist, so the file needs no recovery block.
+		checkedNode + "logs { receiver = \"https://10.1.3.4:19532\" }\n": "without log shipping",
+	} {
+		code, _, stderr := cli("rollout", encrypted, "--in-place", "--node-config", writeTemporary(t, "node.hcl", content))
+		if code != exitFailure || !strings.Contains(stderr, want) {
+			t.Errorf("exit %d, want %q in:\n%s", code, want, stderr)
+		}
+	}
+}
+
+// pipeWith returns a name such as a shell gives to <(COMMAND). Its content can be read only once.
+func pipeWith(t *testing.T, content string) string {
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { r.Close() })
+	defer w.Close()
+	if _, err := w.WriteString(content); err != nil {
+		t.Fatal(err)
+	}
+	return fmt.Sprintf("/dev/fd/%d", r.Fd())
+}
+
+func TestNodeHCLMayComeFromAPipe(t *testing.T) {
+	port, image := liveNode(t), manifestWith(t, func(map[string]string) {})
+	for _, command := range [][]string{
+		{"rollout", image, "--api-port", port, "--agent-port", port, "--node-config"},
+		{"node", "check", "--image", image},
+		{"node", "seed", "--image", image, "--output", filepath.Join(t.TempDir(), "seed.iso")},
+	} {
+		if code, _, stderr := cli(append(command, pipeWith(t, checkedNode))...); code != exitOK {
+			t.Errorf("%q: exit %d\n%s", command, code, stderr)
+		}
+	}
+}

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/rollout"
+	"github.com/strongroom/strongroom/internal/image/rollouttarget"
 	"github.com/strongroom/strongroom/internal/node/preflight"
 )
 
@@ -28,6 +29,7 @@ type rolloutPlan struct {
 	Refusal      string        `json:"refusal,omitempty"` // why the rollout would be refused
 	Steps        []string      `json:"steps,omitempty"`   // if members without an agent are replaced
 	Notice       string        `json:"notice,omitempty"`
+	Warning      string        `json:"warning,omitempty"` // why the new nodes may refuse their node.hcl
 }
 
 type plannedNode struct {
@@ -44,7 +46,7 @@ type plannedNode struct {
 }
 
 // checkNodeConfigs refuses a rollout whose new nodes would refuse one of the files of --node-config.
-func checkNodeConfigs(c *cobra.Command, target rollout.Target, f *rolloutFlags) error {
+func checkNodeConfigs(c *cobra.Command, target rollouttarget.Target, f *rolloutFlags) error {
 	if len(f.configs) == 0 {
 		return nil
 	}
@@ -52,7 +54,7 @@ func checkNodeConfigs(c *cobra.Command, target rollout.Target, f *rolloutFlags) 
 		c.PrintErrln("warning: the image's manifest lists no parameters, so --node-config is not checked against the image")
 		return nil
 	}
-	image, err := describeImage(target)
+	image, err := describeImage(target.Target)
 	if err != nil {
 		return err
 	}
@@ -61,8 +63,8 @@ func checkNodeConfigs(c *cobra.Command, target rollout.Target, f *rolloutFlags) 
 		image.Past = append(image.Past, preflight.FirstBoot)
 	}
 	mistakes := 0
-	for _, name := range f.configs {
-		result, err := checkNodeFile(c.InOrStdin(), name, image)
+	for _, file := range target.NodeConfigs {
+		result, err := preflight.Check(file.Name, file.Content, image)
 		if err != nil {
 			return err
 		}
@@ -99,6 +101,9 @@ func printPlan(ctx context.Context, w io.Writer, source *rollout.Source, slots r
 		}
 	}
 	plan.InPlace = slots != nil
+	if doubt := target.Doubt(c); doubt != nil {
+		plan.Warning = doubt.Error()
+	}
 	if silent := c.WithoutAgent(); len(silent) > 0 && !f.adopt {
 		plan.Notice = "No agent can be reached at " + strings.Join(silent, ", ") +
 			". If these servers have none, replace them with --adopt. Otherwise check firewall.monitoring in node.hcl."
@@ -170,6 +175,9 @@ func (p rolloutPlan) writeText(w io.Writer) error {
 	}
 	if p.Notice != "" {
 		fmt.Fprintf(table, "\n%s\n", page.Printable(p.Notice))
+	}
+	if p.Warning != "" {
+		fmt.Fprintf(table, "\nWarning: %s\n", page.PrintableLines(p.Warning))
 	}
 	if p.Refusal != "" {
 		reason, hint := hints.Split(p.Refusal)

@@ -14,6 +14,8 @@ type Target struct {
 	Version string // of the image, for messages
 	// Configs are the digests of the node.hcl files that a node may have; empty: any.
 	Configs []string
+	// Checked are the digests of node.hcl files that are known to fit the image, and that no node needs to have.
+	Checked []string
 	// Old are the ids of members that are replaced whatever they run.
 	Old []string
 	// Foreign are the ids of members that have no agent, and are to be replaced.

@@ -40,51 +40,64 @@ type manifest struct {
 	Binaries   []image.InstalledBinary `json:"binaries"`
 }
 
+// Target is the target of a rollout, with the files whose digests it contains.
+type Target struct {
+	rollout.Target
+	NodeConfigs []NodeConfig
+}
+
+// NodeConfig is a node.hcl that has been read. It may have been a pipe, which cannot be read again.
+type NodeConfig struct {
+	Name    string
+	Content []byte
+}
+
 // Read reads an image's manifest, given by its name or its directory, and the node.hcl files that its nodes may have. The SBOM and the report of
 // the proof are used if they lie beside the manifest and belong to the same image.
-func Read(name string, configs []string) (rollout.Target, error) {
+func Read(name string, configs []string) (Target, error) {
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
 		name = filepath.Join(name, image.ManifestName)
 	}
 	content, err := text.ReadFile(name)
 	if err != nil {
-		return rollout.Target{}, fmt.Errorf("read the image's manifest: %w", err)
+		return Target{}, fmt.Errorf("read the image's manifest: %w", err)
 	}
 	var m manifest
 	if err := strictjson.Extensible(content, &m); err != nil {
-		return rollout.Target{}, fmt.Errorf("read the image's manifest %s: %w", name, err)
+		return Target{}, fmt.Errorf("read the image's manifest %s: %w", name, err)
 	}
 	if m.Schema != image.ManifestSchema || m.RootHash == "" {
-		return rollout.Target{}, fmt.Errorf("%s is not an image manifest (%s)", name, image.ManifestSchema)
+		return Target{}, fmt.Errorf("%s is not an image manifest (%s)", name, image.ManifestSchema)
 	}
-	t := rollout.Target{Root: m.RootHash, Version: m.Version, Parameters: m.Parameters}
+	t := Target{Target: rollout.Target{Root: m.RootHash, Version: m.Version, Parameters: m.Parameters}}
 	t.Server, _, _ = strings.Cut(m.Profile, "/")
 	for _, config := range configs {
-		digest, err := digestOf(config)
+		content, err := readNodeConfig(config)
 		if err != nil {
-			return rollout.Target{}, fmt.Errorf("--node-config: %w", err)
+			return Target{}, fmt.Errorf("--node-config: %w", err)
 		}
-		t.Configs = append(t.Configs, digest)
+		t.Configs = append(t.Configs, node.Digest(content))
+		t.NodeConfigs = append(t.NodeConfigs, NodeConfig{config, content})
 	}
 	dir := filepath.Dir(name)
 	t.Release = releaseInSBOM(filepath.Join(dir, sbom.CycloneDXName), t.Server, m.Binaries)
-	return t, addProof(&t, filepath.Join(dir, proofName))
+	return t, addProof(&t.Target, filepath.Join(dir, proofName))
 }
 
-// digestOf reads a node.hcl. A wrong file would make every node look outdated. Package preflight checks its content.
-func digestOf(name string) (string, error) {
+// readNodeConfig reads a node.hcl. A wrong file would make every node look outdated. Package preflight checks its content.
+func readNodeConfig(name string) ([]byte, error) {
 	content, err := text.ReadFile(name)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	file, diagnostics := hclsyntax.ParseConfig(content, name, hcl.InitialPos)
 	if diagnostics.HasErrors() {
-		return "", diagnostics
+		return nil, diagnostics
 	}
 	if !slices.ContainsFunc(file.Body.(*hclsyntax.Body).Blocks, func(b *hclsyntax.Block) bool { return b.Type == "cluster" }) {
-		return "", fmt.Errorf("%s is not a node.hcl: it has no cluster block", name)
+		return nil, fmt.Errorf("%s is not a node.hcl: it has no cluster block", name)
 	}
-	return node.Digest(content), nil
+	return content, nil
 }
 
 // releaseInSBOM returns the version of the server's Go module; empty: unknown.

@@ -1,0 +1,56 @@
+package rollout
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/node/preflight"
+)
+
+// Doubt says that the nodes of the target may refuse a node.hcl that nobody has checked against their image.
+type Doubt struct {
+	member string // whose image the target was compared with
+	change preflight.Change
+}
+
+// Doubt returns nil if node.hcl has been checked, if a member shows that the image starts, or if the image accepts
+// what the images of the members accept.
+func (t Target) Doubt(c Cluster) *Doubt {
+	hasStarted := func(m Member) bool { return m.Root == t.Root && m.Passes() }
+	if len(t.Configs) > 0 || slices.ContainsFunc(c.Members, hasStarted) {
+		return nil
+	}
+	for _, m := range c.Members {
+		change := preflight.Compare(m.Profile.Parameters, t.Parameters)
+		mayRefuse := change.EarlierRelease || len(change.Stricter) > 0
+		if mayRefuse && !slices.Contains(t.Checked, m.Config) {
+			return &Doubt{m.ID, change}
+		}
+	}
+	return nil
+}
+
+// keepsMembers reports whether no working member may be removed before its successor has joined. The way back to an
+// earlier release stays open: its nodes do not report their node.hcl, so --node-config is no remedy there.
+func (d *Doubt) keepsMembers() bool { return d != nil && !d.change.EarlierRelease }
+
+func (d *Doubt) Error() string {
+	const doubt = "the new nodes may refuse their node.hcl, because the image "
+	if d.change.EarlierRelease {
+		return hints.Text(doubt+"was baked by an earlier release than the image of "+d.member,
+			"check the file with imagebuild node check --image")
+	}
+	return hints.Text(doubt+"differs from the image of "+d.member+" in "+strings.Join(d.change.Stricter, " and "),
+		"pass their file with --node-config; without it, a working member is removed only after a new node has joined, as with --add")
+}
+
+// warnOnce prints the first doubt of a run.
+func (r *run) warnOnce(d *Doubt) {
+	if d == nil || r.warned {
+		return
+	}
+	r.warned = true
+	reason, hint := hints.Split(d.Error())
+	r.Print("warning: " + reason + "; " + hint)
+}
