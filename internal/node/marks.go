@@ -3,6 +3,7 @@ package node
 import (
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // Operations leave these files. The marks are empty, so that they can be created on a full disk. The controls in
@@ -19,8 +20,17 @@ const (
 	RecoveryModePath = "/run/hostcheck/recovery-mode"
 	// KeptConfigPath contains a node.hcl that is used instead of the source's, until the source changes.
 	KeptConfigPath = "/var/lib/hostcheck/kept-config.json"
-	// IgnoredConfigPath is a former KeptConfigPath that the node could not tell from a planted file.
-	IgnoredConfigPath = "/var/lib/hostcheck/ignored-config.json"
+	// IgnoredConfigPath exists while the node cannot tell the file at KeptConfigPath from a planted one.
+	IgnoredConfigPath = "/run/hostcheck/kept-config-ignored"
+)
+
+const (
+	// KeptNotice is the notice for [KeptConfigPath]. A client recognises it, also from nodes of earlier releases.
+	KeptNotice = "a reload has kept a node.hcl, which is used instead of the source's until the source changes"
+	// IgnoredNotice is the notice for [IgnoredConfigPath], and replaces KeptNotice. A client recognises it too.
+	IgnoredNotice = "a kept node.hcl could not be verified, and is not in use: " + KeptRemedy
+	// KeptRemedy ends the doubt about a kept node.hcl, also on a node of an earlier release.
+	KeptRemedy = "send the file again with this release's imagebuild node reload --file, or discard it with --forget"
 )
 
 // Notices returns a sentence for each file that an operation has left below root, which is "/" on a node.
@@ -31,12 +41,15 @@ func Notices(root string) []string {
 		{ResetPath, "a reset has not finished: run imagebuild node reset"},
 		{GenerateRootPath, "generate-root needs no token until the server restarts"},
 		{RecoveryModePath, "the server runs in recovery mode until it restarts"},
-		{KeptConfigPath, "a reload has kept a node.hcl, which is used instead of the source's until the source changes"},
-		{IgnoredConfigPath, "a kept node.hcl could not be verified, so the node uses the source's: run imagebuild node reload"},
+		{KeptConfigPath, KeptNotice},
+		{IgnoredConfigPath, IgnoredNotice},
 	} {
 		if _, err := os.Lstat(filepath.Join(root, mark.path)); err == nil {
 			out = append(out, mark.notice)
 		}
+	}
+	if slices.Contains(out, IgnoredNotice) {
+		out = slices.DeleteFunc(out, func(notice string) bool { return notice == KeptNotice })
 	}
 	return out
 }

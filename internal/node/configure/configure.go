@@ -137,6 +137,7 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 	if err := o.writeFingerprint(); err != nil {
 		return nil, err
 	}
+	o.recordCluster(ctx, id)
 	if o.returning() {
 		return &id, o.forgetPrevious()
 	}

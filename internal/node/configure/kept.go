@@ -9,12 +9,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
-	"github.com/strongroom/strongroom/internal/node/source"
+	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/node/voucher"
 )
 
@@ -40,23 +41,13 @@ func (k kept) purpose() voucher.Purpose {
 }
 
 // keptInsteadOf returns the node.hcl that replaces the source's, or nil. It deletes one that was kept for another
-// source, and sets one aside that it cannot trust.
-func (o Options) keptInsteadOf(ctx context.Context, found source.Document, zone func() string) (*kept, error) {
-	if o.trying() {
-		_ = os.Remove(o.path(node.IgnoredConfigPath)) // Its notice asks for this reload.
-	}
+// source. An error says why the node cannot verify the file, which stays where it is, because it may be genuine.
+func (o Options) keptInsteadOf(ctx context.Context, e examiner) (*kept, error) {
 	k, err := readJSON[kept](o.Root, node.KeptConfigPath)
-	if err != nil {
-		o.ignoreKept(ctx, err)
-		return nil, nil
-	}
 	if k == nil {
-		return nil, nil
+		return nil, err
 	}
-	config, invalid := o.parse(found)
-	// Without an operator block in the source, nobody is allowed to reload the node.
-	apiIsOff := invalid == nil && config.Operator == nil
-	if apiIsOff || k.Instead != node.Digest(found.Content) {
+	if k.Instead != node.Digest(e.found.Content) {
 		if o.trying() {
 			return nil, nil // try replaces it in one step.
 		}
@@ -66,62 +57,82 @@ func (o Options) keptInsteadOf(ctx context.Context, found source.Document, zone 
 		}
 		return nil, nil
 	}
-	if trusted, err := o.trusts(ctx, *k, found, zone); !trusted {
-		o.holdRevocations(ctx, k.Content) // The file may be genuine, and they only take access away.
-		return nil, err
+	switch {
+	case o.isTagged(*k):
+	case e.needsNoEvidence(*k):
+		return k, nil // It may have been planted, so it gets no tag.
+	case o.isInUse(*k):
+	default:
+		if err := e.checkVoucher(*k); err != nil {
+			o.holdRevocations(ctx, k.Content) // They only take access away.
+			return nil, err
+		}
+		o.holdRevocations(ctx, e.found.Content) // A voucher does not name the source, whose revocations may be newer.
 	}
 	if !slices.Equal(k.Tags, o.tags(*k)) {
-		if err := o.keep(*k); err != nil { // A full disk must not keep the node down.
+		if err := o.keep(k); err != nil { // A full disk must not keep the node down.
 			o.Log.WarnContext(ctx, "cannot renew the tags of the kept node.hcl", "error", err)
 		}
 	}
 	return k, nil
 }
 
-// trusts reports whether the node may use a kept file instead of the source's. An error means that it cannot tell yet.
-func (o Options) trusts(ctx context.Context, k kept, found source.Document, zone func() string) (bool, error) {
-	sourceIsOnSamePartition := found.Source == node.ConfigPath // Whoever can plant the file can then write the source.
-	if o.isTagged(k) || o.isInUse(k) || sourceIsOnSamePartition {
-		return true, nil
-	}
-	seedKeys, err := o.sources().SeedKeys()
-	requiresSignatures := err != nil || len(seedKeys) > 0
-	if !requiresSignatures && o.grantsNothing(k, found) {
-		return true, nil
-	}
-	if k.Voucher == nil {
-		o.ignoreKept(ctx, errors.New("nothing shows that a reload of this node has written it"))
-		return false, nil
-	}
-	cas, err := o.operatorsOf(ctx, found, zone)
-	if err != nil {
-		// The source's file may be the wrong one, so an outage must not make the node use it.
-		return false, hints.With(fmt.Errorf("cannot check %s: %w", node.KeptConfigPath, err),
-			"the node tries again; any change of the source's node.hcl discards the kept file")
-	}
-	if err := k.Voucher.Verify(k.purpose(), node.Digest(k.Content), cas, o.revokedIn(found.Content)); err != nil {
-		o.ignoreKept(ctx, err)
-		return false, nil
-	}
-	// A voucher does not name the source, so it may be older than the source's revocations.
-	o.holdRevocations(ctx, found.Content)
-	return true, nil
-}
-
 // keep writes the file with the tags of today's credentials.
-func (o Options) keep(k kept) error {
-	k.Tags = o.tags(k)
+func (o Options) keep(k *kept) error {
+	k.Tags = o.tags(*k)
 	return writeJSON(o.Root, node.KeptConfigPath, k)
 }
 
-// ignoreKept sets the file aside, where the node's status reports it. A file that cannot be moved must not make
-// the run fail, because the operator's API would then start with settings from the same partition.
-func (o Options) ignoreKept(ctx context.Context, why error) {
-	reason, _ := hints.Split(why.Error())
-	o.Log.ErrorContext(ctx, "the node ignores "+node.KeptConfigPath+", and uses the source's node.hcl", "reason", reason)
-	if err := os.Rename(o.path(node.KeptConfigPath), o.path(node.IgnoredConfigPath)); err != nil {
-		o.Log.WarnContext(ctx, "cannot set the kept node.hcl aside", "error", err)
+// ignoreKept lets the node go on with the source's node.hcl, or returns an error if it must not. why says what is wrong
+// with the kept file.
+func (o Options) ignoreKept(ctx context.Context, why error) error {
+	reason := reasonOf(why)
+	if errors.Is(why, errNoOperatorsCA) {
+		// The source's file may be the wrong one, so an outage must not make the node use it.
+		return hints.With(fmt.Errorf("cannot check %s: %s", node.KeptConfigPath, reason),
+			"the node tries again; otherwise correct the source's node.hcl, or "+node.KeptRemedy)
 	}
+	if o.imageIsOnTrial() {
+		// The previous image may be using the file, and the source's node.hcl may even name another seal.
+		return hints.With(fmt.Errorf("this image cannot verify %s: %s", node.KeptConfigPath, reason),
+			"when the node has fallen back, "+node.KeptRemedy+"; then upgrade with --retry")
+	}
+	o.Log.ErrorContext(ctx, "the node ignores "+node.KeptConfigPath+", and uses the source's node.hcl", "reason", reason)
+	return nil
+}
+
+// reasonOf returns an error's message without its hints.
+func reasonOf(err error) string {
+	reason, _ := hints.Split(err.Error())
+	return reason
+}
+
+// imageIsOnTrial reads the record of upgrades, because the unit that marks a trial may start after this one.
+func (o Options) imageIsOnTrial() bool {
+	slots := slot.Node{Root: o.Root}
+	state, stateErr := slots.State()
+	running, hashErr := slots.RootHash()
+	return stateErr == nil && hashErr == nil && state.OnTrial(running)
+}
+
+// markIgnored tells the node's status whether there is a kept file that the node does not use.
+func (o Options) markIgnored(ctx context.Context, ignored bool) {
+	mark := o.path(node.IgnoredConfigPath)
+	var err error
+	if ignored {
+		err = errors.Join(os.MkdirAll(filepath.Dir(mark), 0o755), os.WriteFile(mark, nil, 0o644))
+	} else {
+		err = os.RemoveAll(mark)
+	}
+	if err != nil {
+		o.Log.WarnContext(ctx, "cannot note whether the kept node.hcl is in use", "error", err)
+	}
+}
+
+// keepsOtherThan reports whether there is a kept file with another content.
+func (o Options) keepsOtherThan(document []byte) bool {
+	k, damage := readJSON[kept](o.Root, node.KeptConfigPath)
+	return damage != nil || k != nil && !bytes.Equal(k.Content, document)
 }
 
 // tagKeys are the credentials that are too long to be guessed from a tag. The list must not depend on a node.hcl,
@@ -166,27 +177,4 @@ func (o Options) isInUse(k kept) bool {
 		inUse = o.trial.Previous
 	}
 	return inUse != nil && bytes.Equal(inUse, k.Content)
-}
-
-// operatorsOf reads the operators' CA certificates that the source's node.hcl refers to. If its operator block has a
-// mistake, they are those of the default credential.
-func (o Options) operatorsOf(ctx context.Context, found source.Document, zone func() string) ([]byte, error) {
-	block, clusterCA := node.ParseOperator(found.Content, o.image())
-	if block == nil {
-		return o.reader().Certificates(ctx, "credential:"+node.CredentialOperatorCA)
-	}
-	kind, _ := block.CA.Split()
-	needsNetwork := kind != "credential" && kind != "file"
-	if config, invalid := o.parse(found); invalid == nil && needsNetwork {
-		// The file is not in use, so the node is starting, and its firewall is still closed.
-		if err := errors.Join(o.applyInbound(config), o.applyOutbound(ctx, config, zone)); err != nil {
-			return nil, err
-		}
-	}
-	ctx, cancel := context.WithTimeout(ctx, operatorTimeout)
-	defer cancel()
-	reader := o.reader()
-	reader.Fetcher.Allow = o.Firewall.Allow
-	cluster, _ := reader.Certificates(ctx, clusterCA) // The image's CAs may be enough.
-	return reader.WithCAs(cluster).Certificates(ctx, block.CA)
 }

@@ -61,7 +61,8 @@ func TestKeptFileWithoutEvidenceCountsOnlyIfItGrantsNothing(t *testing.T) {
 		"the web UI":                              {operatedConfig + "server { max_lease_ttl = \"2h\" }", operatedConfig + "server {\nui = true\nmax_lease_ttl = \"2h\"\n}", true},
 		"a comment":                               {operatedConfig, "# note\n" + operatedConfig, true},
 		"a further revocation":                    {operatedConfig, edited(`"00:AB:cd"`, `"77", "00:AB:cd"`), true},
-		"a narrower firewall":                     {edited("192.0.2.7", "192.0.2.0/24"), operatedConfig, true},
+		"a narrower firewall":                     {edited("192.0.2.7", "192.0.2.0/24"), operatedConfig, false},
+		"fewer clients of the operator's API":     {edited("192.0.2.9", "192.0.2.0/24"), operatedConfig, false},
 		"other timeouts of Raft":                  {operatedConfig, operatedConfig + "raft { performance_multiplier = 4 }\n", true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -78,6 +79,14 @@ func TestKeptFileWithoutEvidenceCountsOnlyIfItGrantsNothing(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestFileWithoutEvidenceDoesNotLetStandbysAnswerReads(t *testing.T) {
+	m := newOperated(t)
+	m.Server = openbao
+	m.must(m.boot())
+	m.plant(operatedConfig, operatedConfig+"raft { standby_reads = true }\n", true, nil)
+	m.expectBootWith(operatedConfig)
 }
 
 func TestImageWithSeedKeysTakesOnlyTheRevocationsOfAFileWithoutEvidence(t *testing.T) {
@@ -98,17 +107,15 @@ func TestImageWithSeedKeysTakesOnlyTheRevocationsOfAFileWithoutEvidence(t *testi
 	m.expectBootWith(widened)
 }
 
-func TestIgnoredFileIsReportedUntilTheNextReload(t *testing.T) {
+func TestDamagedFileIsReportedUntilTheSourceChanges(t *testing.T) {
 	m := newOperated(t)
 	m.must(m.boot())
 	put(t, m.Root, node.KeptConfigPath, "{damaged")
 	m.expectBootWith(operatedConfig)
-	if notices := node.Notices(m.Root); len(notices) != 1 || !strings.Contains(notices[0], "could not be verified") {
-		t.Errorf("the notices are %q", notices)
-	}
-	if m.reload("", configure.Terms{}); len(node.Notices(m.Root)) > 0 {
-		t.Errorf("the notices are %q", node.Notices(m.Root))
-	}
+	m.expectNotice("could not be verified")
+	m.provide(node.CredentialConfig, widened)
+	m.reload("", configure.Terms{})
+	m.expectNotice("")
 }
 
 func TestPlantedFileIsNotUsedForAnInvalidSourceOrByAReload(t *testing.T) {

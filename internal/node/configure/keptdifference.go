@@ -1,7 +1,6 @@
 package configure
 
 import (
-	"net/netip"
 	"reflect"
 	"slices"
 
@@ -11,14 +10,14 @@ import (
 )
 
 // grantsNothing reports whether the file differs from the source's only in ways that give nobody access: in comments,
-// in the raft block, in [harmlessSettings], by further revocations, and by narrower lists of clients.
+// in the timeouts of Raft, in [harmlessSettings], and by further revocations.
 func (o Options) grantsNothing(k kept, found source.Document) bool {
 	base, invalid := o.parse(found)
 	if invalid != nil {
 		return false
 	}
 	other, invalid := o.parse(source.Document{Source: found.Source, Content: k.Content})
-	if invalid != nil || other.Operator == nil {
+	if invalid != nil || base.Operator == nil || other.Operator == nil {
 		return false
 	}
 	isLifted := func(serial string) bool { return !slices.Contains(other.Operator.Revoked, serial) }
@@ -26,29 +25,9 @@ func (o Options) grantsNothing(k kept, found source.Document) bool {
 		return false
 	}
 	base.Server, other.Server = essenceOf(base.Server), essenceOf(other.Server)
-	other.Raft, other.Operator.Revoked = base.Raft, base.Operator.Revoked
-
-	lists := func(c *node.Config) []*node.Networks {
-		f := &c.Firewall
-		return []*node.Networks{&c.Operator.Clients, &f.APIClients, &f.ClusterPeers, &f.Monitoring, &f.LoadBalancers}
-	}
-	for i, list := range lists(other) {
-		if allowed := *lists(base)[i]; within(*list, allowed) {
-			*list = allowed
-		}
-	}
+	other.Raft.PerformanceMultiplier = base.Raft.PerformanceMultiplier
+	other.Operator.Revoked = base.Operator.Revoked
 	return reflect.DeepEqual(base, other)
-}
-
-// within reports whether each of the inner networks is part of an outer one.
-func within(inner, outer node.Networks) bool {
-	for _, p := range inner.Prefixes() {
-		contains := func(q netip.Prefix) bool { return q.Contains(p.Addr()) && q.Bits() <= p.Bits() }
-		if !slices.ContainsFunc(outer.Prefixes(), contains) {
-			return false
-		}
-	}
-	return true
 }
 
 // harmlessSettings are the settings of the server block that decide neither who may do what, nor where data goes.

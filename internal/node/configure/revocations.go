@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/source"
 )
 
 // heldRevocationsFile lists serial numbers that the operator's API refuses in addition to those of its operator block.
@@ -50,6 +51,13 @@ func (o Options) revokedIn(document []byte) []string {
 		return nil
 	}
 	return block.Revoked
+}
+
+// hidesRevocations reports whether a mistake in a node.hcl keeps the node from reading its revocations.
+func (o Options) hidesRevocations(document source.Document) bool {
+	block, _ := node.ParseOperator(document.Content, o.image())
+	_, invalid := o.parse(document)
+	return block == nil && invalid != nil
 }
 
 // withSerials returns the serial numbers of both lists, each once.

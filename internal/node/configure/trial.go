@@ -40,12 +40,20 @@ type Trial struct {
 	Forget      bool   `json:"forget"`      // a node.hcl that was sent earlier no longer counts
 	Terms       Terms  `json:"terms"`
 	Reverted    bool   `json:"reverted"`
-	// Run records the digest of the source's node.hcl, whether it has used that one, and the tags for Sent.
+	// Run records the digest of the source's node.hcl, whether that one replaces the kept file, the tags for Sent, and
+	// its warnings.
 	Source     string   `json:"source"`
 	FromSource bool     `json:"from_source"`
 	Tags       []string `json:"tags"`
+	Noted      Warnings `json:"warnings"`
 
 	root string
+}
+
+// Warnings are what the operator must learn about each outcome of a trial.
+type Warnings struct {
+	IfAccepted []string `json:"if_accepted"`
+	IfFailed   []string `json:"if_failed"`
 }
 
 // Terms are what the operation knows about a trial, and [Run] cannot find out.
@@ -57,6 +65,8 @@ type Terms struct {
 	Issuers []string   `json:"issuers"` // the fingerprints of their keys
 	// NoData says that the server has no data, so that the node may still change its cluster.
 	NoData bool `json:"no_data"`
+	// NoProof accepts a sent file that the next boot would not use.
+	NoProof bool `json:"no_proof"`
 	// Vouchers are the client's signatures of the files that the node may have to keep.
 	Vouchers map[voucher.Purpose]*voucher.Voucher `json:"vouchers"`
 }
@@ -102,7 +112,6 @@ func (t *Trial) Accept() error {
 	if err != nil {
 		return err
 	}
-	t.Source, t.Tags = recorded.Source, recorded.Tags
 	return t.End()
 }
 
@@ -111,11 +120,22 @@ func (t *Trial) keptSent() kept {
 	return kept{Content: t.Sent, Instead: t.Source, Sent: true, Tags: t.Tags, Voucher: t.Terms.Vouchers[voucher.Sent]}
 }
 
-// Unvouched reports whether an accepted trial has kept a sent file that the next boot cannot tell from a planted one.
-func (t *Trial) Unvouched() bool {
-	k := t.keptSent()
-	isKept := t.Sent != nil && node.Digest(t.Sent) != t.Source
-	return isKept && len(k.Tags) == 0 && k.Voucher == nil
+// Warnings returns those of [Run], until the trial is accepted or reverted.
+func (t *Trial) Warnings() Warnings {
+	recorded, _ := readJSON[Trial](t.root, trialPath)
+	if recorded == nil {
+		return Warnings{}
+	}
+	return recorded.Noted
+}
+
+// replacesKept reports whether the trial ends the claim of a kept file, whatever that file contains.
+func (t *Trial) replacesKept(found source.Document) bool {
+	return t.Sent != nil || t.Forget || t.differsFromPrevious(found)
+}
+
+func (t *Trial) differsFromPrevious(found source.Document) bool {
+	return t.Previous != nil && node.Digest(t.Previous) != node.Digest(found.Content)
 }
 
 // Revert has the next run use the previous node.hcl with the certificates and secrets that it had. It asks no source,
@@ -135,18 +155,31 @@ func (o Options) returning() bool { return o.trial != nil && o.trial.Reverted }
 // choose returns the node.hcl to use. zone returns the cloud's zone.
 func (o Options) choose(ctx context.Context, sources *source.Sources, zone func() string) (source.Document, error) {
 	if o.returning() {
+		o.markIgnored(ctx, o.keepsOtherThan(o.trial.Previous))
 		return source.Document{Source: "the previous node.hcl", Content: o.trial.Previous}, nil
 	}
 	found, err := o.find(ctx, sources)
 	if err != nil {
 		return found, err
 	}
-	k, err := o.keptInsteadOf(ctx, found, zone)
-	if err != nil {
-		return found, err
+	e := o.examinerOf(ctx, found, zone)
+	k, unverified := o.keptInsteadOf(ctx, e)
+	ignores := unverified != nil
+	if o.trying() && o.trial.replacesKept(found) {
+		ignores = false
+	}
+	o.markIgnored(ctx, ignores)
+	if ignores {
+		if err := o.ignoreKept(ctx, unverified); err != nil {
+			return found, err
+		}
 	}
 	if o.trying() {
-		return o.try(ctx, found, k)
+		tried, err := o.try(ctx, e, k, ignores)
+		if err != nil {
+			o.trial.Source = "" // Accept refuses such a trial.
+		}
+		return tried, errors.Join(err, writeJSON(o.Root, trialPath, o.trial))
 	}
 	if k != nil {
 		found = source.Document{Source: node.KeptConfigPath, Content: k.Content}
@@ -155,37 +188,70 @@ func (o Options) choose(ctx context.Context, sources *source.Sources, zone func(
 	return found, nil
 }
 
-// try returns the node.hcl of the trial. found is the source's, and k is in use instead of it, or nil.
-func (o Options) try(ctx context.Context, found source.Document, k *kept) (source.Document, error) {
-	t, tried := o.trial, found
-	t.Source = node.Digest(found.Content)
+// try returns the node.hcl of the trial, and notes in the trial what it has found. k is in use instead of the source's
+// file, or nil. ignores says that there is an unverified file, which has to outlast the trial.
+func (o Options) try(ctx context.Context, e examiner, k *kept, ignores bool) (source.Document, error) {
+	t, tried := o.trial, e.found
+	t.Source, t.Noted = node.Digest(e.found.Content), Warnings{}
+	var sent *kept // what the node keeps if the trial is accepted
 	switch {
 	case t.Sent != nil:
 		tried = source.Document{Source: "the node.hcl that was sent", Content: t.Sent}
-		t.Tags = o.tags(t.keptSent())
+		if _, apiIsOn := o.lastOperator(); apiIsOn { // Otherwise no admin can have sent it.
+			t.Tags = o.tags(t.keptSent())
+		}
+		if node.Digest(t.Sent) != t.Source {
+			sent = new(t.keptSent())
+		}
 	case k != nil && k.Sent && !t.Forget:
 		tried = source.Document{Source: node.KeptConfigPath, Content: k.Content}
+		sent = k
+	case ignores:
+		t.Noted.IfAccepted = append(t.Noted.IfAccepted, node.IgnoredNotice)
 	default:
 		t.FromSource = true
 	}
 	o.holdRevocations(ctx, tried.Content)
 	o.releaseRevocations(ctx, t.Previous)
+	if o.hidesRevocations(tried) {
+		t.Noted.IfFailed = append(t.Noted.IfFailed,
+			"the new file's operator block cannot be read, so revocations that it adds are not in force")
+	}
 
 	// This comes before the previous file is kept, because the next boot is to use a source that has another network.
 	if err := o.keepsNetwork(tried); err != nil {
 		return tried, err
 	}
-	sourceHasChanged := k == nil && t.Previous != nil && node.Digest(t.Previous) != t.Source
-	if sourceHasChanged {
-		previous := kept{Content: t.Previous, Instead: t.Source, Voucher: t.Terms.Vouchers[voucher.Previous]}
-		if err := o.keep(previous); err != nil {
-			return tried, err
-		}
+	if err := o.keepPrevious(e, k); err != nil {
+		return tried, err
 	}
 	if err := o.checkTried(tried); err != nil {
 		return tried, err
 	}
-	return tried, writeJSON(o.Root, trialPath, t)
+	if sent != nil {
+		return tried, t.checkLasts(e, *sent)
+	}
+	return tried, nil
+}
+
+// keepPrevious makes the previous node.hcl that of the next boot, or warns that it cannot. k is the file that is kept
+// already, or nil.
+func (o Options) keepPrevious(e examiner, k *kept) error {
+	t := o.trial
+	if !t.differsFromPrevious(e.found) {
+		return nil
+	}
+	if k == nil {
+		k = &kept{Content: t.Previous, Instead: t.Source, Voucher: t.Terms.Vouchers[voucher.Previous]}
+		if err := o.keep(k); err != nil {
+			return err
+		}
+	}
+	if why := e.atNextBoot(*k); why != nil {
+		t.Noted.IfFailed = append(t.Noted.IfFailed,
+			"correct the source's node.hcl before the next boot, which would not use the previous file: "+reasonOf(why))
+	}
+	return nil
 }
 
 // writeFingerprint records the server's configuration and the secrets of its seal. A signal reloads the other files.

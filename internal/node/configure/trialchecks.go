@@ -25,26 +25,45 @@ func (o Options) checkTried(tried source.Document) error {
 	if invalid != nil {
 		return nil // Run reports what is wrong.
 	}
-	previous, invalid := o.parse(source.Document{Content: o.trial.Previous})
-	if invalid != nil {
-		return nil // The node is not configured, so nothing can get worse.
-	}
 	terms := o.trial.Terms
+	cluster := o.recordedCluster()
+	var peers node.Networks
+	if previous, invalid := o.parse(source.Document{Content: o.trial.Previous}); invalid == nil {
+		cluster, peers = previous.Cluster.Name, previous.Firewall.ClusterPeers
+	}
 
-	if config.Cluster.Name != previous.Cluster.Name && !terms.NoData {
+	if cluster != "" && config.Cluster.Name != cluster && !terms.NoData {
 		return hints.With(fmt.Errorf("%s is for the cluster %q, and this node belongs to %q",
-			tried.Source, config.Cluster.Name, previous.Cluster.Name), "check that it is this cluster's file")
+			tried.Source, config.Cluster.Name, cluster), "check that it is this cluster's file")
 	}
 	for _, member := range terms.Members {
-		if admits(previous.Firewall.ClusterPeers, member) && !admits(config.Firewall.ClusterPeers, member) {
+		if admits(peers, member) && !admits(config.Firewall.ClusterPeers, member) {
 			return hints.With(fmt.Errorf("firewall.cluster_peers would shut out the member at %s", member.Unmap()),
 				"add its network, or remove the member from the cluster first"+ifIntended)
 		}
 	}
-	if admits(operatorClients(previous), terms.Client) && !admits(operatorClients(config), terms.Client) {
+	api, _ := o.lastOperator() // It also runs on a node that is not configured.
+	if admits(api.Block.Clients, terms.Client) && !admits(operatorClients(config), terms.Client) {
 		return hints.With(fmt.Errorf("the operator's API would shut out this client at %s", terms.Client),
 			"add that address to operator.clients"+ifIntended)
 	}
+	return nil
+}
+
+// checkLasts refuses a sent file that the next boot would not use. It only warns if the file was sent earlier, if the
+// client cannot sign, or if the admin insists.
+func (t *Trial) checkLasts(e examiner, sent kept) error {
+	why := e.atNextBoot(sent)
+	if why == nil {
+		return nil
+	}
+	problem := "the next boot would not use the file that was sent: " + reasonOf(why)
+	remedy := "put the file into the node's source, or send it with this imagebuild and a certificate that the source's node.hcl accepts"
+	isNewAndSigned := t.Sent != nil && sent.Voucher != nil
+	if isNewAndSigned && !t.Terms.NoProof {
+		return hints.With(errors.New(problem), remedy+ifIntended)
+	}
+	t.Noted.IfAccepted = append(t.Noted.IfAccepted, problem+"; "+remedy)
 	return nil
 }
 

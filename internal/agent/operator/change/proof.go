@@ -37,13 +37,13 @@ const proofHint = "correct node.hcl or what it refers to; if the change is inten
 // observe records the node before a reload.
 func (o *operation) observe(ctx context.Context, p procedure.ReloadParameters) (baseline, error) {
 	b := baseline{condition: o.look(ctx).Condition, certificate: o.certificate()}
+	data, err := o.inspect(ctx)
+	b.noData = err == nil && data.Last == (raftdata.Position{}) && len(data.Members) == 0
 	j, unconfigured := o.Joiner()
 	if unconfigured != nil {
 		return b, nil
 	}
 	b.identity = j.Identity
-	data, err := o.inspect(ctx)
-	b.noData = err == nil && data.Last == (raftdata.Position{}) && len(data.Members) == 0
 	if p.NoProof {
 		return b, nil
 	}
@@ -74,7 +74,7 @@ func (b baseline) members(own node.Identity) []target {
 
 // terms returns what configure has to check before the new node.hcl takes effect.
 func (o *operation) terms(p procedure.ReloadParameters, b baseline) configure.Terms {
-	terms := configure.Terms{NoData: b.noData, Vouchers: p.Vouchers}
+	terms := configure.Terms{NoData: b.noData, NoProof: p.NoProof, Vouchers: p.Vouchers}
 	if p.NoProof {
 		return terms
 	}

@@ -50,13 +50,24 @@ func (o *operation) reload(ctx context.Context, p procedure.ReloadParameters) (s
 		step{"prove the change", func() error { return o.prove(ctx, p, trial, before) }},
 		step{"restart the agent", func() error { return r.updateHelpers(ctx) }},
 	)
+	warnings := trial.Warnings()
 	if err == nil {
 		err = trial.Accept()
 	}
 	if err != nil {
-		return "", r.fail(context.WithoutCancel(ctx), err)
+		failure := operator.ErrorOf(r.fail(context.WithoutCancel(ctx), err))
+		failure.Message = withWarnings(failure.Message, warnings.IfFailed)
+		return "", failure
 	}
+	r.summary = withWarnings(r.summary, warnings.IfAccepted)
 	return r.result(ctx)
+}
+
+func withWarnings(message string, warnings []string) string {
+	for _, warning := range warnings {
+		message += "; warning: " + warning
+	}
+	return message
 }
 
 func (o *operation) permitReload(p procedure.ReloadParameters) error {
@@ -156,9 +167,6 @@ func (n *Node) restartHelpers(ctx context.Context) error {
 
 // result describes a reload that was kept.
 func (r *reloading) result(ctx context.Context) (string, error) {
-	if r.trial.Unvouched() {
-		r.summary += "; the next boot may ignore the file, unless a newer imagebuild sends it again"
-	}
 	// A newer client goes on to the other nodes, which this server may need, and fails at the end.
 	clientWaitsForServer := r.Confirm || r.NoProof
 	if !clientWaitsForServer && r.look(ctx).Condition == cluster.Down {

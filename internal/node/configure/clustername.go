@@ -1,0 +1,34 @@
+package configure
+
+import (
+	"context"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/node"
+)
+
+// clusterPath contains the node id and the name of the cluster for which the node was last configured. The node needs
+// it on a boot that has no usable node.hcl. Nodes of earlier releases lack the file.
+const clusterPath = "/var/lib/hostcheck/cluster-name"
+
+// recordedCluster returns the cluster's name, or "". The record ends with its node id, and thus with a reset.
+func (o Options) recordedCluster() string {
+	content, _ := text.ReadFile(o.path(clusterPath))
+	recordedID, name, _ := strings.Cut(strings.TrimSpace(string(content)), " ")
+	if id, err := o.state().read(); err != nil || id != recordedID {
+		return ""
+	}
+	return name
+}
+
+func (o Options) recordCluster(ctx context.Context, id node.Identity) {
+	if o.recordedCluster() == id.ClusterName {
+		return
+	}
+	record := id.NodeID + " " + id.ClusterName + "\n"
+	if err := atomicfile.WriteFile(o.path(clusterPath), []byte(record), 0o644, atomicfile.Durable); err != nil {
+		o.Log.WarnContext(ctx, "cannot record the cluster's name", "error", err) // A full disk must not keep the node down.
+	}
+}

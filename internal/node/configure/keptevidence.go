@@ -1,0 +1,132 @@
+package configure
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/source"
+	"github.com/strongroom/strongroom/internal/node/voucher"
+)
+
+// errNoOperatorsCA means that the node can tell neither that a voucher is genuine nor that it is not.
+var errNoOperatorsCA = errors.New("the operators' CA that the source's node.hcl names is not available")
+
+// examiner decides whether a kept file may replace the source's node.hcl.
+type examiner struct {
+	Options
+	found     source.Document // the source's node.hcl
+	config    *node.Config    // nil: found is invalid
+	operators func() ([]byte, error)
+}
+
+func (o Options) examinerOf(ctx context.Context, found source.Document, zone func() string) examiner {
+	e := examiner{Options: o, found: found}
+	if config, invalid := o.parse(found); invalid == nil {
+		e.config = config
+	}
+	e.operators = sync.OnceValues(func() ([]byte, error) { return e.readOperators(ctx, zone) })
+	return e
+}
+
+// atNextBoot returns why a boot with today's source would not use the file, or nil.
+func (e examiner) atNextBoot(k kept) error {
+	if e.isTagged(k) || e.needsNoEvidence(k) {
+		return nil
+	}
+	return e.checkVoucher(k)
+}
+
+// apiIsOff reports whether the source allows nobody to reload the node.
+func (e examiner) apiIsOff() bool { return e.config != nil && e.config.Operator == nil }
+
+// needsNoEvidence reports whether somebody who has planted the file gains nothing by it.
+func (e examiner) needsNoEvidence(k kept) bool {
+	if e.apiIsOff() {
+		return false
+	}
+	if e.found.Source == node.ConfigPath {
+		return true // Whoever can plant the file can write the source too.
+	}
+	seedKeys, err := e.sources().SeedKeys()
+	requiresSignatures := err != nil || len(seedKeys) > 0
+	return !requiresSignatures && e.grantsNothing(k, e.found)
+}
+
+// checkVoucher returns an error unless an operator of this cluster has signed the file.
+func (e examiner) checkVoucher(k kept) error {
+	if e.apiIsOff() {
+		return errors.New("the source's node.hcl has no operator block")
+	}
+	v, purpose, signed := k.Voucher, k.purpose(), k.Content
+	if v == nil {
+		purpose = voucher.Sent
+		signed, v = voucher.Detach(k.Content)
+	}
+	if v == nil {
+		return errors.New("it has neither an operator's signature nor an HMAC of this node")
+	}
+	if err := e.checkCluster(signed); err != nil {
+		return err
+	}
+	verify := func(cas []byte) error {
+		return v.Verify(purpose, node.Digest(signed), cas, e.revokedIn(e.found.Content))
+	}
+	cas, unreadable := e.operators()
+	if unreadable == nil {
+		return verify(cas)
+	}
+	// The operator's API now runs with the last good CA certificates, so their admins could send the file anyway. They
+	// are on the same partition, so a node that can make tags does not rely on them.
+	last, hasLast := e.lastOperator()
+	canTag := len(e.tags(k)) > 0
+	if hasLast && !canTag && verify([]byte(last.CA)) == nil {
+		return nil
+	}
+	return fmt.Errorf("%w: %w", errNoOperatorsCA, unreadable)
+}
+
+// checkCluster binds a voucher to the cluster that the signed file names, because clusters may share their operators.
+func (e examiner) checkCluster(signed []byte) error {
+	config, invalid := e.parse(source.Document{Content: signed})
+	if invalid != nil {
+		return errors.New("it is not valid for this image")
+	}
+	name := e.recordedCluster()
+	if e.config != nil {
+		name = e.config.Cluster.Name
+	}
+	if name != "" && config.Cluster.Name != name {
+		return fmt.Errorf("it is for the cluster %q, and the source is for %q", config.Cluster.Name, name)
+	}
+	return nil
+}
+
+// readOperators reads the operators' CA certificates that the source's node.hcl refers to. If its operator block has a
+// mistake, they are those of the default credential.
+func (e examiner) readOperators(ctx context.Context, zone func() string) ([]byte, error) {
+	block, clusterCA := node.ParseOperator(e.found.Content, e.image())
+	if block == nil {
+		cas, err := e.reader().Certificates(ctx, "credential:"+node.CredentialOperatorCA)
+		if err != nil {
+			return nil, errors.New("that file is invalid")
+		}
+		return cas, nil
+	}
+	kind, _ := block.CA.Split()
+	needsNetwork := kind != "credential" && kind != "file"
+	firewallIsClosed := e.trial == nil // The node is starting. A reload must not apply a file that it has not checked.
+	if e.config != nil && needsNetwork && firewallIsClosed {
+		if err := errors.Join(e.applyInbound(e.config), e.applyOutbound(ctx, e.config, zone)); err != nil {
+			return nil, err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, operatorTimeout)
+	defer cancel()
+	reader := e.reader()
+	reader.Fetcher.Allow = e.Firewall.Allow
+	cluster, _ := reader.Certificates(ctx, clusterCA) // The image's CAs may be enough.
+	return reader.WithCAs(cluster).Certificates(ctx, block.CA)
+}
