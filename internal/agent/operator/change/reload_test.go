@@ -25,14 +25,16 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/node/voucher"
 )
 
 // reloadable is a node behind the real API. It plays systemd and configure, and has no server. The words in its
 // node.hcl decide which new connections fail. The tests in internal/lab/operations use real nodes.
 type reloadable struct {
 	Units
-	node *Node
-	id   string
+	node  *Node
+	id    string
+	slots *operator.Slots
 }
 
 type reloadableSite struct {
@@ -83,6 +85,7 @@ func (m *reloadable) handlers(earlier bool) worker.Handlers {
 	handlers[operator.Survey] = worker.Handle(func(ctx context.Context, c *worker.Call, p procedure.SurveyParameters) (any, error) {
 		survey, err := m.node.survey(ctx, c, p)
 		survey.Condition, survey.AwaitsVerdicts = cluster.Standby, !earlier
+		survey.Slots = m.slots
 		return survey, err
 	})
 	handlers[operator.Probe] = worker.Handle(func(context.Context, *worker.Call, struct{}) (diagnose.ProbeResult, error) {
@@ -142,6 +145,7 @@ func (m *reloadable) Run(_ context.Context, unit string) error {
 		return m.use(trial.Previous)
 	}
 	trial.Source = "digest"
+	trial.Noted = configure.Warnings{IfAccepted: []string{fmt.Sprint("no data: ", trial.Terms.NoData)}, IfFailed: []string{"beware"}}
 	content, err = json.Marshal(trial)
 	return errors.Join(err, os.WriteFile(path, content, 0o600), m.use(trial.Sent))
 }
@@ -221,5 +225,46 @@ func TestEarlierClientLearnsThatTheServerIsStillDown(t *testing.T) {
 	_, err := client.Call[procedure.Outcome](t.Context(), s.nodes[0], operator.Reload, p, client.Options{})
 	if m := s.machines[0]; !strings.Contains(fmt.Sprint(err), "its server is down") || m.document() != "good" || !m.node.has(node.KeptConfigPath) {
 		t.Errorf("the node uses %q after: %v", m.document(), err)
+	}
+}
+
+func TestReloadReportsTheWarningsOfItsOutcome(t *testing.T) {
+	for file, want := range map[string]string{"good": "warning: no data: false", "no seal": "warning: beware"} {
+		s := newReloadableSite(t, operator.Admin, false)
+		changes, err := s.Reload(t.Context(), s.nodes[:1], procedure.Reload{Content: []byte(file)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(changes[0].Result.Summary, changes[0].Err); !strings.Contains(got, want) || strings.Count(got, "warning") != 1 {
+			t.Errorf("%s: got %q", file, got)
+		}
+	}
+}
+
+func TestNodeThatIsNotConfiguredKnowsThatItHasNoData(t *testing.T) {
+	s := newReloadableSite(t, operator.Admin, false)
+	n := s.machines[0].node
+	n.Joiner = func() (*cluster.Joiner, error) { return nil, errors.New("not configured") }
+	n.Data = func(context.Context, raftdata.Request) (raftdata.State, error) { return raftdata.State{}, nil }
+	before, err := (&operation{Node: n}).observe(t.Context(), procedure.ReloadParameters{})
+	if err != nil || !before.noData {
+		t.Errorf("got %+v and %v", before, err)
+	}
+}
+
+func TestFileForAnEarlierReleaseWithSlotsContainsItsVoucher(t *testing.T) {
+	s := newReloadableSite(t, operator.Admin, true)
+	s.machines[0].slots = &operator.Slots{}
+	changes, err := s.Reload(t.Context(), s.nodes[:1], procedure.Reload{Content: []byte("good")})
+	if err != nil || changes[0].Err != nil {
+		t.Fatal(changes, err)
+	}
+	document, attached := voucher.Detach([]byte(s.machines[0].document()))
+	if string(document) != "good" || attached == nil {
+		t.Fatalf("the node has %q", s.machines[0].document())
+	}
+	// A wrong signature would be reported before the missing CA.
+	if err := attached.Verify(voucher.Sent, node.Digest(document), nil, nil); !strings.Contains(fmt.Sprint(err), "not an operator") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -72,6 +72,23 @@ func vouchers(m Member, sent []byte) (map[voucher.Purpose]*voucher.Voucher, erro
 	return signed, nil
 }
 
+// signedForUpgrade attaches the voucher to a file for a node of an earlier release, if that node can be upgraded in
+// place. The next image could not verify the file otherwise.
+func signedForUpgrade(m Member, sent []byte) ([]byte, error) {
+	if sent == nil || m.Result.Slots == nil {
+		return sent, nil
+	}
+	v, err := m.Node.Vouch(voucher.Sent, node.Digest(sent))
+	if err != nil {
+		return nil, err
+	}
+	signed, err := v.Attach(sent)
+	if len(signed) > node.MaxConfigSize {
+		return sent, nil // The node would refuse it. The trial of an upgrade still protects the file.
+	}
+	return signed, err
+}
+
 // reloadOnTrial requests the reload, and answers the node's challenge while that request runs. Only the node's result
 // says whether the change was kept.
 func (r Runner) reloadOnTrial(ctx context.Context, m Member, p ReloadParameters, before proof) Change {
@@ -121,6 +138,10 @@ func (r Runner) answer(ctx context.Context, m Member, c Challenge, before proof)
 // reloadEarlierRelease reloads a node that keeps its change without a verdict. The proof then only protects the nodes
 // that have not had their turn.
 func (r Runner) reloadEarlierRelease(ctx context.Context, v Visit, p ReloadParameters, noProof bool, members []*client.Node) Change {
+	var err error
+	if p.Content, err = signedForUpgrade(v.Member, p.Content); err != nil {
+		return Change{Node: v.Node, Err: err}
+	}
 	if noProof {
 		return r.ask(ctx, v.Member, operator.Reload, p)
 	}

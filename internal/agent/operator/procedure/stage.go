@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/client"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 )
 
@@ -15,6 +17,12 @@ func (s Survey) runs(rootHash string) bool { return s.Slots != nil && s.Slots.Ru
 
 // Check asks a node whether it accepts the image. It changes nothing.
 func (r Runner) Check(ctx context.Context, m Member, u Upgrade) Change {
+	// Such a node does not show whether its file is signed, so only the trial can tell.
+	keptByEarlierRelease := !m.Result.AwaitsVerdicts && slices.Contains(m.Result.Notices, node.KeptNotice)
+	if keptByEarlierRelease && !m.Result.runs(u.Image.RootHash) {
+		r.Progress(m.Node, "warning: the node uses a kept node.hcl, and falls back if the image cannot verify it; "+
+			"unless you have done so, "+node.KeptRemedy)
+	}
 	return r.offer(ctx, m, u, false)
 }
 
@@ -48,6 +56,8 @@ func (r Runner) offer(ctx context.Context, m Member, u Upgrade, write bool) Chan
 		refusal.Code, c.Err = operator.Refused, refusal
 	case s.runs(u.Image.RootHash):
 		c.Result.Summary = "already runs " + u.Image.Version
+	case slices.Contains(s.Notices, node.IgnoredNotice):
+		c.Err = operator.Errorf(operator.Refused, node.KeptRemedy, "the image's trial would fail, because the node cannot verify its kept node.hcl")
 	default:
 		var staged bool
 		if staged, c.Err = r.send(ctx, m, u, true); c.Err == nil && write && !staged {

@@ -3,6 +3,7 @@ package procedure_test
 import (
 	"context"
 	"fmt"
+	"io"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/node"
 )
 
 func TestOutcomeOfATrialIsReadFromTheSurveys(t *testing.T) {
@@ -133,5 +135,35 @@ func TestCancelNamesTheRemedyForANodeThatDoesNotKnowIt(t *testing.T) {
 	err := r.Cancel(t.Context(), []*client.Node{site.Client(n, operator.Admin)})[0].Err
 	if err == nil || !strings.Contains(err.Error(), "interrupt the command that sends the image") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestCheckOfAnUpgradeLooksAtTheKeptNodeConfig(t *testing.T) {
+	const noticeOfEarlierRelease = "a reload has kept a node.hcl, which is used instead of the source's until the source changes"
+	site := operatortest.NewSite(t)
+	n := site.Start("n", worker.Handlers{
+		operator.Stage: func(context.Context, *worker.Call) (any, error) { return procedure.Staging{}, nil },
+	})
+	var u procedure.Upgrade
+	part := io.NewSectionReader(strings.NewReader("part"), 0, 4)
+	u.Image.Statement, u.Image.Manifest = []byte("statement"), []byte("manifest")
+	u.Image.Kernel, u.Image.Tree, u.Image.Root = part, part, part
+	for name, c := range map[string]struct {
+		survey         procedure.Survey
+		refuses, warns bool
+	}{
+		"an ignored file":           {procedure.Survey{AwaitsVerdicts: true, Notices: []string{node.IgnoredNotice}}, true, false},
+		"a verified file":           {procedure.Survey{AwaitsVerdicts: true, Notices: []string{node.KeptNotice}}, false, false},
+		"an earlier release's file": {procedure.Survey{Notices: []string{noticeOfEarlierRelease}}, false, true},
+		"no file":                   {procedure.Survey{}, false, false},
+	} {
+		var said string
+		r := procedure.Runner{Progress: func(_ *client.Node, sentence string) { said += sentence }}
+		c.survey.Slots = &operator.Slots{Running: "old"}
+		err := r.Check(t.Context(), procedure.Member{Node: site.Client(n, operator.Operator), Result: c.survey}, u).Err
+		refuses := strings.Contains(fmt.Sprint(err), "reload --file")
+		if refuses != c.refuses || (err != nil) != c.refuses || strings.Contains(said, "reload --file") != c.warns {
+			t.Errorf("%s: got %v after %q", name, err, said)
+		}
 	}
 }
