@@ -202,7 +202,7 @@ func TestReloadRefusesAFileThatTheNextBootWouldIgnore(t *testing.T) {
 	sent := edit(keyless, "operators.crt", "new.crt")
 	terms := m.vouch(m.newAdmin("etc/new.crt"), voucher.Sent, sent)
 	trial, err := m.try(sent, terms)
-	if !strings.Contains(fmt.Sprint(err), "next boot") {
+	if got := fmt.Sprint(err); !strings.Contains(got, "next boot") || !strings.Contains(got, "unknown authority") {
 		t.Errorf("got %v", err)
 	}
 	m.revert(trial)

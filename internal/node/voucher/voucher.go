@@ -114,12 +114,14 @@ func pathTo(cas []byte, chain []*x509.Certificate) ([]*x509.Certificate, error) 
 	if err != nil {
 		return nil, err
 	}
+	var errs []error
 	for _, c := range slices.Concat(chain, roots) {
 		options.CurrentTime = c.NotBefore
-		var paths [][]*x509.Certificate
-		if paths, err = chain[0].Verify(options); err == nil {
+		paths, err := chain[0].Verify(options)
+		if err == nil {
 			return paths[0], nil
 		}
+		errs = append(errs, err)
 	}
-	return nil, err
+	return nil, errs[0] // At the other times, the signer's own dates would hide the reason.
 }
