@@ -72,8 +72,7 @@ all nodes, and then reboots one at a time in the same order. It stops at the fir
 image. Pass --dry-run to see the plan, and whether every node accepts the image. Here --node-config only checks the
 nodes' files against the image.
 
-Without --node-config, the rollout warns if the image may refuse a node.hcl that the members have accepted. If the reason
-is a parameter of the bake, such as data_encryption, it removes no working member until a node of the image has joined.
+Without --node-config, the rollout warns if the image may refuse a node.hcl that the members have accepted.
 
 The rollout stops if a new node could not take over as the active node, because it cannot use an audit device, lacks a
 plugin or has shorter lease times than the cluster. It also stops while the cluster is changing its seal.

@@ -102,7 +102,7 @@ func printPlan(ctx context.Context, w io.Writer, source *rollout.Source, slots r
 	}
 	plan.InPlace = slots != nil
 	if doubt := target.Doubt(c); doubt != nil {
-		plan.Warning = doubt.Error()
+		plan.Warning = doubt.String()
 	}
 	if silent := c.WithoutAgent(); len(silent) > 0 && !f.adopt {
 		plan.Notice = "No agent can be reached at " + strings.Join(silent, ", ") +

@@ -151,8 +151,7 @@ func (r *run) decide(ctx context.Context, c Cluster) (next step, waitsFor string
 			return nil, waitsFor, err
 		}
 	}
-	doubt := r.Target.Doubt(c)
-	r.warnOnce(doubt)
+	r.warnOnce(r.Target.Doubt(c))
 	switch {
 	case surplus < 0 && r.Add == nil:
 		return nil, fmt.Sprintf("the cluster has %d of %d members: start the missing machine, or pass another --size", len(c.Members), r.Size), nil
@@ -176,8 +175,6 @@ func (r *run) decide(ctx context.Context, c Cluster) (next step, waitsFor string
 		return func(ctx context.Context) error { return r.add(ctx, c) }, "", nil
 	case len(c.Members) == 1:
 		return nil, "", hints.With(fmt.Errorf("%s is the only member: replacing it would destroy the cluster", order[0].ID), "use --add, which lets the new node join first")
-	case r.Add == nil && doubt.keepsMembers():
-		return nil, "", doubt
 	}
 	for _, m := range order {
 		if m.AgentError != nil && !errors.Is(m.AgentError, errNoAgent) {

@@ -31,18 +31,14 @@ func (t Target) Doubt(c Cluster) *Doubt {
 	return nil
 }
 
-// keepsMembers reports whether no working member may be removed before its successor has joined. The way back to an
-// earlier release stays open: its nodes do not report their node.hcl, so --node-config is no remedy there.
-func (d *Doubt) keepsMembers() bool { return d != nil && !d.change.EarlierRelease }
-
-func (d *Doubt) Error() string {
+func (d *Doubt) String() string {
 	const doubt = "the new nodes may refuse their node.hcl, because the image "
 	if d.change.EarlierRelease {
 		return hints.Text(doubt+"was baked by an earlier release than the image of "+d.member,
 			"check the file with imagebuild node check --image")
 	}
 	return hints.Text(doubt+"differs from the image of "+d.member+" in "+strings.Join(d.change.Stricter, " and "),
-		"pass their file with --node-config; without it, a working member is removed only after a new node has joined, as with --add")
+		"check their file with --node-config, or pass --add, which lets each new node join before a member is removed")
 }
 
 // warnOnce prints the first doubt of a run.
@@ -51,6 +47,6 @@ func (r *run) warnOnce(d *Doubt) {
 		return
 	}
 	r.warned = true
-	reason, hint := hints.Split(d.Error())
+	reason, hint := hints.Split(d.String())
 	r.Print("warning: " + reason + "; " + hint)
 }

@@ -27,12 +27,12 @@ const replacesAll = "remove n3, replace n3, remove n2, replace n2, step down, re
 
 var encrypts = map[string]string{"data_encryption": "tpm"}
 
-func TestStricterImageNeedsNodeConfigBeforeAMemberIsRemoved(t *testing.T) {
+func TestRolloutWarnsOfAStricterImage(t *testing.T) {
 	type set = map[string]string
 	ships := set{"log_shipping": "journal-upload"}
 	for name, c := range map[string]struct {
 		before, after set
-		refusal       string
+		stricter      string
 	}{
 		"the same parameters":     {encrypts, encrypts, ""},
 		"encryption begins":       {set{"data_encryption": "absent"}, encrypts, "data_encryption"},
@@ -48,12 +48,8 @@ func TestStricterImageNeedsNodeConfigBeforeAMemberIsRemoved(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			play(t, 3, func(t *testing.T, p *played) {
 				r := p.changeOfImage(p.rollout(), c.before, c.after)
-				if c.refusal != "" {
-					p.expect(r, c.refusal, "")
-					return
-				}
 				p.expect(r, "", replacesAll)
-				if p.hasPrinted("node.hcl") {
+				if warns := c.stricter != ""; p.hasPrinted("node.hcl") != warns || !p.hasPrinted(c.stricter) {
 					t.Errorf("it has printed %q", p.printed)
 				}
 			})
@@ -85,17 +81,26 @@ func TestUncheckedNodeConfigIsOnlyAWarning(t *testing.T) {
 	}
 }
 
-func TestStricterImageIsAdmittedWithEvidence(t *testing.T) {
-	play(t, 3, func(_ *testing.T, p *played) {
+func TestStricterImageCausesNoWarningWithEvidence(t *testing.T) {
+	play(t, 3, func(t *testing.T, p *played) {
 		r := p.changeOfImage(p.rollout(), nil, encrypts)
 		r.Target.Configs, p.next.Config = []string{"digest"}, "digest"
 		p.expect(r, "", replacesAll)
+		requireNoWarning(t, p)
 	})
-	play(t, 3, func(_ *testing.T, p *played) {
+	play(t, 3, func(t *testing.T, p *played) {
 		r := p.changeOfImage(p.rollout(), nil, encrypts)
 		p.edit("n3", func(n *Node) { *n = newNode })
 		p.expect(r, "", "remove n2, replace n2, step down, remove n1, replace n1")
+		requireNoWarning(t, p)
 	})
+}
+
+func requireNoWarning(t *testing.T, p *played) {
+	t.Helper()
+	if p.hasPrinted("node.hcl") {
+		t.Errorf("it has printed %q", p.printed)
+	}
 }
 
 func TestInPlaceWarnsOfAMemberWhoseFileWasNotChecked(t *testing.T) {
