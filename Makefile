@@ -159,7 +159,7 @@ QUICK     = $(PROOF) -json -vet=off -tags bake,boot -timeout 40m
 MACHINES := internal/lab
 # Those that take minutes begin first, so that none of them is left to run alone. Packages that mostly wait for Raft
 # alternate with packages that bake.
-LONGEST  := ./internal/image ./internal/cluster ./internal/lab/faults ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
+LONGEST  := ./internal/image ./internal/cluster ./internal/lab/faults ./internal/lab/mistakes ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
 	./internal/cluster/snapshot ./internal/catalogue/check ./internal/image/harden ./internal/image/metal ./internal/node/configure
 
 .PHONY: test

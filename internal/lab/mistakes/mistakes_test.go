@@ -71,7 +71,7 @@ func usualSeeds() string {
 	if testsuite.Slow {
 		return "1-20"
 	}
-	return "1-2"
+	return "18,49" // An expired certificate, and an interrupted recovery at new addresses.
 }
 
 // inMemory returns a directory in which the many flushes of the operations cost nothing.
