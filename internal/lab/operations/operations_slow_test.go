@@ -163,7 +163,11 @@ func TestMembersThatReturnAfterARecoveryFormNoSecondCluster(t *testing.T) {
 	s.must(s.Reset(t.Context(), s.survey(false)[survivor], procedure.ResetParameters{}).Err)
 	s.requireWhole()
 	for i, m := range s.survey(true) {
-		if m.Result.NodeID == before[i].Result.NodeID || len(m.Result.Raft.Copies) > 0 {
+		copies := 1 // The recovery has set the data aside.
+		if i == survivor {
+			copies = 0
+		}
+		if m.Result.NodeID == before[i].Result.NodeID || len(m.Result.Raft.Copies) != copies {
 			t.Errorf("after its reset the node is %+v", m.Result)
 		}
 	}
