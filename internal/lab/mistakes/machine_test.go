@@ -295,6 +295,12 @@ func (b *boot) Stop(_ context.Context, unit string) error {
 			if !leader.isLeader() {
 				continue
 			}
+			// No check can exclude an election between a recovery's search for an active node and its stop. The recovery
+			// then goes on, and the other rules still apply to its result.
+			const searchTime = 10 * time.Second
+			if b.has(node.HeldPath) && time.Since(leader.server.elected) < searchTime {
+				continue
+			}
 			rest := slices.DeleteFunc(leader.peers(), func(m *machine) bool { return m == b.machine })
 			if leader.isQuorum(leader.peers()) && !leader.isQuorum(rest) {
 				b.site.lapse("outage: the stop of machine %d has cost the quorum", b.number)

@@ -55,6 +55,7 @@ type process struct {
 	started     time.Time
 	unsealed    bool
 	leader      *machine
+	elected     time.Time // when it last became the leader
 	heard       time.Time // from the leader, or when it was unsealed
 	joined      time.Time
 	connections map[*process]bool // that it has established
@@ -177,6 +178,7 @@ func (m *machine) campaign() {
 	}
 	m.data.term = slices.MaxFunc(votes, func(a, b *machine) int { return cmp.Compare(a.data.term, b.data.term) }).data.term + 1
 	m.server.leader = m
+	m.server.elected = time.Now()
 	clear(m.heartbeats)
 	m.commit("")
 }
