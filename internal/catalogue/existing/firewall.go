@@ -67,12 +67,12 @@ func (r *run) firewall(hook string, fix func(nft.Ruleset) []string) {
 		r.unknown(source, want, fmt.Errorf("decided by what hostcheck cannot read completely: %s", strings.Join(by, "; ")))
 	}
 	if by := found[nft.Accepted]; len(by) > 0 {
-		r.accepted(source, want, "accepted by "+strings.Join(by, "; "), fix(rules))
+		r.accepted(source, want, "accepted by "+strings.Join(by, "; "), func() []string { return fix(rules) })
 	}
 }
 
 // accepted records connections that nftables lets through. Something that is not visible here may still deny them.
-func (r *run) accepted(source, want, got string, fix []string) {
+func (r *run) accepted(source, want, got string, fix func() []string) {
 	var legacy []string
 	for _, file := range []string{"/proc/1/net/ip_tables_names", "/proc/1/net/ip6_tables_names"} {
 		legacy = append(legacy, strings.Fields(r.value(file))...)
@@ -83,7 +83,7 @@ func (r *run) accepted(source, want, got string, fix []string) {
 	case cloud != "":
 		r.unknown(source, want, fmt.Errorf("%s; a firewall of %s may deny it, which is not visible from this host", got, cloud))
 	default:
-		r.fail(source, want, got, fix...)
+		r.fail(source, want, got, fix()...)
 	}
 }
 
