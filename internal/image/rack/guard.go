@@ -145,8 +145,8 @@ func (m *machine) checkRestart() error {
 			"correct the addresses in the inventory; if the machine's console shows that it is not in use, shut it down there")
 	}
 	if other := m.possibleEarlierNode(); other != nil && !m.canLoseAnyNode() {
-		return hints.With(fmt.Errorf("it is on, and nothing shows that it is not the machine of %s, which the cluster "+
-			"cannot lose", other.Name), "restore rack.state; if the machine's console shows that it is not in use, shut it down there")
+		return hints.With(fmt.Errorf("it is on, and may be the machine of %s, which the cluster cannot lose", other.Name),
+			"restore rack.state; if the machine's console shows that it is not in use, shut it down there")
 	}
 	return m.checkPowerCut()
 }

@@ -12,6 +12,9 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 )
 
+// orKeep ends a hint about a missing member.
+const orKeep = "; to go on without it, name a node that has answered with --keep, which becomes the only member"
+
 // checkMissing refuses to leave out a member that may be alive, unless the admin has chosen the node to keep.
 func (p *Plan) checkMissing(members, answered []Member, keepsQuorum bool) error {
 	if len(p.Missing) == 0 {
@@ -19,8 +22,7 @@ func (p *Plan) checkMissing(members, answered []Member, keepsQuorum bool) error 
 	}
 	for _, alive := range signsOfLife(p.Missing, members, answered) {
 		if p.Keep == "" {
-			return hints.With(errors.New(alive),
-				"make the API of that node reachable, or switch the node off; --keep NODE leaves it out all the same")
+			return hints.With(errors.New(alive), "make the API of that node reachable, or switch the node off"+orKeep)
 		}
 		p.warn("A missing member may be running: %s. Switch it off before you continue.", alive)
 	}
@@ -30,7 +32,7 @@ func (p *Plan) checkMissing(members, answered []Member, keepsQuorum bool) error 
 			return hints.With(
 				fmt.Errorf("an unfinished recovery has counted on the member %s at %s, which may have the most recent log",
 					page.Printable(peer.ID), page.Printable(peer.Address)),
-				"wait until that node answers with usable data; --keep NODE leaves it out all the same")
+				"wait until that node answers with usable data"+orKeep)
 		}
 	}
 	if !keepsQuorum {
