@@ -29,9 +29,11 @@ func (f *inPlaceFlags) register(c *cobra.Command) {
 
 // mistakes lists the flags that do not apply to the kind of rollout.
 func (f *inPlaceFlags) mistakes(c *cobra.Command, command []string) (mistakes []error) {
-	foreign, problem := []string{"context", "context-file", "retry", "allow-older", "allow-older-server"}, "requires"
+	foreign := []string{"context", "context-file", "retry", "allow-older", "allow-older-server"}
+	problem := "requires"
 	if f.on {
-		foreign, problem = []string{"all", "add", "adopt"}, "replaces machines, so it excludes"
+		foreign = []string{"all", "add", "adopt"}
+		problem = "replaces machines, so it excludes"
 	}
 	for _, name := range foreign {
 		if c.Flags().Changed(name) {

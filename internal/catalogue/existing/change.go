@@ -35,7 +35,8 @@ func (c *change) do(command string) { c.commands = append(c.commands, command+" 
 
 func (c *change) chown(a access.Account) {
 	c.do("chown " + quote(a.Name))
-	c.UID, c.chowned = a.UID, true
+	c.UID = a.UID
+	c.chowned = true
 }
 
 func (c *change) chgrp(name string, gid uint32) {
@@ -43,7 +44,8 @@ func (c *change) chgrp(name string, gid uint32) {
 	if i := slices.IndexFunc(c.ACL, c.isOfFileGroup); i >= 0 {
 		c.ACL[i].ID = gid
 	}
-	c.GID, c.chowned = gid, true
+	c.GID = gid
+	c.chowned = true
 }
 
 func (c *change) isOfFileGroup(entry host.ACLEntry) bool { return entry.Group && entry.ID == c.GID }

@@ -60,7 +60,8 @@ func (x *rights) leaveRoot() []string {
 		fix = append(fix, "# remove the line ExecStartPre after the first restart, because it walks all the data at every start")
 	}
 	fix = append(fix, x.dropIn(s, settings...)...)
-	if doubt = cmp.Or(doubt, x.needsRoot(), next.hasOtherUsers()); doubt != "" {
+	doubt = cmp.Or(doubt, x.needsRoot(), next.hasOtherUsers())
+	if doubt != "" {
 		return unsure(doubt+", then:", fix...)
 	}
 	return fix

@@ -60,7 +60,9 @@ func (e examiner) checkVoucher(k kept) error {
 	if e.apiIsOff() {
 		return errors.New("the source's node.hcl has no operator block")
 	}
-	v, purpose, signed := k.Voucher, k.purpose(), k.Content
+	v := k.Voucher
+	purpose := k.purpose()
+	signed := k.Content
 	if v == nil {
 		purpose = voucher.Sent
 		signed, v = voucher.Detach(k.Content)

@@ -192,7 +192,8 @@ func (o Options) choose(ctx context.Context, sources *source.Sources, zone func(
 // file, or nil. ignores says that there is an unverified file, which has to outlast the trial.
 func (o Options) try(ctx context.Context, e examiner, k *kept, ignores bool) (source.Document, error) {
 	t, tried := o.trial, e.found
-	t.Source, t.Noted = node.Digest(e.found.Content), Warnings{}
+	t.Source = node.Digest(e.found.Content)
+	t.Noted = Warnings{}
 	var sent *kept // what the node keeps if the trial is accepted
 	switch {
 	case t.Sent != nil:

@@ -29,7 +29,8 @@ func (o Options) checkTried(tried source.Document) error {
 	cluster := o.recordedCluster()
 	var peers node.Networks
 	if previous, invalid := o.parse(source.Document{Content: o.trial.Previous}); invalid == nil {
-		cluster, peers = previous.Cluster.Name, previous.Firewall.ClusterPeers
+		cluster = previous.Cluster.Name
+		peers = previous.Firewall.ClusterPeers
 	}
 
 	if cluster != "" && config.Cluster.Name != cluster && !terms.NoData {
