@@ -160,7 +160,7 @@ MACHINES := internal/lab
 # Those that take minutes begin first, so that none of them is left to run alone. Packages that mostly wait for Raft
 # alternate with packages that bake.
 LONGEST  := ./internal/image ./internal/cluster ./internal/lab/faults ./internal/lab/mistakes ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
-	./internal/cluster/snapshot ./internal/catalogue/check ./internal/image/harden ./internal/image/metal ./internal/node/configure
+	./internal/cluster/snapshot ./internal/catalogue/check ./internal/deploy/harden ./internal/deploy/installer ./internal/node/configure
 
 .PHONY: test
 test: deps plugin lint check-generated ## the checks, the unit tests, real bakes, and boots of a node and of a cluster in QEMU

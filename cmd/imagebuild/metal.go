@@ -13,9 +13,9 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
+	"github.com/strongroom/strongroom/internal/deploy/harden"
+	"github.com/strongroom/strongroom/internal/deploy/installer"
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/image/harden"
-	"github.com/strongroom/strongroom/internal/image/metal"
 	"github.com/strongroom/strongroom/internal/plugin/attributes"
 )
 
@@ -24,8 +24,8 @@ func newMetalCommand() *cobra.Command {
 		flags                                                    profileFlags
 		key                                                      keyFlags
 		output, ca, name, version, serverBinary, hostcheckBinary string
-		config                                                   metal.Config
-		network                                                  metal.Network
+		config                                                   installer.Config
+		network                                                  installer.Network
 	)
 	c := &cobra.Command{
 		Use:   "metal",
@@ -66,7 +66,7 @@ With --sign-key, it also writes a detached OpenPGP signature of the manifest (ma
 				return err
 			}
 			if ca != "" {
-				if config.CA, err = metal.ReadCA(ca); err != nil {
+				if config.CA, err = installer.ReadCA(ca); err != nil {
 					return fmt.Errorf("--ca: %w", err)
 				}
 			}
@@ -96,7 +96,7 @@ With --sign-key, it also writes a detached OpenPGP signature of the manifest (ma
 			if err != nil {
 				return err
 			}
-			bundle, err := metal.Make(config, harden.Spec{
+			bundle, err := installer.Make(config, harden.Spec{
 				Overlay:  func(distribution.Distribution) (*overlay.Tree, error) { return b.Overlay() },
 				Programs: programs, Accounts: []string{product.Account}, Name: name, Version: version, Log: slog.New(slog.DiscardHandler),
 			}, stated)
@@ -108,7 +108,7 @@ With --sign-key, it also writes a detached OpenPGP signature of the manifest (ma
 					return err
 				}
 			}
-			files, err := metal.Write(output, bundle)
+			files, err := installer.Write(output, bundle)
 			if err != nil {
 				return fmt.Errorf("write the bundle: %w", err)
 			}
@@ -155,7 +155,7 @@ installer does; docs/metal.md has the rules.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			var wrong []error
 			for _, name := range args {
-				wrong = append(wrong, metal.CheckFile(name))
+				wrong = append(wrong, installer.CheckFile(name))
 			}
 			return errors.Join(wrong...)
 		},

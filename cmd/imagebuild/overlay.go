@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/image/overlayfile"
+	"github.com/strongroom/strongroom/internal/deploy/overlayfile"
 )
 
 func newOverlayCommand() *cobra.Command {

@@ -13,8 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/cluster/rollout"
-	"github.com/strongroom/strongroom/internal/image/rack"
-	"github.com/strongroom/strongroom/internal/image/rack/inventory"
+	"github.com/strongroom/strongroom/internal/deploy/rack"
+	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 	"github.com/strongroom/strongroom/internal/node/preflight"
 )
 

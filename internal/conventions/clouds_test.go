@@ -24,7 +24,7 @@ var cloudSDKs = []string{
 // mayNameClouds reports whether a package belongs to one cloud, or has a reason to list them.
 func mayNameClouds(name string) bool {
 	for _, p := range all.Providers() {
-		if name == "internal/cloud/"+p.Name || strings.HasPrefix(name, "internal/image/launch/"+p.Name) {
+		if name == "internal/cloud/"+p.Name || strings.HasPrefix(name, "internal/deploy/launch/"+p.Name) {
 			return true
 		}
 	}

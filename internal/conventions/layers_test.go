@@ -52,10 +52,10 @@ var forbidden = map[string]map[string]string{
 	"internal/catalogue/overlay":  {"os": "an overlay is a plan"},
 	"internal/catalogue/resource": {"os": "a kind reads through host.Host", "net": "a kind reads through host.Host", "time": "a result does not depend on a clock"},
 	"internal/image":              {packerSDK: "only internal/plugin knows Packer"},
-	"internal/image/harden":       {"os/exec": "commands run on the machine that is hardened"},
+	"internal/deploy/harden":      {"os/exec": "commands run on the machine that is hardened"},
 	"internal/image/inspect":      {"os/exec": "an image is inspected by its bytes, without other programs"},
-	"internal/image/launch":       {"os/exec": "clouds are called through their SDKs"},
-	"internal/image/metal":        {"os/exec": "commands run in the installer"},
+	"internal/deploy/launch":      {"os/exec": "clouds are called through their SDKs"},
+	"internal/deploy/installer":   {"os/exec": "commands run in the installer"},
 	"internal/image/release":      {"os/exec": "signatures are verified here, not by a program"},
 }
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
-	"github.com/strongroom/strongroom/internal/image/rack/inventory"
+	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 	"github.com/strongroom/strongroom/internal/lab/emptyrack"
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/node/preflight"

@@ -14,15 +14,15 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/conventions/surface"
+	"github.com/strongroom/strongroom/internal/deploy/installer"
+	"github.com/strongroom/strongroom/internal/deploy/rack"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/adopt"
 	"github.com/strongroom/strongroom/internal/image/appraise"
 	"github.com/strongroom/strongroom/internal/image/inspect"
 	"github.com/strongroom/strongroom/internal/image/lock"
 	"github.com/strongroom/strongroom/internal/image/measure"
-	"github.com/strongroom/strongroom/internal/image/metal"
 	"github.com/strongroom/strongroom/internal/image/netboot"
-	"github.com/strongroom/strongroom/internal/image/rack"
 	"github.com/strongroom/strongroom/internal/image/scan"
 	"github.com/strongroom/strongroom/internal/image/statement"
 	"github.com/strongroom/strongroom/internal/lab"
@@ -38,7 +38,7 @@ func TestSurfaceOfDocuments(t *testing.T) {
 		image.ManifestSchema:                image.Result{},
 		measure.Schema:                      measure.Statement{},
 		netboot.Schema:                      netboot.Manifest{},
-		"strongroom.metal/v1":               metal.Manifest{},
+		"strongroom.metal/v1":               installer.Manifest{},
 		lock.Schema:                         lock.File{},
 		statement.PredicateType:             statement.Predicate{},
 		statement.Schema:                    statement.Result{},

@@ -20,7 +20,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/image/redfish"
+	"github.com/strongroom/strongroom/internal/deploy/redfish"
 )
 
 // Machine is what a BMC controls.

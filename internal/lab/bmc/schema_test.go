@@ -14,7 +14,7 @@ import (
 	"github.com/stmcginnis/gofish"
 	"github.com/stmcginnis/gofish/schemas"
 
-	"github.com/strongroom/strongroom/internal/image/redfish"
+	"github.com/strongroom/strongroom/internal/deploy/redfish"
 	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
 	"github.com/strongroom/strongroom/internal/lab/bmc/bmctest"
 )

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/netnstest"
-	"github.com/strongroom/strongroom/internal/image/pxe"
-	"github.com/strongroom/strongroom/internal/image/redfish"
+	"github.com/strongroom/strongroom/internal/deploy/pxe"
+	"github.com/strongroom/strongroom/internal/deploy/redfish"
 	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
 	"github.com/strongroom/strongroom/internal/lab/poll"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/netnstest"
-	"github.com/strongroom/strongroom/internal/image/redfish"
+	"github.com/strongroom/strongroom/internal/deploy/redfish"
 )
 
 func must(t testing.TB, err error) {

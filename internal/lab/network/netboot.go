@@ -8,7 +8,7 @@ import (
 	"gvisor.dev/gvisor/pkg/tcpip/adapters/gonet"
 	"gvisor.dev/gvisor/pkg/tcpip/network/ipv4"
 
-	"github.com/strongroom/strongroom/internal/image/pxe"
+	"github.com/strongroom/strongroom/internal/deploy/pxe"
 )
 
 // Boot names the boot files for the DHCP clients of one machine.

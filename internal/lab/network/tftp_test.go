@@ -11,7 +11,7 @@ import (
 	"gvisor.dev/gvisor/pkg/tcpip/adapters/gonet"
 	"gvisor.dev/gvisor/pkg/tcpip/network/ipv4"
 
-	"github.com/strongroom/strongroom/internal/image/pxe"
+	"github.com/strongroom/strongroom/internal/deploy/pxe"
 )
 
 // The operation codes of TFTP.

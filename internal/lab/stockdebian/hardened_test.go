@@ -22,8 +22,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/deploy/harden"
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/image/harden"
 	"github.com/strongroom/strongroom/internal/lab"
 )
 

@@ -13,7 +13,7 @@ import (
 	registryimage "github.com/hashicorp/packer-plugin-sdk/packer/registry/image"
 
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/image/launch"
+	"github.com/strongroom/strongroom/internal/deploy/launch"
 	"github.com/strongroom/strongroom/internal/plugin/packer"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
+	"github.com/strongroom/strongroom/internal/deploy/launch"
+	"github.com/strongroom/strongroom/internal/deploy/launch/aws"
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/image/launch"
-	"github.com/strongroom/strongroom/internal/image/launch/aws"
 )
 
 var _ provider = (*AWSConfig)(nil)

@@ -5,16 +5,16 @@ import (
 
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
+	"github.com/strongroom/strongroom/internal/deploy/launch"
+	"github.com/strongroom/strongroom/internal/deploy/launch/azure"
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/image/launch"
-	"github.com/strongroom/strongroom/internal/image/launch/azure"
 )
 
 var _ provider = (*AzureConfig)(nil)
 
 func (*AzureConfig) name() string { return "azure" }
 
-// translate translates the block for internal/image/launch/azure.
+// translate translates the block for internal/deploy/launch/azure.
 func (c *AzureConfig) translate() azure.Config {
 	return azure.Config{
 		Subscription: c.SubscriptionID, ResourceGroup: c.ResourceGroup, Location: c.Location, Gallery: c.Gallery, Definition: c.ImageDefinition,

@@ -5,16 +5,16 @@ import (
 
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
+	"github.com/strongroom/strongroom/internal/deploy/launch"
+	"github.com/strongroom/strongroom/internal/deploy/launch/gcp"
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/image/launch"
-	"github.com/strongroom/strongroom/internal/image/launch/gcp"
 )
 
 var _ provider = (*GCPConfig)(nil)
 
 func (*GCPConfig) name() string { return "gcp" }
 
-// translate translates the block for internal/image/launch/gcp.
+// translate translates the block for internal/deploy/launch/gcp.
 func (c *GCPConfig) translate() gcp.Config {
 	return gcp.Config{
 		Project: c.Project, Bucket: c.Bucket, MachineType: c.MachineType, Network: c.Network, Subnetwork: c.Subnetwork, NetworkTags: c.NetworkTags,

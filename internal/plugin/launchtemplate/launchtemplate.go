@@ -1,4 +1,4 @@
-// Package launchtemplate is the post-processor strongroom-launch-template. internal/image/launch does the work.
+// Package launchtemplate is the post-processor strongroom-launch-template. internal/deploy/launch does the work.
 package launchtemplate
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/packer-plugin-sdk/template/config"
 
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/image/launch"
+	"github.com/strongroom/strongroom/internal/deploy/launch"
 	"github.com/strongroom/strongroom/internal/plugin/packer"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
-	"github.com/strongroom/strongroom/internal/image/launch/aws"
+	"github.com/strongroom/strongroom/internal/deploy/launch/aws"
 	"github.com/strongroom/strongroom/internal/lab/moto"
 	"github.com/strongroom/strongroom/internal/plugin/launchtemplate"
 )

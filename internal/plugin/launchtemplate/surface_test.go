@@ -8,7 +8,7 @@ import (
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
 	"github.com/strongroom/strongroom/internal/conventions/surface"
-	"github.com/strongroom/strongroom/internal/image/launch"
+	"github.com/strongroom/strongroom/internal/deploy/launch"
 )
 
 func TestSurfaceOfTheArtifact(t *testing.T) {
