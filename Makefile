@@ -192,7 +192,7 @@ FIGURES := $(CURDIR)/.build/figures.md
 MEASURE  = $(COMPLETE); STRONGROOM_FIGURES='$(FIGURES)' GOSS="$$(tools/build --path goss)" $(PROOF) -run '^$$' -bench '$(BENCH)' -p 1 -v -timeout 90m
 # Packages with benchmarks; those that take minutes run once.
 MEASURED = $(sort $(patsubst %/,./%,$(dir $(shell grep -rl --include='*_test.go' '^func Benchmark' cmd internal))))
-ONCE    := ./cmd/hostcheck ./internal/agent ./internal/agent/operator/change ./internal/cluster/restore ./internal/cluster/snapshot ./internal/lab ./internal/lab/operations ./internal/node/slotwriter
+ONCE    := ./cmd/hostcheck ./internal/agent ./internal/agent/operator/change ./internal/operate/restore ./internal/cluster/snapshot ./internal/lab ./internal/lab/operations ./internal/node/slotwriter
 
 .PHONY: bench
 bench: deps plugin ## measure checks, bakes, boots, rollouts and snapshots beside their peers and floors (BENCH=Bake for some)

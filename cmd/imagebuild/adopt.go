@@ -10,7 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/image/adopt"
+	"github.com/strongroom/strongroom/internal/operate/adopt"
 )
 
 type adoptFlags struct {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/hardening"
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/cluster/fleet"
+	"github.com/strongroom/strongroom/internal/operate/fleet"
 )
 
 type fleetFlags struct {

@@ -14,10 +14,10 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
-	"github.com/strongroom/strongroom/internal/cluster/rollout"
 	"github.com/strongroom/strongroom/internal/image/rollouttarget"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/vault/release"
 )
 

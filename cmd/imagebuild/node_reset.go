@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 func newNodeResetCommand() *cobra.Command {

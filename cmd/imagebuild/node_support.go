@@ -13,12 +13,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
-	"github.com/strongroom/strongroom/internal/agent/operator/diagnose/bundle"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/operate/bundle"
+	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 func newNodeSupportCommand() *cobra.Command {

@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
-	"github.com/strongroom/strongroom/internal/image/slotimage"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/slotimage"
 )
 
 func newNodeUpgradeCommand() *cobra.Command {

@@ -12,10 +12,10 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
-	"github.com/strongroom/strongroom/internal/cluster/rollout"
 	"github.com/strongroom/strongroom/internal/deploy/rack"
 	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
 func newRackCommand() *cobra.Command {

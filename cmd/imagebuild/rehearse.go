@@ -18,10 +18,10 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/strictjson"
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/cluster/rehearse"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/operate/rehearse"
 )
 
 type rehearseFlags struct {

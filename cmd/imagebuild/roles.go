@@ -16,8 +16,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
-	"github.com/strongroom/strongroom/internal/cluster/roles/remote"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/operate/remote"
 )
 
 func newRolesCommand() *cobra.Command {

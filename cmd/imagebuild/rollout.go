@@ -15,9 +15,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/cluster/rollout"
 	"github.com/strongroom/strongroom/internal/cluster/takeover"
 	"github.com/strongroom/strongroom/internal/image/rollouttarget"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
 type rolloutFlags struct {

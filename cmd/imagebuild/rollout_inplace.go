@@ -7,10 +7,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/inplace"
-	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
-	"github.com/strongroom/strongroom/internal/cluster/rollout"
-	"github.com/strongroom/strongroom/internal/image/slotimage"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
+	"github.com/strongroom/strongroom/internal/operate/slotimage"
 )
 
 // inPlaceFlags are the flags of rollout --in-place.

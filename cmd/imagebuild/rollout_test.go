@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/cluster/rollout"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
 // liveNode is one node on this host: the server's API and the agent on one port.

@@ -15,8 +15,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/image/appraise"
 	"github.com/strongroom/strongroom/internal/image/measure"
+	"github.com/strongroom/strongroom/internal/operate/appraise"
 )
 
 type verifyAttestFlags struct {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/authority"
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
+	"github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 // Access is what the people who operate a cluster hold.

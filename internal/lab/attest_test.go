@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
-	"github.com/strongroom/strongroom/internal/image/appraise"
 	"github.com/strongroom/strongroom/internal/image/measure"
+	"github.com/strongroom/strongroom/internal/operate/appraise"
 )
 
 // requireAttested verifies the attestation of a running node against the measurements of its bake, and that manipulated ones fail.

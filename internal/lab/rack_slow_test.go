@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/netnstest"
 	"github.com/strongroom/strongroom/internal/base/sign"
@@ -20,7 +19,6 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
-	"github.com/strongroom/strongroom/internal/cluster/rollout"
 	"github.com/strongroom/strongroom/internal/deploy/rack"
 	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 	"github.com/strongroom/strongroom/internal/image"
@@ -29,6 +27,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
 // rackImageVariable passes the baked image to the test's run in its network namespace.

@@ -14,12 +14,12 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/netboot"
 	"github.com/strongroom/strongroom/internal/lab/emptyrack"
 	"github.com/strongroom/strongroom/internal/node/install"
+	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 // RackShell is a command that runs beside a simulated rack.

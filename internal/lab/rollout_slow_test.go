@@ -20,8 +20,8 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
-	"github.com/strongroom/strongroom/internal/cluster/rollout"
 	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
 // TestRollout replaces three nodes with another image during writes: no acknowledged write is lost, two nodes are always up, and the active node is replaced last. A

@@ -17,10 +17,10 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
-	"github.com/strongroom/strongroom/internal/cluster/roles/remote"
 	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/remote"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 

@@ -12,12 +12,12 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/lab/poll"
+	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 const (

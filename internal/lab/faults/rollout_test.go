@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
-	"github.com/strongroom/strongroom/internal/cluster/rollout"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
 // rollOut starts a rollout, which gives up or is interrupted soon. Others may be running.

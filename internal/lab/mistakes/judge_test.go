@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // observation is the state of the site before the command.

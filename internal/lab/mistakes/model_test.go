@@ -12,11 +12,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/agent/operator/authority"
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 // model is a site on the simulated clock of testing/synctest. The client, the operations on the nodes, the rule of the

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 // patience is for whatever has to happen, on a machine that may be very busy.

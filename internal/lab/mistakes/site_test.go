@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/agent/operator/authority"
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
-	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // site has the machines of a story. It begins with a whole cluster of the voters, and with the stranger if the story

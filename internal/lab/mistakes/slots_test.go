@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
-	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/slot"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // The root hashes of the model's images. The one that does not work passes the gate, and cannot use the network.

@@ -11,13 +11,13 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	operators "github.com/strongroom/strongroom/internal/agent/operator/authority"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/voucher"
+	operators "github.com/strongroom/strongroom/internal/operate/authority"
 )
 
 const operatedConfig = config + operatorBlock

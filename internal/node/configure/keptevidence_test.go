@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	operators "github.com/strongroom/strongroom/internal/agent/operator/authority"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/voucher"
+	operators "github.com/strongroom/strongroom/internal/operate/authority"
 )
 
 // keyless is the node.hcl of a node without a secret credential.

@@ -8,10 +8,10 @@ import (
 	"os"
 	"syscall"
 
-	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // generateRoot restarts the server with a configuration that allows generate-root without a token. The usual

@@ -10,12 +10,12 @@ import (
 	"sync"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
-	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // target is a server that this node opens new connections to.

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
-	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -19,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // baseline is the node before a reload. Only what is worse afterwards is evidence against the reload.

@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 func (o *operation) recover(ctx context.Context, p procedure.RecoverParameters) (string, error) {

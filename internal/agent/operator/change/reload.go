@@ -9,12 +9,12 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // reloading is one reload. Until its trial is accepted, a boot uses the previous node.hcl: see [configure.Trial].

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // membersPath lists the members that the agent has last seen.

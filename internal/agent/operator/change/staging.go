@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // A staging holds the lock of the operations for as long as its upload takes, so an admin can cancel it. The two

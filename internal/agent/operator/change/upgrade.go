@@ -7,10 +7,10 @@ import (
 	"fmt"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // Stage returns the handler of the worker "stage". That worker can write to the disk, but can reach neither the network

@@ -7,9 +7,9 @@ import (
 	"fmt"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
-	"github.com/strongroom/strongroom/internal/agent/operator/procedure"
-	"github.com/strongroom/strongroom/internal/cluster/rollout"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
 // Slots implements [rollout.Slots].

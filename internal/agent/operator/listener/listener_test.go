@@ -21,8 +21,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/authority"
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
 	"github.com/strongroom/strongroom/internal/agent/operator/operatortest"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/certificates"
@@ -30,6 +28,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 const patience = 30 * time.Second

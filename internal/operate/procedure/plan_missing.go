@@ -6,10 +6,10 @@ import (
 	"net"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 // orKeep ends a hint about a missing member.

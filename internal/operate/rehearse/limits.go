@@ -5,8 +5,8 @@ import (
 
 	"github.com/strongroom/strongroom/hardening"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/operate/restore"
 )
 
 // Node describes the node on which the archive would be restored.

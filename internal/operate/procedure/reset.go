@@ -5,9 +5,9 @@ import (
 	"fmt"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 // CheckReset returns an error if a node may have stored writes that its cluster lacks, because a recovery has left it out.

@@ -6,10 +6,10 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 // Snapshot has the active one of the nodes take a snapshot. A sink that has failed is part of the result.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
-	"github.com/strongroom/strongroom/internal/cluster/restore"
+	"github.com/strongroom/strongroom/internal/operate/restore"
 )
 
 func TestRehearsalHasTheLimitsOfTheNode(t *testing.T) {

@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 // member is a leaderless member of a cluster of five, which are named a to e.

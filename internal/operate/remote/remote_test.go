@@ -199,7 +199,7 @@ func TestRolesOfARealCluster(t *testing.T) {
 
 	t.Run("a released administrator adds the CA, which changes nothing else", func(t *testing.T) {
 		for _, name := range []string{policies.Admin, policies.Agent} {
-			s.write("sys/policies/acl/"+name, map[string]any{"policy": string(must(os.ReadFile("../../bootstrap/testdata/released/" + name + ".hcl")))})
+			s.write("sys/policies/acl/"+name, map[string]any{"policy": string(must(os.ReadFile("../../cluster/bootstrap/testdata/released/" + name + ".hcl")))})
 		}
 		s.write("auth/cert/certs/admins", map[string]any{"token_bound_cidrs": "127.0.0.0/8", "ocsp_max_retries": 7, "ttl": "7m",
 			"allowed_metadata_extensions": "1.2.3", "display_name": "operations"})

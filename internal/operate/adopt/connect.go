@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/cluster/rollout"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
 // FromEnvironment returns the connection that Vault's own command would use, with the token of its last login unless

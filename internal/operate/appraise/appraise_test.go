@@ -21,8 +21,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
-	"github.com/strongroom/strongroom/internal/image/appraise"
 	"github.com/strongroom/strongroom/internal/image/measure"
+	"github.com/strongroom/strongroom/internal/operate/appraise"
 )
 
 var nonce = attest.Hex(bytes.Repeat([]byte{7}, 32))

@@ -8,10 +8,10 @@ import (
 	"sync"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/voucher"
+	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 // Reload is what the user asks of a reload. [ReloadParameters] describes the fields.

@@ -7,9 +7,9 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
+	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 // runs reports whether the node has booted the image, also on trial.

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/client"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 // Turn is an operation that may stop the server.
