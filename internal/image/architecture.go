@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/base/gpt"
+	"github.com/strongroom/strongroom/internal/base/disk/gpt"
 	"github.com/strongroom/strongroom/internal/image/lock"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/gpt"
+	"github.com/strongroom/strongroom/internal/base/disk/gpt"
 )
 
 // The firmware of an arm64 machine finds its program, and the program the root.

@@ -9,7 +9,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/strongroom/strongroom/internal/base/sparse"
+	"github.com/strongroom/strongroom/internal/base/disk/sparse"
 )
 
 var zeros [mebibyte]byte

@@ -10,7 +10,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/strongroom/strongroom/internal/base/sparse"
+	"github.com/strongroom/strongroom/internal/base/disk/sparse"
 )
 
 // tarGz packs the raw disk as Google Cloud requires it: a single disk.raw in a tar of the old GNU format, with gzip. It is sparse, so that free

@@ -8,8 +8,8 @@ import (
 	"encoding/base64"
 	"fmt"
 
+	"github.com/strongroom/strongroom/internal/base/disk/volume"
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/base/volume"
 )
 
 // Unpack decodes a value that may be base64, gzip, or gzip in base64. It is for documents whose plain form cannot be

@@ -11,7 +11,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/strongroom/strongroom/internal/base/gpt"
+	"github.com/strongroom/strongroom/internal/base/disk/gpt"
 	"github.com/strongroom/strongroom/internal/image/inspect/disk"
 	"github.com/strongroom/strongroom/internal/image/inspect/squashfs"
 	"github.com/strongroom/strongroom/internal/image/leaks"

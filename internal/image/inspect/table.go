@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/base/gpt"
+	"github.com/strongroom/strongroom/internal/base/disk/gpt"
 	"github.com/strongroom/strongroom/internal/image/inspect/disk"
 	"github.com/strongroom/strongroom/internal/image/inspect/fat"
 	"github.com/strongroom/strongroom/internal/node/slot"

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/base/verity"
+	"github.com/strongroom/strongroom/internal/base/disk/verity"
 	"github.com/strongroom/strongroom/internal/image/inspect/squashfs"
 )
 

@@ -7,7 +7,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/base/volume"
+	"github.com/strongroom/strongroom/internal/base/disk/volume"
 )
 
 const (

@@ -3,8 +3,8 @@ package install
 import (
 	"io"
 
-	"github.com/strongroom/strongroom/internal/base/gpt"
-	"github.com/strongroom/strongroom/internal/base/volume"
+	"github.com/strongroom/strongroom/internal/base/disk/gpt"
+	"github.com/strongroom/strongroom/internal/base/disk/volume"
 	"github.com/strongroom/strongroom/internal/node/datadisk"
 	"github.com/strongroom/strongroom/internal/node/seed"
 )

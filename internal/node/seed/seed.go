@@ -13,8 +13,8 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/disk/volume"
 	"github.com/strongroom/strongroom/internal/base/signature"
-	"github.com/strongroom/strongroom/internal/base/volume"
 )
 
 // The names of a seed's files. Credentials have their own names.

@@ -7,7 +7,7 @@ import (
 	"os"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/base/gpt"
+	"github.com/strongroom/strongroom/internal/base/disk/gpt"
 	"github.com/strongroom/strongroom/internal/base/hints"
 )
 

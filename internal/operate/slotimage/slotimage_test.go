@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
-	"github.com/strongroom/strongroom/internal/base/gpt"
+	"github.com/strongroom/strongroom/internal/base/disk/gpt"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/statement"
 	"github.com/strongroom/strongroom/internal/node/slot"

@@ -18,7 +18,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/strongroom/strongroom/internal/base/sparse"
+	"github.com/strongroom/strongroom/internal/base/disk/sparse"
 )
 
 const (

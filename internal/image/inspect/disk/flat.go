@@ -8,7 +8,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/strongroom/strongroom/internal/base/sparse"
+	"github.com/strongroom/strongroom/internal/base/disk/sparse"
 )
 
 // flat is a raw disk.

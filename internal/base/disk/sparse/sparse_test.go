@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/sparse"
+	"github.com/strongroom/strongroom/internal/base/disk/sparse"
 )
 
 // Whatever the file system tells of holes, no data is left out.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/verity"
+	"github.com/strongroom/strongroom/internal/base/disk/verity"
 )
 
 func FuzzReadSuperblock(f *testing.F) {
