@@ -4,7 +4,7 @@ import (
 	"flag"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/docstest"
+	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
 var update = flag.Bool("update", false, "write the reference of the commands again")

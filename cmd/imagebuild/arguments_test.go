@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/docstest"
+	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
 func TestTypingMistakesGetASuggestion(t *testing.T) {

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/operatortest"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/operate/authority"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
 func TestFromANewCAToTheStatusOfACluster(t *testing.T) {

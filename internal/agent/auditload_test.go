@@ -17,7 +17,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
@@ -28,6 +27,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // auditedCluster is real servers with a file audit device, and the parts of their agents that send requests. The agents have the policy of the first

@@ -22,12 +22,12 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
-	"github.com/strongroom/strongroom/internal/base/promtest"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/promtest"
 )
 
 // prometheus is a real one, which scrapes an agent over TLS.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // BenchmarkJoin measures the time from the first response of a server's API until it is a voter, with a transit seal: by the joiner, and by the server's own

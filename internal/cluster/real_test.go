@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/testsuite"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
 // forEachProduct runs a test with each server, beside other such tests: they mostly wait for Raft.

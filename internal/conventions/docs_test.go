@@ -14,7 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 	"mvdan.cc/sh/v3/syntax"
 
-	"github.com/strongroom/strongroom/internal/base/docstest"
+	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
 var (

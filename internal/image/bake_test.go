@@ -28,11 +28,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
-	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/packagedate"
 	"github.com/strongroom/strongroom/internal/image/lock"
 	"github.com/strongroom/strongroom/internal/image/netboot"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
 // smallOverlay is the least that boots.

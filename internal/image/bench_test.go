@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/hardening"
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // The bake of `make image`: the whole catalogue, Vault, hostcheck, raw and qcow2 published.

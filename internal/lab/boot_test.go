@@ -21,12 +21,12 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/boottime"
 	"github.com/strongroom/strongroom/internal/agent/watch"
-	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
-	"github.com/strongroom/strongroom/internal/lab/slots"
 	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
+	"github.com/strongroom/strongroom/internal/testkit/vmlimit"
 )
 
 const (
@@ -38,7 +38,7 @@ const (
 // slot waits until n more machines may run. The test's end releases them, if the caller has not done so before.
 func slot(t testing.TB, n int) (release func()) {
 	t.Helper()
-	release, err := slots.Acquire(t.Context(), n)
+	release, err := vmlimit.Acquire(t.Context(), n)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // BenchmarkBoot measures the boot of `imagebuild prove`. Like the images of users, and unlike those of the tests, this one checks the server's digest.

@@ -18,9 +18,9 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/slots"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
+	"github.com/strongroom/strongroom/internal/testkit/vmlimit"
 )
 
 const clusterTimeout = 18 * time.Minute // emulated, three nodes on two cores
@@ -28,7 +28,7 @@ const clusterTimeout = 18 * time.Minute // emulated, three nodes on two cores
 // newCluster prepares a cluster that ends with the test. It takes the place of every machine that the tests may run at once.
 func newCluster(t testing.TB, o ClusterOptions) *Cluster {
 	t.Helper()
-	slot(t, slots.Count()) // first of all: a machine of another package that came before would keep it waiting
+	slot(t, vmlimit.Count()) // first of all: a machine of another package that came before would keep it waiting
 	o.Image, _ = finished(t)
 	o.Dir = t.TempDir()
 	o.Log = testLog()

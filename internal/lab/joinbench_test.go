@@ -11,11 +11,11 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/lab/poll"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // BenchmarkJoinInGuest compares the agent's join, with all its checks, to the server's own retry_join, from the first response of the server's API until it is

@@ -15,10 +15,10 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
 // admin operates the nodes of a cluster with [ClusterOptions.Operator].

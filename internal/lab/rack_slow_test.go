@@ -13,7 +13,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/certificates"
-	"github.com/strongroom/strongroom/internal/base/netnstest"
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
@@ -23,12 +22,13 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/lab/emptyrack"
-	"github.com/strongroom/strongroom/internal/lab/slots"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
+	"github.com/strongroom/strongroom/internal/testkit/netnstest"
+	"github.com/strongroom/strongroom/internal/testkit/vmlimit"
 )
 
 // rackImageVariable passes the baked image to the test's run in its network namespace.
@@ -54,7 +54,7 @@ func rackImage(t *testing.T) string {
 	if dir := os.Getenv(rackImageVariable); dir != "" {
 		return dir
 	}
-	slot(t, slots.Count())
+	slot(t, vmlimit.Count())
 	dir := filepath.Join(workDir, "rack")
 	key, err := nodekey.New()
 	mustRack(t, err)

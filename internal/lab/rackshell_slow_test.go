@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/netnstest"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/lab/emptyrack"
+	"github.com/strongroom/strongroom/internal/testkit/netnstest"
 )
 
 func TestRackShellReachesTheBMCsAndLeavesNothing(t *testing.T) {

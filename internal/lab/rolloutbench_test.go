@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // BenchmarkRollout replaces a cluster of three with another image. The floor is the sum of the new nodes' times from power on until they are

@@ -27,12 +27,12 @@ import (
 	"time"
 	"unicode/utf16"
 
-	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/secureboot"
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
 // keys sign the images of these tests.

@@ -15,12 +15,12 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/hardening"
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // verifyScript runs the programs in turn, and prints the microseconds of each run that has passed. The agent would take its share of the one processor.

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
-	"github.com/strongroom/strongroom/internal/base/docstest"
+	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
 // Each snippet of node.hcl in the documentation has only known blocks and keys. It may be incomplete.

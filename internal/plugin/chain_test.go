@@ -22,9 +22,9 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/signature"
-	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/image/statement"
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
 // generation is a Packer, and the wire format that it is made to talk to its plugins.

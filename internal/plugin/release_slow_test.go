@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/docstest"
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
+	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
 // The checksums of a release are signed and cover all of its files, the same source gives the same release, and its archive has

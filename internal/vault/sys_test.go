@@ -12,7 +12,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 const (

@@ -19,10 +19,10 @@ import (
 	"github.com/grafana/grafana-foundation-sdk/go/dashboard"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
-	"github.com/strongroom/strongroom/internal/base/promtest"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/testkit/promtest"
 )
 
 const file = "../../docs/monitoring/strongroom-dashboard.json"

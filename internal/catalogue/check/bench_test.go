@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // recordedNode is what `hostcheck capture --stage boot` wrote on a booted node.

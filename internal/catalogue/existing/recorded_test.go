@@ -56,7 +56,7 @@ func (h completed) ReadDir(dir string) ([]string, error) {
 	return names, err
 }
 
-// TestRecorded replays real machines with real servers. The tests of internal/lab/stockdebian set them up. A check that
+// TestRecorded replays real machines with real servers. The tests of internal/testkit/stockdebian set them up. A check that
 // reads something new finds no answer in the recordings: then those tests, with -record, make them again.
 func TestRecorded(t *testing.T) {
 	guide, err := hardening.Guide()

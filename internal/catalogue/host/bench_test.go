@@ -10,9 +10,9 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // reading returns an operation that reads a list of at least a size from a new host, which has cached nothing.

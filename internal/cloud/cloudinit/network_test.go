@@ -10,8 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // The two versions describe the same network.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 const example = `{"links": [

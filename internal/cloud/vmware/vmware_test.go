@@ -10,8 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/cloud"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // simulated is the hypervisor's side of the protocol. It spells the numbers out, to check the constants.

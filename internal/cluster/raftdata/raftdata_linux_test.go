@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 func do(t *testing.T, d Directory, q Request) State {

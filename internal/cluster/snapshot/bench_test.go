@@ -20,9 +20,9 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // BenchmarkTake takes, verifies, encrypts, stores and reads back a snapshot. The floor copies the same bytes to the same sink and reads them back.

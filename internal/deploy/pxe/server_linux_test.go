@@ -17,7 +17,7 @@ import (
 
 	"github.com/insomniacslk/dhcp/dhcpv4"
 
-	"github.com/strongroom/strongroom/internal/base/netnstest"
+	"github.com/strongroom/strongroom/internal/testkit/netnstest"
 )
 
 // ip runs commands of ip(8), one on each line.

@@ -21,11 +21,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
 const (

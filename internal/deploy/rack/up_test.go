@@ -17,14 +17,14 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/base/netnstest"
-	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/lab/bmc"
 	"github.com/strongroom/strongroom/internal/lab/bmc/bmctest"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/netnstest"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
 func (s *site) awaitSaid(text string) {

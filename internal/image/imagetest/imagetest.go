@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
 // Distributions returns the distributions to bake: all in `make test-slow`, and otherwise the default one.

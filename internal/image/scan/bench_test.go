@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/image/sbom"
 	"github.com/strongroom/strongroom/internal/image/scan/feed"
 	"github.com/strongroom/strongroom/internal/image/scan/scantest"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // BenchmarkScanBesideGrype gives both scanners an SBOM as large as a real one, and the same 64,000 advisories. 13,000

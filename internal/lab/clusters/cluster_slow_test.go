@@ -20,8 +20,8 @@ import (
 	"filippo.io/age/armor"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
-	"github.com/strongroom/strongroom/internal/lab/world"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/docstest"
-	"github.com/strongroom/strongroom/internal/lab/world"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/testkit/docstest"
+	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
 // The test follows the page for virtual machines, with its commands and its node.hcl.

@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/lab/world"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
+	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 

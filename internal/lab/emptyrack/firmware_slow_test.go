@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/netnstest"
 	"github.com/strongroom/strongroom/internal/deploy/pxe"
 	"github.com/strongroom/strongroom/internal/deploy/redfish"
 	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
 	"github.com/strongroom/strongroom/internal/lab/poll"
+	"github.com/strongroom/strongroom/internal/testkit/netnstest"
 )
 
 // banner is what the boot file, Debian's iPXE, prints when it starts.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/netnstest"
 	"github.com/strongroom/strongroom/internal/deploy/redfish"
+	"github.com/strongroom/strongroom/internal/testkit/netnstest"
 )
 
 func must(t testing.TB, err error) {

@@ -5,8 +5,8 @@ import (
 	"os"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/testsuite"
-	"github.com/strongroom/strongroom/internal/lab/world"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
+	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/strongroom/strongroom/internal/lab/world"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/base/testsuite"
-	"github.com/strongroom/strongroom/internal/lab/world"
 	"github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
+	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
 const (

@@ -18,8 +18,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
-	"github.com/strongroom/strongroom/internal/lab/world"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 

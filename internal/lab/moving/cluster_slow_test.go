@@ -17,9 +17,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
-	"github.com/strongroom/strongroom/internal/lab/world"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 

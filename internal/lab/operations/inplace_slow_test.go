@@ -17,13 +17,13 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/inplace"
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/base/certificates"
-	"github.com/strongroom/strongroom/internal/lab/world"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
 // rollOut upgrades the cluster in place. It is interrupted when a node reports a sentence that contains until.

@@ -5,8 +5,8 @@ package operations
 import (
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/lab/world"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
+	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
 // newSlottedSite returns a site whose nodes have two slots, and run an image with the version 1.0.

@@ -15,11 +15,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/docstest"
-	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/lab/drill"
-	"github.com/strongroom/strongroom/internal/lab/world"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/docstest"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
+	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
 // step is a block of commands on the page, with the lines that the page says they print.

@@ -19,8 +19,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
 
-	"github.com/strongroom/strongroom/internal/lab/moto"
 	"github.com/strongroom/strongroom/internal/lab/terraform"
+	"github.com/strongroom/strongroom/internal/testkit/moto"
 )
 
 // account is examples/aws with the variables of its README, in an account of moto that has subnets and two images.

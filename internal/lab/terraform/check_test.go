@@ -3,10 +3,10 @@ package terraform_test
 import (
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/lab/terraform"
 	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
 func must[T any](value T, err error) T {

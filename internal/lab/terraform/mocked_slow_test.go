@@ -12,8 +12,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/tooltest"
 	"github.com/strongroom/strongroom/internal/lab/terraform"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // mockedCloud is a cloud under `terraform test`. Its real provider validates each resource, and Terraform invents

@@ -15,8 +15,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/docstest"
-	"github.com/strongroom/strongroom/internal/base/tooltest"
+	"github.com/strongroom/strongroom/internal/testkit/docstest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // Program is the name of a tool that runs Terraform configurations.

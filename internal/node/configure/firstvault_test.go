@@ -14,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/docstest"
 	clouds "github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/all"
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
@@ -22,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
 const firstVault = "../../../docs/first-vault.md"

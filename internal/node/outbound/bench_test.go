@@ -14,7 +14,7 @@ import (
 
 	"github.com/google/nftables"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // medianTime is the usual time of one call.

@@ -14,13 +14,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 type (

@@ -10,11 +10,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/base/disk/gpt"
 	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 var errCut = errors.New("the power is cut")

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/testsuite"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
 // handBuilt takes the address of a member, the ports of the API and of Raft, and the site's directory.

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/operatortest"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
 func must[T any](value T, err error) T {

@@ -12,8 +12,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/strongroom/strongroom/internal/base/promtest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/testkit/promtest"
 )
 
 // sample is a series over time: its value at each minute before noon, the oldest first; NaN is written where it is not there.

@@ -18,11 +18,11 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
-	"github.com/strongroom/strongroom/internal/base/promtest"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/testkit/promtest"
 )
 
 // One Prometheus scrapes a thousand nodes with the whole catalogue, each within the interval of 15 s, and is asked for the

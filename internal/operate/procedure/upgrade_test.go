@@ -10,13 +10,13 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/operatortest"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
 func TestOutcomeOfATrialIsReadFromTheSurveys(t *testing.T) {

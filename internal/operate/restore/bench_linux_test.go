@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // memoryGoal is the most that the command may occupy, in MiB.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // BenchmarkMistake measures the edit loop: from `packer build` until it names the control that a provisioner has broken.

@@ -15,12 +15,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/tooltest"
 	"github.com/strongroom/strongroom/internal/image/sbom"
 	"github.com/strongroom/strongroom/internal/image/scan"
 	"github.com/strongroom/strongroom/internal/image/scan/scantest"
 	"github.com/strongroom/strongroom/internal/image/statement"
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 var planted = []scantest.Advisory{

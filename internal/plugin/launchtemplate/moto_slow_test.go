@@ -15,8 +15,8 @@ import (
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
 	"github.com/strongroom/strongroom/internal/deploy/launch/aws"
-	"github.com/strongroom/strongroom/internal/lab/moto"
 	"github.com/strongroom/strongroom/internal/plugin/launchtemplate"
+	"github.com/strongroom/strongroom/internal/testkit/moto"
 )
 
 func TestLaunchTemplateIsPublishedInMoto(t *testing.T) {

@@ -24,10 +24,10 @@ import (
 	bake "github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/slots"
-	"github.com/strongroom/strongroom/internal/lab/stockdebian"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
+	"github.com/strongroom/strongroom/internal/testkit/stockdebian"
+	"github.com/strongroom/strongroom/internal/testkit/vmlimit"
 )
 
 // quickInitrd spares an emulated machine minutes: its initramfs has the modules of the machine and no others.
@@ -54,7 +54,7 @@ func exposeProxy(t *testing.T, segment *network.Network) string {
 // stockMachine boots a fresh machine with SSH, which ends with the test.
 func stockMachine(t *testing.T, suite, prepare string) (m *stockdebian.Machine, image *stockdebian.Image, proxy string) {
 	t.Helper()
-	release, err := slots.Acquire(t.Context(), 1)
+	release, err := vmlimit.Acquire(t.Context(), 1)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
-	"github.com/strongroom/strongroom/internal/lab/stockdebian"
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
+	"github.com/strongroom/strongroom/internal/testkit/stockdebian"
 )
 
 // plant leaves on a machine what people and builds leave, as root.

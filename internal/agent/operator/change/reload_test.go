@@ -16,7 +16,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
-	"github.com/strongroom/strongroom/internal/agent/operator/operatortest"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/cluster"
@@ -26,6 +25,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/voucher"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
 // reloadable is a node behind the real API. It plays systemd and configure, and has no server. The words in its

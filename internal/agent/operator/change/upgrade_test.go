@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/operatortest"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
@@ -25,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
 // slotted is a node with two slots behind the real API. It plays systemd and has no server. The tests in

@@ -21,7 +21,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/operatortest"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -30,6 +29,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/authority"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
 const patience = 30 * time.Second

@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // many returns files of several sizes, whose directory fills more than one sector or cluster.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // BenchmarkVerify checks the host of HashiCorp's package, and has goss check the same facts there in turn with it.

@@ -14,7 +14,7 @@ import (
 )
 
 // ofTheMachine are the checks that depend on the release of the server, or on the machine that runs the tests, which
-// namespaces share. The tests of internal/lab/stockdebian cover them in virtual machines.
+// namespaces share. The tests of internal/testkit/stockdebian cover them in virtual machines.
 var ofTheMachine = strings.Fields(`
 	clock-synchronised kernel-crash-dumps-off memory-not-swapped server-confined server-files-limit server-supported
 	policy-templates-strict storage-own-partition`)

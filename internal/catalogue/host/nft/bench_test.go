@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 // Lists by country or reputation have that many networks.

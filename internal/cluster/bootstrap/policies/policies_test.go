@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/base/docstest"
+	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
 var update = flag.Bool("update", false, "write the policy files into the pages that quote them")

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/benchtest"
 	"github.com/strongroom/strongroom/internal/image/scan/scantest"
+	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
 func directory(t *testing.T, files map[string]string) string {

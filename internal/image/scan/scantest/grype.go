@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/tooltest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // Grype is the real grype with a database of its own.

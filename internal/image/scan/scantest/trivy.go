@@ -11,7 +11,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"github.com/strongroom/strongroom/internal/base/tooltest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // Trivy is the real trivy with a database of its own.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/tooltest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // Region is the region of the clients that [Start] configures.

@@ -1,7 +1,7 @@
-// Package slots bounds how many virtual machines the tests of all packages run at once. An emulated machine keeps one processor
+// Package vmlimit bounds how many virtual machines the tests of all packages run at once. An emulated machine keeps one processor
 // busy; with more of them than processors their boots run into the deadlines of systemd and Raft. `go test` runs each package in a process of its own, so the
 // slots are locked files, which the kernel releases when a process dies.
-package slots
+package vmlimit
 
 import (
 	"context"

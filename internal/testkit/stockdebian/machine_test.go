@@ -13,8 +13,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/slots"
 	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/testkit/vmlimit"
 )
 
 // images are baked once for all tests.
@@ -83,7 +83,7 @@ func start(t *testing.T, name, prepare string, extra ...*vm.Disk) *Machine {
 	t.Cleanup(func() { segment.Close() })
 	dir := t.TempDir()
 	image := imageOf(t, name)
-	release, err := slots.Acquire(t.Context(), 1)
+	release, err := vmlimit.Acquire(t.Context(), 1)
 	if err != nil {
 		t.Fatal(err)
 	}
