@@ -159,7 +159,7 @@ QUICK     = $(PROOF) -json -vet=off -tags bake,boot -timeout 40m
 MACHINES := internal/lab
 # Those that take minutes begin first, so that none of them is left to run alone. Packages that mostly wait for Raft
 # alternate with packages that bake.
-LONGEST  := ./internal/image ./internal/cluster ./internal/lab/faults ./internal/lab/mistakes ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
+LONGEST  := ./internal/image ./internal/cluster ./internal/e2e/faults ./internal/e2e/mistakes ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
 	./internal/cluster/snapshot ./internal/catalogue/check ./internal/deploy/harden ./internal/deploy/installer ./internal/node/configure
 
 .PHONY: test
@@ -192,7 +192,7 @@ FIGURES := $(CURDIR)/.build/figures.md
 MEASURE  = $(COMPLETE); STRONGROOM_FIGURES='$(FIGURES)' GOSS="$$(tools/build --path goss)" $(PROOF) -run '^$$' -bench '$(BENCH)' -p 1 -v -timeout 90m
 # Packages with benchmarks; those that take minutes run once.
 MEASURED = $(sort $(patsubst %/,./%,$(dir $(shell grep -rl --include='*_test.go' '^func Benchmark' cmd internal))))
-ONCE    := ./cmd/hostcheck ./internal/agent ./internal/agent/operator/change ./internal/operate/restore ./internal/cluster/snapshot ./internal/lab ./internal/lab/operations ./internal/node/slotwriter
+ONCE    := ./cmd/hostcheck ./internal/agent ./internal/agent/operator/change ./internal/operate/restore ./internal/cluster/snapshot ./internal/lab ./internal/e2e/operations ./internal/node/slotwriter
 
 .PHONY: bench
 bench: deps plugin ## measure checks, bakes, boots, rollouts and snapshots beside their peers and floors (BENCH=Bake for some)

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
-	"github.com/strongroom/strongroom/internal/lab/terraform"
+	"github.com/strongroom/strongroom/internal/testkit/terraform"
 )
 
 // usualAdditions are the other objects that the manual says the provisioner can manage.

@@ -27,7 +27,7 @@ import (
 )
 
 // machine is a node with a real server. It plays systemd, the gate and configure, so that its power can be cut at
-// each step. The tests in internal/lab/operations use the real ones.
+// each step. The tests in internal/e2e/operations use the real ones.
 type machine struct {
 	*Node
 	t      testing.TB

@@ -29,7 +29,7 @@ import (
 )
 
 // reloadable is a node behind the real API. It plays systemd and configure, and has no server. The words in its
-// node.hcl decide which new connections fail. The tests in internal/lab/operations use real nodes.
+// node.hcl decide which new connections fail. The tests in internal/e2e/operations use real nodes.
 type reloadable struct {
 	Units
 	node  *Node

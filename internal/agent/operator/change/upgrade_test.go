@@ -28,7 +28,7 @@ import (
 )
 
 // slotted is a node with two slots behind the real API. It plays systemd and has no server. The tests in
-// internal/lab/operations use the real ones.
+// internal/e2e/operations use the real ones.
 type slotted struct {
 	Units
 	*slotwritertest.Machine

@@ -31,7 +31,7 @@ func TestFaultsCostNeitherDataNorQuorum(t *testing.T) {
 	testsuite.RunSeeds(t, testsuite.Seeds(t, seedsVariable, "1-3"), atOnceVariable, func(t *testing.T, seed uint64) {
 		t.Cleanup(func() {
 			if t.Failed() {
-				t.Logf("To run this seed again:\n\t%s=%d go test ./internal/lab/faults", seedsVariable, seed)
+				t.Logf("To run this seed again:\n\t%s=%d go test ./internal/e2e/faults", seedsVariable, seed)
 			}
 		})
 		if world.Enter(t) {

@@ -1,6 +1,6 @@
 //go:build slow
 
-package terraform_test
+package modules_test
 
 import (
 	"cmp"
@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/lab/terraform"
+	"github.com/strongroom/strongroom/internal/testkit/terraform"
 	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 

@@ -1,6 +1,6 @@
 //go:build slow
 
-package terraform_test
+package modules_test
 
 import (
 	"cmp"
@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/lab/terraform"
+	"github.com/strongroom/strongroom/internal/testkit/terraform"
 )
 
 type object = map[string]any

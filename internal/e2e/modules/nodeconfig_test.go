@@ -1,11 +1,11 @@
-package terraform_test
+package modules_test
 
 import (
 	"os"
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/lab/terraform"
+	"github.com/strongroom/strongroom/internal/testkit/terraform"
 )
 
 // nodeConfigModule returns modules/node-config with valid variables, to which a test adds "case.auto.tfvars".

@@ -1,6 +1,6 @@
 //go:build slow
 
-package terraform_test
+package modules_test
 
 import (
 	"fmt"
@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/lab/terraform"
+	"github.com/strongroom/strongroom/internal/testkit/terraform"
 )
 
 var google = mockedCloud{name: "google", provider: "google", adapt: func(*terraform.Workspace) {}}

@@ -1,10 +1,10 @@
-package terraform_test
+package modules_test
 
 import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/lab/terraform"
+	"github.com/strongroom/strongroom/internal/testkit/terraform"
 )
 
 func TestAWSModulePassesItsTests(t *testing.T) {

@@ -1,6 +1,6 @@
 //go:build slow
 
-package terraform_test
+package modules_test
 
 import (
 	"crypto/md5"
@@ -19,8 +19,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
 
-	"github.com/strongroom/strongroom/internal/lab/terraform"
 	"github.com/strongroom/strongroom/internal/testkit/moto"
+	"github.com/strongroom/strongroom/internal/testkit/terraform"
 )
 
 // account is examples/aws with the variables of its README, in an account of moto that has subnets and two images.

@@ -1,11 +1,11 @@
-package terraform_test
+package modules_test
 
 import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
-	"github.com/strongroom/strongroom/internal/lab/terraform"
 	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/testkit/terraform"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 

@@ -1,6 +1,6 @@
 //go:build slow
 
-package terraform_test
+package modules_test
 
 import (
 	"encoding/json"
@@ -16,7 +16,7 @@ import (
 
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v6"
 
-	"github.com/strongroom/strongroom/internal/lab/terraform"
+	"github.com/strongroom/strongroom/internal/testkit/terraform"
 )
 
 var azure = mockedCloud{name: "azure", provider: "azurerm", adapt: withoutAzapi}
