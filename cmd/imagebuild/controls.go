@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/catalogue/reference"
+	"github.com/strongroom/strongroom/internal/catalogue/controldocs"
 )
 
 func newControlsCommand() *cobra.Command {
@@ -40,7 +40,7 @@ is the baseline digest that reports show. With --format markdown, it writes the 
 			}
 			switch *format {
 			case "markdown":
-				return reference.WriteMarkdown(c.OutOrStdout(), b, catalogue)
+				return controldocs.WriteMarkdown(c.OutOrStdout(), b, catalogue)
 			case commandline.JSON:
 				canonical, err := b.JSON()
 				if err != nil {
@@ -49,7 +49,7 @@ is the baseline digest that reports show. With --format markdown, it writes the 
 				_, err = c.OutOrStdout().Write(canonical)
 				return err
 			}
-			return reference.WriteTable(c.OutOrStdout(), b, catalogue.Parameters)
+			return controldocs.WriteTable(c.OutOrStdout(), b, catalogue.Parameters)
 		},
 	}
 	flags.register(c)

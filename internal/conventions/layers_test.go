@@ -56,7 +56,7 @@ var forbidden = map[string]map[string]string{
 	"internal/image/inspect":      {"os/exec": "an image is inspected by its bytes, without other programs"},
 	"internal/deploy/launch":      {"os/exec": "clouds are called through their SDKs"},
 	"internal/deploy/installer":   {"os/exec": "commands run in the installer"},
-	"internal/image/release":      {"os/exec": "signatures are verified here, not by a program"},
+	"internal/image/download":     {"os/exec": "signatures are verified here, not by a program"},
 }
 
 const packerSDK = "github.com/hashicorp/packer-plugin-sdk"

@@ -49,10 +49,10 @@ func TestOfficialRelease(t *testing.T) {
 	tree := t.TempDir()
 	// The script in a tree with a key of the test's own.
 	if out, err := run(t, "../..", `install -D -t "$TREE/tools" tools/official
-		mkdir -p "$TREE/internal/image/release/keys" "$TREE/release"
+		mkdir -p "$TREE/internal/image/download/keys" "$TREE/release"
 		export GNUPGHOME=$TREE/gnupg; mkdir -m 700 "$GNUPGHOME"
 		gpg --batch --quiet --pinentry-mode loopback --passphrase '' --quick-generate-key releases@example.com ed25519 sign 1y
-		gpg --armor --export >"$TREE/internal/image/release/keys/hashicorp.asc"`, "TREE="+tree); err != nil {
+		gpg --armor --export >"$TREE/internal/image/download/keys/hashicorp.asc"`, "TREE="+tree); err != nil {
 		t.Fatal(err, out)
 	}
 	defer func() { _, _ = run(t, tree, "gpgconf --kill all", "GNUPGHOME="+tree+"/gnupg") }()

@@ -1,6 +1,6 @@
 //go:generate packer-sdc mapstructure-to-hcl2 -type Config,Output
 
-// Package datasource is the data source strongroom-release. internal/image/release does the work.
+// Package datasource is the data source strongroom-release. internal/image/download does the work.
 package datasource
 
 import (
@@ -18,7 +18,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/image/release"
+	"github.com/strongroom/strongroom/internal/image/download"
 	"github.com/strongroom/strongroom/internal/plugin/packer"
 )
 
@@ -105,7 +105,7 @@ func (d *Datasource) Execute() (cty.Value, error) {
 	if err != nil {
 		return none, err
 	}
-	found, err := release.Resolve(context.Background(), request)
+	found, err := download.Resolve(context.Background(), request)
 	if err != nil {
 		return none, err
 	}
@@ -118,8 +118,8 @@ func (c *Config) undecided() bool {
 	return slices.Contains(append([]string{c.Product, c.Version, c.Architecture, c.Mirror, c.MirrorCA, c.KeyFile, c.ValidAt, c.CacheDirectory}, c.Fingerprints...), packer.Unknown)
 }
 
-// request translates the configuration for internal/image/release.
-func (c *Config) request() (release.Request, error) {
+// request translates the configuration for internal/image/download.
+func (c *Config) request() (download.Request, error) {
 	var wrong packer.Errors
 	read := func(attribute, path string) []byte {
 		if path == "" {
@@ -134,7 +134,7 @@ func (c *Config) request() (release.Request, error) {
 		return content
 	}
 	packer.CheckQuoted(&wrong, "version", c.Version)
-	r := release.Request{
+	r := download.Request{
 		Product: c.Product, Version: c.Version, Architecture: c.Architecture, Mirror: c.Mirror, CACertificates: read("mirror_ca", c.MirrorCA),
 		Key: read("key_file", c.KeyFile), Fingerprints: c.Fingerprints, Cache: cmp.Or(c.CacheDirectory, packer.CacheDir("release")),
 		Offline: c.Offline, Timeout: c.Timeout,
@@ -149,12 +149,12 @@ func (c *Config) request() (release.Request, error) {
 		wrong.Add("timeout", "%s is negative: set a duration such as \"10m\"", c.Timeout)
 	}
 	if err := wrong.Err(); err != nil {
-		return release.Request{}, err
+		return download.Request{}, err
 	}
 	if r.Cache != "" {
 		absolute, err := filepath.Abs(r.Cache)
 		if err != nil {
-			return release.Request{}, err
+			return download.Request{}, err
 		}
 		r.Cache = absolute
 	}

@@ -1,6 +1,6 @@
-// Package release downloads a version of Vault or OpenBao and verifies it: the signature of the checksums with a pinned key, then the checksum of the
+// Package download downloads a version of Vault or OpenBao and verifies it: the signature of the checksums with a pinned key, then the checksum of the
 // archive. Verified releases are cached, and can be used offline.
-package release
+package download
 
 import (
 	"cmp"

@@ -1,6 +1,6 @@
-// Package reference describes the controls of the catalogue for people: as the Markdown page hardening/CONTROLS.md,
+// Package controldocs describes the controls of the catalogue for people: as the Markdown page hardening/CONTROLS.md,
 // and as the table that `imagebuild controls` prints.
-package reference
+package controldocs
 
 import (
 	"cmp"

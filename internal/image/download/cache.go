@@ -1,4 +1,4 @@
-package release
+package download
 
 import (
 	"crypto/sha256"
