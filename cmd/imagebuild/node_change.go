@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
@@ -89,13 +90,13 @@ func (f *changeFlags) confirm(c *cobra.Command) error {
 
 func (f *changeFlags) print(c *cobra.Command, changes []procedure.Change) error {
 	format, _ := f.format.Get()
-	return printOutcomes(c, format, changes, []string{"ID", "SERVER", "RESULT"}, func(o procedure.Outcome) []string {
+	return printOutcomes(c, format, changes, []string{"ID", "SERVER", "RESULT"}, func(o messages.Outcome) []string {
 		return []string{o.NodeID, string(o.Condition), o.Summary}
 	})
 }
 
 // inTurn runs an operation on the selected nodes, one at a time.
-func (f *changeFlags) inTurn(c *cobra.Command, nodes []*client.Node, operation string, parameters func(procedure.StopParameters) any) error {
+func (f *changeFlags) inTurn(c *cobra.Command, nodes []*client.Node, operation string, parameters func(messages.StopParameters) any) error {
 	turn := procedure.Turn{Operation: operation, RiskQuorum: f.riskQuorum, Parameters: parameters}
 	changes, err := f.runner(c).InTurn(c.Context(), nodes, turn)
 	if err != nil {

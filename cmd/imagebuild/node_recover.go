@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/operate/client"
@@ -106,7 +107,7 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 	if kept != nil && !slices.Contains(asked, kept) {
 		asked = append(slices.Clone(asked), kept)
 	}
-	members := procedure.SurveyAll(c.Context(), asked, procedure.SurveyParameters{Raft: true})
+	members := procedure.SurveyAll(c.Context(), asked, messages.SurveyParameters{Raft: true})
 	out := c.OutOrStdout()
 	if f.json() {
 		out = c.ErrOrStderr()
@@ -140,8 +141,8 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 	}
 	switch {
 	case f.generateRoot:
-		return f.inTurn(c, nodes, operator.Recover, func(stop procedure.StopParameters) any {
-			return procedure.RecoverParameters{StopParameters: stop, Action: procedure.GenerateRoot}
+		return f.inTurn(c, nodes, operator.Recover, func(stop messages.StopParameters) any {
+			return messages.RecoverParameters{StopParameters: stop, Action: messages.GenerateRoot}
 		})
 	case f.discard:
 		changes, err := f.runner(c).DiscardCopies(c.Context(), members)
@@ -167,7 +168,7 @@ func (f *recoverFlags) kept(c *cobra.Command) (*client.Node, error) {
 }
 
 func (f *recoverFlags) plan(members []procedure.Member, selected []*client.Node, kept *client.Node) (procedure.Plan, error) {
-	wish := procedure.Wish{Action: procedure.SetPeers, Copy: f.copy, NoCopy: f.noCopy}
+	wish := procedure.Wish{Action: messages.SetPeers, Copy: f.copy, NoCopy: f.noCopy}
 	if len(f.named) > 0 {
 		for _, n := range selected {
 			wish.Only = append(wish.Only, n.Address)
@@ -177,9 +178,9 @@ func (f *recoverFlags) plan(members []procedure.Member, selected []*client.Node,
 	case f.generateRoot, f.discard:
 		return procedure.Plan{}, nil
 	case f.recoveryMode:
-		wish.Action = procedure.RecoveryMode
+		wish.Action = messages.RecoveryMode
 	case f.undo:
-		wish.Action = procedure.Undo
+		wish.Action = messages.Undo
 	}
 	if kept != nil {
 		wish.Keep = kept.Address

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
@@ -38,7 +39,7 @@ command requires the role admin.`,
 			if err != nil {
 				return err
 			}
-			m := procedure.SurveyAll(c.Context(), nodes, procedure.SurveyParameters{})[0]
+			m := procedure.SurveyAll(c.Context(), nodes, messages.SurveyParameters{})[0]
 			if m.Err != nil {
 				return fmt.Errorf("%s: %w", m.Node.Address, m.Err)
 			}
@@ -57,7 +58,7 @@ command requires the role admin.`,
 			if err := f.confirm(c); err != nil {
 				return err
 			}
-			p := procedure.ResetParameters{RiskQuorum: f.riskQuorum, Abandon: abandon}
+			p := messages.ResetParameters{RiskQuorum: f.riskQuorum, Abandon: abandon}
 			return f.print(c, []procedure.Change{f.runner(c).Reset(c.Context(), m, p)})
 		},
 	}

@@ -17,6 +17,7 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/image/statement"
@@ -240,13 +241,13 @@ func (m *slotMachine) boot() *Node {
 func (m *slotMachine) member() (member procedure.Member) {
 	m.t.Helper()
 	nodetest.Eventually(m.t, "the operator's API answers", 2*time.Minute, func() error {
-		member = procedure.SurveyAll(m.t.Context(), m.api, procedure.SurveyParameters{})[0]
+		member = procedure.SurveyAll(m.t.Context(), m.api, messages.SurveyParameters{})[0]
 		return member.Err
 	})
 	return member
 }
 
-func (m *slotMachine) survey() procedure.Survey { return m.member().Result }
+func (m *slotMachine) survey() messages.Survey { return m.member().Result }
 
 // initialise writes a policy to a new server. The function that it returns unseals the server and reads the policy.
 func (m *slotMachine) initialise() func() {

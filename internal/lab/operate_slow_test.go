@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
@@ -27,7 +28,7 @@ func TestBootOperations(t *testing.T) {
 `}})
 	bringUp(t, c)
 	ctx, a, server := t.Context(), adminOf(t, c), clientOf(t, c, "node-1")
-	turn := func(t *testing.T, operation string, parameters func(procedure.StopParameters) any) {
+	turn := func(t *testing.T, operation string, parameters func(messages.StopParameters) any) {
 		changes, err := a.InTurn(ctx, a.nodes, procedure.Turn{Operation: operation, RiskQuorum: true, Parameters: parameters})
 		if err != nil {
 			t.Fatal(err)
@@ -63,11 +64,11 @@ func TestBootOperations(t *testing.T) {
 	t.Run("reload", func(t *testing.T) {
 		m, _ := c.member("node-1")
 		config := identityOf(m.currentLease(), c.services, slices.Concat(c.blocks(), []string{"# sent\n"})...).config()
-		turn(t, operator.Reload, func(procedure.StopParameters) any { return procedure.ReloadParameters{Content: []byte(config)} })
+		turn(t, operator.Reload, func(messages.StopParameters) any { return messages.ReloadParameters{Content: []byte(config)} })
 	})
 	t.Run("generate-root", func(t *testing.T) {
-		turn(t, operator.Recover, func(stop procedure.StopParameters) any {
-			return procedure.RecoverParameters{StopParameters: stop, Action: procedure.GenerateRoot}
+		turn(t, operator.Recover, func(stop messages.StopParameters) any {
+			return messages.RecoverParameters{StopParameters: stop, Action: messages.GenerateRoot}
 		})
 		reports(t, "generate-root-closed")
 	})
@@ -75,18 +76,18 @@ func TestBootOperations(t *testing.T) {
 		if err := server.Sys().SealWithContext(ctx); err != nil {
 			t.Fatal(err)
 		}
-		a.recover(t, ctx, a.nodes, procedure.Wish{Action: procedure.RecoveryMode})
+		a.recover(t, ctx, a.nodes, procedure.Wish{Action: messages.RecoveryMode})
 		reports(t, "recovery-mode-off")
 		if _, err := server.Sys().GenerateRecoveryOperationTokenStatusWithContext(ctx); err != nil {
 			t.Error(err)
 		}
 	})
 	t.Run("undo", func(t *testing.T) {
-		a.recover(t, ctx, a.nodes, procedure.Wish{Action: procedure.Undo, Keep: a.nodes[0].Address})
+		a.recover(t, ctx, a.nodes, procedure.Wish{Action: messages.Undo, Keep: a.nodes[0].Address})
 	})
 	t.Run("reset", func(t *testing.T) {
-		m := procedure.SurveyAll(ctx, a.nodes, procedure.SurveyParameters{})[0]
-		requireChanged(t, a.Reset(ctx, m, procedure.ResetParameters{Abandon: true}))
+		m := procedure.SurveyAll(ctx, a.nodes, messages.SurveyParameters{})[0]
+		requireChanged(t, a.Reset(ctx, m, messages.ResetParameters{Abandon: true}))
 		if initialized, err := server.Sys().InitStatusWithContext(ctx); err != nil || initialized {
 			t.Errorf("initialised: %t, %v", initialized, err)
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/client"
@@ -67,7 +68,7 @@ func (a admin) recover(t *testing.T, ctx context.Context, nodes []*client.Node, 
 	t.Helper()
 	var plan procedure.Plan
 	nodetest.Eventually(t, "a recovery can be planned", 2*time.Minute, func() (err error) {
-		plan, err = procedure.NewPlan(procedure.SurveyAll(ctx, nodes, procedure.SurveyParameters{Raft: true}), wish)
+		plan, err = procedure.NewPlan(procedure.SurveyAll(ctx, nodes, messages.SurveyParameters{Raft: true}), wish)
 		return err
 	})
 	t.Log(plan.Steps())
@@ -111,7 +112,7 @@ func loseQuorumAndRecover(t *testing.T, ctx context.Context, c *Cluster) {
 			t.Fatal(err)
 		}
 	}
-	a.recover(t, ctx, a.nodes[1:2], procedure.Wish{Action: procedure.SetPeers})
+	a.recover(t, ctx, a.nodes[1:2], procedure.Wish{Action: messages.SetPeers})
 	if secret, err := clientOf(t, c, "node-2").Logical().ReadWithContext(ctx, "proof/entry"); err != nil || secret == nil {
 		t.Fatalf("after the recovery: read %+v, %v", secret, err)
 	}
@@ -123,12 +124,12 @@ func loseQuorumAndRecover(t *testing.T, ctx context.Context, c *Cluster) {
 	var returned procedure.Member
 	nodetest.Eventually(t, "the returning member is held", 8*time.Minute, func() error {
 		time.Sleep(a.Pace)
-		if returned = procedure.SurveyAll(ctx, a.nodes[:1], procedure.SurveyParameters{})[0]; returned.Result.Held {
+		if returned = procedure.SurveyAll(ctx, a.nodes[:1], messages.SurveyParameters{})[0]; returned.Result.Held {
 			return nil
 		}
 		return errors.Join(returned.Err, errors.New("it is not"))
 	})
-	reset := a.Reset(ctx, returned, procedure.ResetParameters{})
+	reset := a.Reset(ctx, returned, messages.ResetParameters{})
 	if requireChanged(t, reset); reset.Result.NodeID == returned.Result.NodeID {
 		t.Error("the node has kept its id")
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
@@ -27,7 +28,6 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/adopt"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
 	"github.com/strongroom/strongroom/internal/operate/fleet"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // Programs of users read these documents: what one has, each later one has too.
@@ -81,16 +81,16 @@ func TestSurfaceOfMessages(t *testing.T) {
 		"logs parameters":    diagnose.Query{},
 		"logs entry":         diagnose.Entry{},
 		"probe":              diagnose.ProbeResult{},
-		"survey parameters":  procedure.SurveyParameters{},
-		"survey":             procedure.Survey{},
-		"stop parameters":    procedure.StopParameters{},
-		"reload parameters":  procedure.ReloadParameters{},
-		"recover parameters": procedure.RecoverParameters{},
-		"reset parameters":   procedure.ResetParameters{},
-		"stage parameters":   procedure.StageParameters{},
-		"stage":              procedure.Staging{},
-		"upgrade parameters": procedure.UpgradeParameters{},
-		"outcome":            procedure.Outcome{},
+		"survey parameters":  messages.SurveyParameters{},
+		"survey":             messages.Survey{},
+		"stop parameters":    messages.StopParameters{},
+		"reload parameters":  messages.ReloadParameters{},
+		"recover parameters": messages.RecoverParameters{},
+		"reset parameters":   messages.ResetParameters{},
+		"stage parameters":   messages.StageParameters{},
+		"stage":              messages.Staging{},
+		"upgrade parameters": messages.UpgradeParameters{},
+		"outcome":            messages.Outcome{},
 		"installer message":  install.Message{},
 		"installer reply":    install.Reply{},
 	} {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
@@ -63,7 +64,7 @@ func (s *scene) execute(ctx context.Context, r procedure.Runner, c command) ([]p
 	case reboots:
 		return r.InTurn(ctx, nodes, procedure.Turn{Operation: operator.Reboot})
 	}
-	return r.InTurn(ctx, nodes, procedure.Turn{Operation: operator.Restart, Parameters: func(p procedure.StopParameters) any {
+	return r.InTurn(ctx, nodes, procedure.Turn{Operation: operator.Restart, Parameters: func(p messages.StopParameters) any {
 		if c.asking != nil {
 			c.asking()
 		}
@@ -83,11 +84,11 @@ func (s *scene) recover(ctx context.Context, r procedure.Runner, c command, node
 	if err != nil {
 		return nil, err
 	}
-	wish := procedure.Wish{Action: procedure.SetPeers, Keep: c.keep}
+	wish := procedure.Wish{Action: messages.SetPeers, Keep: c.keep}
 	if c.node != "" {
 		wish.Only = []string{nodes[0].Address}
 	}
-	plan, err := procedure.NewPlan(procedure.SurveyAll(ctx, all, procedure.SurveyParameters{Raft: true}), wish)
+	plan, err := procedure.NewPlan(procedure.SurveyAll(ctx, all, messages.SurveyParameters{Raft: true}), wish)
 	if err != nil {
 		return nil, err
 	}
@@ -101,7 +102,7 @@ func (s *scene) recover(ctx context.Context, r procedure.Runner, c command, node
 }
 
 func (s *scene) reset(ctx context.Context, r procedure.Runner, c command, n *client.Node) ([]procedure.Change, error) {
-	m := procedure.SurveyAll(ctx, []*client.Node{n}, procedure.SurveyParameters{})[0]
+	m := procedure.SurveyAll(ctx, []*client.Node{n}, messages.SurveyParameters{})[0]
 	if m.Err != nil {
 		return nil, m.Err
 	}
@@ -109,5 +110,5 @@ func (s *scene) reset(ctx context.Context, r procedure.Runner, c command, n *cli
 		return nil, err
 	}
 	time.Sleep(c.reading)
-	return []procedure.Change{r.Reset(ctx, m, procedure.ResetParameters{})}, nil
+	return []procedure.Change{r.Reset(ctx, m, messages.ResetParameters{})}, nil
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
@@ -159,12 +160,12 @@ func (s *site) requireError(err error, code operator.Code, part string) {
 	}
 }
 
-func (s *site) turn(nodes []*client.Node, operation string, parameters func(procedure.StopParameters) any) error {
+func (s *site) turn(nodes []*client.Node, operation string, parameters func(messages.StopParameters) any) error {
 	return errorOf(s.InTurn(s.t.Context(), nodes, procedure.Turn{Operation: operation, Parameters: parameters}))
 }
 
 func (s *site) survey(raft bool) []procedure.Member {
-	return procedure.SurveyAll(s.t.Context(), s.admin, procedure.SurveyParameters{Raft: raft})
+	return procedure.SurveyAll(s.t.Context(), s.admin, messages.SurveyParameters{Raft: raft})
 }
 
 // roles returns the index of the active node, and those of the others.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
@@ -74,8 +75,8 @@ func TestSnapshotRestartAndRebootKeepTheQuorum(t *testing.T) {
 	active, standbys = s.roles()
 	s.machines[standbys[0]].Kill()
 	s.requireError(s.turn(s.operator[active:active+1], operator.Restart, nil), operator.Refused, "no quorum")
-	_, err = client.Call[procedure.Outcome](t.Context(), s.operator[active], operator.Restart,
-		procedure.StopParameters{RiskQuorum: true}, client.Options{})
+	_, err = client.Call[messages.Outcome](t.Context(), s.operator[active], operator.Restart,
+		messages.StopParameters{RiskQuorum: true}, client.Options{})
 	s.requireError(err, operator.Forbidden, "only an admin")
 }
 
@@ -86,11 +87,11 @@ func TestReloadReturnsToTheOldFileIfTheNodeFails(t *testing.T) {
 	}
 	_, standbys := s.roles()
 	i := standbys[0]
-	reload := func(as []*client.Node, p procedure.ReloadParameters) error {
-		return s.turn(as[i:i+1], operator.Reload, func(procedure.StopParameters) any { return p })
+	reload := func(as []*client.Node, p messages.ReloadParameters) error {
+		return s.turn(as[i:i+1], operator.Reload, func(messages.StopParameters) any { return p })
 	}
-	file := func(old, new string) procedure.ReloadParameters {
-		return procedure.ReloadParameters{Content: []byte(strings.Replace(config, old, new, 1))}
+	file := func(old, new string) messages.ReloadParameters {
+		return messages.ReloadParameters{Content: []byte(strings.Replace(config, old, new, 1))}
 	}
 	require := func(starts, notices int) {
 		t.Helper()
@@ -99,7 +100,7 @@ func TestReloadReturnsToTheOldFileIfTheNodeFails(t *testing.T) {
 			t.Fatalf("the server has started %d times, with the notices %q; want %d and %d", s.starts(i), got, starts, notices)
 		}
 	}
-	s.must(reload(s.operator, procedure.ReloadParameters{}))
+	s.must(reload(s.operator, messages.ReloadParameters{}))
 	s.requireError(reload(s.operator, file("", "")), operator.Forbidden, "only an admin")
 	s.requireError(reload(s.admin, file("raft {", "rafts {")), operator.Failed, "has returned to the previous node.hcl")
 	require(1, 0)
@@ -112,9 +113,9 @@ func TestReloadReturnsToTheOldFileIfTheNodeFails(t *testing.T) {
 	s.machines[i].Kill()
 	s.machines[i].Start()
 	require(4, 1)
-	s.must(reload(s.operator, procedure.ReloadParameters{}))
+	s.must(reload(s.operator, messages.ReloadParameters{}))
 	require(4, 1)
-	s.must(reload(s.admin, procedure.ReloadParameters{Forget: true}))
+	s.must(reload(s.admin, messages.ReloadParameters{Forget: true}))
 	require(5, 0)
 }
 
@@ -125,7 +126,7 @@ func TestMembersThatReturnAfterARecoveryFormNoSecondCluster(t *testing.T) {
 	}
 	active, standbys := s.roles()
 	survivor, dead := standbys[0], []int{active, standbys[1]}
-	if _, err := procedure.NewPlan(s.survey(true)[survivor:survivor+1], procedure.Wish{Action: procedure.SetPeers}); err == nil {
+	if _, err := procedure.NewPlan(s.survey(true)[survivor:survivor+1], procedure.Wish{Action: messages.SetPeers}); err == nil {
 		t.Fatal("a recovery was planned while a node is active")
 	}
 	for _, i := range dead {
@@ -135,9 +136,9 @@ func TestMembersThatReturnAfterARecoveryFormNoSecondCluster(t *testing.T) {
 	}
 	s.machines[dead[0]].Kill()
 	s.machines[dead[1]].Kill()
-	s.recover(procedure.Wish{Action: procedure.SetPeers})
+	s.recover(procedure.Wish{Action: messages.SetPeers})
 	s.must(s.servers[survivor].Read(t.Context(), "strongroom/data/proof", token, nil))
-	s.requireError(s.Reset(t.Context(), s.survey(false)[survivor], procedure.ResetParameters{}).Err, operator.Refused, "last copy")
+	s.requireError(s.Reset(t.Context(), s.survey(false)[survivor], messages.ResetParameters{}).Err, operator.Refused, "last copy")
 
 	for _, i := range dead {
 		s.machines[i].Start()
@@ -154,13 +155,13 @@ func TestMembersThatReturnAfterARecoveryFormNoSecondCluster(t *testing.T) {
 		}
 	}
 	before := s.survey(false)
-	if plan := s.recover(procedure.Wish{Action: procedure.SetPeers}); len(plan.Reset) != 2 {
+	if plan := s.recover(procedure.Wish{Action: messages.SetPeers}); len(plan.Reset) != 2 {
 		t.Fatalf("the plan is %q", plan.Steps())
 	}
 	s.requireWhole()
-	s.requireError(s.Reset(t.Context(), before[dead[0]], procedure.ResetParameters{}).Err, operator.WrongNode, "the request is for node")
+	s.requireError(s.Reset(t.Context(), before[dead[0]], messages.ResetParameters{}).Err, operator.WrongNode, "the request is for node")
 
-	s.must(s.Reset(t.Context(), s.survey(false)[survivor], procedure.ResetParameters{}).Err)
+	s.must(s.Reset(t.Context(), s.survey(false)[survivor], messages.ResetParameters{}).Err)
 	s.requireWhole()
 	for i, m := range s.survey(true) {
 		copies := 1 // The recovery has set the data aside.
@@ -193,8 +194,8 @@ func TestGenerateRootAndRecoveryModeLastForOneStart(t *testing.T) {
 		})
 	}
 	require("sys/generate-root/attempt", false, "generate-root")
-	s.must(s.turn(s.admin, operator.Recover, func(stop procedure.StopParameters) any {
-		return procedure.RecoverParameters{StopParameters: stop, Action: procedure.GenerateRoot}
+	s.must(s.turn(s.admin, operator.Recover, func(stop messages.StopParameters) any {
+		return messages.RecoverParameters{StopParameters: stop, Action: messages.GenerateRoot}
 	}))
 	require("sys/generate-root/attempt", true, "generate-root")
 	if log := s.machines[0].Journal("--unit=hostcheck-gate.service"); !strings.Contains(log, "generate-root-closed") {
@@ -205,7 +206,7 @@ func TestGenerateRootAndRecoveryModeLastForOneStart(t *testing.T) {
 
 	s.machines[1].Kill()
 	s.machines[2].Kill()
-	s.recover(procedure.Wish{Action: procedure.RecoveryMode})
+	s.recover(procedure.Wish{Action: messages.RecoveryMode})
 	require("sys/generate-recovery-token/attempt", true, "recovery mode")
 	s.must(s.turn(s.admin[:1], operator.Restart, nil))
 	s.eventually("the server is active again", func() error {

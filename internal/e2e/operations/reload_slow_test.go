@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
@@ -128,7 +129,7 @@ func TestReloadChangesTheCAOnlyInTheOrderOfTheRunbook(t *testing.T) {
 	s.requireReturn(one, wish, "the node can no longer connect to the API of the member")
 	s.publish(i, next, both)
 	s.requireReturn(one, wish, "can no longer connect to the API of the member at "+host(i))
-	asEarlierClient := func(procedure.StopParameters) any { return procedure.ReloadParameters{Content: wish.Content} }
+	asEarlierClient := func(messages.StopParameters) any { return messages.ReloadParameters{Content: wish.Content} }
 	s.requireError(s.turn(one, operator.Reload, asEarlierClient), operator.Failed, "the API of the node itself")
 	s.requireCertificatesOf(s.ca)
 

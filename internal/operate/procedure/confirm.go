@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 )
@@ -32,7 +33,7 @@ func intended(c cluster.Condition) bool {
 }
 
 // keptDown reports whether a mark closes the node's gate, so that waiting for its server is of no use.
-func (s Survey) keptDown() bool { return s.Held || s.Resetting }
+func keptDown(s messages.Survey) bool { return s.Held || s.Resetting }
 
 // confirmAll turns each change into a failure unless its server is now seen in an intended condition.
 func (r Runner) confirmAll(ctx context.Context, changes []Change) []Change {
@@ -46,7 +47,7 @@ func (r Runner) confirmAll(ctx context.Context, changes []Change) []Change {
 
 // confirm turns a change into a failure unless its server reaches a wanted condition.
 func (r Runner) confirm(ctx context.Context, c Change, wanted func(cluster.Condition) bool) Change {
-	s, err := r.await(ctx, c.Node, func(s Survey) bool { return wanted(s.Condition) || s.keptDown() })
+	s, err := r.await(ctx, c.Node, func(s messages.Survey) bool { return wanted(s.Condition) || keptDown(s) })
 	if err == nil && !wanted(s.Condition) {
 		err = hints.With(errors.New("an unfinished recovery or reset keeps the server down"), "run imagebuild node recover")
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
@@ -16,7 +17,7 @@ type Turn struct {
 	Operation  string
 	RiskQuorum bool
 	// Parameters returns the operation's parameters; nil: they are the StopParameters.
-	Parameters func(StopParameters) any
+	Parameters func(messages.StopParameters) any
 	// Change changes one node, if that takes more than one request; nil: it does not. It returns when the node answers
 	// again. [Runner.InTurn] then waits for the server.
 	Change func(context.Context, Visit) Change
@@ -25,7 +26,7 @@ type Turn struct {
 // Visit is the part of one node in a [Turn].
 type Visit struct {
 	Member // the node before its change
-	Stop   StopParameters
+	Stop   messages.StopParameters
 	All    []Member // the selected nodes before this change
 	Last   bool     // no node is changed after this one
 }
@@ -36,7 +37,7 @@ type Visit struct {
 // A server that did not serve before may need the changes of the others, so it does not stop the turn. Its change
 // fails at the end, unless it serves by then.
 func (r Runner) InTurn(ctx context.Context, nodes []*client.Node, t Turn) ([]Change, error) {
-	members := SurveyAll(ctx, nodes, SurveyParameters{})
+	members := SurveyAll(ctx, nodes, messages.SurveyParameters{})
 	waiting, err := oneCluster(members)
 	if err != nil {
 		return nil, err
@@ -49,7 +50,7 @@ func (r Runner) InTurn(ctx context.Context, nodes []*client.Node, t Turn) ([]Cha
 	}
 	reachable := nodesOf(waiting)
 	for len(waiting) > 0 {
-		now := SurveyAll(ctx, reachable, SurveyParameters{})
+		now := SurveyAll(ctx, reachable, messages.SurveyParameters{})
 		putInOrder(waiting, now)
 		v := Visit{Member: waiting[0], All: now, Last: len(waiting) == 1}
 		waiting = waiting[1:]
@@ -93,7 +94,7 @@ func skipped(members []Member) []Change {
 
 // visit changes one node, and waits until nothing is worse than before.
 func (r Runner) visit(ctx context.Context, t Turn, v Visit) Change {
-	v.Stop = StopParameters{RiskQuorum: t.RiskQuorum, Witnesses: witnesses(ctx, v)}
+	v.Stop = messages.StopParameters{RiskQuorum: t.RiskQuorum, Witnesses: witnesses(ctx, v)}
 	c := r.change(ctx, t, v)
 	if c.Err != nil {
 		return c
@@ -143,8 +144,8 @@ func (r Runner) reboot(ctx context.Context, v Visit) Change {
 	if c.Err != nil && !errors.Is(c.Err, client.ErrOutcomeUnknown) {
 		return c
 	}
-	s, err := r.await(ctx, v.Node, func(s Survey) bool { return s.BootID != v.Result.BootID })
-	outcome := Outcome{NodeID: v.Result.NodeID, Condition: s.Condition, Summary: "rebooted"}
+	s, err := r.await(ctx, v.Node, func(s messages.Survey) bool { return s.BootID != v.Result.BootID })
+	outcome := messages.Outcome{NodeID: v.Result.NodeID, Condition: s.Condition, Summary: "rebooted"}
 	return Change{Node: v.Node, Result: outcome, Err: err}
 }
 
@@ -166,12 +167,12 @@ func (v Visit) asBefore(now cluster.Condition) bool {
 // awaitReturn waits until the changed server, whose condition is now, is no worse than before.
 func (r Runner) awaitReturn(ctx context.Context, v Visit, now cluster.Condition) (cluster.Condition, error) {
 	if !v.asBefore(now) {
-		s, err := r.await(ctx, v.Node, func(s Survey) bool { return v.asBefore(s.Condition) })
+		s, err := r.await(ctx, v.Node, func(s messages.Survey) bool { return v.asBefore(s.Condition) })
 		return s.Condition, err
 	}
 	if starting(now) && !v.Last {
 		// The next node may need this one for its quorum. If it does not come up, confirmAll reports that.
-		s, err := r.briefly().await(ctx, v.Node, func(s Survey) bool { return !starting(s.Condition) || s.keptDown() })
+		s, err := r.briefly().await(ctx, v.Node, func(s messages.Survey) bool { return !starting(s.Condition) || keptDown(s) })
 		if err == nil {
 			return s.Condition, nil
 		}
@@ -186,7 +187,7 @@ func (r Runner) awaitOthers(ctx context.Context, v Visit) error {
 			continue
 		}
 		servedBefore := other.Result.Condition.Serves()
-		_, err := r.briefly().await(ctx, other.Node, func(s Survey) bool { return s.Condition.Serves() || !servedBefore })
+		_, err := r.briefly().await(ctx, other.Node, func(s messages.Survey) bool { return s.Condition.Serves() || !servedBefore })
 		if err != nil {
 			return fmt.Errorf("this node was changed, and %s is now worse than before: %w", other.Node.Address, err)
 		}

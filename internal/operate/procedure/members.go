@@ -9,16 +9,17 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 // Member is a node with its survey, or with the reason why it has none.
-type Member = client.Outcome[Survey]
+type Member = client.Outcome[messages.Survey]
 
 // Change is what an operation has done to one node, or the reason why it has failed.
-type Change = client.Outcome[Outcome]
+type Change = client.Outcome[messages.Outcome]
 
 // Runner runs procedures.
 type Runner struct {
@@ -30,7 +31,7 @@ type Runner struct {
 }
 
 // SurveyAll asks all nodes at once. A node that is known by two addresses is returned once.
-func SurveyAll(ctx context.Context, nodes []*client.Node, p SurveyParameters) []Member {
+func SurveyAll(ctx context.Context, nodes []*client.Node, p messages.SurveyParameters) []Member {
 	seen := map[operator.Node]bool{}
 	return slices.DeleteFunc(surveyEach(ctx, nodes, p), func(m Member) bool {
 		twice := m.Err == nil && seen[m.Result.Node]
@@ -39,9 +40,9 @@ func SurveyAll(ctx context.Context, nodes []*client.Node, p SurveyParameters) []
 	})
 }
 
-func surveyEach(ctx context.Context, nodes []*client.Node, p SurveyParameters) []Member {
-	return client.Each(ctx, nodes, func(ctx context.Context, n *client.Node) (Survey, error) {
-		return client.Call[Survey](ctx, n, operator.Survey, p, client.Options{})
+func surveyEach(ctx context.Context, nodes []*client.Node, p messages.SurveyParameters) []Member {
+	return client.Each(ctx, nodes, func(ctx context.Context, n *client.Node) (messages.Survey, error) {
+		return client.Call[messages.Survey](ctx, n, operator.Survey, p, client.Options{})
 	})
 }
 
@@ -96,7 +97,7 @@ func isAt(address string) func(Member) bool {
 }
 
 // answerOf returns the survey of a node, if it is among the members and has answered.
-func answerOf(members []Member, n *client.Node) (s Survey, answered bool) {
+func answerOf(members []Member, n *client.Node) (s messages.Survey, answered bool) {
 	m, answered := first(members, func(m Member) bool { return m.Node == n && m.Err == nil })
 	return m.Result, answered
 }
@@ -115,16 +116,16 @@ func eachOf[R any](ctx context.Context, nodes []client.Outcome[R], change func(c
 // ask requests an operation of the boot that was surveyed.
 func (r Runner) ask(ctx context.Context, m Member, operation string, parameters any) Change {
 	o := client.Options{Expect: m.Result.Node, Progress: func(sentence string) { r.Progress(m.Node, sentence) }}
-	result, err := client.Call[Outcome](ctx, m.Node, operation, parameters, o)
+	result, err := client.Call[messages.Outcome](ctx, m.Node, operation, parameters, o)
 	return Change{Node: m.Node, Result: result, Err: err}
 }
 
 // await surveys a node until it is as wanted. It returns the last survey.
-func (r Runner) await(ctx context.Context, n *client.Node, wanted func(Survey) bool) (Survey, error) {
-	var s Survey
+func (r Runner) await(ctx context.Context, n *client.Node, wanted func(messages.Survey) bool) (messages.Survey, error) {
+	var s messages.Survey
 	var unanswered error
 	err := r.until(ctx, n, func() error {
-		s, unanswered = client.Call[Survey](ctx, n, operator.Survey, nil, client.Options{})
+		s, unanswered = client.Call[messages.Survey](ctx, n, operator.Survey, nil, client.Options{})
 		if unanswered == nil && wanted(s) {
 			return nil
 		}
@@ -137,7 +138,7 @@ func (r Runner) await(ctx context.Context, n *client.Node, wanted func(Survey) b
 }
 
 // describe says in a few words what a survey has shown.
-func describe(s Survey, err error) string {
+func describe(s messages.Survey, err error) string {
 	switch {
 	case err != nil:
 		return "the node does not answer"

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -15,9 +16,9 @@ type Wish struct {
 	// Keep is the address of the node whose log the cluster goes on with; empty: as recommended. By naming it, the admin
 	// gives up what only other nodes have stored.
 	Keep   string
-	Only   []string // the addresses of the nodes that may be changed; empty: all
-	Action Action   // SetPeers, RecoveryMode or Undo
-	Copy   string   // for Undo, the name of the copy; empty: the newest one
+	Only   []string        // the addresses of the nodes that may be changed; empty: all
+	Action messages.Action // SetPeers, RecoveryMode or Undo
+	Copy   string          // for Undo, the name of the copy; empty: the newest one
 	NoCopy bool
 }
 
@@ -50,7 +51,7 @@ func NewPlan(members []Member, wish Wish) (Plan, error) {
 	p := Plan{Wish: wish}
 	witness, hasActiveNode := first(answered, seesActiveNode)
 	switch {
-	case wish.Action == Undo:
+	case wish.Action == messages.Undo:
 		err = p.undo(answered)
 	case hasActiveNode:
 		err = p.finish(answered, witness)
@@ -121,7 +122,7 @@ func (p *Plan) checkCopies() error {
 	}
 	for _, m := range slices.Concat(p.Recover, p.Reset) {
 		reason, hint := hints.Split(m.Result.Raft.NoRoom)
-		if p.Action == Undo {
+		if p.Action == messages.Undo {
 			hint = "enlarge the disk, or pass --no-copy, which destroys the node's present data"
 		}
 		if reason != "" && !m.Result.Resetting {
@@ -138,7 +139,7 @@ func (p *Plan) checkCopies() error {
 
 // replaced returns the nodes that do not go on with their present data.
 func (p Plan) replaced() []Member {
-	if p.Action == Undo {
+	if p.Action == messages.Undo {
 		return p.Recover
 	}
 	return p.Reset
@@ -208,9 +209,9 @@ func (p Plan) Steps() []string {
 	}
 	add(p.Hold, "Stop the server on %s, and keep it down.")
 	switch {
-	case p.Action == Undo:
+	case p.Action == messages.Undo:
 		add(p.Recover, "Replace the Raft data on %s by its copy, and start the server.")
-	case p.Action == RecoveryMode:
+	case p.Action == messages.RecoveryMode:
 		add(p.Recover, "Make %s the only member, and start its server in recovery mode.")
 	case len(p.Peers) == 1:
 		add(p.Recover, "Make %s the only member, and start its server.")

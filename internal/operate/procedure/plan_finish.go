@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster"
@@ -17,7 +18,7 @@ func (p *Plan) finish(answered []Member, witness Member) error {
 		return hints.With(fmt.Errorf("both %s and %s are active nodes", actives[0].Node.Address, actives[1].Node.Address),
 			"try again; if that lasts, there are two clusters, and you must reset the nodes of one with --abandon")
 	}
-	if len(actives) == 0 || actives[0].Result.Problem != "" || p.Action != SetPeers {
+	if len(actives) == 0 || actives[0].Result.Problem != "" || p.Action != messages.SetPeers {
 		return needless(witness)
 	}
 	active := withRecordsOfMembers(actives[0], answered)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 )
@@ -53,7 +54,7 @@ func (p *Plan) rebuild(members, answered []Member) error {
 
 	// A quorum of the members has every write that was acknowledged, so the other nodes need not be known.
 	haveQuorum := kept.Result.Raft.Quorum(func(id string) bool { return slices.ContainsFunc(survivors, isNode(id)) })
-	keepsAll := haveQuorum && p.Keep == "" && p.Action == SetPeers
+	keepsAll := haveQuorum && p.Keep == "" && p.Action == messages.SetPeers
 	losesWrites := false
 	for _, m := range where(answered, hasData) {
 		lost := surplusOf(m, kept)
@@ -77,7 +78,7 @@ func (p *Plan) rebuild(members, answered []Member) error {
 	if err := p.checkMissing(members, answered, keepsAll); err != nil {
 		return err
 	}
-	p.leaveOut(answered, p.Action == SetPeers && !losesWrites)
+	p.leaveOut(answered, p.Action == messages.SetPeers && !losesWrites)
 	for _, m := range where(p.Reset, hasData) {
 		p.warnOfUnrecorded(m, kept)
 	}
@@ -122,7 +123,7 @@ func (p *Plan) keepAll(best Member, survivors []Member) error {
 			p.warn("%s becomes a voter, because not every server accepts a non-voter in peers.json.", m.Node.Address)
 		}
 	}
-	if err := (RecoverParameters{Action: SetPeers, Peers: p.Peers}).Validate(); err != nil {
+	if err := (messages.RecoverParameters{Action: messages.SetPeers, Peers: p.Peers}).Validate(); err != nil {
 		return hints.With(err, "correct cluster_addr in the node.hcl of that node")
 	}
 

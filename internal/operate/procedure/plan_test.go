@@ -9,14 +9,15 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 // member is a leaderless member of a cluster of five, which are named a to e.
-func member(id string, term, index uint64, changes ...func(*Survey)) Member {
-	s := Survey{Node: operator.Node{NodeID: id}, Cluster: "prod", Address: id + ":8201", Condition: cluster.Leaderless, KeepsCopies: true}
+func member(id string, term, index uint64, changes ...func(*messages.Survey)) Member {
+	s := messages.Survey{Node: operator.Node{NodeID: id}, Cluster: "prod", Address: id + ":8201", Condition: cluster.Leaderless, KeepsCopies: true}
 	s.Raft.Last = raftdata.Position{Term: term, Index: index}
 	for _, other := range "abcde" {
 		s.Raft.Members = append(s.Raft.Members, raftdata.Peer{ID: string(other), Address: string(other) + ":8201"})
@@ -28,34 +29,36 @@ func member(id string, term, index uint64, changes ...func(*Survey)) Member {
 }
 
 func TestPlanOfARecovery(t *testing.T) {
-	moved := func(s *Survey) { s.Address = "new-" + s.Address }
-	held := func(s *Survey) { s.Held = true }
-	alone := func(s *Survey) { s.Raft.Members = []raftdata.Peer{{ID: s.NodeID, Address: s.Address}} }
-	active := func(s *Survey) { s.Condition, s.Leader = cluster.Active, s.Address }
-	sees := func(running ...string) func(*Survey) { return func(s *Survey) { s.Running = running } }
-	damaged := func(s *Survey) { s.Problem = "damaged" }
-	removed := func(s *Survey) { s.Raft.Removed = true }
-	pending := func(s *Survey) { s.Raft.Pending = true }
-	old := func(s *Survey) { s.KeepsCopies = false }
-	lastIsNonVoter := func(s *Survey) { s.Raft.Members[4].NonVoter = true }
+	moved := func(s *messages.Survey) { s.Address = "new-" + s.Address }
+	held := func(s *messages.Survey) { s.Held = true }
+	alone := func(s *messages.Survey) { s.Raft.Members = []raftdata.Peer{{ID: s.NodeID, Address: s.Address}} }
+	active := func(s *messages.Survey) { s.Condition, s.Leader = cluster.Active, s.Address }
+	sees := func(running ...string) func(*messages.Survey) {
+		return func(s *messages.Survey) { s.Running = running }
+	}
+	damaged := func(s *messages.Survey) { s.Problem = "damaged" }
+	removed := func(s *messages.Survey) { s.Raft.Removed = true }
+	pending := func(s *messages.Survey) { s.Raft.Pending = true }
+	old := func(s *messages.Survey) { s.KeepsCopies = false }
+	lastIsNonVoter := func(s *messages.Survey) { s.Raft.Members[4].NonVoter = true }
 	// wentOn makes a node one that was recovered alone when its log ended at a position.
-	wentOn := func(term, index uint64) func(*Survey) {
-		return func(s *Survey) {
+	wentOn := func(term, index uint64) func(*messages.Survey) {
+		return func(s *messages.Survey) {
 			before := raftdata.State{Last: raftdata.Position{Term: term, Index: index}, Members: s.Raft.Members}
 			alone(s)
 			s.Raft.LeftOut = before.Leaving(s.Raft.Members)
 		}
 	}
 	// keptWith makes a node one that a recovery has kept with these members, and that has seen no election since.
-	keptWith := func(ids ...string) func(*Survey) {
-		return func(s *Survey) {
+	keptWith := func(ids ...string) func(*messages.Survey) {
+		return func(s *messages.Survey) {
 			before := s.Raft
 			s.Raft.Members = where(before.Members, func(p raftdata.Peer) bool { return slices.Contains(ids, p.ID) })
 			s.Raft.LeftOut = before.Leaving(s.Raft.Members)
 		}
 	}
-	is := func(c cluster.Condition) func(*Survey) { return func(s *Survey) { s.Condition = c } }
-	hasCopy := func(s *Survey) {
+	is := func(c cluster.Condition) func(*messages.Survey) { return func(s *messages.Survey) { s.Condition = c } }
+	hasCopy := func(s *messages.Survey) {
 		s.Raft.Copies = []raftdata.Copy{{Name: "copy", Last: raftdata.Position{Term: 5, Index: 150}}}
 	}
 	unasked := func(err error) Member { return Member{Node: &client.Node{Address: "e"}, Err: err} }
@@ -93,7 +96,7 @@ func TestPlanOfARecovery(t *testing.T) {
 			members: []Member{member("a", 5, 9, pending, lastIsNonVoter), member("b", 5, 9, pending), member("c", 5, 9, pending)},
 			want:    "hold abc, recover abc"},
 		"two nodes at one address are refused before any is stopped": {
-			members: []Member{member("a", 5, 9), member("b", 5, 9), member("c", 5, 9, func(s *Survey) { s.Address = "b:8201" })},
+			members: []Member{member("a", 5, 9), member("b", 5, 9), member("c", 5, 9, func(s *messages.Survey) { s.Address = "b:8201" })},
 			want:    "correct cluster_addr"},
 		"the node to keep is never reset": {members: []Member{member("a", 4, 60, alone, active), member("b", 9, 5000, held)},
 			wish: Wish{Keep: "b"}, want: "cannot keep b"},
@@ -122,16 +125,16 @@ func TestPlanOfARecovery(t *testing.T) {
 			members: []Member{member("a", 5, 9), unasked(operator.Errorf(operator.Unauthenticated, "", "no"))}, want: "e could not be asked"},
 		"the name of a deleted machine is not found": {members: []Member{member("a", 5, 9), unasked(&net.DNSError{IsNotFound: true})},
 			want: "recover a"},
-		"recovery mode destroys nothing": {members: []Member{member("a", 5, 9), member("b", 5, 8)}, wish: Wish{Action: RecoveryMode},
+		"recovery mode destroys nothing": {members: []Member{member("a", 5, 9), member("b", 5, 8)}, wish: Wish{Action: messages.RecoveryMode},
 			want: "hold b, recover a, release , reset , 3 missing"},
 		"a quorum at new addresses is kept": {members: []Member{member("a", 5, 9, moved), member("b", 5, 9, moved), member("c", 5, 8)},
 			want: "hold abc, recover abc, release , reset , 2 missing"},
 		"a quorum at its addresses needs no recovery": {members: []Member{member("a", 5, 9), member("b", 5, 9), member("c", 5, 9)},
 			want: "their addresses have not changed"},
-		"a leader that only one node sees": {members: []Member{member("a", 5, 9), member("b", 5, 8, func(s *Survey) { s.Leader = "c:8201" })},
+		"a leader that only one node sees": {members: []Member{member("a", 5, 9), member("b", 5, 8, func(s *messages.Survey) { s.Leader = "c:8201" })},
 			want: "an active node at c:8201, which b can see"},
 		"a second run keeps the choice of the first": {
-			members: []Member{member("a", 5, 9, held), member("b", 5, 9, held, alone, func(s *Survey) { s.Raft.Pending = true })},
+			members: []Member{member("a", 5, 9, held), member("b", 5, 9, held, alone, func(s *messages.Survey) { s.Raft.Pending = true })},
 			want:    "hold ba, recover b, release , reset a, 0 missing"},
 		"a second run resets the others": {members: []Member{member("a", 5, 9, held), member("b", 6, 12, alone, active)},
 			want: "hold , recover , release , reset a, 0 missing"},
@@ -145,7 +148,7 @@ func TestPlanOfARecovery(t *testing.T) {
 			members: []Member{member("a", 5, 9, sees("e:8201")), dead}, wish: Wish{Keep: "a"},
 			want: "hold , recover a, release , reset , 4 missing"},
 		"a survivor has the address of a dead member": {
-			members: []Member{member("a", 5, 9, sees("e:8201"), func(s *Survey) { s.Address = "e:8201" })},
+			members: []Member{member("a", 5, 9, sees("e:8201"), func(s *messages.Survey) { s.Address = "e:8201" })},
 			want:    "hold , recover a, release , reset , 4 missing"},
 		"a quorum returns while the recovered node is sealed": {
 			members: []Member{member("a", 6, 12, alone), member("b", 5, 9), member("c", 5, 9), member("d", 5, 9)},
@@ -174,24 +177,24 @@ func TestPlanOfARecovery(t *testing.T) {
 		"a node that is joining is not reset": {
 			members: []Member{member("a", 6, 12, alone, active), member("b", 0, 0, is(cluster.AwaitsKeys))}, want: "needs no recovery"},
 		"a node returns to its copy although another one is active": {
-			members: []Member{member("a", 6, 12, active), member("b", 5, 9, hasCopy)}, wish: Wish{Action: Undo, Keep: "b"}, want: "recover b"},
+			members: []Member{member("a", 6, 12, active), member("b", 5, 9, hasCopy)}, wish: Wish{Action: messages.Undo, Keep: "b"}, want: "recover b"},
 		"an old node warns that a return keeps no copy": {
-			members: []Member{member("b", 5, 9, hasCopy, old)}, wish: Wish{Action: Undo, Keep: "b"}, want: "b keeps no copy"},
+			members: []Member{member("b", 5, 9, hasCopy, old)}, wish: Wish{Action: messages.Undo, Keep: "b"}, want: "b keeps no copy"},
 		"a clone is not taken for the member": {
 			members: []Member{member("a", 5, 9), {Node: &client.Node{Address: "x"}, Result: member("a", 5, 9).Result}},
 			want:    "a and x have the same node id"},
 		"two active nodes": {members: []Member{member("a", 5, 9, active), member("b", 6, 12, alone, active), member("c", 5, 9, held)},
 			want: "both a and b are active"},
-		"two clusters": {members: []Member{member("a", 5, 9), member("b", 5, 9, func(s *Survey) { s.Cluster = "test" })},
+		"two clusters": {members: []Member{member("a", 5, 9), member("b", 5, 9, func(s *messages.Survey) { s.Cluster = "test" })},
 			want: `the clusters "prod" and "test"`},
-		"no room for a copy":    {members: []Member{member("a", 5, 9, func(s *Survey) { s.Raft.NoRoom = "it is full" })}, want: "a: it is full"},
+		"no room for a copy":    {members: []Member{member("a", 5, 9, func(s *messages.Survey) { s.Raft.NoRoom = "it is full" })}, want: "a: it is full"},
 		"nobody answers":        {members: []Member{dead}, want: "no node has answered"},
 		"nobody has data":       {members: []Member{member("a", 0, 0)}, want: "restore a backup"},
 		"the kept node is dead": {members: []Member{member("a", 5, 9), dead}, wish: Wish{Keep: "e"}, want: "e does not answer"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if c.wish.Action == "" {
-				c.wish.Action = SetPeers
+				c.wish.Action = messages.SetPeers
 			}
 			p, err := NewPlan(c.members, c.wish)
 			ids := func(members []Member) (out string) {
@@ -205,7 +208,7 @@ func TestPlanOfARecovery(t *testing.T) {
 			if err != nil {
 				got = err.Error()
 			} else if len(p.Recover) > 0 {
-				if err := (RecoverParameters{Action: p.Action, Peers: p.Peers}).Validate(); err != nil {
+				if err := (messages.RecoverParameters{Action: p.Action, Peers: p.Peers}).Validate(); err != nil {
 					t.Error(err)
 				}
 			}
@@ -222,12 +225,12 @@ func TestPlanOfARecovery(t *testing.T) {
 }
 
 func TestOnlyDataThatTheClusterHasIsDestroyedForLackOfRoom(t *testing.T) {
-	active := member("a", 7, 900, func(s *Survey) {
+	active := member("a", 7, 900, func(s *messages.Survey) {
 		s.Condition, s.Leader = cluster.Active, s.Address
 		s.Raft.Members = s.Raft.Members[:1]
 		s.Raft.LeftOut = map[string]raftdata.Position{"b": {Term: 5, Index: 100}, "c": {Term: 5, Index: 100}}
 	})
-	p, err := NewPlan([]Member{active, member("b", 5, 150), member("c", 5, 100)}, Wish{Action: SetPeers, Keep: "a", NoCopy: true})
+	p, err := NewPlan([]Member{active, member("b", 5, 150), member("c", 5, 100)}, Wish{Action: messages.SetPeers, Keep: "a", NoCopy: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -247,7 +250,7 @@ func TestInvalidPeersAreRefused(t *testing.T) {
 		"an id twice":      {a, {ID: "a", Address: "b:8201"}},
 		"an address twice": {a, {ID: "b", Address: "a:8201"}},
 	} {
-		if (RecoverParameters{Action: SetPeers, Peers: peers}).Validate() == nil {
+		if (messages.RecoverParameters{Action: messages.SetPeers, Peers: peers}).Validate() == nil {
 			t.Errorf("%s: accepted", name)
 		}
 	}

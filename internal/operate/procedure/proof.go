@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
-	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
@@ -35,9 +35,6 @@ const (
 	proofTimeout = 45 * time.Second
 )
 
-// ListensToMembers reports whether a server in this condition has opened its cluster port.
-func ListensToMembers(c cluster.Condition) bool { return c.Serves() || c == cluster.Leaderless }
-
 // observe records what works before the reload of a node. What does not, such as a dead member, proves nothing later.
 func observe(ctx context.Context, m Member, members []*client.Node) (proof, error) {
 	own := observer{name: "this client", connect: func(ctx context.Context) ([]link.Link, error) {
@@ -45,7 +42,7 @@ func observe(ctx context.Context, m Member, members []*client.Node) (proof, erro
 	}}
 	all := []observer{own, destinationsOf(m.Node, "the node")}
 	others := slices.DeleteFunc(slices.Clone(members), func(n *client.Node) bool { return n == m.Node })
-	for _, other := range SurveyAll(ctx, others, SurveyParameters{}) {
+	for _, other := range SurveyAll(ctx, others, messages.SurveyParameters{}) {
 		if other.Err == nil && other.Result.NodeID != m.Result.NodeID {
 			all = append(all, memberObserver(other, m.Result.NodeID))
 		}
@@ -70,7 +67,7 @@ func memberObserver(m Member, nodeID string) observer {
 		return destinationsOf(m.Node, name)
 	}
 	return observer{name: name, member: true, connect: func(ctx context.Context) ([]link.Link, error) {
-		return client.Call[[]link.Link](ctx, m.Node, operator.Connect, ConnectParameters{Member: nodeID}, client.Options{})
+		return client.Call[[]link.Link](ctx, m.Node, operator.Connect, messages.ConnectParameters{Member: nodeID}, client.Options{})
 	}}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
@@ -24,9 +25,9 @@ func (r Runner) Recover(ctx context.Context, p Plan) []Change {
 	v := &recovery{Runner: r, Plan: p, heldAt: map[*client.Node]time.Time{}}
 	steps := []func(context.Context) bool{v.hold, v.setPeers}
 	switch p.Action {
-	case SetPeers:
+	case messages.SetPeers:
 		steps = append(steps, v.awaitElection, v.release, v.reset)
-	case Undo:
+	case messages.Undo:
 		steps = append(steps, v.awaitStart)
 	}
 	for _, step := range steps {
@@ -47,7 +48,7 @@ func (v *recovery) record(changes []Change) bool {
 }
 
 // seen returns what a node must still be like, so that two recoveries cannot both go on.
-func (v *recovery) seen(m Member) *Seen {
+func (v *recovery) seen(m Member) *messages.Seen {
 	heldAt, heldHere := v.heldAt[m.Node]
 	switch {
 	case !heldHere:
@@ -55,11 +56,11 @@ func (v *recovery) seen(m Member) *Seen {
 	case heldAt.IsZero():
 		return nil
 	}
-	return &Seen{HeldAt: heldAt}
+	return &messages.Seen{HeldAt: heldAt}
 }
 
-func surveyed(m Member) *Seen {
-	seen := &Seen{HeldAt: m.Result.HeldAt}
+func surveyed(m Member) *messages.Seen {
+	seen := &messages.Seen{HeldAt: m.Result.HeldAt}
 	if m.Result.KeepsCopies {
 		seen.Members = m.Result.Raft.Members
 	}
@@ -71,7 +72,7 @@ func (v *recovery) hold(ctx context.Context) bool {
 	changes := eachOf(ctx, v.Hold, func(ctx context.Context, m Member) Change {
 		seen := surveyed(m)
 		seen.Last = m.Result.Raft.Last
-		return v.ask(ctx, m, operator.Recover, RecoverParameters{Action: Hold, Seen: seen})
+		return v.ask(ctx, m, operator.Recover, messages.RecoverParameters{Action: messages.Hold, Seen: seen})
 	})
 	for _, c := range changes {
 		if c.Err == nil {
@@ -90,12 +91,12 @@ func (v *recovery) hold(ctx context.Context) bool {
 }
 
 func (v *recovery) start(ctx context.Context, m Member) Change {
-	return v.ask(ctx, m, operator.Recover, RecoverParameters{Action: Release, Seen: v.seen(m)})
+	return v.ask(ctx, m, operator.Recover, messages.RecoverParameters{Action: messages.Release, Seen: v.seen(m)})
 }
 
 func (v *recovery) setPeers(ctx context.Context) bool {
 	return v.record(eachOf(ctx, v.Plan.Recover, func(ctx context.Context, m Member) Change {
-		p := RecoverParameters{Action: v.Action, Peers: v.Peers, Copy: v.Copy, NoCopy: v.NoCopy, Seen: v.seen(m)}
+		p := messages.RecoverParameters{Action: v.Action, Peers: v.Peers, Copy: v.Copy, NoCopy: v.NoCopy, Seen: v.seen(m)}
 		return v.ask(ctx, m, operator.Recover, p)
 	}))
 }
@@ -115,7 +116,7 @@ func (v *recovery) awaitElection(ctx context.Context) bool {
 	}
 	isLastStep := len(v.Release)+len(v.Plan.Reset) == 0
 	err := v.until(ctx, recovered[0].Node, func() error {
-		now := surveyEach(ctx, nodesOf(v.Plan.Recover), SurveyParameters{})
+		now := surveyEach(ctx, nodesOf(v.Plan.Recover), messages.SurveyParameters{})
 		for i, c := range recovered {
 			s, _ := answerOf(now, c.Node)
 			recovered[i].Result.Condition = s.Condition
@@ -157,7 +158,7 @@ func (v *recovery) release(ctx context.Context) bool {
 
 func (v *recovery) reset(ctx context.Context) bool {
 	return v.record(eachOf(ctx, v.Plan.Reset, func(ctx context.Context, m Member) Change {
-		return v.Runner.Reset(ctx, m, ResetParameters{KeepCopy: v.setsAside(m)})
+		return v.Runner.Reset(ctx, m, messages.ResetParameters{KeepCopy: v.setsAside(m)})
 	}))
 }
 
@@ -170,6 +171,6 @@ func (r Runner) DiscardCopies(ctx context.Context, members []Member) ([]Change, 
 		if m.Err != nil {
 			return Change{Node: m.Node, Err: m.Err}
 		}
-		return r.ask(ctx, m, operator.Recover, RecoverParameters{Action: Discard})
+		return r.ask(ctx, m, operator.Recover, messages.RecoverParameters{Action: messages.Discard})
 	}), nil
 }

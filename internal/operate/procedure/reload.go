@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/voucher"
@@ -32,7 +33,7 @@ func (r Runner) Reload(ctx context.Context, nodes []*client.Node, wish Reload) (
 }
 
 func (r Runner) reload(ctx context.Context, v Visit, wish Reload, members []*client.Node) Change {
-	p := ReloadParameters{StopParameters: v.Stop, Content: wish.Content, Forget: wish.Forget}
+	p := messages.ReloadParameters{StopParameters: v.Stop, Content: wish.Content, Forget: wish.Forget}
 	if !v.Result.AwaitsVerdicts {
 		return r.reloadEarlierRelease(ctx, v, p, wish.NoProof, members)
 	}
@@ -91,7 +92,7 @@ func signedForUpgrade(m Member, sent []byte) ([]byte, error) {
 
 // reloadOnTrial requests the reload, and answers the node's challenge while that request runs. Only the node's result
 // says whether the change was kept.
-func (r Runner) reloadOnTrial(ctx context.Context, m Member, p ReloadParameters, before proof) Change {
+func (r Runner) reloadOnTrial(ctx context.Context, m Member, p messages.ReloadParameters, before proof) Change {
 	proving, stop := context.WithCancel(ctx)
 	defer stop()
 	var prover sync.WaitGroup
@@ -101,7 +102,7 @@ func (r Runner) reloadOnTrial(ctx context.Context, m Member, p ReloadParameters,
 		Expect:   m.Result.Node,
 		Progress: func(sentence string) { r.Progress(m.Node, sentence) },
 		Item: func(item json.RawMessage) error {
-			var c Challenge
+			var c messages.Challenge
 			if err := json.Unmarshal(item, &c); err != nil {
 				return fmt.Errorf("cannot read the node's challenge: %w", err)
 			}
@@ -111,7 +112,7 @@ func (r Runner) reloadOnTrial(ctx context.Context, m Member, p ReloadParameters,
 			return nil
 		},
 	}
-	result, err := client.Call[Outcome](ctx, m.Node, operator.Reload, p, o)
+	result, err := client.Call[messages.Outcome](ctx, m.Node, operator.Reload, p, o)
 	stop()
 	prover.Wait()
 	if err != nil {
@@ -121,10 +122,10 @@ func (r Runner) reloadOnTrial(ctx context.Context, m Member, p ReloadParameters,
 }
 
 // answer delivers the verdict on a new connection. If it cannot, the node returns to the previous node.hcl by itself.
-func (r Runner) answer(ctx context.Context, m Member, c Challenge, before proof) error {
-	verdict := Verdict{Token: c.Token}
+func (r Runner) answer(ctx context.Context, m Member, c messages.Challenge, before proof) error {
+	verdict := messages.Verdict{Token: c.Token}
 	if worse := r.compare(ctx, before, c.Sealed); worse != nil {
-		verdict.Objection = fmt.Sprintf("%.*s", maxObjection, operator.ErrorOf(worse).Message)
+		verdict.Objection = fmt.Sprintf("%.*s", messages.MaxObjection, operator.ErrorOf(worse).Message)
 	}
 	fresh, done := m.Node.Afresh()
 	defer done()
@@ -137,7 +138,7 @@ func (r Runner) answer(ctx context.Context, m Member, c Challenge, before proof)
 
 // reloadEarlierRelease reloads a node that keeps its change without a verdict. The proof then only protects the nodes
 // that have not had their turn.
-func (r Runner) reloadEarlierRelease(ctx context.Context, v Visit, p ReloadParameters, noProof bool, members []*client.Node) Change {
+func (r Runner) reloadEarlierRelease(ctx context.Context, v Visit, p messages.ReloadParameters, noProof bool, members []*client.Node) Change {
 	var err error
 	if p.Content, err = signedForUpgrade(v.Member, p.Content); err != nil {
 		return Change{Node: v.Node, Err: err}
@@ -153,7 +154,7 @@ func (r Runner) reloadEarlierRelease(ctx context.Context, v Visit, p ReloadParam
 	if c.Err != nil {
 		return c
 	}
-	if worse := r.compare(ctx, before, !ListensToMembers(c.Result.Condition)); worse != nil {
+	if worse := r.compare(ctx, before, !messages.ListensToMembers(c.Result.Condition)); worse != nil {
 		c.Err = hints.With(fmt.Errorf("the node has kept a change that breaks new connections: %s", operator.ErrorOf(worse).Message),
 			"its release does not return by itself: correct the mistake, and reload this node again")
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/operate/client"
@@ -20,7 +21,7 @@ func CheckReset(ctx context.Context, session *client.Session, target Member) err
 	if err != nil {
 		return err
 	}
-	members := SurveyAll(ctx, nodes, SurveyParameters{Raft: true})
+	members := SurveyAll(ctx, nodes, messages.SurveyParameters{Raft: true})
 	m := members[0]
 	if m.Err != nil {
 		return fmt.Errorf("%s: %w", m.Node.Address, m.Err)
@@ -48,7 +49,7 @@ func CheckReset(ctx context.Context, session *client.Session, target Member) err
 
 // Reset resets a node, and waits until its server runs again. If the node can join a cluster without key holders, it
 // also waits for that.
-func (r Runner) Reset(ctx context.Context, m Member, p ResetParameters) Change {
+func (r Runner) Reset(ctx context.Context, m Member, p messages.ResetParameters) Change {
 	c := r.ask(ctx, m, operator.Reset, p)
 	if c.Err != nil {
 		return c
@@ -57,7 +58,7 @@ func (r Runner) Reset(ctx context.Context, m Member, p ResetParameters) Change {
 	if c.Err != nil || c.Result.Condition.Serves() {
 		return c
 	}
-	s, err := client.Call[Survey](ctx, m.Node, operator.Survey, SurveyParameters{Raft: true}, client.Options{})
+	s, err := client.Call[messages.Survey](ctx, m.Node, operator.Survey, messages.SurveyParameters{Raft: true}, client.Options{})
 	if err != nil {
 		c.Err = fmt.Errorf("%s, but the node no longer answers: %w", c.Result.Summary, err)
 		return c

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -14,7 +15,7 @@ import (
 
 // Snapshot has the active one of the nodes take a snapshot. A sink that has failed is part of the result.
 func (r Runner) Snapshot(ctx context.Context, nodes []*client.Node) (*client.Node, snapshot.Result, error) {
-	members, err := oneCluster(SurveyAll(ctx, nodes, SurveyParameters{}))
+	members, err := oneCluster(SurveyAll(ctx, nodes, messages.SurveyParameters{}))
 	if err != nil {
 		return nil, snapshot.Result{}, err
 	}

@@ -7,19 +7,22 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 // runs reports whether the node has booted the image, also on trial.
-func (s Survey) runs(rootHash string) bool { return s.Slots != nil && s.Slots.Running == rootHash }
+func runs(s messages.Survey, rootHash string) bool {
+	return s.Slots != nil && s.Slots.Running == rootHash
+}
 
 // Check asks a node whether it accepts the image. It changes nothing.
 func (r Runner) Check(ctx context.Context, m Member, u Upgrade) Change {
 	// Such a node does not show whether its file is signed, so only the trial can tell.
 	keptByEarlierRelease := !m.Result.AwaitsVerdicts && slices.Contains(m.Result.Notices, node.KeptNotice)
-	if keptByEarlierRelease && !m.Result.runs(u.Image.RootHash) {
+	if keptByEarlierRelease && !runs(m.Result, u.Image.RootHash) {
 		r.Progress(m.Node, "warning: the node uses a kept node.hcl, and falls back if the image cannot verify it; "+
 			"unless you have done so, "+node.KeptRemedy)
 	}
@@ -33,8 +36,8 @@ func (r Runner) Stage(ctx context.Context, m Member, u Upgrade) Change {
 
 // Cancel ends the stagings that are running on the nodes, whoever has begun them.
 func (r Runner) Cancel(ctx context.Context, nodes []*client.Node) []Change {
-	return client.Each(ctx, nodes, func(ctx context.Context, n *client.Node) (Outcome, error) {
-		c := r.ask(ctx, Member{Node: n}, operator.Upgrade, UpgradeParameters{Cancel: true})
+	return client.Each(ctx, nodes, func(ctx context.Context, n *client.Node) (messages.Outcome, error) {
+		c := r.ask(ctx, Member{Node: n}, operator.Upgrade, messages.UpgradeParameters{Cancel: true})
 		if c.Err != nil && operator.ErrorOf(c.Err).Code == operator.Malformed { // It does not know the parameter.
 			return c.Result, operator.Errorf(operator.Refused,
 				"interrupt the command that sends the image, or disconnect its machine: the staging then ends within a minute",
@@ -45,7 +48,7 @@ func (r Runner) Cancel(ctx context.Context, nodes []*client.Node) []Change {
 }
 
 func (r Runner) offer(ctx context.Context, m Member, u Upgrade, write bool) Change {
-	c := Change{Node: m.Node, Result: Outcome{NodeID: m.Result.NodeID, Condition: m.Result.Condition}}
+	c := Change{Node: m.Node, Result: messages.Outcome{NodeID: m.Result.NodeID, Condition: m.Result.Condition}}
 	switch s := m.Result; {
 	case m.Err != nil:
 		c.Err = m.Err
@@ -54,7 +57,7 @@ func (r Runner) offer(ctx context.Context, m Member, u Upgrade, write bool) Chan
 	case s.Slots == nil: // its hostcheck may not even know the operation
 		refusal := operator.ErrorOf(slotwriter.ErrOneSlot)
 		refusal.Code, c.Err = operator.Refused, refusal
-	case s.runs(u.Image.RootHash):
+	case runs(s, u.Image.RootHash):
 		c.Result.Summary = "already runs " + u.Image.Version
 	case slices.Contains(s.Notices, node.IgnoredNotice):
 		c.Err = operator.Errorf(operator.Refused, node.KeptRemedy, "the image's trial would fail, because the node cannot verify its kept node.hcl")
@@ -74,7 +77,7 @@ func (r Runner) send(ctx context.Context, m Member, u Upgrade, check bool) (stag
 	if !check {
 		size += sizes.Kernel + sizes.Tree + sizes.Root
 	}
-	result, err := client.Call[Staging](ctx, m.Node, operator.Stage, StageParameters{u.Insist, sizes, check}, client.Options{
+	result, err := client.Call[messages.Staging](ctx, m.Node, operator.Stage, messages.StageParameters{u.Insist, sizes, check}, client.Options{
 		Expect: m.Result.Node, Progress: func(sentence string) { r.Progress(m.Node, sentence) },
 		Upload: io.LimitReader(stream, size), UploadSize: size,
 	})

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster"
@@ -25,7 +26,7 @@ type Upgrade struct {
 
 // Upgrade stages the image if all nodes accept it, and starts it on one node after the other if all have staged it.
 func (r Runner) Upgrade(ctx context.Context, nodes []*client.Node, u Upgrade) ([]Change, error) {
-	members := SurveyAll(ctx, nodes, SurveyParameters{})
+	members := SurveyAll(ctx, nodes, messages.SurveyParameters{})
 	if _, err := oneCluster(members); err != nil {
 		return nil, err
 	}
@@ -46,7 +47,7 @@ func (r Runner) Upgrade(ctx context.Context, nodes []*client.Node, u Upgrade) ([
 // Activate reboots one node after the other into the staged image, and stops at the first that falls back.
 func (r Runner) Activate(ctx context.Context, nodes []*client.Node, u Upgrade) ([]Change, error) {
 	return r.InTurn(ctx, nodes, Turn{RiskQuorum: u.RiskQuorum, Change: func(ctx context.Context, v Visit) Change {
-		p := UpgradeParameters{StopParameters: v.Stop, RootHash: u.Image.RootHash, OlderServer: u.OlderServer}
+		p := messages.UpgradeParameters{StopParameters: v.Stop, RootHash: u.Image.RootHash, OlderServer: u.OlderServer}
 		return r.trial(ctx, v.Member, p, backAfterUpgrade(v, p.RootHash))
 	}})
 }
@@ -54,14 +55,14 @@ func (r Runner) Activate(ctx context.Context, nodes []*client.Node, u Upgrade) (
 // backAfterUpgrade returns the conditions of the visited server in which an upgrade may go on. If an earlier run has
 // rebooted the node, nobody knows how well the server was before.
 func backAfterUpgrade(v Visit, rootHash string) func(cluster.Condition) bool {
-	rebootedEarlier := v.Result.runs(rootHash)
+	rebootedEarlier := runs(v.Result, rootHash)
 	othersAtRisk := slices.ContainsFunc(v.All, func(other Member) bool {
-		return other.Result.Condition.Serves() && !other.Result.runs(rootHash)
+		return other.Result.Condition.Serves() && !runs(other.Result, rootHash)
 	})
 	switch {
 	case rebootedEarlier && othersAtRisk: // No server that works gets an image whose server does not.
 		return cluster.Condition.Serves
-	case rebootedEarlier && v.Result.undecided(rootHash): // The server is down only because of the trial.
+	case rebootedEarlier && undecided(v.Result, rootHash): // The server is down only because of the trial.
 		return func(c cluster.Condition) bool { return !starting(c) }
 	}
 	return v.asBefore
@@ -69,15 +70,15 @@ func backAfterUpgrade(v Visit, rootHash string) func(cluster.Condition) bool {
 
 // Forget has the nodes forget the images that have failed on them.
 func (r Runner) Forget(ctx context.Context, nodes []*client.Node) []Change {
-	return client.Each(ctx, nodes, func(ctx context.Context, n *client.Node) (Outcome, error) {
-		c := r.ask(ctx, Member{Node: n}, operator.Upgrade, UpgradeParameters{Forget: true})
+	return client.Each(ctx, nodes, func(ctx context.Context, n *client.Node) (messages.Outcome, error) {
+		c := r.ask(ctx, Member{Node: n}, operator.Upgrade, messages.UpgradeParameters{Forget: true})
 		return c.Result, c.Err
 	})
 }
 
 // undecided reports whether an image is or may be on trial. The API answers before /var is mounted, and the node then
 // shows neither its id nor its record of upgrades.
-func (s Survey) undecided(rootHash string) bool {
+func undecided(s messages.Survey, rootHash string) bool {
 	if s.Slots == nil || s.Slots.OnTrial(rootHash) {
 		return true
 	}
@@ -86,25 +87,25 @@ func (s Survey) undecided(rootHash string) bool {
 
 // trial reboots a node into its staged image, unless an earlier run has, and waits for the outcome. back reports
 // whether the server is as well as it was before. The surveys are also the requests that a node on trial waits for.
-func (r Runner) trial(ctx context.Context, m Member, p UpgradeParameters, back func(cluster.Condition) bool) Change {
+func (r Runner) trial(ctx context.Context, m Member, p messages.UpgradeParameters, back func(cluster.Condition) bool) Change {
 	before := m.Result
-	c := Change{Node: m.Node, Result: Outcome{NodeID: before.NodeID, Condition: before.Condition}}
+	c := Change{Node: m.Node, Result: messages.Outcome{NodeID: before.NodeID, Condition: before.Condition}}
 	switch {
-	case !before.runs(p.RootHash):
+	case !runs(before, p.RootHash):
 		// If the connection has ended early, the boot id will tell.
 		if asked := r.ask(ctx, m, operator.Upgrade, p); asked.Err != nil && !errors.Is(asked.Err, client.ErrOutcomeUnknown) {
 			return asked
 		}
-	case !before.undecided(p.RootHash) && back(before.Condition):
+	case !undecided(before, p.RootHash) && back(before.Condition):
 		c.Result.Summary = "already runs the image"
 		return c
 	}
 	permanent := false
-	s, err := r.await(ctx, m.Node, func(s Survey) bool {
-		if s.undecided(p.RootHash) {
+	s, err := r.await(ctx, m.Node, func(s messages.Survey) bool {
+		if undecided(s, p.RootHash) {
 			return false
 		}
-		if s.runs(p.RootHash) {
+		if runs(s, p.RootHash) {
 			permanent = true
 			return back(s.Condition)
 		}
@@ -116,7 +117,7 @@ func (r Runner) trial(ctx context.Context, m Member, p UpgradeParameters, back f
 	case err != nil:
 		c.Err = fmt.Errorf("the outcome of the trial is not known yet: %w", err)
 	case permanent:
-		c.Result = Outcome{NodeID: s.NodeID, Condition: s.Condition, Summary: "upgraded, and permanent"}
+		c.Result = messages.Outcome{NodeID: s.NodeID, Condition: s.Condition, Summary: "upgraded, and permanent"}
 	case s.Slots.Failure(p.RootHash) != nil:
 		f := s.Slots.Failure(p.RootHash)
 		c.Err = hints.With(errors.New(page.Printable(fmt.Sprintf("the node has fallen back from %s: %s", f.Image, f.Reason))),

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/cluster"
@@ -21,8 +22,8 @@ import (
 
 func TestOutcomeOfATrialIsReadFromTheSurveys(t *testing.T) {
 	image := slotstate.Image{RootHash: "new"}
-	survey := func(id, boot, running string, c cluster.Condition, state slotstate.State) procedure.Survey {
-		return procedure.Survey{Node: operator.Node{NodeID: id, BootID: boot}, Condition: c,
+	survey := func(id, boot, running string, c cluster.Condition, state slotstate.State) messages.Survey {
+		return messages.Survey{Node: operator.Node{NodeID: id, BootID: boot}, Condition: c,
 			Slots: &operator.Slots{Running: running, State: state}}
 	}
 	var (
@@ -40,14 +41,14 @@ func TestOutcomeOfATrialIsReadFromTheSurveys(t *testing.T) {
 	site := operatortest.NewSite(t)
 	for _, tt := range []struct {
 		want    string
-		surveys []procedure.Survey // the last one lasts
+		surveys []messages.Survey // the last one lasts
 	}{
-		{"upgraded, and permanent", []procedure.Survey{staged, staged, withoutVar, onTrial, starting, serving}},
-		{"): why", []procedure.Survey{staged, withoutVar, onTrial, returning, unrecorded, fallenBack}},
-		{"): why", []procedure.Survey{withoutVar, onTrial, fallenBack}}, // an earlier run has rebooted the node
-		{"rebooted without starting the trial", []procedure.Survey{staged, unarmed}},
-		{"not known yet", []procedure.Survey{staged, onTrial}},
-		{"the image is permanent, because", []procedure.Survey{staged, starting}},
+		{"upgraded, and permanent", []messages.Survey{staged, staged, withoutVar, onTrial, starting, serving}},
+		{"): why", []messages.Survey{staged, withoutVar, onTrial, returning, unrecorded, fallenBack}},
+		{"): why", []messages.Survey{withoutVar, onTrial, fallenBack}}, // an earlier run has rebooted the node
+		{"rebooted without starting the trial", []messages.Survey{staged, unarmed}},
+		{"not known yet", []messages.Survey{staged, onTrial}},
+		{"the image is permanent, because", []messages.Survey{staged, starting}},
 	} {
 		var asked atomic.Int32
 		n := site.Start("n", worker.Handlers{
@@ -55,7 +56,7 @@ func TestOutcomeOfATrialIsReadFromTheSurveys(t *testing.T) {
 				// A turn begins with two surveys.
 				return tt.surveys[min(max(int(asked.Add(1))-2, 0), len(tt.surveys)-1)], nil
 			},
-			operator.Upgrade: func(context.Context, *worker.Call) (any, error) { return procedure.Outcome{}, nil },
+			operator.Upgrade: func(context.Context, *worker.Call) (any, error) { return messages.Outcome{}, nil },
 		})
 		r := procedure.Runner{Progress: func(*client.Node, string) {}, Wait: time.Minute}
 		if last := tt.surveys[len(tt.surveys)-1]; last.Slots.Running == "new" && last.Condition == cluster.Down {
@@ -80,12 +81,12 @@ func TestSecondRunKeepsAnImageWhoseServerIsDownFromTheNodesThatServe(t *testing.
 		start := func(id, running string, c cluster.Condition) *client.Node {
 			return site.Client(site.Start(id, worker.Handlers{
 				operator.Survey: func(context.Context, *worker.Call) (any, error) {
-					return procedure.Survey{Node: operator.Node{NodeID: id}, Condition: c,
+					return messages.Survey{Node: operator.Node{NodeID: id}, Condition: c,
 						Slots: &operator.Slots{Running: running}}, nil
 				},
 				operator.Upgrade: func(context.Context, *worker.Call) (any, error) {
 					rebooted.Store(true)
-					return procedure.Outcome{}, nil
+					return messages.Outcome{}, nil
 				},
 			}), operator.Operator)
 		}
@@ -108,7 +109,7 @@ func TestSecondRunSucceedsOnlyIfItSeesTheServer(t *testing.T) {
 		cluster.Standby: true, cluster.AwaitsKeys: true, cluster.Down: false, cluster.Sealed: false, cluster.Leaderless: false,
 	} {
 		n := site.Start("n", worker.Handlers{operator.Survey: func(context.Context, *worker.Call) (any, error) {
-			return procedure.Survey{Node: operator.Node{NodeID: "n"}, Condition: condition, Slots: &operator.Slots{Running: "new"}}, nil
+			return messages.Survey{Node: operator.Node{NodeID: "n"}, Condition: condition, Slots: &operator.Slots{Running: "new"}}, nil
 		}})
 		var u procedure.Upgrade
 		u.Image.RootHash = "new"
@@ -142,20 +143,20 @@ func TestCheckOfAnUpgradeLooksAtTheKeptNodeConfig(t *testing.T) {
 	const noticeOfEarlierRelease = "a reload has kept a node.hcl, which is used instead of the source's until the source changes"
 	site := operatortest.NewSite(t)
 	n := site.Start("n", worker.Handlers{
-		operator.Stage: func(context.Context, *worker.Call) (any, error) { return procedure.Staging{}, nil },
+		operator.Stage: func(context.Context, *worker.Call) (any, error) { return messages.Staging{}, nil },
 	})
 	var u procedure.Upgrade
 	part := io.NewSectionReader(strings.NewReader("part"), 0, 4)
 	u.Image.Statement, u.Image.Manifest = []byte("statement"), []byte("manifest")
 	u.Image.Kernel, u.Image.Tree, u.Image.Root = part, part, part
 	for name, c := range map[string]struct {
-		survey         procedure.Survey
+		survey         messages.Survey
 		refuses, warns bool
 	}{
-		"an ignored file":           {procedure.Survey{AwaitsVerdicts: true, Notices: []string{node.IgnoredNotice}}, true, false},
-		"a verified file":           {procedure.Survey{AwaitsVerdicts: true, Notices: []string{node.KeptNotice}}, false, false},
-		"an earlier release's file": {procedure.Survey{Notices: []string{noticeOfEarlierRelease}}, false, true},
-		"no file":                   {procedure.Survey{}, false, false},
+		"an ignored file":           {messages.Survey{AwaitsVerdicts: true, Notices: []string{node.IgnoredNotice}}, true, false},
+		"a verified file":           {messages.Survey{AwaitsVerdicts: true, Notices: []string{node.KeptNotice}}, false, false},
+		"an earlier release's file": {messages.Survey{Notices: []string{noticeOfEarlierRelease}}, false, true},
+		"no file":                   {messages.Survey{}, false, false},
 	} {
 		var said string
 		r := procedure.Runner{Progress: func(_ *client.Node, sentence string) { said += sentence }}

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
@@ -49,7 +49,7 @@ func TestUndoSurvivesAPowerCutAtEveryStep(t *testing.T) {
 	m := newMachine(t)
 	m.boot()
 	m.must(m.ask(operator.Recover, m.alone()))
-	undo := func() error { return m.ask(operator.Recover, procedure.RecoverParameters{Action: procedure.Undo}) }
+	undo := func() error { return m.ask(operator.Recover, messages.RecoverParameters{Action: messages.Undo}) }
 	m.cutEverywhere(m.boot, undo, func() {}, m.server.RequireProof)
 }
 
@@ -76,7 +76,7 @@ func TestResetSurvivesAPowerCutAtEveryStep(t *testing.T) {
 			t.Fatalf("after a power cut at %q the server runs with an id that does not belong to its data", m.last)
 		}
 	}
-	m.cutEverywhere(prepare, func() error { return m.ask(operator.Reset, procedure.ResetParameters{Abandon: true}) }, booted, func() {
+	m.cutEverywhere(prepare, func() error { return m.ask(operator.Reset, messages.ResetParameters{Abandon: true}) }, booted, func() {
 		_, was, err := cluster.FormerMember(m.path(cluster.DefaultStateDir), m.server.NodeID)
 		if m.must(err); !was || initialized() || m.server.NodeID == old {
 			t.Fatalf("after a power cut at %q: kept from a bootstrap: %t, id %s, before %s", m.last, was, m.server.NodeID, old)
@@ -96,17 +96,17 @@ func TestOnlyMemberRefusesWhatCostsItsServiceOrItsData(t *testing.T) {
 	m.must(m.server.Write(t.Context(), "sys/mounts/strongroom", m.server.Token, map[string]string{"type": "kv-v2"}, nil))
 	refuses(operator.Restart, struct{}{}, "only voter")
 	refuses(operator.Recover, m.alone(), "has an active node")
-	refuses(operator.Recover, procedure.RecoverParameters{Action: procedure.Hold}, "has an active node")
+	refuses(operator.Recover, messages.RecoverParameters{Action: messages.Hold}, "has an active node")
 	refuses(operator.Reset, struct{}{}, "last copy")
-	refuses(operator.Reset, procedure.ResetParameters{RiskQuorum: true}, "last copy")
+	refuses(operator.Reset, messages.ResetParameters{RiskQuorum: true}, "last copy")
 	refuses(operator.Snapshot, struct{}{}, "no snapshot block")
-	m.must(m.ask(operator.Restart, procedure.StopParameters{RiskQuorum: true}))
+	m.must(m.ask(operator.Restart, messages.StopParameters{RiskQuorum: true}))
 	m.must(m.ask(operator.Restart, struct{}{})) // it is sealed anyway
 	refuses(operator.Reset, struct{}{}, "last copy")
 	other := m.alone()
 	other.Peers[0].ID = "other"
 	refuses(operator.Recover, other, "do not include this node")
-	refuses(operator.Recover, procedure.RecoverParameters{Action: procedure.Undo}, "no copy")
+	refuses(operator.Recover, messages.RecoverParameters{Action: messages.Undo}, "no copy")
 	m.server.RequireProof()
 }
 
@@ -130,7 +130,7 @@ func BenchmarkRecover(b *testing.B) {
 		m.loseQuorum()
 		m.inUnit = 0
 		took = append(took, benchtest.Time(func() {
-			m.must(m.ask(operator.Survey, procedure.SurveyParameters{Raft: true}))
+			m.must(m.ask(operator.Survey, messages.SurveyParameters{Raft: true}))
 			m.must(m.ask(operator.Recover, m.alone()))
 			m.timed(m.server.RequireProof)
 		}))

@@ -8,15 +8,15 @@ import (
 	"os"
 	"syscall"
 
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // generateRoot restarts the server with a configuration that allows generate-root without a token. The usual
 // configuration is back as soon as the server has read it, so that no later start gets the exception.
-func (o *operation) generateRoot(ctx context.Context, p procedure.StopParameters) (string, error) {
+func (o *operation) generateRoot(ctx context.Context, p messages.StopParameters) (string, error) {
 	if err := o.notHeld(); err != nil {
 		return "", err
 	}

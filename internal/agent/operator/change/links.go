@@ -10,12 +10,12 @@ import (
 	"sync"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // target is a server that this node opens new connections to.
@@ -96,7 +96,7 @@ func (n *Node) connect(ctx context.Context, e link.Endpoint) link.Link {
 }
 
 // connectToMember is the operation connect. The list is empty if this node does not know the member.
-func (n *Node) connectToMember(ctx context.Context, _ *worker.Call, p procedure.ConnectParameters) ([]link.Link, error) {
+func (n *Node) connectToMember(ctx context.Context, _ *worker.Call, p messages.ConnectParameters) ([]link.Link, error) {
 	j, err := n.Joiner()
 	if err != nil {
 		return nil, refused(err)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/cluster"
@@ -23,7 +24,6 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // machine is a node with a real server. It plays systemd, the gate and configure, so that its power can be cut at
@@ -132,9 +132,9 @@ func (m *machine) ask(operation string, parameters any) error {
 }
 
 // alone are the parameters that make the node the only member.
-func (m *machine) alone() procedure.RecoverParameters {
+func (m *machine) alone() messages.RecoverParameters {
 	own := raftdata.Peer{ID: m.server.NodeID, Address: cluster.RaftAddress(m.server.ClusterAddr)}
-	return procedure.RecoverParameters{Action: procedure.SetPeers, Peers: []raftdata.Peer{own}}
+	return messages.RecoverParameters{Action: messages.SetPeers, Peers: []raftdata.Peer{own}}
 }
 
 // loseQuorum makes the node an unsealed member of three, whose other members are dead.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/filelock"
@@ -23,7 +24,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // Units is the service manager.
@@ -106,18 +106,18 @@ type operation struct {
 
 // exclusive makes a handler that runs while no other one changes the node. run returns a summary of what it has done.
 func exclusive[P any](n *Node, run func(*operation, context.Context, P) (string, error),
-) func(context.Context, *worker.Call, P) (procedure.Outcome, error) {
-	return func(ctx context.Context, call *worker.Call, parameters P) (procedure.Outcome, error) {
+) func(context.Context, *worker.Call, P) (messages.Outcome, error) {
+	return func(ctx context.Context, call *worker.Call, parameters P) (messages.Outcome, error) {
 		lock, err := n.lock()
 		if err != nil {
-			return procedure.Outcome{}, err
+			return messages.Outcome{}, err
 		}
 		defer lock.Close()
 		summary, err := run(&operation{n, call}, ctx, parameters)
 		if err != nil {
-			return procedure.Outcome{}, err
+			return messages.Outcome{}, err
 		}
-		outcome := procedure.Outcome{NodeID: call.Node.NodeID, Condition: n.look(ctx).Condition, Summary: summary, HeldAt: n.heldAt()}
+		outcome := messages.Outcome{NodeID: call.Node.NodeID, Condition: n.look(ctx).Condition, Summary: summary, HeldAt: n.heldAt()}
 		if j, err := n.Joiner(); err == nil {
 			outcome.NodeID = j.Identity.NodeID // a reset changes it
 		}
@@ -142,9 +142,9 @@ func (n *Node) lock() (*os.File, error) {
 	return lock, nil
 }
 
-func (n *Node) survey(ctx context.Context, call *worker.Call, p procedure.SurveyParameters) (procedure.Survey, error) {
+func (n *Node) survey(ctx context.Context, call *worker.Call, p messages.SurveyParameters) (messages.Survey, error) {
 	own := n.look(ctx)
-	s := procedure.Survey{Node: call.Node, Condition: own.Condition, Seal: own.Seal, Notices: node.Notices(n.Root),
+	s := messages.Survey{Node: call.Node, Condition: own.Condition, Seal: own.Seal, Notices: node.Notices(n.Root),
 		Held: n.has(node.HeldPath), HeldAt: n.heldAt(), Resetting: n.has(node.ResetPath), KeepsCopies: true}
 	j, unconfigured := n.Joiner()
 	if unconfigured == nil {

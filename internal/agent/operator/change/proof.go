@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -18,7 +19,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // baseline is the node before a reload. Only what is worse afterwards is evidence against the reload.
@@ -35,7 +35,7 @@ type baseline struct {
 const proofHint = "correct node.hcl or what it refers to; if the change is intended, an admin can pass --no-proof"
 
 // observe records the node before a reload.
-func (o *operation) observe(ctx context.Context, p procedure.ReloadParameters) (baseline, error) {
+func (o *operation) observe(ctx context.Context, p messages.ReloadParameters) (baseline, error) {
 	b := baseline{condition: o.look(ctx).Condition, certificate: o.certificate()}
 	data, err := o.inspect(ctx)
 	b.noData = err == nil && data.Last == (raftdata.Position{}) && len(data.Members) == 0
@@ -73,7 +73,7 @@ func (b baseline) members(own node.Identity) []target {
 }
 
 // terms returns what configure has to check before the new node.hcl takes effect.
-func (o *operation) terms(p procedure.ReloadParameters, b baseline) configure.Terms {
+func (o *operation) terms(p messages.ReloadParameters, b baseline) configure.Terms {
 	terms := configure.Terms{NoData: b.noData, NoProof: p.NoProof, Vouchers: p.Vouchers}
 	if p.NoProof {
 		return terms
@@ -106,7 +106,7 @@ func (o *operation) keepsOwnAddress(b baseline) error {
 
 // prove returns an error unless new connections get as far as they did before the reload. The node tries its own, and
 // then waits for the client to try the others.
-func (o *operation) prove(ctx context.Context, p procedure.ReloadParameters, trial *configure.Trial, b baseline) error {
+func (o *operation) prove(ctx context.Context, p messages.ReloadParameters, trial *configure.Trial, b baseline) error {
 	if p.NoProof {
 		return nil
 	}
@@ -129,7 +129,7 @@ func (o *operation) prove(ctx context.Context, p procedure.ReloadParameters, tri
 }
 
 // compare opens the node's own connections again.
-func (o *operation) compare(ctx context.Context, p procedure.ReloadParameters, b baseline) error {
+func (o *operation) compare(ctx context.Context, p messages.ReloadParameters, b baseline) error {
 	j, err := o.Joiner()
 	if err != nil {
 		return err
@@ -150,7 +150,7 @@ func (o *operation) compare(ctx context.Context, p procedure.ReloadParameters, b
 }
 
 func (n *Node) sealed(ctx context.Context) bool {
-	return !procedure.ListensToMembers(n.look(ctx).Condition)
+	return !messages.ListensToMembers(n.look(ctx).Condition)
 }
 
 // presentsNewCertificate returns an error until a running server has acted on its signal. Before that, new connections
@@ -172,7 +172,7 @@ func (o *operation) presentsNewCertificate(ctx context.Context, j *cluster.Joine
 // awaitVerdict challenges the client. Its silence counts against the change, which may be what keeps it out.
 func (o *operation) awaitVerdict(ctx context.Context, trial *configure.Trial) error {
 	o.call.Progress("waiting for new connections from the client and the other members")
-	if err := o.call.Item(procedure.Challenge{Token: trial.Token, Sealed: o.sealed(ctx)}); err != nil {
+	if err := o.call.Item(messages.Challenge{Token: trial.Token, Sealed: o.sealed(ctx)}); err != nil {
 		return fmt.Errorf("the client has gone away before it could confirm the change: %w", err)
 	}
 	end := time.Now().Add(o.Limits.Proof)
@@ -191,7 +191,7 @@ func (o *operation) awaitVerdict(ctx context.Context, trial *configure.Trial) er
 }
 
 // confirm is the operation confirm. It runs beside the reload, which holds the lock.
-func (n *Node) confirm(_ context.Context, _ *worker.Call, v procedure.Verdict) (struct{}, error) {
+func (n *Node) confirm(_ context.Context, _ *worker.Call, v messages.Verdict) (struct{}, error) {
 	if err := configure.Verdict(v).Deliver(n.Root); err != nil {
 		return struct{}{}, refused(err)
 	}

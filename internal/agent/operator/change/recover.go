@@ -7,23 +7,23 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
-func (o *operation) recover(ctx context.Context, p procedure.RecoverParameters) (string, error) {
-	if p.Action == procedure.Discard {
+func (o *operation) recover(ctx context.Context, p messages.RecoverParameters) (string, error) {
+	if p.Action == messages.Discard {
 		return o.discard(ctx)
 	}
 	if o.has(node.ResetPath) {
 		return "", o.notHeld()
 	}
 	switch p.Action {
-	case procedure.GenerateRoot:
+	case messages.GenerateRoot:
 		return o.generateRoot(ctx, p.StopParameters)
-	case procedure.Release:
+	case messages.Release:
 		data, _ := o.inspect(ctx) // Data that cannot be read is as the client has seen it.
 		if err := o.refuseOutdated(p.Seen, data); err != nil {
 			return "", err
@@ -42,9 +42,9 @@ func (o *operation) recover(ctx context.Context, p procedure.RecoverParameters) 
 		return "", err
 	}
 	switch p.Action {
-	case procedure.Hold:
+	case messages.Hold:
 		return "stopped the server, and closed the gate", o.steps(o.holding(ctx)...)
-	case procedure.Undo:
+	case messages.Undo:
 		return o.undo(ctx, p, data)
 	}
 	own := raftdata.Peer{ID: j.Identity.NodeID, Address: cluster.RaftAddress(j.Identity.ClusterAddr)}
@@ -89,7 +89,7 @@ func refuseLeader(ctx context.Context, j *cluster.Joiner, data raftdata.State, p
 }
 
 // refuseOutdated returns an error if the node is no longer as the client's plan assumes.
-func (o *operation) refuseOutdated(seen *procedure.Seen, data raftdata.State) error {
+func (o *operation) refuseOutdated(seen *messages.Seen, data raftdata.State) error {
 	const hint = "make sure that nobody else is recovering the cluster, and run imagebuild node recover again"
 	switch {
 	case seen == nil:
@@ -117,7 +117,7 @@ func (o *operation) starting(ctx context.Context) step {
 	return step{"start the server", func() error { return o.start(ctx) }}
 }
 
-func (o *operation) setPeers(ctx context.Context, p procedure.RecoverParameters) (string, error) {
+func (o *operation) setPeers(ctx context.Context, p messages.RecoverParameters) (string, error) {
 	var after raftdata.State
 	write := step{"recover the Raft data", func() (err error) {
 		after, err = o.Data(ctx, raftdata.Request{Step: raftdata.Recover, Peers: p.Peers, NoCopy: p.NoCopy})
@@ -128,7 +128,7 @@ func (o *operation) setPeers(ctx context.Context, p procedure.RecoverParameters)
 		return err
 	}}
 	start, mode := o.starting(ctx), ""
-	if p.Action == procedure.RecoveryMode {
+	if p.Action == messages.RecoveryMode {
 		mode = " in recovery mode"
 		start.do = func() error {
 			if err := o.mark(node.RecoveryModePath); err != nil {
@@ -147,7 +147,7 @@ func (o *operation) setPeers(ctx context.Context, p procedure.RecoverParameters)
 }
 
 // undo also works if the data cannot be read, which an interrupted undo can cause. The copies are listed even then.
-func (o *operation) undo(ctx context.Context, p procedure.RecoverParameters, data raftdata.State) (string, error) {
+func (o *operation) undo(ctx context.Context, p messages.RecoverParameters, data raftdata.State) (string, error) {
 	chosen, err := data.CopyFor(p.Copy)
 	if err != nil {
 		return "", refused(err)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -69,9 +70,9 @@ func twoOfFive(t *testing.T) (a, b *survivor) {
 }
 
 // planned plans a recovery now, and returns the function that executes it after the confirmation.
-func planned(t *testing.T, action procedure.Action, kept, other *survivor) func() []procedure.Change {
+func planned(t *testing.T, action messages.Action, kept, other *survivor) func() []procedure.Change {
 	nodes := []*client.Node{kept.client, other.client}
-	members := procedure.SurveyAll(t.Context(), nodes, procedure.SurveyParameters{Raft: true})
+	members := procedure.SurveyAll(t.Context(), nodes, messages.SurveyParameters{Raft: true})
 	plan, err := procedure.NewPlan(members, procedure.Wish{Action: action, Keep: kept.client.Address})
 	if err != nil {
 		t.Fatal(err)
@@ -83,21 +84,21 @@ func planned(t *testing.T, action procedure.Action, kept, other *survivor) func(
 
 func TestTwoAdminsDoNotRecoverTwoClusters(t *testing.T) {
 	a, b := twoOfFive(t)
-	first, second := planned(t, procedure.SetPeers, a, b), planned(t, procedure.SetPeers, b, a)
+	first, second := planned(t, messages.SetPeers, a, b), planned(t, messages.SetPeers, b, a)
 	if first(); !a.recovered() {
 		t.Fatal("the first admin has not recovered a")
 	}
 	if second(); b.data.Pending {
 		t.Error("the second admin has recovered b, which the first one had held")
 	}
-	if planned(t, procedure.SetPeers, a, b)(); !a.recovered() || b.recovered() {
+	if planned(t, messages.SetPeers, a, b)(); !a.recovered() || b.recovered() {
 		t.Error("a new plan has not finished the recovery")
 	}
 }
 
 func TestRecoveryStopsIfANodeToBeResetHasStoredWritesSinceThePlan(t *testing.T) {
 	a, b := twoOfFive(t)
-	confirm := planned(t, procedure.SetPeers, a, b)
+	confirm := planned(t, messages.SetPeers, a, b)
 	b.data.Last.Index++
 	if changes := confirm(); a.data.Pending || b.node.has(node.HeldPath) {
 		t.Errorf("the outdated plan was executed: %+v", changes)
@@ -107,7 +108,7 @@ func TestRecoveryStopsIfANodeToBeResetHasStoredWritesSinceThePlan(t *testing.T) 
 func TestUndoWithoutACopyLeavesDamagedDataAlone(t *testing.T) {
 	a, b := twoOfFive(t)
 	a.damaged = errors.New("the file is damaged")
-	err := planned(t, procedure.Undo, a, b)()[0].Err
+	err := planned(t, messages.Undo, a, b)()[0].Err
 	if err == nil || operator.ErrorOf(err).Code != operator.Refused || a.node.has(node.HeldPath) {
 		t.Errorf("got %v with the notices %q, want a refusal without any", err, node.Notices(a.node.Root))
 	}
@@ -119,7 +120,7 @@ func TestTheCopiesOfANodeWithoutOtherDataAreNotDiscarded(t *testing.T) {
 	if err := a.node.mark(node.HeldPath); err != nil {
 		t.Fatal(err)
 	}
-	members := procedure.SurveyAll(t.Context(), []*client.Node{a.client}, procedure.SurveyParameters{})
+	members := procedure.SurveyAll(t.Context(), []*client.Node{a.client}, messages.SurveyParameters{})
 	changes, err := procedure.Runner{Progress: func(*client.Node, string) {}}.DiscardCopies(t.Context(), members)
 	if err != nil || changes[0].Err == nil {
 		t.Errorf("got %+v and %v, want a refusal of the node", changes, err)
@@ -129,7 +130,7 @@ func TestTheCopiesOfANodeWithoutOtherDataAreNotDiscarded(t *testing.T) {
 func TestUndoFailsIfTheServerStaysDown(t *testing.T) {
 	a, b := twoOfFive(t)
 	a.data.Copies = []raftdata.Copy{{Name: "copy", Last: a.data.Last}}
-	if c := planned(t, procedure.Undo, a, b)()[0]; c.Err == nil {
+	if c := planned(t, messages.Undo, a, b)()[0]; c.Err == nil {
 		t.Errorf("the return has succeeded with a server that is %s", c.Result.Condition)
 	}
 }

@@ -9,18 +9,18 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // reloading is one reload. Until its trial is accepted, a boot uses the previous node.hcl: see [configure.Trial].
 type reloading struct {
 	*operation
-	procedure.ReloadParameters
+	messages.ReloadParameters
 	before baseline
 	trial  *configure.Trial
 
@@ -29,7 +29,7 @@ type reloading struct {
 }
 
 // reload tries a node.hcl, and keeps it if new connections prove it.
-func (o *operation) reload(ctx context.Context, p procedure.ReloadParameters) (string, error) {
+func (o *operation) reload(ctx context.Context, p messages.ReloadParameters) (string, error) {
 	if err := o.permitReload(p); err != nil {
 		return "", err
 	}
@@ -70,7 +70,7 @@ func withWarnings(message string, warnings []string) string {
 	return message
 }
 
-func (o *operation) permitReload(p procedure.ReloadParameters) error {
+func (o *operation) permitReload(p messages.ReloadParameters) error {
 	if err := errors.Join(o.permit(p.StopParameters), o.notInRecoveryMode()); err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/cluster"
@@ -82,7 +83,7 @@ func newReloadableSite(t *testing.T, role operator.Role, earlier bool) *reloadab
 
 func (m *reloadable) handlers(earlier bool) worker.Handlers {
 	handlers := m.node.Handlers()
-	handlers[operator.Survey] = worker.Handle(func(ctx context.Context, c *worker.Call, p procedure.SurveyParameters) (any, error) {
+	handlers[operator.Survey] = worker.Handle(func(ctx context.Context, c *worker.Call, p messages.SurveyParameters) (any, error) {
 		survey, err := m.node.survey(ctx, c, p)
 		survey.Condition, survey.AwaitsVerdicts = cluster.Standby, !earlier
 		survey.Slots = m.slots
@@ -97,11 +98,11 @@ func (m *reloadable) handlers(earlier bool) worker.Handlers {
 	})
 	if earlier {
 		type parameters struct {
-			procedure.StopParameters
+			messages.StopParameters
 			Content []byte `json:"content"`
 		}
-		handlers[operator.Reload] = worker.Handle(func(_ context.Context, _ *worker.Call, p parameters) (procedure.Outcome, error) {
-			return procedure.Outcome{Condition: cluster.Standby}, m.use(p.Content)
+		handlers[operator.Reload] = worker.Handle(func(_ context.Context, _ *worker.Call, p parameters) (messages.Outcome, error) {
+			return messages.Outcome{Condition: cluster.Standby}, m.use(p.Content)
 		})
 	}
 	return handlers
@@ -206,14 +207,14 @@ func TestNodeReturnsIfNoVerdictArrives(t *testing.T) {
 	s := newReloadableSite(t, operator.Admin, false)
 	m := s.machines[0]
 	m.node.Limits.Proof = 10 * time.Millisecond
-	var c procedure.Challenge
+	var c messages.Challenge
 	silent := client.Options{Item: func(item json.RawMessage) error { return json.Unmarshal(item, &c) }}
-	p := procedure.ReloadParameters{Content: []byte("good"), Confirm: true}
-	_, err := client.Call[procedure.Outcome](t.Context(), s.nodes[0], operator.Reload, p, silent)
+	p := messages.ReloadParameters{Content: []byte("good"), Confirm: true}
+	_, err := client.Call[messages.Outcome](t.Context(), s.nodes[0], operator.Reload, p, silent)
 	if !strings.Contains(fmt.Sprint(err), "has not confirmed") || m.document() != "previous" || m.node.has(node.KeptConfigPath) {
 		t.Errorf("the node uses %q after: %v", m.document(), err)
 	}
-	_, err = client.Call[struct{}](t.Context(), s.nodes[0], operator.Confirm, procedure.Verdict{Token: c.Token}, client.Options{})
+	_, err = client.Call[struct{}](t.Context(), s.nodes[0], operator.Confirm, messages.Verdict{Token: c.Token}, client.Options{})
 	if err == nil || operator.ErrorOf(err).Code != operator.Refused {
 		t.Errorf("a late verdict gets: %v", err)
 	}
@@ -221,8 +222,8 @@ func TestNodeReturnsIfNoVerdictArrives(t *testing.T) {
 
 func TestEarlierClientLearnsThatTheServerIsStillDown(t *testing.T) {
 	s := newReloadableSite(t, operator.Admin, false)
-	p := procedure.ReloadParameters{Content: []byte("good")}
-	_, err := client.Call[procedure.Outcome](t.Context(), s.nodes[0], operator.Reload, p, client.Options{})
+	p := messages.ReloadParameters{Content: []byte("good")}
+	_, err := client.Call[messages.Outcome](t.Context(), s.nodes[0], operator.Reload, p, client.Options{})
 	if m := s.machines[0]; !strings.Contains(fmt.Sprint(err), "its server is down") || m.document() != "good" || !m.node.has(node.KeptConfigPath) {
 		t.Errorf("the node uses %q after: %v", m.document(), err)
 	}
@@ -246,7 +247,7 @@ func TestNodeThatIsNotConfiguredKnowsThatItHasNoData(t *testing.T) {
 	n := s.machines[0].node
 	n.Joiner = func() (*cluster.Joiner, error) { return nil, errors.New("not configured") }
 	n.Data = func(context.Context, raftdata.Request) (raftdata.State, error) { return raftdata.State{}, nil }
-	before, err := (&operation{Node: n}).observe(t.Context(), procedure.ReloadParameters{})
+	before, err := (&operation{Node: n}).observe(t.Context(), messages.ReloadParameters{})
 	if err != nil || !before.noData {
 		t.Errorf("got %+v and %v", before, err)
 	}

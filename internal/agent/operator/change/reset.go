@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"os"
 
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // membersPath lists the members that the agent has last seen.
@@ -24,7 +24,7 @@ const keepCopyWish = "keep a copy\n"
 
 // reset keeps the gate closed from the first deletion until the node has its new id, so that no server ever runs with
 // the old id and other data.
-func (o *operation) reset(ctx context.Context, p procedure.ResetParameters) (string, error) {
+func (o *operation) reset(ctx context.Context, p messages.ResetParameters) (string, error) {
 	clusterID := o.look(ctx).ClusterID
 	data, unreadable := o.inspect(ctx)
 	hasData := unreadable != nil || data.Last.Index > 0
@@ -80,7 +80,7 @@ func (o *operation) markReset(keepCopy bool) error {
 }
 
 // leave returns nil if the node's data may be destroyed.
-func (o *operation) leave(ctx context.Context, p procedure.ResetParameters, data raftdata.State, hasData bool) error {
+func (o *operation) leave(ctx context.Context, p messages.ResetParameters, data raftdata.State, hasData bool) error {
 	j, err := o.Joiner()
 	if err != nil {
 		err = errors.Join(cluster.ErrAlone, err)

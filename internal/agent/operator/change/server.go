@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // recoveryUnit runs the server in recovery mode. It shares the drop-ins of the server's unit, and so its sandbox.
@@ -28,7 +28,7 @@ func (o *operation) done(did string)   { o.call.Progress("%s", did) }
 func (o *operation) waiting(why error) { o.call.Progress("waiting: %s", operator.ErrorOf(why).Message) }
 
 // permit checks the role for the parameters of a stop.
-func (o *operation) permit(p procedure.StopParameters) error {
+func (o *operation) permit(p messages.StopParameters) error {
 	if p.RiskQuorum || len(p.Witnesses) > 0 {
 		return o.adminOnly("stop a server without the cluster's consent")
 	}
@@ -59,7 +59,7 @@ func (n *Node) start(ctx context.Context) error {
 }
 
 // pause stops the server when the cluster can lose it. If the error has the code Refused, the server is untouched.
-func (o *operation) pause(ctx context.Context, does string, p procedure.StopParameters) (resume func(), err error) {
+func (o *operation) pause(ctx context.Context, does string, p messages.StopParameters) (resume func(), err error) {
 	stopping := false
 	stop := func(ctx context.Context) error {
 		stopping = true
@@ -143,7 +143,7 @@ func (n *Node) awaitBack(ctx context.Context, before cluster.Condition) error {
 }
 
 // cycle restarts the server within the quorum. start starts it.
-func (o *operation) cycle(ctx context.Context, p procedure.StopParameters, start func(context.Context) error) error {
+func (o *operation) cycle(ctx context.Context, p messages.StopParameters, start func(context.Context) error) error {
 	before := o.look(ctx).Condition
 	resume, err := o.pause(ctx, "restarting", p)
 	if err != nil {
@@ -174,7 +174,7 @@ func (n *Node) notHeld() error {
 	return nil
 }
 
-func (o *operation) restart(ctx context.Context, p procedure.StopParameters) (string, error) {
+func (o *operation) restart(ctx context.Context, p messages.StopParameters) (string, error) {
 	if err := errors.Join(o.permit(p), o.notHeld()); err != nil {
 		return "", err
 	}
@@ -193,7 +193,7 @@ func (o *operation) notInRecoveryMode() error {
 }
 
 // reboot stops the server itself, because the cluster's lock may expire before a shutdown gets that far.
-func (o *operation) reboot(ctx context.Context, p procedure.StopParameters) (string, error) {
+func (o *operation) reboot(ctx context.Context, p messages.StopParameters) (string, error) {
 	if err := errors.Join(o.permit(p), o.notInRecoveryMode()); err != nil {
 		return "", err
 	}
@@ -210,6 +210,6 @@ const rebooting = "rebooting"
 
 // finishAndReboot answers the client first, because the reboot ends the connection.
 func (o *operation) finishAndReboot(ctx context.Context) error {
-	_ = o.call.Finish(procedure.Outcome{NodeID: o.call.Node.NodeID, Condition: cluster.Down, Summary: rebooting})
+	_ = o.call.Finish(messages.Outcome{NodeID: o.call.Node.NodeID, Condition: cluster.Down, Summary: rebooting})
 	return o.Units.Reboot(ctx)
 }

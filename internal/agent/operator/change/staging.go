@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // A staging holds the lock of the operations for as long as its upload takes, so an admin can cancel it. The two
@@ -107,20 +107,20 @@ func (n *Node) stagingRuns() bool {
 }
 
 // cancel ends the running staging, and returns when that has released the lock. It ends no other operation.
-func (o *operation) cancel(ctx context.Context) (procedure.Outcome, error) {
+func (o *operation) cancel(ctx context.Context) (messages.Outcome, error) {
 	if err := o.adminOnly("cancel a staging"); err != nil {
-		return procedure.Outcome{}, err
+		return messages.Outcome{}, err
 	}
 	summary := "no staging is running"
 	for end := time.Now().Add(o.Limits.Back); o.stagingRuns(); time.Sleep(cancelPace) {
 		if time.Now().After(end) || ctx.Err() != nil {
-			return procedure.Outcome{}, hints.With(fmt.Errorf("the staging has not ended after %s", o.Limits.Back),
+			return messages.Outcome{}, hints.With(fmt.Errorf("the staging has not ended after %s", o.Limits.Back),
 				"the disk may not respond: read the kernel's messages with imagebuild node logs")
 		}
 		if _, asked := o.note(cancelledNote); !asked {
 			o.call.Progress("cancelling the staging")
 			if err := o.addNote(cancelledNote, o.call.Client); err != nil {
-				return procedure.Outcome{}, fmt.Errorf("cannot cancel the staging: %w", err)
+				return messages.Outcome{}, fmt.Errorf("cannot cancel the staging: %w", err)
 			}
 		}
 		summary = "the staging has ended"
@@ -128,5 +128,5 @@ func (o *operation) cancel(ctx context.Context) (procedure.Outcome, error) {
 	if slots, err := worker.SlotsAt(o.Root); err == nil && slots != nil && slots.Staged != nil {
 		summary += fmt.Sprintf(", and %s is completely staged", slots.Staged)
 	}
-	return procedure.Outcome{NodeID: o.call.Node.NodeID, Condition: o.look(ctx).Condition, Summary: summary}, nil
+	return messages.Outcome{NodeID: o.call.Node.NodeID, Condition: o.look(ctx).Condition, Summary: summary}, nil
 }

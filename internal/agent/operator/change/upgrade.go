@@ -7,25 +7,25 @@ import (
 	"fmt"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 // Stage returns the handler of the worker "stage". That worker can write to the disk, but can reach neither the network
 // nor systemd.
 func Stage(writer slotwriter.Writer) worker.Handler {
 	n := &Node{Root: cmp.Or(writer.Node.Root, "/")}
-	return worker.Handle(func(ctx context.Context, call *worker.Call, p procedure.StageParameters) (procedure.Staging, error) {
+	return worker.Handle(func(ctx context.Context, call *worker.Call, p messages.StageParameters) (messages.Staging, error) {
 		w := writer
 		w.Progress = call.Progress
 		staged, err := (&operation{n, call}).stage(ctx, w, p)
-		return procedure.Staging{Staged: staged}, err
+		return messages.Staging{Staged: staged}, err
 	})
 }
 
-func (o *operation) stage(ctx context.Context, w slotwriter.Writer, p procedure.StageParameters) (staged bool, _ error) {
+func (o *operation) stage(ctx context.Context, w slotwriter.Writer, p messages.StageParameters) (staged bool, _ error) {
 	if p.Older || p.OlderServer {
 		if err := o.adminOnly("allow an older image or server"); err != nil {
 			return false, err
@@ -64,7 +64,7 @@ func (o *operation) stage(ctx context.Context, w slotwriter.Writer, p procedure.
 }
 
 // upgradeOrCancel handles [operator.Upgrade]. A cancellation cannot take the lock, because the staging holds it.
-func (n *Node) upgradeOrCancel(ctx context.Context, call *worker.Call, p procedure.UpgradeParameters) (procedure.Outcome, error) {
+func (n *Node) upgradeOrCancel(ctx context.Context, call *worker.Call, p messages.UpgradeParameters) (messages.Outcome, error) {
 	if p.Cancel {
 		return (&operation{n, call}).cancel(ctx)
 	}
@@ -73,7 +73,7 @@ func (n *Node) upgradeOrCancel(ctx context.Context, call *worker.Call, p procedu
 
 // upgrade is a reboot into the staged image. It arms the trial only when the server has stopped, so that a refusal of
 // the cluster leaves nothing behind that a later boot would start.
-func (o *operation) upgrade(ctx context.Context, p procedure.UpgradeParameters) (string, error) {
+func (o *operation) upgrade(ctx context.Context, p messages.UpgradeParameters) (string, error) {
 	slots, err := worker.SlotsAt(o.Root)
 	switch {
 	case err != nil:

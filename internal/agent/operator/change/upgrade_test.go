@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
@@ -60,7 +61,7 @@ func newSlottedSite(t *testing.T, size int) *slottedSite {
 			Joiner: func() (*cluster.Joiner, error) { return nil, errors.New("the cluster cannot lose it") }}
 		handlers := m.node.Handlers()
 		handlers[operator.Stage] = Stage(m.Writer)
-		handlers[operator.Survey] = worker.Handle(func(ctx context.Context, c *worker.Call, p procedure.SurveyParameters) (any, error) {
+		handlers[operator.Survey] = worker.Handle(func(ctx context.Context, c *worker.Call, p messages.SurveyParameters) (any, error) {
 			m.down.Lock()
 			defer m.down.Unlock()
 			survey, err := m.node.survey(ctx, c, p)
@@ -192,8 +193,8 @@ func TestTrialIsNotArmedUnlessTheNodeReboots(t *testing.T) {
 		t.Fatal(err)
 	}
 	m.noReboot = errors.New("systemd does not answer")
-	_, err := client.Call[procedure.Outcome](t.Context(), s.Client(m.api, operator.Operator), operator.Upgrade,
-		procedure.UpgradeParameters{RootHash: s.new.RootHash}, client.Options{})
+	_, err := client.Call[messages.Outcome](t.Context(), s.Client(m.api, operator.Operator), operator.Upgrade,
+		messages.UpgradeParameters{RootHash: s.new.RootHash}, client.Options{})
 	nodetest.Eventually(t, "the node has given up", time.Minute, func() error {
 		return map[bool]error{false: fmt.Errorf("not yet: %v", err)}[strings.Contains(m.api.Log(), "systemd does not answer")]
 	})
@@ -207,7 +208,7 @@ func TestUploadThatEndsEarlyStagesNothing(t *testing.T) {
 	m, c := s.machines[0], s.Client(s.Nodes[0], operator.Operator)
 	upload := func(image *slotwritertest.Image, change func(io.Reader) io.Reader) error {
 		sizes, stream := image.Parts().Stream()
-		_, err := client.Call[procedure.Staging](t.Context(), c, operator.Stage, procedure.StageParameters{Sizes: sizes},
+		_, err := client.Call[messages.Staging](t.Context(), c, operator.Stage, messages.StageParameters{Sizes: sizes},
 			client.Options{Upload: change(stream), UploadSize: sizes.Statement + sizes.Manifest + sizes.Kernel + sizes.Tree + sizes.Root})
 		return err
 	}
@@ -243,7 +244,7 @@ func TestAdminCancelsAStagingThatBlocksTheOtherOperations(t *testing.T) {
 	defer release.Close()
 	uploader, writing, ended := s.Client(m.api, operator.Operator), make(chan struct{}), make(chan error, 1)
 	go func() {
-		_, err := client.Call[procedure.Staging](t.Context(), uploader, operator.Stage, procedure.StageParameters{Sizes: sizes},
+		_, err := client.Call[messages.Staging](t.Context(), uploader, operator.Stage, messages.StageParameters{Sizes: sizes},
 			client.Options{
 				Upload:     io.MultiReader(io.LimitReader(stream, 2<<20), stalled),
 				UploadSize: sizes.Statement + sizes.Manifest + sizes.Kernel + sizes.Tree + sizes.Root,

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
@@ -29,7 +30,7 @@ func (s Slots) find(ctx context.Context, m rollout.Member) procedure.Member {
 	if err != nil {
 		return procedure.Member{Err: err}
 	}
-	found := procedure.SurveyAll(ctx, nodes, procedure.SurveyParameters{})[0]
+	found := procedure.SurveyAll(ctx, nodes, messages.SurveyParameters{})[0]
 	if found.Err == nil && found.Result.NodeID != m.ID {
 		found.Err = operator.Errorf(operator.WrongNode, "select the cluster's context with --context", "the node at %s is %q",
 			found.Node.Address, found.Result.NodeID)

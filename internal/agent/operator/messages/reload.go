@@ -1,9 +1,10 @@
-package procedure
+package messages
 
 import (
 	"errors"
 	"fmt"
 
+	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/voucher"
 )
@@ -49,13 +50,13 @@ type Verdict struct {
 	Objection string `json:"objection,omitempty"` // what is worse than before; empty: nothing is
 }
 
-// maxObjection is the number of characters in an objection that a node accepts.
-const maxObjection = 2000
+// MaxObjection is the number of characters in an objection that a node accepts.
+const MaxObjection = 2000
 
 // Validate checks the parameters.
 func (v Verdict) Validate() error {
-	if v.Token == "" || len([]rune(v.Objection)) > maxObjection {
-		return fmt.Errorf("a verdict needs a token, and an objection of at most %d characters", maxObjection)
+	if v.Token == "" || len([]rune(v.Objection)) > MaxObjection {
+		return fmt.Errorf("a verdict needs a token, and an objection of at most %d characters", MaxObjection)
 	}
 	return nil
 }
@@ -65,3 +66,6 @@ func (v Verdict) Validate() error {
 type ConnectParameters struct {
 	Member string `json:"member"` // a node id in the Raft configuration
 }
+
+// ListensToMembers reports whether a server in this condition has opened its cluster port.
+func ListensToMembers(c cluster.Condition) bool { return c.Serves() || c == cluster.Leaderless }

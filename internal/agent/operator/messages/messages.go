@@ -1,4 +1,6 @@
-package procedure
+// Package messages defines the parameters and results of the operations that change a node. Package procedure sends
+// them from a workstation, and package change executes them on the node.
+package messages
 
 import (
 	"errors"
