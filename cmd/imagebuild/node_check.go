@@ -14,7 +14,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
-	"github.com/strongroom/strongroom/internal/image/rollouttarget"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
@@ -102,7 +101,7 @@ func (f *nodeCheckFlags) target(c *cobra.Command) (image preflight.Image, err er
 
 // bakedImage reads the manifest of a bake, given by its name or its directory.
 func bakedImage(name string) (image preflight.Image, rootHash string, err error) {
-	t, err := rollouttarget.Read(name, nil)
+	t, err := rollout.ReadBaked(name, nil)
 	if err != nil {
 		return image, "", err
 	}

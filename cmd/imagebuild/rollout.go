@@ -16,7 +16,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/takeover"
-	"github.com/strongroom/strongroom/internal/image/rollouttarget"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
@@ -165,7 +164,7 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
 
 // target reads the image and the files of --node-config, and checks that they fit each other.
 func (f *rolloutFlags) target(c *cobra.Command) (rollout.Target, error) {
-	read, err := rollouttarget.Read(f.image, f.configs)
+	read, err := rollout.ReadBaked(f.image, f.configs)
 	if err != nil {
 		return rollout.Target{}, err
 	}

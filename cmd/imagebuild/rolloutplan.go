@@ -15,7 +15,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/image/rollouttarget"
 	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
@@ -46,7 +45,7 @@ type plannedNode struct {
 }
 
 // checkNodeConfigs refuses a rollout whose new nodes would refuse one of the files of --node-config.
-func checkNodeConfigs(c *cobra.Command, target rollouttarget.Target, f *rolloutFlags) error {
+func checkNodeConfigs(c *cobra.Command, target rollout.Baked, f *rolloutFlags) error {
 	if len(f.configs) == 0 {
 		return nil
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/inplace"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
 	"github.com/strongroom/strongroom/internal/operate/client"
@@ -47,7 +46,7 @@ func (s *site) rollOut(image *slotwritertest.Image, until string) (rebooted []st
 	err = (&rollout.Rollout{
 		Cluster: &rollout.Source{Client: servers, Agents: web, APIPort: 8200, AgentPort: 9810},
 		Target:  rollout.Target{Root: image.RootHash, Version: image.Version},
-		InPlace: inplace.Slots{Session: s.sessions[operator.Operator], Runner: runner, Request: procedure.Upgrade{Image: image.Parts()}},
+		InPlace: rollout.NodeSlots{Session: s.sessions[operator.Operator], Runner: runner, Request: procedure.Upgrade{Image: image.Parts()}},
 		Timeout: world.Patience, Settle: world.Patience, Interval: time.Second,
 		Print: func(line string) { s.t.Log(time.Now().Format(time.TimeOnly), line) },
 	}).Run(ctx)

@@ -1,6 +1,4 @@
-// Package inplace lets a rollout upgrade its members through the operator's API. It is apart from package procedure so
-// that a node does not link the rollout.
-package inplace
+package rollout
 
 import (
 	"context"
@@ -10,18 +8,17 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
-	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
-// Slots implements [rollout.Slots].
-type Slots struct {
+// NodeSlots implements [Slots].
+type NodeSlots struct {
 	Session *client.Session
 	Runner  procedure.Runner
 	Request procedure.Upgrade
 }
 
 // find surveys the node of a member. The context may know it by another address than its peers do.
-func (s Slots) find(ctx context.Context, m rollout.Member) procedure.Member {
+func (s NodeSlots) find(ctx context.Context, m Member) procedure.Member {
 	name := m.Host
 	if s.Session.Knows(m.ID) {
 		name = m.ID
@@ -40,18 +37,18 @@ func (s Slots) find(ctx context.Context, m rollout.Member) procedure.Member {
 	return found
 }
 
-// Check implements [rollout.Slots].
-func (s Slots) Check(ctx context.Context, m rollout.Member) error {
+// Check implements [Slots].
+func (s NodeSlots) Check(ctx context.Context, m Member) error {
 	return s.Runner.Check(ctx, s.find(ctx, m), s.Request).Err
 }
 
-// Stage implements [rollout.Slots].
-func (s Slots) Stage(ctx context.Context, m rollout.Member) error {
+// Stage implements [Slots].
+func (s NodeSlots) Stage(ctx context.Context, m Member) error {
 	return s.Runner.Stage(ctx, s.find(ctx, m), s.Request).Err
 }
 
-// Upgrade implements [rollout.Slots].
-func (s Slots) Upgrade(ctx context.Context, m rollout.Member) error {
+// Upgrade implements [Slots].
+func (s NodeSlots) Upgrade(ctx context.Context, m Member) error {
 	found := s.find(ctx, m)
 	if found.Err != nil {
 		return found.Err

@@ -1,4 +1,4 @@
-package rollouttarget
+package rollout
 
 import (
 	"encoding/json"
@@ -51,7 +51,7 @@ func TestReleaseComesFromTheSBOMOfTheSameProgram(t *testing.T) {
 		{"v1.21.0-rc1.0.20260501120000-0123456789ab+dirty", digest, ""},
 		{"", digest, ""},
 	} {
-		target, err := Read(baked(t, c.version, c.sha256), nil)
+		target, err := ReadBaked(baked(t, c.version, c.sha256), nil)
 		if err != nil || target.Release != c.want || target.Server != "vault" || target.Parameters["api_port"] != "8200" {
 			t.Errorf("%+v: %v, %+v", c, err, target)
 		}
@@ -73,7 +73,7 @@ func TestProofOfTheSameImageAddsReleaseAndWaivers(t *testing.T) {
 			t.Fatal(err)
 		}
 		write(t, dir, proofName, proof)
-		target, err := Read(dir, nil)
+		target, err := ReadBaked(dir, nil)
 		if err != nil || (target.Release == "2.0.1") != applies || (len(target.Waivers) == 1 && target.Waivers["is-waived"].Equal(expires)) != applies {
 			t.Errorf("a proof of the root %s: %v, %+v", root, err, target)
 		}
@@ -83,11 +83,11 @@ func TestProofOfTheSameImageAddsReleaseAndWaivers(t *testing.T) {
 func TestNodeConfigMustBeANodeHCL(t *testing.T) {
 	dir := baked(t, "", digest)
 	good := []byte("cluster {\n  name = \"prod\"\n}\n")
-	if target, err := Read(dir, []string{write(t, dir, "node.hcl", good)}); err != nil || !slices.Equal(target.Configs, []string{node.Digest(good)}) {
+	if target, err := ReadBaked(dir, []string{write(t, dir, "node.hcl", good)}); err != nil || !slices.Equal(target.Configs, []string{node.Digest(good)}) {
 		t.Errorf("%v, %+v", err, target)
 	}
 	for content, want := range map[string]string{"": "node.hcl is not a node.hcl", "cluster {\n": "node.hcl:1"} {
-		if _, err := Read(dir, []string{write(t, dir, "node.hcl", []byte(content))}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := ReadBaked(dir, []string{write(t, dir, "node.hcl", []byte(content))}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v; want %s", content, err, want)
 		}
 	}

@@ -1,5 +1,4 @@
-// Package rollouttarget reads what a rollout needs to know about an image from the output directory of its bake.
-package rollouttarget
+package rollout
 
 import (
 	"errors"
@@ -24,7 +23,6 @@ import (
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/sbom"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/vault/release"
 )
 
@@ -40,9 +38,9 @@ type manifest struct {
 	Binaries   []image.InstalledBinary `json:"binaries"`
 }
 
-// Target is the target of a rollout, with the files whose digests it contains.
-type Target struct {
-	rollout.Target
+// Baked is the target of a rollout, with the files whose digests it contains.
+type Baked struct {
+	Target
 	NodeConfigs []NodeConfig
 }
 
@@ -52,29 +50,29 @@ type NodeConfig struct {
 	Content []byte
 }
 
-// Read reads an image's manifest, given by its name or its directory, and the node.hcl files that its nodes may have. The SBOM and the report of
+// ReadBaked reads an image's manifest, given by its name or its directory, and the node.hcl files that its nodes may have. The SBOM and the report of
 // the proof are used if they lie beside the manifest and belong to the same image.
-func Read(name string, configs []string) (Target, error) {
+func ReadBaked(name string, configs []string) (Baked, error) {
 	if info, err := os.Stat(name); err == nil && info.IsDir() {
 		name = filepath.Join(name, image.ManifestName)
 	}
 	content, err := text.ReadFile(name)
 	if err != nil {
-		return Target{}, fmt.Errorf("read the image's manifest: %w", err)
+		return Baked{}, fmt.Errorf("read the image's manifest: %w", err)
 	}
 	var m manifest
 	if err := strictjson.Extensible(content, &m); err != nil {
-		return Target{}, fmt.Errorf("read the image's manifest %s: %w", name, err)
+		return Baked{}, fmt.Errorf("read the image's manifest %s: %w", name, err)
 	}
 	if m.Schema != image.ManifestSchema || m.RootHash == "" {
-		return Target{}, fmt.Errorf("%s is not an image manifest (%s)", name, image.ManifestSchema)
+		return Baked{}, fmt.Errorf("%s is not an image manifest (%s)", name, image.ManifestSchema)
 	}
-	t := Target{Target: rollout.Target{Root: m.RootHash, Version: m.Version, Parameters: m.Parameters}}
+	t := Baked{Target: Target{Root: m.RootHash, Version: m.Version, Parameters: m.Parameters}}
 	t.Server, _, _ = strings.Cut(m.Profile, "/")
 	for _, config := range configs {
 		content, err := readNodeConfig(config)
 		if err != nil {
-			return Target{}, fmt.Errorf("--node-config: %w", err)
+			return Baked{}, fmt.Errorf("--node-config: %w", err)
 		}
 		t.Configs = append(t.Configs, node.Digest(content))
 		t.NodeConfigs = append(t.NodeConfigs, NodeConfig{config, content})
@@ -123,7 +121,7 @@ func releaseInSBOM(name, product string, binaries []image.InstalledBinary) strin
 }
 
 // addProof adds what a booted node of the image has reported.
-func addProof(t *rollout.Target, name string) error {
+func addProof(t *Target, name string) error {
 	f, err := os.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
