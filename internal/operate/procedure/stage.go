@@ -13,8 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
-// runs reports whether the node has booted the image, also on trial.
-func runs(s messages.Survey, rootHash string) bool {
+// runsImage reports whether the node has booted the image, also on trial.
+func runsImage(s messages.Survey, rootHash string) bool {
 	return s.Slots != nil && s.Slots.Running == rootHash
 }
 
@@ -22,7 +22,7 @@ func runs(s messages.Survey, rootHash string) bool {
 func (r Runner) Check(ctx context.Context, m Member, u Upgrade) Change {
 	// Such a node does not show whether its file is signed, so only the trial can tell.
 	keptByEarlierRelease := !m.Result.AwaitsVerdicts && slices.Contains(m.Result.Notices, node.KeptNotice)
-	if keptByEarlierRelease && !runs(m.Result, u.Image.RootHash) {
+	if keptByEarlierRelease && !runsImage(m.Result, u.Image.RootHash) {
 		r.Progress(m.Node, "warning: the node uses a kept node.hcl, and falls back if the image cannot verify it; "+
 			"unless you have done so, "+node.KeptRemedy)
 	}
@@ -57,7 +57,7 @@ func (r Runner) offer(ctx context.Context, m Member, u Upgrade, write bool) Chan
 	case s.Slots == nil: // its hostcheck may not even know the operation
 		refusal := operator.ErrorOf(slotwriter.ErrOneSlot)
 		refusal.Code, c.Err = operator.Refused, refusal
-	case runs(s, u.Image.RootHash):
+	case runsImage(s, u.Image.RootHash):
 		c.Result.Summary = "already runs " + u.Image.Version
 	case slices.Contains(s.Notices, node.IgnoredNotice):
 		c.Err = operator.Errorf(operator.Refused, node.KeptRemedy, "the image's trial would fail, because the node cannot verify its kept node.hcl")

@@ -55,9 +55,9 @@ func (r Runner) Activate(ctx context.Context, nodes []*client.Node, u Upgrade) (
 // backAfterUpgrade returns the conditions of the visited server in which an upgrade may go on. If an earlier run has
 // rebooted the node, nobody knows how well the server was before.
 func backAfterUpgrade(v Visit, rootHash string) func(cluster.Condition) bool {
-	rebootedEarlier := runs(v.Result, rootHash)
+	rebootedEarlier := runsImage(v.Result, rootHash)
 	othersAtRisk := slices.ContainsFunc(v.All, func(other Member) bool {
-		return other.Result.Condition.Serves() && !runs(other.Result, rootHash)
+		return other.Result.Condition.Serves() && !runsImage(other.Result, rootHash)
 	})
 	switch {
 	case rebootedEarlier && othersAtRisk: // No server that works gets an image whose server does not.
@@ -91,7 +91,7 @@ func (r Runner) trial(ctx context.Context, m Member, p messages.UpgradeParameter
 	before := m.Result
 	c := Change{Node: m.Node, Result: messages.Outcome{NodeID: before.NodeID, Condition: before.Condition}}
 	switch {
-	case !runs(before, p.RootHash):
+	case !runsImage(before, p.RootHash):
 		// If the connection has ended early, the boot id will tell.
 		if asked := r.ask(ctx, m, operator.Upgrade, p); asked.Err != nil && !errors.Is(asked.Err, client.ErrOutcomeUnknown) {
 			return asked
@@ -105,7 +105,7 @@ func (r Runner) trial(ctx context.Context, m Member, p messages.UpgradeParameter
 		if undecided(s, p.RootHash) {
 			return false
 		}
-		if runs(s, p.RootHash) {
+		if runsImage(s, p.RootHash) {
 			permanent = true
 			return back(s.Condition)
 		}
