@@ -35,6 +35,9 @@ const (
 	validity       = 90 * 24 * time.Hour // an alert fires for a CA that expires within 30 days
 )
 
+// Key returns the CA's private key, so that another issuer can act as this CA.
+func (a *Authority) Key() *ecdsa.PrivateKey { return a.key }
+
 // NewAuthority generates a key and a self-signed CA certificate.
 func NewAuthority() (*Authority, error) { return newNamedAuthority("Strongroom lab authority") }
 
@@ -75,14 +78,14 @@ func newNamedAuthority(name string) (*Authority, error) {
 	return &Authority{key: key, certificate: certificate, pem: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}, nil
 }
 
-// issue issues a certificate for server and client authentication: the members of a cluster authenticate to one another.
-func (a *Authority) issue(name string, addresses ...netip.Addr) (certificate, key []byte, err error) {
+// IssueFor issues a certificate for server and client authentication: the members of a cluster authenticate to one another.
+func (a *Authority) IssueFor(name string, addresses ...netip.Addr) (certificate, key []byte, err error) {
 	return a.IssueUntil(a.certificate.NotAfter, name, addresses...)
 }
 
 // Issue issues a certificate that expires with the authority.
 func (a *Authority) Issue(name string) (Material, error) {
-	certificate, key, err := a.issue(name)
+	certificate, key, err := a.IssueFor(name)
 	return Material{certificate, key, a.pem}, err
 }
 
@@ -120,12 +123,12 @@ func (a *Authority) IssueUntil(end time.Time, name string, addresses ...netip.Ad
 
 // Credentials are the systemd credentials of a node: its node.hcl and its TLS material.
 func (a *Authority) Credentials(i Identity) ([]vm.Credential, error) {
-	certificate, key, err := a.issue(i.Host, i.Address)
+	certificate, key, err := a.IssueFor(i.Host, i.Address)
 	if err != nil {
 		return nil, err
 	}
 	return []vm.Credential{
-		{Name: node.CredentialConfig, Value: reference.NewSecret([]byte(i.config()))},
+		{Name: node.CredentialConfig, Value: reference.NewSecret([]byte(i.Config()))},
 		{Name: node.CredentialCert, Value: reference.NewSecret(certificate)},
 		{Name: node.CredentialKey, Value: reference.NewSecret(key)},
 		{Name: node.CredentialCA, Value: reference.NewSecret(a.pem)},

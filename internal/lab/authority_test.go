@@ -31,17 +31,17 @@ func TestCredentials(t *testing.T) {
 
 // node.hcl of a cluster member has the blocks join, auth and seal.
 func TestClusterConfig(t *testing.T) {
-	c := &Cluster{services: Services{}.withDefaults(), transit: &transit{}, options: ClusterOptions{Blocks: []string{"telemetry {\n  statsd_address = \"10.0.2.3:8125\"\n}\n"}}}
+	c := &Cluster{services: Services{}.withDefaults(), transit: &Transit{}, options: ClusterOptions{Blocks: []string{"telemetry {\n  statsd_address = \"10.0.2.3:8125\"\n}\n"}}}
 	for i := range 3 {
-		c.members = append(c.members, &member{cluster: c, lease: &network.Lease{Name: fmt.Sprintf("node-%d", i+1), Address: network.Machines.Addr().Next()}})
+		c.members = append(c.members, &Member{cluster: c, lease: &network.Lease{Name: fmt.Sprintf("node-%d", i+1), Address: network.Machines.Addr().Next()}})
 	}
-	text := identityOf(c.members[0].lease, c.services, c.blocks()...).config()
+	text := IdentityOf(c.members[0].lease, c.services, c.Blocks()...).Config()
 	config, err := node.Parse(node.CredentialConfig, []byte(text), node.Image{Server: "vault", ClusterPort: PortRaft})
 	if err != nil {
 		t.Fatalf("%v\n%s", err, text)
 	}
 	if len(config.Join.Leaders) != 3 || config.Join.Leaders[2].Address != "https://node-3.lab:8200" || config.Seal.Type != SealTransit ||
-		config.Auth == nil || config.Auth.Role != agentRole {
+		config.Auth == nil || config.Auth.Role != AgentRole {
 		t.Errorf("%+v", config)
 	}
 }

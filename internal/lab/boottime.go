@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 )
 
-// bootTimes reads from the agent's metrics how long the boot took; the units that took longest come first.
-func bootTimes(metrics []byte) (boottime.Boot, error) {
+// BootTimes reads from the agent's metrics how long the boot took; the units that took longest come first.
+func BootTimes(metrics []byte) (boottime.Boot, error) {
 	parser := expfmt.NewTextParser(model.UTF8Validation)
 	families, err := parser.TextToMetricFamilies(bytes.NewReader(metrics))
 	if err != nil {

@@ -59,7 +59,7 @@ type Cluster struct {
 	services  Services
 	authority *Authority
 	network   *network.Network
-	transit   *transit // nil: shamir
+	transit   *Transit // nil: shamir
 	operators Operators
 	proxy     string // URL
 	boots     chan struct{}
@@ -67,7 +67,7 @@ type Cluster struct {
 	cancel    context.CancelFunc
 	unsealing sync.WaitGroup
 
-	members []*member // in the order of their numbers
+	members []*Member // in the order of their numbers
 
 	mu   sync.Mutex
 	keys Keys
@@ -80,7 +80,8 @@ type Keys struct {
 	RecoveryKey reference.Secret // base64; with any other seal
 }
 
-func (k Keys) initialised() bool { return len(k.RootToken.Reveal()) > 0 }
+// Initialised reports whether the cluster has keys yet.
+func (k Keys) Initialised() bool { return len(k.RootToken.Reveal()) > 0 }
 
 // NewCluster prepares a cluster. Its machines boot with Up or Start, and run until Close or the end of ctx.
 func NewCluster(ctx context.Context, o ClusterOptions) (_ *Cluster, err error) {
@@ -101,10 +102,10 @@ func NewCluster(ctx context.Context, o ClusterOptions) (_ *Cluster, err error) {
 			c.Close()
 		}
 	}()
-	if c.manifest, err = readManifest(filepath.Join(o.Image, image.ManifestName)); err != nil {
+	if c.manifest, err = ReadManifest(filepath.Join(o.Image, image.ManifestName)); err != nil {
 		return nil, err
 	}
-	if c.disk, err = diskOf(o.Image); err != nil {
+	if c.disk, err = DiskOf(o.Image); err != nil {
 		return nil, err
 	}
 	if c.services, err = ServicesOf(c.manifest.Parameters); err != nil {
@@ -122,10 +123,10 @@ func NewCluster(ctx context.Context, o ClusterOptions) (_ *Cluster, err error) {
 		}
 	}
 	if o.Seal == SealTransit {
-		if c.transit, err = startTransit(ctx, filepath.Join(o.Dir, "transit"), o.VaultBinary, c.authority); err != nil {
+		if c.transit, err = StartTransit(ctx, filepath.Join(o.Dir, "transit"), o.VaultBinary, c.authority); err != nil {
 			return nil, err
 		}
-		if err := c.network.Expose(transitPort, c.transit.address); err != nil {
+		if err := c.network.Expose(TransitPort, c.transit.Address); err != nil {
 			return nil, err
 		}
 	}
@@ -135,10 +136,19 @@ func NewCluster(ctx context.Context, o ClusterOptions) (_ *Cluster, err error) {
 		if err != nil {
 			return nil, err
 		}
-		c.members = append(c.members, &member{cluster: c, name: name, lease: lease, uuid: vm.NewUUID(), dir: filepath.Join(o.Dir, name), decided: make(chan struct{})})
+		c.members = append(c.members, &Member{cluster: c, name: name, lease: lease, uuid: vm.NewUUID(), dir: filepath.Join(o.Dir, name), decided: make(chan struct{})})
 	}
 	return c, nil
 }
+
+// Options returns the options of the cluster, with their defaults.
+func (c *Cluster) Options() ClusterOptions { return c.options }
+
+// Authority returns the CA that issues the certificates of the nodes.
+func (c *Cluster) Authority() *Authority { return c.authority }
+
+// Transit returns the server that provides the seal, or nil if the seal is shamir.
+func (c *Cluster) Transit() *Transit { return c.transit }
 
 // Network is the network of the nodes.
 func (c *Cluster) Network() *network.Network { return c.network }
@@ -168,7 +178,11 @@ func (e *UnknownNodeError) Error() string {
 	return fmt.Sprintf("unknown node %q, want one of %s", e.Name, strings.Join(e.Known, ", "))
 }
 
-func (c *Cluster) member(name string) (*member, error) {
+// Members returns all nodes in the order of their numbers, whether they run or not.
+func (c *Cluster) Members() []*Member { return c.members }
+
+// Member returns the node of that name.
+func (c *Cluster) Member(name string) (*Member, error) {
 	for _, m := range c.members {
 		if m.name == name {
 			return m, nil
@@ -179,24 +193,24 @@ func (c *Cluster) member(name string) (*member, error) {
 
 // Node returns a running node; nil when it is down.
 func (c *Cluster) Node(name string) *Node {
-	if m, err := c.member(name); err == nil {
-		return m.running()
+	if m, err := c.Member(name); err == nil {
+		return m.Running()
 	}
 	return nil
 }
 
-// blocks are the blocks of node.hcl for a member of this cluster.
-func (c *Cluster) blocks() []string {
+// Blocks are the blocks of node.hcl for a member of this cluster.
+func (c *Cluster) Blocks() []string {
 	join := "join {\n"
 	for _, m := range c.members {
-		join += fmt.Sprintf("  leader {\n    address = \"https://%s:%d\"\n  }\n", m.currentLease().Host(), c.services.API)
+		join += fmt.Sprintf("  leader {\n    address = \"https://%s:%d\"\n  }\n", m.Lease().Host(), c.services.API)
 	}
-	blocks := []string{join + "}\n", "auth \"cert\" {\n  mount = \"cert\"\n  role  = \"" + agentRole + "\"\n}\n"}
+	blocks := []string{join + "}\n", "auth \"cert\" {\n  mount = \"cert\"\n  role  = \"" + AgentRole + "\"\n}\n"}
 	if c.transit != nil {
-		blocks = append(blocks, c.transit.block())
+		blocks = append(blocks, c.transit.Block())
 	}
 	if c.operators.CA != nil {
-		blocks = append(blocks, operatorBlock())
+		blocks = append(blocks, OperatorBlock())
 	}
 	multiplier := c.options.PerformanceMultiplier
 	if multiplier == 0 && !vm.KVMUsable() {
@@ -224,7 +238,7 @@ func (c *Cluster) Up(ctx context.Context) error {
 	}
 	// The first node is initialised as soon as it has passed, while others may still boot.
 	initialised := make(chan error, 1)
-	go func() { initialised <- c.initialiseFirst(ctx) }()
+	go func() { initialised <- c.InitialiseFirst(ctx) }()
 	group.Wait()
 	if err := errors.Join(failures...); err != nil {
 		return err
@@ -239,22 +253,22 @@ func (c *Cluster) Up(ctx context.Context) error {
 func (c *Cluster) passing() []string {
 	var names []string
 	for _, m := range c.members {
-		if m.passed() {
+		if m.Passed() {
 			names = append(names, m.name)
 		}
 	}
 	return names
 }
 
-// initialiseFirst waits for a node that passes, and initialises the cluster on it.
-func (c *Cluster) initialiseFirst(ctx context.Context) error {
+// InitialiseFirst waits for a node that passes, and initialises the cluster on it.
+func (c *Cluster) InitialiseFirst(ctx context.Context) error {
 	for _, m := range c.members {
 		select {
 		case <-m.decided:
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-		if m.passed() {
+		if m.Passed() {
 			return c.initialise(ctx, m)
 		}
 	}
@@ -263,7 +277,7 @@ func (c *Cluster) initialiseFirst(ctx context.Context) error {
 
 // Start boots a node, on the disk of its last boot if there was one, and waits for its verdict, which need not be pass.
 func (c *Cluster) Start(ctx context.Context, name string) error {
-	m, err := c.member(name)
+	m, err := c.Member(name)
 	if err != nil {
 		return err
 	}
@@ -281,7 +295,7 @@ func (c *Cluster) Start(ctx context.Context, name string) error {
 
 // Kill terminates a node like a power cut. Its disk stays.
 func (c *Cluster) Kill(name string) error {
-	m, err := c.member(name)
+	m, err := c.Member(name)
 	if err != nil {
 		return err
 	}
@@ -290,12 +304,12 @@ func (c *Cluster) Kill(name string) error {
 
 // PowerOff presses a node's power button and waits until the guest has shut down.
 func (c *Cluster) PowerOff(ctx context.Context, name string) error {
-	m, err := c.member(name)
+	m, err := c.Member(name)
 	if err != nil {
 		return err
 	}
 	return m.stop(func(n *Node) error {
-		ctx, cancel := context.WithTimeout(ctx, powerOffTimeout)
+		ctx, cancel := context.WithTimeout(ctx, PowerOffTimeout)
 		defer cancel()
 		if _, err := n.PowerOff(ctx); err != nil {
 			return err
@@ -311,7 +325,7 @@ func (c *Cluster) Cut(name string) error { return c.setCut(name, true) }
 func (c *Cluster) Heal(name string) error { return c.setCut(name, false) }
 
 func (c *Cluster) setCut(name string, cut bool) error {
-	m, err := c.member(name)
+	m, err := c.Member(name)
 	if err != nil {
 		return err
 	}
@@ -321,11 +335,11 @@ func (c *Cluster) setCut(name string, cut bool) error {
 // Replace terminates a node, removes it from the Raft configuration, and boots a new one under its name, with an empty disk, another firmware
 // UUID, and so another node id.
 func (c *Cluster) Replace(ctx context.Context, name string) error {
-	m, err := c.member(name)
+	m, err := c.Member(name)
 	if err != nil {
 		return err
 	}
-	if m.running() != nil {
+	if m.Running() != nil {
 		if err := m.stop((*Node).Kill); err != nil {
 			return err
 		}

@@ -16,13 +16,13 @@ type Identity struct {
 	Blocks   []string // further blocks of node.hcl: join, seal, auth
 }
 
-// identityOf is the identity of a machine with this lease.
-func identityOf(lease *network.Lease, services Services, blocks ...string) Identity {
+// IdentityOf is the identity of a machine with this lease.
+func IdentityOf(lease *network.Lease, services Services, blocks ...string) Identity {
 	return Identity{Host: lease.Host(), Address: lease.Address, Services: services.withDefaults(), Blocks: blocks}
 }
 
-// config is the node's node.hcl. Forwarded connections come from the gateway, and so do clients, monitoring and load balancers.
-func (i Identity) config() string {
+// Config is the node's node.hcl. Forwarded connections come from the gateway, and so do clients, monitoring and load balancers.
+func (i Identity) Config() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, `cluster {
   name = "lab"

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,8 +18,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
-// member is one node of a cluster, over its reboots.
-type member struct {
+// Member is one node of a cluster, over its reboots.
+type Member struct {
 	cluster *Cluster
 	name    string
 	lease   *network.Lease // under the cluster's lock, as is moves
@@ -27,6 +28,7 @@ type member struct {
 
 	mu       sync.Mutex
 	uuid     string
+	image    string // see [Cluster.UseImage]
 	disk     *vm.Disk
 	node     *Node // nil: down
 	report   *report.Document
@@ -36,7 +38,18 @@ type member struct {
 	enlarge  bool             // the disk, before the next boot
 }
 
-func (m *member) running() *Node {
+// Name returns the node's name in the lab.
+func (m *Member) Name() string { return m.name }
+
+// Disk returns the node's disk, or nil before its first boot.
+func (m *Member) Disk() *vm.Disk {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.disk
+}
+
+// Running returns the node's machine, or nil if it is off.
+func (m *Member) Running() *Node {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.node == nil {
@@ -50,7 +63,8 @@ func (m *member) running() *Node {
 	}
 }
 
-func (m *member) passed() bool {
+// Passed reports whether the verdict of the last boot was pass.
+func (m *Member) Passed() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.report != nil && m.report.Verdict == check.Pass
@@ -70,7 +84,7 @@ func (e *DownError) Error() string {
 }
 
 // start boots the machine on its disk, which the first start creates.
-func (m *member) start(ctx context.Context) error {
+func (m *Member) start(ctx context.Context) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	c := m.cluster
@@ -87,10 +101,7 @@ func (m *member) start(ctx context.Context) error {
 		return fmt.Errorf("create a directory for %s: %w", m.name, err)
 	}
 	if m.disk == nil {
-		image := c.disk
-		if other := c.options.Disks[m.name]; other != "" {
-			image = other
-		}
+		image := cmp.Or(m.image, c.options.Disks[m.name], c.disk)
 		newDisk := func() (*vm.Disk, error) { return vm.NewDisk(ctx, m.dir, image) }
 		if _, netboot := c.options.Netboot[m.name]; netboot {
 			newDisk = func() (*vm.Disk, error) { return vm.NewEmptyDisk(ctx, m.dir, "data", 4<<30) }
@@ -113,13 +124,13 @@ func (m *member) start(ctx context.Context) error {
 	}
 	disk, extra := m.disk, []*vm.Disk(nil)
 	if boot, netboot := c.options.Netboot[m.name]; netboot {
-		c.network.SetBoot(m.currentLease(), boot)
+		c.network.SetBoot(m.Lease(), boot)
 		disk, extra = nil, []*vm.Disk{m.disk}
 	}
-	node, err := startNode(c.ctx, c.authority, NodeConfig{Services: c.services, Config: vm.Config{
-		Name: m.currentLease().Name, Architecture: c.manifest.Architecture, Network: c.network, Disk: disk, Extra: extra, UUID: m.uuid, Credentials: credentials,
+	node, err := StartMachine(c.ctx, c.authority, NodeConfig{Services: c.services, Config: vm.Config{
+		Name: m.Lease().Name, Architecture: c.manifest.Architecture, Network: c.network, Disk: disk, Extra: extra, UUID: m.uuid, Credentials: credentials,
 		MemoryMiB: c.options.MemoryMiB, CPUs: c.options.CPUs,
-		Dir: filepath.Join(m.dir, "machine"), ConsoleLog: m.consoleLog(), Log: c.options.Log,
+		Dir: filepath.Join(m.dir, "machine"), ConsoleLog: m.ConsoleLog(), Log: c.options.Log,
 	}})
 	if err != nil {
 		return err
@@ -131,11 +142,12 @@ func (m *member) start(ctx context.Context) error {
 	return nil
 }
 
-func (m *member) consoleLog() string { return filepath.Join(m.dir, "console.log") }
+// ConsoleLog returns the path of the file that records the node's console.
+func (m *Member) ConsoleLog() string { return filepath.Join(m.dir, "console.log") }
 
-func (m *member) credentials(ctx context.Context) ([]vm.Credential, error) {
+func (m *Member) credentials(ctx context.Context) ([]vm.Credential, error) {
 	c := m.cluster
-	credentials, err := c.authority.Credentials(identityOf(m.currentLease(), c.services, c.blocks()...))
+	credentials, err := c.authority.Credentials(IdentityOf(m.Lease(), c.services, c.Blocks()...))
 	if err != nil {
 		return nil, err
 	}
@@ -152,12 +164,12 @@ func (m *member) credentials(ctx context.Context) ([]vm.Credential, error) {
 	}
 	if c.transit != nil {
 		if len(m.token.Reveal()) == 0 {
-			if m.token, err = c.transit.token(ctx); err != nil {
+			if m.token, err = c.transit.Token(ctx); err != nil {
 				return nil, err
 			}
 		}
-		credentials = append(credentials, vm.Credential{Name: sealToken, Value: m.token},
-			vm.Credential{Name: sealCA, Value: reference.NewSecret(c.authority.CA())})
+		credentials = append(credentials, vm.Credential{Name: SealToken, Value: m.token},
+			vm.Credential{Name: SealCA, Value: reference.NewSecret(c.authority.CA())})
 	}
 	if c.options.Prepare != nil {
 		return c.options.Prepare(m.name, credentials)
@@ -166,8 +178,8 @@ func (m *member) credentials(ctx context.Context) ([]vm.Credential, error) {
 }
 
 // awaitVerdict waits for the verdict of a running node, and saves its report.
-func (m *member) awaitVerdict(ctx context.Context) error {
-	n := m.running()
+func (m *Member) awaitVerdict(ctx context.Context) error {
+	n := m.Running()
 	if n == nil {
 		return &DownError{Name: m.name}
 	}
@@ -195,7 +207,7 @@ func (m *member) awaitVerdict(ctx context.Context) error {
 }
 
 // stop terminates the machine by one of its methods.
-func (m *member) stop(by func(*Node) error) error {
+func (m *Member) stop(by func(*Node) error) error {
 	m.mu.Lock()
 	n := m.node
 	m.mu.Unlock()
@@ -213,8 +225,8 @@ func (m *member) stop(by func(*Node) error) error {
 	return nil
 }
 
-func (m *member) setCut(cut bool) error {
-	n := m.running()
+func (m *Member) setCut(cut bool) error {
+	n := m.Running()
 	if n == nil {
 		return &DownError{Name: m.name}
 	}
@@ -227,7 +239,7 @@ func (m *member) setCut(cut bool) error {
 }
 
 // reset makes the member a new machine, with the same name and address.
-func (m *member) reset() {
+func (m *Member) reset() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.disk != nil {

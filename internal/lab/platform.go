@@ -33,8 +33,8 @@ func (c *Cluster) startOperators() (err error) {
 	return err
 }
 
-// operatorBlock lets the gateway use the operator's API. The proxy's connections come from there.
-func operatorBlock() string {
+// OperatorBlock lets the gateway use the operator's API. The proxy's connections come from there.
+func OperatorBlock() string {
 	return fmt.Sprintf("operator {\n  ca      = \"credential:%s\"\n  clients = [%q]\n}\n", node.CredentialOperatorCA, network.Gateway)
 }
 
@@ -43,14 +43,14 @@ func (c *Cluster) Access() Access {
 	a := Access{Authority: c.authority, Keys: c.Keys(), Services: c.services, Pattern: "*." + network.Domain,
 		Proxy: c.proxy, Operators: c.operators}
 	for _, m := range c.members {
-		a.Hosts = append(a.Hosts, m.currentLease().Host())
+		a.Hosts = append(a.Hosts, m.Lease().Host())
 	}
 	return a
 }
 
 // change calls do for a member, with its lock.
-func (c *Cluster) change(name string, do func(*member)) error {
-	m, err := c.member(name)
+func (c *Cluster) change(name string, do func(*Member)) error {
+	m, err := c.Member(name)
 	if err == nil {
 		m.mu.Lock()
 		defer m.mu.Unlock()
@@ -61,17 +61,22 @@ func (c *Cluster) change(name string, do func(*member)) error {
 
 // Provide sets the TLS material that a node gets from its next boot on.
 func (c *Cluster) Provide(name string, material Material) error {
-	return c.change(name, func(m *member) { m.material = &material })
+	return c.change(name, func(m *Member) { m.material = &material })
+}
+
+// UseImage sets the disk image from which a node's next new disk is made.
+func (c *Cluster) UseImage(name, disk string) error {
+	return c.change(name, func(m *Member) { m.image = disk })
 }
 
 // Enlarge gives a node a larger disk at its next boot.
 func (c *Cluster) Enlarge(name string) error {
-	return c.change(name, func(m *member) { m.enlarge = true })
+	return c.change(name, func(m *Member) { m.enlarge = true })
 }
 
 // SwitchOn boots a node unless it runs, and does not wait for its verdict.
 func (c *Cluster) SwitchOn(ctx context.Context, name string) error {
-	m, err := c.member(name)
+	m, err := c.Member(name)
 	if err == nil {
 		err = m.start(ctx)
 	}
@@ -90,7 +95,7 @@ func ignoreDown(err error) error {
 
 // Erase destroys a machine with its disk. Unlike [Cluster.Replace], it tells the cluster nothing.
 func (c *Cluster) Erase(name string) error {
-	m, err := c.member(name)
+	m, err := c.Member(name)
 	if err == nil {
 		if err = c.SwitchOff(name); err == nil {
 			m.reset()
@@ -101,7 +106,7 @@ func (c *Cluster) Erase(name string) error {
 
 // Move gives a node that is off another address and host name, also in node.hcl.
 func (c *Cluster) Move(name string) error {
-	m, err := c.member(name)
+	m, err := c.Member(name)
 	if err != nil {
 		return err
 	}
@@ -114,7 +119,8 @@ func (c *Cluster) Move(name string) error {
 	return err
 }
 
-func (m *member) currentLease() *network.Lease {
+// Lease returns the node's current address and host name.
+func (m *Member) Lease() *network.Lease {
 	m.cluster.mu.Lock()
 	defer m.cluster.mu.Unlock()
 	return m.lease
@@ -122,7 +128,7 @@ func (m *member) currentLease() *network.Lease {
 
 // bootAgain starts a machine again when its guest reboots, which ends QEMU. A machine that resets before its agent has
 // ever answered stays off, so that a kernel panic at each boot is noticed.
-func (m *member) bootAgain(n *Node) {
+func (m *Member) bootAgain(n *Node) {
 	c := m.cluster
 	how, err := n.Wait(c.ctx)
 	select {

@@ -49,8 +49,8 @@ func (e *VerdictError) Error() string {
 	return fmt.Sprintf("the node's verdict at stage %s is %s: %s", e.Report.Stage, e.Report.Verdict, e.Report.Blocking())
 }
 
-// powerOffTimeout is twice systemd's default timeout for stopping a service.
-const powerOffTimeout = 3 * time.Minute
+// PowerOffTimeout is twice systemd's default timeout for stopping a service.
+const PowerOffTimeout = 3 * time.Minute
 
 // Prove boots an image on a temporary disk, waits for the node's verdict, and presses the power button. It fails unless the verdict is pass and
 // the guest shuts down. With an error it returns the proof as far as it got.
@@ -113,7 +113,7 @@ func Prove(ctx context.Context, o Options) (*Proof, error) {
 	if document.Verdict != check.Pass {
 		return proof, &VerdictError{document}
 	}
-	stopCtx, cancel := context.WithTimeout(ctx, powerOffTimeout)
+	stopCtx, cancel := context.WithTimeout(ctx, PowerOffTimeout)
 	defer cancel()
 	if _, err := node.PowerOff(stopCtx); err != nil {
 		return proof, err

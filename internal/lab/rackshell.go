@@ -75,7 +75,7 @@ func (s RackShell) Run(ctx context.Context) error {
 
 // fitImage checks that the image can be installed in this rack, and takes over what it requires of the machines.
 func (s *RackShell) fitImage(ctx context.Context) error {
-	manifest, err := readManifest(filepath.Join(s.Site.Image, image.ManifestName))
+	manifest, err := ReadManifest(filepath.Join(s.Site.Image, image.ManifestName))
 	if err != nil {
 		return err
 	}

@@ -37,7 +37,7 @@ type RackSiteOptions struct {
 //	contexts.yaml  a context for the operator's API
 //	ca.pem         the cluster's CA
 //	admin.pem      a certificate with its key, for the role "admins" of the cert auth method
-type RackSite struct{ transit *transit }
+type RackSite struct{ transit *Transit }
 
 // NewRackSite writes the files, and runs the seal until Close.
 func NewRackSite(ctx context.Context, r *emptyrack.Rack, o RackSiteOptions) (_ *RackSite, err error) {
@@ -45,7 +45,7 @@ func NewRackSite(ctx context.Context, r *emptyrack.Rack, o RackSiteOptions) (_ *
 	if err != nil {
 		return nil, err
 	}
-	seal, err := startTransit(ctx, filepath.Join(o.Dir, "transit"), o.VaultBinary, authority)
+	seal, err := StartTransit(ctx, filepath.Join(o.Dir, "transit"), o.VaultBinary, authority)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +54,7 @@ func NewRackSite(ctx context.Context, r *emptyrack.Rack, o RackSiteOptions) (_ *
 			seal.Close()
 		}
 	}()
-	if err := r.Network.Expose(transitPort, seal.address); err != nil {
+	if err := r.Network.Expose(TransitPort, seal.Address); err != nil {
 		return nil, err
 	}
 	operators, err := NewOperators(o.OperatorPort)
@@ -76,16 +76,16 @@ func NewRackSite(ctx context.Context, r *emptyrack.Rack, o RackSiteOptions) (_ *
 	}
 	access := Access{Operators: operators}
 	for _, m := range r.Machines {
-		token, err := seal.token(ctx)
+		token, err := seal.Token(ctx)
 		if err != nil {
 			return nil, err
 		}
-		certificate, key, err := authority.issue(m.Name+"."+network.Domain, m.Address)
+		certificate, key, err := authority.IssueFor(m.Name+"."+network.Domain, m.Address)
 		if err != nil {
 			return nil, err
 		}
 		files[m.Name+"/"+node.CredentialCert], files[m.Name+"/"+node.CredentialKey] = certificate, key
-		files[m.Name+"/"+sealToken], files[m.Name+"/bmc-password"] = token.Reveal(), []byte(m.Password+"\n")
+		files[m.Name+"/"+SealToken], files[m.Name+"/bmc-password"] = token.Reveal(), []byte(m.Password+"\n")
 		access.Hosts = append(access.Hosts, m.Address.String())
 	}
 	for name, content := range files {
@@ -104,15 +104,15 @@ func NewRackSite(ctx context.Context, r *emptyrack.Rack, o RackSiteOptions) (_ *
 const rackSinkToken = "strongroom.bootstrap.sink-1"
 
 // sinkToken creates a token that can store secrets below secret/first.
-func (t *transit) sinkToken(ctx context.Context) ([]byte, error) {
+func (t *Transit) sinkToken(ctx context.Context) ([]byte, error) {
 	const policy = `path "secret/data/first/*" { capabilities = ["create", "update", "read"] }`
-	sys := t.client.Sys()
+	sys := t.Client.Sys()
 	err := errors.Join(sys.MountWithContext(ctx, "secret", &vault.MountInput{Type: "kv-v2"}),
 		sys.PutPolicyWithContext(ctx, "places", policy))
 	if err != nil {
 		return nil, fmt.Errorf("prepare the sink of the bootstrap: %w", err)
 	}
-	made, err := t.client.Auth().Token().CreateOrphanWithContext(ctx,
+	made, err := t.Client.Auth().Token().CreateOrphanWithContext(ctx,
 		&vault.TokenCreateRequest{Policies: []string{"places"}, NoDefaultPolicy: true})
 	if err != nil {
 		return nil, fmt.Errorf("create a token for the sink of the bootstrap: %w", err)
@@ -123,12 +123,12 @@ func (t *transit) sinkToken(ctx context.Context) ([]byte, error) {
 // Close stops the seal.
 func (s *RackSite) Close() error { return s.transit.Close() }
 
-func rackInventory(r *emptyrack.Rack, o RackSiteOptions, seal *transit) ([]byte, error) {
+func rackInventory(r *emptyrack.Rack, o RackSiteOptions, seal *Transit) ([]byte, error) {
 	holder, err := age.GenerateX25519Identity() // Nobody needs the recovery key of a lab.
 	if err != nil {
 		return nil, err
 	}
-	ports, shared := o.Services.withDefaults(), seal.block()+"join {\n"
+	ports, shared := o.Services.withDefaults(), seal.Block()+"join {\n"
 	var names []string
 	for _, m := range r.Machines {
 		names = append(names, fmt.Sprintf("%q", m.Name+"."+network.Domain))
@@ -148,7 +148,7 @@ func rackInventory(r *emptyrack.Rack, o RackSiteOptions, seal *transit) ([]byte,
 			boot = fmt.Sprintf("    boot        = %q\n", o.Boot[i])
 		}
 		if i == 0 {
-			bootstrap = fmt.Sprintf(firstMachine, holder.Recipient(), transitPort, rackSinkToken, strings.Join(names, ", "))
+			bootstrap = fmt.Sprintf(firstMachine, holder.Recipient(), TransitPort, rackSinkToken, strings.Join(names, ", "))
 		}
 		text = fmt.Appendf(text, machineInventory, m.Name, m.MAC, m.BMC.Address, m.BMC.Username, m.BMC.Fingerprint, boot,
 			m.Address, ports.API, ports.Raft, bootstrap)

@@ -18,7 +18,7 @@ func TestInventoryOfTheLabFitsAnImageWithEncryptedData(t *testing.T) {
 	m := &emptyrack.Machine{Name: "vault-1", MAC: net.HardwareAddr{2, 0, 0, 0, 0, 1}, Address: network.Machines.Addr().Next()}
 	m.BMC.Address, m.BMC.Username, m.BMC.Fingerprint = "https://192.0.2.1", "admin", strings.Repeat("ab", 32)
 	rack := &emptyrack.Rack{Address: netip.MustParseAddr("192.0.2.2"), Machines: []*emptyrack.Machine{m}}
-	text, err := rackInventory(rack, RackSiteOptions{Image: "/image", SeedKey: "/seed.key"}, &transit{})
+	text, err := rackInventory(rack, RackSiteOptions{Image: "/image", SeedKey: "/seed.key"}, &Transit{})
 	if err != nil {
 		t.Fatal(err)
 	}

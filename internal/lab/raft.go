@@ -17,8 +17,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
-// agentRole is the role of the cert auth method with which the agents log in.
-const agentRole = "strongroom-node"
+// AgentRole is the role of the cert auth method with which the agents log in.
+const AgentRole = "strongroom-node"
 
 // Peer is one server of the Raft configuration.
 type Peer struct {
@@ -30,15 +30,15 @@ type Peer struct {
 
 // Client is a client of one node's API, with the root token once the cluster is initialised.
 func (c *Cluster) Client(name string) (*vault.Client, error) {
-	m, err := c.member(name)
+	m, err := c.Member(name)
 	if err != nil {
 		return nil, err
 	}
-	n := m.running()
+	n := m.Running()
 	if n == nil {
 		return nil, &DownError{Name: name}
 	}
-	client, err := newClient("https://"+n.Address(c.services.API), c.authority.ClientTLS())
+	client, err := NewClient("https://"+n.Address(c.services.API), c.authority.ClientTLS())
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +54,7 @@ func (c *Cluster) Keys() Keys {
 }
 
 // initialise initialises the cluster on a node, waits until that is the leader, and sets the cluster up. An image never does so by itself.
-func (c *Cluster) initialise(ctx context.Context, m *member) error {
+func (c *Cluster) initialise(ctx context.Context, m *Member) error {
 	client, err := c.Client(m.name)
 	if err != nil {
 		return err
@@ -85,7 +85,7 @@ func (c *Cluster) initialise(ctx context.Context, m *member) error {
 	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
 	defer cancel()
 	client.SetToken(response.RootToken)
-	if err := awaitLeadership(ctx, client); err != nil {
+	if err := AwaitLeadership(ctx, client); err != nil {
 		return fmt.Errorf("wait for %s to become the leader: %w", m.name, err)
 	}
 	if err := c.setUp(ctx, client); err != nil {
@@ -94,7 +94,8 @@ func (c *Cluster) initialise(ctx context.Context, m *member) error {
 	return nil
 }
 
-func awaitLeadership(ctx context.Context, client *vault.Client) error {
+// AwaitLeadership waits until the client's server is the active node.
+func AwaitLeadership(ctx context.Context, client *vault.Client) error {
 	return poll.Until(ctx, clusterPollInterval, func(ctx context.Context) error {
 		leader, err := client.Sys().LeaderWithContext(ctx)
 		if err == nil && !leader.IsSelf {
@@ -134,7 +135,7 @@ func (c *Cluster) unsealNodes() {
 func (c *Cluster) setUp(ctx context.Context, client *vault.Client) error {
 	sys := client.Sys()
 	if !c.isOpenBao() { // it configures audit devices in its configuration file, and not through the API
-		if err := enableAudit(ctx, client); err != nil {
+		if err := EnableAudit(ctx, client); err != nil {
 			return err
 		}
 	}
@@ -144,7 +145,7 @@ func (c *Cluster) setUp(ctx context.Context, client *vault.Client) error {
 	if err := sys.EnableAuthWithOptionsWithContext(ctx, "cert", &vault.EnableAuthOptions{Type: "cert"}); err != nil {
 		return err
 	}
-	if _, err := client.Logical().WriteWithContext(ctx, "auth/cert/certs/"+agentRole, map[string]any{
+	if _, err := client.Logical().WriteWithContext(ctx, "auth/cert/certs/"+AgentRole, map[string]any{
 		"certificate": string(c.authority.CA()), "allowed_dns_sans": "*.lab", "token_policies": "strongroom-agent",
 		"token_no_default_policy": true, "token_ttl": "1h", "token_max_ttl": "24h",
 	}); err != nil {
@@ -154,12 +155,12 @@ func (c *Cluster) setUp(ctx context.Context, client *vault.Client) error {
 	if err := sys.MountWithContext(ctx, "strongroom", &vault.MountInput{Type: "kv", Options: map[string]string{"version": "2"}}); err != nil {
 		return err
 	}
-	return configureAutopilot(ctx, client, c.options.Nodes >= 3, max(3, c.options.Nodes))
+	return ConfigureAutopilot(ctx, client, c.options.Nodes >= 3, max(3, c.options.Nodes))
 }
 
-// enableAudit enables two audit devices of different types, as the catalogue requires. The server gives the journal 20 ms to accept its connection, which
+// EnableAudit enables two audit devices of different types, as the catalogue requires. The server gives the journal 20 ms to accept its connection, which
 // an emulated machine can miss, above all while others boot: it tries again.
-func enableAudit(ctx context.Context, client *vault.Client) error {
+func EnableAudit(ctx context.Context, client *vault.Client) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 	for path, options := range map[string]*vault.EnableAuditOptions{
@@ -176,9 +177,9 @@ func enableAudit(ctx context.Context, client *vault.Client) error {
 	return nil
 }
 
-// configureAutopilot sets the thresholds that the catalogue requires. The API client's own method does not serve: it always sends
+// ConfigureAutopilot sets the thresholds that the catalogue requires. The API client's own method does not serve: it always sends
 // disable_upgrade_migration, which only Vault Enterprise supports.
-func configureAutopilot(ctx context.Context, client *vault.Client, cleanup bool, minQuorum int) error {
+func ConfigureAutopilot(ctx context.Context, client *vault.Client, cleanup bool, minQuorum int) error {
 	_, err := client.Logical().WriteWithContext(ctx, "sys/storage/raft/autopilot/configuration", map[string]any{
 		"cleanup_dead_servers": cleanup, "min_quorum": minQuorum, "dead_server_last_contact_threshold": "24h",
 		"last_contact_threshold": "10s", "max_trailing_logs": 1000, "server_stabilization_time": "10s",
@@ -190,18 +191,19 @@ func (c *Cluster) isOpenBao() bool { return strings.HasPrefix(c.manifest.Profile
 
 // Peers reads the Raft configuration from any node that responds.
 func (c *Cluster) Peers(ctx context.Context) ([]Peer, error) {
-	if !c.Keys().initialised() {
+	if !c.Keys().Initialised() {
 		return nil, errNoCluster
 	}
 	var peers []Peer
-	err := c.anyNode(ctx, func(ctx context.Context, client *vault.Client) (err error) {
-		peers, err = readPeers(ctx, client)
+	err := c.AnyNode(ctx, func(ctx context.Context, client *vault.Client) (err error) {
+		peers, err = ReadPeers(ctx, client)
 		return err
 	})
 	return peers, err
 }
 
-func readPeers(ctx context.Context, client *vault.Client) ([]Peer, error) {
+// ReadPeers reads the Raft configuration.
+func ReadPeers(ctx context.Context, client *vault.Client) ([]Peer, error) {
 	var data struct {
 		Config struct{ Servers []Peer }
 	}
@@ -219,21 +221,21 @@ type Autopilot struct {
 
 // Autopilot reads the state of autopilot from any node that responds.
 func (c *Cluster) Autopilot(ctx context.Context) (Autopilot, error) {
-	if !c.Keys().initialised() {
+	if !c.Keys().Initialised() {
 		return Autopilot{}, errNoCluster
 	}
 	var state Autopilot
-	err := c.anyNode(ctx, func(ctx context.Context, client *vault.Client) error {
+	err := c.AnyNode(ctx, func(ctx context.Context, client *vault.Client) error {
 		return read(ctx, client, "sys/storage/raft/autopilot/state", &state)
 	})
 	return state, err
 }
 
-// anyNode sends a request to one node after the other until one succeeds.
-func (c *Cluster) anyNode(ctx context.Context, request func(context.Context, *vault.Client) error) error {
+// AnyNode sends a request to one node after the other until one succeeds.
+func (c *Cluster) AnyNode(ctx context.Context, request func(context.Context, *vault.Client) error) error {
 	var failures []error
 	for _, m := range c.members {
-		n := m.running()
+		n := m.Running()
 		if n == nil || n.IsCut() {
 			continue
 		}
@@ -270,14 +272,14 @@ func read(ctx context.Context, client *vault.Client, path string, into any) erro
 	return json.Unmarshal(text, into)
 }
 
-// peerOf finds the member among the peers, by its address.
-func (m *member) peerOf(peers []Peer) (Peer, bool) {
+// PeerOf finds the member among the peers, by its address.
+func (m *Member) PeerOf(peers []Peer) (Peer, bool) {
 	i := slices.IndexFunc(peers, func(p Peer) bool {
 		host := p.Address
 		if u, err := url.Parse("//" + p.Address); err == nil {
 			host = u.Hostname()
 		}
-		lease := m.currentLease()
+		lease := m.Lease()
 		return host == lease.Host() || host == lease.Address.String()
 	})
 	if i < 0 {
@@ -322,11 +324,11 @@ func (c *Cluster) missing(ctx context.Context, names []string) ([]string, error)
 	}
 	var missing []string
 	for _, name := range names {
-		m, err := c.member(name)
+		m, err := c.Member(name)
 		if err != nil {
 			return nil, err
 		}
-		if p, ok := m.peerOf(peers); !ok || !p.Voter {
+		if p, ok := m.PeerOf(peers); !ok || !p.Voter {
 			missing = append(missing, name)
 		}
 	}
@@ -334,7 +336,7 @@ func (c *Cluster) missing(ctx context.Context, names []string) ([]string, error)
 }
 
 // removePeer removes a node that is down from the Raft configuration. If it was the leader, the others elect one first.
-func (c *Cluster) removePeer(ctx context.Context, m *member) error {
+func (c *Cluster) removePeer(ctx context.Context, m *Member) error {
 	ctx, cancel := context.WithTimeout(ctx, electionTimeout)
 	defer cancel()
 	if err := poll.Until(ctx, clusterPollInterval, func(ctx context.Context) error { return c.tryRemovePeer(ctx, m) }); err != nil {
@@ -346,16 +348,16 @@ func (c *Cluster) removePeer(ctx context.Context, m *member) error {
 // electionTimeout is far longer than an election, even between emulated nodes.
 const electionTimeout = 3 * time.Minute
 
-func (c *Cluster) tryRemovePeer(ctx context.Context, m *member) error {
+func (c *Cluster) tryRemovePeer(ctx context.Context, m *Member) error {
 	peers, err := c.Peers(ctx)
 	if err != nil {
 		return err
 	}
-	peer, ok := m.peerOf(peers)
+	peer, ok := m.PeerOf(peers)
 	if !ok {
 		return nil
 	}
-	return c.anyNode(ctx, func(ctx context.Context, client *vault.Client) error {
+	return c.AnyNode(ctx, func(ctx context.Context, client *vault.Client) error {
 		_, err := client.Logical().WriteWithContext(ctx, "sys/storage/raft/remove-peer", map[string]any{"server_id": peer.NodeID})
 		return err
 	})

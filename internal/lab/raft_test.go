@@ -12,8 +12,8 @@ import (
 func TestPeerOf(t *testing.T) {
 	peers := []Peer{{NodeID: "a", Address: "node-1.lab:8201"}, {NodeID: "b", Address: "10.0.2.66:8201", Voter: true}}
 	for name, want := range map[string]string{"node-1": "a", "node-2": "b", "node-3": ""} {
-		m := &member{cluster: &Cluster{}, name: name, lease: &network.Lease{Name: name, Address: netip.MustParseAddr("10.0.2.6" + string(name[5]+4))}}
-		if p, ok := m.peerOf(peers); p.NodeID != want || ok != (want != "") {
+		m := &Member{cluster: &Cluster{}, name: name, lease: &network.Lease{Name: name, Address: netip.MustParseAddr("10.0.2.6" + string(name[5]+4))}}
+		if p, ok := m.PeerOf(peers); p.NodeID != want || ok != (want != "") {
 			t.Errorf("%s is %+v", name, p)
 		}
 	}
@@ -21,17 +21,17 @@ func TestPeerOf(t *testing.T) {
 
 func TestStateSet(t *testing.T) {
 	page := []byte("# TYPE hostcheck_join_state gauge\nhostcheck_join_state{hostcheck_join_state=\"join\"} 0\nhostcheck_join_state{hostcheck_join_state=\"ready\"} 1\n")
-	if got := stateSet(page, "hostcheck_join_state"); got != "ready" {
+	if got := StateSet(page, "hostcheck_join_state"); got != "ready" {
 		t.Errorf("state %q", got)
 	}
-	if got := stateSet([]byte("hostcheck_other 1\n"), "hostcheck_join_state"); got != "" {
+	if got := StateSet([]byte("hostcheck_other 1\n"), "hostcheck_join_state"); got != "" {
 		t.Errorf("state %q of a page without one", got)
 	}
 }
 
 func TestUnfit(t *testing.T) {
 	s := Status{Nodes: []NodeStatus{
-		{Name: "node-1", State: stateRunning, Verdict: "pass at member"}, {Name: "node-2", State: stateRunning, Verdict: "fail at boot"},
+		{Name: "node-1", State: StateRunning, Verdict: "pass at member"}, {Name: "node-2", State: StateRunning, Verdict: "fail at boot"},
 		{Name: "node-3", State: stateOff}, {Name: "node-4", State: stateBooting},
 	}}
 	if got := strings.Join(s.Failing(), " "); got != "node-2 node-4" {
@@ -44,7 +44,7 @@ func TestWriteStatus(t *testing.T) {
 	if err := WriteStatus(&b, Status{
 		Image: "strongroom-vault 0.1.0", Seal: SealTransit, Initialised: true, Healthy: true, FailureTolerance: 1,
 		Nodes: []NodeStatus{
-			{Name: "node-1", State: stateRunning, Verdict: "pass at run", Role: "leader", Join: "ready", API: "127.0.0.1:1", Report: "https://127.0.0.1:2/report"},
+			{Name: "node-1", State: StateRunning, Verdict: "pass at run", Role: "leader", Join: "ready", API: "127.0.0.1:1", Report: "https://127.0.0.1:2/report"},
 			{Name: "node-2", State: stateOff, Role: "follower"},
 		},
 	}); err != nil {

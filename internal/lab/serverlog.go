@@ -67,7 +67,7 @@ func (n *Node) unlessServerFails(ctx context.Context) (context.Context, context.
 // its console. It puts its files in dir.
 func (n *Node) explainServer(ctx context.Context, dir string) error {
 	unit := n.failingServer()
-	stopCtx, cancel := context.WithTimeout(ctx, powerOffTimeout)
+	stopCtx, cancel := context.WithTimeout(ctx, PowerOffTimeout)
 	defer cancel()
 	var log string
 	_, err := n.PowerOff(stopCtx)
@@ -107,7 +107,7 @@ func unitLog(ctx context.Context, disk *vm.Disk, unit, dir string) (string, erro
 	if _, err := tool("qemu-utils", "qemu-img", "convert", "-f", "qcow2", "-O", "raw", overlay, raw); err != nil {
 		return "", err
 	}
-	start, err := partitionStart(filepath.Join(dir, raw), journalPartition)
+	start, err := PartitionStart(filepath.Join(dir, raw), journalPartition)
 	if err != nil {
 		return "", err
 	}
@@ -117,8 +117,8 @@ func unitLog(ctx context.Context, disk *vm.Disk, unit, dir string) (string, erro
 	return tool("systemd", "journalctl", "--directory=journal", "--unit="+unit, "--output=cat", "--no-pager", fmt.Sprint("--lines=", serverLogLines))
 }
 
-// partitionStart is where a partition of a raw disk begins, in bytes.
-func partitionStart(raw, label string) (int64, error) {
+// PartitionStart is where a partition of a raw disk begins, in bytes.
+func PartitionStart(raw, label string) (int64, error) {
 	f, err := os.Open(raw)
 	if err != nil {
 		return 0, err

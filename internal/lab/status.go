@@ -52,7 +52,7 @@ func (s Status) Failing() []string {
 const (
 	stateOff     = "off"
 	stateBooting = "booting"
-	stateRunning = "running"
+	StateRunning = "running"
 	stateCut     = "cut"
 )
 
@@ -60,7 +60,7 @@ const (
 func (c *Cluster) Status(ctx context.Context) Status {
 	s := Status{
 		Image: c.manifest.Name + " " + c.manifest.Version, Seal: c.options.Seal,
-		Initialised: c.Keys().initialised(), Nodes: make([]NodeStatus, len(c.members)),
+		Initialised: c.Keys().Initialised(), Nodes: make([]NodeStatus, len(c.members)),
 	}
 	peers, err := c.Peers(ctx)
 	known := err == nil
@@ -73,7 +73,7 @@ func (c *Cluster) Status(ctx context.Context) Status {
 		go func() {
 			defer group.Done()
 			s.Nodes[i] = m.status(ctx)
-			switch peer, ok := m.peerOf(peers); {
+			switch peer, ok := m.PeerOf(peers); {
 			case s.Initialised && !known:
 				s.Nodes[i].Role = "unknown"
 			case !ok:
@@ -91,9 +91,9 @@ func (c *Cluster) Status(ctx context.Context) Status {
 	return s
 }
 
-func (m *member) status(ctx context.Context) NodeStatus {
-	s := NodeStatus{Name: m.name, State: stateOff, Address: m.currentLease().Address.String(), Console: m.consoleLog()}
-	n := m.running()
+func (m *Member) status(ctx context.Context) NodeStatus {
+	s := NodeStatus{Name: m.name, State: stateOff, Address: m.Lease().Address.String(), Console: m.ConsoleLog()}
+	n := m.Running()
 	if n == nil {
 		return s
 	}
@@ -108,7 +108,7 @@ func (m *member) status(ctx context.Context) NodeStatus {
 	case document == nil:
 		s.State = stateBooting
 	default:
-		s.State = stateRunning
+		s.State = StateRunning
 	}
 	if !n.IsCut() {
 		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
@@ -117,12 +117,12 @@ func (m *member) status(ctx context.Context) NodeStatus {
 			document = newer
 		}
 		if metrics, err := n.Metrics(ctx); err == nil {
-			s.Join = stateSet(metrics, "hostcheck_join_state")
+			s.Join = StateSet(metrics, "hostcheck_join_state")
 		}
 	}
 	if document != nil {
 		if s.State == stateBooting {
-			s.State = stateRunning // it has rebooted, and nobody has waited for its verdict
+			s.State = StateRunning // it has rebooted, and nobody has waited for its verdict
 		}
 		s.Verdict = fmt.Sprintf("%s at %s", document.Verdict, document.Stage)
 		s.NodeID = document.Host.NodeID
@@ -130,8 +130,8 @@ func (m *member) status(ctx context.Context) NodeStatus {
 	return s
 }
 
-// stateSet reads the current state of an OpenMetrics StateSet.
-func stateSet(page []byte, name string) string {
+// StateSet reads the current state of an OpenMetrics StateSet.
+func StateSet(page []byte, name string) string {
 	for lines := bufio.NewScanner(bytes.NewReader(page)); lines.Scan(); {
 		rest, ok := strings.CutPrefix(lines.Text(), name+"{"+name+`="`)
 		if state, value, found := strings.Cut(rest, `"} `); ok && found && value == "1" {

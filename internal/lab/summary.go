@@ -27,11 +27,11 @@ const (
 // ProveImage calls Prove with the image in the output directory of a bake. It saves the node's report and console there, and writes a
 // summary to w. It sets the paths and ports of the options itself.
 func ProveImage(ctx context.Context, dir string, o Options, w io.Writer) error {
-	manifest, err := readManifest(filepath.Join(dir, image.ManifestName))
+	manifest, err := ReadManifest(filepath.Join(dir, image.ManifestName))
 	if err != nil {
 		return err
 	}
-	if o.Disk, err = diskOf(dir); err != nil {
+	if o.Disk, err = DiskOf(dir); err != nil {
 		return err
 	}
 	if o.Services, err = ServicesOf(manifest.Parameters); err != nil {
@@ -51,7 +51,8 @@ func ProveImage(ctx context.Context, dir string, o Options, w io.Writer) error {
 	return errors.Join(err, timingsErr, WriteSummary(w, manifest, baked, proof))
 }
 
-func readManifest(path string) (*image.Result, error) {
+// ReadManifest reads the manifest of a bake.
+func ReadManifest(path string) (*image.Result, error) {
 	content, err := text.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, hints.With(fmt.Errorf("no image at %s", filepath.Dir(path)), "bake it with `packer build`, or name the output directory of a bake with --image")
@@ -66,7 +67,8 @@ func readManifest(path string) (*image.Result, error) {
 	return &manifest, nil
 }
 
-func diskOf(dir string) (string, error) {
+// DiskOf returns a disk that QEMU can boot from the output directory of a bake.
+func DiskOf(dir string) (string, error) {
 	for _, name := range []string{"disk.raw", "disk.qcow2", "disk.vmdk", "disk.vhd"} {
 		if _, err := os.Stat(filepath.Join(dir, name)); err == nil {
 			return filepath.Join(dir, name), nil
@@ -103,7 +105,7 @@ func WriteSummary(w io.Writer, manifest *image.Result, baked []image.StepTime, p
 	for _, step := range proof.Steps {
 		row(step.Name, "%.1f s", step.Duration.Seconds())
 	}
-	boot, err := bootTimes(proof.Metrics)
+	boot, err := BootTimes(proof.Metrics)
 	if err != nil {
 		return fmt.Errorf("read the node's metrics: %w", err)
 	}

@@ -51,12 +51,12 @@ func StartNode(ctx context.Context, authority *Authority, config NodeConfig) (_ 
 	if err != nil {
 		return nil, err
 	}
-	credentials, err := authority.Credentials(identityOf(lease, services, config.Blocks...))
+	credentials, err := authority.Credentials(IdentityOf(lease, services, config.Blocks...))
 	if err != nil {
 		return nil, err
 	}
 	config.Credentials = append(credentials, config.Credentials...)
-	node, err := startNode(ctx, authority, config)
+	node, err := StartMachine(ctx, authority, config)
 	if err != nil {
 		return nil, err
 	}
@@ -66,8 +66,8 @@ func StartNode(ctx context.Context, authority *Authority, config NodeConfig) (_ 
 	return node, nil
 }
 
-// startNode boots a machine as a node, with the credentials of the config only.
-func startNode(ctx context.Context, authority *Authority, config NodeConfig) (*Node, error) {
+// StartMachine boots a machine as a node, with the credentials of the config only.
+func StartMachine(ctx context.Context, authority *Authority, config NodeConfig) (*Node, error) {
 	services := config.Services.withDefaults()
 	if config.Forwards == nil {
 		config.Forwards = []int{vm.PortSSH, services.API, services.Raft, services.Telemetry}
@@ -82,8 +82,11 @@ func startNode(ctx context.Context, authority *Authority, config NodeConfig) (*N
 // requestTimeout allows for a TLS handshake on an emulated processor.
 const requestTimeout = 5 * time.Second
 
-// client returns a client with connections of its own. One that was opened before the guest had an address never completes its handshake.
-func (n *Node) client() *http.Client {
+// Trust returns the TLS configuration with which the node's certificate is verified.
+func (n *Node) Trust() *tls.Config { return n.trust }
+
+// Client returns a client with connections of its own. One that was opened before the guest had an address never completes its handshake.
+func (n *Node) Client() *http.Client {
 	return &http.Client{Timeout: requestTimeout, Transport: &http.Transport{TLSClientConfig: n.trust, TLSHandshakeTimeout: requestTimeout}}
 }
 
@@ -93,15 +96,16 @@ func (n *Node) request(ctx context.Context, guestPort int, path string) (*http.R
 
 // Get reads a page from a guest port over HTTPS. A status other than 200 is no error.
 func (n *Node) Get(ctx context.Context, guestPort int, path string) (status int, body []byte, err error) {
-	return n.getWithin(ctx, requestTimeout, guestPort, path)
+	return n.GetWithin(ctx, requestTimeout, guestPort, path)
 }
 
-func (n *Node) getWithin(ctx context.Context, timeout time.Duration, guestPort int, path string) (status int, body []byte, err error) {
+// GetWithin is [Node.Get] with another time limit.
+func (n *Node) GetWithin(ctx context.Context, timeout time.Duration, guestPort int, path string) (status int, body []byte, err error) {
 	request, err := n.request(ctx, guestPort, path)
 	if err != nil {
 		return 0, nil, err
 	}
-	client := n.client()
+	client := n.Client()
 	defer client.CloseIdleConnections()
 	client.Timeout = timeout
 	response, err := client.Do(request)
@@ -113,8 +117,8 @@ func (n *Node) getWithin(ctx context.Context, timeout time.Duration, guestPort i
 	return response.StatusCode, body, err
 }
 
-// page reads a page of the agent, whose status must be 200.
-func (n *Node) page(ctx context.Context, path string) ([]byte, error) {
+// Page reads a page of the agent, whose status must be 200.
+func (n *Node) Page(ctx context.Context, path string) ([]byte, error) {
 	status, body, err := n.Get(ctx, n.Services.Telemetry, path)
 	if err != nil {
 		return nil, err
@@ -127,7 +131,7 @@ func (n *Node) page(ctx context.Context, path string) ([]byte, error) {
 
 // Report reads the node's current report: the document, and its bytes as they came.
 func (n *Node) Report(ctx context.Context) (*report.Document, []byte, error) {
-	client := n.client()
+	client := n.Client()
 	defer client.CloseIdleConnections()
 	return n.report(ctx, client, new(report.Poller))
 }
@@ -141,7 +145,7 @@ func (n *Node) report(ctx context.Context, client *http.Client, poller *report.P
 }
 
 // Metrics reads the agent's page for Prometheus.
-func (n *Node) Metrics(ctx context.Context) ([]byte, error) { return n.page(ctx, "/metrics") }
+func (n *Node) Metrics(ctx context.Context) ([]byte, error) { return n.Page(ctx, "/metrics") }
 
 const (
 	pollInterval = 500 * time.Millisecond
@@ -158,7 +162,7 @@ func (n *Node) AwaitVerdict(ctx context.Context) (document *report.Document, bod
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	// A handshake and a whole report for each poll would take the emulated processor from the server that is starting.
-	client, poller := n.client(), new(report.Poller)
+	client, poller := n.Client(), new(report.Poller)
 	defer client.CloseIdleConnections()
 	err = n.Poll(ctx, pollInterval, func(ctx context.Context) (err error) {
 		document, body, err = n.report(ctx, client, poller)

@@ -19,30 +19,30 @@ import (
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
-// transit is a Vault server on the host that provides the transit seal. Its storage is in memory: when it ends, the cluster can no longer be
+// Transit is a Vault server on the host that provides the transit seal. Its storage is in memory: when it ends, the cluster can no longer be
 // unsealed.
-type transit struct {
-	address string // on the host's loopback
-	client  *vault.Client
+type Transit struct {
+	Address string // on the host's loopback
+	Client  *vault.Client
 	cancel  context.CancelFunc
 	done    chan struct{}
 	output  *bytes.Buffer // valid after done
 }
 
 const (
-	transitKey  = "lab"
-	transitPort = 8200 // on network.Host
+	TransitKey  = "lab"
+	TransitPort = 8200 // on network.Host
 	// transitPolicy is what a node needs for the seal.
-	transitPolicy = `path "transit/encrypt/` + transitKey + `" { capabilities = ["update"] }
-path "transit/decrypt/` + transitKey + `" { capabilities = ["update"] }
+	transitPolicy = `path "transit/encrypt/` + TransitKey + `" { capabilities = ["update"] }
+path "transit/decrypt/` + TransitKey + `" { capabilities = ["update"] }
 path "auth/token/renew-self" { capabilities = ["update"] }
 path "auth/token/lookup-self" { capabilities = ["read"] }
 `
 )
 
-// startTransit starts the program, a Vault or an OpenBao, with its configuration in dir.
-func startTransit(ctx context.Context, dir, program string, authority *Authority) (_ *transit, err error) {
-	certificate, key, err := authority.issue("host.lab")
+// StartTransit starts the program, a Vault or an OpenBao, with its configuration in dir.
+func StartTransit(ctx context.Context, dir, program string, authority *Authority) (_ *Transit, err error) {
+	certificate, key, err := authority.IssueFor("host.lab")
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +50,7 @@ func startTransit(ctx context.Context, dir, program string, authority *Authority
 	if err != nil {
 		return nil, fmt.Errorf("find a free port for the transit server: %w", err)
 	}
-	t := &transit{address: free.Addr().String(), done: make(chan struct{}), output: &bytes.Buffer{}}
+	t := &Transit{Address: free.Addr().String(), done: make(chan struct{}), output: &bytes.Buffer{}}
 	free.Close()
 	configuration := fmt.Sprintf(`disable_mlock = true
 storage "inmem" {}
@@ -59,7 +59,7 @@ listener "tcp" {
   tls_cert_file = %q
   tls_key_file  = %q
 }
-`, t.address, filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key"))
+`, t.Address, filepath.Join(dir, "tls.crt"), filepath.Join(dir, "tls.key"))
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("set up the transit server: %w", err)
 	}
@@ -86,7 +86,7 @@ listener "tcp" {
 			t.Close()
 		}
 	}()
-	if t.client, err = newClient("https://"+t.address, authority.ClientTLS()); err != nil {
+	if t.Client, err = NewClient("https://"+t.Address, authority.ClientTLS()); err != nil {
 		return nil, err
 	}
 	starting, cancel = context.WithTimeout(starting, time.Minute)
@@ -97,8 +97,8 @@ listener "tcp" {
 	return t, nil
 }
 
-// newClient makes a client without a token.
-func newClient(address string, trust *tls.Config) (*vault.Client, error) {
+// NewClient makes a client without a token.
+func NewClient(address string, trust *tls.Config) (*vault.Client, error) {
 	config := vault.DefaultConfig()
 	config.Address = address
 	config.HttpClient = &http.Client{Transport: &http.Transport{TLSClientConfig: trust}}
@@ -114,30 +114,30 @@ func newClient(address string, trust *tls.Config) (*vault.Client, error) {
 	return client, nil
 }
 
-func (t *transit) setUp(ctx context.Context) error {
+func (t *Transit) setUp(ctx context.Context) error {
 	var initialised *vault.InitResponse
 	if err := poll.Until(ctx, 50*time.Millisecond, func(ctx context.Context) (err error) {
-		initialised, err = t.client.Sys().InitWithContext(ctx, &vault.InitRequest{SecretShares: 1, SecretThreshold: 1})
+		initialised, err = t.Client.Sys().InitWithContext(ctx, &vault.InitRequest{SecretShares: 1, SecretThreshold: 1})
 		return err
 	}); err != nil {
 		return err
 	}
-	t.client.SetToken(initialised.RootToken)
-	if _, err := t.client.Sys().UnsealWithContext(ctx, initialised.Keys[0]); err != nil {
+	t.Client.SetToken(initialised.RootToken)
+	if _, err := t.Client.Sys().UnsealWithContext(ctx, initialised.Keys[0]); err != nil {
 		return err
 	}
-	if err := t.client.Sys().MountWithContext(ctx, "transit", &vault.MountInput{Type: "transit"}); err != nil {
+	if err := t.Client.Sys().MountWithContext(ctx, "transit", &vault.MountInput{Type: "transit"}); err != nil {
 		return err
 	}
-	if _, err := t.client.Logical().WriteWithContext(ctx, "transit/keys/"+transitKey, nil); err != nil {
+	if _, err := t.Client.Logical().WriteWithContext(ctx, "transit/keys/"+TransitKey, nil); err != nil {
 		return err
 	}
-	return t.client.Sys().PutPolicyWithContext(ctx, "seal", transitPolicy)
+	return t.Client.Sys().PutPolicyWithContext(ctx, "seal", transitPolicy)
 }
 
-// token creates a node's token for the seal.
-func (t *transit) token(ctx context.Context) (reference.Secret, error) {
-	secret, err := t.client.Auth().Token().CreateOrphanWithContext(ctx, &vault.TokenCreateRequest{
+// Token creates a node's token for the seal.
+func (t *Transit) Token(ctx context.Context) (reference.Secret, error) {
+	secret, err := t.Client.Auth().Token().CreateOrphanWithContext(ctx, &vault.TokenCreateRequest{
 		Policies: []string{"seal"}, Period: "24h", NoDefaultPolicy: true, DisplayName: "seal",
 	})
 	if err != nil {
@@ -146,8 +146,8 @@ func (t *transit) token(ctx context.Context) (reference.Secret, error) {
 	return reference.NewSecret([]byte(secret.Auth.ClientToken)), nil
 }
 
-// block is the seal block of node.hcl.
-func (t *transit) block() string {
+// Block is the seal block of node.hcl.
+func (t *Transit) Block() string {
 	return fmt.Sprintf(`seal "transit" {
   address    = "https://host.lab:%d"
   key_name   = %q
@@ -155,16 +155,17 @@ func (t *transit) block() string {
   token      = "credential:%s"
   ca         = "credential:%s"
 }
-`, transitPort, transitKey, sealToken, sealCA)
+`, TransitPort, TransitKey, SealToken, SealCA)
 }
 
 // The credentials with a node's token for the seal, and with the seal's CA, which stays when the cluster's CA changes.
 const (
-	sealToken = "strongroom.seal.token"
-	sealCA    = "strongroom.seal.ca"
+	SealToken = "strongroom.seal.token"
+	SealCA    = "strongroom.seal.ca"
 )
 
-func (t *transit) Close() error {
+// Close stops the server.
+func (t *Transit) Close() error {
 	t.cancel()
 	<-t.done
 	return nil

@@ -77,7 +77,7 @@ func (r Runner) send(ctx context.Context, m Member, u Upgrade, check bool) (stag
 	if !check {
 		size += sizes.Kernel + sizes.Tree + sizes.Root
 	}
-	result, err := client.Call[messages.Staging](ctx, m.Node, operator.Stage, messages.StageParameters{u.Insist, sizes, check}, client.Options{
+	result, err := client.Call[messages.Staging](ctx, m.Node, operator.Stage, messages.StageParameters{Insist: u.Insist, Sizes: sizes, Check: check}, client.Options{
 		Expect: m.Result.Node, Progress: func(sentence string) { r.Progress(m.Node, sentence) },
 		Upload: io.LimitReader(stream, size), UploadSize: size,
 	})

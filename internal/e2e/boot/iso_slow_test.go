@@ -1,0 +1,75 @@
+//go:build boot && slow
+
+package boot
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/catalogue/check"
+	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/image/inspect"
+	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/lab/vm"
+)
+
+// The medium is a USB drive, for which the image has no driver, and the firmware enforces Secure Boot.
+func TestISOInstallsOnceAndTheDiskBoots(t *testing.T) {
+	formats := []string{image.FormatOVA, image.FormatISO}
+	if err := bake(t.Context(), recipe{name: "iso", formats: formats}); err != nil {
+		t.Fatal(err)
+	}
+	dir := filepath.Join(workDir, "iso")
+	for _, name := range []string{dir, filepath.Join(dir, "disk.iso")} {
+		found, err := inspect.Inspect(t.Context(), name, inspect.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, c := range found.Checks {
+			if c.Verdict == inspect.Fail {
+				t.Errorf("inspect %s: %+v", name, c)
+			}
+		}
+	}
+	disk, err := vm.NewEmptyDisk(t.Context(), t.TempDir(), "data", 5<<30)
+	if err != nil {
+		t.Fatal(err)
+	}
+	withMedium := vm.Config{
+		CD: filepath.Join(dir, "disk.iso"), Extra: []*vm.Disk{disk}, SecureBoot: enrolled(t, dir), UUID: vm.NewUUID(),
+	}
+	installer := start(t, withMedium)
+	log := installer.ConsoleLog()
+	requireDown(t, installer)
+	console, err := os.ReadFile(log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !strings.Contains(string(console), "installed to /dev/vda") {
+		t.Fatal("the machine has restarted without an installation")
+	}
+	if !regexp.MustCompile(`\] hostcheck\[\d+\]: hostcheck: writing the image`).Match(console) {
+		t.Error("the messages of the installer are not in the kernel's log, which the screen shows")
+	}
+	if strings.Contains(string(console), "systemd-networkd.service") {
+		t.Error("the installer has started the network")
+	}
+	installer.Close()
+
+	// The digest of the disk does change, because the firmware restores the backup of the partition table.
+	again := start(t, withMedium)
+	awaitShown(t, again, installTimeout, "/dev/vda has this image already")
+	if console, err = os.ReadFile(again.ConsoleLog()); err != nil || strings.Contains(string(console), "writing the image") {
+		t.Errorf("the second boot of the medium has written the image again, or its console is lost: %v", err)
+	}
+	again.Close()
+
+	node := start(t, vm.Config{Disk: disk, SecureBoot: enrolled(t, dir), UUID: withMedium.UUID})
+	if document := verdictOf(t, node); document.Verdict != check.Pass {
+		t.Error(&lab.VerdictError{Report: document})
+	}
+	powerOff(t, node)
+}

@@ -1,0 +1,27 @@
+//go:build boot && slow
+
+package boot
+
+import (
+	"errors"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/lab"
+)
+
+// TestProveDynamicServer bakes cat(1), which needs the dynamic loader and the C library, as the server. Its complaint about the server's
+// arguments shows that the sandbox lets it run, and that the proof tells why a server fails.
+func TestProveDynamicServer(t *testing.T) {
+	t.Parallel()
+	if err := bake(t.Context(), recipe{name: "dynamic", serverProgram: "/bin/cat"}); err != nil {
+		t.Fatal(err)
+	}
+	slot(t, 1)
+	_, err := lab.Prove(t.Context(), lab.Options{Disk: filepath.Join(workDir, "dynamic", "disk.raw"), Timeout: bootTimeout, Log: testLog()})
+	if !errors.Is(err, lab.ErrServerFails) || !strings.Contains(err.Error(), "invalid option -- 'c'") {
+		t.Errorf("error %v, want the words of cat", err)
+	}
+	t.Log(err)
+}

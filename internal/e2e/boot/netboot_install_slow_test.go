@@ -1,0 +1,185 @@
+//go:build boot && slow
+
+package boot
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/catalogue/check"
+	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/image/netboot"
+	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/lab/network"
+	"github.com/strongroom/strongroom/internal/lab/vm"
+)
+
+// installer is a netboot bundle that installs its image to disk, and the server of the image.
+type installer struct {
+	dir       string
+	bundle    netboot.Manifest
+	authority *lab.Authority
+}
+
+// newInstaller bakes a bundle under the test's name: each has a CA of its own.
+func newInstaller(t *testing.T) installer {
+	t.Helper()
+	in := installer{authority: newAuthority(t), dir: filepath.Join(workDir, t.Name(), image.FormatNetboot)}
+	if err := bake(t.Context(), recipe{
+		name: t.Name(), version: "0.0.0-install", parameters: map[string]string{"node_config_ca": string(in.authority.CA())},
+		formats: []string{image.FormatRaw, image.FormatNetboot},
+		netboot: image.Netboot{InstallDisk: "id:virtio-data", InstallURL: "https://host.lab:8443/images"},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	var err error
+	if in.bundle, err = netboot.Verify(t.Context(), os.DirFS(in.dir)); err != nil {
+		t.Fatal(err)
+	}
+	return in
+}
+
+// segment is a network that serves the bundle, and the image through the handler change.
+func (in installer) segment(t *testing.T, change func(http.Handler) http.Handler) *network.Network {
+	t.Helper()
+	segment := netSegment(t, in.dir, in.bundle, debianIPXE(t), nil)
+	files := http.StripPrefix("/images/", http.FileServerFS(os.DirFS(in.dir)))
+	if change != nil {
+		files = change(files)
+	}
+	serve(t, segment, in.authority, files)
+	return segment
+}
+
+func (in installer) start(t *testing.T, change func(http.Handler) http.Handler, disk *vm.Disk) *lab.Node {
+	t.Helper()
+	return start(t, vm.Config{Network: in.segment(t, change), UUID: vm.NewUUID(), Extra: []*vm.Disk{disk}})
+}
+
+// stalled serves that many bytes of the image, and then stalls.
+func stalled(bytes int64) func(http.Handler) http.Handler {
+	return func(files http.Handler) http.Handler {
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			files.ServeHTTP(&limited{w, r.Context(), bytes}, r)
+		})
+	}
+}
+
+type limited struct {
+	http.ResponseWriter
+	ctx  context.Context
+	left int64
+}
+
+func (l *limited) Write(p []byte) (int, error) {
+	if l.left -= int64(len(p)); l.left < 0 {
+		l.ResponseWriter.(http.Flusher).Flush()
+		<-l.ctx.Done()
+		return 0, io.ErrClosedPipe
+	}
+	return l.ResponseWriter.Write(p)
+}
+
+// installTimeout is for an emulated machine that decrypts, hashes and reads back 362 MiB on one processor.
+const installTimeout = 20 * time.Minute
+
+// requireDown waits until the guest restarts, which ends the machine.
+func requireDown(t *testing.T, node *lab.Node) {
+	t.Helper()
+	select {
+	case <-node.Done():
+	case <-time.After(installTimeout):
+		t.Fatalf("it has not restarted within %s: %s", installTimeout, node.LastLine())
+	}
+	t.Logf("it restarted %.0f s after power-on", node.Uptime().Seconds())
+}
+
+// TestBootNetbootInstall cuts the power during an installation: the disk does not boot. The next network boot starts over, also after an incomplete download, and
+// then the node boots from its disk.
+func TestBootNetbootInstall(t *testing.T) {
+	in := newInstaller(t)
+	disk, err := vm.NewEmptyDisk(t.Context(), t.TempDir(), "data", 5<<30)
+	if err != nil {
+		t.Fatal(err)
+	}
+	cut := in.start(t, stalled(100<<20), disk)
+	awaitShown(t, cut, bootTimeout, "64 of ")
+	if err := cut.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	alone := start(t, vm.Config{Disk: disk, UUID: vm.NewUUID()})
+	awaitShown(t, alone, bootTimeout, "BdsDxe: failed to load Boot0001", ": Not Found") // the firmware has gone on to the network
+	alone.Close()
+	var asked atomic.Int32
+	again := in.start(t, func(files http.Handler) http.Handler {
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if asked.Add(1) > 1 {
+				files.ServeHTTP(w, r)
+				return
+			}
+			for _, f := range in.bundle.Files {
+				if f.Role == netboot.Disk {
+					w.WriteHeader(http.StatusOK)
+					_, _ = io.CopyN(w, zeros{}, 2<<20)
+				}
+			}
+		})
+	}, disk)
+	log := again.ConsoleLog()
+	requireDown(t, again)
+	text, err := os.ReadFile(log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"was interrupted: starting over", "incomplete image: ", "installed to /dev/vda"} {
+		if !strings.Contains(string(text), want) {
+			t.Errorf("the console does not show %q", want)
+		}
+	}
+	installed := start(t, vm.Config{Disk: disk, UUID: vm.NewUUID()})
+	document := verdictOf(t, installed)
+	if document.Verdict != check.Pass || document.Host.RootHash != in.bundle.RootHash {
+		t.Errorf("root hash %s, %v", document.Host.RootHash, &lab.VerdictError{Report: document})
+	}
+	powerOff(t, installed)
+}
+
+// TestBootNetbootInstallRefuses boots the bundle with disks that it must not change: one that has the image already, and one with foreign data.
+func TestBootNetbootInstallRefuses(t *testing.T) {
+	in := newInstaller(t)
+	foreign := filepath.Join(t.TempDir(), "foreign.raw")
+	if err := os.WriteFile(foreign, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Truncate(foreign, 5<<30); err != nil {
+		t.Fatal(err)
+	}
+	if err := run(t.Context(), "mkfs.ext4", "-q", "-F", "-L", "precious", foreign); err != nil {
+		t.Fatal(err)
+	}
+	for reason, base := range map[string]string{
+		"cannot install: /dev/vda has this image already":                   filepath.Join(workDir, t.Name(), "disk.raw"),
+		"cannot install: /dev/vda is not modified: it has data: ext4 0x438": foreign,
+	} {
+		disk := newDisk(t, base)
+		disk.Serial = "data"
+		before := digestOf(t, disk)
+		node := in.start(t, nil, disk)
+		awaitShown(t, node, bootTimeout, reason)
+		node.Close()
+		if after := digestOf(t, disk); after != before {
+			t.Errorf("the disk is %s, and was %s", after, before)
+		}
+	}
+}
+
+type zeros struct{}
+
+func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }

@@ -1,0 +1,97 @@
+//go:build boot && slow
+
+package boot
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/catalogue/check"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
+)
+
+// TestBootOperations runs each operation once on one node, so that every sandbox and AppArmor profile is seen to allow it.
+func TestBootOperations(t *testing.T) {
+	c := newCluster(t, lab.ClusterOptions{Nodes: 1, Seal: lab.SealTransit, Operator: true, Blocks: []string{`snapshot {
+  recipients = ["age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"]
+  role       = "` + lab.AgentRole + `"
+  sink "file" {}
+}
+`}})
+	bringUp(t, c)
+	ctx, a, server := t.Context(), adminOf(t, c), clientOf(t, c, "node-1")
+	turn := func(t *testing.T, operation string, parameters func(messages.StopParameters) any) {
+		changes, err := a.InTurn(ctx, a.nodes, procedure.Turn{Operation: operation, RiskQuorum: true, Parameters: parameters})
+		if err != nil {
+			t.Fatal(err)
+		}
+		requireChanged(t, changes...)
+	}
+	// reports waits until the node passes, and the control fails.
+	reports := func(t *testing.T, id string) {
+		nodetest.Eventually(t, "the report shows "+id, 2*time.Minute, func() error {
+			time.Sleep(a.Pace)
+			d, _, err := c.Node("node-1").Report(ctx)
+			if err == nil && (d.HostVerdict() != check.Pass || !slices.ContainsFunc(d.Controls, func(c report.Control) bool {
+				return c.ID == id && c.Outcome == control.Fail
+			})) {
+				err = errors.New("it does not; unsafe: " + strings.Join(d.Unsafe().IDs(), ", "))
+			}
+			return err
+		})
+	}
+	t.Run("status, logs, support and probe", func(t *testing.T) { requireDiagnosis(t, ctx, a.nodes[0], "PASS") })
+	t.Run("snapshot", func(t *testing.T) {
+		policy, err := server.Sys().GetPolicyWithContext(ctx, "strongroom-agent")
+		if err == nil {
+			err = server.Sys().PutPolicyWithContext(ctx, "strongroom-agent", policy+`path "sys/storage/raft/snapshot" { capabilities = ["read"] }`)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, result, err := a.Snapshot(ctx, a.nodes); err != nil || !result.Sinks[0].Stored {
+			t.Errorf("%+v, %v", result, err)
+		}
+	})
+	t.Run("reload", func(t *testing.T) {
+		m, _ := c.Member("node-1")
+		config := lab.IdentityOf(m.Lease(), c.Services(), slices.Concat(c.Blocks(), []string{"# sent\n"})...).Config()
+		turn(t, operator.Reload, func(messages.StopParameters) any { return messages.ReloadParameters{Content: []byte(config)} })
+	})
+	t.Run("generate-root", func(t *testing.T) {
+		turn(t, operator.Recover, func(stop messages.StopParameters) any {
+			return messages.RecoverParameters{StopParameters: stop, Action: messages.GenerateRoot}
+		})
+		reports(t, "generate-root-closed")
+	})
+	t.Run("recovery mode", func(t *testing.T) {
+		if err := server.Sys().SealWithContext(ctx); err != nil {
+			t.Fatal(err)
+		}
+		a.recover(t, ctx, a.nodes, procedure.Wish{Action: messages.RecoveryMode})
+		reports(t, "recovery-mode-off")
+		if _, err := server.Sys().GenerateRecoveryOperationTokenStatusWithContext(ctx); err != nil {
+			t.Error(err)
+		}
+	})
+	t.Run("undo", func(t *testing.T) {
+		a.recover(t, ctx, a.nodes, procedure.Wish{Action: messages.Undo, Keep: a.nodes[0].Address})
+	})
+	t.Run("reset", func(t *testing.T) {
+		m := procedure.SurveyAll(ctx, a.nodes, messages.SurveyParameters{})[0]
+		requireChanged(t, a.Reset(ctx, m, messages.ResetParameters{Abandon: true}))
+		if initialized, err := server.Sys().InitStatusWithContext(ctx); err != nil || initialized {
+			t.Errorf("initialised: %t, %v", initialized, err)
+		}
+	})
+	requireUndisturbed(t, c.Node("node-1"), "vault")
+}

@@ -1,0 +1,143 @@
+//go:build boot
+
+package boot
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
+)
+
+// admin operates the nodes of a cluster with [ClusterOptions.Operator].
+type admin struct {
+	procedure.Runner
+	nodes []*client.Node
+}
+
+func adminOf(t *testing.T, c *lab.Cluster) admin {
+	t.Helper()
+	return adminWith(t, c.Access())
+}
+
+func adminWith(t *testing.T, access lab.Access) admin {
+	t.Helper()
+	dir := t.TempDir()
+	path := filepath.Join(dir, "context.yaml")
+	if err := errors.Join(atomicfile.WriteFile(filepath.Join(dir, "ca.pem"), access.Authority.Bundle(), 0o600), access.WriteContext(path)); err != nil {
+		t.Fatal(err)
+	}
+	session, err := client.Open(path, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(session.Close)
+	nodes, err := session.Nodes(access.Hosts...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	progress := func(n *client.Node, sentence string) { t.Log(time.Now().Format(time.TimeOnly), n.Address, sentence) }
+	return admin{procedure.Runner{Progress: progress, Wait: 5 * time.Minute, Pace: 3 * time.Second}, nodes}
+}
+
+func requireChanged(t *testing.T, changes ...procedure.Change) {
+	t.Helper()
+	for _, c := range changes {
+		if c.Err != nil {
+			t.Fatalf("%s: %v", c.Node.Address, c.Err)
+		}
+		t.Logf("%s: %+v", c.Node.Address, c.Result)
+	}
+}
+
+// recover plans and executes a recovery, as soon as none of the nodes sees an active node that is gone.
+func (a admin) recover(t *testing.T, ctx context.Context, nodes []*client.Node, wish procedure.Wish) {
+	t.Helper()
+	var plan procedure.Plan
+	nodetest.Eventually(t, "a recovery can be planned", 2*time.Minute, func() (err error) {
+		plan, err = procedure.NewPlan(procedure.SurveyAll(ctx, nodes, messages.SurveyParameters{Raft: true}), wish)
+		return err
+	})
+	t.Log(plan.Steps())
+	requireChanged(t, a.Recover(ctx, plan)...)
+}
+
+// requireDiagnosis asks a node for all that a reader may see. The log of its gate must contain a text.
+func requireDiagnosis(t *testing.T, ctx context.Context, n *client.Node, text string) {
+	t.Helper()
+	if _, err := client.Status(ctx, n); err != nil {
+		t.Errorf("status: %v", err)
+	}
+	var log strings.Builder
+	collect := client.Options{Item: func(item json.RawMessage) error { log.Write(item); return nil }}
+	query := diagnose.Query{Units: []string{"hostcheck-gate.service"}}
+	if _, err := client.Call[json.RawMessage](ctx, n, operator.Logs, query, collect); err != nil || !strings.Contains(log.String(), text) {
+		t.Errorf("logs: %v; want %q in %s", err, text, &log)
+	}
+	if !testsuite.Slow { // an emulated node needs a minute for the rest
+		return
+	}
+	log.Reset()
+	collect.Data = &log
+	if support, err := client.Call[diagnose.SupportResult](ctx, n, operator.Support, nil, collect); err != nil ||
+		len(support.Problems) > 0 || !strings.Contains(log.String(), `"report.json"`) {
+		t.Errorf("support: %d bytes, %+v, %v", log.Len(), support, err)
+	}
+	probe, err := client.Call[diagnose.ProbeResult](ctx, n, operator.Probe, nil, client.Options{})
+	if err != nil || !slices.ContainsFunc(probe.Attempts, func(a diagnose.Attempt) bool { return a.Step == "tls" && a.Problem == "" }) {
+		t.Errorf("probe: %+v, %v", probe, err)
+	}
+}
+
+// loseQuorumAndRecover kills two of three members and recovers the third. One of the two then returns, is kept down,
+// and joins again after a reset.
+func loseQuorumAndRecover(t *testing.T, ctx context.Context, c *lab.Cluster) {
+	a := adminOf(t, c)
+	for _, name := range []string{"node-1", "node-3"} {
+		requireUndisturbed(t, c.Node(name), "vault")
+		if err := c.Kill(name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	a.recover(t, ctx, a.nodes[1:2], procedure.Wish{Action: messages.SetPeers})
+	if secret, err := clientOf(t, c, "node-2").Logical().ReadWithContext(ctx, "proof/entry"); err != nil || secret == nil {
+		t.Fatalf("after the recovery: read %+v, %v", secret, err)
+	}
+	requirePeers(t, ctx, c, "node-2")
+
+	if err := c.SwitchOn(ctx, "node-1"); err != nil {
+		t.Fatal(err)
+	}
+	var returned procedure.Member
+	nodetest.Eventually(t, "the returning member is held", 8*time.Minute, func() error {
+		time.Sleep(a.Pace)
+		if returned = procedure.SurveyAll(ctx, a.nodes[:1], messages.SurveyParameters{})[0]; returned.Result.Held {
+			return nil
+		}
+		return errors.Join(returned.Err, errors.New("it is not"))
+	})
+	reset := a.Reset(ctx, returned, messages.ResetParameters{})
+	if requireChanged(t, reset); reset.Result.NodeID == returned.Result.NodeID {
+		t.Error("the node has kept its id")
+	}
+	if err := c.AwaitMembers(ctx, "node-1", "node-2"); err != nil {
+		t.Fatal(err)
+	}
+	requirePeers(t, ctx, c, "node-1", "node-2")
+	requireUndisturbed(t, c.Node("node-1"), "vault")
+	requireUndisturbed(t, c.Node("node-2"), "vault")
+}

@@ -1,0 +1,84 @@
+//go:build boot && slow
+
+package boot
+
+import (
+	"fmt"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	vault "github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/lab/network"
+	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
+)
+
+const proxyPort = 3128 // on network.Host
+
+// sealBehindProxy starts a transit server that the segment reaches only through tinyproxy, which wants a password. It
+// returns the blocks of node.hcl and their credentials. The firewall learns the proxy's address from its name.
+func sealBehindProxy(t *testing.T, segment *network.Network, authority *lab.Authority) (string, []vm.Credential) {
+	t.Helper()
+	dir := t.TempDir()
+	server, err := lab.StartTransit(t.Context(), dir, os.Getenv("VAULT_BINARY"), authority)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { server.Close() })
+	token, err := server.Token(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, sealPort, _ := net.SplitHostPort(server.Address)
+	port := nodetest.FreePort(t, "127.0.0.1")
+	for name, content := range map[string]string{
+		"hosts":          "127.0.0.1 host.lab\n",
+		"tinyproxy.conf": fmt.Sprintf("Port %d\nListen 127.0.0.1\nConnectPort %s\nBasicAuth vault opensesame\n", port, sealPort),
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	tinyproxy := exec.CommandContext(t.Context(), "unshare", "--mount", "sh", "-c",
+		"mount --bind hosts /etc/hosts && exec tinyproxy -d -c tinyproxy.conf")
+	tinyproxy.Dir = dir
+	if err := vm.StartChild(tinyproxy, func(error) {}); err != nil {
+		t.Fatal(err)
+	}
+	if err := segment.Expose(proxyPort, fmt.Sprint("127.0.0.1:", port)); err != nil {
+		t.Fatal(err)
+	}
+	blocks := strings.Replace(server.Block(), fmt.Sprint(":", lab.TransitPort), ":"+sealPort, 1) + fmt.Sprintf(`proxy {
+  url         = "http://host.lab:%d"
+  credentials = "credential:strongroom.proxy"
+}
+`, proxyPort)
+	return blocks, []vm.Credential{
+		{Name: lab.SealToken, Value: token},
+		{Name: lab.SealCA, Value: reference.NewSecret(authority.CA())},
+		{Name: "strongroom.proxy", Value: reference.NewSecret([]byte("vault:opensesame\n"))},
+	}
+}
+
+// requireUnsealsItself initialises the server, which only works if it reaches its seal.
+func requireUnsealsItself(t *testing.T, n *lab.Node) {
+	t.Helper()
+	sys := vaultOf(t, n).Sys()
+	if _, err := sys.InitWithContext(t.Context(), &vault.InitRequest{RecoveryShares: 1, RecoveryThreshold: 1}); err != nil {
+		t.Fatal(err)
+	}
+	nodetest.Eventually(t, "the server unseals itself", installTimeout, func() error {
+		status, err := sys.SealStatusWithContext(t.Context())
+		if err == nil && (status.Sealed || status.Type != lab.SealTransit) {
+			err = fmt.Errorf("sealed: %t, by %s", status.Sealed, status.Type)
+		}
+		return err
+	})
+}

@@ -1,0 +1,188 @@
+//go:build boot && slow
+
+package boot
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+	vault "github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/lab/poll"
+	"github.com/strongroom/strongroom/internal/node/nodetest"
+)
+
+// TestRestoreOnANode restores more than 200 MB into a new cluster of one booted node, with imagebuild. Before that an upload stands still for longer
+// than the server's default timeouts and is ended by a power cut; the next start must free the room that it has taken.
+func TestRestoreOnANode(t *testing.T) {
+	dir := t.TempDir()
+	if out, err := exec.Command("go", "build", "-o", dir, "github.com/strongroom/strongroom/cmd/imagebuild").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	c := newCluster(t, lab.ClusterOptions{Nodes: 1, Seal: lab.SealTransit})
+	const name = "node-1"
+	archive, identity, oldToken := lostCluster(t, c, dir)
+	ctx, cancel := context.WithTimeout(t.Context(), 45*time.Minute)
+	defer cancel()
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	await := func(what string, try func(context.Context) error) {
+		t.Helper()
+		ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
+		defer cancel()
+		if err := poll.Until(ctx, clusterPollInterval, try); err != nil {
+			t.Fatalf("%s: %v", what, err)
+		}
+	}
+	check(c.Up(ctx))
+	empty := freeData(t, ctx, c.Node(name))
+
+	file, err := os.Open(archive)
+	check(err)
+	defer file.Close()
+	plain, err := age.Decrypt(file, identity)
+	check(err)
+	body, feed := io.Pipe()
+	defer feed.Close()
+	client := clientOf(t, c, name)
+	go func() {
+		body.CloseWithError(fmt.Errorf("the upload has ended: %v", client.Sys().RaftSnapshotRestoreWithContext(ctx, body, true)))
+	}()
+	_, err = io.CopyN(feed, plain, 10e6)
+	check(err)
+	time.Sleep(95 * time.Second)
+	_, err = io.CopyN(feed, plain, 90e6)
+	check(err)
+	await("the upload takes room on the data partition", func(ctx context.Context) error {
+		if taken := empty - freeData(t, ctx, c.Node(name)); taken < 80e6 {
+			return fmt.Errorf("only %.0f bytes", taken)
+		}
+		return nil
+	})
+	time.Sleep(45 * time.Second) // the kernel writes the file to the disk
+	check(c.Kill(name))
+	check(c.Start(ctx, name))
+	await("the node is active again", func(ctx context.Context) error { return lab.AwaitLeadership(ctx, clientOf(t, c, name)) })
+	if taken := empty - freeData(t, ctx, c.Node(name)); taken > 40e6 {
+		t.Errorf("the interrupted upload still takes %.0f bytes", taken)
+	}
+
+	n := c.Node(name)
+	_, agentPort, err := net.SplitHostPort(n.Address(c.Services().Telemetry))
+	check(err)
+	check(errors.Join(os.WriteFile(filepath.Join(dir, "ca.pem"), c.CA(), 0o600), os.WriteFile(filepath.Join(dir, "key.txt"), []byte(identity.String()), 0o600)))
+	command := exec.CommandContext(ctx, filepath.Join(dir, "imagebuild"), "snapshot", "restore", archive, "--identity", "key.txt", "--agent-port", agentPort)
+	command.Dir = dir
+	command.Env = []string{"VAULT_ADDR=https://" + n.Address(c.Services().API), "VAULT_CACERT=ca.pem", "VAULT_TOKEN=" + string(c.Keys().RootToken.Reveal())}
+	out, err := command.CombinedOutput()
+	t.Logf("imagebuild snapshot restore:\n%s", out)
+	check(err)
+	if strings.Contains(string(out), "warning") || !strings.Contains(string(out), "free, and needs up to") {
+		t.Error("not every check was made")
+	}
+	client = clientOf(t, c, name)
+	client.SetToken(oldToken)
+	secret, err := client.Logical().ReadWithContext(ctx, "kv/canary")
+	if err != nil || secret == nil || secret.Data["value"] != "from the lost cluster" {
+		t.Errorf("the canary: %+v, %v", secret, err)
+	}
+}
+
+var freeDataLine = regexp.MustCompile(`(?m)^hostcheck_filesystem_avail_bytes\{partition="data"\} (\S+)`)
+
+func freeData(t *testing.T, ctx context.Context, n *lab.Node) float64 {
+	t.Helper()
+	page, err := n.Metrics(ctx)
+	found := freeDataLine.FindSubmatch(page)
+	if found == nil {
+		t.Fatalf("the agent does not report the free space: %v", err)
+	}
+	free, err := strconv.ParseFloat(string(found[1]), 64)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return free
+}
+
+// lostCluster runs a server on this machine with the seal of the lab, fills it, and returns its encrypted snapshot and its root token.
+func lostCluster(t *testing.T, c *lab.Cluster, dir string) (archive string, identity *age.X25519Identity, token string) {
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	ctx, storage := t.Context(), t.TempDir()
+	sealing, err := c.Transit().Token(ctx)
+	check(err)
+	address := fmt.Sprintf("127.0.0.1:%d", nodetest.FreePort(t, "127.0.0.1"))
+	config := fmt.Sprintf(`disable_mlock = true
+api_addr = "http://%[1]s"
+cluster_addr = "https://127.0.0.1:%[2]d"
+storage "raft" { path = %[3]q }
+listener "tcp" {
+  address = %[1]q
+  cluster_address = "127.0.0.1:%[2]d"
+  tls_disable = true
+}
+seal "transit" {
+  address = "https://%[4]s"
+  token = %[5]q
+  key_name = %[6]q
+  mount_path = "transit/"
+  tls_ca_cert = "%[3]s/ca.pem"
+}
+`, address, nodetest.FreePort(t, "127.0.0.1"), storage, c.Transit().Address, sealing.Reveal(), lab.TransitKey)
+	check(errors.Join(os.WriteFile(filepath.Join(storage, "ca.pem"), c.CA(), 0o600), os.WriteFile(filepath.Join(storage, "server.hcl"), []byte(config), 0o600)))
+	server := exec.Command(c.Options().VaultBinary, "server", "-config="+filepath.Join(storage, "server.hcl"))
+	check(server.Start())
+	defer func() { _ = server.Process.Kill(); _ = server.Wait() }()
+	client, err := lab.NewClient("http://"+address, nil)
+	check(err)
+	nodetest.Eventually(t, "the server responds", 2*time.Minute, func() error { _, err := client.Sys().SealStatus(); return err })
+	made, err := client.Sys().Init(&vault.InitRequest{RecoveryShares: 1, RecoveryThreshold: 1})
+	check(err)
+	client.SetToken(made.RootToken)
+	check(lab.AwaitLeadership(ctx, client))
+	check(client.Sys().Mount("kv", &vault.MountInput{Type: "kv"}))
+	_, err = client.Logical().Write("kv/canary", map[string]any{"value": "from the lost cluster"})
+	check(err)
+	random := make([]byte, 300_000)
+	_, _ = rand.Read(random)
+	for i := range 520 {
+		_, err := client.Logical().Write(fmt.Sprint("kv/", i), map[string]any{"value": base64.StdEncoding.EncodeToString(random)})
+		check(err)
+	}
+
+	identity, err = age.GenerateX25519Identity()
+	check(err)
+	file, err := os.Create(filepath.Join(dir, "lost.snap.age"))
+	check(err)
+	defer file.Close()
+	encrypted, err := age.Encrypt(file, identity.Recipient())
+	check(err)
+	check(errors.Join(client.Sys().RaftSnapshotWithContext(ctx, encrypted), encrypted.Close()))
+	if info, err := file.Stat(); err != nil || info.Size() < 200e6 {
+		t.Fatalf("the archive is too small: %v, %v", info, err)
+	}
+	return file.Name(), identity, made.RootToken
+}

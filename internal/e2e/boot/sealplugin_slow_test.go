@@ -1,0 +1,81 @@
+//go:build boot && slow
+
+package boot
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/catalogue/overlay"
+	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/lab/network"
+	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/node/reference"
+)
+
+// TestBootSealPlugin boots an image of OpenBao with the plugin of a seal twice: the gate opens, the server starts the plugin inside its sandbox, and unseals
+// itself after the second boot.
+func TestBootSealPlugin(t *testing.T) {
+	if os.Getenv("OPENBAO_BINARY") == "" {
+		t.Skip("SKIPPED, NOTHING WAS PROVEN: OPENBAO_BINARY is not set")
+	}
+	t.Parallel()
+	if out, err := exec.CommandContext(t.Context(), "../../../tools/build", "openbao-awskms").CombinedOutput(); err != nil {
+		t.Fatalf("tools/build openbao-awskms: %v\n%s", err, out)
+	}
+	path, err := exec.CommandContext(t.Context(), "../../../tools/build", "--path", "openbao-awskms").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	plugin, err := os.ReadFile(strings.TrimSpace(string(path)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ca := nodetest.NewCA(t, nodetest.Today())
+	kms := nodetest.NewKMS(t, ca, "host.lab")
+	if err := bake(t.Context(), recipe{
+		name: "sealplugin", server: "openbao",
+		drift: []overlay.Fragment{{Path: "/usr/libexec/openbao/awskms", Mode: 0o755, Content: plugin}, overlay.File("/etc/ssl/certs/kms.pem", string(ca.PEM))},
+	}); err != nil {
+		t.Fatal(err)
+	}
+	var credentials []vm.Credential
+	for _, name := range slices.Sorted(maps.Keys(kms.Credentials)) {
+		credentials = append(credentials, vm.Credential{Name: name, Value: reference.NewSecret([]byte(kms.Credentials[name]))})
+	}
+	disk, uuid := newDisk(t, filepath.Join(workDir, "sealplugin", "disk.raw")), vm.NewUUID()
+	boot := func() *lab.Node {
+		t.Helper()
+		net, err := network.New(testLog())
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { net.Close() })
+		const port = 8443
+		if err := net.Expose(port, kms.Listener.Addr().String()); err != nil {
+			t.Fatal(err)
+		}
+		booted := startConfigured(t, lab.NodeConfig{
+			Blocks: []string{kms.Seal(fmt.Sprintf("https://host.lab:%d", port))},
+			Config: vm.Config{Disk: disk, UUID: uuid, Network: net, Credentials: credentials},
+		})
+		requirePass(t, verdictOf(t, booted))
+		return booted
+	}
+	first := boot()
+	mustRequest(t, first, "", "PUT", "/v1/sys/init", map[string]any{"recovery_shares": 1, "recovery_threshold": 1}, nil)
+	awaitServing(t, first)
+	powerOff(t, first)
+
+	second := boot()
+	awaitServing(t, second)
+	powerOff(t, second)
+	requireUndisturbed(t, second, "openbao")
+}

@@ -1,0 +1,131 @@
+//go:build boot && slow
+
+package boot
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"sync/atomic"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/image/netboot"
+	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/lab/network"
+	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/node"
+)
+
+// TestBootIdentityFromURL boots a node with TLS material and without node.hcl. A DHCP option has its URL, and the image the trusted CA. Firewall, sandbox and AppArmor
+// allow the download, and nothing more afterwards.
+func TestBootIdentityFromURL(t *testing.T) {
+	segment, err := network.New(testLog())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { segment.Close() })
+	authority := newAuthority(t)
+	lease, err := segment.Lease("node-1", lab.PortAPI)
+	if err != nil {
+		t.Fatal(err)
+	}
+	handed, document := withoutConfig(t, authority, lease)
+	asked := serveConfig(t, segment, lease, authority, document)
+
+	// The CA is new, so an image that trusts it has to be baked.
+	if err := bake(t.Context(), recipe{name: "url", parameters: map[string]string{"node_config_ca": string(authority.CA())}}); err != nil {
+		t.Fatal(err)
+	}
+	config := vm.Config{
+		Disk: newDisk(t, filepath.Join(workDir, "url", "disk.raw")), UUID: vm.NewUUID(), Network: segment, Credentials: handed,
+	}
+	fetching := startAs(t, authority, config)
+	requirePass(t, verdictOf(t, fetching))
+	if asked.Load() == 0 {
+		t.Error("the node did not download node.hcl, and has one")
+	}
+	powerOff(t, fetching)
+	requireUndisturbed(t, fetching, "vault")
+}
+
+// withoutConfig returns a node's credentials without node.hcl, and that separately.
+func withoutConfig(t *testing.T, authority *lab.Authority, lease *network.Lease) (handed []vm.Credential, document []byte) {
+	t.Helper()
+	credentials, err := authority.Credentials(lab.IdentityOf(lease, lab.Services{}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range credentials {
+		if c.Name == node.CredentialConfig {
+			document = c.Value.Reveal()
+			continue
+		}
+		handed = append(handed, c)
+	}
+	return handed, document
+}
+
+// serveConfig serves a node.hcl with a certificate of the authority, and sets its URL in the DHCP option of the lease. It counts the downloads.
+func serveConfig(t *testing.T, segment *network.Network, lease *network.Lease, authority *lab.Authority, document []byte) *atomic.Int32 {
+	t.Helper()
+	asked := &atomic.Int32{}
+	serve(t, segment, authority, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/node.hcl" {
+			http.NotFound(w, r)
+			return
+		}
+		asked.Add(1)
+		_, _ = w.Write(document)
+	}))
+	segment.SetOption(lease, 224, []byte("https://host.lab:8443/node.hcl"))
+	return asked
+}
+
+// TestBootNetbootIdentityFromURL is the same for a network boot, which has only the URL by DHCP. A server with a certificate of another CA is not trusted, and the node
+// stays down.
+func TestBootNetbootIdentityFromURL(t *testing.T) {
+	authority := newAuthority(t)
+	if err := bake(t.Context(), recipe{name: "netboot-url", parameters: map[string]string{"node_config_ca": string(authority.CA())}, formats: []string{image.FormatRaw, image.FormatNetboot}}); err != nil {
+		t.Fatal(err)
+	}
+	dir := filepath.Join(workDir, "netboot-url", image.FormatNetboot)
+	m, err := netboot.Verify(t.Context(), os.DirFS(dir))
+	if err != nil {
+		t.Fatal(err)
+	}
+	boot := func(t *testing.T, server *lab.Authority) (*lab.Node, *atomic.Int32) {
+		segment := netSegment(t, dir, m, debianIPXE(t), nil)
+		lease, err := segment.Lease("node-1", lab.PortAPI)
+		if err != nil {
+			t.Fatal(err)
+		}
+		handed, document := withoutConfig(t, authority, lease)
+		asked := serveConfig(t, segment, lease, server, document)
+		return startAs(t, authority, vm.Config{
+			Network: segment, UUID: vm.NewUUID(), Extra: []*vm.Disk{emptyData(t)}, Credentials: handed,
+		}), asked
+	}
+	t.Run("trusted CA", func(t *testing.T) {
+		fetching, asked := boot(t, authority)
+		document := verdictOf(t, fetching)
+		requirePass(t, document)
+		if asked.Load() == 0 {
+			t.Error("the node did not download node.hcl, and has one")
+		}
+		if document.Host.RootHash != m.RootHash {
+			t.Errorf("root hash %q, the bundle has %q", document.Host.RootHash, m.RootHash)
+		}
+		powerOff(t, fetching)
+	})
+	t.Run("untrusted CA", func(t *testing.T) {
+		fetching, asked := boot(t, newAuthority(t))
+		awaitShown(t, fetching, bootTimeout, "certificate signed by unknown authority", "Failed to start hostcheck-conf")
+		if asked.Load() > 0 {
+			t.Error("the node sent a request to an untrusted server")
+		}
+		if ports, err := fetching.Scan(t.Context(), []int{lab.PortAPI, lab.PortRaft}); err != nil || len(ports.Open) > 0 {
+			t.Errorf("open ports %+v, error %v: the server is running", ports, err)
+		}
+	})
+}
