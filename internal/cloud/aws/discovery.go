@@ -50,7 +50,8 @@ func find(ctx context.Context, instance cloud.Instance, o cloud.Options) ([]stri
 	if o["endpoint"] != "" {
 		options.BaseEndpoint = sdk.String(o["endpoint"])
 	}
-	pages := ec2.NewDescribeInstancesPaginator(ec2.New(options), &ec2.DescribeInstancesInput{
+	describer := instanceDescriber(ec2.New(options).DescribeInstances)
+	pages := ec2.NewDescribeInstancesPaginator(describer, &ec2.DescribeInstancesInput{
 		Filters: []types.Filter{
 			{Name: sdk.String("tag:" + o["tag_key"]), Values: []string{o["tag_value"]}},
 			{Name: sdk.String("instance-state-name"), Values: []string{string(types.InstanceStateNameRunning)}},

@@ -37,8 +37,11 @@ type notices struct {
 	metadata              cloud.Metadata
 	http                  *http.Client
 	group, hook, endpoint string
-	instance              string              // cached, as the client
-	client                *autoscaling.Client // nil before the first call
+
+	// The method open sets these fields.
+	instance  string
+	heartbeat operation[autoscaling.RecordLifecycleActionHeartbeatInput, autoscaling.RecordLifecycleActionHeartbeatOutput, autoscaling.Options]
+	complete  operation[autoscaling.CompleteLifecycleActionInput, autoscaling.CompleteLifecycleActionOutput, autoscaling.Options]
 }
 
 const (
@@ -85,7 +88,7 @@ func (a *notices) Extend(ctx context.Context, _ lifecycle.Notice) error {
 	if err := a.open(ctx); err != nil {
 		return err
 	}
-	_, err := a.client.RecordLifecycleActionHeartbeat(ctx, &autoscaling.RecordLifecycleActionHeartbeatInput{
+	_, err := a.heartbeat(ctx, &autoscaling.RecordLifecycleActionHeartbeatInput{
 		AutoScalingGroupName: &a.group, LifecycleHookName: &a.hook, InstanceId: &a.instance,
 	})
 	if noActiveAction(err) {
@@ -101,7 +104,7 @@ func (a *notices) Release(ctx context.Context, _ lifecycle.Notice) error {
 	if err := a.open(ctx); err != nil {
 		return err
 	}
-	_, err := a.client.CompleteLifecycleAction(ctx, &autoscaling.CompleteLifecycleActionInput{
+	_, err := a.complete(ctx, &autoscaling.CompleteLifecycleActionInput{
 		AutoScalingGroupName: &a.group, LifecycleHookName: &a.hook, InstanceId: &a.instance, LifecycleActionResult: sdk.String("CONTINUE"),
 	})
 	if noActiveAction(err) {
@@ -124,7 +127,7 @@ func hookError(err error, permission string) error {
 
 // open creates the client for the instance's region.
 func (a *notices) open(ctx context.Context) error {
-	if a.client != nil {
+	if a.complete != nil {
 		return nil
 	}
 	own, err := thisInstance(ctx, a.metadata)
@@ -135,7 +138,10 @@ func (a *notices) open(ctx context.Context) error {
 	if a.endpoint != "" {
 		o.BaseEndpoint = &a.endpoint
 	}
-	a.instance, a.client = own.InstanceID, autoscaling.New(o)
+	client := autoscaling.New(o)
+	a.instance = own.InstanceID
+	a.heartbeat = client.RecordLifecycleActionHeartbeat
+	a.complete = client.CompleteLifecycleAction
 	return nil
 }
 

@@ -1,8 +1,9 @@
 // Package redfish controls a physical machine through its baseboard management controller (BMC): power, the source of
 // the next boot, virtual media and Secure Boot.
 //
-// Requests go through gofish. Resources are decoded into small structs instead of gofish's complete ones, which hide
-// their links, cannot tell an absent property from an empty one, and follow the pages of a collection without a limit.
+// The names of values and the format of errors come from gofish. Its client is not used, because it would link every
+// Redfish resource into imagebuild. Resources are decoded into small structs instead of gofish's complete ones, which
+// hide their links, cannot tell an absent property from an empty one, and follow a collection's pages without a limit.
 package redfish
 
 import (

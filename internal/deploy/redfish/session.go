@@ -16,7 +16,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stmcginnis/gofish"
 	"github.com/stmcginnis/gofish/schemas"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -74,7 +73,8 @@ var accounts sync.Map
 // session is a login at a BMC.
 type session struct {
 	config  Config
-	client  *gofish.APIClient
+	host    string
+	client  *http.Client
 	account *account
 	root    struct {
 		Systems, Managers schemas.Link
@@ -94,20 +94,10 @@ func openSession(ctx context.Context, config Config, host string) (*session, err
 	if err != nil {
 		return nil, err
 	}
-	s := &session{config: config}
+	s := &session{config: config, host: host}
 	// Each request has its own connection, because BMCs drop idle ones without notice. No proxy is used.
-	client := &http.Client{Timeout: config.Timeout, CheckRedirect: checkRedirect,
+	s.client = &http.Client{Timeout: config.Timeout, CheckRedirect: checkRedirect,
 		Transport: transport{&http.Transport{TLSClientConfig: trust, DisableKeepAlives: true}, host}}
-	s.client, err = gofish.ConnectContext(ctx, gofish.ClientConfig{Endpoint: "https://" + host, HTTPClient: client})
-	if ctx.Err() != nil {
-		return nil, context.Cause(ctx)
-	}
-	if errors.As(err, new(*url.Error)) || errors.As(err, new(*schemas.Error)) {
-		return nil, s.explain(err)
-	}
-	if err != nil { // the response is not a service root
-		return nil, errNoRedfish
-	}
 	root, err := s.send(ctx, http.MethodGet, schemas.DefaultServiceRoot, nil, nil)
 	if err != nil {
 		return nil, err
@@ -232,29 +222,54 @@ func (r response) decode(into any) error {
 	return fmt.Errorf("%w: it is not a JSON object", errMisbehaves)
 }
 
-// send makes one request. Of a link that is a complete URL it uses only the path, because BMCs behind address
-// translation name themselves wrongly.
+// send makes one request.
 func (s *session) send(ctx context.Context, method, link string, body any, headers map[string]string) (response, error) {
-	target, err := url.Parse(link)
-	if err != nil || len(target.Path) == 0 || target.Path[0] != '/' {
-		return response{}, fmt.Errorf("%w: %q is not a link", errMisbehaves, printable(link))
+	request, err := s.newRequest(ctx, method, link, body)
+	if err != nil {
+		return response{}, err
 	}
-	var payload io.ReadSeeker
-	contentType := ""
-	if body != nil {
-		encoded, err := json.Marshal(body)
-		if err != nil {
-			return response{}, err
-		}
-		payload, contentType = bytes.NewReader(encoded), "application/json"
+	for name, value := range headers {
+		request.Header.Set(name, value)
 	}
-	r, err := s.client.WithContext(ctx).RunRawRequestWithHeaders(method, target.RequestURI(), payload, contentType, headers)
+	r, err := s.client.Do(request)
 	if err != nil && ctx.Err() != nil {
 		return response{}, context.Cause(ctx)
 	}
 	if err != nil {
 		return response{}, s.explain(err)
 	}
+	defer r.Body.Close()
 	content, err := io.ReadAll(r.Body) // the transport has it in memory
-	return response{r.StatusCode, r.Header, content}, err
+	if err != nil {
+		return response{}, err
+	}
+	switch r.StatusCode {
+	case http.StatusOK, http.StatusCreated, http.StatusAccepted, http.StatusNoContent:
+		return response{r.StatusCode, r.Header, content}, nil
+	}
+	return response{}, s.explain(schemas.ConstructError(r.StatusCode, content))
+}
+
+// newRequest uses only the path of a link that is a complete URL, because BMCs behind address translation name
+// themselves wrongly.
+func (s *session) newRequest(ctx context.Context, method, link string, body any) (*http.Request, error) {
+	target, err := url.Parse(link)
+	if err != nil || len(target.Path) == 0 || target.Path[0] != '/' {
+		return nil, fmt.Errorf("%w: %q is not a link", errMisbehaves, printable(link))
+	}
+	header := http.Header{"Accept": {"application/json"}, "User-Agent": {"strongroom"}}
+	var payload []byte
+	if body != nil {
+		payload, err = json.Marshal(body)
+		if err != nil {
+			return nil, err
+		}
+		header.Set("Content-Type", "application/json")
+	}
+	request, err := http.NewRequestWithContext(ctx, method, "https://"+s.host+target.RequestURI(), bytes.NewReader(payload))
+	if err != nil {
+		return nil, err
+	}
+	request.Header = header
+	return request, nil
 }
