@@ -130,7 +130,7 @@ lint: ## format, vet, staticcheck, and the types of imagebuild on macOS and Wind
 		if [[ -n $$unformatted ]]; then echo "not formatted (gofmt -w): $$unformatted" >&2; exit 1; fi
 	$(GO) vet ./...
 	$(GO) vet -tags bake,boot,slow ./...
-	$(GO) vet -tags boot,install,record ./internal/lab
+	$(GO) vet -tags boot,install,record ./internal/e2e/boot
 	@tools/build staticcheck
 	$$(tools/build --path staticcheck) -tags bake,boot,slow ./...
 	$(GO) run ./tools/typecheck ./cmd/imagebuild darwin/arm64 windows/amd64
@@ -152,11 +152,12 @@ plugin-check: build ## packer-sdc's own check of the plugin
 PROOF     = STRONGROOM_PACKER='$(PACKER)' VAULT_BINARY='$(VAULT_BINARY)' OPENBAO_BINARY="$${OPENBAO_BINARY:-$(OPENBAO_BINARY)}" $(GO) test -count 1
 # A complete Vault for the few tests that need more than Raft's storage. It is empty where none can be downloaded.
 COMPLETE := export VAULT_RELEASE_BINARY="$${VAULT_RELEASE_BINARY-$$(tools/build --prebuilt vault)}"
+RESULTS  := .build/test.json
 # Prints a line for each package and ends with the slowest and the skipped tests. It fails on a skip that is not allowed.
-REPORT   := tee .build/test.json | $(GO) run ./tools/testreport tools/allowed-skips
+REPORT    = tee $(RESULTS) | $(GO) run ./tools/testreport tools/allowed-skips
 # lint has run go vet already.
 QUICK     = $(PROOF) -json -vet=off -tags bake,boot -timeout 40m
-MACHINES := internal/lab
+MACHINES := internal/e2e/boot
 # Those that take minutes begin first, so that none of them is left to run alone. Packages that mostly wait for Raft
 # alternate with packages that bake.
 LONGEST  := ./internal/image ./internal/cluster ./internal/e2e/faults ./internal/e2e/mistakes ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
@@ -170,18 +171,24 @@ test: deps plugin lint check-generated ## the checks, the unit tests, real bakes
 		$(QUICK) ./$(MACHINES) || status=1; \
 		exit $$status; } | $(REPORT)
 
+# A mistyped area is refused before anything is built.
+.PHONY: slow-area
+slow-area:
+	@tools/slow tools '$(AREA)' >/dev/null
+
 .PHONY: test-slow
-test-slow: PREBUILT :=
-test-slow: deps plugin ## all tests, also those that take too long for make test: rarer boots, the other distribution, releases
+test-slow: PREBUILT := $(if $(AREA),$(PREBUILT))
+test-slow: RESULTS := .build/test$(AREA:%=-%).json
+test-slow: slow-area deps plugin ## the tests that take too long for make test: one area of tools/slow-areas (AREA=netboot), or all tests
 	@tools/deps slow
-	@tools/build openbao-kmip otelcol packer-gob nfpm packer-plugin-amazon packer-plugin-googlecompute packer-plugin-vsphere versitygw fake-gcs-server azurite ec2-metadata-mock
+	@tools/build $$(tools/slow tools '$(AREA)')
 	@# Where OpenBao's site cannot be reached, its tests are skipped.
 	@mkdir -p .build; $(COMPLETE); export OPENBAO_BINARY="$${OPENBAO_BINARY:-$$(tools/build openbao >&2 && tools/build --path openbao)}"; \
-		$(PROOF) -json -tags bake,boot,slow -p 1 -timeout 8h ./... | $(REPORT)
+		tools/slow run '$(AREA)' env $(PROOF) -json -vet=off -tags bake,boot,slow | $(REPORT)
 
 .PHONY: test-install
 test-install: deps tools ## Debian's installer makes a node in QEMU, from the network to the gate: an hour and more without KVM
-	VAULT_BINARY='$(VAULT_BINARY)' $(GO) test -tags boot,install -run TestInstall -p 1 -count 1 -v -timeout 600m ./internal/lab
+	VAULT_BINARY='$(VAULT_BINARY)' $(GO) test -tags boot,install -run TestInstall -p 1 -count 1 -v -timeout 600m ./internal/e2e/boot
 
 .PHONY: fuzz
 fuzz: ## a million executions of every parser's fuzz target, one after the other: hours (FUZZTIME=10s for a look)
@@ -192,7 +199,7 @@ FIGURES := $(CURDIR)/.build/figures.md
 MEASURE  = $(COMPLETE); STRONGROOM_FIGURES='$(FIGURES)' GOSS="$$(tools/build --path goss)" $(PROOF) -run '^$$' -bench '$(BENCH)' -p 1 -v -timeout 90m
 # Packages with benchmarks; those that take minutes run once.
 MEASURED = $(sort $(patsubst %/,./%,$(dir $(shell grep -rl --include='*_test.go' '^func Benchmark' cmd internal))))
-ONCE    := ./cmd/hostcheck ./internal/agent ./internal/agent/operator/change ./internal/operate/restore ./internal/cluster/snapshot ./internal/lab ./internal/e2e/operations ./internal/node/slotwriter
+ONCE    := ./cmd/hostcheck ./internal/agent ./internal/agent/operator/change ./internal/operate/restore ./internal/cluster/snapshot ./internal/e2e/boot ./internal/e2e/operations ./internal/node/slotwriter
 
 .PHONY: bench
 bench: deps plugin ## measure checks, bakes, boots, rollouts and snapshots beside their peers and floors (BENCH=Bake for some)
@@ -217,7 +224,7 @@ picture: ## make the README's picture again, from the report of the image in OUT
 
 .PHONY: fixtures
 fixtures: deps plugin ## record a real node again, for the tests that replay one
-	VAULT_BINARY='$(VAULT_BINARY)' $(GO) test -tags boot,record -run TestRecordNode -count 1 -timeout 20m ./internal/lab
+	VAULT_BINARY='$(VAULT_BINARY)' $(GO) test -tags boot,record -run TestRecordNode -count 1 -timeout 20m ./internal/e2e/boot
 
 .PHONY: clean
 clean: ## remove what was built and baked here; tools and base trees stay in the cache

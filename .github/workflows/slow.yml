@@ -1,0 +1,63 @@
+# Runs every area of `make test-slow` once a week, each on a machine of its own. tools/slow-areas defines the areas.
+name: slow
+
+on:
+  schedule:
+    - cron: "17 2 * * 6"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  areas:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - id: list
+        shell: bash
+        run: |
+          names=$(tools/slow areas | jq --raw-input --null-input --compact-output '[inputs]')
+          echo "names=$names" >>"$GITHUB_OUTPUT"
+
+  test:
+    needs: areas
+    strategy:
+      fail-fast: false
+      matrix:
+        area: ${{ fromJSON(needs.areas.outputs.names) }}
+    runs-on: ubuntu-24.04
+    # A new machine compiles Packer, Vault and the area's tools first.
+    timeout-minutes: 120
+    # As in check.yml, the tests expect Debian 12 and root, and the job has no secrets.
+    container:
+      image: buildpack-deps:bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Trust the checkout
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      # Without micromamba, the tests of Terraform and of the scanners would be skipped.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: make test-slow AREA="$AREA"
+        env:
+          AREA: ${{ matrix.area }}
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: ${{ matrix.area }}
+          path: .build/test*.json
+          include-hidden-files: true
