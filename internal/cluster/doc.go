@@ -12,9 +12,9 @@
 // The packages below this one cover the rest of a cluster's life:
 //
 //   - bootstrap initialises a new cluster.
-//   - snapshot takes backups, restore restores them, and rehearse tests a restore in a temporary server.
-//   - rollout replaces the nodes with those of a new image, one at a time.
+//   - snapshot takes backups.
 //   - takeover predicts whether a node could become the active node.
 //   - quorum determines when a cluster can lose a voter.
-//   - fleet shows all nodes on one page.
+//
+// What acts on a cluster from a workstation is in the layer operate.
 package cluster

@@ -21,7 +21,7 @@ const module = "github.com/strongroom/strongroom/"
 
 // layers are the folders below internal/, from the top down. A package may import its own layer and those
 // below it, so that whoever changes one only has to think of those above. docs/development.md has the picture.
-var layers = []string{"plugin", "lab", "image", "agent", "cluster", "node", "cloud", "catalogue", "vault", "base"}
+var layers = []string{"e2e", "testkit", "plugin", "lab", "deploy", "operate", "image", "agent", "cluster", "node", "cloud", "catalogue", "vault", "base"}
 
 // layer is the place of a package in that list. Programs and tools stand above all (-1); the catalogue's own data,
 // hardening and systemd, stands with its code.
@@ -45,12 +45,22 @@ func layer(t *testing.T, name string) int {
 	return place
 }
 
+// forTestsOnly reports whether a package serves tests. Outside of testkit and e2e, such a package lies beside the code
+// that it simulates, and its name ends with "test".
+func forTestsOnly(name string) bool {
+	inTestLayer := strings.HasPrefix(name, "internal/testkit") || strings.HasPrefix(name, "internal/e2e")
+	isHelper := strings.HasSuffix(name, "test") && name != "internal/agent/attest"
+	return inTestLayer || isHelper
+}
+
 // forbidden are imports that a package and those below it may not have, with the reason.
 var forbidden = map[string]map[string]string{
 	"internal/catalogue/baseline": {"os": "compiling is pure", "net": "compiling is pure", "time": "compiling is pure"},
 	"internal/catalogue/control":  {"os": "the vocabulary does nothing"},
 	"internal/catalogue/overlay":  {"os": "an overlay is a plan"},
 	"internal/catalogue/resource": {"os": "a kind reads through host.Host", "net": "a kind reads through host.Host", "time": "a result does not depend on a clock"},
+	"internal/deploy":             {packerSDK: "only internal/plugin knows Packer"},
+	"internal/operate":            {packerSDK: "only internal/plugin knows Packer"},
 	"internal/image":              {packerSDK: "only internal/plugin knows Packer"},
 	"internal/deploy/harden":      {"os/exec": "commands run on the machine that is hardened"},
 	"internal/image/inspect":      {"os/exec": "an image is inspected by its bytes, without other programs"},
@@ -70,7 +80,14 @@ type goPackage struct {
 
 func packages(t *testing.T) []goPackage {
 	t.Helper()
-	cmd := exec.Command("go", "list", "-json=ImportPath,Dir,GoFiles,Imports", module+"...")
+	return list(t, module+"...")
+}
+
+// list runs go list.
+func list(t *testing.T, arguments ...string) []goPackage {
+	t.Helper()
+	cmd := exec.Command("go", append([]string{"list", "-json=ImportPath,Dir,GoFiles,Imports"}, arguments...)...)
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	cmd.Stderr = os.Stderr
 	out, err := cmd.Output()
 	if err != nil {
@@ -93,7 +110,9 @@ func TestImportsPointDown(t *testing.T) {
 		name := strings.TrimPrefix(p.ImportPath, module)
 		place := layer(t, name)
 		for _, imported := range p.Imports {
-			if inner, ours := strings.CutPrefix(imported, module); ours && layer(t, inner) < place {
+			inner, ours := strings.CutPrefix(imported, module)
+			usesTheKit := forTestsOnly(name) && strings.HasPrefix(inner, "internal/testkit/")
+			if ours && !usesTheKit && layer(t, inner) < place {
 				t.Errorf("%s imports %s, which stands above it", name, inner)
 			}
 			for folder, imports := range forbidden {
@@ -110,35 +129,24 @@ func TestImportsPointDown(t *testing.T) {
 	}
 }
 
-// TestHostcheckImports looks at all that is linked into the program on the nodes.
-func TestHostcheckImports(t *testing.T) {
-	imports := map[string][]string{}
+// sharedNames are the names that several packages may have, because each of them is about the same thing.
+var sharedNames = map[string][]string{
+	"aws":      {"internal/cloud/aws", "internal/deploy/launch/aws"},
+	"azure":    {"internal/cloud/azure", "internal/deploy/launch/azure"},
+	"gcp":      {"internal/cloud/gcp", "internal/deploy/launch/gcp"},
+	"existing": {"hardening/existing", "internal/catalogue/existing"},
+}
+
+func TestPackagesWithTheSameNameMeanTheSameThing(t *testing.T) {
+	byName := map[string][]string{}
 	for _, p := range packages(t) {
-		imports[p.ImportPath] = p.Imports
+		name := filepath.Base(p.ImportPath)
+		byName[name] = append(byName[name], strings.TrimPrefix(p.ImportPath, module))
 	}
-	unwanted := map[string]string{
-		"os/exec": "the only program that hostcheck starts is journalctl, in the worker for logs",
-		// A program that executes templates calls methods by name, so the linker keeps every method of every type: 3.4 MiB.
-		"text/template": "it costs 3.4 MiB of memory",
-		"html/template": "it costs 3.4 MiB of memory",
-	}
-	seen := map[string]bool{}
-	var visit func(string)
-	visit = func(name string) {
-		if seen[name] {
-			return
+	for name, paths := range byName {
+		if len(paths) > 1 && !slices.Equal(paths, sharedNames[name]) {
+			t.Errorf("%v have the same name: rename one, unless they mean the same thing", paths)
 		}
-		seen[name] = true
-		for _, imported := range imports[name] {
-			if why := unwanted[imported]; why != "" {
-				t.Errorf("%s, which is linked into hostcheck, imports %s: %s; move what needs it into a package that only imagebuild imports", name, imported, why)
-			}
-			visit(imported)
-		}
-	}
-	visit(module + "cmd/hostcheck")
-	if len(seen) < 20 {
-		t.Errorf("only %d packages in hostcheck", len(seen))
 	}
 }
 

@@ -6,7 +6,7 @@
 // disk. Nothing is mounted on the host; no loop device, virtual machine or SSH is needed. Packer is unknown here: internal/plugin
 // calls one method per step.
 //
-// Inputs: release (downloads and verifies Vault or OpenBao), lock (pinned packages). Outputs beside the disk: sbom, statement (a signed in-toto attestation),
-// measure (expected TPM registers), secureboot, netboot. Checks of an image or its node: inspect, leaks (secrets left behind), appraise (verifies a node's TPM
-// attestation). Machines that somebody else installs: harden, metal, overlayfile. Images in a cloud: launch, with a package for each provider.
+// Its inputs come from download (a verified release of Vault or OpenBao) and lock (pinned packages). Its outputs beside the
+// disk come from sbom, statement (a signed in-toto attestation), measure (expected TPM registers), secureboot, netboot and
+// ova. The packages inspect, leaks and scan check a finished image.
 package image

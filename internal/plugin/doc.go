@@ -1,5 +1,5 @@
 // Package plugin lists the components that Packer sees; each has a package below this one. They translate between Packer (HCL configuration,
-// steps, communicator, artifact) and internal/image, which does the work and does not know Packer.
+// steps, communicator, artifact) and the layers below, which do the work and do not know Packer.
 //
 //	builder         source         strongroom-image
 //	provisioner     provisioner    strongroom-harden
