@@ -76,8 +76,10 @@ var budgets = []struct {
 	{"imagebuild", 70, []string{
 		"github.com/aws/aws-sdk-go-v2/service/ec2.(*Client).CreateVpc",
 		"github.com/aws/aws-sdk-go-v2/service/autoscaling.(*Client).PutScalingPolicy",
-		"github.com/aws/aws-sdk-go-v2/service/secretsmanager.(*Client).RotateSecret",
 		"github.com/stmcginnis/gofish.(*Service).Chassis",
+		// These two would call the downloaders that go.work leaves out.
+		"github.com/hashicorp/packer-plugin-sdk/multistep/commonsteps.(*StepDownload).Run",
+		"github.com/hashicorp/packer-plugin-sdk/multistep/commonsteps.(*ISOConfig).Prepare",
 	}},
 }
 

@@ -77,10 +77,8 @@ func isScheduledForDeletion(err error) bool {
 
 // secret is a secret in AWS Secrets Manager.
 type secret struct {
-	name     string
-	getValue operation[secretsmanager.GetSecretValueInput, secretsmanager.GetSecretValueOutput, secretsmanager.Options]
-	putValue operation[secretsmanager.PutSecretValueInput, secretsmanager.PutSecretValueOutput, secretsmanager.Options]
-	create   operation[secretsmanager.CreateSecretInput, secretsmanager.CreateSecretOutput, secretsmanager.Options]
+	client *secretsmanager.Client
+	name   string
 }
 
 func openSecret(_ context.Context, instance cloud.Instance, options cloud.Options) (cloud.Secret, error) {
@@ -88,13 +86,7 @@ func openSecret(_ context.Context, instance cloud.Instance, options cloud.Option
 	if endpoint := options["endpoint"]; endpoint != "" {
 		o.BaseEndpoint = &endpoint
 	}
-	client := secretsmanager.New(o)
-	return &secret{
-		name:     options["name"],
-		getValue: client.GetSecretValue,
-		putValue: client.PutSecretValue,
-		create:   client.CreateSecret,
-	}, nil
+	return &secret{secretsmanager.New(o), options["name"]}, nil
 }
 
 // writeError describes an error of a secret that the bootstrap writes.
@@ -108,7 +100,7 @@ func (a *secret) writeError(err error) error {
 }
 
 func (a *secret) Read(ctx context.Context) (cloud.Content, error) {
-	out, err := a.getValue(ctx, &secretsmanager.GetSecretValueInput{SecretId: &a.name})
+	out, err := a.client.GetSecretValue(ctx, &secretsmanager.GetSecretValueInput{SecretId: &a.name})
 	var missing *types.ResourceNotFoundException // the secret, or its value
 	switch {
 	case errors.As(err, &missing):
@@ -125,7 +117,7 @@ func (a *secret) Write(ctx context.Context, content []byte, over cloud.Content) 
 	sum := sha256.Sum256([]byte(a.name + "\n" + over.Version + "\n" + string(content)))
 	token, text := hex.EncodeToString(sum[:]), string(content)
 	if over.Version == "" {
-		_, err := a.create(ctx, &secretsmanager.CreateSecretInput{
+		_, err := a.client.CreateSecret(ctx, &secretsmanager.CreateSecretInput{
 			Name: &a.name, SecretString: &text, ClientRequestToken: &token, Description: sdk.String("Strongroom: encrypted to one person"),
 		})
 		var exists *types.ResourceExistsException
@@ -142,6 +134,6 @@ func (a *secret) Write(ctx context.Context, content []byte, over cloud.Content) 
 			return errors.New("a secret with this name exists already")
 		}
 	}
-	_, err := a.putValue(ctx, &secretsmanager.PutSecretValueInput{SecretId: &a.name, SecretString: &text, ClientRequestToken: &token})
+	_, err := a.client.PutSecretValue(ctx, &secretsmanager.PutSecretValueInput{SecretId: &a.name, SecretString: &text, ClientRequestToken: &token})
 	return a.writeError(err)
 }
