@@ -13,11 +13,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
@@ -48,20 +48,16 @@ func ReadIdentity(path string) (node.Identity, error) {
 
 // AwaitIdentity waits until configure has written the node's identity, and calls waits once if it has to. An invalid file is an error.
 func AwaitIdentity(ctx context.Context, path string, waits func()) (node.Identity, error) {
-	for waiting := false; ; waiting = true {
+	for attempt := range wait.Every(startInterval).Attempts(ctx) {
 		id, err := ReadIdentity(path)
 		if !errors.Is(err, fs.ErrNotExist) {
 			return id, err
 		}
-		if !waiting {
+		if attempt.Number == 1 {
 			waits()
 		}
-		select {
-		case <-ctx.Done():
-			return id, ctx.Err()
-		case <-time.After(startInterval):
-		}
 	}
+	return node.Identity{}, ctx.Err()
 }
 
 // NewSession returns the agent's token: from the credential, or by a login with the node's certificate if node.hcl has an auth block.

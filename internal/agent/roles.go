@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -25,25 +26,21 @@ const (
 // those CAs change, so it reports a CA that the roles lack at once.
 func (a *Agent) watchRoles(ctx context.Context) {
 	var failure once
-	for wait := time.Duration(0); ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(wait):
-		}
-		wait = a.Interval
+	var pause time.Duration
+	for wait.Sleep(ctx, pause) == nil {
+		pause = a.Interval
 		if !a.Session.LogsIn() || a.Member == nil || a.Member.Unsealed(ctx) != nil {
 			continue
 		}
 		states, read, err := a.readRoles(ctx)
 		a.Exporter.SetRoles(telemetry.Roles{Readable: err == nil, States: states})
 		if err != nil && vault.StatusCode(err) != http.StatusForbidden {
-			wait = 3 * a.Interval // there is no token or no active node, so nothing was audited
+			pause = 3 * a.Interval // there is no token or no active node, so nothing was audited
 			continue
 		}
-		wait = min(rolesInterval*time.Duration(1+read/rolesPerInterval), 24*time.Hour)
+		pause = min(rolesInterval*time.Duration(1+read/rolesPerInterval), 24*time.Hour)
 		if err != nil || slices.ContainsFunc(states, func(s roles.State) bool { return s.Missing > 0 }) {
-			wait /= 6 // so that the alert ends soon after the remedy
+			pause /= 6 // so that the alert ends soon after the remedy
 		}
 		if err != nil && failure.changed(err.Error()) {
 			a.Log.WarnContext(ctx, "cannot read the login roles: update the policies with `imagebuild roles install`", "error", err)

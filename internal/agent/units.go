@@ -10,6 +10,7 @@ import (
 	systemd "github.com/coreos/go-systemd/v22/dbus"
 	"github.com/godbus/dbus/v5"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
@@ -91,18 +92,26 @@ func (s *Systemd) Stop(ctx context.Context, name string) error {
 		_, err := conn.StopUnitContext(ctx, name, "replace", nil)
 		return err
 	})
-	for err == nil {
-		var u Unit
-		if u, err = s.State(ctx, name); err == nil && (u.Active == "inactive" || u.Active == "failed") {
+	if err == nil {
+		err = s.awaitStopped(ctx, name)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot stop %s: %w", name, err)
+	}
+	return nil
+}
+
+func (s *Systemd) awaitStopped(ctx context.Context, name string) error {
+	for range wait.Every(50 * time.Millisecond).Attempts(ctx) {
+		u, err := s.State(ctx, name)
+		if err != nil {
+			return err
+		}
+		if u.Active == "inactive" || u.Active == "failed" {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
-			err = ctx.Err()
-		case <-time.After(50 * time.Millisecond):
-		}
 	}
-	return fmt.Errorf("cannot stop %s: %w", name, err)
+	return ctx.Err()
 }
 
 // SwitchedOff reports whether the machine is being powered off or halted, as opposed to rebooted: systemd then has a job for the target until the

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 const (
@@ -35,7 +36,8 @@ func (e Entry) Read(ctx context.Context, metadata Metadata) ([]byte, error) {
 	if deadline, ok := ctx.Deadline(); ok && deadline.Before(end) {
 		end = deadline
 	}
-	for pause := time.Second; ; pause = min(2*pause, maxPause) {
+	var last error
+	for attempt := range wait.Backoff(time.Second, maxPause, 2).Attempts(ctx) {
 		status, content, err := metadata.GetMetadata(ctx, e.Service, e.Path, maxDocument)
 		switch {
 		case err != nil:
@@ -49,18 +51,15 @@ func (e Entry) Read(ctx context.Context, metadata Metadata) ([]byte, error) {
 		if !e.temporary(status) {
 			return nil, hints.With(err, e.Hint)
 		}
-		if time.Now().Add(pause).After(end) {
+		if time.Now().Add(attempt.Pause).After(end) {
 			if status == http.StatusNotFound {
 				err = hints.With(err, e.Hint)
 			}
 			return nil, err
 		}
-		select {
-		case <-ctx.Done():
-			return nil, errors.Join(err, context.Cause(ctx))
-		case <-time.After(pause):
-		}
+		last = err
 	}
+	return nil, errors.Join(last, context.Cause(ctx))
 }
 
 // temporary reports whether a retry can succeed.

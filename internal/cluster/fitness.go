@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/takeover"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -87,12 +88,9 @@ func (j *Joiner) assess(ctx context.Context, client *vault.Client) error {
 // are only reported: a cluster that lacks a member is in greater danger. For the same reason the node joins unchecked if
 // the cluster does not say what it needs, as when its audit devices block every request.
 func (j *Joiner) fitToJoin(ctx context.Context, client *vault.Client) error {
-	err := j.assess(ctx, client)
-	for try := 1; err != nil && try < assessTries; try++ {
-		if err := sleep(ctx, 5*j.Limits.Pace); err != nil {
-			return err
-		}
-		err = j.assess(ctx, client)
+	err := wait.Every(5*j.Limits.Pace).Jittered().Times(assessTries).Retry(ctx, func() error { return j.assess(ctx, client) })
+	if err != nil && ctx.Err() != nil {
+		return ctx.Err()
 	}
 	if o, found := j.assessed.fatal(); found {
 		return unfit("this node does not join, because it could not take over as the active node", o)

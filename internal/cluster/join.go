@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/filelock"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -57,7 +58,7 @@ func (j *Joiner) join(ctx context.Context, p *pass) (State, error) {
 	// The active node may have failed or changed, or the server has joined and the response was lost: start over.
 	j.Log.WarnContext(ctx, "the join failed: trying again", "leader", p.leader.address, "error", refusal.Reason, "try", p.tries)
 	j.waiting(refusal)
-	if err := sleep(ctx, 5*j.Limits.Pace); err != nil {
+	if err := wait.Sleep(ctx, wait.Jitter(5*j.Limits.Pace)); err != nil {
 		return "", err
 	}
 	return API, nil
@@ -108,7 +109,7 @@ func (j *Joiner) unseal(ctx context.Context, p *pass) (State, error) {
 			return true, nil
 		case j.awaitsKeyHolders(own) != nil:
 			err = j.awaitsKeyHolders(own)
-			_ = sleep(ctx, 10*j.Limits.Pace) // the server asks both key services for each status
+			_ = wait.Sleep(ctx, wait.Jitter(10*j.Limits.Pace)) // the server asks both key services for each status
 		case own.seal == "shamir":
 			err = failed("unseal this node with the cluster's unseal keys", "the server is sealed and waits for its key holders")
 		case j.mayRestart(own) && time.Since(began) > unsealPaces*j.Limits.Pace:
@@ -124,7 +125,7 @@ func (j *Joiner) unseal(ctx context.Context, p *pass) (State, error) {
 		return false, err
 	})
 	if err == nil && lost {
-		if err := sleep(ctx, j.Limits.Pace); err != nil {
+		if err := wait.Sleep(ctx, wait.Jitter(j.Limits.Pace)); err != nil {
 			return "", err
 		}
 		p.tries++

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/cluster/takeover"
 	"github.com/strongroom/strongroom/internal/node"
@@ -206,7 +207,7 @@ func (j *Joiner) Status() Status {
 
 // sleep waits for d or for Retry.
 func (j *Joiner) sleep(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(jittered(d))
+	t := time.NewTimer(wait.Jitter(d))
 	defer t.Stop()
 	select {
 	case <-ctx.Done():

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -137,23 +138,21 @@ func (j *Joiner) forceRetire(ctx context.Context, how Retirement) error {
 	return j.removeSelf(ctx)
 }
 
-// retryFor repeats try until it succeeds or wait is over, and then returns its last error.
-func (j *Joiner) retryFor(ctx context.Context, wait time.Duration, waiting func(error), try func() error) error {
-	end := time.Now().Add(wait)
+// retryFor repeats try until it succeeds or the limit is over, and then returns its last error.
+func (j *Joiner) retryFor(ctx context.Context, limit time.Duration, waiting func(error), try func() error) error {
+	var err error
 	var reported string
-	for {
-		err := try()
-		if err == nil || time.Now().After(end) {
+	for attempt := range wait.Every(5 * j.Limits.Pace).Jittered().For(limit).Attempts(ctx) {
+		err = try()
+		if err == nil || attempt.Last() {
 			return err
 		}
 		if err.Error() != reported && waiting != nil {
 			waiting(err)
 		}
 		reported = err.Error()
-		if sleep(ctx, 5*j.Limits.Pace) != nil {
-			return err // more useful than the context's
-		}
 	}
+	return err // more useful than the context's
 }
 
 // tryRetire makes one attempt. Once an attempt has asked for the removal, requested is the server's state from just before.

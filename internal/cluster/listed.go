@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -137,7 +138,7 @@ func (j *Joiner) promote(ctx context.Context, p *pass) (State, error) {
 	}
 	p.promoted = true
 	j.Log.InfoContext(ctx, "verified as a non-voter: promoted")
-	return Listed, sleep(ctx, j.Limits.Pace)
+	return Listed, wait.Sleep(ctx, wait.Jitter(j.Limits.Pace))
 }
 
 // markMember writes the member mark, without which lost data is not recognized later.

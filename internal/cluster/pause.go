@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -75,7 +76,8 @@ func (j *Joiner) spareWithoutLock(ctx context.Context, how Pause, refused error)
 // counted returns a joiner that reaches the active node, or nil and the reason why the cluster does not count on this
 // node.
 func (j *Joiner) counted(ctx context.Context, members []string) (asking *Joiner, why string) {
-	for end := time.Now().Add(electionPaces * j.Limits.Pace); ; {
+	end := time.Now().Add(electionPaces * j.Limits.Pace)
+	for range wait.Every(5 * j.Limits.Pace).Jittered().Attempts(ctx) {
 		own := j.Look(ctx).Condition
 		switch {
 		case own.Serves():
@@ -97,10 +99,8 @@ func (j *Joiner) counted(ctx context.Context, members []string) (asking *Joiner,
 		if own == Down || time.Now().After(end) {
 			return nil, "it finds no active node"
 		}
-		if sleep(ctx, 5*j.Limits.Pace) != nil {
-			return j, "" // the next request fails
-		}
 	}
+	return j, "" // The context has ended, so the next request fails.
 }
 
 // members logs in, and reads the state of the cluster.

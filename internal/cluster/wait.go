@@ -1,9 +1,11 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
-	"math/rand/v2"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 const (
@@ -14,29 +16,12 @@ const (
 	changeTimeout = 45 * time.Second
 )
 
-// jittered spreads waits, so that nodes that start together do not send their requests together.
-func jittered(d time.Duration) time.Duration {
-	return d*3/4 + rand.N(d/2+1)
-}
-
-// sleep waits for about d, or returns the context's error.
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(jittered(d))
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-t.C:
-		return nil
-	}
-}
-
 // until repeats try, at intervals that grow from pace to slowest, until it is done or limit is over, and returns its last error.
 func until(ctx context.Context, limit, pace, slowest time.Duration, try func(context.Context) (done bool, err error)) error {
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	var last error
-	for ; ; pace = min(pace*5/4, slowest) {
+	for range wait.Backoff(pace, slowest, 1.25).Jittered().Attempts(limited) {
 		done, err := try(limited)
 		if done {
 			return err
@@ -45,16 +30,8 @@ func until(ctx context.Context, limit, pace, slowest time.Duration, try func(con
 			err = last // this one was interrupted
 		}
 		last = err
-		if sleep(limited, pace) != nil {
-			if ctx.Err() != nil {
-				return ctx.Err()
-			}
-			if err == nil {
-				err = context.DeadlineExceeded
-			}
-			return err
-		}
 	}
+	return cmp.Or(ctx.Err(), last, context.DeadlineExceeded)
 }
 
 // over reports whether the time of a context has run out. A dialer sees the deadline itself, and may be earlier than the context's timer.

@@ -1,6 +1,7 @@
 package image
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/filelock"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 // staging is the directory in which one bake prepares its artifacts. It is next to the output directory, so that a single rename publishes
@@ -181,12 +183,11 @@ func isFile(f *os.File, path string) bool {
 // readWriter reads the owner of a lock file. One that has just been locked may still be empty.
 func readWriter(f *os.File) writer {
 	var w writer
-	for range 20 {
+	for range wait.Every(10 * time.Millisecond).Times(20).Attempts(context.Background()) {
 		text, err := io.ReadAll(io.NewSectionReader(f, 0, 64<<10))
 		if err == nil && json.Unmarshal(text, &w) == nil {
 			return w
 		}
-		time.Sleep(10 * time.Millisecond)
 	}
 	return writer{}
 }

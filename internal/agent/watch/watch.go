@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
@@ -66,7 +67,7 @@ func Run(ctx context.Context, own string, files *Paths, l Listener, log *slog.Lo
 
 func keepListening(ctx context.Context, name Source, listen source, l Listener, log *slog.Logger) {
 	var lastError string
-	for {
+	for range wait.Every(retryInterval).Attempts(ctx) {
 		err := listen(ctx, func() {
 			lastError = ""
 			l.Listening(name, true)
@@ -79,11 +80,6 @@ func keepListening(ctx context.Context, name Source, listen source, l Listener, 
 		if text := err.Error(); text != lastError {
 			lastError = text
 			log.WarnContext(ctx, "cannot receive change notifications: changes are found by the periodic verification only", "source", string(name), "error", err)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(retryInterval):
 		}
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 // temporary is an error that is worth another attempt.
@@ -21,23 +23,20 @@ func IsTemporary(err error) bool { return errors.As(err, new(temporary)) }
 // Retry calls attempt until it succeeds, fails with an error that is not [Temporary], or the time is over. The pauses
 // double from 250 ms to 4 s. onRetry, which may be nil, gets the error of each attempt that is followed by another.
 func Retry(ctx context.Context, onRetry func(error), attempt func(context.Context) error) error {
-	pause := time.Second / 4
-	for {
-		err := attempt(ctx)
+	var err error
+	for turn := range wait.Backoff(time.Second/4, 4*time.Second, 2).Attempts(ctx) {
+		err = attempt(ctx)
 		if !IsTemporary(err) {
 			return err
 		}
-		if deadline, ok := ctx.Deadline(); ctx.Err() != nil || ok && time.Until(deadline) <= pause {
-			return fmt.Errorf("timed out: %w", err)
+		deadline, limited := ctx.Deadline()
+		endsInPause := limited && time.Until(deadline) <= turn.Pause
+		if ctx.Err() != nil || endsInPause {
+			break
 		}
 		if onRetry != nil {
 			onRetry(err)
 		}
-		select {
-		case <-ctx.Done():
-			return fmt.Errorf("timed out: %w", err)
-		case <-time.After(pause):
-		}
-		pause = min(2*pause, 4*time.Second)
 	}
+	return fmt.Errorf("timed out: %w", err)
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 // Cloud is the cloud that this instance runs in. Its methods are not safe for concurrent use.
@@ -91,7 +93,7 @@ func Watch(ctx context.Context, o Options) {
 		o.Intervals = DefaultIntervals
 	}
 	w := &watch{Options: o}
-	for ctx.Err() == nil {
+	for range wait.Every(o.Intervals.Poll).Attempts(ctx) {
 		n, err := o.Cloud.Poll(ctx)
 		switch {
 		case ctx.Err() != nil:
@@ -110,7 +112,6 @@ func Watch(ctx context.Context, o Options) {
 				w.handled = Notice{}
 			}
 		}
-		sleep(ctx, o.Intervals.Poll)
 	}
 }
 
@@ -154,14 +155,16 @@ func (w *watch) terminate(ctx context.Context, n Notice) {
 			logged = text
 		}
 	}
-	for ctx.Err() == nil {
+	if ctx.Err() != nil {
+		return // The node may still be a member.
+	}
+	for range wait.Every(w.Intervals.Poll).Attempts(ctx) {
 		err := w.Cloud.Release(ctx, n)
 		if err == nil {
 			w.report(Done, n.Reason)
 			return
 		}
 		w.report(Retired, "cannot release the instance: "+err.Error())
-		sleep(ctx, w.Intervals.Poll)
 	}
 }
 
@@ -175,13 +178,12 @@ func (w *watch) retire(ctx context.Context, waiting chan error) {
 		}
 		waiting <- reason
 	}
-	for ctx.Err() == nil {
+	for range wait.Every(w.Intervals.Retire).Attempts(ctx) {
 		err := w.Retire(ctx, notify)
 		if err == nil {
 			return
 		}
 		notify(err)
-		sleep(ctx, w.Intervals.Retire)
 	}
 }
 
@@ -193,13 +195,4 @@ func (w *watch) report(state State, reason string) {
 	}
 	w.status = s
 	w.Report(s)
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-	case <-t.C:
-	}
 }

@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -182,7 +184,7 @@ func (r *run) until(ctx context.Context, limit time.Duration, f func(context.Con
 	defer cancel()
 	var last error
 	var printed time.Time
-	for {
+	for range wait.Every(r.Limits.Interval).Attempts(limited) {
 		err := f(limited)
 		var nothing nothingToDo
 		if err == nil || errors.As(err, &nothing) {
@@ -197,12 +199,6 @@ func (r *run) until(ctx context.Context, limit time.Duration, f func(context.Con
 			r.Print("waiting: " + page.Printable(reason))
 			printed = time.Now()
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-limited.Done():
-			return err
-		case <-time.After(r.Limits.Interval):
-		}
 	}
+	return cmp.Or(ctx.Err(), last)
 }

@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 // LockPath is the key of the lock that every departure takes.
@@ -132,7 +134,9 @@ func (d *Departure) callRoll(ctx context.Context) error {
 
 // await looks at the cluster and renews the lock until look is done, and returns its last error. The look after the timeout is the late one.
 func (d *Departure) await(ctx context.Context, look func(s State, asked time.Time, late bool) (done bool, err error)) error {
-	for end := time.Now().Add(rollCallTimeout); ; {
+	end := time.Now().Add(rollCallTimeout)
+	var last error
+	for range wait.Every(d.Pace).Attempts(ctx) {
 		if time.Since(d.renewed()) > d.Expiry/4 {
 			if err := d.renew(ctx); err != nil {
 				return err
@@ -144,10 +148,13 @@ func (d *Departure) await(ctx context.Context, look func(s State, asked time.Tim
 			return err
 		}
 		late := asked.After(end)
-		if done, err := look(s, asked, late); done || late || sleep(ctx, d.Pace) != nil {
+		done, err := look(s, asked, late)
+		if done || late {
 			return err
 		}
+		last = err
 	}
+	return last
 }
 
 // take takes the lock if it is free.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -84,18 +85,10 @@ func (k *Key[T]) Write(ctx context.Context, value T) error {
 func (k *Key[T]) catchUp(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
-	for {
-		if _, version, err := k.get(ctx); err != nil || version >= k.version || sleep(ctx, k.Pace) != nil {
+	for range wait.Every(k.Pace).Attempts(ctx) {
+		_, version, err := k.get(ctx)
+		if err != nil || version >= k.version {
 			return
 		}
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
 	}
 }

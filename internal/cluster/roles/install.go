@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -204,10 +205,12 @@ func (p *Plan) lock(ctx context.Context, api API) error {
 
 // whenSetUp repeats a request to a new KV engine, which rejects requests for a moment.
 func whenSetUp(ctx context.Context, request func() error) error {
-	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
-		err := request()
-		if vault.StatusCode(err) != http.StatusBadRequest || ctx.Err() != nil || time.Now().After(deadline) {
-			return err
+	var err error
+	for range wait.Every(100 * time.Millisecond).For(2 * time.Minute).Attempts(ctx) {
+		err = request()
+		if vault.StatusCode(err) != http.StatusBadRequest {
+			break
 		}
 	}
+	return err
 }

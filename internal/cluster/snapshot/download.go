@@ -15,6 +15,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 )
@@ -101,7 +102,7 @@ const watchInterval = 500 * time.Millisecond
 func (t *Taker) watch(ctx context.Context, before cluster.Standing, patience time.Duration, abort context.CancelCauseFunc) {
 	silent := time.AfterFunc(watchInterval+patience, func() { abort(errWaiting) })
 	defer silent.Stop()
-	for sleep(ctx, watchInterval) {
+	for range wait.Every(watchInterval).Delayed().Attempts(ctx) {
 		now, err := t.Source.Standing(ctx)
 		switch {
 		case err != nil:
@@ -115,12 +116,7 @@ func (t *Taker) watch(ctx context.Context, before cluster.Standing, patience tim
 
 // sleep reports false if the context ends first.
 func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
+	return wait.Sleep(ctx, d) == nil
 }
 
 // stream reads the server's archive once, and sends it to the verifier and, encrypted, to the sinks.

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster"
 )
 
@@ -75,7 +76,7 @@ func (t *Taker) Run(ctx context.Context, now bool) (Result, error) {
 		all.Go(func() {
 			r.report(i, r.serve(ctx, s, standing, now))
 			first.Done()
-			for sleep(busy, recheck) {
+			for range wait.Every(recheck).Delayed().Attempts(busy) {
 				if again, err := t.Source.Standing(ctx); err == nil && again.Unsealed && again.Active {
 					r.report(i, r.serve(ctx, s, again, false))
 				}

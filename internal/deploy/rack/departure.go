@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 )
 
@@ -260,19 +261,20 @@ func (d *departure) stillMember(ctx context.Context) bool {
 func (d *departure) run(ctx context.Context, rule func(quorum.State) error, act func(context.Context) error) error {
 	d.Require = rule
 	limits := d.machine.rack.Limits
-	for end := time.Now().Add(limits.Quorum); ; {
-		err := d.Run(ctx, act)
+	var err error
+	for range wait.Every(limits.Pace).For(limits.Quorum).Attempts(ctx) {
+		if err != nil {
+			d.machine.say("waiting: " + err.Error())
+		}
+		err = d.Run(ctx, act)
 		if err == nil {
 			return nil
 		}
 		if quorum.NoAccess(err) {
 			return hints.With(err, "use a token with the policy of a rollout, which docs/upgrades.md shows")
 		}
-		if time.Now().After(end) || !pause(ctx, limits.Pace) {
-			return err
-		}
-		d.machine.say("waiting: " + err.Error())
 	}
+	return err
 }
 
 // stepDown returns when another node is active.
@@ -281,7 +283,7 @@ func (m *machine) stepDown(ctx context.Context, d *quorum.Departure) error {
 	if err := d.API.Write(ctx, "sys/step-down", nil, nil); err != nil {
 		return fmt.Errorf("cannot make it step down: %w", err)
 	}
-	for end := time.Now().Add(d.Expiry); time.Now().Before(end) && pause(ctx, d.Pace); {
+	for range wait.Every(d.Pace).Delayed().For(d.Expiry).Attempts(ctx) {
 		state, err := quorum.Look(ctx, d.API)
 		if member, _ := state.Find(d.Member); err == nil && !member.Leader {
 			return nil

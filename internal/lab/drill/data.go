@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -64,10 +65,7 @@ func (w *writer) start(api roles.API) {
 		for ctx.Err() == nil && len(w.acknowledged) < mostWrites {
 			began := time.Now()
 			_ = w.write(ctx, api) // the cluster is broken on purpose
-			select {
-			case <-ctx.Done():
-			case <-time.After(min(200*time.Millisecond+10*time.Since(began), 5*time.Second)):
-			}
+			_ = wait.Sleep(ctx, min(200*time.Millisecond+10*time.Since(began), 5*time.Second))
 		}
 	}()
 }
@@ -111,7 +109,7 @@ func (s *Session) fillDisks(ctx context.Context) (string, error) {
 	for last := time.Now(); time.Since(last) < 10*slowest && ctx.Err() == nil; {
 		began := time.Now()
 		if s.api(ctx, http.MethodPut, engine+"/ballast/"+rand.Text(), value, nil) != nil {
-			time.Sleep(200 * time.Millisecond)
+			_ = wait.Sleep(ctx, 200*time.Millisecond)
 			continue
 		}
 		last, slowest = time.Now(), max(slowest, min(time.Since(began), 5*time.Second))

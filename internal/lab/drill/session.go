@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/poll"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
@@ -143,7 +143,7 @@ func (s *Session) prepare(ctx context.Context, access lab.Access) error {
 func (s *Session) retry(ctx context.Context, try func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	return poll.Until(ctx, 500*time.Millisecond, try)
+	return wait.Until(ctx, 500*time.Millisecond, try)
 }
 
 func (s *Session) issueOwn() (err error) {

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/lab"
 )
 
@@ -98,7 +99,8 @@ func TakeDown(ctx context.Context, dir string) error {
 		return err
 	}
 	requested := err == nil
-	for deadline := time.Now().Add(downTimeout); ; {
+	deadline := time.Now().Add(downTimeout)
+	for range wait.Every(20 * time.Millisecond).Attempts(ctx) {
 		var running *RunningError
 		switch err := Clean(dir); {
 		case requested && errors.Is(err, ErrNoLab):
@@ -108,12 +110,8 @@ func TakeDown(ctx context.Context, dir string) error {
 		case time.Now().After(deadline):
 			return fmt.Errorf("take the lab down: timeout: %w", err)
 		}
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-time.After(20 * time.Millisecond):
-		}
 	}
+	return context.Cause(ctx)
 }
 
 // readReplies writes progress messages to the writer, and returns the last reply.

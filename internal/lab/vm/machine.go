@@ -23,8 +23,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/poll"
 )
 
 // PortSSH is reached from the host unless the config forwards other ports.
@@ -320,7 +320,7 @@ func (m *Machine) Config() Config { return m.config }
 // Address is the address on the host's loopback that is forwarded to a guest port, one of Config.Forwards.
 func (m *Machine) Address(guestPort int) string { return m.forwards[guestPort] }
 
-// Poll is [poll.Until] for as long as the machine runs. Its error ends with the last lines of the console.
+// Poll is [wait.Until] for as long as the machine runs. Its error ends with the last lines of the console.
 func (m *Machine) Poll(ctx context.Context, interval time.Duration, try func(context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -331,7 +331,7 @@ func (m *Machine) Poll(ctx context.Context, interval time.Duration, try func(con
 		}
 		cancel(err)
 	}()
-	if err := poll.Until(ctx, interval, try); err != nil {
+	if err := wait.Until(ctx, interval, try); err != nil {
 		return m.WithConsole(err)
 	}
 	return nil

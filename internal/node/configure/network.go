@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/source"
@@ -163,26 +164,26 @@ func (o Options) awaitNetwork(ctx context.Context, n *netconf.Network) {
 		return
 	}
 	seconds, _ := strconv.Atoi(o.Baked.Parameters[node.NetworkParameter])
-	waiting, cancel := context.WithTimeout(ctx, time.Duration(seconds)*time.Second)
-	defer cancel()
-	for {
-		links, err := o.Interfaces.Links()
+	var links []netconf.Link
+	var problems []string
+	for range wait.Every(250 * time.Millisecond).For(time.Duration(seconds) * time.Second).Attempts(ctx) {
+		var err error
+		links, err = o.Interfaces.Links()
 		if err != nil {
 			o.Log.WarnContext(ctx, "cannot check the network", "error", err)
 			return
 		}
-		problems, awaited := networkProblems(list, links)
-		if awaited && waiting.Err() == nil {
-			time.Sleep(250 * time.Millisecond)
-			continue
+		var awaited bool
+		problems, awaited = networkProblems(list, links)
+		if !awaited {
+			break
 		}
-		for _, problem := range problems {
-			o.Log.WarnContext(ctx, "network: "+problem)
-		}
-		if len(problems) > 0 {
-			o.Log.WarnContext(ctx, netconf.Ports(links))
-		}
-		return
+	}
+	for _, problem := range problems {
+		o.Log.WarnContext(ctx, "network: "+problem)
+	}
+	if len(problems) > 0 {
+		o.Log.WarnContext(ctx, netconf.Ports(links))
 	}
 }
 

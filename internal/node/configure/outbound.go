@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/outbound"
 )
@@ -102,11 +103,10 @@ func (o Options) awaitResolver(ctx context.Context, want bool) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
-	for ctx.Err() == nil {
+	for range wait.Every(50 * time.Millisecond).Attempts(ctx) {
 		if running, err := outbound.Running(); err == nil && running == want {
 			return
 		}
-		time.Sleep(50 * time.Millisecond)
 	}
 	o.Log.ErrorContext(ctx, "hostcheck-outbound.service does not follow node.hcl, so the names in egress may be refused")
 }

@@ -2,6 +2,7 @@ package datadisk
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 // prefix begins the names of all partitions of Strongroom.
@@ -25,7 +27,8 @@ const prefix = "strongroom-"
 func Find(ctx context.Context, root string, s Selector) (string, error) {
 	const pause, stable = 500 * time.Millisecond, 8
 	same, last := 0, ""
-	for {
+	var missing error
+	for range wait.Every(pause).Attempts(ctx) {
 		d, _, err := find(root, s)
 		_, busy := os.Lstat(filepath.Join(root, "run/udev/queue"))
 		switch {
@@ -38,15 +41,9 @@ func Find(ctx context.Context, root string, s Selector) (string, error) {
 		if err == nil && (s.id != "" || same >= stable) {
 			return "/dev/" + d.name, nil
 		}
-		select {
-		case <-ctx.Done():
-			if err == nil {
-				err = errors.New("udev is still processing events")
-			}
-			return "", err
-		case <-time.After(pause):
-		}
+		missing = err
 	}
+	return "", cmp.Or(missing, errors.New("udev is still processing events"))
 }
 
 func find(root string, s Selector) (disk, []disk, error) {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 // The pauses between attempts double from the first to the last.
@@ -12,19 +14,13 @@ const firstPause, lastPause = 5 * time.Second, time.Minute
 
 // Retry repeats an attempt after a [SourceError]: the server may come back, or get the right image. Errors of the disk are final.
 func Retry(ctx context.Context, after func(time.Duration) <-chan time.Time, log func(string), attempt func() error) error {
-	pause := firstPause
-	for {
+	for turn := range wait.Backoff(firstPause, lastPause, 2).WithTimer(after).Attempts(ctx) {
 		err := attempt()
 		var source *SourceError
 		if !errors.As(err, &source) || ctx.Err() != nil {
 			return err
 		}
-		log(fmt.Sprintf("%v; retrying in %v", err, pause))
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-after(pause):
-		}
-		pause = min(2*pause, lastPause)
+		log(fmt.Sprintf("%v; retrying in %v", err, turn.Pause))
 	}
+	return ctx.Err()
 }

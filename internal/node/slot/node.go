@@ -1,6 +1,7 @@
 package slot
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/filelock"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 )
 
@@ -74,8 +76,9 @@ func (n Node) begin() (*step, error) {
 	if err != nil {
 		return nil, err
 	}
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		if err = filelock.Try(lock); !errors.Is(err, syscall.EWOULDBLOCK) || time.Now().After(deadline) {
+	for range wait.Every(20 * time.Millisecond).For(30 * time.Second).Attempts(context.Background()) {
+		err = filelock.Try(lock)
+		if !errors.Is(err, syscall.EWOULDBLOCK) {
 			break
 		}
 	}

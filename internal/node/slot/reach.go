@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"os"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 // reachedMark exists when an operator has reached the running trial. It does not survive the boot.
@@ -49,18 +51,14 @@ func (n Node) AwaitOperator(ctx context.Context, log *slog.Logger, requests func
 
 // awaitIncrease waits until a count rises. The count may begin again at zero meanwhile.
 func awaitIncrease(ctx context.Context, before uint64, count func() uint64) error {
-	for {
+	for range wait.Every(reachPace).Attempts(ctx) {
 		now := count()
 		if now > before {
 			return nil
 		}
 		before = now
-		select {
-		case <-ctx.Done():
-			return errNotReached
-		case <-time.After(reachPace):
-		}
 	}
+	return errNotReached
 }
 
 func (n Node) reached() bool {

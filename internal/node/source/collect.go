@@ -19,6 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/signature"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/node/seed"
 )
@@ -40,20 +41,26 @@ func (s *Sources) Collect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	wait, err := s.readSetting("seed-wait")
+	setting, err := s.readSetting("seed-wait")
 	if err != nil {
 		return err
 	}
-	seconds, _ := strconv.Atoi(string(bytes.TrimSpace(wait)))
+	seconds, _ := strconv.Atoi(string(bytes.TrimSpace(setting)))
 	deadline := time.Now().Add(time.Duration(seconds) * time.Second)
 	c, credentials := s.combine(keys)
-	for previous == nil && c.Config.Content == nil && c.Conflict == "" && time.Now().Before(deadline) {
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(250 * time.Millisecond):
+	awaited := func() bool {
+		return previous == nil && c.Config.Content == nil && c.Conflict == "" && time.Now().Before(deadline)
+	}
+	if awaited() {
+		for range wait.Every(250 * time.Millisecond).Delayed().Attempts(ctx) {
+			c, credentials = s.combine(keys)
+			if !awaited() {
+				break
+			}
 		}
-		c, credentials = s.combine(keys)
+		if err := ctx.Err(); err != nil {
+			return err
+		}
 	}
 	for _, reason := range c.Ignored {
 		s.Log.WarnContext(ctx, reason)

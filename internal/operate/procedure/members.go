@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
@@ -153,7 +154,8 @@ func describe(s messages.Survey, err error) string {
 // until calls look until it returns nil. Any other result says what is missing, and is shown as the progress of n.
 func (r Runner) until(ctx context.Context, n *client.Node, look func() error) error {
 	said := ""
-	for end := time.Now().Add(r.Wait); ; {
+	end := time.Now().Add(r.Wait)
+	for range wait.Every(r.Pace).Attempts(ctx) {
 		missing := look()
 		switch {
 		case missing == nil:
@@ -166,12 +168,8 @@ func (r Runner) until(ctx context.Context, n *client.Node, look func() error) er
 			said = missing.Error()
 			r.Progress(n, "waiting: "+said)
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(r.Pace):
-		}
 	}
+	return ctx.Err()
 }
 
 func (r Runner) waitHint() string {

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
@@ -110,12 +111,7 @@ func (r Runner) compare(ctx context.Context, p proof, sealed bool) error {
 	var running sync.WaitGroup
 	for i, o := range p {
 		running.Go(func() {
-			for end := time.Now().Add(proofPaces * r.Pace); ; time.Sleep(4 * r.Pace) {
-				errs[i] = o.compare(ctx, sealed)
-				if errs[i] == nil || time.Now().After(end) || ctx.Err() != nil {
-					return
-				}
-			}
+			errs[i] = wait.Every(4*r.Pace).For(proofPaces*r.Pace).Retry(ctx, func() error { return o.compare(ctx, sealed) })
 		})
 	}
 	running.Wait()

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -101,16 +102,15 @@ func (e standbyError) Unwrap() error { return e.error }
 
 // await repeats find for as long as only standbys respond. A cluster that is known by its id has responded before, so it is awaited after any error.
 func (f *finder) await(ctx context.Context, clusterID string, limit time.Duration) (*server, error) {
-	for end := time.Now().Add(limit); ; {
+	end := time.Now().Add(limit)
+	for range wait.Every(time.Second).Attempts(ctx) {
 		s, err := f.find(ctx, clusterID)
 		_, standby := errors.AsType[standbyError](err)
 		if err == nil || !standby && clusterID == "" || time.Now().After(end) {
 			return s, err
 		}
-		if err := sleep(ctx, time.Second); err != nil {
-			return nil, err
-		}
 	}
+	return nil, context.Cause(ctx)
 }
 
 // find connects to the active node of the cluster with an id; empty: of any cluster. It follows a standby's reference to the active node. If that

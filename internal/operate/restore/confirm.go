@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -54,8 +55,10 @@ func (r *run) confirm(ctx context.Context, uploadErr error) error {
 	}
 	var last state
 	since, unsealing := time.Now(), false
-	for {
+	var failure error
+	for range wait.Every(pollInterval).Attempts(ctx) {
 		now, err := r.look(ctx)
+		failure = err
 		if now != last {
 			last, since = now, time.Now()
 		}
@@ -79,10 +82,8 @@ func (r *run) confirm(ctx context.Context, uploadErr error) error {
 			return hints.With(errors.New("the server has sealed itself while it applied the snapshot"),
 				"its log has the reason, such as a full disk; restart the machine, and run the command again")
 		}
-		if ended := sleep(ctx, pollInterval); ended != nil {
-			return unconfirmed(errors.Join(ended, err))
-		}
 	}
+	return unconfirmed(errors.Join(context.Cause(ctx), failure))
 }
 
 func unconfirmed(err error) error {
@@ -101,7 +102,7 @@ func (r *run) look(ctx context.Context) (state, error) {
 		}
 		active, err := r.finder.find(ctx, "")
 		if err != nil {
-			if sleep(ctx, time.Second) == nil && health.Sealed {
+			if wait.Sleep(ctx, time.Second) == nil && health.Sealed {
 				return sealed, err
 			}
 			return silent, err

@@ -106,16 +106,6 @@ func (r *run) printf(format string, args ...any) { r.Print(fmt.Sprintf(format, a
 // unchanged marks an error that occurred before the server had the whole archive.
 func unchanged(err error) error { return fmt.Errorf("nothing was restored: %w", err) }
 
-// sleep returns early, with the cause, when the context ends.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-time.After(d):
-		return nil
-	}
-}
-
 // Size formats a number of bytes for people.
 func Size(bytes int64) string {
 	switch {

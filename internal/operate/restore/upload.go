@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -111,7 +112,7 @@ func (r *run) watch(ctx context.Context, file *gatedFile) error {
 	r.printf("sending %s", Size(file.size))
 	began := time.Now()
 	last, moved := int64(0), began
-	for sleep(ctx, r.pace.progress) == nil {
+	for range wait.Every(r.pace.progress).Delayed().Attempts(ctx) {
 		sent := file.offset.Load()
 		if sent != last || file.waiting.Load() {
 			last, moved = sent, time.Now()

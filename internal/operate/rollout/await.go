@@ -7,6 +7,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 // await waits for a new member that runs the target, is a healthy voter and passes. A node that does not pass does not join; if it has the address
@@ -64,7 +66,10 @@ func (r *run) watchNode(ctx context.Context, at *removed) (latest func() Node, s
 	last.Store(&Node{})
 	var watching sync.WaitGroup
 	watching.Go(func() {
-		for again := at != nil; again; again = pause(ctx, r.Interval) {
+		if at == nil {
+			return
+		}
+		for range wait.Every(r.Interval).Attempts(ctx) {
 			last.Store(new(r.Cluster.Node(ctx, at.Host)))
 		}
 	})
@@ -89,7 +94,8 @@ func (r *run) until(ctx context.Context, look func(context.Context, Cluster) (wa
 func (r *run) untilWithin(ctx context.Context, limit time.Duration, look func(context.Context, Cluster) (string, error)) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %s", limit))
 	defer cancel()
-	for last := ""; ; {
+	last := ""
+	for range wait.Every(r.Interval).Attempts(ctx) {
 		c, err := lookExcept(ctx, r.Cluster, r.Target.Foreign)
 		var waits string
 		if err != nil {
@@ -102,17 +108,6 @@ func (r *run) untilWithin(ctx context.Context, limit time.Duration, look func(co
 			r.Print("waiting: " + waits)
 			last = waits
 		}
-		if !pause(ctx, r.Interval) {
-			return fmt.Errorf("%s (%w)", last, context.Cause(ctx))
-		}
 	}
-}
-
-// pause waits for d, and reports whether the context still lasts.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-	return ctx.Err() == nil
+	return fmt.Errorf("%s (%w)", last, context.Cause(ctx))
 }

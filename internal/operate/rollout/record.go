@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"sync"
-	"time"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 )
 
@@ -77,14 +77,10 @@ func (r *record) update(ctx context.Context, change func(*progress)) error {
 
 // renew writes the record until the context ends, or until another rollout has taken it.
 func (r *record) renew(ctx context.Context) error {
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(quorum.DefaultExpiry / 4):
-		}
+	for range wait.Every(quorum.DefaultExpiry / 4).Delayed().Attempts(ctx) {
 		if err := r.update(ctx, func(*progress) {}); errors.Is(err, errTakenOver) {
 			return err
 		}
 	}
+	return nil
 }

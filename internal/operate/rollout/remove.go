@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -104,14 +105,12 @@ func (r *run) handOver(ctx context.Context, old Member) error {
 	if err := r.Cluster.Write(ctx, "sys/step-down", nil, nil); err != nil {
 		return fmt.Errorf("cannot make %s step down: %w", old.ID, err)
 	}
-	for end := time.Now().Add(electionTimeout); ; {
+	for range wait.Every(r.departure.Pace).For(electionTimeout).Attempts(ctx) {
 		if s, err := quorum.Look(ctx, r.Cluster); err == nil {
 			if m, _ := s.Find(old.ID); !m.Leader {
 				return nil
 			}
 		}
-		if time.Now().After(end) || !pause(ctx, r.departure.Pace) {
-			return errors.New("no other node than " + old.ID + " has become active")
-		}
 	}
+	return errors.New("no other node than " + old.ID + " has become active")
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
@@ -230,7 +231,7 @@ type inCloud struct{ *played }
 func (c inCloud) Node(ctx context.Context, host string) Node {
 	n := c.played.Node(ctx, host)
 	if n.AgentError != nil {
-		pause(ctx, time.Minute)
+		_ = wait.Sleep(ctx, time.Minute)
 	}
 	return n
 }

@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"slices"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
@@ -15,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
@@ -111,16 +111,9 @@ func (o *operation) prove(ctx context.Context, p messages.ReloadParameters, tria
 		return nil
 	}
 	o.call.Progress("opening new connections")
-	end := time.Now().Add(o.Limits.Settle)
-	for {
-		err := o.compare(ctx, p, b)
-		if err == nil {
-			break
-		}
-		if time.Now().After(end) || ctx.Err() != nil {
-			return hints.With(err, proofHint)
-		}
-		time.Sleep(o.Limits.Pace)
+	err := wait.Every(o.Limits.Pace).For(o.Limits.Settle).Retry(ctx, func() error { return o.compare(ctx, p, b) })
+	if err != nil {
+		return hints.With(err, proofHint)
 	}
 	if !p.Confirm {
 		return nil // The client is of an earlier release.
@@ -175,14 +168,15 @@ func (o *operation) awaitVerdict(ctx context.Context, trial *configure.Trial) er
 	if err := o.call.Item(messages.Challenge{Token: trial.Token, Sealed: o.sealed(ctx)}); err != nil {
 		return fmt.Errorf("the client has gone away before it could confirm the change: %w", err)
 	}
-	end := time.Now().Add(o.Limits.Proof)
-	verdict := trial.Verdict()
-	for ; verdict == nil; verdict = trial.Verdict() {
-		if time.Now().After(end) || ctx.Err() != nil {
-			return hints.With(fmt.Errorf("the client has not confirmed the change on a new connection within %s", o.Limits.Proof),
-				proofHint)
+	for range wait.Every(o.Limits.Pace).For(o.Limits.Proof).Attempts(ctx) {
+		if trial.Verdict() != nil {
+			break
 		}
-		time.Sleep(o.Limits.Pace)
+	}
+	verdict := trial.Verdict() // It also counts if it has arrived just before the context ended.
+	if verdict == nil {
+		return hints.With(fmt.Errorf("the client has not confirmed the change on a new connection within %s", o.Limits.Proof),
+			proofHint)
 	}
 	if verdict.Objection != "" {
 		return hints.With(errors.New(page.Printable(verdict.Objection)), proofHint)

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
@@ -117,11 +118,14 @@ func (n *Node) await(ctx context.Context, limit time.Duration, final func(cluste
 	if err != nil {
 		return cluster.Down
 	}
-	for end := time.Now().Add(limit); ; time.Sleep(n.Limits.Pace) {
-		if now := j.Look(ctx).Condition; final(now) || time.Now().After(end) || ctx.Err() != nil {
-			return now
+	var now cluster.Condition
+	for range wait.Every(n.Limits.Pace).For(limit).Attempts(ctx) {
+		now = j.Look(ctx).Condition
+		if final(now) {
+			break
 		}
 	}
+	return now
 }
 
 // awaitBack waits until a server that has started is as well as it was before. One that waits for key holders is.

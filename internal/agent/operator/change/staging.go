@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 // A staging holds the lock of the operations for as long as its upload takes, so an admin can cancel it. The two
@@ -74,12 +75,7 @@ func (o *operation) cancellable(ctx context.Context, run func(context.Context) e
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() {
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(cancelPace):
-			}
+		for range wait.Every(cancelPace).Delayed().Attempts(ctx) {
 			if _, cancelled := o.note(cancelledNote); cancelled {
 				cancel()
 				o.call.EndUpload()
@@ -112,7 +108,12 @@ func (o *operation) cancel(ctx context.Context) (messages.Outcome, error) {
 		return messages.Outcome{}, err
 	}
 	summary := "no staging is running"
-	for end := time.Now().Add(o.Limits.Back); o.stagingRuns(); time.Sleep(cancelPace) {
+	// Only the body ends this loop, so that a staging that still runs is never reported as ended.
+	end := time.Now().Add(o.Limits.Back)
+	for range wait.Every(cancelPace).Attempts(context.WithoutCancel(ctx)) {
+		if !o.stagingRuns() {
+			break
+		}
 		if time.Now().After(end) || ctx.Err() != nil {
 			return messages.Outcome{}, hints.With(fmt.Errorf("the staging has not ended after %s", o.Limits.Back),
 				"the disk may not respond: read the kernel's messages with imagebuild node logs")

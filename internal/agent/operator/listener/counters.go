@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 // counters keeps the file of [operator.Counters] up to date.
@@ -71,16 +72,12 @@ func (c *counters) change(apply func()) {
 
 // save writes the file after each change, at most ten times a second, and once more when the context ends.
 func (c *counters) save(ctx context.Context) {
-	for ctx.Err() == nil {
+	for range wait.Every(interval).Attempts(ctx) {
 		select {
 		case <-c.changed:
 		case <-ctx.Done():
 		}
 		c.write()
-		select {
-		case <-time.After(interval):
-		case <-ctx.Done():
-		}
 	}
 	c.write()
 }
