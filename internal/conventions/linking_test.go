@@ -6,7 +6,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -86,12 +88,7 @@ var budgets = []struct {
 func TestProgramsStayWithinTheirSize(t *testing.T) {
 	for _, budget := range budgets {
 		t.Run(budget.program, func(t *testing.T) {
-			path := filepath.Join(t.TempDir(), budget.program)
-			build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags=-s -w", "-o", path, module+"cmd/"+budget.program)
-			build.Env = append(os.Environ(), "CGO_ENABLED=0")
-			if out, err := build.CombinedOutput(); err != nil {
-				t.Fatalf("%v\n%s", err, out)
-			}
+			path := build(t, budget.program)
 			info, err := os.Stat(path)
 			if err != nil {
 				t.Fatal(err)
@@ -107,6 +104,41 @@ func TestProgramsStayWithinTheirSize(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Several processes of hostcheck run on every node, and each of them pays for the initialisation of all packages. Unlike
+// the resident memory, this figure does not depend on the kernel's page cache.
+func TestHostcheckAllocatesLittleBeforeMain(t *testing.T) {
+	const limit = 2 << 20
+	version := exec.CommandContext(t.Context(), build(t, "hostcheck"), "version")
+	version.Env = []string{"GODEBUG=inittrace=1"}
+	trace, err := version.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v\n%s", err, trace)
+	}
+	total := 0
+	for _, match := range regexp.MustCompile(`(\d+) bytes,`).FindAllSubmatch(trace, -1) {
+		size, err := strconv.Atoi(string(match[1]))
+		if err != nil {
+			t.Fatal(err)
+		}
+		total += size
+	}
+	if total == 0 || total > limit {
+		t.Errorf("the packages allocate %d bytes, want at most %d; use lazy.Regexp or sync.OnceValue\n%s", total, limit, trace)
+	}
+}
+
+// build compiles a program as `make build` does, and returns its path.
+func build(t *testing.T, program string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), program)
+	cmd := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags=-s -w", "-o", path, module+"cmd/"+program)
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return path
 }
 
 // functions reads the table of functions, which a stripped program keeps for its stack traces.

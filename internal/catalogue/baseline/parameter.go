@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 )
@@ -133,7 +134,7 @@ func (p *Parameter) validate() error {
 	complain := func(format string, args ...any) {
 		errs = append(errs, fmt.Errorf("parameter %s: "+format, append([]any{p.Name}, args...)...))
 	}
-	if !parameterName.MatchString(p.Name) {
+	if !parameterName().MatchString(p.Name) {
 		complain("name: must be lower-case words with underscores")
 	}
 	if (p.Type == "string") != (len(p.OneOf) > 0 || p.Pattern != "") || len(p.OneOf) > 0 && p.Pattern != "" {
@@ -172,7 +173,7 @@ func (p *Parameter) validate() error {
 	return errors.Join(errs...)
 }
 
-var parameterName = regexp.MustCompile(`^[a-z][a-z0-9]*(_[a-z0-9]+)*$`)
+var parameterName = lazy.Regexp(`^[a-z][a-z0-9]*(_[a-z0-9]+)*$`)
 
 func (p *Parameter) checkString(value string) error {
 	if len(p.OneOf) > 0 {
@@ -199,10 +200,10 @@ func (p *Parameter) checkNumber(value string) error {
 	return nil
 }
 
-var durationText = regexp.MustCompile(`^[1-9][0-9]{0,5}[smh]$`)
+var durationText = lazy.Regexp(`^[1-9][0-9]{0,5}[smh]$`)
 
 func (p *Parameter) checkDuration(value string) error {
-	if !durationText.MatchString(value) {
+	if !durationText().MatchString(value) {
 		return fmt.Errorf("%q is not a duration: want an integer with the unit s, m or h, such as %q", value, p.Default)
 	}
 	return nil
@@ -260,12 +261,12 @@ func contains(outer string, inner netip.Prefix) bool {
 	return err == nil && o.Contains(inner.Addr()) && o.Bits() <= inner.Bits()
 }
 
-var unitText = regexp.MustCompile(`^[A-Za-z0-9:_.\\-]+(@[A-Za-z0-9:_.\\-]*)?\.(service|socket|timer|path|mount|automount|target|slice|scope|swap|device)$`)
+var unitText = lazy.Regexp(`^[A-Za-z0-9:_.\\-]+(@[A-Za-z0-9:_.\\-]*)?\.(service|socket|timer|path|mount|automount|target|slice|scope|swap|device)$`)
 
 func (p *Parameter) checkUnits(value string) error {
 	seen := map[string]bool{}
 	for _, name := range strings.Fields(value) {
-		if !unitText.MatchString(name) || len(name) > 255 {
+		if !unitText().MatchString(name) || len(name) > 255 {
 			return fmt.Errorf("%q is not a unit name with a suffix (such as node-exporter.service or log-ship@eu.timer, separated by spaces)", name)
 		}
 		if seen[name] {

@@ -2,10 +2,11 @@ package baseline
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/strongroom/strongroom/internal/base/lazy"
 )
 
 // command is where a command of a script can begin.
@@ -13,21 +14,21 @@ const command = `(?:^|[;&|({]|\b(?:if|while|until|then|do|else)\b)[ \t]*`
 
 // setsVariable matches the places where a script or unit sets a variable, up to its name: assignments, loops, read, and Environment=. An interpreter's
 // own parser would not help, because scripts are in any language.
-var setsVariable = regexp.MustCompile(`(?m)` +
+var setsVariable = lazy.Regexp(`(?m)` +
 	command + `(?:(?:export|local|readonly|declare|typeset|my|let|const|var)[ \t]+)?(?:-[a-zA-Z]+[ \t]+)*\$?([a-z][a-z0-9_]*)(?:\[[^\]\n]*\])?[ \t]*[-+:?]?=[^=~]` +
 	`|` + command + `(?:for|foreach|select)[ \t]+\(?(?:(?:my|let|const|var)[ \t]+)?\$?([a-z][a-z0-9_]*)[ \t]+(?:in|of|\()` +
 	`|` + command + `(?:[A-Z]+=\S*[ \t]+)?(?:read|mapfile|readarray|getopts|printf[ \t]+-v)((?:[ \t]+[^\s;&|<>]+)+)` +
 	`|^Environment=["']?([a-z][a-z0-9_]*)=` +
 	`|\$\{([a-z][a-z0-9_]*):?=`)
 
-var commentLine = regexp.MustCompile(`(?m)^[ \t]*#.*`)
+var commentLine = lazy.Regexp(`(?m)^[ \t]*#.*`)
 
 // setBy returns the variables that a text sets itself. A value that refers to its own variable, such as api_port=${api_port}, is the way to bring a
 // parameter of the catalogue into a script, and does not count.
 func setBy(text string) map[string]bool {
 	own := map[string]bool{}
-	text = commentLine.ReplaceAllString(text, "")
-	for _, at := range setsVariable.FindAllStringSubmatchIndex(text, -1) {
+	text = commentLine().ReplaceAllString(text, "")
+	for _, at := range setsVariable().FindAllStringSubmatchIndex(text, -1) {
 		for group := 1; group < len(at)/2; group++ {
 			if at[2*group] < 0 {
 				continue
@@ -59,7 +60,7 @@ func (c *Catalogue) scriptNotices() []string {
 	look = func(file string, n *yaml.Node) {
 		if n.Kind == yaml.ScalarNode && strings.HasPrefix(n.Value, "#!") {
 			own := setBy(n.Value)
-			for _, use := range parameterUse.FindAllStringSubmatch(n.Value, -1) {
+			for _, use := range parameterUse().FindAllStringSubmatch(n.Value, -1) {
 				if name := use[1]; builtIn[name] && !own[name] && !strings.HasPrefix(use[0], "$$") {
 					own[name] = true // once
 					notices = append(notices, fmt.Sprintf("%s: ${%s} in this script is replaced by the parameter %[2]s; for a variable of the script write $${%[2]s}", place(file, n.Line), name))

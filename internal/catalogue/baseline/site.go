@@ -3,8 +3,9 @@ package baseline
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
+
+	"github.com/strongroom/strongroom/internal/base/lazy"
 )
 
 // File is a user's file: its path, for error messages, and its content.
@@ -25,10 +26,10 @@ func ReadFiles(names []string, read func(string) ([]byte, error)) ([]File, error
 	return files, errors.Join(errs...)
 }
 
-var familyName = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
+var familyName = lazy.Regexp(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
 func siteFamily(_, family string) error {
-	if !familyName.MatchString(family) {
+	if !familyName().MatchString(family) {
 		return fmt.Errorf("family %q: must be lower-case words with hyphens (such as acme)", family)
 	}
 	return nil

@@ -3,11 +3,11 @@ package baseline
 import (
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
@@ -22,11 +22,11 @@ const movedSuffix = "-strongroom"
 
 var (
 	// systemdFile matches the files of systemd. One hides another if the submatches are equal.
-	systemdFile = regexp.MustCompile(`^/(?:etc|run|lib|usr/lib|usr/local/lib)/systemd/(.+)$`)
+	systemdFile = lazy.Regexp(`^/(?:etc|run|lib|usr/lib|usr/local/lib)/systemd/(.+)$`)
 	// dropIn matches the drop-ins of units, whose names only decide the order in which systemd reads them.
-	dropIn = regexp.MustCompile(`^/usr/lib/systemd/system/[^/]+\.d/[^/]+\.conf$`)
+	dropIn = lazy.Regexp(`^/usr/lib/systemd/system/[^/]+\.d/[^/]+\.conf$`)
 	// sysusersLine matches the user or group ID, and the further group ID, in a line of sysusers.d.
-	sysusersLine = regexp.MustCompile(`(?m)^[ \t]*(?:u!?|g)[ \t]+\S+[ \t]+(\d+|-)(?::(\d+))?`)
+	sysusersLine = lazy.Regexp(`(?m)^[ \t]*(?:u!?|g)[ \t]+\S+[ \t]+(\d+|-)(?::(\d+))?`)
 )
 
 // claims are the names and numbers that the controls of a site use.
@@ -50,7 +50,7 @@ func claimsOf(statements []statement, p control.Profile) claims {
 		for _, f := range fragments {
 			// A mask is aimed at the file that it hides.
 			isMask := f.Target == "/dev/null"
-			if m := systemdFile.FindStringSubmatch(f.Path); m != nil && !isMask {
+			if m := systemdFile().FindStringSubmatch(f.Path); m != nil && !isMask {
 				c.files[m[1]] = claim{f, s.place}
 			}
 			if path.Base(path.Dir(f.Path)) == "sysusers.d" {
@@ -62,7 +62,7 @@ func claimsOf(statements []statement, p control.Profile) claims {
 }
 
 func (c claims) addIDs(sysusers, place string) {
-	for _, m := range sysusersLine.FindAllStringSubmatch(sysusers, -1) {
+	for _, m := range sysusersLine().FindAllStringSubmatch(sysusers, -1) {
 		for _, text := range m[1:] {
 			if id, err := strconv.Atoi(text); err == nil {
 				c.ids[id] = place
@@ -73,7 +73,7 @@ func (c claims) addIDs(sysusers, place string) {
 
 // replacing returns the position of the site's resource that would replace or hide a file of the catalogue, or "".
 func (c claims) replacing(name, content string) string {
-	m := systemdFile.FindStringSubmatch(name)
+	m := systemdFile().FindStringSubmatch(name)
 	if m == nil {
 		return ""
 	}
@@ -116,7 +116,7 @@ func (b *Baseline) yield(statements []statement) {
 // yieldsDropIn reports whether a file of the catalogue is a drop-in that has to move. If so, it adds a notice.
 func (b *Baseline) yieldsDropIn(sites claims, name, content string) bool {
 	at := sites.replacing(name, content)
-	if at == "" || !dropIn.MatchString(name) {
+	if at == "" || !dropIn().MatchString(name) {
 		return false
 	}
 	b.noticeMove(at, name, moved(name))

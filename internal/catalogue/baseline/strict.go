@@ -7,7 +7,6 @@ import (
 	"io"
 	"maps"
 	"reflect"
-	"regexp"
 	"slices"
 	"sort"
 	"strconv"
@@ -17,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/base/text"
 )
 
@@ -70,7 +70,7 @@ func document(file string, content []byte) (*yaml.Node, error) {
 	return doc.Content[0], nil
 }
 
-var yamlLine = regexp.MustCompile(`^(?:yaml: )?(?:line [0-9]+: )?`)
+var yamlLine = lazy.Regexp(`^(?:yaml: )?(?:line [0-9]+: )?`)
 
 // syntaxFixes are hints for messages of the library.
 var syntaxFixes = []struct{ message, hint string }{
@@ -83,12 +83,12 @@ var syntaxFixes = []struct{ message, hint string }{
 }
 
 // noBreakSpace matches a non-breaking space where YAML needs a blank. Texts that are copied from web pages have them.
-var noBreakSpace = regexp.MustCompile(`(?m)^[ -]*(?:[A-Za-z0-9_.]+:)?\x{00A0}`)
+var noBreakSpace = lazy.Regexp(`(?m)^[ -]*(?:[A-Za-z0-9_.]+:)?\x{00A0}`)
 
 // syntaxError adds the place. The library often reports the beginning of the block with the error; the line with the error is the last one of the
 // shortest beginning of the file that gives the same message.
 func syntaxError(file string, content []byte, err error) error {
-	messageOf := func(err error) string { return yamlLine.ReplaceAllString(err.Error(), "") }
+	messageOf := func(err error) string { return yamlLine().ReplaceAllString(err.Error(), "") }
 	message := messageOf(err)
 	ends := []int{}
 	for i, c := range content {
@@ -102,7 +102,7 @@ func syntaxError(file string, content []byte, err error) error {
 		err := yaml.Unmarshal(content[:ends[i]], &node)
 		return err != nil && messageOf(err) == message
 	})
-	if all := noBreakSpace.FindAllIndex(content[:ends[line-1]], -1); len(all) > 0 { // the last one before the error
+	if all := noBreakSpace().FindAllIndex(content[:ends[line-1]], -1); len(all) > 0 { // the last one before the error
 		line := 1 + bytes.Count(content[:all[len(all)-1][0]], []byte("\n"))
 		return hints.With(fmt.Errorf("%s: non-breaking space, which is no blank in YAML", place(file, line)), "delete it and type a blank")
 	}
@@ -115,12 +115,12 @@ func syntaxError(file string, content []byte, err error) error {
 }
 
 // number begins what people write as text, such as "see ticket #1234". Comments begin with a blank.
-var number = regexp.MustCompile(`^#[0-9]`)
+var number = lazy.Regexp(`^#[0-9]`)
 
 // cutTexts returns a notice for each value that ends before what may have been meant as a part of it.
 func cutTexts(file string, node *yaml.Node) []string {
 	var notices []string
-	if node.Kind == yaml.ScalarNode && node.Style == 0 && number.MatchString(node.LineComment) {
+	if node.Kind == yaml.ScalarNode && node.Style == 0 && number().MatchString(node.LineComment) {
 		notices = append(notices, fmt.Sprintf("%s: the text ends before %s, which is a comment in YAML; quote the text to keep it", place(file, node.Line), node.LineComment))
 	}
 	for _, child := range node.Content {
@@ -185,7 +185,7 @@ func decodeStrict(node *yaml.Node, target any) error {
 		}
 		var found int
 		if n, _ := fmt.Sscanf(message, "line %d:", &found); n == 1 {
-			line, message = found, yamlLine.ReplaceAllString(message, "")
+			line, message = found, yamlLine().ReplaceAllString(message, "")
 		}
 		return &lineError{line, errors.New(message)}
 	}
@@ -258,8 +258,8 @@ func conform(node *yaml.Node, t reflect.Type, key string) error {
 
 var (
 	// leadingZero matches the numbers whose octal and decimal values differ.
-	leadingZero = regexp.MustCompile(`^[-+]?0[0_]*[1-7]_*[0-7][0-7_]*$`)
-	boolean     = regexp.MustCompile(`^(?i:true|false|yes|no|on|off|y|n)$`)
+	leadingZero = lazy.Regexp(`^[-+]?0[0_]*[1-7]_*[0-7][0-7_]*$`)
+	boolean     = lazy.Regexp(`^(?i:true|false|yes|no|on|off|y|n)$`)
 )
 
 // conformScalar checks a number or a boolean. It accepts quoted ones. The library would read 0100 as 64, and 10.5 as 10.
@@ -269,12 +269,12 @@ func conformScalar(node *yaml.Node, kind reflect.Kind, key string) error {
 	}
 	node.Tag, node.Style = "", 0
 	if kind == reflect.Bool {
-		if !boolean.MatchString(node.Value) {
+		if !boolean().MatchString(node.Value) {
 			return wrong("", "%q is neither true nor false", node.Value)
 		}
 		return nil
 	}
-	if leadingZero.MatchString(node.Value) {
+	if leadingZero().MatchString(node.Value) {
 		return wrong("write it without the leading zero", "%s could be a decimal or an octal number", node.Value)
 	}
 	switch tag := node.ShortTag(); {

@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
@@ -68,7 +68,7 @@ func (c *Catalogue) variablesOf(p control.Profile) (variables, error) {
 }
 
 // parameterUse matches a parameter, such as ${memory_lock}, or another variable, such as ${server.unit}. A second $ before it, $${…}, means the text itself.
-var parameterUse = regexp.MustCompile(`\$?\$\{([a-z][a-z0-9_]*(?:\.[a-z_]+)?)\}`)
+var parameterUse = lazy.Regexp(`\$?\$\{([a-z][a-z0-9_]*(?:\.[a-z_]+)?)\}`)
 
 // substitute copies a node and replaces ${variables}. If a value is only a variable, its type is determined again, so that ${api_port} can be a
 // number. An item of a list that is only a list variable is replaced by its entries.
@@ -95,7 +95,7 @@ func substitute(node *yaml.Node, vars variables) (*yaml.Node, error) {
 	if out.Value, err = vars.fill(node.Value); err != nil {
 		return nil, &lineError{node.Line, err}
 	}
-	if use := parameterUse.FindString(node.Value); use == node.Value && !strings.HasPrefix(use, "$$") {
+	if use := parameterUse().FindString(node.Value); use == node.Value && !strings.HasPrefix(use, "$$") {
 		out.Tag, out.Style = "", 0 // determine the type from the value
 		if out.Value != "" && out.ShortTag() == "!!null" {
 			out.Tag = "!!str" // a parameter with the text "null" or "~"
@@ -106,7 +106,7 @@ func substitute(node *yaml.Node, vars variables) (*yaml.Node, error) {
 
 // list returns the entries if a node is only a list variable.
 func (vars variables) list(n *yaml.Node) ([]string, bool) {
-	use := parameterUse.FindStringSubmatch(n.Value)
+	use := parameterUse().FindStringSubmatch(n.Value)
 	if n.Kind != yaml.ScalarNode || use == nil || use[0] != n.Value || strings.HasPrefix(use[0], "$$") {
 		return nil, false
 	}
@@ -122,7 +122,7 @@ func (vars variables) fill(text string) (string, error) {
 	}
 	var errs []error
 	isScript, own := strings.HasPrefix(text, "#!"), setBy(text)
-	out := parameterUse.ReplaceAllStringFunc(text, func(use string) string {
+	out := parameterUse().ReplaceAllStringFunc(text, func(use string) string {
 		if literal, ok := strings.CutPrefix(use, "$$"); ok {
 			return "$" + literal
 		}

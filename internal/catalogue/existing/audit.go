@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/access"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
@@ -135,14 +135,14 @@ func (r *run) socketSink(s *Server, receiver string) sink {
 }
 
 // standardStream matches the names of a process's own standard output and error.
-var standardStream = regexp.MustCompile(`^(?:(?i:stdout)|/dev/std(?:out|(err))|/(?:dev|proc/self)/fd/(?:1|(2)))$`)
+var standardStream = lazy.Regexp(`^(?:(?i:stdout)|/dev/std(?:out|(err))|/(?:dev|proc/self)/fd/(?:1|(2)))$`)
 
 // fileSink finds the file that the server holds open for a device.
 func (r *run) fileSink(s *Server, file string) sink {
 	if file == "" {
 		return sink{err: errors.New("its file_path is not known")}
 	}
-	if m := standardStream.FindStringSubmatch(file); m != nil {
+	if m := standardStream().FindStringSubmatch(file); m != nil {
 		descriptor := "1"
 		if m[1]+m[2] != "" {
 			descriptor = "2"
@@ -175,7 +175,7 @@ func (r *run) fileSink(s *Server, file string) sink {
 	// A rotation renames the file, to audit.log.1 or into a directory below, and deletes it later.
 	for _, other := range open {
 		rest, ok := strings.CutPrefix(path.Base(other), path.Base(file))
-		if ok && rotationSuffix.MatchString(rest) && strings.HasPrefix(other, path.Dir(file)+"/") {
+		if ok && rotationSuffix().MatchString(rest) && strings.HasPrefix(other, path.Dir(file)+"/") {
 			to := openSink(other)
 			to.reopen = true
 			return to
@@ -187,7 +187,7 @@ func (r *run) fileSink(s *Server, file string) sink {
 	return sink{err: fmt.Errorf("the server does not have %s open", file)}
 }
 
-var rotationSuffix = regexp.MustCompile(`^([-._][0-9][-._0-9]*|\.old|\.bak)?( \(deleted\))?$`)
+var rotationSuffix = lazy.Regexp(`^([-._][0-9][-._0-9]*|\.old|\.bak)?( \(deleted\))?$`)
 
 // openSink judges what a link in /proc/PID/fd leads to.
 func openSink(target string) sink {

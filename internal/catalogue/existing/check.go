@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"regexp"
 	"slices"
 	"strings"
 
 	catalogue "github.com/strongroom/strongroom/hardening/existing"
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
@@ -97,10 +97,10 @@ const NeedsRoot = "needs root: sudo hostcheck verify"
 // asRoot reports whether root has started hostcheck. Recordings from before this was read are of root.
 func (r *run) asRoot() bool {
 	status, err := r.ReadFile("/proc/self/status")
-	return err != nil || effectiveRoot.Match(status)
+	return err != nil || effectiveRoot().Match(status)
 }
 
-var effectiveRoot = regexp.MustCompile(`(?m)^Uid:\t\d+\t0\t`)
+var effectiveRoot = lazy.Regexp(`(?m)^Uid:\t\d+\t0\t`)
 
 // run collects what one check finds on a host.
 type run struct {

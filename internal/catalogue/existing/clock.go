@@ -1,10 +1,10 @@
 package existing
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
@@ -61,13 +61,13 @@ func (r *run) synchronise() []string {
 }
 
 // chronyAllows matches the directive with which chrony becomes a server.
-var chronyAllows = regexp.MustCompile(`(?m)^\s*allow\b`)
+var chronyAllows = lazy.Regexp(`(?m)^\s*allow\b`)
 
 // servesTime reports whether a time service opens a port for other machines when it starts.
 func (r *run) servesTime(unit string) bool {
 	if strings.HasPrefix(unit, "chrony") {
 		files := append(r.filesIn("/etc/chrony/chrony.conf", "/etc/chrony/conf.d"), r.filesIn("/etc/chrony.conf", "/etc/chrony.d")...)
-		return slices.ContainsFunc(files, func(file string) bool { return chronyAllows.MatchString(r.value(file)) })
+		return slices.ContainsFunc(files, func(file string) bool { return chronyAllows().MatchString(r.value(file)) })
 	}
 	return strings.HasPrefix(unit, "ntp")
 }

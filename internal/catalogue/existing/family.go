@@ -3,10 +3,10 @@ package existing
 import (
 	"context"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
@@ -52,7 +52,7 @@ var supervisors = []string{
 }
 
 // sharedUnit matches units that run whatever they are given. Their settings would apply to all of it.
-var sharedUnit = regexp.MustCompile(`^(atd|cloud-.*|crond?|google-startup-scripts|nomad|rc-local|runit|sshd?(@.*)?|supervisord?)\.service$`)
+var sharedUnit = lazy.Regexp(`^(atd|cloud-.*|crond?|google-startup-scripts|nomad|rc-local|runit|sshd?(@.*)?|supervisord?)\.service$`)
 
 // findStarter works out what has started a running server: a unit of its own or a supervisor, and which scripts.
 func (s *Server) findStarter(ctx context.Context, h host.Host, processes []host.ProcessSummary) {
@@ -72,7 +72,7 @@ func (s *Server) findStarter(ctx context.Context, h host.Host, processes []host.
 	}
 	if s.Supervisor == "" && s.Unit != "" && !mentionsServer(s.Unit) {
 		family := s.family(processes)
-		if sharedUnit.MatchString(s.Unit) || slices.ContainsFunc(processes, func(p host.ProcessSummary) bool {
+		if sharedUnit().MatchString(s.Unit) || slices.ContainsFunc(processes, func(p host.ProcessSummary) bool {
 			return p.ControlGroup == s.Process.ControlGroup && !family[p.PID]
 		}) {
 			s.Supervisor = oneLine(s.Unit)
@@ -98,12 +98,12 @@ func (s *Server) findStarter(ctx context.Context, h host.Host, processes []host.
 	}
 }
 
-var interpreter = regexp.MustCompile(`^((ba|da|a|k|z)?sh|(python|perl|ruby)[0-9.]*)$`)
+var interpreter = lazy.Regexp(`^((ba|da|a|k|z)?sh|(python|perl|ruby)[0-9.]*)$`)
 
 // scriptsOf returns the script that an interpreter runs, and the configuration that a supervisor was given with -c.
 func scriptsOf(arguments []string) []string {
 	var out []string
-	if len(arguments) == 0 || !interpreter.MatchString(path.Base(arguments[0])) {
+	if len(arguments) == 0 || !interpreter().MatchString(path.Base(arguments[0])) {
 		return nil
 	}
 	for i := 1; i < len(arguments); i++ {

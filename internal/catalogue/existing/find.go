@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/catalogue/serverconfig"
@@ -116,11 +116,11 @@ func mayBeServer(h host.Host, p host.ProcessSummary) bool {
 func pidText(pid int) string { return strconv.Itoa(pid) }
 
 // programName matches what packages and people call the program: vault-1.21.1, vault_ent, bao.real, .vault-wrapped.
-var programName = regexp.MustCompile(`^\.*(vault|bao|openbao)(v?[0-9].*|[-_.+].*)?$`)
+var programName = lazy.Regexp(`^\.*(vault|bao|openbao)(v?[0-9].*|[-_.+].*)?$`)
 
 // productOf recognises a server by the name of its program.
 func productOf(program string) (server.Product, bool) {
-	m := programName.FindStringSubmatch(path.Base(program))
+	m := programName().FindStringSubmatch(path.Base(program))
 	if m == nil {
 		return server.Product{}, false
 	}
@@ -251,14 +251,14 @@ func (s *Server) Storage() (kind, dir string) {
 	return kind, dir
 }
 
-var containerGroup = regexp.MustCompile(`^(docker|libpod|crio|cri-containerd|kubepods|lxc|machine)\b`)
+var containerGroup = lazy.Regexp(`^(docker|libpod|crio|cri-containerd|kubepods|lxc|machine)\b`)
 
 var runtimes = map[string]string{"docker": "docker", "libpod": "podman", "crio": "kubernetes", "cri-containerd": "kubernetes", "kubepods": "kubernetes", "lxc": "lxc", "machine": "nspawn"}
 
 // owner reads from a control group which unit and which container runtime started the process.
 func owner(group string) (unit, container string) {
 	for _, part := range strings.Split(group, "/") {
-		m := containerGroup.FindStringSubmatch(part)
+		m := containerGroup().FindStringSubmatch(part)
 		if m != nil && container == "" && part != "machine.slice" && !strings.HasSuffix(part, ".service") { // docker.service is the runtime itself
 			container = runtimes[m[1]]
 		}

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"unicode"
+
+	"github.com/strongroom/strongroom/internal/base/lazy"
 )
 
 // A fix is a shell script. Its commands can be pasted as they are, also twice, and what only a person can decide is a
@@ -111,14 +113,14 @@ func (s *Server) configFiles() []string {
 	return out
 }
 
-var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
+var plainWord = lazy.Regexp(`^[\w@%+=:,./-]+$`)
 
 // quote returns names of files or units as words of a shell. The server's account may have chosen them: no character may have another meaning, and none may
 // end a comment.
 func quote(names ...string) string {
 	words := make([]string, len(names))
 	for i, name := range names {
-		if words[i] = name; !plainWord.MatchString(name) {
+		if words[i] = name; !plainWord().MatchString(name) {
 			words[i] = "'" + strings.ReplaceAll(oneLine(name), "'", `'\''`) + "'"
 		}
 	}

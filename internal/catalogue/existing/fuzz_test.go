@@ -22,7 +22,7 @@ func FuzzQuote(f *testing.F) {
 		if strings.ContainsFunc(word, unicode.IsControl) {
 			t.Fatalf("%q has a control character", word)
 		}
-		if plainWord.MatchString(word) {
+		if plainWord().MatchString(word) {
 			return
 		}
 		inside, ok := strings.CutPrefix(word, "'")

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"math/bits"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
@@ -22,7 +22,7 @@ type reachable struct {
 }
 
 // guestInterface matches the interfaces that lead to the host's own containers and virtual machines.
-var guestInterface = regexp.MustCompile(
+var guestInterface = lazy.Regexp(
 	`^(lo|(docker|podman|cni|cni-podman|virbr|lxcbr|lxdbr|incusbr)\d+|docker_gwbridge|br-[0-9a-f]{12}|(veth|cali)[0-9a-f]{7,})$`)
 
 // interfaces lists the addresses at which other machines reach the host, each with its interface.
@@ -37,7 +37,7 @@ func (r *run) interfaces() ([]reachable, error) {
 	}
 	var out []reachable
 	add := func(i reachable) {
-		if !guestInterface.MatchString(i.name) && !slices.Contains(out, i) {
+		if !guestInterface().MatchString(i.name) && !slices.Contains(out, i) {
 			out = append(out, i)
 		}
 	}

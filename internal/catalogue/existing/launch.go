@@ -4,10 +4,10 @@ import (
 	"encoding/json"
 	"os"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
 
@@ -94,15 +94,15 @@ func (l launchReader) inCommand(words []string, depth int) (launch, bool) {
 }
 
 var (
-	assignment = regexp.MustCompile(`^\s*(?:export\s+|readonly\s+)?(\w+)\s*=\s*(.*)`)
-	shellWord  = regexp.MustCompile(`(?:"[^"]*"|'[^']*'|[^\s;&|<>"'])+|[;&|<>]`)
-	valueEnd   = regexp.MustCompile(`"[^"]*"|'[^']*'|(;|\s#)`)
+	assignment = lazy.Regexp(`^\s*(?:export\s+|readonly\s+)?(\w+)\s*=\s*(.*)`)
+	shellWord  = lazy.Regexp(`(?:"[^"]*"|'[^']*'|[^\s;&|<>"'])+|[;&|<>]`)
+	valueEnd   = lazy.Regexp(`"[^"]*"|'[^']*'|(;|\s#)`)
 	unquote    = strings.NewReplacer(`"`, "", "'", "")
 )
 
 // assignedValue returns the value in the rest of a line after an equals sign, without a comment or a further command.
 func assignedValue(rest string) string {
-	for _, m := range valueEnd.FindAllStringSubmatchIndex(rest, -1) {
+	for _, m := range valueEnd().FindAllStringSubmatchIndex(rest, -1) {
 		if m[2] >= 0 {
 			rest = rest[:m[2]]
 			break
@@ -115,11 +115,11 @@ func assignedValue(rest string) string {
 func (l launchReader) inText(text string, depth int) (launch, bool) {
 	var sourced []string
 	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", " ")) {
-		if m := assignment.FindStringSubmatch(line); m != nil {
+		if m := assignment().FindStringSubmatch(line); m != nil {
 			l.variables[m[1]], line = assignedValue(m[2]), m[2]
 		}
 		var words []string
-		for _, word := range append(shellWord.FindAllString(line, -1), ";") {
+		for _, word := range append(shellWord().FindAllString(line, -1), ";") {
 			comment := word[0] == '#'
 			if !comment && !strings.Contains(";&|<>", word) {
 				words = append(words, unquote.Replace(word))
@@ -195,7 +195,7 @@ func launchOf(h host.Host, u host.Unit) (launch, bool) {
 	l := newLaunchReader(h)
 	for _, words := range commands(u, "ExecStart") {
 		if fromArguments(words, "") == nil || strings.Contains(strings.Join(words, ""), "$") {
-			settings := strings.Join(shellWord.FindAllString(u.Properties["Environment"], -1), "\n")
+			settings := strings.Join(shellWord().FindAllString(u.Properties["Environment"], -1), "\n")
 			for _, file := range environmentFiles(h, u) {
 				settings += "\n" + l.text(file)
 			}

@@ -5,9 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/lazy"
 )
 
 // loginDaemons are the programs through which somebody logs in from another machine.
@@ -154,7 +155,7 @@ func (r *run) dropbearOnlyKeys() {
 		}
 		flags := ""
 		for _, a := range p.Arguments {
-			flags += dropbearSwitches.FindString(a)
+			flags += dropbearSwitches().FindString(a)
 		}
 		r.hold(strings.Contains(flags, "s") && strings.Contains(flags, "w"), source, want, cmp.Or(flags, "neither"),
 			"# when everybody logs in with a key, and not as root, start dropbear with -s -w")
@@ -162,4 +163,4 @@ func (r *run) dropbearOnlyKeys() {
 }
 
 // dropbearSwitches matches the flags at the beginning of an argument that take no value.
-var dropbearSwitches = regexp.MustCompile(`^-[BEFRaegijkmstwz]+`)
+var dropbearSwitches = lazy.Regexp(`^-[BEFRaegijkmstwz]+`)

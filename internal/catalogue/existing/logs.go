@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/access"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
@@ -71,12 +72,12 @@ func (r *run) shipper(processes []host.ProcessSummary) (sending, idle string) {
 	for _, p := range processes {
 		switch {
 		case isOneOf(p, journalUploaders),
-			p.Name == "rsyslogd" && r.forwards(rsyslogTarget, "/etc/rsyslog.conf", "/etc/rsyslog.d"),
-			p.Name == "syslog-ng" && r.forwards(syslogNGTarget, "/etc/syslog-ng/syslog-ng.conf", "/etc/syslog-ng/conf.d"):
+			p.Name == "rsyslogd" && r.forwards(rsyslogTarget(), "/etc/rsyslog.conf", "/etc/rsyslog.d"),
+			p.Name == "syslog-ng" && r.forwards(syslogNGTarget(), "/etc/syslog-ng/syslog-ng.conf", "/etc/syslog-ng/conf.d"):
 			return p.Name, ""
 		case !isOneOf(p, shippers):
 		case p.Name == "journalctl" || slices.ContainsFunc(r.descriptors(p.PID), func(d descriptor) bool {
-			return slices.Contains(logs, d.file) || systemLog.MatchString(d.file)
+			return slices.Contains(logs, d.file) || systemLog().MatchString(d.file)
 		}):
 			return p.Name, ""
 		default:
@@ -95,12 +96,12 @@ func (r *run) shipsLogs(a access.Account) bool {
 }
 
 var (
-	systemLog = regexp.MustCompile(`^/(var|run)/log/(journal/.*|messages|syslog)$`)
+	systemLog = lazy.Regexp(`^/(var|run)/log/(journal/.*|messages|syslog)$`)
 	// rsyslogTarget matches a rule that sends the server's facilities to a host, which is the last group that matches.
-	rsyslogTarget = regexp.MustCompile(`(?im)^\s*(?:(?:[^#\s]*[;,])?(?:\*|auth|daemon|local\d)[^#\s]*\s+|(?:if\s|[:&])[^#\n]*\s)?` +
+	rsyslogTarget = lazy.Regexp(`(?im)^\s*(?:(?:[^#\s]*[;,])?(?:\*|auth|daemon|local\d)[^#\s]*\s+|(?:if\s|[:&])[^#\n]*\s)?` +
 		`(?:(?:@@?(?:\([^)]*\))?|:omrelp:)(\[[^\]]+\]|[\w.-]+)|` +
 		`action\([^)]*\b(?:target|server|broker)\s*=\s*\[?\s*"([^"]+)")`)
-	syslogNGTarget = regexp.MustCompile(`(?m)^\s*destination\s[^}]*\b(?:network|syslog|tcp|udp)\s*\(\s*["']?([^"'\s)]+)`)
+	syslogNGTarget = lazy.Regexp(`(?m)^\s*destination\s[^}]*\b(?:network|syslog|tcp|udp)\s*\(\s*["']?([^"'\s)]+)`)
 )
 
 // forwards reports whether the configuration of a syslog daemon sends messages to another machine.

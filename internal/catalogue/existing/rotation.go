@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/lazy"
 )
 
 // rotation is a rule of logrotate.
@@ -18,10 +20,10 @@ type rotation struct {
 
 var (
 	// leftOver matches the files that logrotate does not read in a directory.
-	leftOver = regexp.MustCompile(`(~|,v|\.(bak|cfsaved|disabled|dpkg-\w+|rpm(new|orig|save)|swp|ucf-\w+))$`)
+	leftOver = lazy.Regexp(`(~|,v|\.(bak|cfsaved|disabled|dpkg-\w+|rpm(new|orig|save)|swp|ucf-\w+))$`)
 	// reopening matches a command that makes a server open its logs again.
-	reopening = regexp.MustCompile(`(?m)^[^#\n]*(HUP|hup|kill\s+-1\b|reload|restart)`)
-	ruleWord  = regexp.MustCompile(`"[^"]*"|'[^']*'|[^\s{]+`)
+	reopening = lazy.Regexp(`(?m)^[^#\n]*(HUP|hup|kill\s+-1\b|reload|restart)`)
+	ruleWord  = lazy.Regexp(`"[^"]*"|'[^']*'|[^\s{]+`)
 )
 
 // parseRotations reads the rules in a file of logrotate.
@@ -29,7 +31,7 @@ func parseRotations(file, text string) []rotation {
 	var out []rotation
 	rule, inRule, script := rotation{file: file}, false, ""
 	for line := range strings.Lines(text) {
-		words := ruleWord.FindAllString(line, -1)
+		words := ruleWord().FindAllString(line, -1)
 		first := append(words, "")[0]
 		switch {
 		case script != "" && first == "endscript":
@@ -60,7 +62,7 @@ func parseRotations(file, text string) []rotation {
 // rotationOf finds the rule for a log.
 func (r *run) rotationOf(log string) (rotation, bool) {
 	for _, file := range r.filesIn("/etc/logrotate.conf", "/etc/logrotate.d") {
-		if leftOver.MatchString(file) {
+		if leftOver().MatchString(file) {
 			continue
 		}
 		text, _ := r.ReadFile(file)
@@ -92,7 +94,7 @@ func (r *run) checkRotation(s *Server, log string) {
 		r.fail(log, want, "in no file of /etc/logrotate.d", append(install, r.rotate(s, log, reopen)...)...)
 	case install != nil:
 		r.fail(log, want, "logrotate is not installed", install...)
-	case !rule.copies && (output || !reopening.MatchString(rule.script)):
+	case !rule.copies && (output || !reopening().MatchString(rule.script)):
 		r.fail(log, want, rule.file+" renames it, but the server goes on writing to the old file",
 			unsure("add to the rule in "+quote(rule.file)+":", reopen...)...)
 	default:

@@ -72,7 +72,7 @@ func (r *run) script(file string) (string, error) {
 func secretVariables(script string) []string {
 	var names []string
 	for line := range strings.Lines(script) {
-		if m := assignment.FindStringSubmatch(line); m != nil && backends.IsSecretVariable(m[1]) {
+		if m := assignment().FindStringSubmatch(line); m != nil && backends.IsSecretVariable(m[1]) {
 			if value := assignedValue(m[2]); value != "" && !strings.ContainsAny(value[:1], "$`") {
 				names = append(names, m[1])
 			}

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"encoding/base64"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/access"
 )
 
@@ -150,10 +150,10 @@ func isDirectoryService(source string) bool { return source != "files" && source
 var pamDirectories = []string{"/etc/pam.d", "/usr/lib/pam.d", "/usr/etc/pam.d"}
 
 // pamInclude matches a line that takes the authentication from another file. Its group is the file.
-var pamInclude = regexp.MustCompile(`(?m)^\s*(?:@include|-?auth\s+(?:include|substack))\s+(\S+)`)
+var pamInclude = lazy.Regexp(`(?m)^\s*(?:@include|-?auth\s+(?:include|substack))\s+(\S+)`)
 
 // pamAuthentication matches a line that authenticates. Its group is the module.
-var pamAuthentication = regexp.MustCompile(`(?m)^\s*-?auth\s[^#\n]*?\b(pam_\w+)\.so`)
+var pamAuthentication = lazy.Regexp(`(?m)^\s*-?auth\s[^#\n]*?\b(pam_\w+)\.so`)
 
 // usualPAMModules admit nobody who does not know the account's own password.
 var usualPAMModules = strings.Fields(`
@@ -166,12 +166,12 @@ func (r *run) furtherPAMModule(d *sshDaemon) string {
 	names := []string{cmp.Or(d.settings["pamservicename"], "sshd")}
 	for i := 0; i < len(names) && i < maxSSHDFiles; i++ {
 		text := r.pamFile(names[i])
-		for _, m := range pamAuthentication.FindAllStringSubmatch(text, -1) {
+		for _, m := range pamAuthentication().FindAllStringSubmatch(text, -1) {
 			if !slices.Contains(usualPAMModules, m[1]) {
 				return m[1]
 			}
 		}
-		for _, m := range pamInclude.FindAllStringSubmatch(text, -1) {
+		for _, m := range pamInclude().FindAllStringSubmatch(text, -1) {
 			if !slices.Contains(names, m[1]) {
 				names = append(names, m[1])
 			}

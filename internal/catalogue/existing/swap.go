@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/access"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 )
@@ -88,12 +89,12 @@ func (r *run) keepsSecrets(s host.Swap) string {
 
 // encryptedDevice matches the UUIDs that cryptsetup gives to devices. Those of dm-verity and dm-integrity begin with
 // CRYPT- too, but are not encrypted.
-var encryptedDevice = regexp.MustCompile(`^CRYPT-(LUKS[12]|PLAIN|LOOPAES|TCRYPT|BITLK|FVAULT2)-`)
+var encryptedDevice = lazy.Regexp(`^CRYPT-(LUKS[12]|PLAIN|LOOPAES|TCRYPT|BITLK|FVAULT2)-`)
 
 // encrypted reports whether a block device is one of dm-crypt, or consists of such devices only, as a logical volume in an encrypted partition.
 func (r *run) encrypted(device string) bool {
 	dir := "/sys/class/block/" + device
-	if uuid, err := r.ReadFile(dir + "/dm/uuid"); err == nil && encryptedDevice.Match(uuid) {
+	if uuid, err := r.ReadFile(dir + "/dm/uuid"); err == nil && encryptedDevice().Match(uuid) {
 		return true
 	}
 	parts, err := r.ReadDir(dir + "/slaves")
@@ -114,7 +115,7 @@ func (r *run) swapForbidden(group string) bool {
 }
 
 // swapInFstab matches an entry for swap. Its groups are the device and the beginning of the options.
-var swapInFstab = regexp.MustCompile(`(?m)^[ \t]*([^#\s]\S*)[ \t]+\S+[ \t]+swap\b([ \t]+\S)?`)
+var swapInFstab = lazy.Regexp(`(?m)^[ \t]*([^#\s]\S*)[ \t]+\S+[ \t]+swap\b([ \t]+\S)?`)
 
 // swapOff returns the commands that end swapping to some devices, now and after a restart of the machine. all says that
 // the host has no other swap.
@@ -123,7 +124,7 @@ func (r *run) swapOff(devices []string, all bool) []string {
 	fstab, _ := r.ReadFile("/etc/fstab")
 	unlisted := slices.Clone(devices)
 	var edits []string
-	for _, entry := range swapInFstab.FindAllStringSubmatch(string(fstab), -1) {
+	for _, entry := range swapInFstab().FindAllStringSubmatch(string(fstab), -1) {
 		name, device := entry[1], r.fstabDevice(entry[1])
 		switch {
 		case slices.Contains(devices, device):
@@ -133,7 +134,7 @@ func (r *run) swapOff(devices []string, all bool) []string {
 		default:
 			continue
 		}
-		if entry[2] == "" || !plainWord.MatchString(name) || r.readOnly("/etc/fstab") {
+		if entry[2] == "" || !plainWord().MatchString(name) || r.readOnly("/etc/fstab") {
 			edits = append(edits, "# give "+quote(name)+" the option noauto in /etc/fstab")
 			continue
 		}

@@ -104,7 +104,7 @@ func isSystem(unit string) bool {
 
 // runsJobs reports whether a service starts programs for others, so that its name says nothing about them.
 func runsJobs(unit string) bool {
-	return slices.Contains(jobUnits, unitName(unit)) || sharedUnit.MatchString(unit) && !isSystem(unit)
+	return slices.Contains(jobUnits, unitName(unit)) || sharedUnit().MatchString(unit) && !isSystem(unit)
 }
 
 func isDaemon(name string) bool { return listsProgram(daemons, name) }

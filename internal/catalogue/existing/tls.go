@@ -3,11 +3,11 @@ package existing
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/vault/config"
 )
@@ -97,7 +97,7 @@ func (r *run) advertisesTLS(s *Server, hasPlainListener bool) {
 	fix := []string{"# when the listener uses TLS, change " + cmp.Or(variable, "api_addr") + " to " + oneLine(secure)}
 	_, port := splitAddress(strings.TrimSuffix(address, "/"))
 	leadsToTLS := !hasPlainListener && slices.Contains(s.ports(), port) // Another port is that of a load balancer.
-	if variable == "" && leadsToTLS && plainWord.MatchString(secure) {
+	if variable == "" && leadsToTLS && plainWord().MatchString(secure) {
 		fix = s.set(`api_addr = "` + secure + `"`)
 	}
 	r.fail(cmp.Or(variable, "api_addr"), "https://…", address, append(fix, s.restart())...)
@@ -159,11 +159,11 @@ func (b *listenerBlock) hasHeaders() bool {
 	return slices.ContainsFunc(b.Names(), func(name string) bool { return strings.HasPrefix(name, "custom_response_headers") })
 }
 
-var maxAgeDirective = regexp.MustCompile(`(?i)(?:^|;)\s*max-age\s*=\s*"?([0-9]{1,12})"?\s*(?:;|$)`)
+var maxAgeDirective = lazy.Regexp(`(?i)(?:^|;)\s*max-age\s*=\s*"?([0-9]{1,12})"?\s*(?:;|$)`)
 
 // maxAge returns the seconds for which a header Strict-Transport-Security holds. With 0 it revokes an earlier one.
 func maxAge(header string) (seconds int64) {
-	if m := maxAgeDirective.FindStringSubmatch(header); m != nil {
+	if m := maxAgeDirective().FindStringSubmatch(header); m != nil {
 		seconds, _ = strconv.ParseInt(m[1], 10, 64)
 	}
 	return seconds

@@ -3,10 +3,10 @@ package existing
 import (
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/access"
 	"github.com/strongroom/strongroom/internal/vault/backends"
 )
@@ -42,7 +42,7 @@ func (r *run) library(s *Server) string {
 }
 
 // commonDevice matches the files below /dev that every account and every sandbox has.
-var commonDevice = regexp.MustCompile(`^/dev/(full|log|null|ptmx|u?random|std(in|out|err)|tty|zero|(fd|pts|shm)/.*)$`)
+var commonDevice = lazy.Regexp(`^/dev/(full|log|null|ptmx|u?random|std(in|out|err)|tty|zero|(fd|pts|shm)/.*)$`)
 
 // deviceGroups are the groups by which distributions and vendors give access to TPMs, tokens and HSMs.
 var deviceGroups = strings.Fields("dialout hsmusers nfast pcscd pkcs11 plugdev scard tss yubihsm")
@@ -53,7 +53,7 @@ func (r *run) device(s *Server) string {
 		return library
 	}
 	for _, file := range r.usedFiles(s) {
-		if strings.HasPrefix(file, "/dev/") && !commonDevice.MatchString(file) {
+		if strings.HasPrefix(file, "/dev/") && !commonDevice().MatchString(file) {
 			return quote(file)
 		}
 	}
@@ -89,7 +89,7 @@ func (x *rights) grantedDevice() string {
 	names, _ := x.ReadDir("/dev")
 	for _, name := range names {
 		p, err := access.Resolve(x.Host, "/dev/"+name)
-		if err != nil || p.Target.Mode&fs.ModeDevice == 0 || commonDevice.MatchString(p.Target.Path) {
+		if err != nil || p.Target.Mode&fs.ModeDevice == 0 || commonDevice().MatchString(p.Target.Path) {
 			continue
 		}
 		if p.Target.Allows(x.own, access.Read) && !p.Target.Allows(access.Anybody, access.Read) {
@@ -124,7 +124,7 @@ func (r *run) cloudCredentials(home string) []string {
 }
 
 // mentionedPath matches a path in a setting, such as the socket in unix:///tmp/consul.sock or in host=/tmp.
-var mentionedPath = regexp.MustCompile(`(?:^|[\s=(]|(?:unix|file):(?://)?)(/[\w./-]+)`)
+var mentionedPath = lazy.Regexp(`(?:^|[\s=(]|(?:unix|file):(?://)?)(/[\w./-]+)`)
 
 // mentionedPaths lists what exists of the paths in the settings of a server and of its audit devices.
 func (r *run) mentionedPaths(s *Server) []string {
@@ -142,7 +142,7 @@ func (r *run) mentionedPaths(s *Server) []string {
 	}
 	var out []string
 	for _, text := range texts {
-		for _, m := range mentionedPath.FindAllStringSubmatch(text, -1) {
+		for _, m := range mentionedPath().FindAllStringSubmatch(text, -1) {
 			if r.exists(m[1]) {
 				out = append(out, m[1])
 			}
@@ -160,7 +160,7 @@ func (r *run) filesOfAuditDevices(s *Server) []string {
 	var out []string
 	for _, d := range devices {
 		file := d.Options["file_path"]
-		isStream := standardStream.MatchString(file) || strings.HasPrefix(file, "/dev/")
+		isStream := standardStream().MatchString(file) || strings.HasPrefix(file, "/dev/")
 		if d.Type == "file" && path.IsAbs(file) && !isStream {
 			out = append(out, s.OnHost(file))
 		}

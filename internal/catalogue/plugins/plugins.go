@@ -7,10 +7,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 )
 
@@ -57,10 +57,10 @@ func (p Plugin) String() string { return strings.TrimSpace(p.Type + " " + p.Name
 
 // The patterns exclude every character that has a meaning in a unit file, an AppArmor rule or the parameter.
 var (
-	namePattern    = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
-	commandPattern = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._+-]{0,254}$`)
-	versionPattern = regexp.MustCompile(`^v(0|[1-9]\d*)(\.(0|[1-9]\d*)){2}(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)?$`)
-	digestPattern  = regexp.MustCompile(`^[0-9a-f]{64}$`)
+	namePattern    = lazy.Regexp(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
+	commandPattern = lazy.Regexp(`^[A-Za-z0-9][A-Za-z0-9._+-]{0,254}$`)
+	versionPattern = lazy.Regexp(`^v(0|[1-9]\d*)(\.(0|[1-9]\d*)){2}(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)?$`)
+	digestPattern  = lazy.Regexp(`^[0-9a-f]{64}$`)
 )
 
 // Validate reports each field that is wrong.
@@ -73,19 +73,19 @@ func (p Plugin) Validate() error {
 	}
 	require(slices.Contains(Types, p.Type), "type: %q is not one of %s", p.Type, strings.Join(Types, ", "))
 	// The servers refuse ".." anywhere in a name or a command.
-	require(namePattern.MatchString(p.Name) && !strings.Contains(p.Name, ".."),
+	require(namePattern().MatchString(p.Name) && !strings.Contains(p.Name, ".."),
 		"name: %q must consist of 1 to 128 letters, digits, '_', '-' and single dots", p.Name)
-	require(p.Version == "" || versionPattern.MatchString(p.Version),
+	require(p.Version == "" || versionPattern().MatchString(p.Version),
 		"version: %q is not a semantic version such as \"v1.2.0\"", p.Version)
 	_, metadata, _ := strings.Cut(p.Version, "+")
 	require(!slices.Contains(strings.Split(metadata, "."), "builtin"),
 		"version: %q is reserved for the server's own plugins", p.Version)
 	// A command that was derived from a wrong name or version is not another mistake.
 	derived := len(errs) > 0 && p.Command == p.DefaultCommand()
-	require(derived || commandPattern.MatchString(p.Command) && !strings.Contains(p.Command, ".."),
+	require(derived || commandPattern().MatchString(p.Command) && !strings.Contains(p.Command, ".."),
 		"command: %q is not a file name of letters, digits, '_', '+', '-' and single dots", p.Command)
 	require(p.Type != KMS || p.Command == p.Name, "command: the file of a seal must have the seal's name, %q", p.Name)
-	require(digestPattern.MatchString(p.SHA256), "sha256: %q is not a SHA-256 in hex (64 digits)", p.SHA256)
+	require(digestPattern().MatchString(p.SHA256), "sha256: %q is not a SHA-256 in hex (64 digits)", p.SHA256)
 	return errors.Join(errs...)
 }
 

@@ -3,10 +3,10 @@ package plugins
 import (
 	"fmt"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 )
 
@@ -17,11 +17,11 @@ const (
 	DevicesParameter = "pkcs11_devices"
 )
 
-var pathPattern = regexp.MustCompile(`^(/[A-Za-z0-9._+-]+){2,}$`)
+var pathPattern = lazy.Regexp(`^(/[A-Za-z0-9._+-]+){2,}$`)
 
 // CheckPath accepts a path that can be written into a unit file, a udev rule and an AppArmor profile as it is.
 func CheckPath(name string) error {
-	if !pathPattern.MatchString(name) || path.Clean(name) != name || len(name) > 1024 {
+	if !pathPattern().MatchString(name) || path.Clean(name) != name || len(name) > 1024 {
 		return fmt.Errorf("%.100q is not a clean, absolute path below a top directory, "+
 			"of letters, digits, '.', '_', '+' and '-' (such as /opt/hsm/lib)", name)
 	}

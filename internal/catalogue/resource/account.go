@@ -3,10 +3,10 @@ package resource
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -23,7 +23,7 @@ type Account struct {
 }
 
 var (
-	accountName = regexp.MustCompile(`^([a-z_][a-z0-9_-]*|\*)$`)
+	accountName = lazy.Regexp(`^([a-z_][a-z0-9_-]*|\*)$`)
 	noLogin     = map[string]bool{"/usr/sbin/nologin": true, "/sbin/nologin": true, "/bin/false": true, "/usr/bin/false": true}
 )
 
@@ -31,7 +31,7 @@ func (a *Account) Key() control.Key { return control.Key{Kind: "account", Name: 
 
 func (a *Account) Validate() error {
 	var r require
-	r.that(accountName.MatchString(a.Name), "name %q is not an account name", a.Name)
+	r.that(accountName().MatchString(a.Name), "name %q is not an account name", a.Name)
 	if a.Name == "*" {
 		r.that(a.UID == 0 && a.Home == "" && a.Description == "", "uid, home and description are not allowed with name \"*\"")
 		return r.err()

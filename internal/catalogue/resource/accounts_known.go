@@ -28,7 +28,7 @@ func (a *AccountsKnown) Validate() error {
 	var r require
 	r.that(len(a.Users) > 0, "no users")
 	for _, n := range slices.Concat(a.Users, a.Members) {
-		r.that(accountName.MatchString(n) && n != "*", "name %q is not an account name", n)
+		r.that(accountName().MatchString(n) && n != "*", "name %q is not an account name", n)
 	}
 	return r.err()
 }

@@ -25,7 +25,7 @@ func (p *AppArmorProcess) Key() control.Key {
 func (p *AppArmorProcess) Validate() error {
 	var r require
 	r.that(p.Unit == "self" || strings.HasSuffix(p.Unit, ".service"), "unit %q is neither a service nor self", p.Unit)
-	r.that(slugName.MatchString(p.Profile), "profile %q is not a slug", p.Profile)
+	r.that(slugName().MatchString(p.Profile), "profile %q is not a slug", p.Profile)
 	return r.err()
 }
 

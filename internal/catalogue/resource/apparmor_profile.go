@@ -7,10 +7,10 @@ import (
 	"encoding/hex"
 	"fmt"
 	"io/fs"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -33,9 +33,9 @@ const (
 )
 
 var (
-	appArmorInclude = regexp.MustCompile(`(?m)^\s*(#?include|abi)\b`)
-	appArmorFlags   = regexp.MustCompile(`(?m)^\s*profile\b.*flags=\(([^)]*)\)`)
-	appArmorHeader  = regexp.MustCompile(`(?m)^profile\s+(\S+)`)
+	appArmorInclude = lazy.Regexp(`(?m)^\s*(#?include|abi)\b`)
+	appArmorFlags   = lazy.Regexp(`(?m)^\s*profile\b.*flags=\(([^)]*)\)`)
+	appArmorHeader  = lazy.Regexp(`(?m)^profile\s+(\S+)`)
 )
 
 func (p *AppArmorProfile) Key() control.Key {
@@ -44,11 +44,11 @@ func (p *AppArmorProfile) Key() control.Key {
 
 func (p *AppArmorProfile) Validate() error {
 	var r require
-	r.that(slugName.MatchString(p.Name), "name %q is not a slug", p.Name)
-	r.that(!appArmorInclude.MatchString(p.Source), "the source includes other files, which differ between releases of AppArmor")
-	headers := appArmorHeader.FindAllStringSubmatch(p.Source, -1)
+	r.that(slugName().MatchString(p.Name), "name %q is not a slug", p.Name)
+	r.that(!appArmorInclude().MatchString(p.Source), "the source includes other files, which differ between releases of AppArmor")
+	headers := appArmorHeader().FindAllStringSubmatch(p.Source, -1)
 	r.that(len(headers) == 1 && headers[0][1] == p.Name, "the source must declare exactly one profile, %s, at the start of a line", p.Name)
-	for _, m := range appArmorFlags.FindAllStringSubmatch(p.Source, -1) {
+	for _, m := range appArmorFlags().FindAllStringSubmatch(p.Source, -1) {
 		for _, flag := range strings.FieldsFunc(m[1], func(c rune) bool { return c == ',' || c == ' ' }) {
 			r.that(!slices.Contains([]string{"complain", "unconfined", "default_allow", "prompt"}, flag), "flag %s disables enforcement", flag)
 		}

@@ -35,7 +35,7 @@ func (a *AuditDevices) Key() control.Key { return control.Key{Kind: "audit_devic
 // Validate implements control.Resource.
 func (a *AuditDevices) Validate() error {
 	var r require
-	r.that(slugName.MatchString(a.Name), "name %q is not a slug", a.Name)
+	r.that(slugName().MatchString(a.Name), "name %q is not a slug", a.Name)
 	r.that(a.Devices >= 0 && a.Kinds >= 0 && a.Kinds <= max(a.Devices, 1), "kinds %d is more than devices %d", a.Kinds, a.Devices)
 	r.that(a.HMACAccessor == "" || a.HMACAccessor == "true" || a.HMACAccessor == "false", "hmac_accessor %q is neither true nor false", a.HMACAccessor)
 	r.that(a.FilesBelow == "" || absolute(a.FilesBelow), "files_below %q is not an absolute, clean path", a.FilesBelow)

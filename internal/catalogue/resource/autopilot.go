@@ -35,7 +35,7 @@ func (a *Autopilot) Key() control.Key { return control.Key{Kind: "autopilot", Na
 // Validate implements control.Resource.
 func (a *Autopilot) Validate() error {
 	var r require
-	r.that(slugName.MatchString(a.Name), "name %q is not a slug", a.Name)
+	r.that(slugName().MatchString(a.Name), "name %q is not a slug", a.Name)
 	r.that(a.MinQuorum >= 0 && a.DeadServer >= 0 && a.LastContact >= 0 && a.Stabilization >= 0 && a.TrailingLogs >= 0, "limits must not be negative")
 	r.that(a.MinQuorum == 0 || a.MinQuorum >= 3, "min_quorum %d is below 3, the minimum that the server accepts", a.MinQuorum)
 	r.that(a.Healthy || a.MinQuorum+a.TrailingLogs > 0 || a.DeadServer+a.LastContact+a.Stabilization > 0, "no requirement is set")

@@ -3,9 +3,9 @@ package resource
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -20,7 +20,7 @@ type Executable struct {
 	SHA256 string `yaml:"sha256" json:"sha256,omitempty"` // the digest in hex; if empty, it is not checked
 }
 
-var sha256Hex = regexp.MustCompile(`^[0-9a-f]{64}$`)
+var sha256Hex = lazy.Regexp(`^[0-9a-f]{64}$`)
 
 func (e *Executable) Key() control.Key { return control.Key{Kind: "executable", Name: e.Unit} }
 
@@ -28,7 +28,7 @@ func (e *Executable) Validate() error {
 	var r require
 	r.that(strings.HasSuffix(e.Unit, ".service"), "unit %q is not a service", e.Unit)
 	r.that(absolute(e.Path), "path %q is not an absolute, clean path", e.Path)
-	r.that(e.SHA256 == "" || sha256Hex.MatchString(e.SHA256), "sha256 %q is not 64 lower-case hex digits", e.SHA256)
+	r.that(e.SHA256 == "" || sha256Hex().MatchString(e.SHA256), "sha256 %q is not 64 lower-case hex digits", e.SHA256)
 	return r.err()
 }
 

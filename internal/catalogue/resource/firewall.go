@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
@@ -48,14 +48,14 @@ const FirewallTable = "strongroom"
 
 const firewallFile = "/etc/nftables.conf"
 
-var setName = regexp.MustCompile(`^[a-z][a-z_]*$`)
+var setName = lazy.Regexp(`^[a-z][a-z_]*$`)
 
 func (f *Firewall) Key() control.Key { return control.Key{Kind: "firewall", Name: FirewallTable} }
 
 func (f *Firewall) Validate() error {
 	var r require
 	for _, s := range slices.Concat(f.Sets, f.PortSets) {
-		r.that(setName.MatchString(s), "set name %q: only lower-case letters and underscores are allowed", s)
+		r.that(setName().MatchString(s), "set name %q: only lower-case letters and underscores are allowed", s)
 	}
 	if f.Filter != nil {
 		port := f.Filter.ResolverPort

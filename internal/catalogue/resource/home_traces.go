@@ -25,7 +25,7 @@ func (t *HomeTraces) Key() control.Key { return control.Key{Kind: "home_traces",
 
 func (t *HomeTraces) Validate() error {
 	var r require
-	r.that(slugName.MatchString(t.Name), "name %q is not a slug", t.Name)
+	r.that(slugName().MatchString(t.Name), "name %q is not a slug", t.Name)
 	r.that(len(t.Files) > 0, "no files")
 	for _, f := range t.Files {
 		r.that(f != "" && !path.IsAbs(f) && path.Clean(f) == f && !strings.HasPrefix(f, ".."), "file %q is not a path inside a home directory", f)

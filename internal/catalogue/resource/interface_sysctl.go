@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -24,7 +24,7 @@ type InterfaceSysctl struct {
 	Value  string `yaml:"value" json:"value"`   // the value as /proc/sys shows it
 }
 
-var interfaceSysctlName = regexp.MustCompile(`^[a-z0-9_]+$`)
+var interfaceSysctlName = lazy.Regexp(`^[a-z0-9_]+$`)
 
 func (s *InterfaceSysctl) Key() control.Key {
 	return control.Key{Kind: "interface_sysctl", Name: s.Family + "." + s.Name}
@@ -33,7 +33,7 @@ func (s *InterfaceSysctl) Key() control.Key {
 func (s *InterfaceSysctl) Validate() error {
 	var r require
 	r.that(s.Family == "ipv4" || s.Family == "ipv6", "family %q is neither ipv4 nor ipv6", s.Family)
-	r.that(interfaceSysctlName.MatchString(s.Name), "name %q is not an interface parameter (such as rp_filter)", s.Name)
+	r.that(interfaceSysctlName().MatchString(s.Name), "name %q is not an interface parameter (such as rp_filter)", s.Name)
 	r.that(s.Value != "" && s.Value == words(s.Value), "value %q must be as shown in /proc/sys, without extra white space", s.Value)
 	return r.err()
 }

@@ -3,10 +3,10 @@ package resource
 import (
 	"context"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -32,7 +32,7 @@ type KernelProof struct {
 // CommandLineDir contains the files from which the kernel command line is assembled when an image is baked.
 const CommandLineDir = "/usr/lib/strongroom/cmdline.d"
 
-var kernelWord = regexp.MustCompile(`^[A-Za-z0-9_.-]+$`)
+var kernelWord = lazy.Regexp(`^[A-Za-z0-9_.-]+$`)
 
 func (a *KernelArgument) Key() control.Key {
 	return control.Key{Kind: "kernel_argument", Name: a.word()}
@@ -40,7 +40,7 @@ func (a *KernelArgument) Key() control.Key {
 
 func (a *KernelArgument) Validate() error {
 	var r require
-	r.that(kernelWord.MatchString(a.Name), "name %q is not a kernel argument", a.Name)
+	r.that(kernelWord().MatchString(a.Name), "name %q is not a kernel argument", a.Name)
 	r.that(!strings.ContainsAny(a.Value, " \t\n\""), "value %q contains white space or quotes", a.Value)
 	if a.Proof != nil {
 		r.that(strings.HasPrefix(a.Proof.Path, "/sys/") || strings.HasPrefix(a.Proof.Path, "/proc/"),

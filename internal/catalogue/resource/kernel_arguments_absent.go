@@ -3,10 +3,10 @@ package resource
 import (
 	"context"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -20,7 +20,7 @@ type KernelArgumentsAbsent struct {
 	Words []string `yaml:"words" json:"words"`
 }
 
-var groupName = regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
+var groupName = lazy.Regexp(`^[a-z][a-z0-9-]*$`)
 
 func (a *KernelArgumentsAbsent) Key() control.Key {
 	return control.Key{Kind: "kernel_arguments_absent", Name: a.Name}
@@ -28,7 +28,7 @@ func (a *KernelArgumentsAbsent) Key() control.Key {
 
 func (a *KernelArgumentsAbsent) Validate() error {
 	var r require
-	r.that(groupName.MatchString(a.Name), "name %q: only lower-case letters, digits and hyphens are allowed", a.Name)
+	r.that(groupName().MatchString(a.Name), "name %q: only lower-case letters, digits and hyphens are allowed", a.Name)
 	r.that(len(a.Words) > 0, "words is empty")
 	for _, w := range a.Words {
 		_, err := path.Match(w, "")

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -19,13 +19,13 @@ type KernelModule struct {
 	State string `yaml:"state" json:"state"` // "loaded" or "blocked"
 }
 
-var moduleName = regexp.MustCompile(`^[a-z0-9_]+$`)
+var moduleName = lazy.Regexp(`^[a-z0-9_]+$`)
 
 func (m *KernelModule) Key() control.Key { return control.Key{Kind: "kernel_module", Name: m.Name} }
 
 func (m *KernelModule) Validate() error {
 	var r require
-	r.that(moduleName.MatchString(m.Name), "name %q is not a module name as in /proc/modules (with underscores)", m.Name)
+	r.that(moduleName().MatchString(m.Name), "name %q is not a module name as in /proc/modules (with underscores)", m.Name)
 	r.that(m.State == "loaded" || m.State == "blocked", "state %q is neither loaded nor blocked", m.State)
 	return r.err()
 }

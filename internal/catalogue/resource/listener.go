@@ -7,11 +7,11 @@ import (
 	"io/fs"
 	"maps"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -31,14 +31,14 @@ type Listener struct {
 	Config string `yaml:"config" json:"config,omitempty"`
 }
 
-var portSpec = regexp.MustCompile(`^(tcp|udp)/([1-9][0-9]*)$`)
+var portSpec = lazy.Regexp(`^(tcp|udp)/([1-9][0-9]*)$`)
 
 func (l *Listener) Key() control.Key { return control.Key{Kind: "listener", Name: "exact"} }
 
 func (l *Listener) Validate() error {
 	var r require
 	for _, spec := range slices.Concat(l.Allow, l.Require, slices.Sorted(maps.Keys(l.AllowFor))) {
-		m := portSpec.FindStringSubmatch(spec)
+		m := portSpec().FindStringSubmatch(spec)
 		r.that(m != nil, "%q is not PROTOCOL/PORT (such as tcp/8200)", spec)
 		if m != nil {
 			n, err := strconv.Atoi(m[2])

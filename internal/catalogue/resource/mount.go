@@ -45,10 +45,10 @@ func (m *Mount) Validate() error {
 	r.that(m.What != "" || len(m.Requires) == 0, "requires needs what")
 	r.that(len(m.After) == 0 || len(m.Requires) == 0, "after and requires cannot be combined: requires includes the ordering")
 	for _, a := range m.After {
-		r.that(unitName.MatchString(a), "after %q is not a unit name with a suffix", a)
+		r.that(unitName().MatchString(a), "after %q is not a unit name with a suffix", a)
 	}
 	for _, u := range m.Requires {
-		r.that(unitName.MatchString(u), "requires %q is not a unit name with a suffix", u)
+		r.that(unitName().MatchString(u), "requires %q is not a unit name with a suffix", u)
 	}
 	for _, o := range slices.Concat(m.Options, m.Settings) {
 		r.that(o != "" && !strings.ContainsAny(o, ", \n"), "option %q is not a single mount option", o)

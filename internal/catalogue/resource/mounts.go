@@ -30,7 +30,7 @@ func (m *Mounts) Key() control.Key { return control.Key{Kind: "mounts", Name: m.
 
 func (m *Mounts) Validate() error {
 	var r require
-	r.that(groupName.MatchString(m.Name), "name %q: only lower-case letters, digits and hyphens are allowed", m.Name)
+	r.that(groupName().MatchString(m.Name), "name %q: only lower-case letters, digits and hyphens are allowed", m.Name)
 	for _, p := range slices.Concat(m.Points, m.Only, m.Except) {
 		r.that(absolute(p), "path %q is not an absolute, clean path", p)
 		_, err := path.Match(p, "")

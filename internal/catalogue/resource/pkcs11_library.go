@@ -40,8 +40,8 @@ func (l *PKCS11Library) paths() []string { return append(strings.Fields(l.Path),
 func (l *PKCS11Library) Validate() error {
 	var r require
 	r.that(strings.HasSuffix(l.Unit, ".service"), "unit %q is not a service", l.Unit)
-	r.that(l.Group != "*" && accountName.MatchString(l.Group), "group %q is not the name of a group", l.Group)
-	r.that(slugName.MatchString(l.DropInName()), "drop_in %q is not a slug", l.DropIn)
+	r.that(l.Group != "*" && accountName().MatchString(l.Group), "group %q is not the name of a group", l.Group)
+	r.that(slugName().MatchString(l.DropInName()), "drop_in %q is not a slug", l.DropIn)
 	r.that(l.Path != "" || len(l.Files)+len(l.Devices) == 0, "files and devices have no effect without a library")
 	for _, name := range slices.Concat(l.paths(), l.Devices) {
 		err := plugins.CheckPath(name)

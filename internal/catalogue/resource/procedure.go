@@ -2,9 +2,9 @@ package resource
 
 import (
 	"context"
-	"regexp"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -17,13 +17,13 @@ type Procedure struct {
 	Reason string `yaml:"reason" json:"reason"` // what to do, and where to find the evidence
 }
 
-var procedureName = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
+var procedureName = lazy.Regexp(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
 func (p *Procedure) Key() control.Key { return control.Key{Kind: control.KindProcedure, Name: p.Name} }
 
 func (p *Procedure) Validate() error {
 	var r require
-	r.that(procedureName.MatchString(p.Name), "name %q: only lower-case words with hyphens between them are allowed", p.Name)
+	r.that(procedureName().MatchString(p.Name), "name %q: only lower-case words with hyphens between them are allowed", p.Name)
 	r.that(strings.TrimSpace(p.Reason) != "", "reason is empty: describe what to do, and where to find the evidence")
 	return r.err()
 }

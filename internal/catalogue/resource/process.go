@@ -7,11 +7,11 @@ import (
 	"io/fs"
 	"math/bits"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -51,7 +51,7 @@ type Process struct {
 }
 
 var (
-	variableName    = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
+	variableName    = lazy.Regexp(`^[A-Za-z_][A-Za-z0-9_]*$`)
 	namespaceKinds  = []string{"cgroup", "ipc", "mnt", "net", "pid", "user", "uts"}
 	capabilityNames = []string{
 		"chown", "dac_override", "dac_read_search", "fowner", "fsetid", "kill", "setgid", "setuid", "setpcap", "linux_immutable",
@@ -67,10 +67,10 @@ func (p *Process) Key() control.Key { return control.Key{Kind: "process", Name: 
 func (p *Process) Validate() error {
 	var r require
 	r.that(strings.HasSuffix(p.Unit, ".service"), "unit %q is not a service", p.Unit)
-	r.that(slugName.MatchString(p.Name), "name %q is not a slug", p.Name)
+	r.that(slugName().MatchString(p.Name), "name %q is not a slug", p.Name)
 	r.that(p.Account != "" || p.Capabilities != "" || len(p.Namespaces) > 0 || p.Locked != "" || p.NoSwap || p.NoDump ||
 		p.OOMScoreAdjust != "" || len(p.NoEnvironment) > 0 || len(p.OnlyEnvironment) > 0 || p.Config != "", "no requirement is set")
-	r.that(p.Account == "" || p.Account != "*" && accountName.MatchString(p.Account), "account %q is not an account name", p.Account)
+	r.that(p.Account == "" || p.Account != "*" && accountName().MatchString(p.Account), "account %q is not an account name", p.Account)
 	_, err := capabilityMask(p.Capabilities)
 	r.that(err == nil, "capabilities: %v", err)
 	for _, n := range p.Namespaces {
@@ -85,7 +85,7 @@ func (p *Process) Validate() error {
 		r.that(!slices.Contains(p.OnlyEnvironment, v), "variable %s is in both no_environment and only_environment", v)
 	}
 	for _, v := range slices.Concat(p.NoEnvironment, p.OnlyEnvironment) {
-		r.that(variableName.MatchString(v), "variable %q is not a valid name", v)
+		r.that(variableName().MatchString(v), "variable %q is not a valid name", v)
 	}
 	r.that(p.Config == "" || strings.HasPrefix(p.Config, "/"), "config %q is not an absolute path", p.Config)
 	return r.err()

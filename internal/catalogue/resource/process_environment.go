@@ -26,7 +26,7 @@ func (p *Process) Complete(files []overlay.Fragment) control.Resource {
 	}
 	complete.OnlyEnvironment, complete.NoEnvironment = slices.Clone(p.OnlyEnvironment), nil
 	for _, name := range stated {
-		if variableName.MatchString(name) && !slices.Contains(complete.OnlyEnvironment, name) && !slices.Contains(p.NoEnvironment, name) {
+		if variableName().MatchString(name) && !slices.Contains(complete.OnlyEnvironment, name) && !slices.Contains(p.NoEnvironment, name) {
 			complete.OnlyEnvironment = append(complete.OnlyEnvironment, name)
 		}
 	}

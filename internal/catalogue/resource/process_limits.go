@@ -39,7 +39,7 @@ func (p *ProcessLimits) Key() control.Key {
 func (p *ProcessLimits) Validate() error {
 	var r require
 	r.that(strings.HasSuffix(p.Unit, ".service"), "unit %q is not a service", p.Unit)
-	r.that(slugName.MatchString(p.Name), "name %q is not a slug", p.Name)
+	r.that(slugName().MatchString(p.Name), "name %q is not a slug", p.Name)
 	r.that(len(p.Limits) > 0 || p.Confined, "set limits or confined")
 	for name, v := range p.Limits {
 		_, known := limitNames[name]

@@ -24,7 +24,7 @@ func (s *ProcessSecrets) Validate() error {
 	var r require
 	r.that(len(s.Variables) > 0, "variables is empty")
 	for _, v := range s.Variables {
-		r.that(variableName.MatchString(v), "variable %q is not a valid name", v)
+		r.that(variableName().MatchString(v), "variable %q is not a valid name", v)
 	}
 	return r.err()
 }

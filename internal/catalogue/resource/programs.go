@@ -27,7 +27,7 @@ func (p *ProgramsAbsent) Key() control.Key {
 
 func (p *ProgramsAbsent) Validate() error {
 	var r require
-	r.that(groupName.MatchString(p.Name), "name %q: only lower-case letters, digits and hyphens are allowed", p.Name)
+	r.that(groupName().MatchString(p.Name), "name %q: only lower-case letters, digits and hyphens are allowed", p.Name)
 	r.that(len(p.Programs) > 0, "programs is empty")
 	for _, n := range p.Programs {
 		_, err := path.Match(n, "")

@@ -3,9 +3,9 @@ package resource
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -22,7 +22,7 @@ const (
 	selinuxEnforce = "/sys/fs/selinux/enforce"
 )
 
-var selinuxType = regexp.MustCompile(`^[a-z][a-z0-9_]*_t$`)
+var selinuxType = lazy.Regexp(`^[a-z][a-z0-9_]*_t$`)
 
 func (s *SELinux) Key() control.Key {
 	return control.Key{Kind: "selinux", Name: cmp.Or(s.Unit, "kernel")}
@@ -34,7 +34,7 @@ func (s *SELinux) Validate() error {
 		return nil
 	}
 	r.that(strings.HasSuffix(s.Unit, ".service"), "unit %q is not a service", s.Unit)
-	r.that(selinuxType.MatchString(s.Domain), "domain %q is not a type (such as vault_t)", s.Domain)
+	r.that(selinuxType().MatchString(s.Domain), "domain %q is not a type (such as vault_t)", s.Domain)
 	r.that(!strings.HasPrefix(s.Domain, "unconfined_"), "domain %q does not confine a process", s.Domain)
 	return r.err()
 }

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"io/fs"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -24,7 +24,7 @@ type Sysctl struct {
 	Optional bool `yaml:"optional" json:"optional,omitempty"`
 }
 
-var sysctlName = regexp.MustCompile(`^[a-z0-9_]+(\.[A-Za-z0-9_-]+)+$`)
+var sysctlName = lazy.Regexp(`^[a-z0-9_]+(\.[A-Za-z0-9_-]+)+$`)
 
 // sysctlDirs are the directories that systemd-sysctl reads. A file in an earlier directory replaces one of the same name in a later
 // directory. All files are applied in the order of their names, so the last one takes precedence.
@@ -37,7 +37,7 @@ func (s *Sysctl) Key() control.Key { return control.Key{Kind: "sysctl", Name: s.
 
 func (s *Sysctl) Validate() error {
 	var r require
-	r.that(sysctlName.MatchString(s.Name), "name %q is not a sysctl (such as kernel.kptr_restrict)", s.Name)
+	r.that(sysctlName().MatchString(s.Name), "name %q is not a sysctl (such as kernel.kptr_restrict)", s.Name)
 	r.that(s.Value != "" && s.Value == words(s.Value), "value %q must be as shown in /proc/sys, on one line and without extra white space", s.Value)
 	return r.err()
 }

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -63,10 +63,10 @@ func (t *TLSListener) Validate() error {
 	for _, p := range []string{t.Config, t.Authorities} {
 		r.that(absolute(p), "path %q is not an absolute, clean path", p)
 	}
-	r.that(slugName.MatchString(t.Name), "name %q is not a slug", t.Name)
+	r.that(slugName().MatchString(t.Name), "name %q is not a slug", t.Name)
 	r.that(t.MinVersion == "" || t.MinVersion == "tls12" || t.MinVersion == "tls13", "min_version %q is neither tls12 nor tls13", t.MinVersion)
 	for _, name := range t.Names {
-		r.that(settingName.MatchString(name), "names: %q is not a setting (such as api_addr)", name)
+		r.that(settingName().MatchString(name), "names: %q is not a setting (such as api_addr)", name)
 	}
 	r.that(t.DaysLeft >= 0 && t.DaysLeft <= 3650, "days_left %d is not between 0 and 3650", t.DaysLeft)
 	r.that(t.HSTSSeconds >= 0, "hsts_seconds is negative")
@@ -242,7 +242,7 @@ func (t *TLSListener) verifyCertificate(o *observe, settings *config.Settings, s
 	}
 }
 
-var urlHost = regexp.MustCompile(`^https?://(\[[0-9A-Fa-f:.%]+\]|[^/:\[\]]+)(:[0-9]+)?(/.*)?$`)
+var urlHost = lazy.Regexp(`^https?://(\[[0-9A-Fa-f:.%]+\]|[^/:\[\]]+)(:[0-9]+)?(/.*)?$`)
 
 func (t *TLSListener) verifyName(o *observe, settings *config.Settings, source, setting string, c host.Certificate) {
 	values := serverconfig.Texts(settings.Values(setting))
@@ -250,7 +250,7 @@ func (t *TLSListener) verifyName(o *observe, settings *config.Settings, source, 
 		o.check(source+" names", "valid for the host of "+setting, setting+" is not set", false)
 	}
 	for _, value := range values {
-		m := urlHost.FindStringSubmatch(value)
+		m := urlHost().FindStringSubmatch(value)
 		if m == nil {
 			o.check(source+" names", "valid for the host of "+setting, fmt.Sprintf("%s %q is not a URL", setting, value), false)
 			continue
@@ -265,7 +265,7 @@ func (t *TLSListener) verifyName(o *observe, settings *config.Settings, source, 
 	}
 }
 
-var maxAge = regexp.MustCompile(`(?i)(?:^|;)\s*max-age\s*=\s*"?([0-9]{1,12})"?\s*(?:;|$)`)
+var maxAge = lazy.Regexp(`(?i)(?:^|;)\s*max-age\s*=\s*"?([0-9]{1,12})"?\s*(?:;|$)`)
 
 func (t *TLSListener) verifyHealth(o *observe, settings *config.Settings, source string, health host.Health) {
 	if health.Status == 0 {
@@ -274,7 +274,7 @@ func (t *TLSListener) verifyHealth(o *observe, settings *config.Settings, source
 	}
 	if t.HSTSSeconds > 0 {
 		seconds := 0
-		if m := maxAge.FindStringSubmatch(health.HSTS); m != nil {
+		if m := maxAge().FindStringSubmatch(health.HSTS); m != nil {
 			seconds, _ = strconv.Atoi(m[1])
 		}
 		o.check(source+" Strict-Transport-Security", fmt.Sprintf("max-age=%d or more", t.HSTSSeconds), cmp.Or(health.HSTS, "not set"), seconds >= t.HSTSSeconds)

@@ -38,11 +38,11 @@ func (u *UnitDefinition) Key() control.Key {
 
 func (u *UnitDefinition) Validate() error {
 	var r require
-	r.that(unitName.MatchString(u.Unit) && strings.HasSuffix(u.Unit, ".service"), "unit %q is not a service", u.Unit)
+	r.that(unitName().MatchString(u.Unit) && strings.HasSuffix(u.Unit, ".service"), "unit %q is not a service", u.Unit)
 	r.that(strings.HasPrefix(u.Command, "/"), "command %q does not begin with an absolute path", u.Command)
 	for p, sum := range u.Files {
 		r.that(absolute(p), "path %q is not an absolute, clean path", p)
-		r.that(sha256Hex.MatchString(sum), "%s: %q is not 64 lower-case hex digits", p, sum)
+		r.that(sha256Hex().MatchString(sum), "%s: %q is not 64 lower-case hex digits", p, sum)
 	}
 	return r.err()
 }

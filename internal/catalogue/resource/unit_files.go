@@ -94,7 +94,7 @@ func sameInFiles(u unitfile.Unit, section, name, want, got string) bool {
 	if name == "SystemCallFilter" {
 		return filtersSystemCalls(u.Assignments(section, name), want)
 	}
-	if structuredList.MatchString(name) {
+	if structuredList().MatchString(name) {
 		return inList(u, section, name, strings.TrimSpace(want))
 	}
 	if collects(name) {

@@ -4,29 +4,29 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/unitfile"
 )
 
 var (
-	specifier = regexp.MustCompile(`%[A-Za-z]`)
+	specifier = lazy.Regexp(`%[A-Za-z]`)
 	// structuredList and structuredValue are settings that D-Bus shows in a form of its own. Each assignment adds to a list, and replaces a value.
-	structuredList = regexp.MustCompile(`^(Condition.*|Assert.*|Bind(ReadOnly)?Paths|TemporaryFileSystem|SetCredential(Encrypted)?|ImportCredential|DeviceAllow|CPUAffinity|NUMAMask|` +
+	structuredList = lazy.Regexp(`^(Condition.*|Assert.*|Bind(ReadOnly)?Paths|TemporaryFileSystem|SetCredential(Encrypted)?|ImportCredential|DeviceAllow|CPUAffinity|NUMAMask|` +
 		`(Success|RestartPrevent|RestartForce)ExitStatus|LogExtraFields|LogFilterPatterns|IO(Read|Write|Device).*|SocketBind.*|OpenFile|(Mount|Extension)Images|RootImageOptions|StandardInput(Text|Data)|Listen.*)$`)
-	structuredValue = regexp.MustCompile(`^((Startup)?Allowed(CPUs|MemoryNodes)|RootHash|TimeoutSec)$`)
+	structuredValue = lazy.Regexp(`^((Startup)?Allowed(CPUs|MemoryNodes)|RootHash|TimeoutSec)$`)
 )
 
 // opaque reports whether systemd shows something else on a node than the value of the unit file: a number for a percentage, the host name for %H,
 // a structure for a bind mount. Such a setting is looked up in the files that systemd has loaded.
 func opaque(setting, value string) bool {
-	return structuredList.MatchString(setting) || structuredValue.MatchString(setting) ||
+	return structuredList().MatchString(setting) || structuredValue().MatchString(setting) ||
 		isSize(setting) && strings.HasSuffix(value, "%") ||
 		strings.HasPrefix(setting, "Standard") && strings.Contains(value, ":") ||
-		specifier.MatchString(strings.ReplaceAll(value, "%%", ""))
+		specifier().MatchString(strings.ReplaceAll(value, "%%", ""))
 }
 
 // verifyOpaque checks a setting in the unit file and the drop-ins that systemd names for a unit, which include those below /run.
@@ -77,6 +77,6 @@ func inList(u unitfile.Unit, section, setting, want string) bool {
 // sameList reports whether two settings add to one list, so that an empty assignment to either clears both.
 func sameList(a, b string) bool {
 	return a == b || slices.ContainsFunc([]string{"Condition", "Assert", "Listen", "Bind"}, func(prefix string) bool {
-		return strings.HasPrefix(a, prefix) && strings.HasPrefix(b, prefix) && structuredList.MatchString(a)
+		return strings.HasPrefix(a, prefix) && strings.HasPrefix(b, prefix) && structuredList().MatchString(a)
 	})
 }

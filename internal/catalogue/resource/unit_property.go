@@ -4,10 +4,10 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -25,8 +25,8 @@ type UnitProperty struct {
 
 var (
 	// slugName distinguishes several resources for the same object.
-	slugName      = regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
-	settingOfUnit = regexp.MustCompile(`^[A-Z][A-Za-z]+$`)
+	slugName      = lazy.Regexp(`^[a-z][a-z0-9-]*$`)
+	settingOfUnit = lazy.Regexp(`^[A-Z][A-Za-z]+$`)
 )
 
 func (u *UnitProperty) Key() control.Key {
@@ -35,12 +35,12 @@ func (u *UnitProperty) Key() control.Key {
 
 func (u *UnitProperty) Validate() error {
 	var r require
-	r.that(unitName.MatchString(u.Unit), "unit %q is not a unit name with a suffix", u.Unit)
-	r.that(slugName.MatchString(u.Name), "name %q is not a slug", u.Name)
+	r.that(unitName().MatchString(u.Unit), "unit %q is not a unit name with a suffix", u.Unit)
+	r.that(slugName().MatchString(u.Name), "name %q is not a slug", u.Name)
 	r.that(slices.Contains([]string{"Unit", "Service", "Socket", "Mount"}, u.Section), "section %q is not Unit, Service, Socket or Mount", u.Section)
 	r.that(len(u.Properties) > 0, "properties is empty")
 	for k, v := range u.Properties {
-		r.that(settingOfUnit.MatchString(k), "property %q is not a systemd setting", k)
+		r.that(settingOfUnit().MatchString(k), "property %q is not a systemd setting", k)
 		r.that(!strings.Contains(v, "\n"), "property %s contains a line break", k)
 	}
 	return r.err()

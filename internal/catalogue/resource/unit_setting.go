@@ -4,10 +4,11 @@ import (
 	"math/big"
 	"net/netip"
 	"path"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/lazy"
 )
 
 // Settings of units with several values, by what a further value means for the host.
@@ -188,13 +189,13 @@ func timeLimits(setting, value string) string {
 }
 
 var (
-	sizeText = regexp.MustCompile(`^([0-9]+(?:\.[0-9]+)?)\s*([KMGTPE])B?$`)
-	timeText = regexp.MustCompile(`([0-9]+(?:\.[0-9]+)?)\s*([a-zµμM]*)\s*`)
+	sizeText = lazy.Regexp(`^([0-9]+(?:\.[0-9]+)?)\s*([KMGTPE])B?$`)
+	timeText = lazy.Regexp(`([0-9]+(?:\.[0-9]+)?)\s*([a-zµμM]*)\s*`)
 )
 
 // byteSize converts a size such as 2G, to the base 1024, to bytes.
 func byteSize(v string) string {
-	m := sizeText.FindStringSubmatch(v)
+	m := sizeText().FindStringSubmatch(v)
 	if m == nil {
 		return v
 	}
@@ -231,7 +232,7 @@ func timeSpan(v string) (string, bool) {
 		return v, true
 	}
 	total, read := big.NewRat(0, 1), 0
-	for _, m := range timeText.FindAllStringSubmatchIndex(v, -1) {
+	for _, m := range timeText().FindAllStringSubmatchIndex(v, -1) {
 		unit, known := timeUnits[v[m[4]:m[5]]]
 		number, ok := new(big.Rat).SetString(v[m[2]:m[3]])
 		if m[0] != read || !known || !ok {

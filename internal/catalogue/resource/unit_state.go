@@ -3,9 +3,9 @@ package resource
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -20,15 +20,15 @@ type UnitState struct {
 	WantedBy string `yaml:"wanted_by" json:"wanted_by,omitempty"`
 }
 
-var unitName = regexp.MustCompile(`^[A-Za-z0-9:_.\\-]+@?[A-Za-z0-9:_.\\-]*\.(service|socket|target|timer|mount|automount|path|swap|slice)$`)
+var unitName = lazy.Regexp(`^[A-Za-z0-9:_.\\-]+@?[A-Za-z0-9:_.\\-]*\.(service|socket|target|timer|mount|automount|path|swap|slice)$`)
 
 func (u *UnitState) Key() control.Key { return control.Key{Kind: "unit_state", Name: u.Name} }
 
 func (u *UnitState) Validate() error {
 	var r require
-	r.that(unitName.MatchString(u.Name), "name %q is not a unit name with a suffix", u.Name)
+	r.that(unitName().MatchString(u.Name), "name %q is not a unit name with a suffix", u.Name)
 	r.that(u.State == "active" || u.State == "masked", "state %q is neither active nor masked", u.State)
-	r.that(u.WantedBy == "" || u.State == "active" && unitName.MatchString(u.WantedBy), "wanted_by %q is not a unit name with a suffix, or state is not active", u.WantedBy)
+	r.that(u.WantedBy == "" || u.State == "active" && unitName().MatchString(u.WantedBy), "wanted_by %q is not a unit name with a suffix, or state is not active", u.WantedBy)
 	return r.err()
 }
 

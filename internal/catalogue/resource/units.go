@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -28,8 +28,8 @@ type Units struct {
 }
 
 var (
-	actorName  = regexp.MustCompile(`^[A-Za-z0-9:_.\\@-]+\.(service|socket|timer|path|automount|scope)$`)
-	actingUnit = regexp.MustCompile(`\.(service|socket|timer|path|automount|scope)$`)
+	actorName  = lazy.Regexp(`^[A-Za-z0-9:_.\\@-]+\.(service|socket|timer|path|automount|scope)$`)
+	actingUnit = lazy.Regexp(`\.(service|socket|timer|path|automount|scope)$`)
 )
 
 func (u *Units) Key() control.Key { return control.Key{Kind: "units", Name: "exact"} }
@@ -38,7 +38,7 @@ func (u *Units) Validate() error {
 	var r require
 	r.that(len(u.Allow) > 0, "allow is empty")
 	for _, name := range slices.Concat(u.Allow, slices.Sorted(maps.Keys(u.AllowFor))) {
-		r.that(actorName.MatchString(name), "unit %q is not a service, socket, timer, path, automount or scope", name)
+		r.that(actorName().MatchString(name), "unit %q is not a service, socket, timer, path, automount or scope", name)
 	}
 	return r.err()
 }
@@ -51,7 +51,7 @@ func (u *Units) Complete(files []overlay.Fragment) control.Resource {
 	planned, allowed := unitfile.Planned(files), u.allowed()
 	for _, f := range files {
 		dir, name := path.Split(f.Path)
-		if !f.Mode.IsRegular() || !slices.Contains(unitfile.SearchPath, path.Clean(dir)) || !actorName.MatchString(name) || allowed(name) {
+		if !f.Mode.IsRegular() || !slices.Contains(unitfile.SearchPath, path.Clean(dir)) || !actorName().MatchString(name) || allowed(name) {
 			continue
 		}
 		unit, err := unitfile.Load(planned, name)
@@ -99,7 +99,7 @@ func (u *Units) allowed() func(name string) bool {
 	for _, name := range u.Allow {
 		allow[name] = true
 	}
-	return func(name string) bool { return !actingUnit.MatchString(name) || allow[name] || allow[template(name)] }
+	return func(name string) bool { return !actingUnit().MatchString(name) || allow[name] || allow[template(name)] }
 }
 
 // verifyFiles checks the units that systemd will start in an image. A unit whose conditions depend on the node may never become active there,
@@ -176,7 +176,7 @@ func (p *Processes) Verify(ctx context.Context, h host.Host, stage control.Stage
 			continue
 		}
 		// A worker of the operator's API lives for one request, and may have begun or ended between the two lists.
-		if unit := unitOf(proc.ControlGroup); !loaded[unit] && workerInstance.MatchString(unit) {
+		if unit := unitOf(proc.ControlGroup); !loaded[unit] && workerInstance().MatchString(unit) {
 			status, err := h.UnitStatus(ctx, unit)
 			if err != nil {
 				o.unknown("org.freedesktop.systemd1 "+unit, want, err)
@@ -193,7 +193,7 @@ func (p *Processes) Verify(ctx context.Context, h host.Host, stage control.Stage
 	return o.out
 }
 
-var workerInstance = regexp.MustCompile(`^hostcheck-operator-[a-z]+@[^@]+\.service$`)
+var workerInstance = lazy.Regexp(`^hostcheck-operator-[a-z]+@[^@]+\.service$`)
 
 func owned(p host.ProcessSummary, loaded map[string]bool) bool {
 	const kthreadd = 2

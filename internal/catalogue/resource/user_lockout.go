@@ -29,7 +29,7 @@ func (u *UserLockout) Validate() error {
 	var r require
 	r.that(len(u.Types) > 0, "types is empty")
 	for _, name := range u.Types {
-		r.that(slugName.MatchString(name), "type %q is not a slug", name)
+		r.that(slugName().MatchString(name), "type %q is not a slug", name)
 	}
 	r.that(u.Attempts > 0 && u.Seconds > 0, "attempts and seconds must be above 0")
 	return r.err()

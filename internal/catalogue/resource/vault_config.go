@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/lazy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -51,8 +52,8 @@ type VaultConfig struct {
 }
 
 var (
-	settingName = regexp.MustCompile(`^([a-z0-9_-]+|\*)(\.([a-z0-9_-]+|\*))*$`)
-	secretName  = regexp.MustCompile(`^[a-z0-9_]+$`)
+	settingName = lazy.Regexp(`^([a-z0-9_-]+|\*)(\.([a-z0-9_-]+|\*))*$`)
+	secretName  = lazy.Regexp(`^[a-z0-9_]+$`)
 )
 
 // Key implements control.Resource.
@@ -66,11 +67,11 @@ func (v *VaultConfig) Validate() error {
 	for _, p := range append([]string{v.Path}, v.Also...) {
 		r.that(absolute(p), "path %q is not an absolute, clean path", p)
 	}
-	r.that(slugName.MatchString(v.Name), "name %q is not a slug", v.Name)
+	r.that(slugName().MatchString(v.Name), "name %q is not a slug", v.Name)
 	stated := map[string]string{}
 	state := func(how string, settings map[string]string, check func(name, value string)) {
 		for _, name := range slices.Sorted(maps.Keys(settings)) {
-			r.that(settingName.MatchString(name), "setting %q is not a dotted lower-case name (such as listener.tcp.tls_disable)", name)
+			r.that(settingName().MatchString(name), "setting %q is not a dotted lower-case name (such as listener.tcp.tls_disable)", name)
 			before, twice := stated[name]
 			// A minimum and a maximum can be combined.
 			r.that(!twice || before == "at_least" && how == "at_most", "%s is in both %s and %s", name, before, how)
@@ -99,7 +100,7 @@ func (v *VaultConfig) Validate() error {
 	}
 	state("forbid", forbidden, text)
 	for _, name := range v.Secrets {
-		r.that(secretName.MatchString(name), "secret %q is not a lower-case name (such as secret_key)", name)
+		r.that(secretName().MatchString(name), "secret %q is not a lower-case name (such as secret_key)", name)
 	}
 	r.that(len(stated)+len(v.Secrets) > 0 || v.Alone, "no requirement is set")
 	return r.err()
