@@ -12,8 +12,8 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
-	"github.com/strongroom/strongroom/internal/lab/poll"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
@@ -96,7 +96,7 @@ func (c *Cluster) initialise(ctx context.Context, m *Member) error {
 
 // AwaitLeadership waits until the client's server is the active node.
 func AwaitLeadership(ctx context.Context, client *vault.Client) error {
-	return poll.Until(ctx, clusterPollInterval, func(ctx context.Context) error {
+	return wait.Until(ctx, clusterPollInterval, func(ctx context.Context) error {
 		leader, err := client.Sys().LeaderWithContext(ctx)
 		if err == nil && !leader.IsSelf {
 			err = fmt.Errorf("the leader is %q", leader.LeaderAddress)
@@ -111,7 +111,7 @@ func (c *Cluster) unsealNodes() {
 	if key == "" {
 		return
 	}
-	for {
+	for range wait.Every(clusterPollInterval).Attempts(c.ctx) {
 		for _, m := range c.members {
 			client, err := c.Client(m.name)
 			if err != nil {
@@ -122,11 +122,6 @@ func (c *Cluster) unsealNodes() {
 				client.Sys().UnsealWithContext(ctx, key)
 			}
 			cancel()
-		}
-		select {
-		case <-c.ctx.Done():
-			return
-		case <-time.After(clusterPollInterval):
 		}
 	}
 }
@@ -167,7 +162,7 @@ func EnableAudit(ctx context.Context, client *vault.Client) error {
 		"file":   {Type: "file", Options: map[string]string{"file_path": "/var/log/vault/audit.log"}},
 		"syslog": {Type: "syslog", Options: map[string]string{"tag": "vault"}},
 	} {
-		err := poll.Until(ctx, time.Second, func(ctx context.Context) error {
+		err := wait.Until(ctx, time.Second, func(ctx context.Context) error {
 			return client.Sys().EnableAuditWithOptionsWithContext(ctx, path, options)
 		})
 		if err != nil {
@@ -293,7 +288,7 @@ func (c *Cluster) AwaitMembers(ctx context.Context, names ...string) error {
 	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
 	defer cancel()
 	logged := ""
-	err := poll.Until(ctx, clusterPollInterval, func(ctx context.Context) error {
+	err := wait.Until(ctx, clusterPollInterval, func(ctx context.Context) error {
 		missing, err := c.missing(ctx, names)
 		if err == nil && len(missing) == 0 {
 			state, err := c.Autopilot(ctx)
@@ -339,7 +334,7 @@ func (c *Cluster) missing(ctx context.Context, names []string) ([]string, error)
 func (c *Cluster) removePeer(ctx context.Context, m *Member) error {
 	ctx, cancel := context.WithTimeout(ctx, electionTimeout)
 	defer cancel()
-	if err := poll.Until(ctx, clusterPollInterval, func(ctx context.Context) error { return c.tryRemovePeer(ctx, m) }); err != nil {
+	if err := wait.Until(ctx, clusterPollInterval, func(ctx context.Context) error { return c.tryRemovePeer(ctx, m) }); err != nil {
 		return fmt.Errorf("remove %s from the cluster: %w", m.name, err)
 	}
 	return nil

@@ -10,11 +10,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/base/disk/gpt"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 )
@@ -51,14 +51,12 @@ func (n *Node) failingServer() (unit string) {
 func (n *Node) unlessServerFails(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
-		for n.failingServer() == "" {
-			select {
-			case <-ctx.Done():
+		for range wait.Every(pollInterval).Attempts(ctx) {
+			if n.failingServer() != "" {
+				cancel(ErrServerFails)
 				return
-			case <-time.After(pollInterval):
 			}
 		}
-		cancel(ErrServerFails)
 	}()
 	return ctx, func() { cancel(nil) }
 }

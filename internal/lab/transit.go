@@ -14,7 +14,7 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/lab/poll"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
@@ -116,7 +116,7 @@ func NewClient(address string, trust *tls.Config) (*vault.Client, error) {
 
 func (t *Transit) setUp(ctx context.Context) error {
 	var initialised *vault.InitResponse
-	if err := poll.Until(ctx, 50*time.Millisecond, func(ctx context.Context) (err error) {
+	if err := wait.Until(ctx, 50*time.Millisecond, func(ctx context.Context) (err error) {
 		initialised, err = t.Client.Sys().InitWithContext(ctx, &vault.InitRequest{SecretShares: 1, SecretThreshold: 1})
 		return err
 	}); err != nil {

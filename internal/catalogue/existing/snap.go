@@ -1,8 +1,6 @@
 package existing
 
-import (
-	"github.com/strongroom/strongroom/internal/base/lazy"
-)
+import "github.com/strongroom/strongroom/internal/base/lazy"
 
 // snapProgram matches a program in one revision of a snap.
 var snapProgram = lazy.Regexp(`^((?:/var/lib/snapd)?/snap/[^/]+)/x?\d+(/.+)$`)

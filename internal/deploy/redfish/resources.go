@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/stmcginnis/gofish/schemas"
+
+	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 const (
@@ -149,27 +151,25 @@ const dellScheduled = "Task successfully scheduled."
 
 // await calls done until it returns true. It tolerates an unreachable BMC, since many pause while they switch power.
 func await(ctx context.Context, limit time.Duration, failure string, done func() (bool, error)) error {
-	for deadline, pause := time.Now().Add(limit), firstPause; ; {
-		ok, err := done()
-		switch late := time.Now().After(deadline); {
-		case ok, err != nil && (late || !errors.Is(err, ErrUnreachable)):
+	var err error
+	for range backoff(limit).Attempts(ctx) {
+		var ok bool
+		ok, err = done()
+		refused := err != nil && !errors.Is(err, ErrUnreachable)
+		if ok || refused {
 			return err
-		case late:
-			return fmt.Errorf("%s after %s", failure, limit)
-		}
-		if err := sleep(ctx, &pause); err != nil {
-			return fmt.Errorf("%s: %w", failure, err)
 		}
 	}
+	if ctx.Err() != nil {
+		return fmt.Errorf("%s: %w", failure, context.Cause(ctx))
+	}
+	if err != nil {
+		return err
+	}
+	return fmt.Errorf("%s after %s", failure, limit)
 }
 
-// sleep waits for the pause and doubles it.
-func sleep(ctx context.Context, pause *time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-time.After(*pause):
-		*pause = min(2**pause, longestPause)
-		return nil
-	}
+// backoff is the pace at which a BMC is asked again.
+func backoff(limit time.Duration) wait.Schedule {
+	return wait.Backoff(firstPause, longestPause, 2).For(limit)
 }

@@ -183,27 +183,33 @@ func (s *session) request(ctx context.Context, method, path string, body any, et
 			return response{}, s.account.refusal
 		}
 	}
-	deadline, pause, renewed := time.Now().Add(s.config.Timeout), firstPause, false
-	for {
-		headers := maps.Clone(s.credentials)
-		if etag != "" {
-			headers["If-Match"] = etag
-		}
-		r, err := s.send(ctx, method, path, body, headers)
-		switch {
-		case refused(err, http.StatusUnauthorized) && basic:
-			s.account.refusal = err
-		case refused(err, http.StatusUnauthorized) && !renewed:
-			err, renewed = s.login(ctx), true
-		case refused(err, http.StatusServiceUnavailable, http.StatusTooManyRequests) && time.Now().Before(deadline):
-			err = sleep(ctx, &pause)
-		default:
+	r, err := s.sendPatiently(ctx, method, path, body, etag)
+	if !refused(err, http.StatusUnauthorized) {
+		return r, err
+	}
+	if basic {
+		s.account.refusal = err
+		return response{}, err
+	}
+	if err := s.login(ctx); err != nil {
+		return response{}, err
+	}
+	return s.sendPatiently(ctx, method, path, body, etag)
+}
+
+// sendPatiently sends a request with the credentials, and repeats it while the BMC responds that it is busy.
+func (s *session) sendPatiently(ctx context.Context, method, path string, body any, etag string) (r response, err error) {
+	headers := maps.Clone(s.credentials)
+	if etag != "" {
+		headers["If-Match"] = etag
+	}
+	for range backoff(s.config.Timeout).Attempts(ctx) {
+		r, err = s.send(ctx, method, path, body, headers)
+		if !refused(err, http.StatusServiceUnavailable, http.StatusTooManyRequests) {
 			return r, err
 		}
-		if err != nil {
-			return response{}, err
-		}
 	}
+	return response{}, cmp.Or(context.Cause(ctx), err)
 }
 
 // response is a successful response.

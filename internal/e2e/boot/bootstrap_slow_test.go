@@ -25,9 +25,9 @@ import (
 	"filippo.io/age/armor"
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
 	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/poll"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -238,7 +238,7 @@ func anonymous(t *testing.T, c *lab.Cluster, name string) *vault.Client {
 // awaitReady waits until the agent of every node reports that it has joined, and the first start is over: its last step is a snapshot.
 func awaitReady(t *testing.T, ctx context.Context, c *lab.Cluster) {
 	t.Helper()
-	if err := poll.Until(ctx, clusterPollInterval, func(ctx context.Context) error {
+	if err := wait.Until(ctx, clusterPollInterval, func(ctx context.Context) error {
 		for _, m := range c.Members() {
 			metrics, err := m.Running().Metrics(ctx)
 			if err != nil {
@@ -261,7 +261,7 @@ func awaitReady(t *testing.T, ctx context.Context, c *lab.Cluster) {
 // another is powered off, and has an audit log, only with one.
 func awaitVoters(t *testing.T, ctx context.Context, client *vault.Client, want int) {
 	t.Helper()
-	if err := poll.Until(ctx, clusterPollInterval, func(ctx context.Context) error {
+	if err := wait.Until(ctx, clusterPollInterval, func(ctx context.Context) error {
 		peers, err := lab.ReadPeers(ctx, client)
 		if err != nil {
 			return err

@@ -13,8 +13,8 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/poll"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -70,7 +70,7 @@ func loseLeader(t *testing.T, ctx context.Context, c *lab.Cluster) {
 		t.Fatal(err)
 	}
 	killed := time.Now()
-	if err := poll.Until(ctx, 100*time.Millisecond, func(ctx context.Context) error {
+	if err := wait.Until(ctx, 100*time.Millisecond, func(ctx context.Context) error {
 		next, err := findLeader(ctx, c)
 		if err == nil && next == leader {
 			err = fmt.Errorf("%s is still reported as the leader", leader)

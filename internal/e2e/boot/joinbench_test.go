@@ -11,8 +11,8 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/poll"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -76,7 +76,7 @@ func isUnsealed(seal *vault.SealStatusResponse) bool { return seal.Initialized &
 
 // awaitSeal queries a node until its server responds with a status that is wanted. Each request takes time from the guest's processor.
 func awaitSeal(ctx context.Context, c *lab.Cluster, name string, wanted func(*vault.SealStatusResponse) bool) error {
-	return poll.Until(ctx, pollInterval, func(ctx context.Context) error {
+	return wait.Until(ctx, pollInterval, func(ctx context.Context) error {
 		client, err := c.Client(name)
 		if err != nil {
 			return err

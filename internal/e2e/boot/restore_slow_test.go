@@ -22,8 +22,8 @@ import (
 	"filippo.io/age"
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/poll"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 )
 
@@ -49,7 +49,7 @@ func TestRestoreOnANode(t *testing.T) {
 		t.Helper()
 		ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 		defer cancel()
-		if err := poll.Until(ctx, clusterPollInterval, try); err != nil {
+		if err := wait.Until(ctx, clusterPollInterval, try); err != nil {
 			t.Fatalf("%s: %v", what, err)
 		}
 	}

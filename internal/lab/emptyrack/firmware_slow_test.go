@@ -14,10 +14,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/deploy/pxe"
 	"github.com/strongroom/strongroom/internal/deploy/redfish"
 	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
-	"github.com/strongroom/strongroom/internal/lab/poll"
 	"github.com/strongroom/strongroom/internal/testkit/netnstest"
 )
 
@@ -42,7 +42,7 @@ func awaitConsole(t *testing.T, m *Machine, text string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	defer cancel()
-	must(t, poll.Until(ctx, 200*time.Millisecond, func(context.Context) error {
+	must(t, wait.Until(ctx, 200*time.Millisecond, func(context.Context) error {
 		if console, _ := os.ReadFile(m.ConsoleLog); !bytes.Contains(console, []byte(text)) {
 			return fmt.Errorf("the console lacks %q: %q", text, console)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm/types"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 // Systems Manager gets five minutes to validate an AMI.
@@ -42,23 +43,20 @@ func (p *publication) parameter(ctx context.Context, id string) error {
 // awaitParameter waits until the parameter has a value. PutParameter responds before the AMI is validated, and an AMI
 // that fails the validation leaves the parameter as it was.
 func (p *publication) awaitParameter(ctx context.Context, id string) error {
-	for reads := 1; ; reads++ {
+	reads := wait.Every(cmp.Or(p.clients.Poll, validationPause)).Times(validationReads)
+	for attempt := range reads.Attempts(ctx) {
 		there, err := p.readParameter(ctx)
 		if err != nil || there == id {
 			return err
 		}
-		if reads == validationReads {
+		if attempt.Last() {
 			return hints.With(
 				fmt.Errorf("the parameter %s is %s: Systems Manager has not accepted %s",
 					p.config.Parameter, cmp.Or(there, "missing"), id),
 				"allow ec2:DescribeImages, with which it validates the AMI; it reports the reason to EventBridge")
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(cmp.Or(p.clients.Poll, validationPause)):
-		}
 	}
+	return ctx.Err()
 }
 
 // readParameter returns "" if the parameter does not exist.

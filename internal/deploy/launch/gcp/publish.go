@@ -17,7 +17,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/google/uuid"
 	"google.golang.org/api/compute/v1"
@@ -25,6 +24,7 @@ import (
 	"google.golang.org/api/storage/v1"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/deploy/launch"
 )
 
@@ -238,12 +238,8 @@ func (p *publication) upload(ctx context.Context, name string) (string, error) {
 
 // wait waits for an operation; err is the error of the request that started it.
 func (p *publication) wait(ctx context.Context, operation *compute.Operation, err error) error {
-	for err == nil && operation.Status != done {
-		// Wait returns after two minutes at the latest, even if the operation is not done, and at once if the server is overloaded.
-		operation, err = p.clients.Compute.GlobalOperations.Wait(p.config.Project, operation.Name).Context(ctx).Do()
-		if err == nil && operation.Status != done {
-			time.Sleep(p.clients.Poll)
-		}
+	if err == nil && operation.Status != done {
+		operation, err = p.finished(ctx, operation.Name)
 	}
 	if err != nil {
 		return err
@@ -253,6 +249,18 @@ func (p *publication) wait(ctx context.Context, operation *compute.Operation, er
 		return fmt.Errorf("%s: %s", e.Code, e.Message)
 	}
 	return nil
+}
+
+// finished returns an operation once it is done.
+func (p *publication) finished(ctx context.Context, name string) (*compute.Operation, error) {
+	for range wait.Every(p.clients.Poll).Attempts(ctx) {
+		// Wait returns after two minutes at the latest, even if the operation is not done, and at once if the server is overloaded.
+		operation, err := p.clients.Compute.GlobalOperations.Wait(p.config.Project, name).Context(ctx).Do()
+		if err != nil || operation.Status == done {
+			return operation, err
+		}
+	}
+	return nil, ctx.Err()
 }
 
 // template returns the instance template, with a digest of its content in the name.
