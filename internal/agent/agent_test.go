@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -148,12 +149,7 @@ func TestServerHealth(t *testing.T) {
 // run starts an agent as `hostcheck run` does, and gives its address.
 func run(t *testing.T, m *machine) (addr string, stop func() error) {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr = l.Addr().String()
-	l.Close()
+	addr = porttest.Address(t, "127.0.0.1")
 	o := m.agent.Options
 	o.Listen = addr
 	ctx, cancel := context.WithCancel(context.Background())

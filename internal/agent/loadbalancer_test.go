@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // balanced is a node behind a load balancer.
@@ -154,15 +155,8 @@ func balance(t *testing.T, haproxy string, ca *nodetest.CA, nodes []*balanced) (
 	if err := os.WriteFile(filepath.Join(dir, "ca.pem"), ca.PEM, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	free := func() string {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		return l.Addr().String()
-	}
-	all, active = free(), free()
+	all = porttest.Address(t, "127.0.0.1")
+	active = porttest.Address(t, "127.0.0.1")
 	change := []string{"bind :8200", "bind " + all, "bind :8210", "bind " + active, "/etc/haproxy/vault-ca.pem", filepath.Join(dir, "ca.pem"), "inter 2s fall 2 rise 2", "inter 200ms fall 1 rise 1"}
 	for _, n := range nodes {
 		change = append(change, n.name+":8200 port 9810", strings.TrimPrefix(n.addr, "https://")+" port "+n.port)

@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -28,6 +27,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // realServer is a Vault or OpenBao of the host's own, on loopback.
@@ -51,18 +51,8 @@ func startServer(t testing.TB, variable, ip, id string, creds node.Credentials) 
 			t.Fatal(err)
 		}
 	}
-	l, err := net.Listen("tcp", ip+":0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := l.Addr().String()
-	l.Close()
-	cluster, err := net.Listen("tcp", ip+":0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	clusterAddr := cluster.Addr().String()
-	cluster.Close()
+	addr := porttest.Address(t, ip)
+	clusterAddr := porttest.Address(t, ip)
 	config := fmt.Sprintf(`
 disable_mlock = true
 api_addr = "https://%[1]s"

@@ -21,6 +21,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // proxy stands before a member and alters what it says.
@@ -81,7 +82,7 @@ func TestProofBeforeJoin(t *testing.T) {
 		first := w.add("first").start().answering()
 		first.initialize()
 		second := w.add("second").start().answering()
-		closed := fmt.Sprintf("https://127.0.0.1:%d", nodetest.FreePort(t, "127.0.0.1"))
+		closed := fmt.Sprintf("https://127.0.0.1:%d", porttest.Reserve(t))
 		stranger := nodetest.NewCA(t, season())
 		leaderAt := func(address, name string) node.Identity {
 			id := second.identity()

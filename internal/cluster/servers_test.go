@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -88,7 +89,7 @@ func newWorld(t testing.TB, p product, transit bool) *world {
 
 // transitSeal starts a server of its own that holds the key of the seal.
 func transitSeal(t testing.TB, p product) string {
-	port := nodetest.FreePort(t, "127.0.0.1")
+	port := porttest.Reserve(t)
 	cmd := exec.Command(p.binary, "server", "-dev", "-dev-root-token-id=root", fmt.Sprintf("-dev-listen-address=127.0.0.1:%d", port))
 	cmd.Env = []string{"HOME=" + t.TempDir(), "PATH=/usr/bin:/bin"}
 	if err := cmd.Start(); err != nil {
@@ -114,10 +115,8 @@ func transitSeal(t testing.TB, p product) string {
 func (w *world) add(id string) *member {
 	w.t.Helper()
 	m := &member{w: w, id: id, dir: w.t.TempDir(), ip: fmt.Sprintf("127.0.0.%d", len(w.members)+2), log: &nodetest.Log{}, ServerName: id + ".example.net"}
-	m.api, m.cluster = nodetest.FreePort(w.t, m.ip), nodetest.FreePort(w.t, m.ip)
-	for m.cluster == m.api {
-		m.cluster = nodetest.FreePort(w.t, m.ip)
-	}
+	m.api = porttest.Reserve(w.t)
+	m.cluster = porttest.Reserve(w.t)
 	m.issue(w.ca, m.ServerName, m.ip)
 	// One of each: connections that are idle stay open for a while.
 	m.asked = sync.OnceValue(func() *vault.Client { return m.asCandidate().client(nil) })

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // vault is a real one, unsealed, with the two audit devices of a node: a file below dir/audit, and syslog, whose other end is the test. The
@@ -70,7 +71,8 @@ func startVault(t *testing.T, smallDisk bool) *vault {
 		}
 	}
 	v.listen()
-	api, cluster := freePort(t), freePort(t)
+	api := porttest.Address(t, "127.0.0.1")
+	cluster := porttest.Address(t, "127.0.0.1")
 	v.url = "http://" + api
 	config := fmt.Sprintf(`
 disable_mlock = true
@@ -125,16 +127,6 @@ telemetry {
 	v.ask("PUT", "sys/audit/syslog", map[string]any{"type": "syslog", "options": map[string]string{"tag": "vault-audit"}})
 	v.ask("PUT", "sys/mounts/kv", map[string]any{"type": "kv"})
 	return v
-}
-
-func freePort(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 // listen makes the other end of the syslog device.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 	"github.com/strongroom/strongroom/systemd"
 )
 
@@ -68,7 +69,7 @@ func (s *shipping) receive(address string, ca *nodetest.CA) (stop func()) {
 		s.t.Skip("needs Debian's package haproxy (make deps)")
 	}
 	cert, key := ca.Issue(nodetest.Today(), "logs.example.net", "127.0.0.1")
-	dir, behind := s.t.TempDir(), freeAddress(s.t)
+	dir, behind := s.t.TempDir(), porttest.Address(s.t, "127.0.0.1")
 	config := fmt.Sprintf(`defaults
   mode http
   timeout connect 5s
@@ -128,16 +129,6 @@ func (s *shipping) start(address, name string, arguments ...string) (stop func()
 	}
 }
 
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
-}
-
 // ship is one run of what the unit of an image starts, which ends at the end of the journal.
 func (s *shipping) ship(address string, ca, own *nodetest.CA) (string, error) {
 	s.t.Helper()
@@ -192,7 +183,7 @@ func (s *shipping) received() []string {
 func TestShipping(t *testing.T) {
 	s := &shipping{t: t, dir: t.TempDir()}
 	ca, stranger := nodetest.NewCA(t, nodetest.Today()), nodetest.NewCA(t, nodetest.Today())
-	address := freeAddress(t)
+	address := porttest.Address(t, "127.0.0.1")
 
 	s.write(30)
 	if b := s.backlog(30); !b.Shipped.IsZero() {

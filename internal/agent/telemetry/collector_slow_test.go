@@ -4,7 +4,6 @@ package telemetry_test
 
 import (
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,17 +12,13 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // OpenTelemetry's own collector takes metrics and entries, by mutual TLS, and shows what it has understood.
 func TestRealCollector(t *testing.T) {
 	program := nodetest.Tool(t, "otelcol")
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := listener.Addr().String()
-	listener.Close()
+	address := porttest.Address(t, "127.0.0.1")
 	dir := t.TempDir()
 	ca := nodetest.NewCA(t, nodetest.Today())
 	o := shown(t, ca)

@@ -29,6 +29,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // realServer is a Vault that runs with the configuration of a node, on this machine's loopback.
@@ -66,7 +67,8 @@ func startVault(t *testing.T, b *baseline.Baseline, change ...string) *realServe
 	if err != nil {
 		t.Fatal(err)
 	}
-	api, cluster := nodetest.FreePort(t, "127.0.0.1"), nodetest.FreePort(t, "127.0.0.1")
+	api := porttest.Reserve(t)
+	cluster := porttest.Reserve(t)
 	// The same file for the server and for the checks, but for where things lie on this machine.
 	config := strings.NewReplacer(append(change, `"[::]:8200"`, fmt.Sprintf(`"127.0.0.1:%d"`, api), `"[::]:8201"`, fmt.Sprintf(`"127.0.0.1:%d"`, cluster))...).
 		Replace(string(render.ServerConfig(product, node.Config{Identity: node.Identity{NodeID: "node-1", ClusterName: "prod-eu1", Raft: node.Raft{PerformanceMultiplier: 1},

@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 	server "github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -33,7 +34,7 @@ func TestNamespacesOfOpenBao(t *testing.T) {
 	if program == "" {
 		t.Skip("SKIPPED, NOTHING WAS PROVEN: OPENBAO_BINARY is not set")
 	}
-	address := fmt.Sprintf("127.0.0.1:%d", nodetest.FreePort(t, "127.0.0.1"))
+	address := porttest.Address(t, "127.0.0.1")
 	var log nodetest.Log
 	process := exec.Command(program, "server", "-dev", "-dev-no-store-token", "-dev-root-token-id=root", "-dev-listen-address="+address)
 	process.Env, process.Stdout, process.Stderr = []string{"HOME=" + t.TempDir()}, &log, &log

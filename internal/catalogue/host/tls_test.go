@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // serve starts a TLS server that answers like a sealed Vault, and gives its address and a live host that
@@ -177,18 +178,13 @@ func TestTLSListenerThatCannotBeAsked(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer deaf.Close()
-	closed, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	closed.Close()
 	good := map[string][]byte{"ca.crt": ca.PEM}
 	for name, c := range map[string]struct {
 		address string
 		files   map[string][]byte
 		says    string
 	}{
-		"nobody listens":       {closed.Addr().String(), good, "connection refused"},
+		"nobody listens":       {porttest.Address(t, "127.0.0.1"), good, "connection refused"},
 		"it does not answer":   {deaf.Addr().String(), good, "cannot finish a handshake"},
 		"no CA file":           {address, nil, "cannot read CA certificates"},
 		"no certificate in it": {address, map[string][]byte{"ca.crt": pem.EncodeToMemory(&pem.Block{Type: "NOISE"})}, "no certificate"},

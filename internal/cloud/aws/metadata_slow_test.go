@@ -16,12 +16,13 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // ec2 is an instance whose metadata service is Amazon's own mock of it, which takes requests with a session token only.
 func ec2(t *testing.T, arguments ...string) cloud.Instance {
 	t.Helper()
-	port := fmt.Sprint(nodetest.FreePort(t, "127.0.0.1"))
+	port := fmt.Sprint(porttest.Reserve(t))
 	output := &nodetest.Log{}
 	cmd := exec.Command(nodetest.Tool(t, "ec2-metadata-mock"), append(arguments, "--hostname", "127.0.0.1", "--port", port, "--imdsv2")...)
 	cmd.Stdout, cmd.Stderr = output, output

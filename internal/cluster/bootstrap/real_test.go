@@ -40,6 +40,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -106,7 +107,8 @@ const otherNumber = 90
 func (w *world) start(number int, seal string) *server {
 	t := w.t
 	v := &server{w: w, name: fmt.Sprintf("n%d", number), ip: fmt.Sprintf("127.0.1.%d", number), dir: t.TempDir()}
-	v.api, v.cluster = nodetest.FreePort(t, v.ip), nodetest.FreePort(t, v.ip)
+	v.api = porttest.Reserve(t)
+	v.cluster = porttest.Reserve(t)
 	cert, key := w.ca.Issue(nodetest.Today(), v.name+".nodes.example.net", v.ip)
 	var err error
 	if v.certificate, err = tls.X509KeyPair(cert, key); err != nil {

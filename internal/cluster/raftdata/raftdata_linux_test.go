@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 func do(t *testing.T, d Directory, q Request) State {
@@ -74,7 +75,7 @@ func TestStepsOnTheDataOfARealServer(t *testing.T) {
 		}
 		return nil
 	})
-	server.ClusterAddr = fmt.Sprint("https://127.0.0.3:", nodetest.FreePort(t, "127.0.0.3"))
+	server.ClusterAddr = fmt.Sprint("https://127.0.0.3:", porttest.Reserve(t))
 	moved := Request{Step: Recover, Peers: []Peer{{ID: "first", Address: strings.TrimPrefix(server.ClusterAddr, "https://")}}}
 	for _, q := range []Request{moved, {Step: Undo}, {Step: Destroy}} {
 		if _, err := d.Do(q); err == nil || !strings.Contains(err.Error(), "still running") {

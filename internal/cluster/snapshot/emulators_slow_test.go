@@ -28,6 +28,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/gcp"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // realPart is the smallest part of a multipart upload to S3.
@@ -52,7 +53,7 @@ func start(t *testing.T, tool string, arguments ...string) *emulator {
 			t.Fatal(err)
 		}
 	}
-	port := fmt.Sprint(nodetest.FreePort(t, "127.0.0.1"))
+	port := fmt.Sprint(porttest.Reserve(t))
 	replace := strings.NewReplacer("ADDRESS", "127.0.0.1:"+port, "PORT", port, "DIR", dir)
 	for i, a := range arguments {
 		arguments[i] = replace.Replace(a)

@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // world is real Vaults on loopback whose seal is another one.
@@ -40,7 +41,7 @@ func newWorld(t testing.TB) *world {
 		t.Skip("SKIPPED, NOTHING WAS PROVEN: VAULT_BINARY is not set; `make test` sets it")
 	}
 	w := &world{t: t, ca: nodetest.NewCA(t, nodetest.Today())}
-	port := nodetest.FreePort(t, "127.0.0.1")
+	port := porttest.Reserve(t)
 	w.run("server", "-dev", "-dev-root-token-id=root", fmt.Sprintf("-dev-listen-address=127.0.0.1:%d", port))
 	client, err := api.NewClient(&api.Config{Address: fmt.Sprintf("http://127.0.0.1:%d", port)})
 	if err != nil {
@@ -72,7 +73,8 @@ func (w *world) run(arguments ...string) {
 func (w *world) start(number int, leader *vault) *vault {
 	t := w.t
 	v := &vault{w: w, name: fmt.Sprintf("n%d", number), ip: fmt.Sprintf("127.0.0.%d", number+50), dir: t.TempDir()}
-	v.api, v.cluster = nodetest.FreePort(t, v.ip), nodetest.FreePort(t, v.ip)
+	v.api = porttest.Reserve(t)
+	v.cluster = porttest.Reserve(t)
 	cert, privateKey := w.ca.Issue(nodetest.Today(), v.name+".example.net", v.ip)
 	for name, content := range map[string][]byte{"tls.crt": cert, "tls.key": privateKey, "ca.crt": w.ca.PEM} {
 		if err := os.WriteFile(filepath.Join(v.dir, name), content, 0o600); err != nil {

@@ -37,6 +37,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/seed"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 const imageSize, diskSize = 2 << 20, 6 << 20
@@ -107,7 +108,7 @@ type box struct {
 }
 
 func newSite(t *testing.T, machines int, options ...bmctest.Options) *site {
-	s := &site{t: t, dir: t.TempDir(), ca: nodetest.NewCA(t, nodetest.Today()), httpPort: nodetest.FreePort(t, "127.0.0.1")}
+	s := &site{t: t, dir: t.TempDir(), ca: nodetest.NewCA(t, nodetest.Today()), httpPort: porttest.Reserve(t)}
 	s.key, _ = nodekey.New()
 	private, err := nodekey.Encode(s.key)
 	must(t, err)
@@ -155,7 +156,7 @@ func (s *site) bundle(disk []byte) {
 		put(s.t, filepath.Join(dir, netboot.NameOf(role, sum)), content)
 	}
 	s.order = install.Order{Image: install.Image{SHA256: digest.Bytes(disk), Size: imageSize, Disk: diskSize},
-		URL: fmt.Sprintf("https://localhost:%d/v1/%s", nodetest.FreePort(s.t, "127.0.0.1"), m.File(netboot.Disk).Name)}
+		URL: fmt.Sprintf("https://localhost:%d/v1/%s", porttest.Reserve(s.t), m.File(netboot.Disk).Name)}
 	m.CommandLine = "roothash=" + rootHash + " " + s.order.Arguments()
 	_, err := netboot.Finish(s.t.Context(), dir, m, nil)
 	must(s.t, err)

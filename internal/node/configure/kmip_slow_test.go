@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 	serverconfig "github.com/strongroom/strongroom/internal/vault/config"
 )
 
@@ -32,7 +33,7 @@ func TestLibraryOfKMIPSealAcceptsTheRenderedOptions(t *testing.T) {
   client_cert   = "credential:strongroom.seal.client.crt"
   client_key    = "credential:strongroom.seal.client.key"
 }
-`, nodetest.FreePort(t, "127.0.0.1"))
+`, porttest.Reserve(t))
 	withEgress := strings.Replace(config, "firewall {", "firewall {\n  egress = [\"192.0.2.9\"]", 1)
 	o, _, _ := machine(t, cluster.Credentials(withEgress+block, "node.example"))
 	o.Server = openbao

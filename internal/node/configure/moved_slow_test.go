@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/settings/settingstest"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 	serverconfig "github.com/strongroom/strongroom/internal/vault/config"
 )
 
@@ -73,7 +74,7 @@ func (d deployment) start(t *testing.T) *movedServer {
 	content = line.ReplaceAllStringFunc(head, func(text string) string {
 		part := line.FindStringSubmatch(text)
 		if ports[part[2]] == "" {
-			ports[part[2]] = fmt.Sprintf("127.0.0.1:%d", nodetest.FreePort(t, "127.0.0.1"))
+			ports[part[2]] = porttest.Address(t, "127.0.0.1")
 		}
 		if strings.HasPrefix(strings.TrimSpace(text), "address") {
 			s.listeners = append(s.listeners, ports[part[2]])

@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // renewing is a configured node whose references can change.
@@ -191,7 +192,8 @@ func TestServerShowsTheRenewedCertificate(t *testing.T) {
 	if err := os.Mkdir(filepath.Join(r.o.Root, "data"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	api, cluster := nodetest.FreePort(t, "127.0.0.1"), nodetest.FreePort(t, "127.0.0.1")
+	api := porttest.Reserve(t)
+	cluster := porttest.Reserve(t)
 	put(t, r.o.Root, "server.hcl", strings.NewReplacer(
 		vault.Run, filepath.Join(r.o.Root, vault.Run), `"`+vault.Data+`"`, `"`+filepath.Join(r.o.Root, "data")+`"`,
 		`"[::]:8200"`, fmt.Sprintf(`"127.0.0.1:%d"`, api), `"[::]:8201"`, fmt.Sprintf(`"127.0.0.1:%d"`, cluster),

@@ -31,6 +31,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 	serverconfig "github.com/strongroom/strongroom/internal/vault/config"
 )
 
@@ -231,7 +232,8 @@ func acceptsTheConfig(t *testing.T, product server.Product, binary string) {
 	if err := os.Mkdir(filepath.Join(dir, "raft"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	api, cluster := nodetest.FreePort(t, "127.0.0.1"), nodetest.FreePort(t, "127.0.0.1")
+	api := porttest.Reserve(t)
+	cluster := porttest.Reserve(t)
 	config := strings.NewReplacer(
 		`"`+product.Data+`"`, `"`+filepath.Join(dir, "raft")+`"`,
 		`"`+product.Run+`/tls/`, `"`+dir+"/",

@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // sealed is a seal that a server of this machine can have.
@@ -144,7 +145,8 @@ func local(t *testing.T, root string, product server.Product, config string, rep
 			t.Fatal(err)
 		}
 	}
-	api, cluster := nodetest.FreePort(t, "127.0.0.1"), nodetest.FreePort(t, "127.0.0.1")
+	api := porttest.Reserve(t)
+	cluster := porttest.Reserve(t)
 	address = fmt.Sprintf("https://127.0.0.1:%d", api)
 	put(t, root, "server.hcl", strings.NewReplacer(append([]string{
 		product.Run, filepath.Join(root, product.Run), `"` + product.Data + `"`, `"` + data + `"`, product.Audit, audit,
@@ -205,7 +207,7 @@ type keeper struct {
 func startKeeper(t *testing.T, binary string) keeper {
 	t.Helper()
 	dir := t.TempDir()
-	port := nodetest.FreePort(t, "127.0.0.1")
+	port := porttest.Reserve(t)
 	startServer(t, binary, nil, "-dev-tls", "-dev-tls-cert-dir="+dir, "-dev-root-token-id=root", "-dev-no-store-token", fmt.Sprintf("-dev-listen-address=127.0.0.1:%d", port))
 	var ca []byte
 	for range 200 {

@@ -1,21 +1,14 @@
 package nodetest
 
 import (
-	"net"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
-// FreePort returns a TCP port that is not in use. Another process may take it before the test does.
-func FreePort(t testing.TB, ip string) int {
-	t.Helper()
-	l, err := net.Listen("tcp", net.JoinHostPort(ip, "0"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
-}
+// FreePort is [porttest.Reserve].
+func FreePort(t testing.TB, _ string) int { return porttest.Reserve(t) }
 
 // Eventually retries until there is no error, and fails the test with the last one after limit.
 func Eventually(t testing.TB, what string, limit time.Duration, try func() error) {

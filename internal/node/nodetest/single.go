@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -36,8 +37,8 @@ func NewSingle(t testing.TB) *Single {
 	s := &Single{NodeID: "first", Data: t.TempDir(), CA: ca.PEM, t: t, dir: t.TempDir()}
 	certificate, key := ca.Issue(Today(), "127.0.0.1")
 	s.must(os.WriteFile(filepath.Join(s.dir, "tls.pem"), append(certificate, key...), 0o600))
-	s.APIAddr = fmt.Sprint("https://127.0.0.1:", FreePort(t, "127.0.0.1"))
-	s.ClusterAddr = fmt.Sprint("https://127.0.0.2:", FreePort(t, "127.0.0.2"))
+	s.APIAddr = fmt.Sprint("https://127.0.0.1:", porttest.Reserve(t))
+	s.ClusterAddr = fmt.Sprint("https://127.0.0.2:", porttest.Reserve(t))
 	s.Client = vault.New(vault.Options{Address: s.APIAddr, CAs: certificates.Pool(ca.PEM), Timeout: time.Minute})
 	t.Cleanup(func() { s.Stop(os.Kill) })
 	return s

@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
@@ -59,7 +60,8 @@ func TestRunningClusterIsAdopted(t *testing.T) {
 }
 
 func adoptRunningCluster(t *testing.T, s *site) {
-	apiPort, clusterPort := nodetest.FreePort(t, "127.0.0.1"), nodetest.FreePort(t, "127.0.0.1")
+	apiPort := porttest.Reserve(t)
+	clusterPort := porttest.Reserve(t)
 	s.write("plugins/acme-1", "not run")
 	var files, addresses []string
 	for _, host := range []string{"127.0.0.1", "127.0.0.2"} {

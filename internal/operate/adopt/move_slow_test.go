@@ -8,11 +8,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -28,7 +28,7 @@ type oldMachine struct {
 
 func newOldMachine(t *testing.T, section string) *oldMachine {
 	m := &oldMachine{site: newSite(t, "VAULT_RELEASE_BINARY"), section: section, stop: func() {}}
-	free := func() string { return "127.0.0.1:" + strconv.Itoa(nodetest.FreePort(t, "127.0.0.1")) }
+	free := func() string { return porttest.Address(t, "127.0.0.1") }
 	api, cluster, secure := free(), free(), free()
 	m.address, m.tls, m.consul = "http://"+api, "https://"+secure, free()
 	m.local = strings.NewReplacer("/opt/vault", m.dir, "/etc/vault.d", m.dir+"/etc", "-o vault -g vault ", "",
@@ -95,7 +95,7 @@ func (m *oldMachine) startConsul() {
 			m.t.Skipf("SKIPPED, NOTHING WAS PROVEN: CONSUL_BINARY is not set, and Consul could not be installed: %s", out)
 		}
 	}
-	port := func() int { return nodetest.FreePort(m.t, "127.0.0.1") }
+	port := func() int { return porttest.Reserve(m.t) }
 	_, api := splitAddress(m.consul)
 	m.start(program, "agent", "-dev", "-log-level=warn", "-bind=127.0.0.1", "-hcl", fmt.Sprintf(
 		"disable_update_check = true\nports { http = %s, server = %d, serf_lan = %d, serf_wan = -1, dns = -1, grpc = -1 }",
@@ -158,7 +158,7 @@ func TestPageMigratesToRaftAndBack(t *testing.T) {
 
 // joinSecondMember is step 6 of the migration.
 func (m *oldMachine) joinSecondMember() {
-	port := func() string { return "127.0.0.2:" + strconv.Itoa(nodetest.FreePort(m.t, "127.0.0.2")) }
+	port := func() string { return porttest.Address(m.t, "127.0.0.2") }
 	api, cluster := port(), port()
 	second := strings.NewReplacer("0.0.0.0:8200", api, "vault-1.example.net:8200", api, "0.0.0.0:8201", cluster,
 		"vault-1.example.net:8201", cluster, "/opt/vault/raft", m.t.TempDir(), `"vault-1"`, `"vault-2"`)

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 func must[T any](value T, err error) T {
@@ -129,7 +130,8 @@ func TestNodesAreRecognizedAtOtherAddresses(t *testing.T) {
 	a.Restart()
 	b.Restart()
 	greetBoth("after a swap")
-	a.Address, b.Address = "127.0.0.2:0", "127.0.0.3:0"
+	a.Address = porttest.Address(t, "127.0.0.2")
+	b.Address = porttest.Address(t, "127.0.0.3")
 	a.Restart()
 	b.Restart()
 	moved := client.Edit{Addresses: []string{a.Address, b.Address}, Has: func(flag string) bool { return flag == "node" }}

@@ -21,6 +21,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // program is that of a product, from the environment.
@@ -37,17 +38,14 @@ func program(t *testing.T, product string) string {
 // transit is a Vault that holds the keys of seals.
 func transit(t *testing.T) (block func(key string) string) {
 	t.Helper()
-	ports, err := freePorts(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	cmd := exec.Command(program(t, "vault"), "server", "-dev", "-dev-root-token-id=root", "-dev-no-store-token", "-dev-listen-address="+ports[0])
+	address := porttest.Address(t, "127.0.0.1")
+	cmd := exec.Command(program(t, "vault"), "server", "-dev", "-dev-root-token-id=root", "-dev-no-store-token", "-dev-listen-address="+address)
 	cmd.Env = []string{"HOME=" + t.TempDir(), "PATH=/usr/bin:/bin"}
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	client, err := api.NewClient(&api.Config{Address: "http://" + ports[0]})
+	client, err := api.NewClient(&api.Config{Address: "http://" + address})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +62,7 @@ func transit(t *testing.T) (block func(key string) string) {
 		if _, err := client.Logical().Write("transit/keys/"+key, map[string]any{}); err != nil {
 			t.Fatal(err)
 		}
-		return fmt.Sprintf("seal \"transit\" {\n  address = \"http://%s\"\n  token = \"root\"\n  key_name = %q\n  mount_path = \"transit/\"\n  disable_renewal = \"true\"\n}\n", ports[0], key)
+		return fmt.Sprintf("seal \"transit\" {\n  address = \"http://%s\"\n  token = \"root\"\n  key_name = %q\n  mount_path = \"transit/\"\n  disable_renewal = \"true\"\n}\n", address, key)
 	}
 }
 

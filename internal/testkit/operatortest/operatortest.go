@@ -26,6 +26,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/authority"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // Site has the two CAs, and the nodes that were started with them.
@@ -72,7 +73,7 @@ func (s *Site) Start(id string, handlers worker.Handlers) *Node {
 	dir, err := os.MkdirTemp("", "operator") // the path of a socket must be short
 	check(s.t, err)
 	s.t.Cleanup(func() { os.RemoveAll(dir) })
-	n := &Node{Address: "127.0.0.1:0", Directory: filepath.Join(dir, "settings"), Counters: dir + "/counters", t: s.t}
+	n := &Node{Address: porttest.Address(s.t, "127.0.0.1"), Directory: filepath.Join(dir, "settings"), Counters: dir + "/counters", t: s.t}
 	n.log = slog.New(slog.NewTextHandler(n, nil))
 	n.Identity.Store(&operator.Node{NodeID: id, BootID: "boot-1"})
 	n.Settings = node.OperatorSettings{CA: string(s.Operators.Certificate), ClusterCA: string(s.Cluster.PEM)}
@@ -121,7 +122,6 @@ func (n *Node) listen() {
 	check(n.t, err)
 	socket, err := net.Listen("tcp", n.Address)
 	check(n.t, err)
-	n.Address = socket.Addr().String()
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- l.Serve(ctx, socket) }()

@@ -3,13 +3,14 @@ package promtest
 
 import (
 	"bytes"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // Start gives the URL of a Prometheus with this configuration that is ready to be asked. Its data lie in data, which may be
@@ -24,12 +25,7 @@ func Start(t testing.TB, config, data string) string {
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := l.Addr().String()
-	l.Close()
+	addr := porttest.Address(t, "127.0.0.1")
 	var log bytes.Buffer
 	cmd := exec.Command(program, "--config.file="+file, "--storage.tsdb.path="+data, "--storage.tsdb.retention.time=100y", "--web.listen-address="+addr)
 	cmd.Stdout, cmd.Stderr = &log, &log

@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 func writeFile(t *testing.T, root, path string, content []byte) {
@@ -112,7 +113,7 @@ func TestProbeNamesTheStepThatFails(t *testing.T) {
 		{at(plain, func(d *node.Destination) { d.Protocol = node.OverTCP }), "tcp", ""},
 		{at("8125", func(d *node.Destination) { d.Protocol = node.OverUDP }), "dns", ""},
 		{at(good, func(d *node.Destination) { d.Host = "typo.test" }), "dns", "does not exist"},
-		{at(strconv.Itoa(nodetest.FreePort(t, "127.0.0.1")), nil), "tcp", "refused"},
+		{at(strconv.Itoa(porttest.Reserve(t)), nil), "tcp", "refused"},
 		{at(plain, nil), "tls", "handshake failed"},
 		{at(foreign, nil), "tls", "unknown authority"},
 		{at(good, func(d *node.Destination) { d.CAFrom, d.CA = "file:/ca", string(other.PEM) }), "tls", "unknown authority"},

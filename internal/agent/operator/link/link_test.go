@@ -9,11 +9,12 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // serve returns the address of a server on loopback. Without a configuration, it closes each connection at once.
 func serve(t *testing.T, config *tls.Config) net.Listener {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", porttest.Address(t, "127.0.0.1"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/deploy/redfish"
 	"github.com/strongroom/strongroom/internal/lab/bmc"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // Options describe a BMC and its machine.
@@ -36,7 +37,7 @@ func Start(t testing.TB, o Options) *BMC {
 	if o.MAC == nil {
 		o.MAC = net.HardwareAddr{0x52, 0x54, 0, 0, 0, 1}
 	}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := net.Listen("tcp", porttest.Address(t, "127.0.0.1"))
 	if err != nil {
 		t.Fatal(err)
 	}
