@@ -1,4 +1,3 @@
-// Package nodetest has certificates, credentials and other helpers for tests of a node.
 package nodetest
 
 import (
@@ -10,8 +9,6 @@ import (
 	"encoding/pem"
 	"math/big"
 	"net"
-	"os"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -113,24 +110,6 @@ func (ca *CA) Credentials(config string, hosts ...string) node.Credentials {
 		Cert: cert, Key: reference.NewSecret(key), CA: ca.PEM,
 		From: reference.TLS{Cert: node.DefaultCert, Key: node.DefaultKey, CA: node.DefaultCA},
 	}}
-}
-
-// WriteCredentials writes a credentials directory like systemd does, and returns its path.
-func WriteCredentials(t testing.TB, c node.Credentials) string {
-	t.Helper()
-	dir := t.TempDir()
-	for name, content := range map[string][]byte{
-		node.CredentialConfig: c.Config, node.CredentialCert: c.Cert,
-		node.CredentialKey: c.Key.Reveal(), node.CredentialCA: c.CA,
-	} {
-		if content == nil {
-			continue
-		}
-		if err := os.WriteFile(filepath.Join(dir, name), content, 0o400); err != nil {
-			t.Fatal(err)
-		}
-	}
-	return dir
 }
 
 func newKey(t testing.TB) *ecdsa.PrivateKey {

@@ -1,4 +1,4 @@
-// Package tooltest gives tests the programs that tools/conda-packages pins.
+// Package tooltest gives tests the programs of other projects that the directory tools pins.
 package tooltest
 
 import (
@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // Path returns the path of a tool, which it first installs into the cache if necessary. Without micromamba, it skips
@@ -26,6 +28,18 @@ func Path(t testing.TB, name string) string {
 	}
 	t.Fatalf("install %s: %v\n%s", name, err, &messages)
 	return ""
+}
+
+// Build compiles a tool from its source, unless it is in the cache, and returns its path.
+func Build(t testing.TB, name string) string {
+	t.Helper()
+	build := filepath.Join(Root(t), "tools", "build")
+	if out, err := exec.Command(build, name).CombinedOutput(); err != nil {
+		t.Fatalf("build %s: %v\n%s", name, err, out)
+	}
+	path, err := exec.Command(build, "--path", name).Output()
+	must.NoError(t, err)
+	return strings.TrimSpace(string(path))
 }
 
 // Root returns the top directory of the repository, which contains the test's working directory.

@@ -1,0 +1,38 @@
+package nstest
+
+import (
+	"net"
+	"os"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+func currentNetwork() string { return must.Get(os.Readlink(ownNetwork)) }
+
+func TestInnerRunHasANetworkOfItsOwn(t *testing.T) {
+	t.Run("a name (with a pattern)", func(t *testing.T) {
+		if !Inside(t, "OUTER="+currentNetwork()) {
+			return
+		}
+		if outer := os.Getenv("OUTER"); outer == "" || outer == currentNetwork() {
+			t.Errorf("the outer network is %q, and the inner network is %q", outer, currentNetwork())
+		}
+		if must.Get(net.InterfaceByName("lo")).Flags&net.FlagUp == 0 {
+			t.Error("the loopback interface is down")
+		}
+	})
+}
+
+func TestNetworkIsEnteredAndLeft(t *testing.T) {
+	before := currentNetwork()
+	n := NewNetwork(t)
+	var inside string
+	n.Do(func() { inside = currentNetwork() })
+	if inside == before || currentNetwork() != before {
+		t.Errorf("before: %s, inside: %s, after: %s", before, inside, currentNetwork())
+	}
+	if got := string(must.Get(n.Command("readlink", "-n", ownNetwork).Output())); got != inside {
+		t.Errorf("the command ran in %s, want %s", got, inside)
+	}
+}
