@@ -14,11 +14,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/disk/fat"
 	"github.com/strongroom/strongroom/internal/base/disk/gpt"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/image/inspect/disk"
-	"github.com/strongroom/strongroom/internal/image/inspect/fat"
 	"github.com/strongroom/strongroom/internal/image/inspect/squashfs"
 )
 

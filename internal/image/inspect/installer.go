@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/disk/fat"
 	"github.com/strongroom/strongroom/internal/image/inspect/disk"
-	"github.com/strongroom/strongroom/internal/image/inspect/fat"
 	"github.com/strongroom/strongroom/internal/image/inspect/iso"
 	"github.com/strongroom/strongroom/internal/image/netboot"
 	"github.com/strongroom/strongroom/internal/node/install"

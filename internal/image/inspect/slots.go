@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/image/inspect/fat"
+	"github.com/strongroom/strongroom/internal/base/disk/fat"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/secureboot"
 	"github.com/strongroom/strongroom/internal/node/slot"

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/disk/fat"
 	"github.com/strongroom/strongroom/internal/base/disk/gpt"
 	"github.com/strongroom/strongroom/internal/image/inspect/disk"
-	"github.com/strongroom/strongroom/internal/image/inspect/fat"
 	"github.com/strongroom/strongroom/internal/node/slot"
 )
 

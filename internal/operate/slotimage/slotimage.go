@@ -13,12 +13,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/disk/fat"
 	"github.com/strongroom/strongroom/internal/base/disk/gpt"
 	"github.com/strongroom/strongroom/internal/base/disk/verity"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/image/inspect/disk"
-	"github.com/strongroom/strongroom/internal/image/inspect/fat"
 	"github.com/strongroom/strongroom/internal/image/statement"
 	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"

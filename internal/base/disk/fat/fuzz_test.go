@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/image/inspect/fat"
+	"github.com/strongroom/strongroom/internal/base/disk/fat"
 )
 
 func zeros(b []byte) fat.NonZero {
