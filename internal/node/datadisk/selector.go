@@ -6,8 +6,9 @@ package datadisk
 import (
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/bytesize"
 )
 
 // Argument is the kernel argument with the selector. It is part of the signed unified kernel image.
@@ -50,13 +51,13 @@ func ParseSelector(text string) (Selector, error) {
 		return Selector{label: value}, nil
 	case "size":
 		from, to, both := strings.Cut(value, "-")
-		low, err := parseSize(from)
+		low, err := bytesize.Parse(from)
 		if err != nil {
 			return Selector{}, err
 		}
 		high := low
 		if both {
-			if high, err = parseSize(to); err != nil {
+			if high, err = bytesize.Parse(to); err != nil {
 				return Selector{}, err
 			}
 		}
@@ -66,33 +67,6 @@ func ParseSelector(text string) (Selector, error) {
 		return Selector{min: low, max: high}, nil
 	}
 	return Selector{}, errors.New(`invalid disk selector: use "id:NAME" (see /dev/disk/by-id), "size:900GB-1TB", or "label:NAME" of a partition`)
-}
-
-func parseSize(text string) (uint64, error) {
-	digits := strings.TrimRight(text, "KMGTiB")
-	n, err := strconv.ParseUint(digits, 10, 64)
-	if err != nil {
-		return 0, fmt.Errorf("invalid size %q: use a number of bytes, or for example 480GB or 1TiB", text)
-	}
-	unit := text[len(digits):]
-	if unit == "" {
-		return n, nil
-	}
-	power, binary := strings.IndexByte("KMGT", unit[0])+1, unit[1:] == "iB"
-	if power == 0 || !binary && unit[1:] != "B" {
-		return 0, fmt.Errorf("invalid unit %q: use KB, MB, GB, TB, KiB, MiB, GiB or TiB", unit)
-	}
-	base := uint64(1000)
-	if binary {
-		base = 1024
-	}
-	for range power {
-		if n > 1<<62/base {
-			return 0, fmt.Errorf("size %s is too large", text)
-		}
-		n *= base
-	}
-	return n, nil
 }
 
 // String returns the selector in the form that ParseSelector accepts.

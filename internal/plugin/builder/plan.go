@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/packer-plugin-sdk/template/config"
 
+	"github.com/strongroom/strongroom/internal/base/bytesize"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/image"
@@ -70,7 +71,7 @@ func (c *Config) plan(load func() (*baseline.Catalogue, error)) (plan, error) {
 		c.Formats = []string{image.FormatRaw, image.FormatQCOW2}
 	}
 
-	dataSize, err := parseSize(c.DataPartitionSize)
+	dataSize, err := bytesize.ParseBinary(c.DataPartitionSize)
 	if err != nil {
 		wrong.Add("data_partition_size", "%w", err)
 	}
@@ -166,7 +167,7 @@ func (c *OVAConfig) plan(wrong *packer.Errors) image.OVA {
 	o := image.OVA{CPUs: c.CPUs, Description: c.Description}
 	if c.Memory != "" {
 		var err error
-		if o.Memory, err = parseSize(c.Memory); err != nil {
+		if o.Memory, err = bytesize.ParseBinary(c.Memory); err != nil {
 			wrong.Add("ova.memory", "%w", err)
 		}
 	}
@@ -249,7 +250,7 @@ func (t *BootTestConfig) plan(wrong *packer.Errors) *bootPlan {
 		wrong.Add("boot_test.timeout", "%s is too short: set a duration such as \"10m\"", t.Timeout)
 	}
 	var err error
-	if p.memory, err = parseSize(cmp.Or(t.Memory, "1GiB")); err != nil {
+	if p.memory, err = bytesize.ParseBinary(cmp.Or(t.Memory, "1GiB")); err != nil {
 		wrong.Add("boot_test.memory", "%w", err)
 	} else if p.memory < 512<<20 {
 		wrong.Add("boot_test.memory", "%s is too little to boot a node: set 512MiB or more", t.Memory)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 
+	"github.com/strongroom/strongroom/internal/base/bytesize"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/plugin/packer"
 )
@@ -29,7 +30,7 @@ func (c *Config) planSlots(wrong *packer.Errors) int64 {
 	parameters[baseline.Slots] = baseline.TwoSlots
 	c.Parameters = parameters
 
-	size, err := parseSize(cmp.Or(c.Slots.Size, "2GiB"))
+	size, err := bytesize.ParseBinary(cmp.Or(c.Slots.Size, "2GiB"))
 	switch {
 	case err != nil:
 		wrong.Add("slots.size", "%w", err)
