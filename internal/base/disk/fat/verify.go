@@ -71,11 +71,11 @@ func (f *FS) Verify(nonZero NonZero) ([]Finding, error) {
 			for c+1 < f.clusters+2 && !f.used[c+1] && f.entry(c+1) == 0 {
 				c++
 			}
-			if err := zero("free space", f.place(first), f.place(c)+f.cluster); err != nil {
+			if err := zero("free space", f.Place(first), f.Place(c)+f.ClusterSize); err != nil {
 				return nil, err
 			}
 		default:
-			add(false, f.place(c), "cluster %d is marked as used, but belongs to no file", c)
+			add(false, f.Place(c), "cluster %d is marked as used, but belongs to no file", c)
 		}
 		if len(out) > 32 {
 			break
@@ -83,9 +83,9 @@ func (f *FS) Verify(nonZero NonZero) ([]Finding, error) {
 	}
 	for _, file := range f.Files {
 		if n := len(file.chain); n > 0 {
-			at := f.place(file.chain[n-1])
-			if rest := file.Size % f.cluster; rest != 0 {
-				if err := zero("the space after the end of /"+file.Path, at+rest, at+f.cluster); err != nil {
+			at := f.Place(file.chain[n-1])
+			if rest := file.Size % f.ClusterSize; rest != 0 {
+				if err := zero("the space after the end of /"+file.Path, at+rest, at+f.ClusterSize); err != nil {
 					return nil, err
 				}
 			}
@@ -96,7 +96,7 @@ func (f *FS) Verify(nonZero NonZero) ([]Finding, error) {
 			return nil, err
 		}
 	}
-	return out, zero("the space after the file system", f.end, f.size)
+	return out, zero("the space after the file system", f.Place(f.clusters+2), f.size)
 }
 
 func (f *FS) verifyInfo(add func(bool, int64, string, ...any)) error {
