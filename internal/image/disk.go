@@ -42,7 +42,7 @@ type diskPlan struct {
 // With slots there are two pairs of root and hash tree, at their final size. Each root follows its hash tree, so that
 // the unused space lies behind all content, and an installer neither downloads nor writes it.
 func planDisk(a architecture, rootHash string, rootSize, veritySize, dataSize, block int64, slots *SlotsResult) diskPlan {
-	p := diskPlan{id: uuidOf(derive("disk", []byte(rootHash))), block: block}
+	p := diskPlan{id: gpt.FormatUUID(derive("disk", []byte(rootHash))), block: block}
 	at := int64(mebibyte)
 	add := func(label, kind, uuid string, size int64) Partition {
 		size = alignUp(size, mebibyte)
@@ -50,16 +50,17 @@ func planDisk(a architecture, rootHash string, rootSize, veritySize, dataSize, b
 		at += size
 		return p.partitions[len(p.partitions)-1]
 	}
-	derived := func(purpose string) string { return uuidOf(derive(purpose, []byte(rootHash))) }
+	rootUUID, treeUUID := gpt.RootUUIDs(rootHash)
+	derived := func(purpose string) string { return gpt.FormatUUID(derive(purpose, []byte(rootHash))) }
 	if slots == nil {
 		add("strongroom-esp", gpt.TypeESP, derived("esp"), espSize*p.cluster()/2048)
-		p.root = add("strongroom-root", a.root, uuidOf(rootHash[:32]), rootSize)
-		p.hashes = add("strongroom-root-verity", a.verity, uuidOf(rootHash[32:]), veritySize)
+		p.root = add("strongroom-root", a.root, rootUUID, rootSize)
+		p.hashes = add("strongroom-root-verity", a.verity, treeUUID, veritySize)
 		p.content = at
 	} else {
 		add("strongroom-esp", gpt.TypeESP, derived("esp"), 2*espSize)
-		p.hashes = add("strongroom-root-verity", a.verity, uuidOf(rootHash[32:]), slots.HashSize)
-		p.root = add("strongroom-root", a.root, uuidOf(rootHash[:32]), slots.RootSize)
+		p.hashes = add("strongroom-root-verity", a.verity, treeUUID, slots.HashSize)
+		p.root = add("strongroom-root", a.root, rootUUID, slots.RootSize)
 		add("strongroom-root-verity-b", a.verity, derived("idle hash tree"), slots.HashSize)
 		add("strongroom-root-b", a.root, derived("idle root"), slots.RootSize)
 		p.content = p.root.Start + alignUp(rootSize, mebibyte)

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+
+	"github.com/strongroom/strongroom/internal/base/disk/gpt"
 )
 
 const verityBlock = 4096
@@ -26,7 +28,7 @@ func (a *Assembly) Verity(ctx context.Context) error {
 		digest := content.Sum(nil)
 		out, err := a.box.output(a.box.command(ctx, "veritysetup", "format",
 			"--hash=sha256", fmt.Sprintf("--data-block-size=%d", verityBlock), fmt.Sprintf("--hash-block-size=%d", verityBlock),
-			"--salt="+derive("verity salt", digest), "--uuid="+uuidOf(derive("verity uuid", digest)),
+			"--salt="+derive("verity salt", digest), "--uuid="+gpt.FormatUUID(derive("verity uuid", digest)),
 			a.box.path("root.squashfs"), a.box.path("root.verity")))
 		if err != nil {
 			return fmt.Errorf("cannot create the dm-verity hash tree: %w", err)
@@ -46,11 +48,4 @@ var rootHashLine = regexp.MustCompile(`(?m)^Root hash:\s*([0-9a-f]{64})$`)
 func derive(purpose string, content []byte) string {
 	sum := sha256.Sum256(append([]byte("strongroom "+purpose+"\x00"), content...))
 	return hex.EncodeToString(sum[:])
-}
-
-// uuidOf formats the first 128 bits of a hex string as a UUID without setting a version field, as the Discoverable Partitions Specification
-// requires for the root hash.
-func uuidOf(hexDigits string) string {
-	h := hexDigits[:32]
-	return h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
 }

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/disk/gpt"
 	"github.com/strongroom/strongroom/internal/node/datadisk"
 )
 
@@ -164,6 +165,6 @@ func parseBytes(text string) (int64, error) {
 
 // HashTree returns the UUID of the partition with the hash tree of a root hash.
 func HashTree(rootHash string) string {
-	h := rootHash[32:64]
-	return h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:]
+	_, tree := gpt.RootUUIDs(rootHash)
+	return tree
 }

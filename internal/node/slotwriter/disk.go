@@ -48,12 +48,6 @@ type idleSlot struct {
 	root, tree gpt.Partition
 }
 
-// uuids returns the UUIDs by which the initrd finds the partitions of a root hash.
-func uuids(rootHash string) (root, tree string) {
-	format := func(h string) string { return h[:8] + "-" + h[8:12] + "-" + h[12:16] + "-" + h[16:20] + "-" + h[20:32] }
-	return format(rootHash), format(rootHash[32:])
-}
-
 // withIdleSlot opens the disk for the duration of use.
 func (w Writer) withIdleSlot(use func(idleSlot) error) error {
 	running, err := w.Node.RootHash()
@@ -75,7 +69,7 @@ func (w Writer) withIdleSlot(use func(idleSlot) error) error {
 	if err != nil {
 		return hints.With(fmt.Errorf("cannot read the partition table: %w", err), replaceHint)
 	}
-	rootUUID, treeUUID := uuids(running)
+	rootUUID, treeUUID := gpt.RootUUIDs(running)
 	root, rootFound := other(table.Primary, gpt.Partition.IsRoot, rootUUID)
 	tree, treeFound := other(table.Primary, gpt.Partition.IsRootVerity, treeUUID)
 	if !rootFound || !treeFound {

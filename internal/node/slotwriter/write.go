@@ -30,7 +30,7 @@ func (w Writer) Staged(ctx context.Context, o *Offer) bool {
 		return false
 	}
 	return w.withIdleSlot(func(s idleSlot) error {
-		if root, tree := uuids(o.RootHash); s.root.UUID != root || s.tree.UUID != tree {
+		if root, tree := gpt.RootUUIDs(o.RootHash); s.root.UUID != root || s.tree.UUID != tree {
 			return errors.New("the slot has other UUIDs")
 		}
 		return w.readBack(ctx, s, o)
@@ -61,7 +61,7 @@ func (w Writer) Write(ctx context.Context, o *Offer, stream io.Reader) error {
 		if err := w.readBack(ctx, s, o); err != nil {
 			return hints.With(err, verifyHint+"; if they are sound, the node's disk is faulty")
 		}
-		root, tree := uuids(o.RootHash)
+		root, tree := gpt.RootUUIDs(o.RootHash)
 		if err := gpt.SetUUIDs(s, s.Size(), map[int]string{s.root.Number: root, s.tree.Number: tree}); err != nil {
 			return fmt.Errorf("cannot change the partition table: %w", err)
 		}
