@@ -71,9 +71,7 @@ func (j *Joiner) stepDownOnce(ctx context.Context, done func(string)) error {
 
 // removeSelf removes this node's peer, and returns when its own server reports it.
 func (j *Joiner) removeSelf(ctx context.Context) error {
-	failure := forwarded(ctx, j.Limits.Pace, func(ctx context.Context) error {
-		return j.server.Write(ctx, "sys/storage/raft/remove-peer", j.Session.Reveal(), map[string]string{"server_id": j.Identity.NodeID}, nil)
-	})
+	failure := quorum.RemovePeer(ctx, activeNode{j}, j.Identity.NodeID)
 	// The response may be lost, since the server that forwards it is the one that is removed: its state decides.
 	err := until(ctx, removedTimeout, j.Limits.Pace, j.Limits.Pace, func(ctx context.Context) (bool, error) {
 		now, err := readState(ctx, j.server)

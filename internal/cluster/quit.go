@@ -45,8 +45,7 @@ func (j *Joiner) activeOf(ctx context.Context, clusterID string, members []strin
 // removeAbsent removes this node's peer through another server.
 func (j *Joiner) removeAbsent(ctx context.Context, how Retirement) error {
 	remove := func(ctx context.Context) error {
-		body := map[string]string{"server_id": j.Identity.NodeID}
-		if err := (activeNode{j}).Write(ctx, "sys/storage/raft/remove-peer", body, nil); err != nil {
+		if err := quorum.RemovePeer(ctx, activeNode{j}, j.Identity.NodeID); err != nil {
 			return failed(tokenHint(err), "cannot remove this node's peer: %s", vault.Reason(err))
 		}
 		how.Done("removed the peer " + j.Identity.NodeID)

@@ -52,7 +52,10 @@ func (m *machine) departure(ctx context.Context, e Erasure) (*departure, error) 
 	d := &departure{machine: m, beforeStop: !m.off() && !survivesStop(state, member.ID)}
 	d.Departure = quorum.Departure{API: api, Member: member.ID, By: "imagebuild rack", Expiry: quorum.DefaultExpiry,
 		Pace: min(m.rack.Limits.Pace, time.Second/2), Log: slog.New(slog.DiscardHandler)}
-	d.StepDown = func(ctx context.Context) error { return m.stepDown(ctx, &d.Departure) }
+	d.StepDown = func(ctx context.Context) error {
+		m.say("it is the active node: stepping down")
+		return quorum.HandOver(ctx, api, d.Member, d.Pace)
+	}
 	if err := d.canLose(state); err != nil {
 		return nil, hints.With(err, "try again when the other members are healthy; "+abandonHint)
 	}
@@ -210,10 +213,11 @@ func (m *machine) stop(ctx context.Context, leaving *departure) error {
 		return m.cutPower(ctx)
 	}
 	var cutErr error
-	err := leaving.run(ctx, leaving.canStop, func(context.Context) error {
+	cut := func(context.Context) error {
 		cutErr = m.cutPower(ctx) // The BMC's report may take longer than the lock lasts. The cut itself comes at once.
 		return nil
-	})
+	}
+	err := leaving.retry(ctx, leaving.canStop, func() error { return leaving.Run(ctx, cut) })
 	if err != nil {
 		return fmt.Errorf("cannot stop its member, so the machine is untouched: %w", err)
 	}
@@ -230,13 +234,14 @@ func (d *departure) remove(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = d.run(ctx, d.canLose, func(ctx context.Context) error {
+	note := func(context.Context) error {
 		if err := m.noteErasing(true); err != nil {
 			return err
 		}
 		m.say("removing the member " + d.Member + " from the cluster")
-		return d.API.Write(ctx, "sys/storage/raft/remove-peer", map[string]string{"server_id": d.Member}, nil)
-	})
+		return nil
+	}
+	err = d.retry(ctx, d.canLose, func() error { return d.Remove(ctx, note) })
 	if err == nil {
 		d.removed = true
 		return m.noteErasing(false)
@@ -257,8 +262,8 @@ func (d *departure) stillMember(ctx context.Context) bool {
 	return err == nil && found
 }
 
-// run calls act under the lock, with fresh evidence that the cluster meets the rule. It tries until the limit.
-func (d *departure) run(ctx context.Context, rule func(quorum.State) error, act func(context.Context) error) error {
+// retry repeats an attempt to depart until the limit. Each attempt needs fresh evidence that the cluster meets the rule.
+func (d *departure) retry(ctx context.Context, rule func(quorum.State) error, attempt func() error) error {
 	d.Require = rule
 	limits := d.machine.rack.Limits
 	var err error
@@ -266,7 +271,7 @@ func (d *departure) run(ctx context.Context, rule func(quorum.State) error, act 
 		if err != nil {
 			d.machine.say("waiting: " + err.Error())
 		}
-		err = d.Run(ctx, act)
+		err = attempt()
 		if err == nil {
 			return nil
 		}
@@ -275,19 +280,4 @@ func (d *departure) run(ctx context.Context, rule func(quorum.State) error, act 
 		}
 	}
 	return err
-}
-
-// stepDown returns when another node is active.
-func (m *machine) stepDown(ctx context.Context, d *quorum.Departure) error {
-	m.say("it is the active node: stepping down")
-	if err := d.API.Write(ctx, "sys/step-down", nil, nil); err != nil {
-		return fmt.Errorf("cannot make it step down: %w", err)
-	}
-	for range wait.Every(d.Pace).Delayed().For(d.Expiry).Attempts(ctx) {
-		state, err := quorum.Look(ctx, d.API)
-		if member, _ := state.Find(d.Member); err == nil && !member.Leader {
-			return nil
-		}
-	}
-	return errors.New("no other node has become active")
 }

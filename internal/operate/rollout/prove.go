@@ -26,7 +26,7 @@ const (
 // leadership to each other.
 func (r *run) prove(ctx context.Context, c Cluster, old Member) (next step, waitsFor string, err error) {
 	if old.Active {
-		waitsFor, err = r.depart(ctx, c, old, func(context.Context) error { return nil })
+		waitsFor, err = r.depart(ctx, c, old, r.departure.Run, func(context.Context) error { return nil })
 		if errors.Is(err, errStaysActive) {
 			err = fmt.Errorf("no new node could become active, so %s is active again and was not removed: %w", old.ID, err)
 		}

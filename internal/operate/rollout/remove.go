@@ -6,20 +6,14 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
-const (
-	// electionTimeout is for another node to become active after a step-down.
-	electionTimeout = 20 * time.Second
-	// maxStepDowns bounds the attempts of one run, each of which interrupts the clients.
-	maxStepDowns = 3
-)
+// maxStepDowns bounds the attempts of one run, each of which interrupts the clients.
+const maxStepDowns = 3
 
 var errStaysActive = hints.With(fmt.Errorf("no other node has stayed active after %d step-downs", maxStepDowns), "read the server's log on the standbys")
 
@@ -34,15 +28,13 @@ func (r *run) remove(ctx context.Context, c Cluster, old Member) (next step, wai
 		_, err := r.Cluster.Seal(ctx, old.Host)
 		gone.Responded = err == nil
 	}
-	waitsFor, err = r.depart(ctx, c, old, func(ctx context.Context) error {
+	waitsFor, err = r.depart(ctx, c, old, r.departure.Remove, func(ctx context.Context) error {
 		if err := r.record.update(ctx, func(p *progress) { p.Removed = &gone }); err != nil {
 			return err
 		}
 		r.Print(fmt.Sprintf("removing %s (%s) from the cluster", old.ID, describe(old)))
-		r.changed, r.removing = true, old.ID
-		if err := r.Cluster.Write(ctx, "sys/storage/raft/remove-peer", map[string]string{"server_id": old.ID}, nil); err != nil {
-			return fmt.Errorf("cannot remove %s from the cluster: %w", old.ID, err)
-		}
+		r.changed = true
+		r.removing = old.ID
 		return nil
 	})
 	if err != nil || waitsFor != "" {
@@ -51,8 +43,11 @@ func (r *run) remove(ctx context.Context, c Cluster, old Member) (next step, wai
 	return func(context.Context) error { return nil }, "", nil
 }
 
+// departureMethod is the method Run or Remove of the rollout's departure.
+type departureMethod func(ctx context.Context, underLock func(context.Context) error) error
+
 // depart makes one attempt to call act under the lock, when the cluster can lose a member and that is not active.
-func (r *run) depart(ctx context.Context, c Cluster, old Member, act step) (waitsFor string, err error) {
+func (r *run) depart(ctx context.Context, c Cluster, old Member, attempt departureMethod, act step) (waitsFor string, err error) {
 	d := &r.departure
 	// The spare of a single node does not give it a failure tolerance, which it did not have before either.
 	d.Member, d.Tolerate = old.ID, old.Healthy && r.Size > 1
@@ -77,11 +72,12 @@ func (r *run) depart(ctx context.Context, c Cluster, old Member, act step) (wait
 		locked = true
 		return act(ctx)
 	}
-	if err = d.Run(ctx, underLock); quorum.NoAccess(err) && !locked && !d.Unlocked {
+	err = attempt(ctx, underLock)
+	if quorum.NoAccess(err) && !locked && !d.Unlocked {
 		// Tokens with the policy of earlier releases keep working.
 		r.Print(fmt.Sprintf("warning: %v; let no node retire during this rollout (docs/upgrades.md)", err))
 		d.Unlocked = true
-		err = d.Run(ctx, underLock)
+		err = attempt(ctx, underLock)
 	}
 	switch {
 	case err == nil, vault.StatusCode(err) == http.StatusForbidden, errors.Is(err, errTakenOver), errors.Is(err, errStaysActive):
@@ -102,15 +98,5 @@ func (r *run) stepDown(ctx context.Context, old Member) error {
 func (r *run) handOver(ctx context.Context, old Member) error {
 	r.Print(old.ID + " is the active node: stepping down")
 	r.changed = true
-	if err := r.Cluster.Write(ctx, "sys/step-down", nil, nil); err != nil {
-		return fmt.Errorf("cannot make %s step down: %w", old.ID, err)
-	}
-	for range wait.Every(r.departure.Pace).For(electionTimeout).Attempts(ctx) {
-		if s, err := quorum.Look(ctx, r.Cluster); err == nil {
-			if m, _ := s.Find(old.ID); !m.Leader {
-				return nil
-			}
-		}
-	}
-	return errors.New("no other node than " + old.ID + " has become active")
+	return quorum.HandOver(ctx, r.Cluster, old.ID, r.departure.Pace)
 }
