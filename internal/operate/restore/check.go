@@ -37,7 +37,28 @@ func (r *run) check(ctx context.Context) error {
 	if err := r.checkRoom(ctx, content); err != nil {
 		return err
 	}
+	if err := r.ask(ctx); err != nil {
+		return err
+	}
 	return r.mark(ctx)
+}
+
+// ask has the plan confirmed. The answer may take long, so the target is then found and checked again.
+func (r *run) ask(ctx context.Context) error {
+	if r.Confirm == nil {
+		return nil
+	}
+	plan := Plan{Address: r.active.address, ClusterName: r.active.health.ClusterName, ClusterID: r.before, Manifest: r.archive.manifest}
+	if err := r.Confirm(plan); err != nil {
+		return err
+	}
+	active, err := r.finder.await(ctx, r.before, r.pace.election)
+	if err != nil {
+		return err
+	}
+	r.active.close()
+	r.active = active
+	return r.checkUnused(ctx)
 }
 
 // verifiesFirst reports whether the upload waits for the verification. A large archive is verified during its upload instead, and its manifest says
@@ -62,7 +83,7 @@ func (r *run) content(ctx context.Context) (snapshot.Content, error) {
 
 // checkUnused refuses a cluster that has something to lose, unless the operator has named it.
 func (r *run) checkUnused(ctx context.Context) error {
-	overwrite := "to replace all its data with the archive, pass --overwrite " + r.before + " and a root token of that cluster"
+	overwrite := "to replace all its data with the archive, pass --replace-cluster " + r.before + " and a root token of that cluster"
 	const earlier = "if an earlier run was restoring this archive, it has succeeded, and its token is void; "
 	switch {
 	case r.Overwrite == r.before && r.Overwrite != "":
@@ -70,7 +91,7 @@ func (r *run) checkUnused(ctx context.Context) error {
 	case r.before == r.archive.clusterID():
 		return hints.With(fmt.Errorf("the target already is the cluster %s, from which the archive was taken", r.before), earlier+overwrite)
 	case r.Overwrite != "":
-		return hints.With(fmt.Errorf("--overwrite names the cluster %s, but the target is %s", r.Overwrite, r.before), "check VAULT_ADDR")
+		return hints.With(fmt.Errorf("--replace-cluster names the cluster %s, but the target is %s", r.Overwrite, r.before), "check VAULT_ADDR")
 	}
 	used, err := r.inUse(ctx)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
@@ -21,11 +22,21 @@ type Options struct {
 	Token      reference.Secret // of the target cluster
 	Overwrite  string           // id of a cluster that may be overwritten although it is in use
 	Agents     *Agents          // report the free space of the nodes; nil: it is not checked
+	// Confirm is called after the checks and before the first write. Its error ends the restore. It may be nil.
+	Confirm func(Plan) error
 	// Unseal is called if the server has sealed itself because the archive has other unseal keys. After it has returned, Run waits until the server is
 	// unsealed. Nil: Run returns with [Result.Sealed].
 	Unseal   func(context.Context) error
 	Patience time.Duration // timeout of each wait for the server, other than the upload; 0: DefaultPatience
 	Print    func(string)  // receives lines of progress and warnings, from several goroutines; nil: none
+}
+
+// Plan describes a restore that has passed its checks.
+type Plan struct {
+	Address     string             // of the target's active node
+	ClusterName string             // of the target
+	ClusterID   string             // of the target
+	Manifest    *snapshot.Manifest // of the archive; nil: there is none
 }
 
 // DefaultPatience is enough for a server to apply tens of gigabytes.

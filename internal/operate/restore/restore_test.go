@@ -65,6 +65,9 @@ func restoresAfterRefusals(t *testing.T, variable string) {
 		{"another type of seal", nil, func(r *run) {
 			r.Archive = altered(t, archive, ".json", func(b []byte) []byte { return []byte(strings.Replace(string(b), "transit", "awskms", 1)) })
 		}, "needs the seal awskms, but the target has transit"},
+		{"a plan that is declined", nil, func(r *run) {
+			r.Confirm = func(p Plan) error { return errors.New(p.Manifest.ClusterID + " over " + p.ClusterID) }
+		}, source.id + " over " + target.id},
 		{"no identity", nil, func(r *run) { r.Identities = nil }, "--identity"},
 		{"a wrong token", nil, func(r *run) { r.Token = reference.NewSecret([]byte("wrong")) }, "permission denied"},
 		{"the id of another cluster", nil, func(r *run) { r.Overwrite = source.id }, "but the target is " + target.id},
@@ -88,9 +91,15 @@ func restoresAfterRefusals(t *testing.T, variable string) {
 		})
 	}
 	t.Run("a cluster in use", func(t *testing.T) {
-		target.write("sys/mounts/payroll", map[string]any{"type": "kv"}) // the token still works, so no run above has restored anything
-		_, err := target.restoring(t, archive).run(t.Context())
-		fails(t, err, "is in use: it has the secrets engine payroll/\n", "--overwrite "+target.id)
+		r := target.restoring(t, archive)
+		r.Confirm = func(Plan) error {
+			target.write("sys/mounts/payroll", map[string]any{"type": "kv"}) // the token still works, so no run above has restored anything
+			return nil
+		}
+		_, err := r.run(t.Context())
+		fails(t, err, "is in use")
+		_, err = target.restoring(t, archive).run(t.Context())
+		fails(t, err, "is in use: it has the secrets engine payroll/\n", "--replace-cluster "+target.id)
 	})
 	t.Run("a slow link that breaks once", func(t *testing.T) {
 		var broken atomic.Bool
