@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"time"
@@ -202,7 +203,7 @@ func (r *run) restore(ctx context.Context) error {
 	ctx, cancel := r.server.alive(ctx)
 	defer cancel()
 	restored, err := restore.Run(ctx, restore.Options{Archive: r.Archive, Identities: r.Identities, Address: r.server.client.Address(), Token: r.token,
-		Unseal: r.unseal, Patience: r.Timeout, Print: r.Print})
+		Transport: &http.Transport{DialContext: r.server.dial}, Unseal: r.unseal, Patience: r.Timeout, Print: r.Print})
 	if err != nil {
 		message, _ := hints.Split(err.Error()) // its hints are about a node
 		return hints.With(errors.New(message), r.server.log.last())

@@ -1,6 +1,7 @@
 package rehearse
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -11,22 +12,26 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/freeport"
 	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
 // server is a temporary server: a process that listens on loopback only, with storage that stop deletes.
 type server struct {
 	program string
+	limits  string // added to its listener
+	more    string // added to its configuration
 	client  *api.Client
 	log     tail
 	dir     string
 	cancel  context.CancelFunc
 	ended   chan struct{} // closed when the process has ended
-	crashed chan struct{} // closed when it has ended by itself
+	crashed chan struct{} // closed when it has ended by itself after it had begun to listen
 }
 
 // product detects Vault or OpenBao by the output of the version command: "Vault v1.21.1 (…)", "OpenBao v2.6.0 …".
@@ -47,7 +52,7 @@ func product(ctx context.Context, program string) (id string, err error) {
 // start starts the binary with its storage below dir, and waits until it responds. limits is added to its listener, and more to its configuration. The
 // listener has no TLS, because its traffic never leaves the machine.
 func start(ctx context.Context, product, program, dir, limits, more string) (_ *server, err error) {
-	s := &server{program: program, crashed: make(chan struct{})}
+	s := &server{program: program, limits: limits, more: more, crashed: make(chan struct{})}
 	if s.dir, err = os.MkdirTemp(dir, "strongroom-rehearsal-"); err != nil {
 		return nil, err
 	}
@@ -56,19 +61,13 @@ func start(ctx context.Context, product, program, dir, limits, more string) (_ *
 			s.stop()
 		}
 	}()
-	ports, err := freePorts(2)
-	if err != nil {
-		return nil, err
-	}
-	config := fmt.Sprintf("api_addr = \"http://%[1]s\"\ncluster_addr = \"https://%[2]s\"\nstorage \"raft\" {\n  path = %[3]q\n  node_id = \"rehearsal\"\n  performance_multiplier = 1\n}\n"+
-		"listener \"tcp\" {\n  address = %[1]q\n  cluster_address = %[2]q\n  tls_disable = true\n%[5]s}\n%[4]s\n", ports[0], ports[1], filepath.Join(s.dir, "data"), more, limits)
 	if product == "vault" {
-		config += "disable_mlock = true\n" // removed in OpenBao
+		s.more += "\ndisable_mlock = true" // removed in OpenBao
 	}
-	if err := errors.Join(os.MkdirAll(s.scratch(), 0o700), os.WriteFile(filepath.Join(s.dir, configFile), []byte(config), 0o600)); err != nil {
+	if err := os.MkdirAll(s.scratch(), 0o700); err != nil {
 		return nil, err
 	}
-	if s.client, err = api.NewClient(&api.Config{Address: "http://" + ports[0]}); err != nil {
+	if s.client, err = api.NewClient(&api.Config{}); err != nil {
 		return nil, err
 	}
 	s.client.SetMaxRetries(0)
@@ -78,11 +77,47 @@ func start(ctx context.Context, product, program, dir, limits, more string) (_ *
 
 const configFile = "server.hcl"
 
+// configFormat lets the kernel choose the cluster port, which the server binds only when it is unsealed.
+const configFormat = `api_addr     = "http://%[1]s"
+cluster_addr = "https://127.0.0.1:0"
+storage "raft" {
+  path                   = %[2]q
+  node_id                = "rehearsal"
+  performance_multiplier = 1
+}
+listener "tcp" {
+  address         = %[1]q
+  cluster_address = "127.0.0.1:0"
+  tls_disable     = true
+%[3]s}
+%[4]s
+`
+
 // scratch is the server's temporary directory. As on a node it is below the storage, so stop deletes what an interrupted restore leaves there.
 func (s *server) scratch() string { return filepath.Join(s.dir, "data", "tmp") }
 
-// launch starts the process, and waits until it responds. The process outlives the context: stop ends it.
+// launch starts the process on a free port, and waits until it responds. The process outlives the context: stop ends it.
 func (s *server) launch(ctx context.Context) error {
+	return freeport.Start(func(address string) (string, error) {
+		err := s.launchAt(ctx, address)
+		return s.log.String(), err
+	})
+}
+
+// dial connects to the server at its current port, which changes with a restart.
+func (s *server) dial(ctx context.Context, network, _ string) (net.Conn, error) {
+	return new(net.Dialer).DialContext(ctx, network, strings.TrimPrefix(s.client.Address(), "http://"))
+}
+
+func (s *server) launchAt(ctx context.Context, address string) error {
+	config := fmt.Appendf(nil, configFormat, address, filepath.Join(s.dir, "data"), s.limits, s.more)
+	if err := os.WriteFile(filepath.Join(s.dir, configFile), config, 0o600); err != nil {
+		return err
+	}
+	if err := s.client.SetAddress("http://" + address); err != nil {
+		return err
+	}
+	s.log.reset()
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	cmd := exec.CommandContext(running, s.program, "server", "-config="+filepath.Join(s.dir, configFile))
 	cmd.Env = append(os.Environ(), "TMPDIR="+s.scratch(), "TMP="+s.scratch()) // the second is for Windows
@@ -95,12 +130,16 @@ func (s *server) launch(ctx context.Context) error {
 	s.cancel, s.ended = cancel, ended
 	go func() {
 		_ = cmd.Wait() // the reason is in its log
-		if running.Err() == nil {
+		if running.Err() == nil && s.log.listens.Load() {
 			close(s.crashed)
 		}
 		close(ended)
 	}()
 	return s.until(ctx, "does not respond", func() error {
+		// Until the server has bound the port, a response would come from a stranger, who must not get the archive.
+		if !s.log.listens.Load() {
+			return errors.New("it has not reported its start")
+		}
 		_, err := s.client.Sys().SealStatusWithContext(ctx)
 		return err
 	})
@@ -167,24 +206,12 @@ func (s *server) until(ctx context.Context, what string, f func() error) error {
 	}
 }
 
-// freePorts returns free addresses on loopback.
-func freePorts(count int) ([]string, error) {
-	var out []string
-	for range count {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, fmt.Errorf("cannot find a free port: %w", err)
-		}
-		defer l.Close()
-		out = append(out, l.Addr().String())
-	}
-	return out, nil
-}
-
 // tail keeps the end of a log.
 type tail struct {
 	mu sync.Mutex
 	b  []byte
+	// listens is set when the server reports its start, which follows the binding of its port.
+	listens atomic.Bool
 }
 
 const maxTail = 32 << 10
@@ -192,10 +219,27 @@ const maxTail = 32 << 10
 func (t *tail) Write(p []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.b = append(t.b, p...); len(t.b) > maxTail {
+	t.b = append(t.b, p...)
+	if !t.listens.Load() && bytes.Contains(t.b, []byte(" server started!")) {
+		t.listens.Store(true)
+	}
+	if len(t.b) > maxTail {
 		t.b = append(t.b[:0], t.b[len(t.b)-maxTail:]...)
 	}
 	return len(p), nil
+}
+
+func (t *tail) reset() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.b = nil
+	t.listens.Store(false)
+}
+
+func (t *tail) String() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return string(t.b)
 }
 
 // last returns the last error in the log, or else the last line.
