@@ -24,12 +24,15 @@ import (
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
-const requestTimeout = 20 * time.Second
+const (
+	requestTimeout  = 20 * time.Second // of each step of a request
+	transferTimeout = 2 * time.Minute  // of all its steps together
+)
 
 func url(host string, port int) string { return fmt.Sprintf("https://%s:%d", host, port) }
 
-// httpClient keeps no connection, because the machines come and go.
-func httpClient(access lab.Access, own ...tls.Certificate) *http.Client {
+// transportOf keeps no connection, because the machines come and go.
+func transportOf(access lab.Access, own ...tls.Certificate) *http.Transport {
 	transport := &http.Transport{TLSClientConfig: access.Authority.ClientTLS(), DisableKeepAlives: true,
 		DialContext: (&net.Dialer{Timeout: requestTimeout}).DialContext, TLSHandshakeTimeout: requestTimeout,
 		ResponseHeaderTimeout: requestTimeout}
@@ -37,33 +40,33 @@ func httpClient(access lab.Access, own ...tls.Certificate) *http.Client {
 	if proxy, err := neturl.Parse(access.Proxy); err == nil && access.Proxy != "" {
 		transport.Proxy = http.ProxyURL(proxy)
 	}
-	return &http.Client{Transport: transport}
+	return transport
 }
 
 // clientOf returns a client of one node with the lab's root token, which the trainee is not given.
 func (s *Session) clientOf(host string, own ...tls.Certificate) (*api.Client, error) {
 	access := s.site.Access()
-	c, err := api.NewClient(&api.Config{Address: url(host, access.Services.API), HttpClient: httpClient(access, own...)})
-	if err != nil {
-		return nil, err
-	}
-	c.SetToken(string(access.Keys.RootToken.Reveal()))
-	c.ClearNamespace() // the environment is for the user's own Vault
-	return c, nil
+	c, _, err := remote.Connection{
+		Address: url(host, access.Services.API), Token: string(access.Keys.RootToken.Reveal()), Transport: transportOf(access, own...),
+	}.Open()
+	return c, err
 }
 
-// api is a [roles.API]. It asks one node after the other until one serves the request.
-func (s *Session) api(ctx context.Context, method, path string, in, out any) (err error) {
-	for _, host := range s.site.Access().Hosts {
-		var c *api.Client
-		if c, err = s.clientOf(host); err == nil {
-			err = remote.Of(c)(ctx, method, path, in, out)
-		}
-		if status := vault.StatusCode(err); err == nil || status != 0 && status < http.StatusInternalServerError {
-			break
+// api is a [roles.API]. It keeps no client, because a drill changes the hosts, the token and the CA.
+func (s *Session) api(ctx context.Context, method, path string, in, out any) error {
+	access := s.site.Access()
+	first, err := s.clientOf(access.Hosts[0])
+	if err != nil {
+		return err
+	}
+	c := remote.NewClient(first, remote.Options{Timeout: transferTimeout, MemberPort: access.Services.API, Hosts: access.Hosts[1:]})
+	if method != http.MethodGet {
+		// A write is sent only once, so a read finds a node that serves requests.
+		if _, err := vault.Reader(c.Read).RaftConfiguration(ctx); err != nil {
+			return err
 		}
 	}
-	return err
+	return c.Do(ctx, method, path, in, out)
 }
 
 // requireWhole returns an error unless the nodes are exactly the healthy voters, all take traffic, and all logins work.
@@ -94,7 +97,7 @@ func healthy(ctx context.Context, access lab.Access, host string) error {
 	if err != nil {
 		return err
 	}
-	response, err := httpClient(access).Do(request)
+	response, err := transportOf(access).RoundTrip(request)
 	if err != nil {
 		return err
 	}
@@ -114,7 +117,7 @@ func (s *Session) login(ctx context.Context, role string, material lab.Material)
 	c, err := s.clientOf(s.site.Access().Hosts[0], pair)
 	if err == nil {
 		c.ClearToken()
-		err = remote.Of(c)(ctx, http.MethodPost, "auth/cert/login", map[string]string{"name": role}, nil)
+		err = remote.NewClient(c, remote.Options{Timeout: transferTimeout}).Do(ctx, http.MethodPost, "auth/cert/login", map[string]string{"name": role}, nil)
 	}
 	if err != nil {
 		return fmt.Errorf("the login with the role %s fails: %w", role, err)

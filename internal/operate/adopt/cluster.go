@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
+	"github.com/strongroom/strongroom/internal/operate/remote"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -113,10 +114,7 @@ func ReadCluster(ctx context.Context, c Connection) (*Cluster, error) {
 		return nil, hints.With(errors.New("read the cluster: its address is not the URL of a server"),
 			"write it as https://HOST:8200")
 	}
-	if u.Path = strings.TrimRight(u.Path, "/"); u.Path == "/ui" || strings.HasPrefix(u.Path, "/ui/") {
-		u.Path = "" // copied from a browser
-	}
-	c.Address = u.Scheme + "://" + u.Host + u.Path
+	c.Address = remote.TrimAddress(u.String())
 	r := reader{c, &Cluster{address: c.Address}, vault.Over(c.Transport, c.Address, requestTimeout)}
 	if err := r.readStatus(ctx); err != nil {
 		return nil, fmt.Errorf("read the cluster at %s: %w", c.Address, err)

@@ -155,6 +155,8 @@ func TestRolesOfARealCluster(t *testing.T) {
 		return names
 	}
 
+	t.Run("the client outlives its load balancer", outlivesItsLoadBalancer)
+
 	t.Run("an interrupted installation is completed", func(t *testing.T) {
 		for left := len(must(install()).Changes); left > 1; left-- {
 			plan := must(install())

@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/operate/remote"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -47,10 +48,10 @@ func (n *network) serve(name string, handler http.HandlerFunc, addresses ...stri
 
 const balancer = clusterName + ":8200"
 
-func (n *network) finder() *finder {
+func (n *network) finder() *remote.Finder {
 	cas := x509.NewCertPool()
 	cas.AppendCertsFromPEM(n.ca.PEM)
-	f, err := newFinder("https://"+balancer, &http.Transport{TLSClientConfig: &tls.Config{RootCAs: cas},
+	f, err := remote.NewFinder("https://"+balancer, &http.Transport{TLSClientConfig: &tls.Config{RootCAs: cas},
 		DialContext: func(ctx context.Context, kind, address string) (net.Conn, error) {
 			to := n.routes[address]
 			if len(to) == 0 {
@@ -117,16 +118,16 @@ func TestFindsTheActiveNode(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			n := newNetwork(t)
 			c.set(n)
-			s, err := n.finder().find(t.Context(), "ours")
+			s, err := n.finder().Find(t.Context(), "ours")
 			if !strings.HasPrefix(c.want, "https://") {
 				fails(t, err, c.want)
 				return
 			}
 			must(t, err)
-			defer s.close()
+			defer s.Close()
 			// The next request stays with that node.
-			if h, err := s.Health(t.Context()); err != nil || h.Standby || h.ClusterID != "ours" || s.address != c.want {
-				t.Errorf("%s: %+v, %v", s.address, h, err)
+			if h, err := s.Health(t.Context()); err != nil || h.Standby || h.ClusterID != "ours" || s.Address != c.want {
+				t.Errorf("%s: %+v, %v", s.Address, h, err)
 			}
 		})
 	}

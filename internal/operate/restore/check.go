@@ -48,15 +48,15 @@ func (r *run) ask(ctx context.Context) error {
 	if r.Confirm == nil {
 		return nil
 	}
-	plan := Plan{Address: r.active.address, ClusterName: r.active.health.ClusterName, ClusterID: r.before, Manifest: r.archive.manifest}
+	plan := Plan{Address: r.active.Address, ClusterName: r.active.Found.ClusterName, ClusterID: r.before, Manifest: r.archive.manifest}
 	if err := r.Confirm(plan); err != nil {
 		return err
 	}
-	active, err := r.finder.await(ctx, r.before, r.pace.election)
+	active, err := r.finder.Await(ctx, r.before, r.pace.election)
 	if err != nil {
 		return err
 	}
-	r.active.close()
+	r.active.Close()
 	r.active = active
 	return r.checkUnused(ctx)
 }

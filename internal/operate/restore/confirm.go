@@ -94,21 +94,21 @@ func unconfirmed(err error) error {
 // look asks the node that has received the archive, and then whichever node is active.
 func (r *run) look(ctx context.Context) (state, error) {
 	// Without a timeout of its own: the server does not respond while it applies the snapshot, and a new connection might reach another node.
-	client := vault.Over(r.active.transport, r.active.address, r.Patience)
+	client := r.active.WithTimeout(r.Patience)
 	health, err := client.Health(ctx)
 	if err != nil || health.Sealed || health.Standby {
 		if health.Sealed && r.seal == shamir && !r.keyFits {
 			return sealed, nil
 		}
-		active, err := r.finder.find(ctx, "")
+		active, err := r.finder.Find(ctx, "")
 		if err != nil {
 			if wait.Sleep(ctx, time.Second) == nil && health.Sealed {
 				return sealed, err
 			}
 			return silent, err
 		}
-		r.active.close()
-		r.active, client, health = active, active.Client, active.health
+		r.active.Close()
+		r.active, client, health = active, active.Client, active.Found
 	}
 	r.out.ClusterID, r.out.Version = health.ClusterID, health.Version
 	if leader, err := client.Leader(ctx); err != nil || !leader.IsSelf || health.ClusterID == "" {

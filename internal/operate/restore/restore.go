@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/operate/remote"
 )
 
 // Options of a restore.
@@ -76,12 +77,12 @@ type run struct {
 	Options
 	pace    pace
 	archive *archive
-	finder  *finder
-	active  *server // replaced when the upload is repeated
-	before  string  // id of the target cluster before the restore
-	seal    string  // type of the target's seal
-	marker  string  // see mark; empty: none was written
-	keyFits bool    // the target's seal has decrypted the archive's checksums; valid once the archive is approved
+	finder  *remote.Finder
+	active  *remote.Server // replaced when the upload is repeated
+	before  string         // id of the target cluster before the restore
+	seal    string         // type of the target's seal
+	marker  string         // see mark; empty: none was written
+	keyFits bool           // the target's seal has decrypted the archive's checksums; valid once the archive is approved
 	out     Result
 }
 
@@ -90,15 +91,15 @@ func (r *run) run(ctx context.Context) (_ Result, err error) {
 		return Result{}, unchanged(err)
 	}
 	defer r.archive.file.Close()
-	if r.finder, err = newFinder(r.Address, r.Transport); err != nil {
+	if r.finder, err = remote.NewFinder(r.Address, r.Transport); err != nil {
 		return Result{}, unchanged(err)
 	}
-	if r.active, err = r.finder.await(ctx, "", r.pace.election); err != nil {
+	if r.active, err = r.finder.Await(ctx, "", r.pace.election); err != nil {
 		return Result{}, unchanged(err)
 	}
-	defer func() { r.active.close() }()
-	r.before, r.out.Version = r.active.health.ClusterID, r.active.health.Version
-	r.printf("the active node of the cluster %s (id %s) is at %s", r.active.health.ClusterName, r.before, r.active.address)
+	defer func() { r.active.Close() }()
+	r.before, r.out.Version = r.active.Found.ClusterID, r.active.Found.Version
+	r.printf("the active node of the cluster %s (id %s) is at %s", r.active.Found.ClusterName, r.before, r.active.Address)
 	if err := r.check(ctx); err != nil {
 		return Result{}, unchanged(err)
 	}

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
@@ -46,8 +47,8 @@ func (r *run) checkRoom(ctx context.Context, content snapshot.Content) error {
 		return nil
 	}
 	// The operator may reach a node by another name than its peers do. Each agent says which node it runs on.
-	hosts := map[string]*disk{r.finder.address.Hostname(): {}}
-	if u, err := url.Parse(r.active.address); err == nil {
+	hosts := map[string]*disk{r.finder.Host(): {}}
+	if u, err := url.Parse(r.active.Address); err == nil {
 		hosts[u.Hostname()] = &disk{}
 	}
 	for _, m := range members {
@@ -101,35 +102,39 @@ type disk struct {
 // maxMetrics is far more than the size of an agent's metrics.
 const maxMetrics = 4 << 20
 
-func (r *run) askAgent(ctx context.Context, host string) (d disk) {
-	ctx, cancel := context.WithTimeout(ctx, sideTimeout)
-	defer cancel()
+// agentTimeout is short, because a firewall may drop the request.
+const agentTimeout = 5 * time.Second
+
+func (r *run) askAgent(ctx context.Context, host string) disk {
 	address := "https://" + net.JoinHostPort(host, strconv.Itoa(r.Agents.Port)) + "/metrics"
-	d.err = r.finder.withEitherName(host, func(name string) error {
-		request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
-		if err != nil {
-			return err
-		}
-		if r.Agents.User != "" {
-			request.SetBasicAuth(r.Agents.User, string(r.Agents.Password.Reveal()))
-		}
-		transport := r.finder.transport(name)
-		defer transport.CloseIdleConnections()
-		response, err := transport.RoundTrip(request)
-		if err != nil {
-			return err
-		}
-		defer response.Body.Close()
-		if response.StatusCode != http.StatusOK {
-			return fmt.Errorf("HTTP status %d", response.StatusCode)
-		}
-		d.nodeID, d.free, err = parseMetrics(io.LimitReader(response.Body, maxMetrics))
-		return err
-	})
-	if d.err != nil {
-		d.err = fmt.Errorf("%s: %w", address, d.err)
+	nodeID, free, err := r.readMetrics(ctx, address)
+	if err != nil {
+		return disk{err: fmt.Errorf("%s: %w", address, err)}
 	}
-	return d
+	return disk{nodeID: nodeID, free: free}
+}
+
+func (r *run) readMetrics(ctx context.Context, address string) (nodeID string, free int64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, agentTimeout)
+	defer cancel()
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return "", 0, err
+	}
+	if r.Agents.User != "" {
+		request.SetBasicAuth(r.Agents.User, string(r.Agents.Password.Reveal()))
+	}
+	transport := r.finder.Transport(request.URL.Hostname())
+	defer transport.CloseIdleConnections()
+	response, err := transport.RoundTrip(request)
+	if err != nil {
+		return "", 0, err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return "", 0, fmt.Errorf("HTTP status %d", response.StatusCode)
+	}
+	return parseMetrics(io.LimitReader(response.Body, maxMetrics))
 }
 
 func parseMetrics(text io.Reader) (nodeID string, free int64, err error) {

@@ -50,9 +50,9 @@ func TestChecksTheRoomOfEveryMember(t *testing.T) {
 			r := &run{finder: n.finder(), archive: &archive{unpacked: 1e9}, Options: Options{Print: func(line string) { fmt.Fprintln(&said, line) },
 				Agents: &Agents{Port: 9810, User: "operator", Password: reference.NewSecret([]byte("secret"))}}}
 			var err error
-			r.active, err = r.finder.find(t.Context(), "")
+			r.active, err = r.finder.Find(t.Context(), "")
 			must(t, err)
-			defer r.active.close()
+			defer r.active.Close()
 			if err = r.checkRoom(t.Context(), snapshot.Content{Entries: 1e6}); c.refusal != "" {
 				fails(t, err, c.refusal, "--ignore-room")
 			} else if err != nil || !strings.Contains(said.String(), c.said) {

@@ -98,13 +98,13 @@ func (r *run) tryKey(ctx context.Context, sealedSums []byte) error {
 	if err := errors.Join(err, writeErr, files.Close(), packed.Close()); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, 2*requestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	s, err := r.finder.find(ctx, r.before) // the first connection may be busy with the upload
+	s, err := r.finder.Find(ctx, r.before) // the first connection may be busy with the upload
 	if err != nil {
 		return err
 	}
-	defer s.close()
+	defer s.Close()
 	if err := s.Upload(ctx, checkedPath, r.Token.Reveal(), &probe); err != nil {
 		return err
 	}

@@ -52,11 +52,11 @@ func (r *run) upload(ctx context.Context) (released bool, err error) {
 			break
 		}
 		r.printf("the upload has failed, and starts again: %v", err)
-		active, err := r.finder.await(ctx, r.before, r.pace.election)
+		active, err := r.finder.Await(ctx, r.before, r.pace.election)
 		if err != nil {
 			return false, err
 		}
-		r.active.close()
+		r.active.Close()
 		r.active = active
 	}
 	return false, context.Cause(ctx)

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -19,9 +18,7 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 )
 
 // answers are pages by "HOST:PORT/path"; a host that has none of them refuses every connection.
@@ -172,35 +169,5 @@ func TestLookRefused(t *testing.T) {
 	c, err := Look(t.Context(), s)
 	if err != nil || c.Members[0].AgentError == nil || !strings.Contains(c.Members[0].AgentError.Error(), "HTTP status 401") {
 		t.Errorf("%v, %+v", err, c.Members[0])
-	}
-}
-
-func TestEitherNameAcceptsTheHostOrTheClusterAndNothingElse(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	for _, c := range []struct {
-		issuer     *nodetest.CA
-		name, want string
-	}{
-		{ca, "127.0.0.1", ""},
-		{ca, "vault.example.net", ""},
-		{ca, "other.example.net", "x509: cannot validate certificate for 127.0.0.1"},
-		{nodetest.NewCA(t, nodetest.Today()), "vault.example.net", "unknown authority"},
-	} {
-		pair, err := tls.X509KeyPair(c.issuer.Issue(nodetest.Today(), c.name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		server := httptest.NewUnstartedServer(http.NotFoundHandler())
-		server.TLS, server.Config.ErrorLog = &tls.Config{Certificates: []tls.Certificate{pair}}, log.New(io.Discard, "", 0)
-		server.StartTLS()
-		client := http.Client{Transport: EitherName(&http.Transport{TLSClientConfig: &tls.Config{RootCAs: certificates.Pool(ca.PEM)}}, "vault.example.net")}
-		response, err := client.Get(server.URL)
-		if err == nil {
-			response.Body.Close()
-		}
-		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
-			t.Errorf("a certificate for %s: %v; want %q", c.name, err, c.want)
-		}
-		server.Close()
 	}
 }

@@ -1,6 +1,7 @@
-package rollout
+package remote
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"net/http"
@@ -23,33 +24,43 @@ func (e *eitherName) RoundTrip(r *http.Request) (*http.Response, error) {
 	host := r.URL.Hostname()
 	transport, found := e.hosts.Load(host)
 	if !found {
-		transport, _ = e.hosts.LoadOrStore(host, e.transport(host))
+		t := transportTo(e.base, host, e.cluster)
+		// A connection that is kept would stay with a node after the load balancer has taken that node out.
+		t.DisableKeepAlives = true
+		transport, _ = e.hosts.LoadOrStore(host, t)
 	}
 	return transport.(*http.Transport).RoundTrip(r)
 }
 
-func (e *eitherName) transport(host string) *http.Transport {
-	t := e.base.Clone()
-	// A connection that is kept would stay with a node after the load balancer has taken that node out.
-	t.DisableKeepAlives, t.TLSNextProto, t.ForceAttemptHTTP2 = true, nil, false
+// transportTo returns a transport for one host. It uses HTTP/1.1, because the window of HTTP/2 would limit an upload
+// over a long distance.
+func transportTo(base *http.Transport, host, cluster string) *http.Transport {
+	t := base.Clone()
+	t.TLSNextProto = nil
+	t.Protocols = new(http.Protocols)
+	t.Protocols.SetHTTP1(true)
 	config := t.TLSClientConfig
 	if config == nil {
-		config = new(tls.Config)
+		config = &tls.Config{MinVersion: tls.VersionTLS12}
 		t.TLSClientConfig = config
 	}
 	config.NextProtos = nil
-	if config.InsecureSkipVerify {
+	onlyOneName := host == cluster && config.ServerName == ""
+	if config.InsecureSkipVerify || onlyOneName {
 		return t
 	}
 	config.InsecureSkipVerify = true // replaced by the verification below
 	config.VerifyConnection = func(state tls.ConnectionState) error {
 		leaf := state.PeerCertificates[0]
-		options := x509.VerifyOptions{Roots: config.RootCAs, Intermediates: x509.NewCertPool(), DNSName: host}
+		options := x509.VerifyOptions{Roots: config.RootCAs, Intermediates: x509.NewCertPool(), DNSName: cmp.Or(host, cluster)}
 		for _, c := range state.PeerCertificates[1:] {
 			options.Intermediates.AddCert(c)
 		}
-		if leaf.VerifyHostname(e.cluster) == nil {
-			options.DNSName = e.cluster
+		// The name that this client has asked for is a third name only in the handshake with an HTTPS proxy.
+		for _, name := range []string{cluster, state.ServerName} {
+			if name != "" && leaf.VerifyHostname(name) == nil {
+				options.DNSName = name
+			}
 		}
 		_, err := leaf.Verify(options)
 		return err

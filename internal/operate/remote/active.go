@@ -1,12 +1,11 @@
-package restore
+package remote
 
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/url"
 	"sync"
@@ -25,25 +24,32 @@ const (
 	maxDials, maxFailures = 32, 3
 )
 
-// server is one connection to one node. A load balancer that passes TLS through chooses the node for each connection, so all requests reach the same
+// Server is one connection to one node. A load balancer that passes TLS through chooses the node for each connection, so all requests reach the same
 // node for as long as the connection lasts.
-type server struct {
+type Server struct {
 	*vault.Client
-	address   string
+	Address   string
 	transport *http.Transport
-	health    vault.Health // when the connection was made
+	Found     vault.Health // when the connection was made
 }
 
-func (s *server) close() { s.transport.CloseIdleConnections() }
+// WithTimeout returns a client on the same connection with another timeout for each request.
+func (s *Server) WithTimeout(timeout time.Duration) *vault.Client {
+	return vault.Over(s.transport, s.Address, timeout)
+}
 
-// finder finds the active node, since a standby does not forward an upload.
-type finder struct {
+// Close closes the connection.
+func (s *Server) Close() { s.transport.CloseIdleConnections() }
+
+// Finder finds the active node, since a standby does not forward an upload.
+type Finder struct {
 	address     *url.URL
 	template    *http.Transport
 	unreachable sync.Map // the addresses of active nodes that could not be reached directly, with the error
 }
 
-func newFinder(address string, template *http.Transport) (*finder, error) {
+// NewFinder returns a finder for the address and the transport of a [Connection]. The transport may be nil.
+func NewFinder(address string, template *http.Transport) (*Finder, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
 		return nil, hints.With(fmt.Errorf("invalid address of the cluster: %q", address), "set VAULT_ADDR to https://HOST:8200")
@@ -51,45 +57,35 @@ func newFinder(address string, template *http.Transport) (*finder, error) {
 	if template == nil {
 		template = &http.Transport{}
 	}
-	return &finder{address: u, template: template}, nil
+	return &Finder{address: u, template: template}, nil
 }
 
-// transport returns a transport with one connection. It uses HTTP/1.1, because the window of HTTP/2 would limit the upload over a long distance.
-func (f *finder) transport(serverName string) *http.Transport {
-	t := f.template.Clone()
-	if t.TLSClientConfig == nil {
-		t.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12}
+// Host returns the host of the cluster's address.
+func (f *Finder) Host() string { return f.address.Hostname() }
+
+// Transport returns a transport with one connection to a host of the cluster. The caller closes its idle connections.
+func (f *Finder) Transport(host string) *http.Transport {
+	name := Connection{Address: f.address.String(), Transport: f.template}.Name()
+	t := transportTo(f.template, host, name)
+	t.TLSClientConfig.ServerName = name
+	hasOwnName := host != f.Host() && net.ParseIP(host) == nil
+	if hasOwnName {
+		t.TLSClientConfig.ServerName = host // A proxy may choose the node by this name.
 	}
-	t.TLSClientConfig.ServerName, t.TLSClientConfig.NextProtos = serverName, nil
-	t.Protocols, t.TLSNextProto = new(http.Protocols), nil
-	t.Protocols.SetHTTP1(true)
-	t.DisableKeepAlives, t.MaxConnsPerHost, t.MaxIdleConnsPerHost, t.IdleConnTimeout, t.ResponseHeaderTimeout = false, 1, 1, 0, 0
+	t.DisableKeepAlives = false
+	t.MaxConnsPerHost = 1
+	t.MaxIdleConnsPerHost = 1
+	t.IdleConnTimeout = 0
+	t.ResponseHeaderTimeout = 0
 	t.WriteBufferSize = 64 << 10
 	return t
 }
 
-// name is what the certificate at the operator's address must be valid for.
-func (f *finder) name() string {
-	if c := f.template.TLSClientConfig; c != nil && c.ServerName != "" {
-		return c.ServerName
-	}
-	return f.address.Hostname()
-}
-
-// withEitherName calls try with the name of a node. If its certificate lacks that name, all nodes may share one with the name of the cluster.
-func (f *finder) withEitherName(host string, try func(serverName string) error) error {
-	err := try(host)
-	if _, wrong := errors.AsType[x509.HostnameError](err); wrong {
-		return try(f.name())
-	}
-	return err
-}
-
-func (f *finder) dial(ctx context.Context, address, serverName string) (_ *server, err error) {
-	s := &server{address: address, transport: f.transport(serverName)}
-	s.Client = vault.Over(s.transport, address, requestTimeout)
-	if s.health, err = s.Health(ctx); err != nil {
-		s.close()
+func (f *Finder) dial(ctx context.Context, address *url.URL) (_ *Server, err error) {
+	s := &Server{Address: address.String(), transport: f.Transport(address.Hostname())}
+	s.Client = vault.Over(s.transport, s.Address, requestTimeout)
+	if s.Found, err = s.Health(ctx); err != nil {
+		s.Close()
 		return nil, err
 	}
 	return s, nil
@@ -100,11 +96,11 @@ type standbyError struct{ error }
 
 func (e standbyError) Unwrap() error { return e.error }
 
-// await repeats find for as long as only standbys respond. A cluster that is known by its id has responded before, so it is awaited after any error.
-func (f *finder) await(ctx context.Context, clusterID string, limit time.Duration) (*server, error) {
+// Await repeats Find for as long as only standbys respond. A cluster that is known by its id has responded before, so it is awaited after any error.
+func (f *Finder) Await(ctx context.Context, clusterID string, limit time.Duration) (*Server, error) {
 	end := time.Now().Add(limit)
 	for range wait.Every(time.Second).Attempts(ctx) {
-		s, err := f.find(ctx, clusterID)
+		s, err := f.Find(ctx, clusterID)
 		_, standby := errors.AsType[standbyError](err)
 		if err == nil || !standby && clusterID == "" || time.Now().After(end) {
 			return s, err
@@ -113,27 +109,27 @@ func (f *finder) await(ctx context.Context, clusterID string, limit time.Duratio
 	return nil, context.Cause(ctx)
 }
 
-// find connects to the active node of the cluster with an id; empty: of any cluster. It follows a standby's reference to the active node. If that
+// Find connects to the active node of the cluster with an id; empty: of any cluster. It follows a standby's reference to the active node. If that
 // address cannot be reached, it connects again until the load balancer chooses the active node.
-func (f *finder) find(ctx context.Context, clusterID string) (*server, error) {
+func (f *Finder) Find(ctx context.Context, clusterID string) (*Server, error) {
 	var standby, unusable, failed error // from the most to the least helpful
 	for dials, failures := 0, 0; dials < maxDials && failures < maxFailures && ctx.Err() == nil; dials++ {
-		s, err := f.dial(ctx, f.address.String(), f.name())
+		s, err := f.dial(ctx, f.address)
 		if err != nil {
 			failures++
 			failed = hints.With(fmt.Errorf("cannot reach %s: %w", f.address, err), reachHint(err))
 			continue
 		}
 		if err := usable(s, clusterID); err != nil {
-			s.close()
+			s.Close()
 			unusable = err
 			continue
 		}
-		if !s.health.Standby {
+		if !s.Found.Standby {
 			return s, nil
 		}
 		active, err := f.follow(ctx, s)
-		s.close()
+		s.Close()
 		if err == nil {
 			return active, nil
 		}
@@ -152,21 +148,21 @@ func reachHint(err error) string {
 }
 
 // usable returns an error unless a server is an unsealed member of the cluster.
-func usable(s *server, clusterID string) error {
-	switch h := s.health; {
+func usable(s *Server, clusterID string) error {
+	switch h := s.Found; {
 	case !h.Initialized:
-		return hints.With(fmt.Errorf("the server at %s is not initialised", s.address), "run vault operator init, and put its root token into VAULT_TOKEN: docs/restore.md")
+		return hints.With(fmt.Errorf("the server at %s is not initialised", s.Address), "run vault operator init, and put its root token into VAULT_TOKEN: docs/restore.md")
 	case h.Sealed:
-		return hints.With(fmt.Errorf("the server at %s is sealed", s.address),
+		return hints.With(fmt.Errorf("the server at %s is sealed", s.Address),
 			"unseal it; if an earlier run has restored the archive, restart the machine and use the unseal keys of the archive's cluster")
 	case clusterID != "" && h.ClusterID != clusterID:
-		return fmt.Errorf("the server at %s belongs to the cluster %s, not to %s", s.address, h.ClusterID, clusterID)
+		return fmt.Errorf("the server at %s belongs to the cluster %s, not to %s", s.Address, h.ClusterID, clusterID)
 	}
 	return nil
 }
 
 // follow connects to the active node that a standby names.
-func (f *finder) follow(ctx context.Context, standby *server) (active *server, err error) {
+func (f *Finder) follow(ctx context.Context, standby *Server) (active *Server, err error) {
 	leader, err := standby.Leader(ctx)
 	if err != nil {
 		return nil, err
@@ -180,21 +176,19 @@ func (f *finder) follow(ctx context.Context, standby *server) (active *server, e
 	}
 	ctx, cancel := context.WithTimeout(ctx, sideTimeout)
 	defer cancel()
-	if err := f.withEitherName(u.Hostname(), func(name string) (err error) {
-		active, err = f.dial(ctx, leader.Address, name)
-		return err
-	}); err != nil {
+	active, err = f.dial(ctx, u)
+	if err != nil {
 		err = fmt.Errorf("the active node %s cannot be reached: %w", leader.Address, err)
 		if ctx.Err() != nil { // other failures cost no time, and may pass
 			f.unreachable.Store(leader.Address, err)
 		}
 		return nil, err
 	}
-	if err = usable(active, standby.health.ClusterID); err == nil && active.health.Standby {
+	if err = usable(active, standby.Found.ClusterID); err == nil && active.Found.Standby {
 		err = fmt.Errorf("the server at %s is not active", leader.Address)
 	}
 	if err != nil {
-		active.close()
+		active.Close()
 		return nil, err
 	}
 	return active, nil

@@ -1,4 +1,3 @@
-// Package remote reaches a cluster from a workstation, for the commands of package roles.
 package remote
 
 import (
@@ -6,17 +5,13 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -28,41 +23,6 @@ import (
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
-const maxResponse = 1 << 20
-
-// Of returns the API of Vault's own client.
-func Of(client *api.Client) roles.API {
-	return func(ctx context.Context, method, path string, in, out any) error {
-		target, err := url.Parse(path)
-		if err != nil {
-			return err
-		}
-		request := client.NewRequest(method, "/v1/"+target.Path)
-		request.Params = target.Query()
-		if in != nil {
-			if err := request.SetJSONBody(in); err != nil {
-				return err
-			}
-		}
-		//lint:ignore SA1019 No other method sends any request and returns the body.
-		response, err := client.RawRequestWithContext(ctx, request)
-		if response != nil {
-			defer response.Body.Close()
-		}
-		if refused := (*api.ResponseError)(nil); errors.As(err, &refused) {
-			reasons := strings.Join(strings.Fields(strings.Join(refused.Errors, "; ")), " ")
-			return &vault.ResponseError{Path: target.Path, StatusCode: refused.StatusCode, Errors: reasons}
-		}
-		if err != nil || out == nil {
-			return err
-		}
-		if err := json.NewDecoder(io.LimitReader(response.Body, maxResponse)).Decode(out); err != nil {
-			return fmt.Errorf("%s: invalid response: %w", target.Path, err)
-		}
-		return nil
-	}
-}
-
 // Cluster is the cluster that Vault's environment variables name.
 type Cluster struct {
 	API       roles.API
@@ -70,25 +30,22 @@ type Cluster struct {
 	port      string // of the API
 }
 
-// FromEnvironment does not connect yet. It has no default address, because what is changed must have been named.
+// FromEnvironment returns the cluster for the commands of package roles. It does not connect yet.
 func FromEnvironment() (*Cluster, error) {
-	for _, name := range []string{api.EnvVaultAddress, api.EnvVaultToken} {
-		if strings.TrimSpace(os.Getenv(name)) == "" {
-			return nil, hints.With(fmt.Errorf("connect to the cluster: %s is not set", name),
-				"set VAULT_ADDR to the cluster, and VAULT_TOKEN to a token: docs/policies.md")
-		}
+	c, err := ReadEnvironment(Needs{Hint: "set VAULT_ADDR to the cluster, and VAULT_TOKEN to a token: docs/policies.md"})
+	if err != nil {
+		return nil, err
 	}
-	config := api.DefaultConfig()
-	client, err := api.NewClient(config)
-	if err = errors.Join(config.Error, err); err != nil {
-		return nil, fmt.Errorf("connect to the cluster: %w", err)
+	server, _, err := c.Open()
+	if err != nil {
+		return nil, err
 	}
-	transport, ok := config.HttpClient.Transport.(*http.Transport)
-	address, err := url.Parse(client.Address())
-	if !ok || err != nil {
+	address, err := url.Parse(server.Address())
+	if err != nil {
 		return nil, errors.New("connect to the cluster: VAULT_ADDR is not the URL of a server")
 	}
-	return &Cluster{Of(client), transport, cmp.Or(address.Port(), "443")}, nil
+	client := NewClient(server, Options{Timeout: server.ClientTimeout(), Retries: server.MaxRetries()})
+	return &Cluster{client.Do, c.Transport, cmp.Or(address.Port(), "443")}, nil
 }
 
 // Members returns the certificate that each member presents now, at the agent's port or else at that of the API. It
