@@ -1,0 +1,114 @@
+package commandline
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+)
+
+// ErrPreviewed ends a command that has only printed its plan. [Execute] turns it into success.
+var ErrPreviewed = errors.New("only the plan was printed")
+
+// Confirm returns nil if a command that was declared with [Changes] may make its changes. The command must return any
+// other result, which it may wrap. makePlan must change nothing, and is called only if the plan is needed.
+func Confirm(c *cobra.Command, makePlan func() (Plan, error)) error {
+	attended := MayAsk(c) && isTerminal(c.InOrStdin())
+	unattended := Unattended(c.Annotations[unattendedKey])
+	if !attended && unattended == Acts && !DryRun(c) {
+		return nil
+	}
+	plan, err := makePlan()
+	if err != nil {
+		return err
+	}
+	previewsByDefault := !attended && unattended == Previews && !Agreed(c)
+	if DryRun(c) || previewsByDefault {
+		if err := plan.preview(c); err != nil {
+			return err
+		}
+		return ErrPreviewed
+	}
+
+	screen := c.ErrOrStderr()
+	if attended && !Agreed(c) && !isTerminal(screen) {
+		// A question in a log file would look like a command that hangs.
+		if tty, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0); err == nil {
+			defer tty.Close()
+			screen = tty
+		}
+	}
+	if plan.Record != nil {
+		fmt.Fprint(plan.Record, plan)
+	}
+	seen := plan.Record == screen || isTerminal(plan.Record)
+	if attended && !seen {
+		fmt.Fprint(screen, plan)
+	}
+	if Agreed(c) {
+		return nil
+	}
+	if err := ask(c, screen); err != nil {
+		return err
+	}
+	if plan.Recheck {
+		return recheck(plan, makePlan)
+	}
+	return nil
+}
+
+// ConfirmPlan is [Confirm] for a plan that has been made already.
+func ConfirmPlan(c *cobra.Command, plan Plan) error {
+	return Confirm(c, func() (Plan, error) { return plan, nil })
+}
+
+// maxAnswer is the longest line that a terminal delivers.
+const maxAnswer = 4096
+
+func ask(c *cobra.Command, screen io.Writer) error {
+	fmt.Fprint(screen, "Type yes to continue: ")
+	answer := make(chan string, 1)
+	go func() {
+		line, _ := bufio.NewReader(io.LimitReader(c.InOrStdin(), maxAnswer)).ReadString('\n')
+		answer <- line
+	}()
+	var line string
+	select {
+	case <-c.Context().Done():
+	case line = <-answer:
+	}
+	if echoed := isTerminal(c.InOrStdin()) && strings.HasSuffix(line, "\n"); !echoed {
+		fmt.Fprintln(screen)
+	}
+	if c.Context().Err() != nil {
+		return errors.New("interrupted, so nothing was changed")
+	}
+	if strings.TrimSpace(line) != "yes" {
+		return hints.With(errors.New("not confirmed, so nothing was changed"), "type yes, or pass --yes")
+	}
+	return nil
+}
+
+func recheck(confirmed Plan, makePlan func() (Plan, error)) error {
+	now, err := makePlan()
+	if err != nil {
+		return err
+	}
+	if now.String() != confirmed.String() {
+		return hints.With(errors.New("the plan is no longer the one that you have confirmed, so nothing was changed"),
+			"run the command again")
+	}
+	return nil
+}
+
+func isTerminal(stream any) bool {
+	file, ok := stream.(*os.File)
+	return ok && term.IsTerminal(int(file.Fd()))
+}

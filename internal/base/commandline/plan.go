@@ -1,0 +1,68 @@
+package commandline
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/base/page"
+)
+
+// Plan is what a command is about to change. It names the real targets.
+type Plan struct {
+	Text     string // complete, printable lines that precede the steps, such as a table
+	Steps    []string
+	Warnings []string
+
+	// Document is the preview in the format JSON. If it is nil, the preview contains the steps and the warnings.
+	Document any
+	// Record receives the plan of a real run even if nobody is at a terminal. It may be nil.
+	Record io.Writer
+	// Recheck has the plan made again after a person has answered, and refuses if it differs. It is for changes that
+	// rely on what was seen before the question.
+	Recheck bool
+}
+
+// Step adds a step.
+func (p *Plan) Step(format string, args ...any) {
+	p.Steps = append(p.Steps, fmt.Sprintf(format, args...))
+}
+
+// Warn adds a warning.
+func (p *Plan) Warn(format string, args ...any) {
+	p.Warnings = append(p.Warnings, fmt.Sprintf(format, args...))
+}
+
+// String returns the plan for people.
+func (p Plan) String() string {
+	var b strings.Builder
+	b.WriteString(p.Text)
+	if len(p.Steps) > 0 {
+		b.WriteString("Plan:\n")
+	}
+	for i, step := range p.Steps {
+		fmt.Fprintf(&b, "  %d. %s\n", i+1, page.Printable(step))
+	}
+	for _, warning := range p.Warnings {
+		fmt.Fprintln(&b, "Warning:", page.Printable(warning))
+	}
+	return b.String()
+}
+
+// preview writes the plan as the result of the command.
+func (p Plan) preview(c *cobra.Command) error {
+	if format, _ := c.Flags().GetString("format"); format != JSON {
+		_, err := fmt.Fprint(c.OutOrStdout(), p)
+		return err
+	}
+	if p.Document != nil {
+		return WriteJSON(c.OutOrStdout(), p.Document)
+	}
+	return WriteJSON(c.OutOrStdout(), map[string]any{
+		"schema":   "strongroom.plan/v1",
+		"plan":     append([]string{}, p.Steps...),
+		"warnings": append([]string{}, p.Warnings...),
+	})
+}
