@@ -21,7 +21,7 @@ import (
 )
 
 func bootstrapCommand() *cobra.Command {
-	return &cobra.Command{
+	c := &cobra.Command{
 		Use:   "bootstrap",
 		Short: "Initialise a new cluster",
 		Long: `bootstrap initialises a new cluster on the node whose node.hcl has a bootstrap block. It
@@ -39,12 +39,20 @@ docs/cluster.md documents the block, the steps, and what to do after a crash.`,
 		Example: `  hostcheck bootstrap`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := firstStart(cmd.Context()); err != nil {
+if err := confirm(cmd, planBootstrap); err != nil {
+return err
+}
+if err := firstStart(cmd.Context()); err != nil {
 				return &exit{exitFail, err}
 			}
 			return nil
-		},
-	}
+},
+}
+return commandline.Changes(c, commandline.Change{
+What: "this node's server: initialises a new cluster",
+Unattended: commandline.Acts,
+RunByUnit: true,
+})
 }
 
 func firstStart(ctx context.Context) error {

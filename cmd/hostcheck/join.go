@@ -34,13 +34,19 @@ every reason for a refusal.`,
   hostcheck join --timeout 30m`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			ctx, cancel := context.WithTimeout(cmd.Context(), limit)
+if err := confirm(cmd, planJoin); err != nil {
+return err
+}
+ctx, cancel := context.WithTimeout(cmd.Context(), limit)
 			defer cancel()
 			return join(ctx)
 		},
 	}
-	cmd.Flags().DurationVar(&limit, "timeout", 15*time.Minute, "give up after `TIME`")
-	return cmd
+commandline.Timeout(cmd, &limit, 15*time.Minute, "give up after this `TIME`")
+return commandline.Changes(cmd, commandline.Change{
+What: "the cluster: adds this node as a member",
+Unattended: commandline.Acts,
+})
 }
 
 func join(ctx context.Context) error {

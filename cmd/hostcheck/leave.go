@@ -34,22 +34,32 @@ docs/cluster.md documents this, and how cloud lifecycle notices trigger it.`,
   hostcheck leave --retire         # remove this node from its cluster for good`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return leave(cmd.Context(), retire, cluster.Retirement{Wait: wait, RiskQuorum: risk})
+if risk && !retire {
+return &exit{exitUsage, errors.New("--risk-quorum requires --retire")}
+}
+steps := func(p *commandline.Plan, id node.Identity) { planLeave(p, id, retire, risk) }
+if err := confirm(cmd, steps); err != nil {
+return err
+}
+return leave(cmd.Context(), retire, cluster.Retirement{Wait: wait, RiskQuorum: risk})
 		},
 	}
 	cmd.Flags().BoolVar(&retire, "retire", false, "remove this node from its cluster for good")
-	cmd.Flags().DurationVar(&wait, "wait", 5*time.Minute, "with --retire: how long to wait until the cluster can lose this node; 0 does not wait")
+commandline.Timeout(cmd, &wait, 5*time.Minute,
+"with --retire: wait this `TIME` until the cluster can lose this node; 0 does not wait", "wait")
 	cmd.Flags().BoolVar(&risk, "risk-quorum", false, "with --retire: remove this node even if the cluster may lose its quorum and go down")
-	return cmd
+return commandline.Changes(cmd, commandline.Change{
+What: "the cluster: has this node step down, or removes it for good",
+Unattended: commandline.Acts,
+RunByUnit: true,
+AsksWith: "retire",
+})
 }
 
-// leaveTime bounds everything but --wait, and is below the unit's TimeoutStopSec=.
+// leaveTime bounds everything but --timeout, and is below the unit's TimeoutStopSec=.
 const leaveTime = 40 * time.Second
 
 func leave(ctx context.Context, retire bool, how cluster.Retirement) error {
-	if how.RiskQuorum && !retire {
-		return &exit{exitUsage, fmt.Errorf("--risk-quorum requires --retire")}
-	}
 	limit := leaveTime
 	if retire {
 		limit += how.Wait

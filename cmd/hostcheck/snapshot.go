@@ -28,14 +28,18 @@ block in node.hcl, and reads it back from each. Then it deletes those of this cl
 retention rules no longer keep. Only the active node takes snapshots; on other nodes it does nothing. It
 aborts a snapshot for which a step-down or a seal is waiting.
 
-systemd runs it about every 15 minutes, by hostcheck-snapshot.timer, and for imagebuild node snapshot.
+systemd runs it about every 15 minutes, by hostcheck-snapshot.timer, and for imagebuild snapshot take.
 
 docs/backup.md documents the block, the permissions that it needs, and how to restore.`,
 		Example: `  hostcheck snapshot               # what hostcheck-snapshot.timer runs
   hostcheck snapshot --now         # take one now, for example before an upgrade`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			requested := os.Remove(change.SnapshotRequestPath) == nil
+steps := func(p *commandline.Plan, id node.Identity) { planSnapshot(p, id, now) }
+if err := confirm(cmd, steps); err != nil {
+return err
+}
+requested := os.Remove(change.SnapshotRequestPath) == nil
 			if err := takeSnapshot(cmd.Context(), now || requested); err != nil {
 				return &exit{exitFail, err}
 			}
@@ -43,7 +47,12 @@ docs/backup.md documents the block, the permissions that it needs, and how to re
 		},
 	}
 	cmd.Flags().BoolVar(&now, "now", false, "take a snapshot for every sink, even if none is due")
-	return cmd
+return commandline.Changes(cmd, commandline.Change{
+What: "the cluster's backups: adds one, and deletes those that have expired",
+Unattended: commandline.Acts,
+RunByUnit: true,
+AsksWith: "now",
+})
 }
 
 func takeSnapshot(ctx context.Context, now bool) error {

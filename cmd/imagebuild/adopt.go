@@ -57,7 +57,7 @@ but something could not be read, or if the command failed.`,
 	c.Flags().StringArrayVar(&f.others, "other-member", nil, "configuration file or directory of another member, to compare; repeat it for each `PATH`")
 	c.Flags().StringArrayVar(&f.answers, "set", nil, "answer a question or set a key of node.hcl, as `NAME=VALUE`; can be repeated")
 	c.Flags().StringVarP(&f.output, "output", "o", ".", "`DIRECTORY` for the files")
-	c.Flags().BoolVar(&f.force, "force", false, "replace existing files")
+	c.Flags().BoolVar(&f.force, "force", false, "replace the output if it exists")
 	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "list the findings, and write no files")
 	f.format = formatFlag(c, textOrJSON)
 	return c

@@ -19,8 +19,11 @@ import (
 
 // changeCommands are the commands that change nodes.
 func changeCommands() []*cobra.Command {
-	return []*cobra.Command{newNodeSnapshotCommand(), newNodeRestartCommand(), newNodeRebootCommand(),
-		newNodeReloadCommand(), newNodeUpgradeCommand(), newNodeRecoverCommand(), newNodeResetCommand()}
+return []*cobra.Command{
+newNodeRestartCommand(), newNodeRebootCommand(), newNodeReloadCommand(), newNodeRecoverCommand(), newNodeResetCommand(),
+newNodeUpgradeCommand(), newNodeCancelUpgradeCommand(), newNodeForgetImagesCommand(),
+commandline.OldCommand(newSnapshotTakeCommand("snapshot"), "snapshot take"),
+}
 }
 
 // changeFlags are the flags of the commands that change nodes. Each command registers those that it has.
@@ -29,7 +32,6 @@ type changeFlags struct {
 	format     commandline.Format
 	wait       time.Duration
 	riskQuorum bool
-	yes        bool
 }
 
 func (f *changeFlags) register(c *cobra.Command) {
@@ -43,17 +45,14 @@ func (f *changeFlags) register(c *cobra.Command) {
 	}
 }
 
-func (f *changeFlags) registerWait(c *cobra.Command) {
-	c.Flags().DurationVar(&f.wait, "wait", 10*time.Minute, "wait this `TIME` for each node to serve again")
+func (f *changeFlags) registerTimeout(c *cobra.Command, oldNames ...string) {
+commandline.Timeout(c, &f.wait, 10*time.Minute, "wait this `TIME` for each node to serve again", oldNames...)
 }
 
 func (f *changeFlags) registerRisk(c *cobra.Command) {
 	c.Flags().BoolVar(&f.riskQuorum, "risk-quorum", false, "go on even if the cluster loses its quorum; requires the role admin")
 }
 
-func (f *changeFlags) registerYes(c *cobra.Command) {
-	c.Flags().BoolVar(&f.yes, "yes", false, "do not ask for confirmation")
-}
 
 func (f *changeFlags) json() bool {
 	format, _ := f.format.Get()
@@ -65,27 +64,39 @@ func (f *changeFlags) runner(c *cobra.Command) procedure.Runner {
 	return procedure.Runner{Progress: progress, Wait: f.wait, Pace: 250 * time.Millisecond}
 }
 
-// confirm asks on standard error, and reads the answer from standard input.
-func (f *changeFlags) confirm(c *cobra.Command) error {
-	if f.yes {
-		return nil
-	}
-	c.PrintErr("Type yes to continue: ")
-	answer := make(chan string, 1)
-	go func() {
-		line, _ := bufio.NewReader(c.InOrStdin()).ReadString('\n')
-		answer <- line
-	}()
-	select {
-	case <-c.Context().Done():
-		return c.Context().Err()
-	case line := <-answer:
-		if strings.TrimSpace(line) == "yes" {
-			return nil
-		}
-	}
-	fmt.Fprintln(c.ErrOrStderr())
-	return hints.With(errors.New("not confirmed, so nothing was changed"), "type yes, or pass --yes")
+// confirm has an action on each of the nodes confirmed. The name of a node completes the action's sentence.
+func (f *changeFlags) confirm(c *cobra.Command, nodes []*client.Node, action string, warnings ...string) error {
+return commandline.Confirm(c, func() (commandline.Plan, error) {
+plan, err := f.planFor(c, nodes, action)
+plan.Warnings = append(plan.Warnings, warnings...)
+return plan, err
+})
+}
+
+// planFor returns a plan with one step for each node, in the order of their turns.
+func (f *changeFlags) planFor(c *cobra.Command, nodes []*client.Node, action string) (commandline.Plan, error) {
+var plan commandline.Plan
+members, err := procedure.Turns(c.Context(), nodes)
+if err != nil {
+return plan, err
+}
+for _, m := range members {
+if m.Err != nil {
+plan.Warn("%s is changed only if it answers by then: %s", m.Node.Address, operator.ErrorOf(m.Err).Message)
+continue
+}
+plan.Step("%s %s.", action, describeMember(m))
+}
+if f.riskQuorum {
+plan.Warn(quorumAtRisk)
+}
+return plan, nil
+}
+
+const quorumAtRisk = "With --risk-quorum the command goes on even if the cluster loses its quorum."
+
+func describeMember(m procedure.Member) string {
+return fmt.Sprintf("%s (node %s of the cluster %q, %s)", m.Node.Address, m.Result.NodeID, m.Result.Cluster, m.Result.Condition)
 }
 
 func (f *changeFlags) print(c *cobra.Command, changes []procedure.Change) error {

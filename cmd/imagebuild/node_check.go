@@ -28,7 +28,8 @@ type nodeCheckFlags struct {
 }
 
 func newNodeCheckCommand() *cobra.Command {
-	var f nodeCheckFlags
+var f nodeCheckFlags
+var named []string
 	c := &cobra.Command{
 		Use:   "check FILE...",
 		Short: "Validate node.hcl, and print the server's configuration",
@@ -47,7 +48,7 @@ written, and the node's id as NODE-ID. The exit status is 1 if a file has a mist
   imagebuild node check --profile openbao/metal --set max_lease_ttl=768h --quiet nodes/*.hcl
   terraform output -raw node_hcl | imagebuild node check -`,
 		Args: func(c *cobra.Command, args []string) error {
-			if len(args) == 0 {
+			if len(args)+len(named) == 0 {
 				return &usageError{c.CommandPath(), errors.New("name at least one node.hcl")}
 			}
 			return nil
@@ -58,7 +59,7 @@ written, and the node's id as NODE-ID. The exit status is 1 if a file has a mist
 				return err
 			}
 			var results []preflight.Result
-			for _, name := range files {
+			for _, name := range append(named, files...) {
 				r, err := checkNodeFile(c.InOrStdin(), name, image)
 				if err != nil {
 					return err
@@ -73,7 +74,8 @@ written, and the node's id as NODE-ID. The exit status is 1 if a file has a mist
 		c.Flags().Lookup(name).Hidden = true // they rarely affect node.hcl
 	}
 	c.Flags().StringVar(&f.image, "image", "", "check against the bake's output `DIR`, or against its manifest.json")
-	c.Flags().BoolVarP(&f.quiet, "quiet", "q", false, "print only mistakes and notices")
+c.Flags().StringArrayVar(&named, "node-config", nil, "the node.hcl in `FILE`; the same as an argument")
+c.Flags().BoolVarP(&f.quiet, "quiet", "q", false, "print only mistakes and notices")
 	f.format = formatFlag(c, textOrJSON)
 	return c
 }

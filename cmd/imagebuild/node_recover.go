@@ -20,7 +20,7 @@ import (
 type recoverFlags struct {
 	changeFlags
 	keep, copy                                string
-	dryRun, noCopy                            bool
+	noCopy                            bool
 	recoveryMode, generateRoot, undo, discard bool
 }
 
@@ -40,33 +40,50 @@ command is interrupted, run it again.
 If a node has writes that the recovered cluster would lack, the command says how many, and refuses unless --keep names
 the node to go on with.
 
---recovery-mode and --generate-root apply to one start of the server, and "imagebuild node restart" ends them. Both
-still need the key holders. The command requires the role admin.`,
-		Example: `  imagebuild node recover --dry-run
-  imagebuild node recover
-  imagebuild node recover --generate-root`,
-		Args: noArguments,
-		RunE: func(c *cobra.Command, _ []string) error {
-			if err := f.check(c); err != nil {
-				return &usageError{c.CommandPath(), err}
-			}
-			return f.run(c)
-		},
-	}
-	f.register(c)
-	f.registerWait(c)
-	f.registerYes(c)
-	f.registerRisk(c)
-	flags := c.Flags()
-	flags.StringVar(&f.keep, "keep", "", "recover from this `NODE` alone, instead of the recommended ones")
-	flags.BoolVar(&f.dryRun, "dry-run", false, "print the survivors and the plan, and change nothing")
-	flags.BoolVar(&f.noCopy, "no-copy", false, "keep no copy of the Raft data, because there is no room for one")
-	flags.BoolVar(&f.recoveryMode, "recovery-mode", false, "start the server of the kept node in recovery mode")
-	flags.BoolVar(&f.generateRoot, "generate-root", false, "only restart the members, and allow generate-root without a token")
-	flags.BoolVar(&f.undo, "undo", false, "only return the node of --keep to its newest copy of the Raft data")
-	flags.StringVar(&f.copy, "copy", "", "with --undo, return to the copy `NAME` instead of the newest one")
-	flags.BoolVar(&f.discard, "discard-copies", false, "only delete the copies of the Raft data")
-	return c
+The command requires the role admin, and so do the commands below it.`,
+Example: `  imagebuild node recover --dry-run
+  imagebuild node recover`,
+}
+f.attach(c, "the cluster: rewrites its list of members, and may reset survivors")
+f.registerTimeout(c, "wait")
+f.registerKeep(c, "recover from this `NODE` alone, instead of the recommended ones")
+c.AddCommand(newRecoverUndoCommand(), newDiscardCopiesCommand(), newGenerateRootCommand(), newRecoveryModeCommand())
+
+// These commands were released as flags.
+for name, mode := range map[string]*bool{
+"undo": &f.undo, "discard-copies": &f.discard, "generate-root": &f.generateRoot, "recovery-mode": &f.recoveryMode,
+} {
+c.Flags().BoolVar(mode, name, false, "")
+commandline.OldFlag(c, name, "node recover "+name)
+}
+f.registerCopy(c)
+commandline.OldFlag(c, "copy", "node recover undo --copy")
+f.registerRisk(c)
+commandline.OldFlag(c, "risk-quorum", "node recover generate-root --risk-quorum")
+return c
+}
+
+// attach makes c run with these flags.
+func (f *recoverFlags) attach(c *cobra.Command, what string) {
+f.register(c)
+c.Args = noArguments
+c.RunE = func(c *cobra.Command, _ []string) error {
+if err := f.check(c); err != nil {
+return &usageError{c.CommandPath(), err}
+}
+return f.run(c)
+}
+commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Refuses})
+}
+
+func (f *recoverFlags) registerKeep(c *cobra.Command, usage string) {
+c.Flags().StringVar(&f.keep, "keep", "", usage)
+completeFlag(c, "keep", completeNodes)
+c.Flags().BoolVar(&f.noCopy, "no-copy", false, "keep no copy of the Raft data, because there is no room for one")
+}
+
+func (f *recoverFlags) registerCopy(c *cobra.Command) {
+c.Flags().StringVar(&f.copy, "copy", "", "return to the copy `NAME` instead of the newest one")
 }
 
 func (f *recoverFlags) check(c *cobra.Command) error {
@@ -79,11 +96,11 @@ func (f *recoverFlags) check(c *cobra.Command) error {
 	case (f.generateRoot || f.discard) && (f.keep != "" || f.noCopy):
 		return errors.New("--keep and --no-copy do not apply to --generate-root and --discard-copies")
 	case c.Flags().Changed("copy") && (!f.undo || f.copy == ""):
-		return errors.New("--copy requires --undo, and the name of a copy")
+		return errors.New("--copy requires the command undo, and the name of a copy")
 	case f.wait < 0:
-		return errors.New("--wait must not be negative")
+		return errors.New("--timeout must not be negative")
 	case f.riskQuorum && !f.generateRoot:
-		return errors.New("--risk-quorum requires --generate-root")
+		return errors.New("--risk-quorum requires the command generate-root")
 	}
 	return nil
 }
@@ -126,17 +143,9 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 	case f.discard:
 		steps = []string{"Delete the copies of the Raft data on these nodes."}
 	}
-	fmt.Fprintln(out, "\nPlan:")
-	for i, step := range steps {
-		fmt.Fprintf(out, "  %d. %s\n", i+1, page.Printable(step))
-	}
-	for _, warning := range plan.Warnings {
-		fmt.Fprintln(out, "Warning:", page.Printable(warning))
-	}
-	if f.dryRun {
-		return f.printDryRun(c, members, steps, plan.Warnings)
-	}
-	if err := f.confirm(c); err != nil {
+shown := commandline.Plan{Text: "\n", Steps: steps, Warnings: plan.Warnings, Record: out}
+shown.Document = recoveryDocument(members, steps, plan.Warnings)
+if err := commandline.ConfirmPlan(c, shown); err != nil {
 		return err
 	}
 	switch {
@@ -188,10 +197,7 @@ func (f *recoverFlags) plan(members []procedure.Member, selected []*client.Node,
 	return procedure.NewPlan(members, wish)
 }
 
-func (f *recoverFlags) printDryRun(c *cobra.Command, members []procedure.Member, steps, warnings []string) error {
-	if !f.json() {
-		return nil
-	}
+func recoveryDocument(members []procedure.Member, steps, warnings []string) any {
 	nodes := []map[string]any{}
 	for _, m := range members {
 		entry := map[string]any{"address": m.Node.Address, "result": m.Result}
@@ -200,7 +206,7 @@ func (f *recoverFlags) printDryRun(c *cobra.Command, members []procedure.Member,
 		}
 		nodes = append(nodes, entry)
 	}
-	return commandline.WriteJSON(c.OutOrStdout(), map[string]any{"nodes": nodes, "plan": steps, "warnings": append([]string{}, warnings...)})
+	return map[string]any{"nodes": nodes, "plan": steps, "warnings": append([]string{}, warnings...)}
 }
 
 func printSurvivors(out io.Writer, members []procedure.Member) error {

@@ -29,15 +29,15 @@ again, the node returns to the previous node.hcl and certificates, and the comma
 command is interrupted. A certificate that the new file revokes stays revoked.
 
 A systemd credential cannot change while the machine runs, and on some clouds user data cannot either. For these an
-admin can send the file with --file. The node then uses it at every boot, until the content of the source changes.`,
+admin can send the file with --node-config. The node then uses it at every boot, until the content of the source changes.`,
 		Example: `  imagebuild node reload --all
-  imagebuild node reload --all --file node.hcl
-  imagebuild node reload --all --forget`,
+  imagebuild node reload --all --node-config node.hcl
+  imagebuild node reload --all --from-source`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) (err error) {
-			if c.Flags().Changed("file") {
+			if c.Flags().Changed("node-config") {
 				if p.Forget {
-					return &usageError{c.CommandPath(), errors.New("--file and --forget are mutually exclusive")}
+					return &usageError{c.CommandPath(), errors.New("--node-config and --from-source are mutually exclusive")}
 				}
 				if p.Content, err = readNodeConfig(file); err != nil {
 					return err
@@ -47,7 +47,10 @@ admin can send the file with --file. The node then uses it at every boot, until 
 			if err != nil {
 				return err
 			}
-			p.RiskQuorum = f.riskQuorum
+if err := f.confirmReload(c, nodes, file, p); err != nil {
+return err
+}
+p.RiskQuorum = f.riskQuorum
 			changes, err := f.runner(c).Reload(c.Context(), nodes, p)
 			if err != nil {
 				return err
@@ -56,12 +59,32 @@ admin can send the file with --file. The node then uses it at every boot, until 
 		},
 	}
 	f.register(c)
-	f.registerWait(c)
+	f.registerTimeout(c, "wait")
 	f.registerRisk(c)
-	c.Flags().StringVar(&file, "file", "", "send the node.hcl in `FILE`; requires the role admin")
-	c.Flags().BoolVar(&p.Forget, "forget", false, "return from a file that was sent to the source's; requires the role admin")
+	c.Flags().StringVar(&file, "node-config", "", "send the node.hcl in `FILE`; requires the role admin")
+	c.Flags().BoolVar(&p.Forget, "from-source", false, "return from a file that was sent to the source's; requires the role admin")
 	c.Flags().BoolVar(&p.NoProof, "no-proof", false, "keep a change that breaks new connections; requires the role admin")
-	return c
+commandline.Renamed(c, "file", "node-config")
+commandline.Renamed(c, "forget", "from-source")
+return commandline.Changes(c, commandline.Change{
+What: "the selected nodes: applies their node.hcl, and may restart their servers",
+Unattended: commandline.Acts,
+})
+}
+
+func (f *changeFlags) confirmReload(c *cobra.Command, nodes []*client.Node, file string, p procedure.Reload) error {
+action := "Reload node.hcl on"
+switch {
+case p.Content != nil:
+action = "Apply " + file + " as the node.hcl of"
+case p.Forget:
+action = "Discard the node.hcl that was sent, and apply the source's, on"
+}
+warnings := []string{"A server restarts if its configuration has changed."}
+if p.NoProof {
+warnings = append(warnings, "With --no-proof a node keeps the change even if nobody can connect to it afterwards.")
+}
+return f.confirm(c, nodes, action, warnings...)
 }
 
 func readNodeConfig(file string) ([]byte, error) {

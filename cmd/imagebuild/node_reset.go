@@ -50,12 +50,15 @@ command requires the role admin.`,
 			if err != nil {
 				return err
 			}
-			c.PrintErrln(page.Printable(fmt.Sprintf("This destroys the data of node %s at %s, in the cluster %q. Its server is %s.",
-				m.Result.NodeID, m.Node.Address, m.Result.Cluster, m.Result.Condition)))
-			if abandon {
-				c.PrintErrln("With --abandon the data is destroyed even if it is the last copy.")
-			}
-			if err := f.confirm(c); err != nil {
+plan := commandline.Plan{Record: c.ErrOrStderr()}
+plan.Step("Destroy the data of %s, and start the node afresh.", describeMember(m))
+if abandon {
+plan.Warn("With --abandon the data is destroyed even if it is the last copy.")
+}
+if f.riskQuorum {
+plan.Warn(quorumAtRisk)
+}
+if err := commandline.ConfirmPlan(c, plan); err != nil {
 				return err
 			}
 			p := messages.ResetParameters{RiskQuorum: f.riskQuorum, Abandon: abandon}
@@ -63,10 +66,12 @@ command requires the role admin.`,
 		},
 	}
 	f.register(c)
-	f.registerWait(c)
+	f.registerTimeout(c, "wait")
 	f.registerRisk(c)
-	f.registerYes(c)
 	_ = c.Flags().MarkHidden("all")
 	c.Flags().BoolVar(&abandon, "abandon", false, "destroy the data although no other member may have it")
-	return c
+return commandline.Changes(c, commandline.Change{
+What: "one node and its cluster: removes the member, and destroys its data",
+Unattended: commandline.Refuses,
+})
 }

@@ -15,7 +15,8 @@ Several nodes take turns, with the active node last. The command waits until eac
 of a Shamir seal, and stops at the first failure. It requires the role operator.`
 
 func newNodeRestartCommand() *cobra.Command {
-	return turnCommand(operator.Restart, &cobra.Command{
+	const what = "the selected nodes: restarts their servers, one at a time"
+return turnCommand(operator.Restart, what, "Restart the server of", &cobra.Command{
 		Short: "Restart the server, if the cluster can lose it",
 		Long:  "restart restarts Vault or OpenBao. The gate checks the host before the server starts again." + inTurnHelp,
 		Example: `  imagebuild node restart --node 10.0.1.11
@@ -24,15 +25,16 @@ func newNodeRestartCommand() *cobra.Command {
 }
 
 func newNodeRebootCommand() *cobra.Command {
-	return turnCommand(operator.Reboot, &cobra.Command{
+	const what = "the selected nodes: reboots their machines, one at a time"
+return turnCommand(operator.Reboot, what, "Reboot", &cobra.Command{
 		Short: "Reboot the machine, if the cluster can lose it",
 		Long:  "reboot stops the server and reboots the machine." + inTurnHelp,
 		Example: `  imagebuild node reboot --node 10.0.1.11
-  imagebuild node reboot --all --wait 20m`,
+  imagebuild node reboot --all --timeout 20m`,
 	})
 }
 
-func turnCommand(operation string, c *cobra.Command) *cobra.Command {
+func turnCommand(operation, what, action string, c *cobra.Command) *cobra.Command {
 	var f changeFlags
 	c.Use, c.Args = operation, noArguments
 	c.RunE = func(c *cobra.Command, _ []string) error {
@@ -40,10 +42,13 @@ func turnCommand(operation string, c *cobra.Command) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return f.inTurn(c, nodes, operation, nil)
+if err := f.confirm(c, nodes, action); err != nil {
+return err
+}
+return f.inTurn(c, nodes, operation, nil)
 	}
 	f.register(c)
-	f.registerWait(c)
+	f.registerTimeout(c, "wait")
 	f.registerRisk(c)
-	return c
+return commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Acts})
 }

@@ -25,7 +25,8 @@ type nodeSeedFlags struct {
 }
 
 func newNodeSeedCommand() *cobra.Command {
-	var f nodeSeedFlags
+var f nodeSeedFlags
+var named []string
 	c := &cobra.Command{
 		Use:   "seed FILE --output SEED",
 		Short: "Write a volume with node.hcl and credentials for one node",
@@ -42,7 +43,7 @@ for the user data on OpenStack's configuration drive. docs/platforms.md has an e
   imagebuild node seed node.hcl --credential vault-1/ --sign-key seed.key --image out/image --output vault-1.iso`,
 		Args: func(c *cobra.Command, args []string) error {
 			switch {
-			case len(args) != 1:
+			case len(args)+len(named) != 1:
 				return &usageError{c.CommandPath(), errors.New("name exactly one node.hcl")}
 			case f.output == "" || f.output == "-":
 				return &usageError{c.CommandPath(), errors.New("--output must name a file")}
@@ -53,14 +54,15 @@ for the user data on OpenStack's configuration drive. docs/platforms.md has an e
 			}
 			return nil
 		},
-		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args[0]) },
+		RunE: func(c *cobra.Command, args []string) error { return f.run(c, append(named, args...)[0]) },
 	}
 	f.check.profileFlags.register(c)
 	for _, name := range []string{"controls", "node-config-ca", "waivers"} {
 		c.Flags().Lookup(name).Hidden = true // they rarely affect node.hcl
 	}
 	c.Flags().StringVar(&f.check.image, "image", "", "check against the bake's output `DIR`, or against its manifest.json")
-	c.Flags().StringVarP(&f.output, "output", "o", "", "write the seed to `FILE`")
+c.Flags().StringArrayVar(&named, "node-config", nil, "the node.hcl in `FILE`; the same as the argument")
+c.Flags().StringVarP(&f.output, "output", "o", "", "write the seed to `FILE`")
 	c.Flags().StringArrayVar(&f.credentials, "credential", nil,
 		"add a credential as `NAME=FILE`, or a file or a directory of files that are named like credentials")
 	c.Flags().StringVar(&f.key, "sign-key", "", "sign with the private `KEY` in a PEM file, or with vault:MOUNT/KEY")

@@ -46,7 +46,8 @@ type rackFlags struct {
 func (f *rackFlags) register(c *cobra.Command) {
 	f.limits = rack.DefaultLimits()
 	c.Flags().StringVarP(&f.inventory, "inventory", "i", "rack.hcl", "read the machines from `FILE`")
-	contextFlag(c, &f.context)
+c.ValidArgsFunction = completeMachines
+contextFlag(c, &f.context)
 	contextFileFlag(c, &f.file)
 }
 
@@ -54,8 +55,8 @@ func (f *rackFlags) registerRestart(c *cobra.Command) {
 	c.Flags().BoolVar(&f.restart, "restart", false, "cut the power of machines that are on, unless they seem to be nodes")
 }
 
-func (f *rackFlags) registerWait(c *cobra.Command) {
-	c.Flags().DurationVar(&f.limits.Wait, "wait", f.limits.Wait, "give up on a machine after this `TIME` without progress")
+func (f *rackFlags) registerTimeout(c *cobra.Command) {
+commandline.Timeout(c, &f.limits.Wait, f.limits.Wait, "give up on a machine after this `TIME` without progress", "wait")
 }
 
 // These are the moments whose rules give only notices when a command reads the inventory.
@@ -70,7 +71,7 @@ var (
 // load reads and checks the inventory. The result cannot ask nodes yet.
 func (f *rackFlags) load(c *cobra.Command, lenient []preflight.Moment) (*rack.Rack, error) {
 	if f.limits.Parallel < 1 || f.limits.Wait <= 0 {
-		return nil, &usageError{c.CommandPath(), errors.New("--parallel and --wait must be greater than zero")}
+		return nil, &usageError{c.CommandPath(), errors.New("--parallel and --timeout must be greater than zero")}
 	}
 	inv, err := inventory.Load(f.inventory)
 	if err != nil {
@@ -118,11 +119,12 @@ func newRackPlanCommand() *cobra.Command {
 installed. It asks the BMCs and the nodes, and prints what "imagebuild rack up" would do with each machine. It changes
 nothing. The exit status is 1 if a machine is blocked.`,
 		Example: `  imagebuild rack plan
-  imagebuild rack plan --node-hcl vault-1 > node.hcl`,
+  imagebuild rack plan --print-node-config vault-1 > node.hcl`,
 	}
 	f.register(c)
 	f.registerRestart(c)
-	c.Flags().BoolVar(&nodeHCL, "node-hcl", false, "print the node.hcl of one machine instead, and connect to nothing")
+	c.Flags().BoolVar(&nodeHCL, "print-node-config", false, "print the node.hcl of one machine instead, and connect to nothing")
+commandline.Renamed(c, "node-hcl", "print-node-config")
 	format := formatFlag(c, textOrJSON)
 	c.RunE = func(c *cobra.Command, names []string) error {
 		if nodeHCL {
@@ -151,7 +153,7 @@ nothing. The exit status is 1 if a machine is blocked.`,
 
 func (f *rackFlags) printNodeHCL(c *cobra.Command, names []string) error {
 	if len(names) != 1 {
-		return &usageError{c.CommandPath(), errors.New("--node-hcl needs the name of exactly one machine")}
+		return &usageError{c.CommandPath(), errors.New("--print-node-config needs the name of exactly one machine")}
 	}
 	r, err := f.load(c, withoutConnecting)
 	if err != nil {
@@ -241,26 +243,53 @@ nodes do not need it for later boots.`,
 			if err != nil {
 				return err
 			}
-			return r.Up(c.Context(), rack.Selection{Names: names, Restart: f.restart})
+selection := rack.Selection{Names: names, Restart: f.restart}
+err = commandline.Confirm(c, func() (commandline.Plan, error) { return planRack(c.Context(), r, selection) })
+if err != nil {
+return err
+}
+return r.Up(c.Context(), selection)
 		},
 	}
 	f.register(c)
 	f.registerRestart(c)
-	f.registerWait(c)
+	f.registerTimeout(c)
 	c.Flags().IntVar(&f.limits.Parallel, "parallel", f.limits.Parallel, "install at most `N` machines at the same time")
-	return c
+return commandline.Changes(c, commandline.Change{
+What: "the machines of the inventory: switches them on, and installs the image on empty disks",
+Unattended: commandline.Acts,
+})
+}
+
+func planRack(ctx context.Context, r *rack.Rack, selection rack.Selection) (commandline.Plan, error) {
+plan := commandline.Plan{Recheck: true}
+steps, err := r.Plan(ctx, selection)
+for _, s := range steps {
+switch s.Action {
+case rack.Blocked:
+reason, _ := hints.Split(s.Detail)
+plan.Warn("%s is blocked: %s", s.Name, reason)
+case rack.Nothing, rack.Wait: // Their details change while a node starts.
+plan.Step("%s: change nothing, and wait until it is a verified member.", s.Name)
+default:
+plan.Step("%s: %s; %s.", s.Name, s.Action, s.Detail)
+}
+}
+if selection.Restart {
+plan.Warn("With --restart a machine that is to be installed loses its power if it is on.")
+}
+return plan, err
 }
 
 func newRackEraseCommand(replace bool) *cobra.Command {
 	var f rackFlags
-	var question changeFlags
+what := "one machine and its cluster: removes the member, and erases its disk"
 	e := rack.Erasure{Replace: replace}
 	const leaves = `
 
 A member is removed only if the cluster can lose it. That needs VAULT_ADDR, VAULT_CACERT and a VAULT_TOKEN with the
 policy of a rollout. The member is removed only after the installer has checked the disk, and returns if that fails.
-The disk of another machine, or one with other partitions than those of Strongroom, is never touched. The command asks
-first.`
+The disk of another machine, or one with other partitions than those of Strongroom, is never touched.`
 	c := &cobra.Command{
 		Use:     "erase MACHINE",
 		Short:   "Remove a machine from its cluster, erase its disk, and switch it off",
@@ -281,9 +310,9 @@ first.`
 			if err != nil {
 				return err
 			}
-			e.Name, e.Confirm = args[0], func(description string) error {
-				printErrLine(c, description)
-				return question.confirm(c)
+e.Name = args[0]
+e.Confirm = func(description string) error {
+return commandline.ConfirmPlan(c, commandline.Plan{Text: description + "\n", Record: c.ErrOrStderr()})
 			}
 			return r.Erase(c.Context(), e)
 		},
@@ -292,11 +321,11 @@ first.`
 		c.Use, c.Short = "replace MACHINE", "Remove a machine from its cluster, and install it again"
 		c.Long = `replace removes one machine from its cluster, erases its disk, installs it again with the inventory's image, node.hcl
 and credentials, and waits until it is a verified member. Use it also for a new disk, or for new hardware.` + leaves
-		c.Example = "  imagebuild rack replace vault-2"
+what = "one machine and its cluster: removes the member, erases its disk, and installs it again"
+c.Example = "  imagebuild rack replace vault-2"
 	}
 	f.register(c)
-	f.registerWait(c)
-	question.registerYes(c)
+	f.registerTimeout(c)
 	c.Flags().BoolVar(&e.Abandon, "abandon", false, "do not ask the cluster, even if it loses its quorum or its last copy")
-	return c
+return commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Refuses})
 }

@@ -40,15 +40,15 @@ active node, and waits until the cluster serves the restored data. It writes not
 interrupt it and run it again.
 
 The target is normally a new cluster, right after "vault operator init". To restore into a cluster that is in use, name
-its id with --overwrite. The cluster stays unchanged if the archive is incomplete, if the cluster's seal cannot decrypt
-it, or if a node reports too little free space.
+its id with --replace-cluster, which --yes does not imply. The cluster stays unchanged if the archive is incomplete, if
+the cluster's seal cannot decrypt it, or if a node reports too little free space.
 
 The command connects with Vault's environment variables. Set VAULT_ADDR to a node or the load balancer, VAULT_TOKEN to a
 root token, and VAULT_CACERT if needed. It uses the same certificates to ask the agents for their free space.
 docs/restore.md describes the whole procedure.`,
 		Example: `  imagebuild snapshot restore prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt
   imagebuild snapshot restore prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt \
-      --overwrite 6f1c2a9e-5b7d-4c38-9e02-7d41a8c3b6f5`,
+      --replace-cluster 6f1c2a9e-5b7d-4c38-9e02-7d41a8c3b6f5`,
 		Args: func(c *cobra.Command, args []string) error {
 			if err := f.check(args); err != nil {
 				return &usageError{c.CommandPath(), err}
@@ -58,15 +58,29 @@ docs/restore.md describes the whole procedure.`,
 		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args[0]) },
 	}
 	c.Flags().StringVar(&f.identity, "identity", "", "age identity `FILE` with the private key of a recipient")
-	c.Flags().StringVar(&f.overwrite, "overwrite", "", "`ID` of the target cluster, to replace its data although it is in use")
+	c.Flags().StringVar(&f.overwrite, "replace-cluster", "", "`ID` of the target cluster, to replace its data although it is in use")
 	c.Flags().BoolVar(&f.ignoreRoom, "ignore-room", false, "do not ask the agents for the free space of the nodes")
 	c.Flags().BoolVar(&f.awaitUnseal, "await-unseal", false, "with a Shamir seal, wait until the key holders have unsealed the restored server, and confirm the result")
-	c.Flags().DurationVar(&f.patience, "patience", restore.DefaultPatience, "how long to wait for the server after the upload")
+commandline.Timeout(c, &f.patience, restore.DefaultPatience, "wait this `TIME` for the server after the upload", "patience")
 	c.Flags().IntVar(&f.agentPort, "agent-port", 9810, "`PORT` of the agents")
 	c.Flags().StringVar(&f.user, "agent-user", "", "log in to the agents as `USER`, if node.hcl sets basic_auth")
 	c.Flags().StringVar(&f.passwordFile, "agent-password-file", "", "`FILE` with the password of --agent-user")
 	f.format = formatFlag(c, textOrJSON)
-	return c
+commandline.Renamed(c, "overwrite", "replace-cluster")
+return commandline.Changes(c, commandline.Change{
+What: "the cluster at VAULT_ADDR: replaces all its data with a backup",
+Unattended: commandline.Acts,
+})
+}
+
+func planRestore(archive string, p restore.Plan) commandline.Plan {
+var plan commandline.Plan
+if m := p.Manifest; m != nil {
+archive += fmt.Sprintf(", taken at %s from the cluster %s (id %s)", m.Taken.Format(time.RFC3339), m.ClusterName, m.ClusterID)
+}
+plan.Step("Replace all data of the cluster %s (id %s) at %s with %s.", p.ClusterName, p.ClusterID, p.Address, archive)
+plan.Warn("Every secret, login and token that is not in the archive is lost.")
+return plan
 }
 
 // check reports all errors of the command line at once.
@@ -79,7 +93,7 @@ func (f *restoreFlags) check(args []string) error {
 		wrong = append(wrong, errors.New("--agent-user and --agent-password-file require each other"))
 	}
 	if f.patience <= 0 {
-		wrong = append(wrong, fmt.Errorf("--patience: %s is not positive", f.patience))
+		wrong = append(wrong, fmt.Errorf("--timeout: %s is not positive", f.patience))
 	}
 	if f.agentPort < 1 || f.agentPort > 65535 {
 		wrong = append(wrong, fmt.Errorf("--agent-port: %d is not a port", f.agentPort))
@@ -108,7 +122,8 @@ func (f *restoreFlags) run(c *cobra.Command, archive string) error {
 			return nil
 		}
 	}
-	result, err := restore.Run(c.Context(), o)
+o.Confirm = func(p restore.Plan) error { return commandline.ConfirmPlan(c, planRestore(archive, p)) }
+result, err := restore.Run(c.Context(), o)
 	if err != nil {
 		return err
 	}

@@ -27,12 +27,13 @@ func newRolesCommand() *cobra.Command {
 		Long: `roles maintains the roles of the cert auth method with which the agents, the backups and the administrators log in.
 It touches only roles that grant one of Strongroom's policies.
 
-A command that changes something prints its plan, and carries it out only with --apply. You can interrupt it and run it
-again. The commands connect with Vault's environment variables, such as VAULT_ADDR, VAULT_TOKEN and VAULT_CACERT. An
-administrator's token is enough for a plan, and --apply needs a root token. See docs/policies.md.`,
+A command that changes something prints its plan, and asks. Without a terminal, it carries the plan out only with --yes.
+You can interrupt it and run it again. The commands connect with Vault's environment variables, such as VAULT_ADDR,
+VAULT_TOKEN and VAULT_CACERT. An administrator's token is enough for a plan, and a change needs a root token. See
+docs/policies.md.`,
 		Example: `  imagebuild roles list
-  imagebuild roles trust new-ca.pem --apply
-  imagebuild roles distrust old-ca.pem --apply`,
+  imagebuild roles trust new-ca.pem
+  imagebuild roles distrust old-ca.pem`,
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
@@ -43,59 +44,83 @@ administrator's token is enough for a plan, and --apply needs a root token. See 
 // rolesFlags are common to the commands of the group.
 type rolesFlags struct {
 	mount  string
-	apply  bool
 	format *string
 }
 
-func (f *rolesFlags) register(c *cobra.Command, changes bool) {
+func (f *rolesFlags) register(c *cobra.Command) {
 	c.Flags().StringVar(&f.mount, "mount", "cert", "`PATH` of the cert auth method, as in the auth block of node.hcl")
-	if changes {
-		c.Flags().BoolVar(&f.apply, "apply", false, "make the changes, instead of only printing them")
-	}
 	f.format = formatFlag(c, textOrJSON)
 }
 
-func (f *rolesFlags) read(c *cobra.Command) (*remote.Cluster, roles.Roles, error) {
-	cluster, err := remote.FromEnvironment()
-	if err != nil {
-		return nil, roles.Roles{}, err
-	}
-	all, err := roles.Read(c.Context(), cluster.API, f.mount)
-	return cluster, all, err
+
+func (f *rolesFlags) registerChange(c *cobra.Command, what string) {
+f.register(c)
+commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Previews})
+commandline.Renamed(c, "apply", "yes")
 }
 
-// carryOut prints a plan, and applies it if that was asked for.
-func (f *rolesFlags) carryOut(c *cobra.Command, api roles.API, plan roles.Plan) error {
-	say := func(line string) { fmt.Fprintln(c.OutOrStdout(), page.Printable(line)) }
-	if *f.format == commandline.JSON {
-		say = func(string) {}
-	}
-	for _, change := range plan.Changes {
-		say(change.Object + ": " + change.Action)
-	}
-	for _, note := range plan.Notes {
-		say(note)
-	}
-	switch {
-	case len(plan.Changes) == 0:
-		say("There is nothing to change.")
-	case !f.apply:
-		say("Nothing was changed. To make these changes, add --apply.")
-	default:
-		if err := plan.Apply(c.Context(), api); err != nil {
-			return err
-		}
-		say("The changes were made.")
-	}
-	if *f.format != commandline.JSON {
-		return nil
-	}
-	plan.Changes, plan.Notes = append([]roles.Change{}, plan.Changes...), append([]string{}, plan.Notes...)
-	return commandline.WriteJSON(c.OutOrStdout(), struct {
-		Schema  string `json:"schema"`
-		Applied bool   `json:"applied"`
-		roles.Plan
-	}{"strongroom.roles-plan/v1", f.apply, plan})
+// errNoChanges spares the question if a plan is empty.
+var errNoChanges = errors.New("there is nothing to change")
+
+// carryOut makes a plan, and applies it if that is confirmed.
+func (f *rolesFlags) carryOut(c *cobra.Command, makePlan func(*remote.Cluster) (roles.Plan, error)) error {
+cluster, err := remote.FromEnvironment()
+if err != nil {
+return err
+}
+out := c.OutOrStdout()
+if *f.format == commandline.JSON {
+out = io.Discard
+}
+var plan roles.Plan
+err = commandline.Confirm(c, func() (commandline.Plan, error) {
+plan, err = makePlan(cluster)
+if err == nil && len(plan.Changes) == 0 {
+err = errNoChanges
+}
+return commandline.Plan{Text: rolesText(plan), Document: rolesDocument(plan, false), Record: out, Recheck: true}, err
+})
+applied := true
+switch {
+case errors.Is(err, errNoChanges):
+applied = commandline.Agreed(c)
+fmt.Fprintln(out, rolesText(plan)+"There is nothing to change.")
+case errors.Is(err, commandline.ErrPreviewed) && !commandline.DryRun(c):
+fmt.Fprintln(out, "Nothing was changed. To make these changes, add --yes.")
+return nil
+case err != nil:
+return err
+default:
+if err := plan.Apply(c.Context(), cluster.API); err != nil {
+return err
+}
+fmt.Fprintln(out, "The changes were made.")
+}
+if *f.format != commandline.JSON {
+return nil
+}
+return commandline.WriteJSON(c.OutOrStdout(), rolesDocument(plan, applied))
+}
+
+func rolesText(plan roles.Plan) string {
+var b strings.Builder
+for _, change := range plan.Changes {
+fmt.Fprintln(&b, page.Printable(change.Object+": "+change.Action))
+}
+for _, note := range plan.Notes {
+fmt.Fprintln(&b, page.Printable(note))
+}
+return b.String()
+}
+
+func rolesDocument(plan roles.Plan, applied bool) any {
+plan.Changes = append([]roles.Change{}, plan.Changes...)
+plan.Notes = append([]string{}, plan.Notes...)
+return struct {
+Schema string `json:"schema"`
+Applied bool `json:"applied"`
+roles.Plan
+}{"strongroom.roles-plan/v1", applied, plan}
 }
 
 func readCertificateFile(file string) ([]*x509.Certificate, error) {
@@ -127,7 +152,11 @@ beginning of its SHA-256 fingerprint, and the day on which it expires.`,
 		Example: `  imagebuild roles list`,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
-			_, all, err := f.read(c)
+cluster, err := remote.FromEnvironment()
+if err != nil {
+return err
+}
+all, err := roles.Read(c.Context(), cluster.API, f.mount)
 			if err != nil {
 				return err
 			}
@@ -149,7 +178,7 @@ beginning of its SHA-256 fingerprint, and the day on which it expires.`,
 			return table.Flush()
 		},
 	}
-	f.register(c, false)
+	f.register(c)
 	return c
 }
 
@@ -163,25 +192,23 @@ func newRolesTrustCommand() *cobra.Command {
 role with a CA of its own is changed only if you name it with --role. The roles keep their other CAs and all their other
 settings. docs/runbooks.md describes the whole change of a CA.`,
 		Example: `  imagebuild roles trust new-ca.pem
-  imagebuild roles trust new-people-ca.pem --role admins --role break-glass --apply`,
+  imagebuild roles trust new-people-ca.pem --role admins --role break-glass`,
 		Args: oneCAFile,
 		RunE: func(c *cobra.Command, args []string) error {
 			cas, err := readCertificateFile(args[0])
 			if err != nil {
 				return err
 			}
-			cluster, all, err := f.read(c)
-			if err != nil {
-				return err
-			}
-			plan, err := all.Trust(cas, names, time.Now())
-			if err != nil {
-				return err
-			}
-			return f.carryOut(c, cluster.API, plan)
+return f.carryOut(c, func(cluster *remote.Cluster) (roles.Plan, error) {
+all, err := roles.Read(c.Context(), cluster.API, f.mount)
+if err != nil {
+return roles.Plan{}, err
+}
+return all.Trust(cas, names, time.Now())
+})
 		},
 	}
-	f.register(c, true)
+	f.registerChange(c, "the cluster's login roles: adds a CA to them")
 	c.Flags().StringArrayVar(&names, "role", nil, "change only the role `NAME`; repeat the flag for more")
 	return c
 }
@@ -198,38 +225,37 @@ It refuses if a member would lose its login or does not respond, and if a role w
 
 The cluster does not know the certificates of people. Name those that must keep their login with --keep. The
 certificate in VAULT_CLIENT_CERT is always checked.`,
-		Example: `  imagebuild roles distrust old-ca.pem --keep me.pem --apply`,
+		Example: `  imagebuild roles distrust old-ca.pem --keep me.pem`,
 		Args:    oneCAFile,
 		RunE: func(c *cobra.Command, args []string) error {
 			cas, err := readCertificateFile(args[0])
 			if err != nil {
 				return err
 			}
-			cluster, all, err := f.read(c)
-			if err != nil {
-				return err
-			}
-			var holders []roles.Holder
-			if all.AffectsMembers(cas, names) {
-				if holders, err = cluster.Members(c.Context(), int(agentPort), skip); err != nil {
-					return err
-				}
-			}
-			for _, file := range keep {
-				chain, err := readCertificateFile(file)
-				if err != nil {
-					return fmt.Errorf("--keep: %w", err)
-				}
-				holders = append(holders, roles.Holder{Name: file, Chain: chain})
-			}
-			plan, err := all.Distrust(cas, names, append(holders, cluster.Own()...), time.Now())
-			if err != nil {
-				return err
-			}
-			return f.carryOut(c, cluster.API, plan)
+var kept []roles.Holder
+for _, file := range keep {
+chain, err := readCertificateFile(file)
+if err != nil {
+return fmt.Errorf("--keep: %w", err)
+}
+kept = append(kept, roles.Holder{Name: file, Chain: chain})
+}
+return f.carryOut(c, func(cluster *remote.Cluster) (roles.Plan, error) {
+all, err := roles.Read(c.Context(), cluster.API, f.mount)
+if err != nil {
+return roles.Plan{}, err
+}
+var members []roles.Holder
+if all.AffectsMembers(cas, names) {
+if members, err = cluster.Members(c.Context(), int(agentPort), skip); err != nil {
+return roles.Plan{}, err
+}
+}
+return all.Distrust(cas, names, slices.Concat(members, kept, cluster.Own()), time.Now())
+})
 		},
 	}
-	f.register(c, true)
+	f.registerChange(c, "the cluster's login roles: removes a CA from them")
 	c.Flags().StringArrayVar(&names, "role", nil, "change only the role `NAME`; repeat the flag for more")
 	c.Flags().StringArrayVar(&keep, "keep", nil, "refuse if the certificate in `FILE` would lose a login; repeat the flag for more")
 	c.Flags().StringArrayVar(&skip, "skip-member", nil, "do not check the member with this `ID`; repeat the flag for more")
@@ -250,9 +276,9 @@ lock for removals, and the cert auth method with its roles. Use it for a cluster
 Each of the flags --nodes, --admins, --break-glass and --rollout creates a role for certificates with that DNS name. To
 a role that exists, install only adds the CA and the name. Without these flags, it updates the policies of an earlier
 release. It replaces a policy strongroom-* that you have edited. It does not enable audit devices.`,
-		Example: `  imagebuild roles install --apply
+		Example: `  imagebuild roles install
   imagebuild roles install --ca ca.pem --nodes '*.nodes.example.net' \
-      --admins '*.admins.example.net' --break-glass '*.keyholders.example.net' --apply`,
+      --admins '*.admins.example.net' --break-glass '*.keyholders.example.net'`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			setup := roles.Setup{Mount: f.mount}
@@ -288,18 +314,12 @@ release. It replaces a policy strongroom-* that you have edited. It does not ena
 			if peopleCA != "" && len(setup.Roles) == 0 {
 				return &usageError{c.CommandPath(), errors.New("a CA requires --nodes, --admins, --break-glass or --rollout")}
 			}
-			cluster, err := remote.FromEnvironment()
-			if err != nil {
-				return err
-			}
-			plan, err := roles.Install(c.Context(), cluster.API, setup)
-			if err != nil {
-				return err
-			}
-			return f.carryOut(c, cluster.API, plan)
+return f.carryOut(c, func(cluster *remote.Cluster) (roles.Plan, error) {
+return roles.Install(c.Context(), cluster.API, setup)
+})
 		},
 	}
-	f.register(c, true)
+	f.registerChange(c, "the cluster: writes Strongroom's policies, login roles and secrets engine")
 	c.Flags().StringVar(&ca, "ca", "", "`FILE` with the CA certificates of the cluster")
 	c.Flags().StringVar(&peopleCA, "people-ca", "", "`FILE` with the CA certificates for people (default that of --ca)")
 	c.Flags().StringArrayVar(&nodes, "nodes", nil, "DNS `NAME` in the certificates of the nodes; may contain a *")

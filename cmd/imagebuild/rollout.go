@@ -45,11 +45,13 @@ func newRolloutCommand() *cobra.Command {
 		Short: "Move the nodes of a cluster to a new image, one by one",
 		Long: `rollout replaces every node of a cluster that does not run IMAGE, which is the output directory of a bake or its
 manifest.json. It replaces the standbys first, beginning with the oldest version. The active node steps down and is
-replaced last. With --node-config, it also replaces nodes whose node.hcl is outdated. With --all, it replaces every
-node.
+replaced last. With --node-config, it also replaces nodes whose node.hcl is outdated. With --replace-all, it replaces
+every node.
 
-Without COMMAND, it only prints the nodes and the order in which it would replace them. With COMMAND, it first checks
-that the image's server can join the cluster. Then it does the following for each node, and stops at the first failure:
+With neither COMMAND nor --in-place, it only prints the nodes and the order in which it would replace them.
+
+With COMMAND, it first checks that the image's server can join the cluster. Then it does the following for each node,
+and stops at the first failure:
 
   1. It takes the cluster's retirement lock, and waits until the active node has heard from the remaining voters.
   2. It removes the node from the Raft configuration.
@@ -63,7 +65,7 @@ STRONGROOM_SIZE the number of machines including the new one.
 
 With --adopt, it also replaces servers that have no agent, which moves an existing cluster onto nodes. This requires
 --add. Before the last of those servers is removed, a new node must serve as the active node and pass the command of
---check. If it fails, the old server becomes active again and stays.
+--smoke-test. If it fails, the old server becomes active again and stays.
 
 With --in-place, it keeps the machines, their data and their node ids, and needs no COMMAND. The nodes must have two
 slots, and the rollout reaches them through the operator API, as imagebuild node upgrade does. It stages the image on
@@ -90,7 +92,8 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
   imagebuild rollout out/image --adopt --add ./add.sh -- ./stop.sh
   imagebuild rollout out/image --in-place`,
 		RunE: func(c *cobra.Command, args []string) error {
-			args, err := f.check(c, args)
+f.dryRun = commandline.DryRun(c)
+args, err := f.check(c, args)
 			if err != nil {
 				return &usageError{c.CommandPath(), err}
 			}
@@ -111,9 +114,13 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
 				}
 				defer disk.Close()
 			}
-			if f.plans(args) {
-				return printPlan(c.Context(), c.OutOrStdout(), source, slots, target, &f)
-			}
+makePlan := func() (rolloutPlan, error) { return planRollout(c.Context(), source, slots, target, &f) }
+if f.plans(args) {
+return f.printPlan(c, makePlan)
+}
+if err := f.confirm(c, args, makePlan); err != nil {
+return err
+}
 			r := &rollout.Rollout{
 				Cluster: source, Target: target, All: f.all, Adopt: f.adopt, InPlace: slots,
 				Size: f.size, Timeout: f.patience, Settle: rolloutSettle, Interval: rolloutPace,
@@ -127,7 +134,7 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
 			if f.test != "" {
 				r.Check = func(ctx context.Context, active rollout.Member) error {
 					if err := replaceBy(ctx, []string{"sh", "-c", f.test}, target, active, c.ErrOrStderr()); err != nil {
-						return fmt.Errorf("--check: %w", err)
+						return fmt.Errorf("--smoke-test: %w", err)
 					}
 					return nil
 				}
@@ -147,19 +154,24 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
 	c.Flags().StringVar(&f.image, "image", "", "output `DIR` of the bake; the same as the argument IMAGE")
 	c.Flags().IntVar(&f.size, "size", 0, "intended number of members (default: the size that an unfinished rollout stored, or else the current size)")
 	c.Flags().StringArrayVar(&f.configs, "node-config", nil, "check `FILE` against the image, and also replace nodes whose node.hcl differs from it; repeat the flag if the nodes use different files")
-	c.Flags().BoolVar(&f.all, "all", false, "replace every node, whatever it runs")
+	c.Flags().BoolVar(&f.all, "replace-all", false, "replace every node, whatever it runs")
 	c.Flags().StringVar(&f.add, "add", "", "shell `COMMAND` that starts a spare machine, so that each new node joins before an old one is removed")
 	c.Flags().BoolVar(&f.adopt, "adopt", false, "also replace members that have no agent; requires --add")
-	c.Flags().StringVar(&f.test, "check", "", "with --adopt: shell `COMMAND` that must succeed while a new node is active")
+	c.Flags().StringVar(&f.test, "smoke-test", "", "with --adopt: shell `COMMAND` that must succeed while a new node is active")
 	c.Flags().StringSliceVar(&f.tolerate, "tolerate", nil, "go on in spite of obstacles of this `KIND`: audit, plugins or leases")
-	c.Flags().DurationVar(&f.patience, "patience", 20*time.Minute, "how long to wait for each new node, and for the cluster to become healthy")
+commandline.Timeout(c, &f.patience, 20*time.Minute,
+"wait this `TIME` for each new node, and for the cluster to become healthy", "patience")
 	c.Flags().IntVar(&f.apiPort, "api-port", 8200, "`PORT` of the servers' API")
 	c.Flags().IntVar(&f.agentPort, "agent-port", 9810, "`PORT` of the agents")
 	c.Flags().StringVar(&f.user, "agent-user", "", "log in to the agents as `USER`, if node.hcl sets basic_auth")
 	c.Flags().StringVar(&f.passwordFile, "agent-password-file", "", "`FILE` with the password of --agent-user")
-	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "only print the plan, also with COMMAND or --in-place")
+commandline.Renamed(c, "all", "replace-all")
+commandline.Renamed(c, "check", "smoke-test")
 	f.inPlace.register(c)
-	return c
+return commandline.Changes(c, commandline.Change{
+What: "the cluster at VAULT_ADDR: replaces its nodes, or reboots them into a new image",
+Unattended: commandline.Acts,
+})
 }
 
 // target reads the image and the files of --node-config, and checks that they fit each other.
@@ -200,14 +212,17 @@ func (f *rolloutFlags) check(c *cobra.Command, args []string) (command []string,
 	if !f.plans(command) && *f.format != commandline.Text {
 		mistakes = append(mistakes, fmt.Errorf("--format %s is for the plan: leave out COMMAND or --format, or pass --dry-run", *f.format))
 	}
-	if (f.user == "") != (f.passwordFile == "") {
+if f.plans(command) && commandline.Agreed(c) {
+mistakes = append(mistakes, errors.New("--yes requires COMMAND or --in-place"))
+}
+if (f.user == "") != (f.passwordFile == "") {
 		mistakes = append(mistakes, errors.New("--agent-user and --agent-password-file require each other"))
 	}
 	if f.adopt && f.add == "" && len(command) > 0 {
 		mistakes = append(mistakes, errors.New("--adopt requires --add, because each new node joins before a server is removed"))
 	}
 	if f.test != "" && !f.adopt {
-		mistakes = append(mistakes, errors.New("--check requires --adopt"))
+		mistakes = append(mistakes, errors.New("--smoke-test requires --adopt"))
 	}
 	for _, kind := range f.tolerate {
 		if !slices.Contains(takeover.Kinds, takeover.Kind(kind)) {
@@ -218,7 +233,7 @@ func (f *rolloutFlags) check(c *cobra.Command, args []string) (command []string,
 		mistakes = append(mistakes, fmt.Errorf("--size: %d is negative", f.size))
 	}
 	if f.patience <= 0 {
-		mistakes = append(mistakes, fmt.Errorf("--patience: %s is not positive", f.patience))
+		mistakes = append(mistakes, fmt.Errorf("--timeout: %s is not positive", f.patience))
 	}
 	for flag, port := range map[string]int{"--api-port": f.apiPort, "--agent-port": f.agentPort} {
 		if port < 1 || port > 65535 {

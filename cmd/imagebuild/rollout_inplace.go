@@ -31,7 +31,7 @@ func (f *inPlaceFlags) mistakes(c *cobra.Command, command []string) (mistakes []
 	foreign := []string{"context", "context-file", "retry", "allow-older", "allow-older-server"}
 	problem := "requires"
 	if f.on {
-		foreign = []string{"all", "add", "adopt"}
+		foreign = []string{"replace-all", "add", "adopt"}
 		problem = "replaces machines, so it excludes"
 	}
 	for _, name := range foreign {

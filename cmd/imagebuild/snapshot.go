@@ -15,15 +15,16 @@ import (
 func newSnapshotCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "snapshot",
-		Short: "Verify and restore snapshots of a cluster, and rehearse a restore",
-		Long: `snapshot verifies and restores the backups that the nodes have stored. The backups are encrypted and the nodes do not
-have the private key, so run these commands where the key is, such as on an operator's machine. docs/restore.md
-describes how to restore a cluster.`,
+Short: "Take, list, verify and restore the backups of a cluster",
+		Long: `snapshot takes, lists, verifies and restores the backups of a cluster, and rehearses a restore. The backups are
+encrypted and the nodes do not have the private key, so verify and restore them where the key is, such as on an
+operator's machine. docs/backup.md and docs/restore.md describe the procedures.`,
 		Args:       cobra.NoArgs,
 		SuggestFor: []string{"backup"},
 		RunE:       func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	c.AddCommand(newSnapshotVerifyCommand(), newSnapshotRestoreCommand(), newSnapshotRehearseCommand())
+	c.AddCommand(newSnapshotTakeCommand("take"), newSnapshotListCommand(),
+newSnapshotVerifyCommand(), newSnapshotRestoreCommand(), newSnapshotRehearseCommand())
 	return c
 }
 

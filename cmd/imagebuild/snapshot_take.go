@@ -12,22 +12,26 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 )
 
-func newNodeSnapshotCommand() *cobra.Command {
+func newSnapshotTakeCommand(name string) *cobra.Command {
 	var f changeFlags
 	c := &cobra.Command{
-		Use:   "snapshot",
+		Use:   name,
 		Short: "Take a backup now",
-		Long: `snapshot finds the active node, and has it write a new backup to every sink of its snapshot block. It returns when each
+		Long: `take finds the active node, and has it write a new backup to every sink of its snapshot block. It returns when each
 archive has been verified and read back, and fails if any sink has failed. The backup does not pass through this
-machine. The command requires the role operator.`,
-		Example: `  imagebuild node snapshot`,
+machine. The command uses the context of "imagebuild node", and requires the role operator.`,
+		Example: `  imagebuild snapshot take`,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			nodes, err := f.nodes(c, operator.Survey)
 			if err != nil {
 				return err
 			}
-			n, result, err := f.runner(c).Snapshot(c.Context(), nodes)
+err = commandline.Confirm(c, func() (commandline.Plan, error) { return planSnapshot(c.Context(), nodes) })
+if err != nil {
+return err
+}
+n, result, err := f.runner(c).Snapshot(c.Context(), nodes)
 			if err != nil {
 				return err
 			}
@@ -49,5 +53,19 @@ machine. The command requires the role operator.`,
 		},
 	}
 	f.register(c)
-	return c
+return commandline.Changes(c, commandline.Change{
+What: "the cluster's backups: adds one to every sink, and deletes those that have expired",
+Unattended: commandline.Acts,
+})
+}
+
+func planSnapshot(ctx context.Context, nodes []*client.Node) (commandline.Plan, error) {
+var plan commandline.Plan
+active, err := procedure.Active(ctx, nodes)
+if err != nil {
+return plan, err
+}
+plan.Step("Have %s write a backup to every sink of its node.hcl.", describeMember(active))
+plan.Step("Have it delete the backups that its retention rules no longer keep.")
+return plan, nil
 }
