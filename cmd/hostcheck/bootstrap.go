@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/cloud/discover"
 	"github.com/strongroom/strongroom/internal/cloud/secretstore"
@@ -39,20 +40,20 @@ docs/cluster.md documents the block, the steps, and what to do after a crash.`,
 		Example: `  hostcheck bootstrap`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-if err := confirm(cmd, planBootstrap); err != nil {
-return err
-}
-if err := firstStart(cmd.Context()); err != nil {
+			if err := confirm(cmd, planBootstrap); err != nil {
+				return err
+			}
+			if err := firstStart(cmd.Context()); err != nil {
 				return &exit{exitFail, err}
 			}
 			return nil
-},
-}
-return commandline.Changes(c, commandline.Change{
-What: "this node's server: initialises a new cluster",
-Unattended: commandline.Acts,
-RunByUnit: true,
-})
+		},
+	}
+	return commandline.Changes(c, commandline.Change{
+		What:       "this node's server: initialises a new cluster",
+		Unattended: commandline.Acts,
+		RunByUnit:  true,
+	})
 }
 
 func firstStart(ctx context.Context) error {

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
@@ -55,10 +56,10 @@ docs/node-config.md documents node.hcl.`,
 			if err != nil {
 				return &exit{exitFail, err}
 			}
-if err := commandline.ConfirmPlan(cmd, planConfigure(o, renew, network)); err != nil {
-return &exit{exitFail, err}
-}
-if network {
+			if err := commandline.ConfirmPlan(cmd, planConfigure(o, renew, network)); err != nil {
+				return &exit{exitFail, err}
+			}
+			if network {
 				if err := configure.PrepareNetwork(cmd.Context(), o); err != nil {
 					return &exit{exitFail, err}
 				}
@@ -73,11 +74,11 @@ if network {
 	c.Flags().BoolVar(&renew, "renew", false, "only renew the TLS material and the secrets of the seal")
 	c.Flags().BoolVar(&network, "network", false, "only write the configuration of the network, before it starts")
 	c.MarkFlagsMutuallyExclusive("renew", "network")
-return commandline.Changes(c, commandline.Change{
-What: "this machine: writes the server's configuration, its TLS files and the firewall's address sets",
-Unattended: commandline.Acts,
-RunByUnit: true,
-})
+	return commandline.Changes(c, commandline.Change{
+		What:       "this machine: writes the server's configuration, its TLS files and the firewall's address sets",
+		Unattended: commandline.Acts,
+		RunByUnit:  true,
+	})
 }
 
 func configureOptions() (configure.Options, error) {

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/cluster"
@@ -34,19 +35,19 @@ every reason for a refusal.`,
   hostcheck join --timeout 30m`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-if err := confirm(cmd, planJoin); err != nil {
-return err
-}
-ctx, cancel := context.WithTimeout(cmd.Context(), limit)
+			if err := confirm(cmd, planJoin); err != nil {
+				return err
+			}
+			ctx, cancel := context.WithTimeout(cmd.Context(), limit)
 			defer cancel()
 			return join(ctx)
 		},
 	}
-commandline.Timeout(cmd, &limit, 15*time.Minute, "give up after this `TIME`")
-return commandline.Changes(cmd, commandline.Change{
-What: "the cluster: adds this node as a member",
-Unattended: commandline.Acts,
-})
+	commandline.Timeout(cmd, &limit, 15*time.Minute, "give up after this `TIME`")
+	return commandline.Changes(cmd, commandline.Change{
+		What:       "the cluster: adds this node as a member",
+		Unattended: commandline.Acts,
+	})
 }
 
 func join(ctx context.Context) error {

@@ -2,12 +2,14 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 )
@@ -34,26 +36,26 @@ docs/cluster.md documents this, and how cloud lifecycle notices trigger it.`,
   hostcheck leave --retire         # remove this node from its cluster for good`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-if risk && !retire {
-return &exit{exitUsage, errors.New("--risk-quorum requires --retire")}
-}
-steps := func(p *commandline.Plan, id node.Identity) { planLeave(p, id, retire, risk) }
-if err := confirm(cmd, steps); err != nil {
-return err
-}
-return leave(cmd.Context(), retire, cluster.Retirement{Wait: wait, RiskQuorum: risk})
+			if risk && !retire {
+				return &exit{exitUsage, errors.New("--risk-quorum requires --retire")}
+			}
+			steps := func(p *commandline.Plan, id node.Identity) { planLeave(p, id, retire, risk) }
+			if err := confirm(cmd, steps); err != nil {
+				return err
+			}
+			return leave(cmd.Context(), retire, cluster.Retirement{Wait: wait, RiskQuorum: risk})
 		},
 	}
 	cmd.Flags().BoolVar(&retire, "retire", false, "remove this node from its cluster for good")
-commandline.Timeout(cmd, &wait, 5*time.Minute,
-"with --retire: wait this `TIME` until the cluster can lose this node; 0 does not wait", "wait")
+	commandline.Timeout(cmd, &wait, 5*time.Minute,
+		"with --retire: wait this `TIME` until the cluster can lose this node; 0 does not wait", "wait")
 	cmd.Flags().BoolVar(&risk, "risk-quorum", false, "with --retire: remove this node even if the cluster may lose its quorum and go down")
-return commandline.Changes(cmd, commandline.Change{
-What: "the cluster: has this node step down, or removes it for good",
-Unattended: commandline.Acts,
-RunByUnit: true,
-AsksWith: "retire",
-})
+	return commandline.Changes(cmd, commandline.Change{
+		What:       "the cluster: has this node step down, or removes it for good",
+		Unattended: commandline.Acts,
+		RunByUnit:  true,
+		AsksWith:   "retire",
+	})
 }
 
 // leaveTime bounds everything but --timeout, and is below the unit's TimeoutStopSec=.

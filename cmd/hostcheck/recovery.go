@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/node/configure"
 )
 
@@ -28,23 +29,23 @@ systemd runs it as strongroom-recovery.service, on the first boot only.`,
 			if err != nil {
 				return &exit{exitFail, err}
 			}
-var plan commandline.Plan
-plan.Step("Create the recovery key for this machine's data partitions.")
-plan.Step("Deliver it, encrypted, to the places in the recovery block of node.hcl.")
-if err := commandline.ConfirmPlan(cmd, plan); err != nil {
-return &exit{exitFail, err}
-}
-made, err := configure.Recover(cmd.Context(), o)
+			var plan commandline.Plan
+			plan.Step("Create the recovery key for this machine's data partitions.")
+			plan.Step("Deliver it, encrypted, to the places in the recovery block of node.hcl.")
+			if err := commandline.ConfirmPlan(cmd, plan); err != nil {
+				return &exit{exitFail, err}
+			}
+			made, err := configure.Recover(cmd.Context(), o)
 			if err != nil {
 				return &exit{exitFail, err}
 			}
 			fmt.Printf("recovery key %s delivered to %s\n", made.KeyID, strings.Join(made.DeliveredTo, " and "))
 			return nil
-},
-}
-return commandline.Changes(c, commandline.Change{
-What: "this machine: creates the recovery key of its data partitions, and delivers it",
-Unattended: commandline.Acts,
-RunByUnit: true,
-})
+		},
+	}
+	return commandline.Changes(c, commandline.Change{
+		What:       "this machine: creates the recovery key of its data partitions, and delivers it",
+		Unattended: commandline.Acts,
+		RunByUnit:  true,
+	})
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/agent/operator/change"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/cloud/secretstore"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
@@ -35,11 +36,11 @@ docs/backup.md documents the block, the permissions that it needs, and how to re
   hostcheck snapshot --now         # take one now, for example before an upgrade`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-steps := func(p *commandline.Plan, id node.Identity) { planSnapshot(p, id, now) }
-if err := confirm(cmd, steps); err != nil {
-return err
-}
-requested := os.Remove(change.SnapshotRequestPath) == nil
+			steps := func(p *commandline.Plan, id node.Identity) { planSnapshot(p, id, now) }
+			if err := confirm(cmd, steps); err != nil {
+				return err
+			}
+			requested := os.Remove(change.SnapshotRequestPath) == nil
 			if err := takeSnapshot(cmd.Context(), now || requested); err != nil {
 				return &exit{exitFail, err}
 			}
@@ -47,12 +48,12 @@ requested := os.Remove(change.SnapshotRequestPath) == nil
 		},
 	}
 	cmd.Flags().BoolVar(&now, "now", false, "take a snapshot for every sink, even if none is due")
-return commandline.Changes(cmd, commandline.Change{
-What: "the cluster's backups: adds one, and deletes those that have expired",
-Unattended: commandline.Acts,
-RunByUnit: true,
-AsksWith: "now",
-})
+	return commandline.Changes(cmd, commandline.Change{
+		What:       "the cluster's backups: adds one, and deletes those that have expired",
+		Unattended: commandline.Acts,
+		RunByUnit:  true,
+		AsksWith:   "now",
+	})
 }
 
 func takeSnapshot(ctx context.Context, now bool) error {

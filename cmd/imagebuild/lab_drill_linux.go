@@ -31,11 +31,11 @@ work, and every acknowledged write is there. Otherwise it says what is missing, 
   imagebuild lab drill lost-quorum
   imagebuild lab drill --do new-machines
   imagebuild lab drill --finish`,
-ValidArgsFunction: completeArgument(completeDrills),
+		ValidArgsFunction: completeArgument(completeDrills),
 		RunE: func(c *cobra.Command, args []string) error {
 			verb, name, do := supervisor.CheckDrill, step, c.Flags().Changed("do")
-action := "Check the cluster, and end the drill, on"
-switch {
+			action := "Check the cluster, and end the drill, on"
+			switch {
 			case len(args) > 1 || len(args) == 1 && (do || check) || do && check:
 				return &usageError{c.CommandPath(), errors.New("want only one of a drill's name, --do and --finish")}
 			case len(args) == 0 && !do && !check:
@@ -44,18 +44,18 @@ switch {
 				return &usageError{c.CommandPath(), errors.New("--format is for the list of drills")}
 			case do:
 				verb = supervisor.DrillStep
-action = "Carry out the step " + step + " in the cluster of"
+				action = "Carry out the step " + step + " in the cluster of"
 			case !check:
 				if _, err := drill.Find(args[0]); err != nil {
 					return &usageError{c.CommandPath(), err}
 				}
 				verb, name = supervisor.StageDrill, args[0]
-action = "Stage the emergency " + name + " in the cluster of"
+				action = "Stage the emergency " + name + " in the cluster of"
 			}
-if err := confirmInLab(c, where, action, ""); err != nil {
-return err
-}
-reply, err := queryLab(c, where, verb, name, c.ErrOrStderr())
+			if err := confirmInLab(c, where, action, ""); err != nil {
+				return err
+			}
+			reply, err := queryLab(c, where, verb, name, c.ErrOrStderr())
 			if err == nil {
 				_, err = fmt.Fprint(c.OutOrStdout(), reply.Text)
 			}
@@ -65,19 +65,19 @@ reply, err := queryLab(c, where, verb, name, c.ErrOrStderr())
 	c.Flags().StringVar(&step, "do", "", "have the lab carry out a `STEP` that you would do on your platform")
 	c.Flags().BoolVar(&check, "finish", false, "check that the cluster is whole again, and end the drill")
 	format = formatFlag(c, textOrJSON)
-commandline.Renamed(c, "check", "finish")
-return commandline.Changes(c, commandline.Change{
-What: "the lab: breaks its cluster, or carries out a step of the repair",
-Unattended: commandline.Acts,
-})
+	commandline.Renamed(c, "check", "finish")
+	return commandline.Changes(c, commandline.Change{
+		What:       "the lab: breaks its cluster, or carries out a step of the repair",
+		Unattended: commandline.Acts,
+	})
 }
 
 func completeDrills(*cobra.Command, []string) []string {
-var words []string
-for _, d := range drill.All {
-words = append(words, d.Name+"\t"+d.Summary)
-}
-return words
+	var words []string
+	for _, d := range drill.All {
+		words = append(words, d.Name+"\t"+d.Summary)
+	}
+	return words
 }
 
 func listDrills(c *cobra.Command, format string) error {

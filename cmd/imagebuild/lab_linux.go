@@ -60,17 +60,17 @@ Without it, QEMU emulates the processor and a boot takes minutes.`,
 		newLabEnvCommand(where),
 		newLabLogCommand(where),
 		labVerb(where, supervisor.Kill, "kill NODE", "cuts the power of",
-"Cut the power of a node", "The node keeps its disk, and \"lab start\" boots it again."),
+			"Cut the power of a node", "The node keeps its disk, and \"lab start\" boots it again."),
 		labVerb(where, supervisor.Start, "start NODE", "boots",
-"Boot a node again from its disk", "It waits for the node's verdict."),
+			"Boot a node again from its disk", "It waits for the node's verdict."),
 		labVerb(where, supervisor.PowerOff, "poweroff NODE", "shuts down",
-"Press the power button of a node, and wait for its shutdown", "An active node steps down first."),
+			"Press the power button of a node, and wait for its shutdown", "An active node steps down first."),
 		labVerb(where, supervisor.Cut, "cut NODE", "disconnects",
-"Disconnect a node from the network", "The link stays up, and packets are dropped. \"lab heal\" reconnects the node."),
+			"Disconnect a node from the network", "The link stays up, and packets are dropped. \"lab heal\" reconnects the node."),
 		labVerb(where, supervisor.Heal, "heal [NODE]", "reconnects",
-"Reconnect a node to the network, or all nodes", ""),
+			"Reconnect a node to the network, or all nodes", ""),
 		labVerb(where, supervisor.Replace, "replace NODE", "destroys and replaces",
-"Replace a node with a new one", "The old node is killed and removed from the cluster. The new one has an empty disk and another node ID."),
+			"Replace a node with a new one", "The old node is killed and removed from the cluster. The new one has an empty disk and another node ID."),
 		newLabDrillCommand(where),
 		newLabDownCommand(where),
 		newLabRackCommand(),
@@ -129,7 +129,7 @@ that you can examine it with "imagebuild lab status" and "imagebuild lab log NOD
 	c.Flags().IntVar(&o.MemoryMiB, "memory", 1536, "memory of each node in MiB")
 	c.Flags().IntVar(&o.CPUs, "cpus", 2, "processors of each node; always 1 without KVM")
 	c.Flags().IntVar(&o.Boots, "boots", 0, "number of nodes that boot at once (default all with KVM, one per processor without)")
-commandline.Timeout(c, &o.Timeout, 15*time.Minute, "wait this `TIME` for each node to pass its checks, and then to join")
+	commandline.Timeout(c, &o.Timeout, 15*time.Minute, "wait this `TIME` for each node to pass its checks, and then to join")
 	return c
 }
 
@@ -259,7 +259,7 @@ server down, the reason is there too. The command prints the console once and do
 				_, err = io.Copy(c.OutOrStdout(), console)
 				return err
 			}
-return unknownLabNode(args[0])
+			return unknownLabNode(args[0])
 		},
 	}
 }
@@ -267,7 +267,7 @@ return unknownLabNode(args[0])
 // labVerb is a command that does one thing to one node.
 func labVerb(where func() (string, error), verb supervisor.Verb, use, does, short, long string) *cobra.Command {
 	optional := strings.Contains(use, "[")
-c := &cobra.Command{
+	c := &cobra.Command{
 		Use:     use,
 		Short:   short,
 		Long:    strings.TrimSpace(short + ".\n" + long),
@@ -283,45 +283,45 @@ c := &cobra.Command{
 			if len(args) > 0 {
 				name = args[0]
 			}
-if err := confirmInLab(c, where, "The lab "+does, name); err != nil {
-return err
-}
-_, err := queryLab(c, where, verb, name, c.ErrOrStderr())
-return err
-},
-}
-return commandline.Changes(c, commandline.Change{What: "the lab: " + does + " a node", Unattended: commandline.Acts})
+			if err := confirmInLab(c, where, "The lab "+does, name); err != nil {
+				return err
+			}
+			_, err := queryLab(c, where, verb, name, c.ErrOrStderr())
+			return err
+		},
+	}
+	return commandline.Changes(c, commandline.Change{What: "the lab: " + does + " a node", Unattended: commandline.Acts})
 }
 
 // confirmInLab has an action confirmed, whose sentence ends with the node's name, or else with the names of all nodes.
 func confirmInLab(c *cobra.Command, where func() (string, error), action, node string) error {
-return commandline.Confirm(c, func() (commandline.Plan, error) {
-var plan commandline.Plan
-reply, err := queryLab(c, where, supervisor.Status, "", io.Discard)
-if err != nil {
-return plan, err
-}
-var names []string
-for _, n := range reply.Status.Nodes {
-if node == "" || n.Name == node {
-names = append(names, n.Name)
-}
-}
-if len(names) == 0 {
-return plan, unknownLabNode(node)
-}
-plan.Step("%s %s.", action, strings.Join(names, ", "))
-return plan, nil
-})
+	return commandline.Confirm(c, func() (commandline.Plan, error) {
+		var plan commandline.Plan
+		reply, err := queryLab(c, where, supervisor.Status, "", io.Discard)
+		if err != nil {
+			return plan, err
+		}
+		var names []string
+		for _, n := range reply.Status.Nodes {
+			if node == "" || n.Name == node {
+				names = append(names, n.Name)
+			}
+		}
+		if len(names) == 0 {
+			return plan, unknownLabNode(node)
+		}
+		plan.Step("%s %s.", action, strings.Join(names, ", "))
+		return plan, nil
+	})
 }
 
 func unknownLabNode(name string) error {
-return hints.With(fmt.Errorf("the lab has no node %q", name), "`imagebuild lab status` lists them")
+	return hints.With(fmt.Errorf("the lab has no node %q", name), "`imagebuild lab status` lists them")
 }
 
 func newLabDownCommand(where func() (string, error)) *cobra.Command {
 	c := &cobra.Command{
-Use: "down",
+		Use:   "down",
 		Short: "Stop the lab and remove its files",
 		Long: `down kills the virtual machines and removes disks, consoles and keys. It also cleans up after a crash of the
 supervisor.`,
@@ -332,24 +332,24 @@ supervisor.`,
 			if err != nil {
 				return err
 			}
-err = commandline.Confirm(c, func() (plan commandline.Plan, _ error) {
-// The supervisor is not asked, because it may have crashed.
-if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
-return plan, hintNoLab(supervisor.ErrNoLab, dir)
-}
-plan.Step("Kill the virtual machines of the lab in %s, and remove their disks, consoles and keys.", dir)
-return plan, nil
-})
-if err != nil {
-return err
-}
-return hintNoLab(supervisor.TakeDown(c.Context(), dir), dir)
-},
-}
-return commandline.Changes(c, commandline.Change{
-What: "the lab: destroys its machines and their data",
-Unattended: commandline.Acts,
-})
+			err = commandline.Confirm(c, func() (plan commandline.Plan, _ error) {
+				// The supervisor is not asked, because it may have crashed.
+				if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
+					return plan, hintNoLab(supervisor.ErrNoLab, dir)
+				}
+				plan.Step("Kill the virtual machines of the lab in %s, and remove their disks, consoles and keys.", dir)
+				return plan, nil
+			})
+			if err != nil {
+				return err
+			}
+			return hintNoLab(supervisor.TakeDown(c.Context(), dir), dir)
+		},
+	}
+	return commandline.Changes(c, commandline.Change{
+		What:       "the lab: destroys its machines and their data",
+		Unattended: commandline.Acts,
+	})
 }
 
 // newLabSupervisorCommand is what `lab up` leaves in the background.

@@ -9,7 +9,8 @@ import (
 
 // The program that `lab up` starts again is the test program.
 func TestMain(m *testing.M) {
-	if len(os.Args) == 3 && os.Args[1] == "lab" && os.Args[2] == "supervise" {
+	supervises := len(os.Args) == 3 && os.Args[1] == "lab" && os.Args[2] == "supervise"
+	if supervises || os.Args[0] == "imagebuild" {
 		os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
 	}
 	os.Exit(m.Run())

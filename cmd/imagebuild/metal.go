@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -125,7 +126,7 @@ With --sign-key, it also writes a detached OpenPGP signature of the manifest (ma
 	c.Flags().StringVar(&ca, "ca", "", "PEM `FILE` with the CA certificates for --url (default: the CAs that the installer trusts)")
 	c.Flags().StringVar(&config.Disk, "disk", "", "the disk to install on: /dev/disk/by-id/NAME")
 	c.Flags().BoolVar(&config.Overwrite, "erase-disk", false, "install on the disk even if it is not empty")
-commandline.Renamed(c, "overwrite", "erase-disk")
+	commandline.Renamed(c, "overwrite", "erase-disk")
 	c.Flags().StringVar(&config.Source, "source", "", "URL of the packages: a mirror of Debian, or the BaseOS repository of the RHEL family")
 	c.Flags().StringVar(&config.Proxy, "proxy", "", "URL of a proxy for packages")
 	c.Flags().StringVar(&network.Address, "address", "", "static IPv4 address with prefix length, such as 192.0.2.10/24 (default DHCP)")

@@ -94,8 +94,8 @@ To revoke the certificate, add the serial number that this command prints to ope
 	lifetime := f.String("lifetime", "30d", "the `DURATION` for which the certificate is valid")
 	from := f.String("from", "", "begin the lifetime at this `TIME` in RFC 3339, for a node whose clock is wrong")
 	output := f.StringP("output", "o", "", "write the certificate and the key to `FILE`")
-replace := f.Bool("force", false, "replace the output if it exists")
-commandline.Renamed(c, "replace", "force")
+	replace := f.Bool("force", false, "replace the output if it exists")
+	commandline.Renamed(c, "replace", "force")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		valid, lifetimeErr := parseLifetime(*lifetime)
 		role, roleErr := operator.ParseRole(*roleName)

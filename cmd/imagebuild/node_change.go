@@ -1,17 +1,14 @@
 package main
 
 import (
-	"bufio"
-	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
@@ -19,11 +16,11 @@ import (
 
 // changeCommands are the commands that change nodes.
 func changeCommands() []*cobra.Command {
-return []*cobra.Command{
-newNodeRestartCommand(), newNodeRebootCommand(), newNodeReloadCommand(), newNodeRecoverCommand(), newNodeResetCommand(),
-newNodeUpgradeCommand(), newNodeCancelUpgradeCommand(), newNodeForgetImagesCommand(),
-commandline.OldCommand(newSnapshotTakeCommand("snapshot"), "snapshot take"),
-}
+	return []*cobra.Command{
+		newNodeRestartCommand(), newNodeRebootCommand(), newNodeReloadCommand(), newNodeRecoverCommand(), newNodeResetCommand(),
+		newNodeUpgradeCommand(), newNodeCancelUpgradeCommand(), newNodeForgetImagesCommand(),
+		commandline.OldCommand(newSnapshotTakeCommand("snapshot"), "snapshot take"),
+	}
 }
 
 // changeFlags are the flags of the commands that change nodes. Each command registers those that it has.
@@ -46,13 +43,12 @@ func (f *changeFlags) register(c *cobra.Command) {
 }
 
 func (f *changeFlags) registerTimeout(c *cobra.Command, oldNames ...string) {
-commandline.Timeout(c, &f.wait, 10*time.Minute, "wait this `TIME` for each node to serve again", oldNames...)
+	commandline.Timeout(c, &f.wait, 10*time.Minute, "wait this `TIME` for each node to serve again", oldNames...)
 }
 
 func (f *changeFlags) registerRisk(c *cobra.Command) {
 	c.Flags().BoolVar(&f.riskQuorum, "risk-quorum", false, "go on even if the cluster loses its quorum; requires the role admin")
 }
-
 
 func (f *changeFlags) json() bool {
 	format, _ := f.format.Get()
@@ -66,37 +62,37 @@ func (f *changeFlags) runner(c *cobra.Command) procedure.Runner {
 
 // confirm has an action on each of the nodes confirmed. The name of a node completes the action's sentence.
 func (f *changeFlags) confirm(c *cobra.Command, nodes []*client.Node, action string, warnings ...string) error {
-return commandline.Confirm(c, func() (commandline.Plan, error) {
-plan, err := f.planFor(c, nodes, action)
-plan.Warnings = append(plan.Warnings, warnings...)
-return plan, err
-})
+	return commandline.Confirm(c, func() (commandline.Plan, error) {
+		plan, err := f.planFor(c, nodes, action)
+		plan.Warnings = append(plan.Warnings, warnings...)
+		return plan, err
+	})
 }
 
 // planFor returns a plan with one step for each node, in the order of their turns.
 func (f *changeFlags) planFor(c *cobra.Command, nodes []*client.Node, action string) (commandline.Plan, error) {
-var plan commandline.Plan
-members, err := procedure.Turns(c.Context(), nodes)
-if err != nil {
-return plan, err
-}
-for _, m := range members {
-if m.Err != nil {
-plan.Warn("%s is changed only if it answers by then: %s", m.Node.Address, operator.ErrorOf(m.Err).Message)
-continue
-}
-plan.Step("%s %s.", action, describeMember(m))
-}
-if f.riskQuorum {
-plan.Warn(quorumAtRisk)
-}
-return plan, nil
+	var plan commandline.Plan
+	members, err := procedure.Turns(c.Context(), nodes)
+	if err != nil {
+		return plan, err
+	}
+	for _, m := range members {
+		if m.Err != nil {
+			plan.Warn("%s is changed only if it answers by then: %s", m.Node.Address, operator.ErrorOf(m.Err).Message)
+			continue
+		}
+		plan.Step("%s %s.", action, describeMember(m))
+	}
+	if f.riskQuorum {
+		plan.Warn(quorumAtRisk)
+	}
+	return plan, nil
 }
 
 const quorumAtRisk = "With --risk-quorum the command goes on even if the cluster loses its quorum."
 
 func describeMember(m procedure.Member) string {
-return fmt.Sprintf("%s (node %s of the cluster %q, %s)", m.Node.Address, m.Result.NodeID, m.Result.Cluster, m.Result.Condition)
+	return fmt.Sprintf("%s (node %s of the cluster %q, %s)", m.Node.Address, m.Result.NodeID, m.Result.Cluster, m.Result.Condition)
 }
 
 func (f *changeFlags) print(c *cobra.Command, changes []procedure.Change) error {

@@ -28,8 +28,8 @@ type nodeCheckFlags struct {
 }
 
 func newNodeCheckCommand() *cobra.Command {
-var f nodeCheckFlags
-var named []string
+	var f nodeCheckFlags
+	var named []string
 	c := &cobra.Command{
 		Use:   "check FILE...",
 		Short: "Validate node.hcl, and print the server's configuration",
@@ -74,8 +74,8 @@ written, and the node's id as NODE-ID. The exit status is 1 if a file has a mist
 		c.Flags().Lookup(name).Hidden = true // they rarely affect node.hcl
 	}
 	c.Flags().StringVar(&f.image, "image", "", "check against the bake's output `DIR`, or against its manifest.json")
-c.Flags().StringArrayVar(&named, "node-config", nil, "the node.hcl in `FILE`; the same as an argument")
-c.Flags().BoolVarP(&f.quiet, "quiet", "q", false, "print only mistakes and notices")
+	c.Flags().StringArrayVar(&named, "node-config", nil, "the node.hcl in `FILE`; the same as an argument")
+	c.Flags().BoolVarP(&f.quiet, "quiet", "q", false, "print only mistakes and notices")
 	f.format = formatFlag(c, textOrJSON)
 	return c
 }

@@ -70,9 +70,9 @@ answer is only a warning.
 The context refers to the files by their paths, so a renewed certificate takes effect at once. With --embed it contains
 them instead, and can be copied to another machine.`
 		c.Example = `  imagebuild node context add prod --cluster-ca ca.crt --certificate alice.pem --node vault-1.example.net`
-} else {
-c.ValidArgsFunction = completeArgument(completeContexts)
-}
+	} else {
+		c.ValidArgsFunction = completeArgument(completeContexts)
+	}
 	var given client.Edit
 	f := c.Flags()
 	f.StringVar(&given.ClusterCA, "cluster-ca", "", "the `FILE` with the CA of the nodes' certificates")
@@ -137,11 +137,11 @@ and the fingerprints of their keys.`,
 
 func newContextUseCommand() *cobra.Command {
 	return changeContexts(&cobra.Command{
-		Use:     "use NAME",
-ValidArgsFunction: completeArgument(completeContexts),
-		Short:   "Make a context the current one",
-		Long:    "use selects the context for commands that get neither --context nor $" + client.ContextVariable + ".",
-		Example: `  imagebuild node context use prod`,
+		Use:               "use NAME",
+		ValidArgsFunction: completeArgument(completeContexts),
+		Short:             "Make a context the current one",
+		Long:              "use selects the context for commands that get neither --context nor $" + client.ContextVariable + ".",
+		Example:           `  imagebuild node context use prod`,
 	}, 1, func(path string, args []string) error {
 		return client.Update(path, func(f *client.File) (err error) {
 			f.Current, _, err = f.Select(args[0])
@@ -152,16 +152,16 @@ ValidArgsFunction: completeArgument(completeContexts),
 
 func newContextRemoveCommand() *cobra.Command {
 	c := &cobra.Command{
-		Use:   "remove NAME",
-ValidArgsFunction: completeArgument(completeContexts),
-		Short: "Remove a context, or nodes from it",
+		Use:               "remove NAME",
+		ValidArgsFunction: completeArgument(completeContexts),
+		Short:             "Remove a context, or nodes from it",
 		Long: `remove deletes a context. With --node it deletes only these nodes and their keys. Do that when a machine is gone for
 good, because the context trusts a known key even without a valid certificate.`,
 		Example: `  imagebuild node context remove staging
   imagebuild node context remove prod --node 10.0.1.12`,
 	}
 	nodes := c.Flags().StringSliceP("node", "n", nil, "remove only this `NODE`, given by its address or its id; repeatable")
-completeFlag(c, "node", completeNodes)
+	completeFlag(c, "node", completeNodes)
 	return changeContexts(c, 1, func(path string, args []string) error {
 		return client.Update(path, func(f *client.File) error {
 			name, context, err := f.Select(args[0])

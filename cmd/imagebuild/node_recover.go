@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strconv"
@@ -12,7 +11,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
@@ -20,7 +18,7 @@ import (
 type recoverFlags struct {
 	changeFlags
 	keep, copy                                string
-	noCopy                            bool
+	noCopy                                    bool
 	recoveryMode, generateRoot, undo, discard bool
 }
 
@@ -41,49 +39,49 @@ If a node has writes that the recovered cluster would lack, the command says how
 the node to go on with.
 
 The command requires the role admin, and so do the commands below it.`,
-Example: `  imagebuild node recover --dry-run
+		Example: `  imagebuild node recover --dry-run
   imagebuild node recover`,
-}
-f.attach(c, "the cluster: rewrites its list of members, and may reset survivors")
-f.registerTimeout(c, "wait")
-f.registerKeep(c, "recover from this `NODE` alone, instead of the recommended ones")
-c.AddCommand(newRecoverUndoCommand(), newDiscardCopiesCommand(), newGenerateRootCommand(), newRecoveryModeCommand())
+	}
+	f.attach(c, "the cluster: rewrites its list of members, and may reset survivors")
+	f.registerTimeout(c, "wait")
+	f.registerKeep(c, "recover from this `NODE` alone, instead of the recommended ones")
+	c.AddCommand(newRecoverUndoCommand(), newDiscardCopiesCommand(), newGenerateRootCommand(), newRecoveryModeCommand())
 
-// These commands were released as flags.
-for name, mode := range map[string]*bool{
-"undo": &f.undo, "discard-copies": &f.discard, "generate-root": &f.generateRoot, "recovery-mode": &f.recoveryMode,
-} {
-c.Flags().BoolVar(mode, name, false, "")
-commandline.OldFlag(c, name, "node recover "+name)
-}
-f.registerCopy(c)
-commandline.OldFlag(c, "copy", "node recover undo --copy")
-f.registerRisk(c)
-commandline.OldFlag(c, "risk-quorum", "node recover generate-root --risk-quorum")
-return c
+	// These commands were released as flags.
+	for name, mode := range map[string]*bool{
+		"undo": &f.undo, "discard-copies": &f.discard, "generate-root": &f.generateRoot, "recovery-mode": &f.recoveryMode,
+	} {
+		c.Flags().BoolVar(mode, name, false, "")
+		commandline.OldFlag(c, name, "node recover "+name)
+	}
+	f.registerCopy(c)
+	commandline.OldFlag(c, "copy", "node recover undo --copy")
+	f.registerRisk(c)
+	commandline.OldFlag(c, "risk-quorum", "node recover generate-root --risk-quorum")
+	return c
 }
 
 // attach makes c run with these flags.
 func (f *recoverFlags) attach(c *cobra.Command, what string) {
-f.register(c)
-c.Args = noArguments
-c.RunE = func(c *cobra.Command, _ []string) error {
-if err := f.check(c); err != nil {
-return &usageError{c.CommandPath(), err}
-}
-return f.run(c)
-}
-commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Refuses})
+	f.register(c)
+	c.Args = noArguments
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if err := f.check(c); err != nil {
+			return &usageError{c.CommandPath(), err}
+		}
+		return f.run(c)
+	}
+	commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Refuses})
 }
 
 func (f *recoverFlags) registerKeep(c *cobra.Command, usage string) {
-c.Flags().StringVar(&f.keep, "keep", "", usage)
-completeFlag(c, "keep", completeNodes)
-c.Flags().BoolVar(&f.noCopy, "no-copy", false, "keep no copy of the Raft data, because there is no room for one")
+	c.Flags().StringVar(&f.keep, "keep", "", usage)
+	completeFlag(c, "keep", completeNodes)
+	c.Flags().BoolVar(&f.noCopy, "no-copy", false, "keep no copy of the Raft data, because there is no room for one")
 }
 
 func (f *recoverFlags) registerCopy(c *cobra.Command) {
-c.Flags().StringVar(&f.copy, "copy", "", "return to the copy `NAME` instead of the newest one")
+	c.Flags().StringVar(&f.copy, "copy", "", "return to the copy `NAME` instead of the newest one")
 }
 
 func (f *recoverFlags) check(c *cobra.Command) error {
@@ -143,9 +141,9 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 	case f.discard:
 		steps = []string{"Delete the copies of the Raft data on these nodes."}
 	}
-shown := commandline.Plan{Text: "\n", Steps: steps, Warnings: plan.Warnings, Record: out}
-shown.Document = recoveryDocument(members, steps, plan.Warnings)
-if err := commandline.ConfirmPlan(c, shown); err != nil {
+	shown := commandline.Plan{Text: "\n", Steps: steps, Warnings: plan.Warnings, Record: out}
+	shown.Document = recoveryDocument(members, steps, plan.Warnings)
+	if err := commandline.ConfirmPlan(c, shown); err != nil {
 		return err
 	}
 	switch {

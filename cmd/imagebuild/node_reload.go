@@ -8,8 +8,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
@@ -47,10 +49,10 @@ admin can send the file with --node-config. The node then uses it at every boot,
 			if err != nil {
 				return err
 			}
-if err := f.confirmReload(c, nodes, file, p); err != nil {
-return err
-}
-p.RiskQuorum = f.riskQuorum
+			if err := f.confirmReload(c, nodes, file, p); err != nil {
+				return err
+			}
+			p.RiskQuorum = f.riskQuorum
 			changes, err := f.runner(c).Reload(c.Context(), nodes, p)
 			if err != nil {
 				return err
@@ -64,27 +66,27 @@ p.RiskQuorum = f.riskQuorum
 	c.Flags().StringVar(&file, "node-config", "", "send the node.hcl in `FILE`; requires the role admin")
 	c.Flags().BoolVar(&p.Forget, "from-source", false, "return from a file that was sent to the source's; requires the role admin")
 	c.Flags().BoolVar(&p.NoProof, "no-proof", false, "keep a change that breaks new connections; requires the role admin")
-commandline.Renamed(c, "file", "node-config")
-commandline.Renamed(c, "forget", "from-source")
-return commandline.Changes(c, commandline.Change{
-What: "the selected nodes: applies their node.hcl, and may restart their servers",
-Unattended: commandline.Acts,
-})
+	commandline.Renamed(c, "file", "node-config")
+	commandline.Renamed(c, "forget", "from-source")
+	return commandline.Changes(c, commandline.Change{
+		What:       "the selected nodes: applies their node.hcl, and may restart their servers",
+		Unattended: commandline.Acts,
+	})
 }
 
 func (f *changeFlags) confirmReload(c *cobra.Command, nodes []*client.Node, file string, p procedure.Reload) error {
-action := "Reload node.hcl on"
-switch {
-case p.Content != nil:
-action = "Apply " + file + " as the node.hcl of"
-case p.Forget:
-action = "Discard the node.hcl that was sent, and apply the source's, on"
-}
-warnings := []string{"A server restarts if its configuration has changed."}
-if p.NoProof {
-warnings = append(warnings, "With --no-proof a node keeps the change even if nobody can connect to it afterwards.")
-}
-return f.confirm(c, nodes, action, warnings...)
+	action := "Reload node.hcl on"
+	switch {
+	case p.Content != nil:
+		action = "Apply " + file + " as the node.hcl of"
+	case p.Forget:
+		action = "Discard the node.hcl that was sent, and apply the source's, on"
+	}
+	warnings := []string{"A server restarts if its configuration has changed."}
+	if p.NoProof {
+		warnings = append(warnings, "With --no-proof a node keeps the change even if nobody can connect to it afterwards.")
+	}
+	return f.confirm(c, nodes, action, warnings...)
 }
 
 func readNodeConfig(file string) ([]byte, error) {

@@ -8,7 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
-	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
@@ -50,15 +50,15 @@ command requires the role admin.`,
 			if err != nil {
 				return err
 			}
-plan := commandline.Plan{Record: c.ErrOrStderr()}
-plan.Step("Destroy the data of %s, and start the node afresh.", describeMember(m))
-if abandon {
-plan.Warn("With --abandon the data is destroyed even if it is the last copy.")
-}
-if f.riskQuorum {
-plan.Warn(quorumAtRisk)
-}
-if err := commandline.ConfirmPlan(c, plan); err != nil {
+			plan := commandline.Plan{Record: c.ErrOrStderr()}
+			plan.Step("Destroy the data of %s, and start the node afresh.", describeMember(m))
+			if abandon {
+				plan.Warn("With --abandon the data is destroyed even if it is the last copy.")
+			}
+			if f.riskQuorum {
+				plan.Warn(quorumAtRisk)
+			}
+			if err := commandline.ConfirmPlan(c, plan); err != nil {
 				return err
 			}
 			p := messages.ResetParameters{RiskQuorum: f.riskQuorum, Abandon: abandon}
@@ -70,8 +70,8 @@ if err := commandline.ConfirmPlan(c, plan); err != nil {
 	f.registerRisk(c)
 	_ = c.Flags().MarkHidden("all")
 	c.Flags().BoolVar(&abandon, "abandon", false, "destroy the data although no other member may have it")
-return commandline.Changes(c, commandline.Change{
-What: "one node and its cluster: removes the member, and destroys its data",
-Unattended: commandline.Refuses,
-})
+	return commandline.Changes(c, commandline.Change{
+		What:       "one node and its cluster: removes the member, and destroys its data",
+		Unattended: commandline.Refuses,
+	})
 }

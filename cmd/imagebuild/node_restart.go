@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 )
 
 const inTurnHelp = `
@@ -16,7 +17,7 @@ of a Shamir seal, and stops at the first failure. It requires the role operator.
 
 func newNodeRestartCommand() *cobra.Command {
 	const what = "the selected nodes: restarts their servers, one at a time"
-return turnCommand(operator.Restart, what, "Restart the server of", &cobra.Command{
+	return turnCommand(operator.Restart, what, "Restart the server of", &cobra.Command{
 		Short: "Restart the server, if the cluster can lose it",
 		Long:  "restart restarts Vault or OpenBao. The gate checks the host before the server starts again." + inTurnHelp,
 		Example: `  imagebuild node restart --node 10.0.1.11
@@ -26,7 +27,7 @@ return turnCommand(operator.Restart, what, "Restart the server of", &cobra.Comma
 
 func newNodeRebootCommand() *cobra.Command {
 	const what = "the selected nodes: reboots their machines, one at a time"
-return turnCommand(operator.Reboot, what, "Reboot", &cobra.Command{
+	return turnCommand(operator.Reboot, what, "Reboot", &cobra.Command{
 		Short: "Reboot the machine, if the cluster can lose it",
 		Long:  "reboot stops the server and reboots the machine." + inTurnHelp,
 		Example: `  imagebuild node reboot --node 10.0.1.11
@@ -42,13 +43,13 @@ func turnCommand(operation, what, action string, c *cobra.Command) *cobra.Comman
 		if err != nil {
 			return err
 		}
-if err := f.confirm(c, nodes, action); err != nil {
-return err
-}
-return f.inTurn(c, nodes, operation, nil)
+		if err := f.confirm(c, nodes, action); err != nil {
+			return err
+		}
+		return f.inTurn(c, nodes, operation, nil)
 	}
 	f.register(c)
 	f.registerTimeout(c, "wait")
 	f.registerRisk(c)
-return commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Acts})
+	return commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Acts})
 }

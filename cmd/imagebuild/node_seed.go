@@ -25,8 +25,8 @@ type nodeSeedFlags struct {
 }
 
 func newNodeSeedCommand() *cobra.Command {
-var f nodeSeedFlags
-var named []string
+	var f nodeSeedFlags
+	var named []string
 	c := &cobra.Command{
 		Use:   "seed FILE --output SEED",
 		Short: "Write a volume with node.hcl and credentials for one node",
@@ -61,8 +61,8 @@ for the user data on OpenStack's configuration drive. docs/platforms.md has an e
 		c.Flags().Lookup(name).Hidden = true // they rarely affect node.hcl
 	}
 	c.Flags().StringVar(&f.check.image, "image", "", "check against the bake's output `DIR`, or against its manifest.json")
-c.Flags().StringArrayVar(&named, "node-config", nil, "the node.hcl in `FILE`; the same as the argument")
-c.Flags().StringVarP(&f.output, "output", "o", "", "write the seed to `FILE`")
+	c.Flags().StringArrayVar(&named, "node-config", nil, "the node.hcl in `FILE`; the same as the argument")
+	c.Flags().StringVarP(&f.output, "output", "o", "", "write the seed to `FILE`")
 	c.Flags().StringArrayVar(&f.credentials, "credential", nil,
 		"add a credential as `NAME=FILE`, or a file or a directory of files that are named like credentials")
 	c.Flags().StringVar(&f.key, "sign-key", "", "sign with the private `KEY` in a PEM file, or with vault:MOUNT/KEY")

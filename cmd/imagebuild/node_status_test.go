@@ -33,7 +33,7 @@ func TestFromANewCAToTheStatusOfACluster(t *testing.T) {
 	expect("ca issue ca --name holder --role root --lifetime 30 -o holder.pem", exitUsage, "not a role", "not a duration")
 	expect("ca issue ca --name holder --role reader --lifetime 9999d -o holder.pem", exitFailure, "outlive the CA")
 	expect("ca issue ca --name holder --role reader -o holder.pem", exitOK, "serial number")
-	expect("ca issue ca --name holder --role admin -o holder.pem", exitFailure, "--replace")
+	expect("ca issue ca --name holder --role admin -o holder.pem", exitFailure, "--force")
 
 	site := operatortest.NewSite(t)
 	var err error

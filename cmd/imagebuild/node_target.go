@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
@@ -28,12 +29,12 @@ func contextFileFlag(c *cobra.Command, file *string) {
 func contextFlag(c *cobra.Command, name *string) {
 	c.Flags().StringVar(name, "context", "",
 		"use the context `NAME`; the default is $"+client.ContextVariable+", or the current context")
-completeFlag(c, "context", completeContexts)
+	completeFlag(c, "context", completeContexts)
 }
 
 func (t *nodeTarget) register(c *cobra.Command) {
 	c.Flags().StringSliceVarP(&t.named, "node", "n", nil, "select this `NODE`, given by its address or its id; repeatable")
-completeFlag(c, "node", completeNodes)
+	completeFlag(c, "node", completeNodes)
 	c.Flags().BoolVar(&t.all, "all", false, "select all members of the cluster")
 	c.Flags().BoolVar(&t.acceptExpired, "accept-expired", false,
 		"trust a node whose certificate is from the cluster's CA but has expired")
@@ -55,8 +56,8 @@ func (t *nodeTarget) session(c *cobra.Command) (*client.Session, error) {
 	if err != nil {
 		return nil, err
 	}
-s.ReadOnly = commandline.DryRun(c)
-s.AcceptExpired = t.acceptExpired
+	s.ReadOnly = commandline.DryRun(c)
+	s.AcceptExpired = t.acceptExpired
 	s.Notice = func(sentence string) { printErrLine(c, "imagebuild: "+page.Printable(sentence)) }
 	t.opened = s
 	return s, nil

@@ -7,7 +7,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
+	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 	"github.com/strongroom/strongroom/internal/operate/slotimage"
 )
@@ -32,8 +35,8 @@ the image with the cluster and verifies each node afterwards. --dry-run asks the
 		Example: `  imagebuild node upgrade out/image --node 10.0.1.11
   imagebuild node upgrade out/image --all --stage-only`,
 		RunE: func(c *cobra.Command, args []string) error {
-u.DryRun = commandline.DryRun(c)
-switch {
+			u.DryRun = commandline.DryRun(c)
+			switch {
 			case cancel && (len(args) > 0 || u.DryRun || u.StageOnly || forget):
 				return &usageError{c.CommandPath(), errors.New("--cancel excludes an image, --dry-run, --stage-only and --forget")}
 			case forget && (len(args) > 0 || u.DryRun || u.StageOnly):
@@ -45,116 +48,116 @@ switch {
 			if err != nil {
 				return err
 			}
-if cancel {
-return f.cancelUpgrade(c, nodes)
-}
-if forget {
-return f.forgetImages(c, nodes)
-}
+			if cancel {
+				return f.cancelUpgrade(c, nodes)
+			}
+			if forget {
+				return f.forgetImages(c, nodes)
+			}
 			image, disk, err := slotimage.Open(args[0])
 			if err != nil {
 				return err
 			}
 			defer disk.Close()
 			u.Image, u.RiskQuorum = image, f.riskQuorum
-return f.upgrade(c, nodes, u)
+			return f.upgrade(c, nodes, u)
 		},
 	}
 	f.register(c)
 	f.registerRisk(c)
 	insistFlags(c, &u.Insist)
-commandline.Timeout(c, &f.wait, 30*time.Minute, "wait this `TIME` for each node to serve again or to fall back", "wait")
+	commandline.Timeout(c, &f.wait, 30*time.Minute, "wait this `TIME` for each node to serve again or to fall back", "wait")
 	c.Flags().BoolVar(&u.StageOnly, "stage-only", false, "write the image to the idle slots, and reboot no node")
 	c.Flags().BoolVar(&forget, "forget", false, "have the nodes forget the images that have failed on them")
 	c.Flags().BoolVar(&cancel, "cancel", false, "end the stagings that are running on the nodes; requires the role admin")
-commandline.OldFlag(c, "forget", "node forget-images")
-commandline.OldFlag(c, "cancel", "node cancel-upgrade")
-return commandline.Changes(c, commandline.Change{
-What: "the selected nodes: writes an image to their idle slots, and reboots them into it",
-Unattended: commandline.Acts,
-})
+	commandline.OldFlag(c, "forget", "node forget-images")
+	commandline.OldFlag(c, "cancel", "node cancel-upgrade")
+	return commandline.Changes(c, commandline.Change{
+		What:       "the selected nodes: writes an image to their idle slots, and reboots them into it",
+		Unattended: commandline.Acts,
+	})
 }
 
 func (f *changeFlags) upgrade(c *cobra.Command, nodes []*client.Node, u procedure.Upgrade) error {
-if !u.DryRun { // The result of a dry run is the nodes' answers.
-err := commandline.Confirm(c, func() (commandline.Plan, error) { return f.planUpgrade(c, nodes, u) })
-if err != nil {
-return err
-}
-}
-changes, err := f.runner(c).Upgrade(c.Context(), nodes, u)
-if err != nil {
-return err
-}
-return f.print(c, changes)
+	if !u.DryRun { // The result of a dry run is the nodes' answers.
+		err := commandline.Confirm(c, func() (commandline.Plan, error) { return f.planUpgrade(c, nodes, u) })
+		if err != nil {
+			return err
+		}
+	}
+	changes, err := f.runner(c).Upgrade(c.Context(), nodes, u)
+	if err != nil {
+		return err
+	}
+	return f.print(c, changes)
 }
 
 // planUpgrade fails if a node does not accept the image.
 func (f *changeFlags) planUpgrade(c *cobra.Command, nodes []*client.Node, u procedure.Upgrade) (commandline.Plan, error) {
-u.DryRun = true
-answers, err := f.runner(c).Upgrade(c.Context(), nodes, u)
-if err := errors.Join(err, failedNodes(answers)); err != nil {
-return commandline.Plan{}, err
-}
-action := "Stage the image " + u.Image.Version + ", and reboot into it, on"
-if u.StageOnly {
-action = "Stage the image " + u.Image.Version + " on"
-}
-plan, err := f.planFor(c, nodes, action)
-for _, answer := range answers {
-plan.Text += page.Printable(answer.Node.Address+" "+answer.Result.Summary) + ".\n"
-}
-return plan, err
+	u.DryRun = true
+	answers, err := f.runner(c).Upgrade(c.Context(), nodes, u)
+	if err := errors.Join(err, failedNodes(answers)); err != nil {
+		return commandline.Plan{}, err
+	}
+	action := "Stage the image " + u.Image.Version + ", and reboot into it, on"
+	if u.StageOnly {
+		action = "Stage the image " + u.Image.Version + " on"
+	}
+	plan, err := f.planFor(c, nodes, action)
+	for _, answer := range answers {
+		plan.Text += page.Printable(answer.Node.Address+" "+answer.Result.Summary) + ".\n"
+	}
+	return plan, err
 }
 
 func newNodeCancelUpgradeCommand() *cobra.Command {
-const what = "the selected nodes: ends the staging of an image"
-return slotCommand(what, (*changeFlags).cancelUpgrade, &cobra.Command{
-Use: "cancel-upgrade",
-Short: "End the staging of an image",
-Long: `cancel-upgrade ends the stagings that are running on the nodes, whoever has begun them. The nodes go on running their
+	const what = "the selected nodes: ends the staging of an image"
+	return slotCommand(what, (*changeFlags).cancelUpgrade, &cobra.Command{
+		Use:   "cancel-upgrade",
+		Short: "End the staging of an image",
+		Long: `cancel-upgrade ends the stagings that are running on the nodes, whoever has begun them. The nodes go on running their
 present image. The command requires the role admin.`,
-Example: `  imagebuild node cancel-upgrade --all`,
-})
+		Example: `  imagebuild node cancel-upgrade --all`,
+	})
 }
 
 func newNodeForgetImagesCommand() *cobra.Command {
-const what = "the selected nodes: deletes their record of images that have failed"
-return slotCommand(what, (*changeFlags).forgetImages, &cobra.Command{
-Use: "forget-images",
-Short: "Have nodes forget the images that have failed on them",
-Long: `forget-images has the nodes forget the images from which they have fallen back. They stop reporting the fallback, and
+	const what = "the selected nodes: deletes their record of images that have failed"
+	return slotCommand(what, (*changeFlags).forgetImages, &cobra.Command{
+		Use:   "forget-images",
+		Short: "Have nodes forget the images that have failed on them",
+		Long: `forget-images has the nodes forget the images from which they have fallen back. They stop reporting the fallback, and
 accept these images again. The command requires the role operator.`,
-Example: `  imagebuild node forget-images --node 10.0.1.11`,
-})
+		Example: `  imagebuild node forget-images --node 10.0.1.11`,
+	})
 }
 
 func slotCommand(what string, run func(*changeFlags, *cobra.Command, []*client.Node) error, c *cobra.Command) *cobra.Command {
-var f changeFlags
-f.register(c)
-c.Args = noArguments
-c.RunE = func(c *cobra.Command, _ []string) error {
-nodes, err := f.nodes(c, operator.Upgrade)
-if err != nil {
-return err
-}
-return run(&f, c, nodes)
-}
-return commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Acts})
+	var f changeFlags
+	f.register(c)
+	c.Args = noArguments
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		nodes, err := f.nodes(c, operator.Upgrade)
+		if err != nil {
+			return err
+		}
+		return run(&f, c, nodes)
+	}
+	return commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Acts})
 }
 
 func (f *changeFlags) cancelUpgrade(c *cobra.Command, nodes []*client.Node) error {
-if err := f.confirm(c, nodes, "End any staging on"); err != nil {
-return err
-}
-return f.print(c, f.runner(c).Cancel(c.Context(), nodes))
+	if err := f.confirm(c, nodes, "End any staging on"); err != nil {
+		return err
+	}
+	return f.print(c, f.runner(c).Cancel(c.Context(), nodes))
 }
 
 func (f *changeFlags) forgetImages(c *cobra.Command, nodes []*client.Node) error {
-if err := f.confirm(c, nodes, "Delete the record of failed images on"); err != nil {
-return err
-}
-return f.print(c, f.runner(c).Forget(c.Context(), nodes))
+	if err := f.confirm(c, nodes, "Delete the record of failed images on"); err != nil {
+		return err
+	}
+	return f.print(c, f.runner(c).Forget(c.Context(), nodes))
 }
 
 // insistFlags registers the flags that override a node's refusal of an image.

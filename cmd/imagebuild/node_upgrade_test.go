@@ -12,7 +12,7 @@ func TestUpgradeCommandsNameTheirMistakes(t *testing.T) {
 		"node upgrade out/image":                "name a node with --node",
 		"node upgrade out/image --all --forget": "--forget excludes an image",
 		"node upgrade out/image --all --cancel": "--cancel excludes an image",
-		"rollout out/image --in-place --all":    "--all replaces machines, so it excludes --in-place",
+		"rollout out/image --in-place --all":    "--replace-all replaces machines, so it excludes --in-place",
 		"rollout out/image --in-place -- true":  "COMMAND replaces machines",
 		"rollout out/image --retry":             "--retry requires --in-place",
 

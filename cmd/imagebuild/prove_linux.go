@@ -58,7 +58,7 @@ A boot takes seconds with /dev/kvm. Without it, QEMU emulates the processor and 
 	format = formatFlag(c, reportFormats())
 	c.Flags().IntVar(&options.MemoryMiB, "memory", 2048, "memory of the machine in MiB")
 	c.Flags().IntVar(&options.CPUs, "cpus", 2, "processors of the machine; without KVM, a QEMU older than 8.1 emulates only one")
-commandline.Timeout(c, &options.Timeout, 10*time.Minute, "wait this `TIME` for the node's verdict")
+	commandline.Timeout(c, &options.Timeout, 10*time.Minute, "wait this `TIME` for the node's verdict")
 	return c
 }
 

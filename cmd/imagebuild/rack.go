@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -46,8 +47,8 @@ type rackFlags struct {
 func (f *rackFlags) register(c *cobra.Command) {
 	f.limits = rack.DefaultLimits()
 	c.Flags().StringVarP(&f.inventory, "inventory", "i", "rack.hcl", "read the machines from `FILE`")
-c.ValidArgsFunction = completeMachines
-contextFlag(c, &f.context)
+	c.ValidArgsFunction = completeMachines
+	contextFlag(c, &f.context)
 	contextFileFlag(c, &f.file)
 }
 
@@ -56,7 +57,7 @@ func (f *rackFlags) registerRestart(c *cobra.Command) {
 }
 
 func (f *rackFlags) registerTimeout(c *cobra.Command) {
-commandline.Timeout(c, &f.limits.Wait, f.limits.Wait, "give up on a machine after this `TIME` without progress", "wait")
+	commandline.Timeout(c, &f.limits.Wait, f.limits.Wait, "give up on a machine after this `TIME` without progress", "wait")
 }
 
 // These are the moments whose rules give only notices when a command reads the inventory.
@@ -124,7 +125,7 @@ nothing. The exit status is 1 if a machine is blocked.`,
 	f.register(c)
 	f.registerRestart(c)
 	c.Flags().BoolVar(&nodeHCL, "print-node-config", false, "print the node.hcl of one machine instead, and connect to nothing")
-commandline.Renamed(c, "node-hcl", "print-node-config")
+	commandline.Renamed(c, "node-hcl", "print-node-config")
 	format := formatFlag(c, textOrJSON)
 	c.RunE = func(c *cobra.Command, names []string) error {
 		if nodeHCL {
@@ -243,47 +244,47 @@ nodes do not need it for later boots.`,
 			if err != nil {
 				return err
 			}
-selection := rack.Selection{Names: names, Restart: f.restart}
-err = commandline.Confirm(c, func() (commandline.Plan, error) { return planRack(c.Context(), r, selection) })
-if err != nil {
-return err
-}
-return r.Up(c.Context(), selection)
+			selection := rack.Selection{Names: names, Restart: f.restart}
+			err = commandline.Confirm(c, func() (commandline.Plan, error) { return planRack(c.Context(), r, selection) })
+			if err != nil {
+				return err
+			}
+			return r.Up(c.Context(), selection)
 		},
 	}
 	f.register(c)
 	f.registerRestart(c)
 	f.registerTimeout(c)
 	c.Flags().IntVar(&f.limits.Parallel, "parallel", f.limits.Parallel, "install at most `N` machines at the same time")
-return commandline.Changes(c, commandline.Change{
-What: "the machines of the inventory: switches them on, and installs the image on empty disks",
-Unattended: commandline.Acts,
-})
+	return commandline.Changes(c, commandline.Change{
+		What:       "the machines of the inventory: switches them on, and installs the image on empty disks",
+		Unattended: commandline.Acts,
+	})
 }
 
 func planRack(ctx context.Context, r *rack.Rack, selection rack.Selection) (commandline.Plan, error) {
-plan := commandline.Plan{Recheck: true}
-steps, err := r.Plan(ctx, selection)
-for _, s := range steps {
-switch s.Action {
-case rack.Blocked:
-reason, _ := hints.Split(s.Detail)
-plan.Warn("%s is blocked: %s", s.Name, reason)
-case rack.Nothing, rack.Wait: // Their details change while a node starts.
-plan.Step("%s: change nothing, and wait until it is a verified member.", s.Name)
-default:
-plan.Step("%s: %s; %s.", s.Name, s.Action, s.Detail)
-}
-}
-if selection.Restart {
-plan.Warn("With --restart a machine that is to be installed loses its power if it is on.")
-}
-return plan, err
+	plan := commandline.Plan{Recheck: true}
+	steps, err := r.Plan(ctx, selection)
+	for _, s := range steps {
+		switch s.Action {
+		case rack.Blocked:
+			reason, _ := hints.Split(s.Detail)
+			plan.Warn("%s is blocked: %s", s.Name, reason)
+		case rack.Nothing, rack.Wait: // Their details change while a node starts.
+			plan.Step("%s: change nothing, and wait until it is a verified member.", s.Name)
+		default:
+			plan.Step("%s: %s; %s.", s.Name, s.Action, s.Detail)
+		}
+	}
+	if selection.Restart {
+		plan.Warn("With --restart a machine that is to be installed loses its power if it is on.")
+	}
+	return plan, err
 }
 
 func newRackEraseCommand(replace bool) *cobra.Command {
 	var f rackFlags
-what := "one machine and its cluster: removes the member, and erases its disk"
+	what := "one machine and its cluster: removes the member, and erases its disk"
 	e := rack.Erasure{Replace: replace}
 	const leaves = `
 
@@ -310,9 +311,9 @@ The disk of another machine, or one with other partitions than those of Strongro
 			if err != nil {
 				return err
 			}
-e.Name = args[0]
-e.Confirm = func(description string) error {
-return commandline.ConfirmPlan(c, commandline.Plan{Text: description + "\n", Record: c.ErrOrStderr()})
+			e.Name = args[0]
+			e.Confirm = func(description string) error {
+				return commandline.ConfirmPlan(c, commandline.Plan{Text: description + "\n", Record: c.ErrOrStderr()})
 			}
 			return r.Erase(c.Context(), e)
 		},
@@ -321,11 +322,11 @@ return commandline.ConfirmPlan(c, commandline.Plan{Text: description + "\n", Rec
 		c.Use, c.Short = "replace MACHINE", "Remove a machine from its cluster, and install it again"
 		c.Long = `replace removes one machine from its cluster, erases its disk, installs it again with the inventory's image, node.hcl
 and credentials, and waits until it is a verified member. Use it also for a new disk, or for new hardware.` + leaves
-what = "one machine and its cluster: removes the member, erases its disk, and installs it again"
-c.Example = "  imagebuild rack replace vault-2"
+		what = "one machine and its cluster: removes the member, erases its disk, and installs it again"
+		c.Example = "  imagebuild rack replace vault-2"
 	}
 	f.register(c)
 	f.registerTimeout(c)
 	c.Flags().BoolVar(&e.Abandon, "abandon", false, "do not ask the cluster, even if it loses its quorum or its last copy")
-return commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Refuses})
+	return commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Refuses})
 }

@@ -92,6 +92,7 @@ machine "one" {
 		{expired, "status", true, "share holder: cannot encrypt"},
 		{expired, "plan", true, "it is a verified member"},
 		{noRecovery, "up one", true, "it is a verified member"},
+		{good, "up --dry-run --yes", true, "1. one: change nothing"},
 		{good, "up two", false, `has no machine "two"`},
 		{good, "up --parallel 0", false, "greater than zero"},
 		{good, "erase", false, "exactly one machine"},

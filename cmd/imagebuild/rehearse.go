@@ -75,7 +75,7 @@ removed at the end.`,
 	c.Flags().StringVar(&f.directory, "scratch", "", "`DIR` for the server's storage, best on a tmpfs (default $TMPDIR or /tmp)")
 	c.Flags().StringVar(&f.image, "image", "", "apply the request limits of the image in `DIR` (default: the limits of an image that this version bakes)")
 	c.Flags().StringVar(&f.dataSize, "data-size", "", "`SIZE` of the data partition of a new node, such as 20GB")
-commandline.Timeout(c, &f.within, 15*time.Minute, "give up on the rehearsal after this `TIME`", "within")
+	commandline.Timeout(c, &f.within, 15*time.Minute, "give up on the rehearsal after this `TIME`", "within")
 	f.format = formatFlag(c, textOrJSON)
 	return c
 }

@@ -61,26 +61,26 @@ docs/restore.md describes the whole procedure.`,
 	c.Flags().StringVar(&f.overwrite, "replace-cluster", "", "`ID` of the target cluster, to replace its data although it is in use")
 	c.Flags().BoolVar(&f.ignoreRoom, "ignore-room", false, "do not ask the agents for the free space of the nodes")
 	c.Flags().BoolVar(&f.awaitUnseal, "await-unseal", false, "with a Shamir seal, wait until the key holders have unsealed the restored server, and confirm the result")
-commandline.Timeout(c, &f.patience, restore.DefaultPatience, "wait this `TIME` for the server after the upload", "patience")
+	commandline.Timeout(c, &f.patience, restore.DefaultPatience, "wait this `TIME` for the server after the upload", "patience")
 	c.Flags().IntVar(&f.agentPort, "agent-port", 9810, "`PORT` of the agents")
 	c.Flags().StringVar(&f.user, "agent-user", "", "log in to the agents as `USER`, if node.hcl sets basic_auth")
 	c.Flags().StringVar(&f.passwordFile, "agent-password-file", "", "`FILE` with the password of --agent-user")
 	f.format = formatFlag(c, textOrJSON)
-commandline.Renamed(c, "overwrite", "replace-cluster")
-return commandline.Changes(c, commandline.Change{
-What: "the cluster at VAULT_ADDR: replaces all its data with a backup",
-Unattended: commandline.Acts,
-})
+	commandline.Renamed(c, "overwrite", "replace-cluster")
+	return commandline.Changes(c, commandline.Change{
+		What:       "the cluster at VAULT_ADDR: replaces all its data with a backup",
+		Unattended: commandline.Acts,
+	})
 }
 
 func planRestore(archive string, p restore.Plan) commandline.Plan {
-var plan commandline.Plan
-if m := p.Manifest; m != nil {
-archive += fmt.Sprintf(", taken at %s from the cluster %s (id %s)", m.Taken.Format(time.RFC3339), m.ClusterName, m.ClusterID)
-}
-plan.Step("Replace all data of the cluster %s (id %s) at %s with %s.", p.ClusterName, p.ClusterID, p.Address, archive)
-plan.Warn("Every secret, login and token that is not in the archive is lost.")
-return plan
+	var plan commandline.Plan
+	if m := p.Manifest; m != nil {
+		archive += fmt.Sprintf(", taken at %s from the cluster %s (id %s)", m.Taken.Format(time.RFC3339), m.ClusterName, m.ClusterID)
+	}
+	plan.Step("Replace all data of the cluster %s (id %s) at %s with %s.", p.ClusterName, p.ClusterID, p.Address, archive)
+	plan.Warn("Every secret, login and token that is not in the archive is lost.")
+	return plan
 }
 
 // check reports all errors of the command line at once.
@@ -122,8 +122,8 @@ func (f *restoreFlags) run(c *cobra.Command, archive string) error {
 			return nil
 		}
 	}
-o.Confirm = func(p restore.Plan) error { return commandline.ConfirmPlan(c, planRestore(archive, p)) }
-result, err := restore.Run(c.Context(), o)
+	o.Confirm = func(p restore.Plan) error { return commandline.ConfirmPlan(c, planRestore(archive, p)) }
+	result, err := restore.Run(c.Context(), o)
 	if err != nil {
 		return err
 	}

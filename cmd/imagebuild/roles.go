@@ -4,6 +4,8 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -52,11 +54,10 @@ func (f *rolesFlags) register(c *cobra.Command) {
 	f.format = formatFlag(c, textOrJSON)
 }
 
-
 func (f *rolesFlags) registerChange(c *cobra.Command, what string) {
-f.register(c)
-commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Previews})
-commandline.Renamed(c, "apply", "yes")
+	f.register(c)
+	commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Previews})
+	commandline.Renamed(c, "apply", "yes")
 }
 
 // errNoChanges spares the question if a plan is empty.
@@ -64,63 +65,63 @@ var errNoChanges = errors.New("there is nothing to change")
 
 // carryOut makes a plan, and applies it if that is confirmed.
 func (f *rolesFlags) carryOut(c *cobra.Command, makePlan func(*remote.Cluster) (roles.Plan, error)) error {
-cluster, err := remote.FromEnvironment()
-if err != nil {
-return err
-}
-out := c.OutOrStdout()
-if *f.format == commandline.JSON {
-out = io.Discard
-}
-var plan roles.Plan
-err = commandline.Confirm(c, func() (commandline.Plan, error) {
-plan, err = makePlan(cluster)
-if err == nil && len(plan.Changes) == 0 {
-err = errNoChanges
-}
-return commandline.Plan{Text: rolesText(plan), Document: rolesDocument(plan, false), Record: out, Recheck: true}, err
-})
-applied := true
-switch {
-case errors.Is(err, errNoChanges):
-applied = commandline.Agreed(c)
-fmt.Fprintln(out, rolesText(plan)+"There is nothing to change.")
-case errors.Is(err, commandline.ErrPreviewed) && !commandline.DryRun(c):
-fmt.Fprintln(out, "Nothing was changed. To make these changes, add --yes.")
-return nil
-case err != nil:
-return err
-default:
-if err := plan.Apply(c.Context(), cluster.API); err != nil {
-return err
-}
-fmt.Fprintln(out, "The changes were made.")
-}
-if *f.format != commandline.JSON {
-return nil
-}
-return commandline.WriteJSON(c.OutOrStdout(), rolesDocument(plan, applied))
+	cluster, err := remote.FromEnvironment()
+	if err != nil {
+		return err
+	}
+	out := c.OutOrStdout()
+	if *f.format == commandline.JSON {
+		out = io.Discard
+	}
+	var plan roles.Plan
+	err = commandline.Confirm(c, func() (commandline.Plan, error) {
+		plan, err = makePlan(cluster)
+		if err == nil && len(plan.Changes) == 0 {
+			err = errNoChanges
+		}
+		return commandline.Plan{Text: rolesText(plan), Document: rolesDocument(plan, false), Record: out, Recheck: true}, err
+	})
+	applied := true
+	switch {
+	case errors.Is(err, errNoChanges):
+		applied = commandline.Agreed(c)
+		fmt.Fprintln(out, rolesText(plan)+"There is nothing to change.")
+	case errors.Is(err, commandline.ErrPreviewed) && !commandline.DryRun(c):
+		fmt.Fprintln(out, "Nothing was changed. To make these changes, add --yes.")
+		return nil
+	case err != nil:
+		return err
+	default:
+		if err := plan.Apply(c.Context(), cluster.API); err != nil {
+			return err
+		}
+		fmt.Fprintln(out, "The changes were made.")
+	}
+	if *f.format != commandline.JSON {
+		return nil
+	}
+	return commandline.WriteJSON(c.OutOrStdout(), rolesDocument(plan, applied))
 }
 
 func rolesText(plan roles.Plan) string {
-var b strings.Builder
-for _, change := range plan.Changes {
-fmt.Fprintln(&b, page.Printable(change.Object+": "+change.Action))
-}
-for _, note := range plan.Notes {
-fmt.Fprintln(&b, page.Printable(note))
-}
-return b.String()
+	var b strings.Builder
+	for _, change := range plan.Changes {
+		fmt.Fprintln(&b, page.Printable(change.Object+": "+change.Action))
+	}
+	for _, note := range plan.Notes {
+		fmt.Fprintln(&b, page.Printable(note))
+	}
+	return b.String()
 }
 
 func rolesDocument(plan roles.Plan, applied bool) any {
-plan.Changes = append([]roles.Change{}, plan.Changes...)
-plan.Notes = append([]string{}, plan.Notes...)
-return struct {
-Schema string `json:"schema"`
-Applied bool `json:"applied"`
-roles.Plan
-}{"strongroom.roles-plan/v1", applied, plan}
+	plan.Changes = append([]roles.Change{}, plan.Changes...)
+	plan.Notes = append([]string{}, plan.Notes...)
+	return struct {
+		Schema  string `json:"schema"`
+		Applied bool   `json:"applied"`
+		roles.Plan
+	}{"strongroom.roles-plan/v1", applied, plan}
 }
 
 func readCertificateFile(file string) ([]*x509.Certificate, error) {
@@ -152,11 +153,11 @@ beginning of its SHA-256 fingerprint, and the day on which it expires.`,
 		Example: `  imagebuild roles list`,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
-cluster, err := remote.FromEnvironment()
-if err != nil {
-return err
-}
-all, err := roles.Read(c.Context(), cluster.API, f.mount)
+			cluster, err := remote.FromEnvironment()
+			if err != nil {
+				return err
+			}
+			all, err := roles.Read(c.Context(), cluster.API, f.mount)
 			if err != nil {
 				return err
 			}
@@ -199,13 +200,13 @@ settings. docs/runbooks.md describes the whole change of a CA.`,
 			if err != nil {
 				return err
 			}
-return f.carryOut(c, func(cluster *remote.Cluster) (roles.Plan, error) {
-all, err := roles.Read(c.Context(), cluster.API, f.mount)
-if err != nil {
-return roles.Plan{}, err
-}
-return all.Trust(cas, names, time.Now())
-})
+			return f.carryOut(c, func(cluster *remote.Cluster) (roles.Plan, error) {
+				all, err := roles.Read(c.Context(), cluster.API, f.mount)
+				if err != nil {
+					return roles.Plan{}, err
+				}
+				return all.Trust(cas, names, time.Now())
+			})
 		},
 	}
 	f.registerChange(c, "the cluster's login roles: adds a CA to them")
@@ -232,27 +233,27 @@ certificate in VAULT_CLIENT_CERT is always checked.`,
 			if err != nil {
 				return err
 			}
-var kept []roles.Holder
-for _, file := range keep {
-chain, err := readCertificateFile(file)
-if err != nil {
-return fmt.Errorf("--keep: %w", err)
-}
-kept = append(kept, roles.Holder{Name: file, Chain: chain})
-}
-return f.carryOut(c, func(cluster *remote.Cluster) (roles.Plan, error) {
-all, err := roles.Read(c.Context(), cluster.API, f.mount)
-if err != nil {
-return roles.Plan{}, err
-}
-var members []roles.Holder
-if all.AffectsMembers(cas, names) {
-if members, err = cluster.Members(c.Context(), int(agentPort), skip); err != nil {
-return roles.Plan{}, err
-}
-}
-return all.Distrust(cas, names, slices.Concat(members, kept, cluster.Own()), time.Now())
-})
+			var kept []roles.Holder
+			for _, file := range keep {
+				chain, err := readCertificateFile(file)
+				if err != nil {
+					return fmt.Errorf("--keep: %w", err)
+				}
+				kept = append(kept, roles.Holder{Name: file, Chain: chain})
+			}
+			return f.carryOut(c, func(cluster *remote.Cluster) (roles.Plan, error) {
+				all, err := roles.Read(c.Context(), cluster.API, f.mount)
+				if err != nil {
+					return roles.Plan{}, err
+				}
+				var members []roles.Holder
+				if all.AffectsMembers(cas, names) {
+					if members, err = cluster.Members(c.Context(), int(agentPort), skip); err != nil {
+						return roles.Plan{}, err
+					}
+				}
+				return all.Distrust(cas, names, slices.Concat(members, kept, cluster.Own()), time.Now())
+			})
 		},
 	}
 	f.registerChange(c, "the cluster's login roles: removes a CA from them")
@@ -314,9 +315,9 @@ release. It replaces a policy strongroom-* that you have edited. It does not ena
 			if peopleCA != "" && len(setup.Roles) == 0 {
 				return &usageError{c.CommandPath(), errors.New("a CA requires --nodes, --admins, --break-glass or --rollout")}
 			}
-return f.carryOut(c, func(cluster *remote.Cluster) (roles.Plan, error) {
-return roles.Install(c.Context(), cluster.API, setup)
-})
+			return f.carryOut(c, func(cluster *remote.Cluster) (roles.Plan, error) {
+				return roles.Install(c.Context(), cluster.API, setup)
+			})
 		},
 	}
 	f.registerChange(c, "the cluster: writes Strongroom's policies, login roles and secrets engine")

@@ -92,8 +92,8 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
   imagebuild rollout out/image --adopt --add ./add.sh -- ./stop.sh
   imagebuild rollout out/image --in-place`,
 		RunE: func(c *cobra.Command, args []string) error {
-f.dryRun = commandline.DryRun(c)
-args, err := f.check(c, args)
+			f.dryRun = commandline.DryRun(c)
+			args, err := f.check(c, args)
 			if err != nil {
 				return &usageError{c.CommandPath(), err}
 			}
@@ -114,13 +114,13 @@ args, err := f.check(c, args)
 				}
 				defer disk.Close()
 			}
-makePlan := func() (rolloutPlan, error) { return planRollout(c.Context(), source, slots, target, &f) }
-if f.plans(args) {
-return f.printPlan(c, makePlan)
-}
-if err := f.confirm(c, args, makePlan); err != nil {
-return err
-}
+			makePlan := func() (rolloutPlan, error) { return planRollout(c.Context(), source, slots, target, &f) }
+			if f.plans(args) {
+				return f.printPlan(c, makePlan)
+			}
+			if err := f.confirm(c, args, makePlan); err != nil {
+				return err
+			}
 			r := &rollout.Rollout{
 				Cluster: source, Target: target, All: f.all, Adopt: f.adopt, InPlace: slots,
 				Size: f.size, Timeout: f.patience, Settle: rolloutSettle, Interval: rolloutPace,
@@ -159,19 +159,19 @@ return err
 	c.Flags().BoolVar(&f.adopt, "adopt", false, "also replace members that have no agent; requires --add")
 	c.Flags().StringVar(&f.test, "smoke-test", "", "with --adopt: shell `COMMAND` that must succeed while a new node is active")
 	c.Flags().StringSliceVar(&f.tolerate, "tolerate", nil, "go on in spite of obstacles of this `KIND`: audit, plugins or leases")
-commandline.Timeout(c, &f.patience, 20*time.Minute,
-"wait this `TIME` for each new node, and for the cluster to become healthy", "patience")
+	commandline.Timeout(c, &f.patience, 20*time.Minute,
+		"wait this `TIME` for each new node, and for the cluster to become healthy", "patience")
 	c.Flags().IntVar(&f.apiPort, "api-port", 8200, "`PORT` of the servers' API")
 	c.Flags().IntVar(&f.agentPort, "agent-port", 9810, "`PORT` of the agents")
 	c.Flags().StringVar(&f.user, "agent-user", "", "log in to the agents as `USER`, if node.hcl sets basic_auth")
 	c.Flags().StringVar(&f.passwordFile, "agent-password-file", "", "`FILE` with the password of --agent-user")
-commandline.Renamed(c, "all", "replace-all")
-commandline.Renamed(c, "check", "smoke-test")
+	commandline.Renamed(c, "all", "replace-all")
+	commandline.Renamed(c, "check", "smoke-test")
 	f.inPlace.register(c)
-return commandline.Changes(c, commandline.Change{
-What: "the cluster at VAULT_ADDR: replaces its nodes, or reboots them into a new image",
-Unattended: commandline.Acts,
-})
+	return commandline.Changes(c, commandline.Change{
+		What:       "the cluster at VAULT_ADDR: replaces its nodes, or reboots them into a new image",
+		Unattended: commandline.Acts,
+	})
 }
 
 // target reads the image and the files of --node-config, and checks that they fit each other.
@@ -212,10 +212,10 @@ func (f *rolloutFlags) check(c *cobra.Command, args []string) (command []string,
 	if !f.plans(command) && *f.format != commandline.Text {
 		mistakes = append(mistakes, fmt.Errorf("--format %s is for the plan: leave out COMMAND or --format, or pass --dry-run", *f.format))
 	}
-if f.plans(command) && commandline.Agreed(c) {
-mistakes = append(mistakes, errors.New("--yes requires COMMAND or --in-place"))
-}
-if (f.user == "") != (f.passwordFile == "") {
+	if f.plans(command) && commandline.Agreed(c) {
+		mistakes = append(mistakes, errors.New("--yes requires COMMAND or --in-place"))
+	}
+	if (f.user == "") != (f.passwordFile == "") {
 		mistakes = append(mistakes, errors.New("--agent-user and --agent-password-file require each other"))
 	}
 	if f.adopt && f.add == "" && len(command) > 0 {

@@ -77,46 +77,46 @@ func checkNodeConfigs(c *cobra.Command, target rollout.Baked, f *rolloutFlags) e
 }
 
 func (f *rolloutFlags) printPlan(c *cobra.Command, makePlan func() (rolloutPlan, error)) error {
-plan, err := makePlan()
-if err != nil {
-return err
-}
-if *f.format == commandline.JSON {
-return commandline.WriteJSON(c.OutOrStdout(), plan)
-}
-return plan.writeText(c.OutOrStdout())
+	plan, err := makePlan()
+	if err != nil {
+		return err
+	}
+	if *f.format == commandline.JSON {
+		return commandline.WriteJSON(c.OutOrStdout(), plan)
+	}
+	return plan.writeText(c.OutOrStdout())
 }
 
 // confirm shows the nodes, and what happens to each of them.
 func (f *rolloutFlags) confirm(c *cobra.Command, command []string, makePlan func() (rolloutPlan, error)) error {
-return commandline.Confirm(c, func() (commandline.Plan, error) {
-nodes, err := makePlan()
-if err != nil {
-return commandline.Plan{}, err
-}
-var table strings.Builder
-err = nodes.writeText(&table)
-plan := commandline.Plan{Text: table.String() + "\n"}
-if f.inPlace.on {
-plan.Step("Stage the image %s on the numbered nodes, and reboot them into it in that order.", nodes.ImageVersion)
-return plan, err
-}
-if f.add != "" {
-plan.Step("Before each removal, start a new machine with: %s", f.add)
-}
-plan.Step("Remove each numbered node from the cluster, in that order, and run: %s", strings.Join(command, " "))
-plan.Step("Go on only when its successor runs the image %s and is a healthy voter.", nodes.ImageVersion)
-return plan, err
-})
+	return commandline.Confirm(c, func() (commandline.Plan, error) {
+		nodes, err := makePlan()
+		if err != nil {
+			return commandline.Plan{}, err
+		}
+		var table strings.Builder
+		err = nodes.writeText(&table)
+		plan := commandline.Plan{Text: table.String() + "\n"}
+		if f.inPlace.on {
+			plan.Step("Stage the image %s on the numbered nodes, and reboot them into it in that order.", nodes.ImageVersion)
+			return plan, err
+		}
+		if f.add != "" {
+			plan.Step("Before each removal, start a new machine with: %s", f.add)
+		}
+		plan.Step("Remove each numbered node from the cluster, in that order, and run: %s", strings.Join(command, " "))
+		plan.Step("Go on only when its successor runs the image %s and is a healthy voter.", nodes.ImageVersion)
+		return plan, err
+	})
 }
 
 // planRollout returns what a rollout would do.
 func planRollout(ctx context.Context, source *rollout.Source, slots rollout.Slots, target rollout.Target,
-f *rolloutFlags) (rolloutPlan, error) {
-c, err := rollout.Look(ctx, source)
-if err != nil {
-return rolloutPlan{}, err
-}
+	f *rolloutFlags) (rolloutPlan, error) {
+	c, err := rollout.Look(ctx, source)
+	if err != nil {
+		return rolloutPlan{}, err
+	}
 	if f.adopt {
 		target.Foreign = c.WithoutAgent()
 	}
@@ -141,7 +141,7 @@ return rolloutPlan{}, err
 		plan.Notice = "No agent can be reached at " + strings.Join(silent, ", ") +
 			". If these servers have none, replace them with --adopt. Otherwise check firewall.monitoring in node.hcl."
 	}
-return plan, nil
+	return plan, nil
 }
 
 func planOf(c rollout.Cluster, target rollout.Target) rolloutPlan {

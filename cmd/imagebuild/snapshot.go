@@ -15,7 +15,7 @@ import (
 func newSnapshotCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "snapshot",
-Short: "Take, list, verify and restore the backups of a cluster",
+		Short: "Take, list, verify and restore the backups of a cluster",
 		Long: `snapshot takes, lists, verifies and restores the backups of a cluster, and rehearses a restore. The backups are
 encrypted and the nodes do not have the private key, so verify and restore them where the key is, such as on an
 operator's machine. docs/backup.md and docs/restore.md describe the procedures.`,
@@ -24,7 +24,7 @@ operator's machine. docs/backup.md and docs/restore.md describe the procedures.`
 		RunE:       func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
 	c.AddCommand(newSnapshotTakeCommand("take"), newSnapshotListCommand(),
-newSnapshotVerifyCommand(), newSnapshotRestoreCommand(), newSnapshotRehearseCommand())
+		newSnapshotVerifyCommand(), newSnapshotRestoreCommand(), newSnapshotRehearseCommand())
 	return c
 }
 

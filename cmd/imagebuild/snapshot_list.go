@@ -1,12 +1,30 @@
 package main
 
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/operate/restore"
+)
+
 func newSnapshotListCommand() *cobra.Command {
-var nodeConfig string
-var limit time.Duration
-c := &cobra.Command{
-Use: "list (DIRECTORY | --node-config FILE)",
-Short: "List the backups in a directory, or in the sinks of a node.hcl",
-Long: `list shows the archives in each place, the newest first, with their cluster and the result of their rehearsal. It reads
+	var nodeConfig string
+	var limit time.Duration
+	c := &cobra.Command{
+		Use:   "list (DIRECTORY | --node-config FILE)",
+		Short: "List the backups in a directory, or in the sinks of a node.hcl",
+		Long: `list shows the archives in each place, the newest first, with their cluster and the result of their rehearsal. It reads
 only the manifests, so it needs neither the private key nor a running cluster. "imagebuild snapshot verify" checks the
 content of an archive.
 
@@ -18,108 +36,108 @@ credentials in these environment variables:
   azblob   AZURE_STORAGE_ACCESS_TOKEN
 
 A file sink is on a node. Mount its volume, and name the DIRECTORY. The exit status is 1 if a store cannot be read.`,
-Example: `  imagebuild snapshot list /srv/backup
+		Example: `  imagebuild snapshot list /srv/backup
   imagebuild snapshot list --node-config node.hcl --format json`,
-Args: func(c *cobra.Command, args []string) error {
-if len(args) > 1 || (len(args) == 1) == (nodeConfig != "") {
-return &usageError{c.CommandPath(), errors.New("name either one directory, or a node.hcl with --node-config")}
-}
-if limit <= 0 {
-return &usageError{c.CommandPath(), errors.New("--timeout must be positive")}
-}
-return nil
-},
-}
-c.Flags().StringVar(&nodeConfig, "node-config", "", "list the sinks of the node.hcl in `FILE`")
-ca := c.Flags().String("ca", "", "also trust the CA certificates in `FILE`, for a store of your own")
-commandline.Timeout(c, &limit, 5*time.Minute, "give up on a store after this `TIME`")
-format := formatFlag(c, textOrJSON)
-c.RunE = func(c *cobra.Command, args []string) error {
-if len(args) == 1 {
-return printListings(c, *format, []snapshot.Listing{snapshot.ListDirectory(c.Context(), args[0])})
-}
-stores, err := objectStoresOf(c, nodeConfig)
-if err != nil {
-return err
-}
-user := snapshot.User{Getenv: os.Getenv}
-if *ca != "" {
-cas, err := readCertificateFile(*ca)
-if err != nil {
-return fmt.Errorf("--ca: %w", err)
-}
-user.CAs = certificates.Encode(cas)
-}
-var listings []snapshot.Listing
-for _, store := range stores {
-ctx, cancel := context.WithTimeout(c.Context(), limit)
-listings = append(listings, snapshot.ListStore(ctx, store, user))
-cancel()
-}
-return printListings(c, *format, listings)
-}
-return c
+		Args: func(c *cobra.Command, args []string) error {
+			if len(args) > 1 || (len(args) == 1) == (nodeConfig != "") {
+				return &usageError{c.CommandPath(), errors.New("name either one directory, or a node.hcl with --node-config")}
+			}
+			if limit <= 0 {
+				return &usageError{c.CommandPath(), errors.New("--timeout must be positive")}
+			}
+			return nil
+		},
+	}
+	c.Flags().StringVar(&nodeConfig, "node-config", "", "list the sinks of the node.hcl in `FILE`")
+	ca := c.Flags().String("ca", "", "also trust the CA certificates in `FILE`, for a store of your own")
+	commandline.Timeout(c, &limit, 5*time.Minute, "give up on a store after this `TIME`")
+	format := formatFlag(c, textOrJSON)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if len(args) == 1 {
+			return printListings(c, *format, []snapshot.Listing{snapshot.ListDirectory(c.Context(), args[0])})
+		}
+		stores, err := objectStoresOf(c, nodeConfig)
+		if err != nil {
+			return err
+		}
+		user := snapshot.User{Getenv: os.Getenv}
+		if *ca != "" {
+			cas, err := readCertificateFile(*ca)
+			if err != nil {
+				return fmt.Errorf("--ca: %w", err)
+			}
+			user.CAs = certificates.Encode(cas)
+		}
+		var listings []snapshot.Listing
+		for _, store := range stores {
+			ctx, cancel := context.WithTimeout(c.Context(), limit)
+			listings = append(listings, snapshot.ListStore(ctx, store, user))
+			cancel()
+		}
+		return printListings(c, *format, listings)
+	}
+	return c
 }
 
 // objectStoresOf returns the sinks of a node.hcl that this machine can reach.
 func objectStoresOf(c *cobra.Command, file string) ([]node.SnapshotSink, error) {
-content, err := readNodeConfig(file)
-if err != nil {
-return nil, err
-}
-block, err := node.ParseSnapshot(file, content)
-if err != nil {
-return nil, err
-}
-var stores []node.SnapshotSink
-for _, sink := range block.Sinks {
-if sink.Type == "file" {
-c.PrintErrln("notice: " + page.Printable(sink.Name()) + " is on the nodes, and is not listed")
-continue
-}
-stores = append(stores, sink)
-}
-if len(stores) == 0 {
-return nil, hints.With(fmt.Errorf("%s has no sink in an object store", file),
-"mount the volume of the file sink, and run imagebuild snapshot list DIRECTORY")
-}
-return stores, nil
+	content, err := readNodeConfig(file)
+	if err != nil {
+		return nil, err
+	}
+	block, err := node.ParseSnapshot(file, content)
+	if err != nil {
+		return nil, err
+	}
+	var stores []node.SnapshotSink
+	for _, sink := range block.Sinks {
+		if sink.Type == "file" {
+			c.PrintErrln("notice: " + page.Printable(sink.Name()) + " is on the nodes, and is not listed")
+			continue
+		}
+		stores = append(stores, sink)
+	}
+	if len(stores) == 0 {
+		return nil, hints.With(fmt.Errorf("%s has no sink in an object store", file),
+			"mount the volume of the file sink, and run imagebuild snapshot list DIRECTORY")
+	}
+	return stores, nil
 }
 
 func printListings(c *cobra.Command, format string, listings []snapshot.Listing) error {
-var failures []error
-rows := [][]string{{"SINK", "ARCHIVE", "TAKEN", "SIZE", "CLUSTER ID", "STATE"}}
-for _, l := range listings {
-if l.Error != "" {
-failures = append(failures, fmt.Errorf("list %s: %s", l.Sink, l.Error))
-} else if len(l.Archives) == 0 {
-c.PrintErrln(page.Printable(l.Sink) + " contains no archives")
-}
-for _, a := range l.Archives {
-var cluster string
-if a.Manifest != nil {
-cluster = a.Manifest.ClusterID
-}
-rows = append(rows, []string{l.Sink, a.Name, a.Taken.Format(time.RFC3339), restore.Size(a.Bytes), cluster, archiveState(a)})
-}
-}
-var err error
-if format == commandline.JSON {
-err = commandline.WriteJSON(c.OutOrStdout(), map[string]any{"schema": "strongroom.snapshot-list/v1", "sinks": listings})
-} else if len(rows) > 1 {
-err = printTable(c.OutOrStdout(), rows)
-}
-return errors.Join(append(failures, err)...)
+	var failures []error
+	rows := [][]string{{"SINK", "ARCHIVE", "TAKEN", "SIZE", "CLUSTER ID", "STATE"}}
+	for _, l := range listings {
+		if l.Error != "" {
+			failures = append(failures, fmt.Errorf("list %s: %s", l.Sink, l.Error))
+		} else if len(l.Archives) == 0 {
+			c.PrintErrln(page.Printable(l.Sink) + " contains no archives")
+		}
+		for _, a := range l.Archives {
+			var cluster string
+			if a.Manifest != nil {
+				cluster = a.Manifest.ClusterID
+			}
+			rows = append(rows, []string{l.Sink, a.Name, a.Taken.Format(time.RFC3339), restore.Size(a.Bytes), cluster, archiveState(a)})
+		}
+	}
+	var err error
+	if format == commandline.JSON {
+		err = commandline.WriteJSON(c.OutOrStdout(), map[string]any{"schema": "strongroom.snapshot-list/v1", "sinks": listings})
+	} else if len(rows) > 1 {
+		err = printTable(c.OutOrStdout(), rows)
+	}
+	return errors.Join(append(failures, err)...)
 }
 
 func archiveState(a snapshot.Listed) string {
-switch {
-case a.Problem != "":
-return a.Problem
-case a.Rehearsal == nil:
-return "complete"
-case a.Rehearsal.Error != "":
-return "its rehearsal has failed: " + a.Rehearsal.Error
-}
-return "rehearsed on " + a.Rehearsal.At.UTC().Format(time.DateOnly)
+	switch {
+	case a.Problem != "":
+		return a.Problem
+	case a.Rehearsal == nil:
+		return "complete"
+	case a.Rehearsal.Error != "":
+		return "its rehearsal has failed: " + a.Rehearsal.Error
+	}
+	return "rehearsed on " + a.Rehearsal.At.UTC().Format(time.DateOnly)
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strconv"
@@ -10,6 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
 func newSnapshotTakeCommand(name string) *cobra.Command {
@@ -27,11 +30,11 @@ machine. The command uses the context of "imagebuild node", and requires the rol
 			if err != nil {
 				return err
 			}
-err = commandline.Confirm(c, func() (commandline.Plan, error) { return planSnapshot(c.Context(), nodes) })
-if err != nil {
-return err
-}
-n, result, err := f.runner(c).Snapshot(c.Context(), nodes)
+			err = commandline.Confirm(c, func() (commandline.Plan, error) { return planSnapshot(c.Context(), nodes) })
+			if err != nil {
+				return err
+			}
+			n, result, err := f.runner(c).Snapshot(c.Context(), nodes)
 			if err != nil {
 				return err
 			}
@@ -53,19 +56,19 @@ n, result, err := f.runner(c).Snapshot(c.Context(), nodes)
 		},
 	}
 	f.register(c)
-return commandline.Changes(c, commandline.Change{
-What: "the cluster's backups: adds one to every sink, and deletes those that have expired",
-Unattended: commandline.Acts,
-})
+	return commandline.Changes(c, commandline.Change{
+		What:       "the cluster's backups: adds one to every sink, and deletes those that have expired",
+		Unattended: commandline.Acts,
+	})
 }
 
 func planSnapshot(ctx context.Context, nodes []*client.Node) (commandline.Plan, error) {
-var plan commandline.Plan
-active, err := procedure.Active(ctx, nodes)
-if err != nil {
-return plan, err
-}
-plan.Step("Have %s write a backup to every sink of its node.hcl.", describeMember(active))
-plan.Step("Have it delete the backups that its retention rules no longer keep.")
-return plan, nil
+	var plan commandline.Plan
+	active, err := procedure.Active(ctx, nodes)
+	if err != nil {
+		return plan, err
+	}
+	plan.Step("Have %s write a backup to every sink of its node.hcl.", describeMember(active))
+	plan.Step("Have it delete the backups that its retention rules no longer keep.")
+	return plan, nil
 }

@@ -4,9 +4,12 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/httpclient"
 	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
@@ -139,4 +142,16 @@ type BucketConfig struct {
 	Options Options
 	// Secret returns the current value that a key of the kind [SecretKey] refers to.
 	Secret func(ctx context.Context, key string) (string, error)
+	// Getenv is nil on a node. On a workstation it provides the user's credentials, which take the place of the
+	// instance's identity and of the block's secrets.
+	Getenv func(name string) string
+}
+
+// UserCredential returns an environment variable that must be set. remedy is a shell command that sets it.
+func (c BucketConfig) UserCredential(name, remedy string) (string, error) {
+	value := strings.TrimSpace(c.Getenv(name))
+	if value == "" {
+		return "", hints.With(fmt.Errorf("%s is not set", name), remedy)
+	}
+	return value, nil
 }

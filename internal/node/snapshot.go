@@ -1,6 +1,8 @@
 package node
 
 import (
+	"errors"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -67,6 +69,21 @@ func (s SnapshotSink) AllOptions() cloud.Options {
 // server returns the endpoint without its scheme, or "" for the provider's own.
 func (s SnapshotSink) server() string {
 	return strings.TrimSuffix(strings.TrimPrefix(s.Options["endpoint"], "https://"), "/")
+}
+
+// ParseSnapshot returns the snapshot block of a node.hcl. It ignores mistakes elsewhere, so it needs no image.
+func ParseSnapshot(name string, src []byte) (*Snapshot, error) {
+	c := &Config{}
+	file := hclfile.Decode(name, src, Schema(ImageOf("vault", nil)), c)
+	if c.Snapshot == nil {
+		return nil, errors.Join(fmt.Errorf("found no snapshot block in %s", name), file.Err())
+	}
+	at := file.Block("snapshot")
+	ifValid(at, c.Snapshot.check)
+	if !at.Valid() {
+		return nil, errors.Join(fmt.Errorf("the snapshot block of %s is invalid", name), file.Err())
+	}
+	return c.Snapshot, nil
 }
 
 func snapshotSinkKinds() []hclfile.Schema {

@@ -25,14 +25,14 @@ func (m *Mistake) Unwrap() error { return m.error }
 // [Mistake], and suggests what may have been meant.
 func Execute(ctx context.Context, root *cobra.Command) error {
 	PrepareHelp(root)
-resolveOldNames(root)
+	resolveOldNames(root)
 	root.DisableSuggestions = true // cobra's own are indented with tabs, which we print as escapes
 	root.SetFlagErrorFunc(flagMistake)
 	c, err := root.ExecuteContextC(ctx)
-if errors.Is(err, ErrPreviewed) {
-return nil
-}
-var word string
+	if errors.Is(err, ErrPreviewed) {
+		return nil
+	}
+	var word string
 	if err != nil && c.HasAvailableSubCommands() && !errors.As(err, new(*Mistake)) {
 		// cobra has no type for this error.
 		if n, _ := fmt.Sscanf(err.Error(), "unknown command %q", &word); n == 1 {

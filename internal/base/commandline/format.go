@@ -37,7 +37,7 @@ func (f *Format) Register(c *cobra.Command, known ...string) {
 func (f *Format) Alias(format string) {
 	f.aliases = append(f.aliases, format)
 	f.command.Flags().Bool(format, false, "the same as --format "+format)
-OldFlag(f.command, format, "--format "+format)
+	OldFlag(f.command, format, "--format "+format)
 }
 
 // Get returns the chosen format. An error is a mistake on the command line.

@@ -19,7 +19,7 @@ const preferred = "strongroom.preferred"
 
 // PreferUse makes the help show another usage line than Use, which remains the released spelling.
 func PreferUse(c *cobra.Command, use string) {
-annotate(c, preferred, use)
+	annotate(c, preferred, use)
 }
 
 // PreferDefault makes the help show a synonym of a flag's released default.

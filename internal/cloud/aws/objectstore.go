@@ -57,15 +57,32 @@ func openBucket(instance cloud.Instance, c cloud.BucketConfig) (objectstore.Buck
 	if endpoint := o["endpoint"]; endpoint != "" {
 		client.BaseEndpoint, client.UsePathStyle = &endpoint, o["path_style"] != "false"
 	}
-	if o["access_key"] == "" {
+	switch {
+	case c.Getenv != nil:
+		keys, err := userKeys(c)
+		if err != nil {
+			return nil, err
+		}
+		client.Credentials = sdk.CredentialsProviderFunc(func(context.Context) (sdk.Credentials, error) { return keys, nil })
+	case o["access_key"] == "":
 		client.Credentials = credentials(instance.Metadata)
-	} else {
+	default:
 		client.Credentials = sdk.NewCredentialsCache(referencedKeys(c))
 	}
 	return &Bucket{
 		SinkName: c.Name, Client: NewS3Client(client), Bucket: o["bucket"], Prefix: o["prefix"],
 		StorageClass: types.StorageClass(o["storage_class"]),
 	}, nil
+}
+
+func userKeys(c cloud.BucketConfig) (sdk.Credentials, error) {
+	const remedy = `eval "$(aws configure export-credentials --format env)"`
+	id, err := c.UserCredential("AWS_ACCESS_KEY_ID", remedy)
+	if err != nil {
+		return sdk.Credentials{}, err
+	}
+	secret, err := c.UserCredential("AWS_SECRET_ACCESS_KEY", remedy)
+	return sdk.Credentials{AccessKeyID: id, SecretAccessKey: secret, SessionToken: c.Getenv("AWS_SESSION_TOKEN")}, err
 }
 
 // keysTTL is how long the keys of a block are used before they are read again.

@@ -2,10 +2,13 @@ package azure
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore/policy"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
 
 	"github.com/strongroom/strongroom/internal/cloud"
@@ -50,12 +53,33 @@ func checkBucket(o cloud.Options) []cloud.Problem {
 }
 
 func openBucket(instance cloud.Instance, c cloud.BucketConfig) (objectstore.Bucket, error) {
+	identity, err := bucketIdentity(instance, c)
+	if err != nil {
+		return nil, err
+	}
 	o := c.Options
 	service := cmp.Or(strings.TrimSuffix(o["endpoint"], "/"), "https://"+accountHost(o, ""))
-	client, err := container.NewClient(service+"/"+o["container"], credentials(instance.Metadata, o["client_id"]),
+	client, err := container.NewClient(service+"/"+o["container"], identity,
 		&container.ClientOptions{ClientOptions: azcore.ClientOptions{Transport: instance.HTTP}})
 	if err != nil {
 		return nil, err
 	}
 	return &Bucket{SinkName: c.Name, Client: client, Prefix: o["prefix"]}, nil
+}
+
+func bucketIdentity(instance cloud.Instance, c cloud.BucketConfig) (azcore.TokenCredential, error) {
+	if c.Getenv == nil {
+		return credentials(instance.Metadata, c.Options["client_id"]), nil
+	}
+	const variable = "AZURE_STORAGE_ACCESS_TOKEN"
+	token, err := c.UserCredential(variable, "export "+variable+
+		"=$(az account get-access-token --resource https://storage.azure.com --query accessToken --output tsv)")
+	return userToken(token), err
+}
+
+// userToken is a token whose expiry only the store knows.
+type userToken string
+
+func (t userToken) GetToken(context.Context, policy.TokenRequestOptions) (azcore.AccessToken, error) {
+	return azcore.AccessToken{Token: string(t), ExpiresOn: time.Now().Add(time.Hour)}, nil
 }

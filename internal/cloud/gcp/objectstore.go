@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"strings"
 
+	"golang.org/x/oauth2"
+
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 )
@@ -32,12 +34,25 @@ func checkBucket(o cloud.Options) []cloud.Problem {
 const bucketRetries = 4
 
 func openBucket(instance cloud.Instance, c cloud.BucketConfig) (objectstore.Bucket, error) {
+	identity, err := bucketIdentity(instance, c)
+	if err != nil {
+		return nil, err
+	}
 	o := c.Options
 	return &Bucket{
 		SinkName: c.Name,
-		Client:   NewClient(instance.HTTP, credentials(instance.Metadata), bucketRetries),
+		Client:   NewClient(instance.HTTP, identity, bucketRetries),
 		Endpoint: strings.TrimSuffix(cmp.Or(o["endpoint"], "https://storage.googleapis.com"), "/"),
 		Bucket:   o["bucket"],
 		Prefix:   o["prefix"],
 	}, nil
+}
+
+func bucketIdentity(instance cloud.Instance, c cloud.BucketConfig) (oauth2.TokenSource, error) {
+	if c.Getenv == nil {
+		return credentials(instance.Metadata), nil
+	}
+	const variable = "GOOGLE_OAUTH_ACCESS_TOKEN"
+	token, err := c.UserCredential(variable, "export "+variable+"=$(gcloud auth print-access-token)")
+	return oauth2.StaticTokenSource(&oauth2.Token{AccessToken: token}), err
 }

@@ -164,7 +164,7 @@ func (d Directory) requireFree(needed int64) error {
 	if free := int64(disk.Bavail) * disk.Bsize; free < needed {
 		return hints.With(
 			fmt.Errorf("a copy of the Raft data needs %d MiB, and %s has %d MiB free", needed>>20, d.Path, free>>20),
-			"enlarge the disk, delete older copies with --discard-copies, or recover without a copy with --no-copy")
+			"enlarge the disk, delete older copies with imagebuild node recover discard-copies, or recover without a copy with --no-copy")
 	}
 	return nil
 }

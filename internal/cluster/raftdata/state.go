@@ -83,7 +83,7 @@ func (s State) CopyFor(name string) (Copy, error) {
 	}
 	if name != "" {
 		return Copy{}, hints.With(fmt.Errorf("this node has no copy named %.40q", name),
-			"imagebuild node recover --undo --keep NODE --dry-run lists the copies")
+			"imagebuild node recover undo --keep NODE --dry-run lists the copies")
 	}
 	return Copy{}, errors.New("this node has no copy of the Raft data")
 }

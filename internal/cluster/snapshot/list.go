@@ -1,124 +1,141 @@
 package snapshot
 
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/strongroom/strongroom/internal/cloud"
+	"github.com/strongroom/strongroom/internal/cloud/all"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
+)
+
 // Listing contains the archives of all clusters in one sink, the newest first.
 type Listing struct {
-Sink string `json:"sink"`
-Archives []Listed `json:"archives"`
-Error string `json:"error,omitempty"` // why the listing is incomplete
+	Sink     string   `json:"sink"`
+	Archives []Listed `json:"archives"`
+	Error    string   `json:"error,omitempty"` // why the listing is incomplete
 }
 
 // Listed is an archive, with what is stored beside it.
 type Listed struct {
-Name string `json:"name"`
-Taken time.Time `json:"taken"` // according to its name
-Bytes int64 `json:"bytes"`
-Manifest *Manifest `json:"manifest,omitempty"`
-Rehearsal *Rehearsal `json:"rehearsal,omitempty"`
-Problem string `json:"problem,omitempty"`
+	Name      string     `json:"name"`
+	Taken     time.Time  `json:"taken"` // according to its name
+	Bytes     int64      `json:"bytes"`
+	Manifest  *Manifest  `json:"manifest,omitempty"`
+	Rehearsal *Rehearsal `json:"rehearsal,omitempty"`
+	Problem   string     `json:"problem,omitempty"`
 }
 
 // User is a person who reads a store from a workstation.
 type User struct {
-Getenv func(string) string // provides the credentials
-CAs []byte // in PEM; trusted beside the CAs of the system
+	Getenv func(string) string // provides the credentials
+	CAs    []byte              // in PEM; trusted beside the CAs of the system
 }
 
 // ListDirectory lists a directory of this machine.
 func ListDirectory(ctx context.Context, directory string) Listing {
-sink := File{directory}
-if _, err := os.Stat(directory); err != nil { // To a sink, a missing directory is an empty one.
-return unlisted(sink.Name(), err)
-}
-return list(ctx, sink)
+	sink := File{directory}
+	if _, err := os.Stat(directory); err != nil { // To a sink, a missing directory is an empty one.
+		return unlisted(sink.Name(), err)
+	}
+	return listSink(ctx, sink)
 }
 
 // ListStore lists the object store of a sink block.
 func ListStore(ctx context.Context, block node.SnapshotSink, u User) Listing {
-store := all.Providers().ObjectStores().Find(block.Type)
-if store == nil {
-return unlisted(block.Name(), errors.New("unsupported type of sink"))
-}
-client := storeClient(reference.Reader{}.WithCAs(u.CAs))
-client.Transport.(*http.Transport).Proxy = http.ProxyFromEnvironment
-defer client.CloseIdleConnections()
-config := cloud.BucketConfig{Name: block.Name(), Options: block.AllOptions(), Getenv: u.Getenv}
-sink, err := store.Open(cloud.Instance{HTTP: client}, config)
-if err != nil {
-return unlisted(block.Name(), err)
-}
-return list(ctx, sink)
+	store := all.Providers().ObjectStores().Find(block.Type)
+	if store == nil {
+		return unlisted(block.Name(), errors.New("unsupported type of sink"))
+	}
+	client := storeClient(reference.Reader{}.WithCAs(u.CAs))
+	client.Transport.(*http.Transport).Proxy = http.ProxyFromEnvironment
+	defer client.CloseIdleConnections()
+	config := cloud.BucketConfig{Name: block.Name(), Options: block.AllOptions(), Getenv: u.Getenv}
+	sink, err := store.Open(cloud.Instance{HTTP: client}, config)
+	if err != nil {
+		return unlisted(block.Name(), err)
+	}
+	return listSink(ctx, sink)
 }
 
 func unlisted(sink string, err error) Listing {
-return Listing{Sink: sink, Archives: []Listed{}, Error: err.Error()}
+	return Listing{Sink: sink, Archives: []Listed{}, Error: err.Error()}
 }
 
 // listReaders is the number of manifests that are fetched at once. A sink may contain thousands.
 const listReaders = 8
 
-func list(ctx context.Context, s Sink) Listing {
-objects, err := s.List(ctx)
-if err != nil {
-return unlisted(s.Name(), err)
-}
-l := Listing{Sink: s.Name(), Archives: []Listed{}}
-there := map[string]bool{}
-for _, o := range objects {
-there[o.Name] = true
-parts := nameForm().FindStringSubmatch(o.Name)
-if parts == nil {
-continue
-}
-if taken, valid := takenAt(parts[1], o.Name); valid {
-l.Archives = append(l.Archives, Listed{Name: o.Name, Taken: taken, Bytes: o.Size})
-}
-}
-slices.SortStableFunc(l.Archives, func(a, b Listed) int { return b.Taken.Compare(a.Taken) })
+func listSink(ctx context.Context, s Sink) Listing {
+	objects, err := s.List(ctx)
+	if err != nil {
+		return unlisted(s.Name(), err)
+	}
+	l := Listing{Sink: s.Name(), Archives: []Listed{}}
+	there := map[string]bool{}
+	for _, o := range objects {
+		there[o.Name] = true
+		parts := nameForm().FindStringSubmatch(o.Name)
+		if parts == nil {
+			continue
+		}
+		if taken, valid := takenAt(parts[1], o.Name); valid {
+			l.Archives = append(l.Archives, Listed{Name: o.Name, Taken: taken, Bytes: o.Size})
+		}
+	}
+	slices.SortStableFunc(l.Archives, func(a, b Listed) int { return b.Taken.Compare(a.Taken) })
 
-var readers errgroup.Group
-readers.SetLimit(listReaders)
-for i := range l.Archives {
-readers.Go(func() error {
-err := l.Archives[i].describe(ctx, s, there)
-if err != nil {
-l.Archives[i].Problem = err.Error()
-}
-if errors.Is(err, errUnread) {
-return err
-}
-return nil
-})
-}
-if err := readers.Wait(); err != nil {
-l.Error = err.Error()
-}
-return l
+	var readers errgroup.Group
+	readers.SetLimit(listReaders)
+	for i := range l.Archives {
+		readers.Go(func() error {
+			err := l.Archives[i].describe(ctx, s, there)
+			if err != nil {
+				l.Archives[i].Problem = err.Error()
+			}
+			if errors.Is(err, errUnread) {
+				return err
+			}
+			return nil
+		})
+	}
+	if err := readers.Wait(); err != nil {
+		l.Error = err.Error()
+	}
+	return l
 }
 
 // describe reads the manifest and the rehearsal. It returns what is wrong with the archive or with them.
 func (a *Listed) describe(ctx context.Context, s Sink, there map[string]bool) error {
-if !there[a.Name+manifestSuffix] {
-return errors.New("unverified: it has no manifest")
-}
-m, err := newShelf(s, "", "").manifest(ctx, a.Name)
-if err != nil {
-return err
-}
-a.Manifest = &m
-if m.Encrypted.Size != a.Bytes {
-return fmt.Errorf("damaged: it is %d bytes, and its manifest states %d", a.Bytes, m.Encrypted.Size)
-}
-if !there[a.Name+rehearsalSuffix] {
-return nil
-}
-content, err := get(ctx, s, a.Name+rehearsalSuffix)
-if err != nil {
-return fmt.Errorf("cannot fetch the result of its rehearsal: %w", err)
-}
-r, err := ParseRehearsal(content, a.Name)
-if err != nil {
-return err
-}
-a.Rehearsal = &r
-return nil
+	if !there[a.Name+manifestSuffix] {
+		return errors.New("unverified: it has no manifest")
+	}
+	m, err := newShelf(s, "", "").manifest(ctx, a.Name)
+	if err != nil {
+		return err
+	}
+	a.Manifest = &m
+	if m.Encrypted.Size != a.Bytes {
+		return fmt.Errorf("damaged: it is %d bytes, and its manifest states %d", a.Bytes, m.Encrypted.Size)
+	}
+	if !there[a.Name+rehearsalSuffix] {
+		return nil
+	}
+	content, err := get(ctx, s, a.Name+rehearsalSuffix)
+	if err != nil {
+		return fmt.Errorf("cannot fetch the result of its rehearsal: %w", err)
+	}
+	r, err := ParseRehearsal(content, a.Name)
+	if err != nil {
+		return err
+	}
+	a.Rehearsal = &r
+	return nil
 }

@@ -119,7 +119,7 @@ func practise(t *testing.T, d drill.Drill, steps []step, programs, server string
 
 	briefing := sh.follow(step{commands: "imagebuild lab --state " + state + " drill " + d.Name, prints: []string{d.Procedure()}})
 	sh.follow(step{commands: regexp.MustCompile(`cd .* && .*`).FindString(briefing)})
-	if out, err := sh.run("imagebuild lab drill --check"); err == nil {
+	if out, err := sh.run("imagebuild lab drill --finish"); err == nil {
 		t.Fatalf("the drill has broken nothing:\n%s", out)
 	}
 	began := time.Now()
@@ -127,7 +127,7 @@ func practise(t *testing.T, d drill.Drill, steps []step, programs, server string
 		sh.follow(next)
 	}
 	took := time.Since(began).Round(time.Second)
-	result := sh.follow(step{commands: "imagebuild lab drill --check", prints: []string{"The drill is over."}})
+	result := sh.follow(step{commands: "imagebuild lab drill --finish", prints: []string{"The drill is over."}})
 	s.world.Summary(fmt.Sprintf("the procedure took %s. %s", took, result))
 }
 
@@ -171,7 +171,7 @@ type shell struct {
 var (
 	// looks matches commands that change nothing. The operator repeats them until they print what the page shows, which
 	// may be an error.
-	looks = regexp.MustCompile(`imagebuild (node (status|logs)|lab drill --check)|autopilot state|^\s*vault login`)
+	looks = regexp.MustCompile(`imagebuild (node (status|logs)|lab drill --finish)|autopilot state|^\s*vault login`)
 	// copied are the words in capitals, and where the operator finds their values.
 	copied = map[string]*regexp.Regexp{
 		"ARCHIVE":       regexp.MustCompile(`backup is (\S+),`),

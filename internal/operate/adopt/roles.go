@@ -38,9 +38,9 @@ func (p *planner) roles() {
 	}
 	const users = "The agents, the backups and the rollout need "
 	if c == nil {
-		p.find(Unknown, "roles", users+"roles and policies in the cluster.", remedy, command(append(install, "--apply")...))
+		p.find(Unknown, "roles", users+"roles and policies in the cluster.", remedy, command(append(install, "--yes")...))
 	} else if missing := c.missingAccess(); len(missing) > 0 {
-		p.find(Blocker, "roles", users+list(missing)+".", remedy, command(append(install, "--apply")...))
+		p.find(Blocker, "roles", users+list(missing)+".", remedy, command(append(install, "--yes")...))
 	}
 	if c != nil {
 		if m, taken := c.mounts["strongroom/"]; taken && (m.Type != "kv" || m.Options["version"] != "2") {

@@ -19,6 +19,8 @@ type Session struct {
 	Notice func(string)
 	// AcceptExpired trusts a certificate of the cluster's CA whatever its dates are.
 	AcceptExpired bool
+	// ReadOnly leaves the context file as it is.
+	ReadOnly bool
 	// Connect opens a new connection to a server's API; nil: [link.Connect].
 	Connect func(context.Context, link.Endpoint) link.Link
 	// Transport replaces the network, for a model of a cluster. It is nil outside tests.
@@ -113,7 +115,8 @@ func (s *Session) remember(change func(*Context)) {
 	nodes, moved := slices.Clone(s.context.Nodes), slices.Clone(s.context.Moved)
 	change(s.context)
 	var err error
-	if !slices.Equal(nodes, s.context.Nodes) || !slices.Equal(moved, s.context.Moved) {
+	changed := !slices.Equal(nodes, s.context.Nodes) || !slices.Equal(moved, s.context.Moved)
+	if changed && !s.ReadOnly {
 		err = Update(s.path, func(f *File) error {
 			if c := f.Contexts[s.name]; c != nil {
 				change(c)

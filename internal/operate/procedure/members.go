@@ -176,5 +176,5 @@ func (r Runner) waitHint() string {
 	if r.brief {
 		return "imagebuild node status shows why"
 	}
-	return "imagebuild node status shows more; --wait, or --patience in a rollout, waits longer"
+	return "imagebuild node status shows more; --timeout waits longer"
 }

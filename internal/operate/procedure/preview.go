@@ -1,5 +1,12 @@
 package procedure
 
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/operate/client"
+)
+
 // Turns returns the nodes in the order in which [Runner.InTurn] would change them now, followed by the nodes that do
 // not answer. It changes nothing.
 func Turns(ctx context.Context, nodes []*client.Node) ([]Member, error) {

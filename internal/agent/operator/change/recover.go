@@ -69,7 +69,7 @@ func (o *operation) discard(ctx context.Context) (string, error) {
 	data, unreadable := o.inspect(ctx)
 	hasOnlyCopies := len(data.Copies) > 0 && (unreadable != nil || data.Last.Index == 0)
 	if hasOnlyCopies && o.has(node.HeldPath) {
-		return "", operator.Errorf(operator.Refused, "return to a copy with --undo first, or reset the node",
+		return "", operator.Errorf(operator.Refused, "return to a copy with imagebuild node recover undo first, or reset the node",
 			"this node is held, and its copies are its only usable data")
 	}
 	_, err := o.Data(ctx, raftdata.Request{Step: raftdata.Discard})

@@ -1,0 +1,66 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/testkit/commandtest"
+)
+
+func TestCommandsFollowTheConventions(t *testing.T) {
+	// These change no cluster and no machine. They may write files, and start temporary machines.
+	commandtest.Conventions(t, newRootCommand(), "../..", []string{
+		"adopt", "controls", "diff", "fleet", "inspect", "lock", "metal", "metal check", "netboot", "netboot serve",
+		"overlay", "prove", "report", "scan", "verify", "verify-attest", "version",
+		"lab", "lab env", "lab log", "lab rack", "lab status", "lab supervise", "lab up",
+		"node", "node ca", "node ca create", "node ca issue", "node check", "node logs", "node probe", "node seed",
+		"node status", "node support", "node context", "node context add", "node context list", "node context remove",
+		"node context set", "node context trust", "node context use",
+		"rack", "rack plan", "rack status", "roles", "roles list",
+		"snapshot", "snapshot list", "snapshot rehearse", "snapshot verify",
+	})
+}
+
+func TestOldAndNewNamesMustAgree(t *testing.T) {
+	for line, want := range map[string]string{
+		"node restart --wait 1m --timeout 2m":                "--wait is the old name of --timeout",
+		"node restart --timeout 2m --wait 1m":                "--wait is the old name of --timeout",
+		"node restart --timeout 60s --wait 1m":               "name a node",
+		"node restart --wait soon":                           `invalid argument "soon" for "--wait"`,
+		"roles trust --apply --yes=false":                    "--apply is the old name of --yes",
+		"snapshot restore --overwrite a --replace-cluster b": `"a" and "b" differ`,
+		"node reload --file a --forget":                      "mutually exclusive",
+	} {
+		if code, _, stderr := cli(strings.Fields(line)...); code != exitUsage || !strings.Contains(stderr, want) {
+			t.Errorf("%s: exit status %d, %q, want %q", line, code, stderr, want)
+		}
+	}
+}
+
+func TestCompletionOffersContextsNodesAndDrills(t *testing.T) {
+	t.Setenv(client.ContextVariable, "")
+	t.Setenv(client.FileVariable, writeTemporary(t, "contexts.yaml", `current: prod
+contexts:
+  prod: {nodes: [{address: 127.0.0.1, node_id: one}]}
+  test: {nodes: [{address: 127.0.0.2}]}
+`))
+	broken := writeTemporary(t, "broken.yaml", "contexts: [")
+	for line, want := range map[string]string{
+		"node status --context ":                            "prod\ntest\n:",
+		"node context use t":                                "test\n:",
+		"node reboot --node ":                               "127.0.0.1:9811\tone\none\t",
+		"node reboot --node a,o":                            "a,one\t",
+		"node recover undo --context test --keep ":          "127.0.0.2:9811\n:",
+		"node context remove test --node ":                  "127.0.0.2:9811\n:",
+		"lab drill lost-q":                                  "lost-quorum\t",
+		"node reboot --wai":                                 ":",
+		"node snap":                                         ":",
+		"node status --context-file " + broken + " --node ": ":",
+	} {
+		code, out, stderr := cli(strings.Split("__complete "+line, " ")...)
+		if code != exitOK || !strings.HasPrefix(out, want) || !strings.HasPrefix(stderr, "Completion ended") {
+			t.Errorf("%s<Tab>: exit status %d, %q, %q, want %q", line, code, out, stderr, want)
+		}
+	}
+}
