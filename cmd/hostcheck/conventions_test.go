@@ -31,7 +31,7 @@ func mayAsk(t *testing.T, line string) bool {
 }
 
 func TestUnitsNeverAsk(t *testing.T) {
-	call := regexp.MustCompile(`(?m)^Exec\w+=\S*/hostcheck (.*)$`)
+	call := regexp.MustCompile(`(?m)^Exec(?:Start|Stop|Reload|Condition)\w*=\S*/hostcheck (.*)$`)
 	found := 0
 	must.NoError(t, filepath.WalkDir("../../systemd", func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !d.Type().IsRegular() {

@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // BenchmarkIdle runs the agent for some time (STRONGROOM_IDLE, two minutes) as it runs on a node where nothing happens, and
@@ -99,7 +100,7 @@ func startAgent(b *testing.B, more ...control.Control) runningAgent {
 	if err := os.WriteFile(filepath.Join(below, filepath.Base(baseline.Path)), j, 0o644); err != nil {
 		b.Fatal(err)
 	}
-	ca := nodetest.NewCA(b, nodetest.Today())
+	ca := certtest.NewCA(b, certtest.Today())
 	var log bytes.Buffer
 	// Figures leave by both ways; nobody listens, which costs the most.
 	identity, err := json.Marshal(node.Identity{NodeID: "i-1", Telemetry: node.Telemetry{StatsDAddress: "127.0.0.1:9", DogStatsDAddr: "127.0.0.1:9", DisableHostname: true}})
@@ -116,7 +117,7 @@ func startAgent(b *testing.B, more ...control.Control) runningAgent {
 	agent := runningAgent{run: filepath.Dir(run)}
 	agent.Cmd = exec.Command("unshare", "--mount", "sh", "-c", `mount --bind "$1" /run && mount --bind "$2" "$3" && exec "$4" run`, "sh",
 		filepath.Dir(run), mounted, filepath.Dir(filepath.Dir(baseline.Path)), binary)
-	agent.Env = append(os.Environ(), "CREDENTIALS_DIRECTORY="+nodetest.WriteCredentials(b, ca.Credentials("", "127.0.0.1")))
+	agent.Env = append(os.Environ(), "CREDENTIALS_DIRECTORY="+nodetest.WriteCredentials(b, nodetest.Credentials(ca, "", "127.0.0.1")))
 	agent.Stdout, agent.Stderr = &log, &log
 	if err := agent.Start(); err != nil {
 		b.Fatal(err)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
@@ -40,7 +40,7 @@ func BenchmarkIdleOperator(b *testing.B) {
 	defer service.Wait()
 	defer service.Process.Signal(os.Interrupt)
 	for range 100 {
-		nodetest.Eventually(b, "the service answers", 30*time.Second, func() error {
+		eventually.Succeeds(b, "the service answers", 30*time.Second, func() error {
 			_, err := site.Client(n, operator.Reader).Hello(b.Context())
 			return err
 		})

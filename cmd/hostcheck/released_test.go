@@ -27,6 +27,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/unitfile"
 	"github.com/strongroom/strongroom/internal/conventions/surface"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/systemd"
 )
 
@@ -81,13 +83,13 @@ func TestOldBootPassesWithTodaysConfiguration(t *testing.T) {
 		t.Run(release.Commit, func(t *testing.T) {
 			t.Parallel()
 			recording, err := capture.ReplayBytes(release.Boot)
-			must(t, err)
+			must.NoError(t, err)
 			h := newOldHost(t, release.Overlays["vault-debian13"])
 			h.configure(t, "node-1.lab") // the name in the recorded certificate
 			content, err := recording.ReadFile(baseline.Path)
-			must(t, err)
+			must.NoError(t, err)
 			h.baseline, h.digest, err = baseline.DecodeBytes(content)
-			must(t, err)
+			must.NoError(t, err)
 			config := checktest.Product(t, h.baseline.Profile).Config
 			h.passes(t, capture.Tapped(recording, func(method, argument string, value any, err error) (any, error) {
 				// The release did not record what only later ones read.
@@ -125,7 +127,7 @@ func newOldHost(t *testing.T, files []overlay.Fragment) *oldHost {
 	}
 	var err error
 	h.baseline, h.digest, err = baseline.DecodeBytes(files[at].Content)
-	must(t, err)
+	must.NoError(t, err)
 	h.node = h.withFiles(t, checktest.Node(t, h.baseline))
 	if parameters := h.baseline.Profile.Parameters; parameters["tls_min_version"] == "tls13" {
 		listener := checktest.TLSListener()
@@ -161,11 +163,11 @@ func (h *oldHost) withFiles(t *testing.T, to *hosttest.Host) *hosttest.Host {
 		return to
 	}
 	units, err := fs.Glob(systemd.Files, "usr/lib/systemd/system/hostcheck*")
-	must(t, err)
+	must.NoError(t, err)
 	for _, name := range append(units, "usr/lib/tmpfiles.d/strongroom.conf") {
 		if slices.Contains([]string{".service", ".socket", ".timer", ".conf"}, filepath.Ext(name)) {
 			content, err := fs.ReadFile(systemd.Files, name)
-			must(t, err)
+			must.NoError(t, err)
 			to.File("/"+name, string(content))
 		}
 	}
@@ -178,9 +180,9 @@ func (h *oldHost) configure(t *testing.T, name string) {
 	root := t.TempDir()
 	checktest.WriteTree(t, root, h.withFiles(t, checktest.Tree(t, h.baseline)))
 	h.createDirectories(t, root)
-	credentials := nodetest.WriteCredentials(t, nodetest.NewCA(t, nodetest.Today()).Credentials(strings.Replace(firstNodeConfig, "NAME", name, 1), name))
-	must(t, os.WriteFile(filepath.Join(credentials, "strongroom.seal.token"), []byte("a token\n"), 0o400))
-	must(t, os.Rename(credentials, filepath.Join(root, "credentials")))
+	credentials := nodetest.WriteCredentials(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), strings.Replace(firstNodeConfig, "NAME", name, 1), name))
+	must.NoError(t, os.WriteFile(filepath.Join(credentials, "strongroom.seal.token"), []byte("a token\n"), 0o400))
+	must.NoError(t, os.Rename(credentials, filepath.Join(root, "credentials")))
 	installSelf(t, filepath.Join(root, "usr/bin/hostcheck"))
 	before := listFiles(t, root)
 
@@ -204,7 +206,7 @@ func (h *oldHost) configure(t *testing.T, name string) {
 		t.Errorf("the firewall does not admit monitoring: %v\n%s", err, out)
 	}
 	ruleset, err := nft.Read(t.Context())
-	must(t, err)
+	must.NoError(t, err)
 	h.node.SetRuleset(ruleset).Remove(checktest.Product(t, h.baseline.Profile).Config)
 
 	writable := h.writable(t)
@@ -227,8 +229,8 @@ func (h *oldHost) createDirectories(t *testing.T, root string) {
 		for line := range strings.Lines(string(f.Content)) {
 			if words := strings.Fields(line); filepath.Dir(f.Path) == "/usr/lib/tmpfiles.d" && len(words) > 2 && words[0] == "d" {
 				mode, err := strconv.ParseUint(words[2], 8, 32)
-				must(t, err)
-				must(t, os.MkdirAll(filepath.Join(root, words[1]), fs.FileMode(mode)))
+				must.NoError(t, err)
+				must.NoError(t, os.MkdirAll(filepath.Join(root, words[1]), fs.FileMode(mode)))
 			}
 		}
 	}
@@ -238,7 +240,7 @@ func (h *oldHost) createDirectories(t *testing.T, root string) {
 func (h *oldHost) writable(t *testing.T) []string {
 	t.Helper()
 	unit, err := unitfile.Load(h.withOverlay(hosttest.New()), "hostcheck-configure.service")
-	must(t, err)
+	must.NoError(t, err)
 	var dirs []string
 	for _, s := range unit.Assignments("Service", "ReadWritePaths") {
 		dirs = append(dirs, strings.Fields(s.Value)...)
@@ -253,11 +255,11 @@ func (h *oldHost) copyFile(t *testing.T, root, p string, info fs.FileInfo) {
 		h.node.Directory(p, info.Mode())
 	case info.Mode()&fs.ModeSymlink != 0:
 		target, err := os.Readlink(filepath.Join(root, p))
-		must(t, err)
+		must.NoError(t, err)
 		h.node.Remove(p).Symlink(p, target)
 	default:
 		content, err := os.ReadFile(filepath.Join(root, p))
-		must(t, err)
+		must.NoError(t, err)
 		h.node.File(p, string(content)).Chmod(p, info.Mode())
 	}
 	owner := info.Sys().(*syscall.Stat_t)
@@ -286,26 +288,19 @@ func (h *oldHost) passes(t *testing.T, on host.Host, stages ...control.Stage) {
 func installSelf(t *testing.T, to string) {
 	t.Helper()
 	self, err := os.Executable()
-	must(t, err)
-	must(t, os.Remove(to))
+	must.NoError(t, err)
+	must.NoError(t, os.Remove(to))
 	if os.Link(self, to) != nil { // on another file system
-		must(t, exec.Command("cp", self, to).Run())
+		must.NoError(t, exec.Command("cp", self, to).Run())
 	}
 }
 
 func listFiles(t *testing.T, root string) map[string]fs.FileInfo {
 	t.Helper()
 	files := map[string]fs.FileInfo{}
-	must(t, filepath.Walk(root, func(p string, info fs.FileInfo, err error) error {
+	must.NoError(t, filepath.Walk(root, func(p string, info fs.FileInfo, err error) error {
 		files[strings.TrimPrefix(p, root)] = info
 		return err
 	}))
 	return files
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

@@ -73,7 +73,7 @@ func onTerminal(t *testing.T, args, env []string) []byte {
 		out, _ := io.ReadAll(master) // ends with EIO when the last writer is gone
 		read <- out
 	}()
-	err = cmd.Wait()
+	err := cmd.Wait()
 	select {
 	case out := <-read:
 		if err != nil {

@@ -21,15 +21,15 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // diagnosable returns the handlers of a node with one line in its journal, and one destination that refuses.
 func diagnosable(t *testing.T, message string) worker.Handlers {
 	root := t.TempDir()
 	list, _ := json.Marshal(node.DestinationList{Destinations: []node.Destination{
-		{Key: "seal", Protocol: node.OverTLS, Host: "127.0.0.1", Port: strconv.Itoa(nodetest.FreePort(t, "127.0.0.1"))},
+		{Key: "seal", Protocol: node.OverTLS, Host: "127.0.0.1", Port: strconv.Itoa(porttest.Reserve(t))},
 	}})
 	for path, content := range map[string]string{
 		node.DestinationsPath: string(list), "/run/hostcheck/report.json": `{"verdict":"fail"}`,

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/seed"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 func TestNodeSeed(t *testing.T) {
@@ -71,8 +72,8 @@ func TestSeedOfANodeThatMayJoinOnlyWarnsOfTheBootstrap(t *testing.T) {
 	const join = "auth \"cert\" {}\njoin {\n  leader { address = \"https://vault-2.example.net:8200\" }\n}\n"
 	const alone = "auth \"cert\" {}\n"
 	expired, valid := nodetest.BootstrapWithPGP(t, time.Hour), nodetest.BootstrapWithPGP(t, 365*24*time.Hour)
-	ca := nodetest.NewCA(t, nodetest.Today())
-	cert, key := ca.IssueFor([]x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, nodetest.Today(), "vault-1.example.net")
+	ca := certtest.NewCA(t, certtest.Today())
+	cert, key := ca.IssueFor([]x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, certtest.Today(), "vault-1.example.net")
 	var forServers []string
 	for name, content := range map[string][]byte{"crt": cert, "key": key, "ca": ca.PEM} {
 		forServers = append(forServers, "--credential", writeTemporary(t, "strongroom.tls."+name, string(content)))

@@ -10,11 +10,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 func TestNodeConfigCA(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	file := filepath.Join(t.TempDir(), "ca.pem")
 	if err := os.WriteFile(file, ca.PEM, 0o600); err != nil {
 		t.Fatal(err)
@@ -56,7 +56,7 @@ func fileIn(t *testing.T, archive, name string) string {
 
 // A node that lacks a CA certificate of the bundle cannot fetch its configuration on the day when the server gets a certificate of that CA.
 func TestNodeConfigCAReadsEveryCertificate(t *testing.T) {
-	a, b := nodetest.NewCA(t, nodetest.Today()), nodetest.NewCA(t, nodetest.Today())
+	a, b := certtest.NewCA(t, certtest.Today()), certtest.NewCA(t, certtest.Today())
 	file := filepath.Join(t.TempDir(), "ca.pem")
 	write := func(content string) {
 		t.Helper()
@@ -77,7 +77,7 @@ func TestNodeConfigCAReadsEveryCertificate(t *testing.T) {
 	if code, _, stderr := cli("overlay", "--node-config-ca", file, "--output", "-"); code != 1 || !strings.Contains(stderr, fmt.Sprintf("%s: line %d: ", file, line)) {
 		t.Errorf("half a certificate: exit %d: %s", code, stderr)
 	}
-	server, _ := a.Issue(nodetest.Today(), "node-1")
+	server, _ := a.Issue(certtest.Today(), "node-1")
 	write(string(server))
 	if code, _, stderr := cli("overlay", "--node-config-ca", file, "--output", "-"); code != 1 || !strings.Contains(stderr, "--node-config-ca: "+file+": certificate 1 (") {
 		t.Errorf("no CA certificate: exit %d: %s", code, stderr)

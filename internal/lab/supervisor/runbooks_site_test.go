@@ -16,8 +16,9 @@ import (
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -35,24 +36,17 @@ type site struct {
 	material []lab.Material
 }
 
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
-
 func newSite(t *testing.T, hostcheck, server string, dataMiB int) *site {
 	s := &site{t: t, dataMiB: dataMiB, world: world.New(t), access: lab.Access{
-		Authority: must(lab.NewAuthority()), Operators: must(lab.NewOperators(operator.DefaultPort)),
-		Services: must(lab.ServicesOf(nil)), Pattern: "vault-*.example.net",
+		Authority: must.Get(lab.NewAuthority()), Operators: must.Get(lab.NewOperators(operator.DefaultPort)),
+		Services: must.Get(lab.ServicesOf(nil)), Pattern: "vault-*.example.net",
 	}}
 	booted := s.world.NewImage(hostcheck, server, map[string]string{image.LinkingParameter: image.Linking(server)})
 	for i, name := range s.Names() {
 		host, address := name+".example.net", fmt.Sprint(world.Subnet, 11+i)
 		s.world.Name(host, address)
 		s.nodes = append(s.nodes, s.world.NewNode(name, address, booted, dataMiB))
-		s.access.Hosts, s.material = append(s.access.Hosts, host), append(s.material, must(s.access.Authority.Issue(host)))
+		s.access.Hosts, s.material = append(s.access.Hosts, host), append(s.material, must.Get(s.access.Authority.Issue(host)))
 	}
 	s.provide()
 	return s
@@ -97,12 +91,12 @@ func (s *site) Up(ctx context.Context) error {
 		Token    string   `json:"root_token"`
 		Recovery []string `json:"recovery_keys_base64"`
 	}
-	nodetest.Eventually(s.t, "the first node is initialised", world.Patience, func() error {
+	eventually.Succeeds(s.t, "the first node is initialised", world.Patience, func() error {
 		return first.Write(ctx, "sys/init", nil, map[string]any{"recovery_shares": 1, "recovery_threshold": 1}, &keys)
 	})
 	s.access.Keys = lab.Keys{RootToken: reference.NewSecret([]byte(keys.Token)), RecoveryKey: reference.NewSecret([]byte(keys.Recovery[0]))}
 	api := roles.Of(first, []byte(keys.Token))
-	nodetest.Eventually(s.t, "the agents have their roles", world.Patience, func() error {
+	eventually.Succeeds(s.t, "the agents have their roles", world.Patience, func() error {
 		plan, err := roles.Install(ctx, api, roles.Setup{Mount: "cert", Roles: roles.ForNodes(string(s.CA()), []string{s.access.Pattern})})
 		if err != nil {
 			return err
@@ -174,11 +168,11 @@ func (s *site) supervise(dir string) {
 		defer theirs.Close()
 		done <- serveConnection(theirs, func(context.Context, lab.ClusterOptions) (Lab, error) { return s, nil })
 	}()
-	must(0, newReplyWriter(ours).encoder.Encode(upRequest{Dir: dir}))
-	must(0, must(readReplies(ours, s.t.Output())).err())
-	must(0, newReplyWriter(ours).encoder.Encode(request{Verb: "stay"}))
+	must.Get(0, newReplyWriter(ours).encoder.Encode(upRequest{Dir: dir}))
+	must.Get(0, must.Get(readReplies(ours, s.t.Output())).err())
+	must.Get(0, newReplyWriter(ours).encoder.Encode(request{Verb: "stay"}))
 	s.t.Cleanup(func() {
-		must(0, TakeDown(context.Background(), dir))
-		must(0, <-done)
+		must.Get(0, TakeDown(context.Background(), dir))
+		must.Get(0, <-done)
 	})
 }

@@ -16,8 +16,9 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/lab/drill"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 )
@@ -34,7 +35,7 @@ var labStep = regexp.MustCompile("`(imagebuild lab drill --do [a-z-]+)`")
 // procedures reads the sections of the page, by their anchors.
 func procedures(t *testing.T) map[string][]step {
 	all := map[string][]step{}
-	for _, section := range strings.Split(string(must(os.ReadFile("../../../docs/runbooks.md"))), "\n## ")[1:] {
+	for _, section := range strings.Split(string(must.Get(os.ReadFile("../../../docs/runbooks.md"))), "\n## ")[1:] {
 		var steps []step
 		for _, b := range (docstest.Page{Text: section}).Blocks() {
 			switch b.Language {
@@ -138,10 +139,10 @@ func agentReportsMissingCA(t *testing.T, programs string) {
 	}
 	s := newSite(t, programs+"/hostcheck", os.Getenv("VAULT_BINARY"), 512)
 	s.nodes = s.nodes[:1]
-	must(0, s.Up(t.Context()))
+	must.Get(0, s.Up(t.Context()))
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: s.access.Authority.ClientTLS()}}
 	await := func(series string) {
-		nodetest.Eventually(t, series, world.Patience, func() error {
+		eventually.Succeeds(t, series, world.Patience, func() error {
 			response, err := client.Get("https://" + s.access.Hosts[0] + ":9810/metrics")
 			if err != nil {
 				return err
@@ -154,9 +155,9 @@ func agentReportsMissingCA(t *testing.T, programs string) {
 		})
 	}
 	await(`hostcheck_role_missing_cas{role="strongroom-snapshot"} 0`)
-	must(s.access.Authority.Successor())
+	must.Get(s.access.Authority.Successor())
 	s.material[0].CA = s.CA()
-	must(0, errors.Join(s.SwitchOff("vault-1"), s.SwitchOn(t.Context(), "vault-1")))
+	must.Get(0, errors.Join(s.SwitchOff("vault-1"), s.SwitchOn(t.Context(), "vault-1")))
 	await(`hostcheck_role_missing_cas{role="strongroom-snapshot"} 1`)
 	await("hostcheck_roles_readable 1")
 }
