@@ -4,21 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
-	"os"
 	"runtime/debug"
-	"strings"
 	"sync"
 	"time"
 
-	vault "github.com/hashicorp/vault/api"
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/operate/remote"
 	"github.com/strongroom/strongroom/internal/operate/restore"
 )
 
@@ -167,20 +163,13 @@ func (f *restoreFlags) options(archive string) (o restore.Options, err error) {
 			o.Agents.Password = reference.NewSecret(password)
 		}
 	}
-	// Without Vault's default address: what is overwritten must have been named.
-	for _, name := range []string{vault.EnvVaultAddress, vault.EnvVaultToken} {
-		if strings.TrimSpace(os.Getenv(name)) == "" {
-			return o, hints.With(fmt.Errorf("connect to the cluster: %s is not set", name), "set VAULT_ADDR to the target, and VAULT_TOKEN to its root token: docs/restore.md")
-		}
+	const hint = "set VAULT_ADDR to the target, and VAULT_TOKEN to its root token: docs/restore.md"
+	target, err := remote.ReadEnvironment(remote.Needs{Hint: hint})
+	if err != nil {
+		return o, err
 	}
-	config := vault.DefaultConfig()
-	if config.Error != nil {
-		return o, fmt.Errorf("connect to the cluster: %w", config.Error)
-	}
-	transport, ok := config.HttpClient.Transport.(*http.Transport)
-	if !ok {
-		return o, errors.New("connect to the cluster: the Vault client has an unsupported transport")
-	}
-	o.Address, o.Transport, o.Token = config.Address, transport, reference.NewSecret([]byte(os.Getenv(vault.EnvVaultToken)))
+	o.Address = target.Address
+	o.Transport = target.Transport
+	o.Token = reference.NewSecret([]byte(target.Token))
 	return o, nil
 }

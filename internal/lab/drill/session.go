@@ -74,7 +74,7 @@ func (s *Session) Stage(ctx context.Context, name string) (string, error) {
 		return s.briefing(), nil // the command was interrupted, or its output is lost
 	case s.drill != nil:
 		return "", hints.With(fmt.Errorf("the drill %s is under way", s.drill.Name),
-			"finish it with `imagebuild lab drill --check`, or start over with `imagebuild lab down`")
+			"finish it with `imagebuild lab drill --finish`, or start over with `imagebuild lab down`")
 	}
 	if err := s.prepare(ctx, access); err != nil {
 		return "", fmt.Errorf("prepare the drill, which has broken nothing yet: %w", err)
@@ -97,7 +97,7 @@ func (s *Session) briefing() string {
 	for _, step := range s.drill.Steps {
 		fmt.Fprintf(&b, "`imagebuild lab drill --do %s` %s.\n", step.Name, step.Does)
 	}
-	return b.String() + "`imagebuild lab drill --check` checks the cluster and every acknowledged write, and ends the drill.\n"
+	return b.String() + "`imagebuild lab drill --finish` checks the cluster and every acknowledged write, and ends the drill.\n"
 }
 
 // prepare gives the cluster the logins of a bootstrapped one and some data, and the trainee the files of an operator.

@@ -194,7 +194,7 @@ func (r *run) blind(c Cluster) bool {
 func (r *run) summary() string {
 	line := fmt.Sprintf("all %d nodes run %s and pass verification", r.Size, r.Target.Version)
 	if !r.changed && len(r.Target.Configs) == 0 && !r.All && r.InPlace == nil {
-		line += "; node.hcl was not compared (see --node-config and --all)"
+		line += "; node.hcl was not compared (see --node-config and --replace-all)"
 	}
 	return line
 }
