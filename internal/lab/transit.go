@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -14,6 +13,7 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/freeport"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -41,17 +41,24 @@ path "auth/token/lookup-self" { capabilities = ["read"] }
 )
 
 // StartTransit starts the program, a Vault or an OpenBao, with its configuration in dir.
-func StartTransit(ctx context.Context, dir, program string, authority *Authority) (_ *Transit, err error) {
+func StartTransit(ctx context.Context, dir, program string, authority *Authority) (*Transit, error) {
+	var t *Transit
+	err := freeport.Start(func(address string) (output string, err error) {
+		t, err = startTransitAt(ctx, address, dir, program, authority)
+		if err != nil {
+			return err.Error(), err // The error quotes what a server has printed before it exited.
+		}
+		return "", nil
+	})
+	return t, err
+}
+
+func startTransitAt(ctx context.Context, address, dir, program string, authority *Authority) (_ *Transit, err error) {
 	certificate, key, err := authority.IssueFor("host.lab")
 	if err != nil {
 		return nil, err
 	}
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return nil, fmt.Errorf("find a free port for the transit server: %w", err)
-	}
-	t := &Transit{Address: free.Addr().String(), done: make(chan struct{}), output: &bytes.Buffer{}}
-	free.Close()
+	t := &Transit{Address: address, done: make(chan struct{}), output: &bytes.Buffer{}}
 	configuration := fmt.Sprintf(`disable_mlock = true
 storage "inmem" {}
 listener "tcp" {

@@ -3,7 +3,6 @@ package redfish_test
 import (
 	"context"
 	"crypto/ed25519"
-	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"errors"
@@ -16,6 +15,8 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/redfish"
 	"github.com/strongroom/strongroom/internal/lab/bmc"
 	"github.com/strongroom/strongroom/internal/lab/bmc/bmctest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 const (
@@ -23,17 +24,10 @@ const (
 	iso     = "http://127.0.0.1/image.iso"
 )
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func connect(t testing.TB, config redfish.Config) *redfish.Machine {
 	t.Helper()
 	m, err := redfish.Connect(t.Context(), config)
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { m.Close() })
 	return m
 }
@@ -54,13 +48,9 @@ func wantError(t testing.TB, err, kind error, texts ...string) {
 func newCertificate(t testing.TB) *x509.Certificate {
 	t.Helper()
 	public, private, err := ed25519.GenerateKey(nil)
-	must(t, err)
+	must.NoError(t, err)
 	template := &x509.Certificate{Subject: pkix.Name{CommonName: "Image signing"}}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
-	must(t, err)
-	c, err := x509.ParseCertificate(der)
-	must(t, err)
-	return c
+	return certtest.Sign(t, template, template, public, private)
 }
 
 func TestEachMethodBootsOnlyOnce(t *testing.T) {
@@ -73,11 +63,11 @@ func TestEachMethodBootsOnlyOnce(t *testing.T) {
 			b := bmctest.Start(t, bmctest.Options{})
 			m := connect(t, b.Config)
 			for range 2 { // as after an interruption
-				must(t, m.BootOnce(t.Context(), method, want.URL))
+				must.NoError(t, m.BootOnce(t.Context(), method, want.URL))
 			}
 			for range 2 {
-				must(t, m.PowerOff(t.Context()))
-				must(t, m.PowerOn(t.Context()))
+				must.NoError(t, m.PowerOff(t.Context()))
+				must.NoError(t, m.PowerOn(t.Context()))
 			}
 			got := b.Machine.Starts()
 			if len(got) != 2 || got[0].Target != want.Target || got[0].URL != want.URL || got[1].Target != bmc.Disk {
@@ -90,9 +80,9 @@ func TestEachMethodBootsOnlyOnce(t *testing.T) {
 func TestCancelledBootStartsFromTheDisk(t *testing.T) {
 	b := bmctest.Start(t, bmctest.Options{})
 	m := connect(t, b.Config)
-	must(t, m.BootOnce(t.Context(), redfish.PXE, ""))
-	must(t, m.CancelBoot(t.Context()))
-	must(t, m.PowerOn(t.Context()))
+	must.NoError(t, m.BootOnce(t.Context(), redfish.PXE, ""))
+	must.NoError(t, m.CancelBoot(t.Context()))
+	must.NoError(t, m.PowerOn(t.Context()))
 	if got := b.Machine.Starts(); got[0].Target != bmc.Disk {
 		t.Errorf("starts: %+v", got)
 	}
@@ -105,7 +95,7 @@ func TestPowerChangesCanBeRepeated(t *testing.T) {
 		do   func(context.Context) error
 		want redfish.Power
 	}{{m.PowerOff, redfish.Off}, {m.PowerOn, redfish.On}, {m.PowerOn, redfish.On}, {m.PowerOff, redfish.Off}} {
-		must(t, step.do(t.Context()))
+		must.NoError(t, step.do(t.Context()))
 		if got, err := m.Power(t.Context()); got != step.want || b.Machine.On() != (got == redfish.On) {
 			t.Errorf("step %d: power %q, error %v", i, got, err)
 		}
@@ -118,9 +108,9 @@ func TestPowerChangesCanBeRepeated(t *testing.T) {
 func TestEjectLeavesOtherMediaAlone(t *testing.T) {
 	b := bmctest.Start(t, bmctest.Options{})
 	m := connect(t, b.Config)
-	must(t, m.BootOnce(t.Context(), redfish.Medium, iso))
+	must.NoError(t, m.BootOnce(t.Context(), redfish.Medium, iso))
 	for _, step := range [][2]string{{"http://127.0.0.2/", iso}, {"http://127.0.0.1/", ""}, {iso, ""}} {
-		must(t, m.Eject(t.Context(), step[0]))
+		must.NoError(t, m.Eject(t.Context(), step[0]))
 		if got := b.Machine.Medium(); got != step[1] {
 			t.Errorf("after ejecting %s, the drive contains %q", step[0], got)
 		}
@@ -129,7 +119,7 @@ func TestEjectLeavesOtherMediaAlone(t *testing.T) {
 
 func TestDescribeListsMethodsAndAddresses(t *testing.T) {
 	d, err := connect(t, bmctest.Start(t, bmctest.Options{}).Config).Describe(t.Context())
-	must(t, err)
+	must.NoError(t, err)
 	if got := fmt.Sprint(d.Power, d.MACs, d.Methods); got != "Off[52:54:00:00:00:01] [http medium pxe]" {
 		t.Errorf("got %s", got)
 	}
@@ -145,7 +135,7 @@ func TestMissingFeaturesAreNamedWithARemedy(t *testing.T) {
 	wantError(t, m.BootOnce(t.Context(), redfish.Medium, iso), redfish.ErrUnsupported, "hint: ")
 	_, err := m.Enrol(t.Context(), newCertificate(t))
 	wantError(t, err, redfish.ErrUnsupported, "firmware's menu")
-	if must(t, m.PowerOn(t.Context())); b.Machine.Starts()[0].SecureBoot {
+	if must.NoError(t, m.PowerOn(t.Context())); b.Machine.Starts()[0].SecureBoot {
 		t.Error("Secure Boot was enabled without the certificate")
 	}
 	m = connect(t, bmctest.Start(t, bmctest.Options{Unlicensed: true}).Config)
@@ -160,7 +150,7 @@ func TestEnrolmentHappensOnce(t *testing.T) {
 			t.Fatalf("changed %t, error %v", changed, err)
 		}
 	}
-	must(t, m.PowerOn(t.Context()))
+	must.NoError(t, m.PowerOn(t.Context()))
 	if s := b.Machine.Starts()[0]; !s.SecureBoot || len(s.Certificates) != 1 || !s.Certificates[0].Equal(c) {
 		t.Errorf("start: %+v", s)
 	}
@@ -173,11 +163,11 @@ func TestSessionIsClosedAfterCancellationAndAfterFailure(t *testing.T) {
 	b := bmctest.Start(t, bmctest.Options{})
 	ctx, cancel := context.WithCancel(t.Context())
 	m, err := redfish.Connect(ctx, b.Config)
-	must(t, err)
+	must.NoError(t, err)
 	cancel()
 	wantError(t, m.PowerOn(ctx), context.Canceled)
-	must(t, m.Close())
-	must(t, m.Close())
+	must.NoError(t, m.Close())
+	must.NoError(t, m.Close())
 	b.Config.System = "2"
 	_, err = redfish.Connect(t.Context(), b.Config)
 	wantError(t, err, nil, `no system "2"`)

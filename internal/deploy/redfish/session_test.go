@@ -13,6 +13,7 @@ import (
 	"unicode"
 
 	"github.com/strongroom/strongroom/internal/deploy/redfish"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func TestRefusedLoginsAreRecognised(t *testing.T) {
@@ -55,7 +56,7 @@ func TestExpiredSessionIsRenewedOnce(t *testing.T) {
 	s.hooks["GET "+system] = times(3, reply(401, ""))
 	m := connect(t, s.config)
 	wantError(t, m.PowerOn(t.Context()), redfish.ErrLogin)
-	must(t, m.PowerOn(t.Context()))
+	must.NoError(t, m.PowerOn(t.Context()))
 	s.wantChanges(t, reset)
 	if logins != 3 {
 		t.Errorf("%d logins", logins)
@@ -69,7 +70,7 @@ func TestBMCWithoutSessionsGetsBasicAuthenticationUntilItRefuses(t *testing.T) {
 	refusals := 0
 	s.hooks["POST "+reset] = when(func(*http.Request, string) bool { refusals++; return true }, reply(401, ""))
 	m := connect(t, s.config)
-	must(t, m.PowerOff(t.Context()))
+	must.NoError(t, m.PowerOff(t.Context()))
 	for range 3 {
 		wantError(t, m.PowerOn(t.Context()), redfish.ErrLogin)
 	}
@@ -86,7 +87,7 @@ func TestSessionIsClosedWhereverTheBMCNamesIt(t *testing.T) {
 	} {
 		s := newScripted(t)
 		s.hooks["POST "+sessions] = login
-		must(t, connect(t, s.config).Close())
+		must.NoError(t, connect(t, s.config).Close())
 		s.wantChanges(t, "DELETE "+sessions+"/9")
 	}
 }
@@ -110,7 +111,7 @@ func TestRedirectsStayOnTheBMCAndKeepTheirMethod(t *testing.T) {
 func TestBusyBMCIsWaitedFor(t *testing.T) {
 	s := newScripted(t)
 	s.hooks["POST "+reset] = times(2, refuse(503, "Base.1.8.ServiceTemporarilyUnavailable", ""))
-	must(t, connect(t, s.config).PowerOn(t.Context()))
+	must.NoError(t, connect(t, s.config).PowerOn(t.Context()))
 }
 
 func TestTasksAreFollowed(t *testing.T) {
@@ -137,7 +138,7 @@ func TestTasksAreFollowed(t *testing.T) {
 			wantError(t, err, nil, c.failure)
 			s.wantChanges(t)
 		} else {
-			must(t, err)
+			must.NoError(t, err)
 			s.wantChanges(t, "SecureBootEnable")
 		}
 		if len(steps) > 0 {

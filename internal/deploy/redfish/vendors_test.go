@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/deploy/redfish"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func TestHTTPBootIsNotOfferedWithoutAPropertyForTheURL(t *testing.T) {
@@ -35,7 +36,7 @@ func TestSupermicroBootsItsVirtualDriveInUEFIMode(t *testing.T) {
 		actions["#VirtualMedia.InsertMedia"] = object{"target": insert}
 		return false
 	}
-	must(t, connect(t, s.config).BootOnce(t.Context(), redfish.Medium, iso))
+	must.NoError(t, connect(t, s.config).BootOnce(t.Context(), redfish.Medium, iso))
 	s.wantChanges(t, eject, insert+` {"Image":"`+iso+`"}`, `"UsbCd"}`, `"UsbCd","BootSourceOverrideMode":"UEFI"`)
 }
 
@@ -44,8 +45,8 @@ func TestOldIDRACBootsItsVirtualDriveByAnAttribute(t *testing.T) {
 	s.set(system, object{"Manufacturer": "Dell Inc."})
 	s.set(manager+"/Attributes", object{})
 	m := connect(t, s.config)
-	must(t, m.BootOnce(t.Context(), redfish.Medium, iso))
-	must(t, m.CancelBoot(t.Context()))
+	must.NoError(t, m.BootOnce(t.Context(), redfish.Medium, iso))
+	must.NoError(t, m.CancelBoot(t.Context()))
 	s.wantChanges(t, insert, `FirstBootDevice":"VCD-DVD"`, `FirstBootDevice":"Normal"`)
 }
 
@@ -55,8 +56,8 @@ func TestNewIDRACTakesTheBootSourceInItsPendingSettings(t *testing.T) {
 	s.set(system+"/Settings", object{})
 	s.hooks["PATCH "+system] = refuse(400, "Base.1.12.PropertyNotWritable", "")
 	m := connect(t, s.config)
-	must(t, m.BootOnce(t.Context(), redfish.PXE, ""))
-	must(t, m.CancelBoot(t.Context()))
+	must.NoError(t, m.BootOnce(t.Context(), redfish.PXE, ""))
+	must.NoError(t, m.CancelBoot(t.Context()))
 	s.wantChanges(t, `/Settings {"Boot":{"BootSourceOverrideEnabled":"Once"`, `/Settings {"Boot":{"BootSourceOverrideEnabled":"Disabled"`)
 }
 
@@ -71,7 +72,7 @@ func TestIDRACDescribesCertificatesWithoutReturningThem(t *testing.T) {
 	wantError(t, err, redfish.ErrUnsupported, "SecureBootPolicy")
 	s.wantChanges(t)
 	_, err = m.Enrol(t.Context(), c)
-	must(t, err)
+	must.NoError(t, err)
 	s.wantChanges(t, `{"SecureBootEnable":true}`)
 }
 
@@ -86,15 +87,15 @@ func TestDriveWithoutActionsIsPatched(t *testing.T) {
 	s := newScripted(t)
 	delete(s.documents[drive], "Actions")
 	m := connect(t, s.config)
-	must(t, m.BootOnce(t.Context(), redfish.Medium, iso))
-	must(t, m.Eject(t.Context(), iso))
+	must.NoError(t, m.BootOnce(t.Context(), redfish.Medium, iso))
+	must.NoError(t, m.Eject(t.Context(), iso))
 	s.wantChanges(t, `"Inserted":true`, `"Cd"`, `{"Image":null,"Inserted":false}`)
 }
 
 func TestTransferProtocolIsSentWhenItIsRequired(t *testing.T) {
 	s := newScripted(t)
 	s.hooks["POST "+insert] = times(1, refuse(400, "Base.1.8.ActionParameterMissing", "TransferProtocolType is missing."))
-	must(t, connect(t, s.config).BootOnce(t.Context(), redfish.Medium, iso))
+	must.NoError(t, connect(t, s.config).BootOnce(t.Context(), redfish.Medium, iso))
 	s.wantChanges(t, `"TransferProtocolType":"HTTP"`, `"Cd"`)
 }
 
@@ -121,7 +122,7 @@ func TestEveryKindOfETagIsSatisfied(t *testing.T) {
 		s.set(system, object{"@odata.etag": `W/"1"`})
 		s.hooks["PATCH "+system] = when(func(r *http.Request, _ string) bool { return r.Header.Get("If-Match") != accepted },
 			reply(412, ""))
-		must(t, connect(t, s.config).BootOnce(t.Context(), redfish.PXE, ""))
+		must.NoError(t, connect(t, s.config).BootOnce(t.Context(), redfish.PXE, ""))
 	}
 }
 

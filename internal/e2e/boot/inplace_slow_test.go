@@ -25,12 +25,13 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	nodeslot "github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 	"github.com/strongroom/strongroom/internal/operate/slotimage"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // TestUpgradeInPlace follows one machine with Secure Boot and TPM-bound data through two upgrades that fall back, one
@@ -202,26 +203,20 @@ type slotMachine struct {
 
 func newSlotMachine(t *testing.T, dir string) *slotMachine {
 	t.Helper()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	cable, err := network.New(testLog())
-	must(err)
+	must.NoError(t, err)
 	t.Cleanup(func() { cable.Close() })
 	lease, err := cable.Lease(vm.DefaultName, lab.PortAPI)
-	must(err)
+	must.NoError(t, err)
 	access := lab.Access{Authority: newAuthority(t), Hosts: []string{lease.Host()}}
 	access.Proxy, err = cable.Proxy()
-	must(err)
+	must.NoError(t, err)
 	access.Operators, err = lab.NewOperators(operator.DefaultPort)
-	must(err)
+	must.NoError(t, err)
 	tpm, err := vm.NewTPM(t.TempDir())
-	must(err)
+	must.NoError(t, err)
 	recipient, err := age.GenerateX25519Identity()
-	must(err)
+	must.NoError(t, err)
 	a := adminWith(t, access)
 	a.Wait = 4 * bootTimeout
 	return &slotMachine{t: t, authority: access.Authority, api: a.nodes, runner: a.Runner, config: lab.NodeConfig{
@@ -243,7 +238,7 @@ func (m *slotMachine) boot() *lab.Node {
 
 func (m *slotMachine) member() (member procedure.Member) {
 	m.t.Helper()
-	nodetest.Eventually(m.t, "the operator's API answers", 2*time.Minute, func() error {
+	eventually.Succeeds(m.t, "the operator's API answers", 2*time.Minute, func() error {
 		member = procedure.SurveyAll(m.t.Context(), m.api, messages.SurveyParameters{})[0]
 		return member.Err
 	})

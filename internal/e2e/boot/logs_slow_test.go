@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // TestBootShipsLogs boots an image that ships its journal to systemd-journal-remote, behind an HAProxy that requires the node's certificate. Vault's audit log
@@ -133,7 +134,7 @@ func receiveLogs(t *testing.T, segment *network.Network, authority *lab.Authorit
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir, front, back := t.TempDir(), freeAddress(t), freeAddress(t)
+	dir, front, back := t.TempDir(), porttest.Address(t, "127.0.0.1"), porttest.Address(t, "127.0.0.1")
 	config := fmt.Sprintf(`defaults
   mode http
   timeout connect 5s
@@ -183,16 +184,6 @@ backend remote
 		text, _ := exec.CommandContext(ctx, "journalctl", "--directory="+out, "--output=json", "--all", "--quiet", match).Output()
 		return string(text)
 	}
-}
-
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 // forwardTo forwards each connection to an address of the real host.

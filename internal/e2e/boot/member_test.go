@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 const (
@@ -99,27 +100,21 @@ func becomeCluster(t *testing.T, node *lab.Node) (key, token string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	key = initialised.Keys[0]
 	client.SetToken(initialised.RootToken)
 	_, err = client.Sys().UnsealWithContext(ctx, key)
-	must(err)
+	must.NoError(t, err)
 	awaitActive(t, ctx, client)
 	sys := client.Sys()
-	must(lab.EnableAudit(ctx, client))
-	must(lab.ConfigureAutopilot(ctx, client, true, 3))
-	must(sys.EnableAuthWithOptionsWithContext(ctx, "userpass", &vault.EnableAuthOptions{Type: "userpass"}))
-	must(sys.PutPolicyWithContext(ctx, "strongroom-agent", bootstrap.AgentPolicy))
+	must.NoError(t, lab.EnableAudit(ctx, client))
+	must.NoError(t, lab.ConfigureAutopilot(ctx, client, true, 3))
+	must.NoError(t, sys.EnableAuthWithOptionsWithContext(ctx, "userpass", &vault.EnableAuthOptions{Type: "userpass"}))
+	must.NoError(t, sys.PutPolicyWithContext(ctx, "strongroom-agent", bootstrap.AgentPolicy))
 	secret, err := client.Auth().Token().CreateOrphanWithContext(ctx, &vault.TokenCreateRequest{
 		Period: "72h", Policies: []string{"strongroom-agent"}, NoDefaultPolicy: true, DisplayName: "strongroom-agent",
 	})
-	must(err)
-	must(client.Auth().Token().RevokeSelfWithContext(ctx, ""))
+	must.NoError(t, err)
+	must.NoError(t, client.Auth().Token().RevokeSelfWithContext(ctx, ""))
 	return key, secret.Auth.ClientToken
 }
 

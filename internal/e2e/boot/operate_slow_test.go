@@ -15,8 +15,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // TestBootOperations runs each operation once on one node, so that every sandbox and AppArmor profile is seen to allow it.
@@ -38,7 +38,7 @@ func TestBootOperations(t *testing.T) {
 	}
 	// reports waits until the node passes, and the control fails.
 	reports := func(t *testing.T, id string) {
-		nodetest.Eventually(t, "the report shows "+id, 2*time.Minute, func() error {
+		eventually.Succeeds(t, "the report shows "+id, 2*time.Minute, func() error {
 			time.Sleep(a.Pace)
 			d, _, err := c.Node("node-1").Report(ctx)
 			if err == nil && (d.HostVerdict() != check.Pass || !slices.ContainsFunc(d.Controls, func(c report.Control) bool {

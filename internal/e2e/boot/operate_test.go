@@ -17,9 +17,9 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
@@ -68,7 +68,7 @@ func requireChanged(t *testing.T, changes ...procedure.Change) {
 func (a admin) recover(t *testing.T, ctx context.Context, nodes []*client.Node, wish procedure.Wish) {
 	t.Helper()
 	var plan procedure.Plan
-	nodetest.Eventually(t, "a recovery can be planned", 2*time.Minute, func() (err error) {
+	eventually.Succeeds(t, "a recovery can be planned", 2*time.Minute, func() (err error) {
 		plan, err = procedure.NewPlan(procedure.SurveyAll(ctx, nodes, messages.SurveyParameters{Raft: true}), wish)
 		return err
 	})
@@ -123,7 +123,7 @@ func loseQuorumAndRecover(t *testing.T, ctx context.Context, c *lab.Cluster) {
 		t.Fatal(err)
 	}
 	var returned procedure.Member
-	nodetest.Eventually(t, "the returning member is held", 8*time.Minute, func() error {
+	eventually.Succeeds(t, "the returning member is held", 8*time.Minute, func() error {
 		time.Sleep(a.Pace)
 		if returned = procedure.SurveyAll(ctx, a.nodes[:1], messages.SurveyParameters{})[0]; returned.Result.Held {
 			return nil

@@ -3,11 +3,10 @@
 package boot
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
-	"net"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
@@ -17,6 +16,9 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
 )
 
 // requireScraped has a real Prometheus scrape the nodes, and requires that it has each one's verdict: fail for nodes that are not members, pass for the others.
@@ -39,23 +41,10 @@ func requireScraped(t *testing.T, ctx context.Context, c *lab.Cluster) {
 			t.Fatal(err)
 		}
 	}
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := free.Addr().String()
-	free.Close()
-	running, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var log bytes.Buffer
-	cmd := exec.CommandContext(running, program, "--config.file="+filepath.Join(dir, "prometheus.yml"),
-		"--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+address)
-	cmd.Stdout, cmd.Stderr = &log, &log
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer cmd.Wait()
-	defer cancel()
+	address := porttest.Address(t, "127.0.0.1")
+	prometheus := proctest.Start(t, exec.CommandContext(ctx, program, "--config.file="+filepath.Join(dir, "prometheus.yml"),
+		"--storage.tsdb.path="+filepath.Join(dir, "data"), "--web.listen-address="+address))
+	defer prometheus.Stop(os.Kill)
 	want := map[string]string{}
 	for _, m := range c.Members() {
 		want[m.Name()] = "fail"
@@ -63,16 +52,12 @@ func requireScraped(t *testing.T, ctx context.Context, c *lab.Cluster) {
 			want[m.Name()] = "pass"
 		}
 	}
-	var got map[string]string
-	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); time.Sleep(clusterPollInterval) {
-		if got = verdictsOf(address); fmt.Sprint(got) == fmt.Sprint(want) {
-			t.Logf("Prometheus: %v", got)
-			return
+	eventually.Succeeds(t, "Prometheus has the verdicts", 2*time.Minute, func() error {
+		if got := verdictsOf(address); !maps.Equal(got, want) {
+			return fmt.Errorf("got %v, want %v", got, want)
 		}
-	}
-	cancel()
-	cmd.Wait()
-	t.Errorf("Prometheus has the verdicts %v, want %v\n%s", got, want, log.String())
+		return nil
+	})
 }
 
 // verdictsOf queries a Prometheus for the verdict of each job.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -16,8 +15,10 @@ import (
 	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 const proxyPort = 3128 // on network.Host
@@ -37,7 +38,7 @@ func sealBehindProxy(t *testing.T, segment *network.Network, authority *lab.Auth
 		t.Fatal(err)
 	}
 	_, sealPort, _ := net.SplitHostPort(server.Address)
-	port := nodetest.FreePort(t, "127.0.0.1")
+	port := porttest.Reserve(t)
 	for name, content := range map[string]string{
 		"hosts":          "127.0.0.1 host.lab\n",
 		"tinyproxy.conf": fmt.Sprintf("Port %d\nListen 127.0.0.1\nConnectPort %s\nBasicAuth vault opensesame\n", port, sealPort),
@@ -46,7 +47,7 @@ func sealBehindProxy(t *testing.T, segment *network.Network, authority *lab.Auth
 			t.Fatal(err)
 		}
 	}
-	tinyproxy := exec.CommandContext(t.Context(), "unshare", "--mount", "sh", "-c",
+	tinyproxy := nstest.Command(t.Context(), nstest.Mount, "sh", "-c",
 		"mount --bind hosts /etc/hosts && exec tinyproxy -d -c tinyproxy.conf")
 	tinyproxy.Dir = dir
 	if err := vm.StartChild(tinyproxy, func(error) {}); err != nil {
@@ -74,7 +75,7 @@ func requireUnsealsItself(t *testing.T, n *lab.Node) {
 	if _, err := sys.InitWithContext(t.Context(), &vault.InitRequest{RecoveryShares: 1, RecoveryThreshold: 1}); err != nil {
 		t.Fatal(err)
 	}
-	nodetest.Eventually(t, "the server unseals itself", installTimeout, func() error {
+	eventually.Succeeds(t, "the server unseals itself", installTimeout, func() error {
 		status, err := sys.SealStatusWithContext(t.Context())
 		if err == nil && (status.Sealed || status.Type != lab.SealTransit) {
 			err = fmt.Errorf("sealed: %t, by %s", status.Sealed, status.Type)

@@ -28,25 +28,19 @@ import (
 	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
-	"github.com/strongroom/strongroom/internal/testkit/netnstest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/vmlimit"
 )
 
 // rackImageVariable passes the baked image to the test's run in its network namespace.
 const rackImageVariable = "STRONGROOM_RACK_IMAGE"
 
-func mustRack(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func rackParameters(t *testing.T, keyFile string) map[string]string {
 	key, err := sign.OpenKey(keyFile)
-	mustRack(t, err)
+	must.NoError(t, err)
 	public, err := signature.PublicPEM(key.Public())
-	mustRack(t, err)
+	must.NoError(t, err)
 	return map[string]string{"seed_keys": string(public), "secure_boot": "on"}
 }
 
@@ -58,11 +52,11 @@ func rackImage(t *testing.T) string {
 	slot(t, vmlimit.Count())
 	dir := filepath.Join(workDir, "rack")
 	key, err := nodekey.New()
-	mustRack(t, err)
+	must.NoError(t, err)
 	private, err := nodekey.Encode(key)
-	mustRack(t, err)
-	mustRack(t, os.WriteFile(dir+".key", private, 0o600))
-	mustRack(t, bake(t.Context(), recipe{name: "rack", parameters: rackParameters(t, dir+".key"),
+	must.NoError(t, err)
+	must.NoError(t, os.WriteFile(dir+".key", private, 0o600))
+	must.NoError(t, bake(t.Context(), recipe{name: "rack", parameters: rackParameters(t, dir+".key"),
 		formats: []string{image.FormatRaw, image.FormatNetboot},
 		netboot: image.Netboot{InstallDisk: install.RackDisk, InstallURL: lab.RackInstallURL}}))
 	return dir
@@ -71,35 +65,35 @@ func rackImage(t *testing.T) string {
 // openRack does what imagebuild does with the files of a site.
 func openRack(t *testing.T, site, imageDir string) *rack.Rack {
 	inv, err := inventory.Load(filepath.Join(site, "rack.hcl"))
-	mustRack(t, err)
+	must.NoError(t, err)
 	manifest, err := lab.ReadManifest(filepath.Join(imageDir, image.ManifestName))
-	mustRack(t, err)
+	must.NoError(t, err)
 	profile := checktest.Compile(t, control.Profile{Server: "vault", Platform: "vm", Layout: "sealed",
 		Distribution: "debian/trixie", Parameters: rackParameters(t, inv.SeedKey)}).Profile
 	session, err := client.Open(filepath.Join(site, "contexts.yaml"), "")
-	mustRack(t, err)
+	must.NoError(t, err)
 	start := time.Now()
 	r := &rack.Rack{Inventory: inv, RootHash: manifest.RootHash, Ask: rack.Through(session), Limits: rack.DefaultLimits(),
 		Image: preflight.Image{Server: vaultProduct(t), Parameters: profile.Parameters},
 		Say:   func(name, sentence string) { t.Logf("%4.0f s %s: %s", time.Since(start).Seconds(), name, sentence) }}
 	r.Limits.Pace = 15 * time.Second // Each request starts a process, which takes an emulated node seconds.
 	_, err = inv.Check(r.Image)
-	mustRack(t, err)
+	must.NoError(t, err)
 	return r
 }
 
 // asRollout logs in to a node as docs/upgrades.md describes.
 func asRollout(t *testing.T, site string, m *emptyrack.Machine) (quorum.API, error) {
 	ca, err := os.ReadFile(filepath.Join(site, "ca.pem"))
-	mustRack(t, err)
+	must.NoError(t, err)
 	pair, err := tls.LoadX509KeyPair(filepath.Join(site, "admin.pem"), filepath.Join(site, "admin.pem"))
-	mustRack(t, err)
+	must.NoError(t, err)
 	c, err := lab.NewClient(fmt.Sprintf("https://%s:%d", m.Address, lab.PortAPI),
 		&tls.Config{RootCAs: certificates.Pool(ca), Certificates: []tls.Certificate{pair}})
-	mustRack(t, err)
+	must.NoError(t, err)
 	login := func(role string) {
 		secret, err := c.Logical().Write("auth/cert/login", map[string]any{"name": role})
-		mustRack(t, err)
+		must.NoError(t, err)
 		c.SetToken(secret.Auth.ClientToken)
 	}
 	login("admins")
@@ -113,12 +107,12 @@ func asRollout(t *testing.T, site string, m *emptyrack.Machine) (quorum.API, err
 // Running.
 func TestRackUpTakesEmptyMachinesToACluster(t *testing.T) {
 	imageDir := rackImage(t)
-	if !netnstest.Inside(t, rackImageVariable+"="+imageDir) {
+	if !nstest.Inside(t, rackImageVariable+"="+imageDir) {
 		return
 	}
 	ctx, site := t.Context(), t.TempDir()
 	hardware, err := emptyrack.Start(ctx, emptyrack.Options{Machines: 3, Dir: t.TempDir(), Log: testLog()})
-	mustRack(t, err)
+	must.NoError(t, err)
 	defer hardware.Close()
 	defer func() {
 		for _, m := range hardware.Machines {
@@ -128,18 +122,18 @@ func TestRackUpTakesEmptyMachinesToACluster(t *testing.T) {
 		}
 	}()
 	program, err := serverBinary(vaultProduct(t), image.AMD64)
-	mustRack(t, err)
+	must.NoError(t, err)
 	seal, err := lab.NewRackSite(ctx, hardware, lab.RackSiteOptions{Dir: site, Image: imageDir, SeedKey: imageDir + ".key",
 		OperatorPort: operator.DefaultPort, VaultBinary: program, Boot: []string{"medium", "http", "pxe"}})
-	mustRack(t, err)
+	must.NoError(t, err)
 	defer seal.Close()
 	r := openRack(t, site, imageDir)
 	r.Cluster = func() (quorum.API, error) { return asRollout(t, site, hardware.Machines[0]) }
 	members := func() (ids []string) {
 		t.Helper()
-		mustRack(t, r.Up(ctx, rack.Selection{}))
+		must.NoError(t, r.Up(ctx, rack.Selection{}))
 		all, err := r.Status(ctx)
-		mustRack(t, err)
+		must.NoError(t, err)
 		leaders := 0
 		for _, s := range all {
 			if ids = append(ids, s.NodeID); s.RaftRole == "leader" {
@@ -162,7 +156,7 @@ func TestRackUpTakesEmptyMachinesToACluster(t *testing.T) {
 		t.Error("the second run has restarted a member")
 	}
 
-	mustRack(t, r.Erase(ctx, rack.Erasure{Name: "node-2", Replace: true, Confirm: func(string) error { return nil }}))
+	must.NoError(t, r.Erase(ctx, rack.Erasure{Name: "node-2", Replace: true, Confirm: func(string) error { return nil }}))
 	replaced := members()
 	if replaced[0] != first[0] || replaced[1] == first[1] || replaced[2] != first[2] {
 		t.Errorf("the node ids were %q, and are %q after node-2 was replaced", first, replaced)

@@ -10,12 +10,12 @@ import (
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/lab/emptyrack"
-	"github.com/strongroom/strongroom/internal/testkit/netnstest"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 func TestRackShellReachesTheBMCsAndLeavesNothing(t *testing.T) {
 	imageDir := rackImage(t)
-	if !netnstest.Inside(t, rackImageVariable+"="+imageDir) {
+	if !nstest.Inside(t, rackImageVariable+"="+imageDir) {
 		return
 	}
 	program, err := serverBinary(vaultProduct(t), image.AMD64)

@@ -24,7 +24,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // TestRestoreOnANode restores more than 200 MB into a new cluster of one booted node, with imagebuild. Before that an upload stands still for longer
@@ -39,12 +40,6 @@ func TestRestoreOnANode(t *testing.T) {
 	archive, identity, oldToken := lostCluster(t, c, dir)
 	ctx, cancel := context.WithTimeout(t.Context(), 45*time.Minute)
 	defer cancel()
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	await := func(what string, try func(context.Context) error) {
 		t.Helper()
 		ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
@@ -53,14 +48,14 @@ func TestRestoreOnANode(t *testing.T) {
 			t.Fatalf("%s: %v", what, err)
 		}
 	}
-	check(c.Up(ctx))
+	must.NoError(t, c.Up(ctx))
 	empty := freeData(t, ctx, c.Node(name))
 
 	file, err := os.Open(archive)
-	check(err)
+	must.NoError(t, err)
 	defer file.Close()
 	plain, err := age.Decrypt(file, identity)
-	check(err)
+	must.NoError(t, err)
 	body, feed := io.Pipe()
 	defer feed.Close()
 	client := clientOf(t, c, name)
@@ -68,10 +63,10 @@ func TestRestoreOnANode(t *testing.T) {
 		body.CloseWithError(fmt.Errorf("the upload has ended: %v", client.Sys().RaftSnapshotRestoreWithContext(ctx, body, true)))
 	}()
 	_, err = io.CopyN(feed, plain, 10e6)
-	check(err)
+	must.NoError(t, err)
 	time.Sleep(95 * time.Second)
 	_, err = io.CopyN(feed, plain, 90e6)
-	check(err)
+	must.NoError(t, err)
 	await("the upload takes room on the data partition", func(ctx context.Context) error {
 		if taken := empty - freeData(t, ctx, c.Node(name)); taken < 80e6 {
 			return fmt.Errorf("only %.0f bytes", taken)
@@ -79,8 +74,8 @@ func TestRestoreOnANode(t *testing.T) {
 		return nil
 	})
 	time.Sleep(45 * time.Second) // the kernel writes the file to the disk
-	check(c.Kill(name))
-	check(c.Start(ctx, name))
+	must.NoError(t, c.Kill(name))
+	must.NoError(t, c.Start(ctx, name))
 	await("the node is active again", func(ctx context.Context) error { return lab.AwaitLeadership(ctx, clientOf(t, c, name)) })
 	if taken := empty - freeData(t, ctx, c.Node(name)); taken > 40e6 {
 		t.Errorf("the interrupted upload still takes %.0f bytes", taken)
@@ -88,14 +83,14 @@ func TestRestoreOnANode(t *testing.T) {
 
 	n := c.Node(name)
 	_, agentPort, err := net.SplitHostPort(n.Address(c.Services().Telemetry))
-	check(err)
-	check(errors.Join(os.WriteFile(filepath.Join(dir, "ca.pem"), c.CA(), 0o600), os.WriteFile(filepath.Join(dir, "key.txt"), []byte(identity.String()), 0o600)))
+	must.NoError(t, err)
+	must.NoError(t, errors.Join(os.WriteFile(filepath.Join(dir, "ca.pem"), c.CA(), 0o600), os.WriteFile(filepath.Join(dir, "key.txt"), []byte(identity.String()), 0o600)))
 	command := exec.CommandContext(ctx, filepath.Join(dir, "imagebuild"), "snapshot", "restore", archive, "--identity", "key.txt", "--agent-port", agentPort)
 	command.Dir = dir
 	command.Env = []string{"VAULT_ADDR=https://" + n.Address(c.Services().API), "VAULT_CACERT=ca.pem", "VAULT_TOKEN=" + string(c.Keys().RootToken.Reveal())}
 	out, err := command.CombinedOutput()
 	t.Logf("imagebuild snapshot restore:\n%s", out)
-	check(err)
+	must.NoError(t, err)
 	if strings.Contains(string(out), "warning") || !strings.Contains(string(out), "free, and needs up to") {
 		t.Error("not every check was made")
 	}
@@ -125,64 +120,45 @@ func freeData(t *testing.T, ctx context.Context, n *lab.Node) float64 {
 
 // lostCluster runs a server on this machine with the seal of the lab, fills it, and returns its encrypted snapshot and its root token.
 func lostCluster(t *testing.T, c *lab.Cluster, dir string) (archive string, identity *age.X25519Identity, token string) {
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-	ctx, storage := t.Context(), t.TempDir()
+	ctx := t.Context()
 	sealing, err := c.Transit().Token(ctx)
-	check(err)
-	address := fmt.Sprintf("127.0.0.1:%d", nodetest.FreePort(t, "127.0.0.1"))
-	config := fmt.Sprintf(`disable_mlock = true
-api_addr = "http://%[1]s"
-cluster_addr = "https://127.0.0.1:%[2]d"
-storage "raft" { path = %[3]q }
-listener "tcp" {
-  address = %[1]q
-  cluster_address = "127.0.0.1:%[2]d"
-  tls_disable = true
-}
-seal "transit" {
-  address = "https://%[4]s"
-  token = %[5]q
-  key_name = %[6]q
+	must.NoError(t, err)
+	ca := filepath.Join(t.TempDir(), "ca.pem")
+	must.NoError(t, os.WriteFile(ca, c.CA(), 0o600))
+	seal := fmt.Sprintf(`seal "transit" {
+  address = "https://%s"
+  token = %q
+  key_name = %q
   mount_path = "transit/"
-  tls_ca_cert = "%[3]s/ca.pem"
+  tls_ca_cert = %q
 }
-`, address, nodetest.FreePort(t, "127.0.0.1"), storage, c.Transit().Address, sealing.Reveal(), lab.TransitKey)
-	check(errors.Join(os.WriteFile(filepath.Join(storage, "ca.pem"), c.CA(), 0o600), os.WriteFile(filepath.Join(storage, "server.hcl"), []byte(config), 0o600)))
-	server := exec.Command(c.Options().VaultBinary, "server", "-config="+filepath.Join(storage, "server.hcl"))
-	check(server.Start())
-	defer func() { _ = server.Process.Kill(); _ = server.Wait() }()
-	client, err := lab.NewClient("http://"+address, nil)
-	check(err)
-	nodetest.Eventually(t, "the server responds", 2*time.Minute, func() error { _, err := client.Sys().SealStatus(); return err })
-	made, err := client.Sys().Init(&vault.InitRequest{RecoveryShares: 1, RecoveryThreshold: 1})
-	check(err)
-	client.SetToken(made.RootToken)
-	check(lab.AwaitLeadership(ctx, client))
-	check(client.Sys().Mount("kv", &vault.MountInput{Type: "kv"}))
+`, c.Transit().Address, sealing.Reveal(), lab.TransitKey, ca)
+	server := servertest.Start(t, c.Options().VaultBinary, &servertest.Config{Extra: seal})
+	defer server.Stop(os.Kill)
+	server.Activate(t)
+	client, err := lab.NewClient(server.URL, nil)
+	must.NoError(t, err)
+	client.SetToken(server.Token)
+	must.NoError(t, client.Sys().Mount("kv", &vault.MountInput{Type: "kv"}))
 	_, err = client.Logical().Write("kv/canary", map[string]any{"value": "from the lost cluster"})
-	check(err)
+	must.NoError(t, err)
 	random := make([]byte, 300_000)
 	_, _ = rand.Read(random)
 	for i := range 520 {
 		_, err := client.Logical().Write(fmt.Sprint("kv/", i), map[string]any{"value": base64.StdEncoding.EncodeToString(random)})
-		check(err)
+		must.NoError(t, err)
 	}
 
 	identity, err = age.GenerateX25519Identity()
-	check(err)
+	must.NoError(t, err)
 	file, err := os.Create(filepath.Join(dir, "lost.snap.age"))
-	check(err)
+	must.NoError(t, err)
 	defer file.Close()
 	encrypted, err := age.Encrypt(file, identity.Recipient())
-	check(err)
-	check(errors.Join(client.Sys().RaftSnapshotWithContext(ctx, encrypted), encrypted.Close()))
+	must.NoError(t, err)
+	must.NoError(t, errors.Join(client.Sys().RaftSnapshotWithContext(ctx, encrypted), encrypted.Close()))
 	if info, err := file.Stat(); err != nil || info.Size() < 200e6 {
 		t.Fatalf("the archive is too small: %v, %v", info, err)
 	}
-	return file.Name(), identity, made.RootToken
+	return file.Name(), identity, server.Token
 }
