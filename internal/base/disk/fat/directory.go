@@ -49,7 +49,11 @@ func (l *Layout) ParseDirectory(content []byte) Directory {
 		switch attributes := e[11]; {
 		case e[0] == deleted:
 		case attributes&0x3f == attrLongName:
-			beginsName := e[0]&lastPart != 0 || long == nil || len(long) >= maxLongName
+			beginsName := e[0]&lastPart != 0
+			continuesName := long != nil && len(long) < maxLongName && e[13] == sum
+			if !beginsName && !continuesName {
+				break // The long name is damaged, so the file has only its short name.
+			}
 			if beginsName {
 				long = nil
 				sum = e[13]
