@@ -66,7 +66,7 @@ func (c *Client) send(ctx context.Context, host string, r request) ([]byte, erro
 	if len(content) > takeover.MaxResponse {
 		return nil, fmt.Errorf("%s: %w", r.endpoint(), vault.ErrTooLarge)
 	}
-	lacksContent := r.method == http.MethodGet && response.StatusCode == http.StatusOK && len(content) == 0
+	lacksContent := r.method == http.MethodGet && len(content) == 0
 	if err == nil && lacksContent {
 		return nil, fmt.Errorf("%s: the response is empty", r.endpoint())
 	}
