@@ -2,9 +2,11 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -127,11 +129,13 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 	if f.json() {
 		out = c.ErrOrStderr()
 	}
-	if err := printSurvivors(out, members); err != nil {
+	var survivors strings.Builder
+	if err := printSurvivors(&survivors, members); err != nil {
 		return err
 	}
 	plan, err := f.plan(members, nodes, kept)
 	if err != nil {
+		fmt.Fprint(out, &survivors)
 		return err
 	}
 	steps := plan.Steps()
@@ -141,8 +145,11 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 	case f.discard:
 		steps = []string{"Delete the copies of the Raft data on these nodes."}
 	}
-	shown := commandline.Plan{Text: "\n", Steps: steps, Warnings: plan.Warnings, Record: out}
-	shown.Document = recoveryDocument(members, steps, plan.Warnings)
+	shown := commandline.Plan{Text: survivors.String() + "\n", Steps: steps, Warnings: plan.Warnings, Record: out}
+	if f.riskQuorum {
+		shown.Warn(quorumAtRisk)
+	}
+	shown.Document = recoveryDocument(members, steps, shown.Warnings)
 	if err := commandline.ConfirmPlan(c, shown); err != nil {
 		return err
 	}

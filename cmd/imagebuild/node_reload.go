@@ -64,7 +64,7 @@ admin can send the file with --node-config. The node then uses it at every boot,
 	f.registerTimeout(c, "wait")
 	f.registerRisk(c)
 	c.Flags().StringVar(&file, "node-config", "", "send the node.hcl in `FILE`; requires the role admin")
-	c.Flags().BoolVar(&p.Forget, "from-source", false, "return from a file that was sent to the source's; requires the role admin")
+	c.Flags().BoolVar(&p.Forget, "from-source", false, "discard a node.hcl that was sent, and read the source again; requires the role admin")
 	c.Flags().BoolVar(&p.NoProof, "no-proof", false, "keep a change that breaks new connections; requires the role admin")
 	commandline.Renamed(c, "file", "node-config")
 	commandline.Renamed(c, "forget", "from-source")
@@ -80,7 +80,7 @@ func (f *changeFlags) confirmReload(c *cobra.Command, nodes []*client.Node, file
 	case p.Content != nil:
 		action = "Apply " + file + " as the node.hcl of"
 	case p.Forget:
-		action = "Discard the node.hcl that was sent, and apply the source's, on"
+		action = "Discard the node.hcl that was sent, and read the source again, on"
 	}
 	warnings := []string{"A server restarts if its configuration has changed."}
 	if p.NoProof {

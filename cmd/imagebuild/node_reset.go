@@ -39,26 +39,12 @@ command requires the role admin.`,
 			if err != nil {
 				return err
 			}
-			m := procedure.SurveyAll(c.Context(), nodes, messages.SurveyParameters{})[0]
-			if m.Err != nil {
-				return fmt.Errorf("%s: %w", m.Node.Address, m.Err)
-			}
-			session, err := f.session(c)
-			if err == nil && !abandon {
-				err = procedure.CheckReset(c.Context(), session, m)
-			}
+			var m procedure.Member
+			err = commandline.Confirm(c, func() (commandline.Plan, error) {
+				m = procedure.SurveyAll(c.Context(), nodes, messages.SurveyParameters{})[0]
+				return f.planReset(c, m, abandon)
+			})
 			if err != nil {
-				return err
-			}
-			plan := commandline.Plan{Record: c.ErrOrStderr()}
-			plan.Step("Destroy the data of %s, and start the node afresh.", describeMember(m))
-			if abandon {
-				plan.Warn("With --abandon the data is destroyed even if it is the last copy.")
-			}
-			if f.riskQuorum {
-				plan.Warn(quorumAtRisk)
-			}
-			if err := commandline.ConfirmPlan(c, plan); err != nil {
 				return err
 			}
 			p := messages.ResetParameters{RiskQuorum: f.riskQuorum, Abandon: abandon}
@@ -74,4 +60,25 @@ command requires the role admin.`,
 		What:       "one node and its cluster: removes the member, and destroys its data",
 		Unattended: commandline.Refuses,
 	})
+}
+
+// planReset fails if the node may have writes that its cluster lacks, unless they are abandoned.
+func (f *changeFlags) planReset(c *cobra.Command, m procedure.Member, abandon bool) (commandline.Plan, error) {
+	plan := commandline.Plan{Record: c.ErrOrStderr(), Recheck: true}
+	if m.Err != nil {
+		return plan, fmt.Errorf("%s: %w", m.Node.Address, m.Err)
+	}
+	plan.Step("Destroy the data of %s, and start the node afresh.", describeMember(m))
+	if f.riskQuorum {
+		plan.Warn(quorumAtRisk)
+	}
+	if abandon {
+		plan.Warn("With --abandon the data is destroyed even if it is the last copy.")
+		return plan, nil
+	}
+	session, err := f.session(c)
+	if err != nil {
+		return plan, err
+	}
+	return plan, procedure.CheckReset(c.Context(), session, m)
 }

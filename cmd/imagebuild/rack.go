@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -245,8 +244,7 @@ nodes do not need it for later boots.`,
 				return err
 			}
 			selection := rack.Selection{Names: names, Restart: f.restart}
-			err = commandline.Confirm(c, func() (commandline.Plan, error) { return planRack(c.Context(), r, selection) })
-			if err != nil {
+			if err := confirmRackUp(c, r, selection); err != nil {
 				return err
 			}
 			return r.Up(c.Context(), selection)
@@ -262,9 +260,40 @@ nodes do not need it for later boots.`,
 	})
 }
 
-func planRack(ctx context.Context, r *rack.Rack, selection rack.Selection) (commandline.Plan, error) {
+// confirmRackUp fails a dry run if a machine is blocked, as rack plan does.
+func confirmRackUp(c *cobra.Command, r *rack.Rack, selection rack.Selection) error {
+	var blocked []error
+	err := commandline.Confirm(c, func() (commandline.Plan, error) {
+		steps, err := r.Plan(c.Context(), selection)
+		if err != nil {
+			return commandline.Plan{}, err
+		}
+		blocked = blockedMachines(steps)
+		// Going on would only repeat a refused login, for which a BMC may lock the account.
+		allBlocked := len(blocked) == len(steps)
+		if allBlocked && !commandline.DryRun(c) {
+			return commandline.Plan{}, errors.Join(blocked...)
+		}
+		return planRack(steps, selection), nil
+	})
+	if errors.Is(err, commandline.ErrPreviewed) && len(blocked) > 0 {
+		return errors.Join(blocked...)
+	}
+	return err
+}
+
+func blockedMachines(steps []rack.Step) []error {
+	var blocked []error
+	for _, s := range steps {
+		if s.Action == rack.Blocked {
+			blocked = append(blocked, fmt.Errorf("%s: %s", s.Name, s.Detail))
+		}
+	}
+	return blocked
+}
+
+func planRack(steps []rack.Step, selection rack.Selection) commandline.Plan {
 	plan := commandline.Plan{Recheck: true}
-	steps, err := r.Plan(ctx, selection)
 	for _, s := range steps {
 		switch s.Action {
 		case rack.Blocked:
@@ -279,7 +308,7 @@ func planRack(ctx context.Context, r *rack.Rack, selection rack.Selection) (comm
 	if selection.Restart {
 		plan.Warn("With --restart a machine that is to be installed loses its power if it is on.")
 	}
-	return plan, err
+	return plan
 }
 
 func newRackEraseCommand(replace bool) *cobra.Command {

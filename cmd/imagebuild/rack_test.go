@@ -19,8 +19,9 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
-func TestRackCommandsReportEachMachine(t *testing.T) {
-	b, operators := bmctest.Start(t, bmctest.Options{}), operatortest.NewSite(t)
+// rackOfOne returns the text of an inventory with one machine, its image, and the context file of its node.
+func rackOfOne(t *testing.T, b *bmctest.BMC) (text, image, contexts string) {
+	operators := operatortest.NewSite(t)
 	n := operators.Start("node-1", worker.Handlers{operator.Status: func(_ context.Context, c *worker.Call) (any, error) {
 		if !b.Machine.On() {
 			return nil, errors.New("the machine is off")
@@ -29,7 +30,7 @@ func TestRackCommandsReportEachMachine(t *testing.T) {
 			Verdict: &operator.Verification{Verdict: "pass", Stage: "member"},
 			Server:  operator.ServerStatus{State: operator.ServerActive, Role: "leader"}}, nil
 	}})
-	contexts := operators.ContextFile(operators.Issue(operator.Reader))
+	contexts = operators.ContextFile(operators.Issue(operator.Reader))
 	if err := client.Update(contexts, func(f *client.File) error {
 		f.Contexts["test"].Port = int(netip.MustParseAddrPort(n.Address).Port())
 		return nil
@@ -37,8 +38,8 @@ func TestRackCommandsReportEachMachine(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv("BMC_PASSWORD", b.Password)
-	image := manifestWith(t, func(map[string]string) {})
-	text := fmt.Sprintf(`image    = %q
+	image = manifestWith(t, func(map[string]string) {})
+	text = fmt.Sprintf(`image    = %q
 seed_key = "seed.key"
 machine "one" {
   mac     = "52:54:00:00:00:01"
@@ -62,8 +63,16 @@ machine "one" {
   }
 }
 `, image, b.Config.Address, b.Config.Username, b.Config.Fingerprint)
+	return text, image, contexts
+}
+
+func TestRackCommandsReportEachMachine(t *testing.T) {
+	b := bmctest.Start(t, bmctest.Options{})
+	text, image, contexts := rackOfOne(t, b)
 	good := writeTemporary(t, "rack.hcl", text)
 	bad := writeTemporary(t, "bad.hcl", strings.Replace(text, "api_addr ", "api_adr ", 1))
+	t.Setenv("WRONG_PASSWORD", "wrong")
+	blocked := writeTemporary(t, "rack.hcl", strings.Replace(text, "BMC_PASSWORD", "WRONG_PASSWORD", 1))
 	withBlocks := func(blocks string) string {
 		return writeTemporary(t, "rack.hcl", strings.Replace(text, "node {\n", "node {\n"+blocks, 1))
 	}
@@ -86,6 +95,7 @@ machine "one" {
 		{unshipped, "status", true, "without log shipping"},
 		{unshipped, "plan", false, "without log shipping"},
 		{expired, "plan --node-hcl one", true, "share holder: cannot encrypt"},
+		{blocked, "up --dry-run", false, "one is blocked"},
 		{good, "up", true, "one: it is a verified member"},
 		{good, "status", true, "on     vault 1.4.0  pass     active  leader"},
 		{good, "plan", true, "one      nothing  it is a verified member"},

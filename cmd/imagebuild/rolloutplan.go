@@ -95,19 +95,49 @@ func (f *rolloutFlags) confirm(c *cobra.Command, command []string, makePlan func
 			return commandline.Plan{}, err
 		}
 		var table strings.Builder
-		err = nodes.writeText(&table)
-		plan := commandline.Plan{Text: table.String() + "\n"}
-		if f.inPlace.on {
-			plan.Step("Stage the image %s on the numbered nodes, and reboot them into it in that order.", nodes.ImageVersion)
-			return plan, err
+		if err := nodes.writeText(&table); err != nil {
+			return commandline.Plan{}, err
 		}
+		plan := commandline.Plan{Text: table.String() + "\n", Recheck: true}
+		f.addSteps(&plan, nodes, command)
+		for _, n := range nodes.Nodes {
+			if n.Order == 0 && !n.RunsTarget {
+				plan.Warn("The image of %s is unknown. The rollout includes this node if it turns out to be outdated.", n.ID)
+			}
+		}
+		return plan, nil
+	})
+}
+
+// addSteps names the nodes in the steps, so that the answer does not apply to other nodes.
+func (f *rolloutFlags) addSteps(plan *commandline.Plan, nodes rolloutPlan, command []string) {
+	outdated := strings.Join(nodes.outdated(), ", then ")
+	switch {
+	case outdated == "":
+		plan.Step("Finish an interrupted rollout, if there is one. No node is known to be outdated.")
+	case f.inPlace.on:
+		plan.Step("Stage the image %s on the numbered nodes.", nodes.ImageVersion)
+		plan.Step("Reboot %s.", outdated)
+	default:
 		if f.add != "" {
 			plan.Step("Before each removal, start a new machine with: %s", f.add)
 		}
-		plan.Step("Remove each numbered node from the cluster, in that order, and run: %s", strings.Join(command, " "))
-		plan.Step("Go on only when its successor runs the image %s and is a healthy voter.", nodes.ImageVersion)
-		return plan, err
-	})
+		plan.Step("Remove %s from the cluster. After each removal, run: %s", outdated, strings.Join(command, " "))
+		plan.Step("Go on only when the node's successor runs the image %s and is a healthy voter.", nodes.ImageVersion)
+	}
+}
+
+// outdated returns the ids of the nodes that get the image, in the order of their turns.
+func (p rolloutPlan) outdated() []string {
+	nodes := slices.Clone(p.Nodes)
+	slices.SortFunc(nodes, func(a, b plannedNode) int { return cmp.Compare(a.Order, b.Order) })
+	var ids []string
+	for _, n := range nodes {
+		if n.Order > 0 {
+			ids = append(ids, n.ID)
+		}
+	}
+	return ids
 }
 
 // planRollout returns what a rollout would do.

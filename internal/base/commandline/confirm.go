@@ -37,29 +37,46 @@ func Confirm(c *cobra.Command, makePlan func() (Plan, error)) error {
 		return ErrPreviewed
 	}
 
+	if attended {
+		return confirmOnTerminal(c, plan, makePlan)
+	}
+	if plan.Record != nil {
+		fmt.Fprint(plan.Record, plan)
+	}
+	if Agreed(c) {
+		return nil
+	}
+	if err := ask(c, c.ErrOrStderr()); err != nil {
+		return err
+	}
+	return recheck(plan, makePlan)
+}
+
+func confirmOnTerminal(c *cobra.Command, plan Plan, makePlan func() (Plan, error)) error {
+	asks := !Agreed(c)
 	screen := c.ErrOrStderr()
-	if attended && !Agreed(c) && !isTerminal(screen) {
+	if asks && !isTerminal(screen) {
 		// A question in a log file would look like a command that hangs.
 		if tty, err := os.OpenFile("/dev/tty", os.O_WRONLY, 0); err == nil {
 			defer tty.Close()
 			screen = tty
 		}
 	}
-	if plan.Record != nil {
+	if isTerminal(plan.Record) {
+		screen = plan.Record
+	}
+	fmt.Fprint(screen, plan)
+	if asks {
+		if err := ask(c, screen); err != nil {
+			return err
+		}
+		if err := recheck(plan, makePlan); err != nil {
+			return err
+		}
+	}
+	// The record follows the answer, because a pipe to tee would print it below the question.
+	if plan.Record != nil && plan.Record != screen {
 		fmt.Fprint(plan.Record, plan)
-	}
-	seen := plan.Record == screen || isTerminal(plan.Record)
-	if attended && !seen {
-		fmt.Fprint(screen, plan)
-	}
-	if Agreed(c) {
-		return nil
-	}
-	if err := ask(c, screen); err != nil {
-		return err
-	}
-	if plan.Recheck {
-		return recheck(plan, makePlan)
 	}
 	return nil
 }
@@ -97,11 +114,14 @@ func ask(c *cobra.Command, screen io.Writer) error {
 }
 
 func recheck(confirmed Plan, makePlan func() (Plan, error)) error {
+	if !confirmed.Recheck {
+		return nil
+	}
 	now, err := makePlan()
 	if err != nil {
 		return err
 	}
-	if now.String() != confirmed.String() {
+	if now.changes() != confirmed.changes() {
 		return hints.With(errors.New("the plan is no longer the one that you have confirmed, so nothing was changed"),
 			"run the command again")
 	}

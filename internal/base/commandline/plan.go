@@ -20,8 +20,8 @@ type Plan struct {
 	Document any
 	// Record receives the plan of a real run even if nobody is at a terminal. It may be nil.
 	Record io.Writer
-	// Recheck has the plan made again after a person has answered, and refuses if it differs. It is for changes that
-	// rely on what was seen before the question.
+	// Recheck has the plan made again after a person has answered, and refuses if its steps differ, or the text of a plan
+	// without steps. It is for changes that rely on what was seen before the question.
 	Recheck bool
 }
 
@@ -49,6 +49,15 @@ func (p Plan) String() string {
 		fmt.Fprintln(&b, "Warning:", page.Printable(warning))
 	}
 	return b.String()
+}
+
+// changes returns the part of the plan that must still hold after the answer. Tables and warnings may quote errors,
+// which differ at each attempt.
+func (p Plan) changes() string {
+	if len(p.Steps) == 0 {
+		return p.Text
+	}
+	return strings.Join(p.Steps, "\n")
 }
 
 // preview writes the plan as the result of the command.
