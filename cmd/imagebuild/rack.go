@@ -269,7 +269,7 @@ func confirmRackUp(c *cobra.Command, r *rack.Rack, selection rack.Selection) err
 			return commandline.Plan{}, err
 		}
 		blocked = blockedMachines(steps)
-		// Going on would only repeat a refused login, for which a BMC may lock the account.
+		// There is nothing to confirm if no machine can go on.
 		allBlocked := len(blocked) == len(steps)
 		if allBlocked && !commandline.DryRun(c) {
 			return commandline.Plan{}, errors.Join(blocked...)
