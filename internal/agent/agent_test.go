@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -22,6 +23,9 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -65,8 +69,8 @@ func serve(t *testing.T, h http.Handler, creds node.Credentials) string {
 }
 
 func TestServerProbe(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	creds := ca.Credentials("", "*.example.net") // loopback is not in the certificate
+	ca := certtest.NewCA(t, certtest.Today())
+	creds := nodetest.Credentials(ca, "", "*.example.net") // loopback is not in the certificate
 	vault := &health{}
 	m := newMachine(t)
 	probe := func(addr string, creds node.Credentials) *serverProbe {
@@ -84,7 +88,7 @@ func TestServerProbe(t *testing.T) {
 		t.Errorf("Vault was asked %d times in a moment", vault.asked)
 	}
 
-	stranger := nodetest.NewCA(t, nodetest.Today()).Credentials("", "*.example.net")
+	stranger := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), "", "*.example.net")
 	if _, err := probe(serve(t, vault, stranger), creds).check(context.Background()); err == nil || err.Error() != "Vault does not respond" {
 		t.Errorf("a Vault with a stranger's certificate is believed: %v", err)
 	}
@@ -98,7 +102,7 @@ func TestServerProbe(t *testing.T) {
 
 // The release is exported, and one that is newer than this hostcheck is in the log once.
 func TestExportRelease(t *testing.T) {
-	creds := nodetest.NewCA(t, nodetest.Today()).Credentials("", "*.example.net")
+	creds := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), "", "*.example.net")
 	vault, m := &health{}, newMachine(t)
 	addr := serve(t, vault, creds)
 	page := func(version string) string {
@@ -172,30 +176,23 @@ func run(t *testing.T, m *machine) (addr string, stop func() error) {
 // fetch asks until something answers.
 func fetch(t *testing.T, client *http.Client, url string) (*http.Response, string) {
 	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		resp, err := client.Get(url)
-		if err == nil && resp.StatusCode == http.StatusServiceUnavailable && strings.HasSuffix(url, "/report") && time.Now().Before(deadline) {
-			resp.Body.Close() // not judged yet
-			continue
+	var resp *http.Response
+	eventually.Succeeds(t, "get "+url, time.Minute, func() (err error) {
+		resp, err = client.Get(url)
+		if err == nil && resp.StatusCode == http.StatusServiceUnavailable && strings.HasSuffix(url, "/report") {
+			resp.Body.Close()
+			return errors.New("there is no report yet")
 		}
-		if err == nil {
-			defer resp.Body.Close()
-			body, err := io.ReadAll(resp.Body)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return resp, string(body)
-		}
-		if time.Now().After(deadline) {
-			t.Fatal(err)
-		}
-	}
+		return err
+	})
+	defer resp.Body.Close()
+	return resp, string(must.Get(io.ReadAll(resp.Body)))
 }
 
 // The reason leaves a node whose Vault is kept down, over TLS.
 func TestRunServesTheReason(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	creds := ca.Credentials("", "node.example", "127.0.0.1")
+	ca := certtest.NewCA(t, certtest.Today())
+	creds := nodetest.Credentials(ca, "", "node.example", "127.0.0.1")
 	m := newMachine(t)
 	m.host = check.Fail
 	m.agent.Credentials = nodetest.WriteCredentials(t, creds)
@@ -239,8 +236,8 @@ func TestRunServesTheReason(t *testing.T) {
 }
 
 func TestRunWithoutCertificate(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	good, other := ca.Credentials("", "a.example"), ca.Credentials("", "a.example")
+	ca := certtest.NewCA(t, certtest.Today())
+	good, other := nodetest.Credentials(ca, "", "a.example"), nodetest.Credentials(ca, "", "a.example")
 	mixed := good
 	mixed.Key = other.Key
 	for name, creds := range map[string]node.Credentials{"nothing": {}, "key of another": mixed} {

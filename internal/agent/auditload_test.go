@@ -28,13 +28,16 @@ import (
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // auditedCluster is real servers with a file audit device, and the parts of their agents that send requests. The agents have the policy of the first
 // release. Their clock is the test's, so that an hour takes seconds.
 type auditedCluster struct {
 	t        testing.TB
-	servers  []*realServer
+	servers  []*servertest.Server
 	agents   []*auditedAgent
 	baseline *baseline.Baseline // the controls of stage member
 	log      string             // the audit log
@@ -59,45 +62,45 @@ func (c *auditedCluster) now() time.Time {
 func newAuditedCluster(t testing.TB, nodes, tokens int) *auditedCluster {
 	c := &auditedCluster{t: t, log: filepath.Join(t.TempDir(), "audit.log"), baseline: checktest.Compile(t, checktest.Profile())}
 	c.baseline.Controls = slices.DeleteFunc(c.baseline.Controls, func(c control.Control) bool { return c.Stage != control.StageMember })
-	creds := nodetest.NewCA(t, nodetest.Today()).Credentials("", "vault.nodes.example.net", "127.0.0.1")
-	first := startServer(t, "VAULT_BINARY", "127.0.0.1", "node-0", creds)
-	key := first.initialize()
-	first.put("sys/unseal", map[string]string{"key": key}, nil)
-	first.until("it is active", func() bool { return first.code("") == http.StatusOK })
+	creds := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), "", "vault.nodes.example.net", "127.0.0.1")
+	first := startServer(t, servertest.Vault, "127.0.0.1", "node-0", creds)
+	key := first.Initialize(t)
+	first.Unseal(t, key)
+	eventually.True(t, "it is active", time.Minute, func() bool { return first.Health(t, "") == http.StatusOK })
 	policy, err := os.ReadFile("../cluster/bootstrap/testdata/released/strongroom-agent.hcl")
 	if err != nil {
 		t.Fatal(err)
 	}
-	first.put("sys/policies/acl/strongroom-agent", map[string]string{"policy": string(policy)}, nil)
-	first.put("sys/auth/cert", map[string]string{"type": "cert"}, nil)
-	first.put("auth/cert/certs/strongroom-node", map[string]any{"certificate": string(creds.CA), "token_policies": "strongroom-agent",
+	first.Write(t, "sys/policies/acl/strongroom-agent", map[string]string{"policy": string(policy)}, nil)
+	first.Write(t, "sys/auth/cert", map[string]string{"type": "cert"}, nil)
+	first.Write(t, "auth/cert/certs/strongroom-node", map[string]any{"certificate": string(creds.CA), "token_policies": "strongroom-agent",
 		"token_no_default_policy": true, "token_ttl": "1h", "token_max_ttl": "24h"}, nil)
-	createTokens(first, tokens)
+	createTokens(t, first, tokens)
 	c.servers = append(c.servers, first)
 	for i := 1; i < nodes; i++ {
-		s := startServer(t, "VAULT_BINARY", "127.0.0.1", fmt.Sprint("node-", i), creds)
-		s.put("sys/storage/raft/join", map[string]string{"leader_api_addr": first.addr, "leader_ca_cert": string(creds.CA)}, nil)
-		s.put("sys/unseal", map[string]string{"key": key}, nil)
+		s := startServer(t, servertest.Vault, "127.0.0.1", fmt.Sprint("node-", i), creds)
+		s.Write(t, "sys/storage/raft/join", map[string]string{"leader_api_addr": first.URL, "leader_ca_cert": string(creds.CA)}, nil)
+		s.Unseal(t, key)
 		c.servers = append(c.servers, s)
 	}
 	credentials := nodetest.WriteCredentials(t, creds)
 	for i, s := range c.servers {
-		id := node.Identity{NodeID: fmt.Sprint("node-", i), CA: string(creds.CA), APIAddr: s.addr, Join: node.Join{Leaders: []node.Leader{{Address: first.addr}}}}
+		id := node.Identity{NodeID: fmt.Sprint("node-", i), CA: string(creds.CA), APIAddr: s.URL, Join: node.Join{Leaders: []node.Leader{{Address: first.URL}}}}
 		c.agents = append(c.agents, c.startAgent(s, id, credentials))
 	}
-	first.put("sys/audit/file", map[string]any{"type": "file", "options": map[string]string{"file_path": c.log}}, nil)
+	first.Write(t, "sys/audit/file", map[string]any{"type": "file", "options": map[string]string{"file_path": c.log}}, nil)
 	c.grown()
 	return c
 }
 
-func createTokens(s *realServer, n int) {
+func createTokens(t testing.TB, s *servertest.Server, n int) {
 	const clients = 50
-	s.client.Transport.(*http.Transport).MaxIdleConnsPerHost = clients
+	s.HTTP.Transport.(*http.Transport).MaxIdleConnsPerHost = clients
 	var all sync.WaitGroup
 	for range clients {
 		all.Go(func() {
 			for range n / clients {
-				s.put("auth/token/create-orphan", map[string]any{"policies": []string{"default"}, "ttl": "24h"}, nil)
+				s.Write(t, "auth/token/create-orphan", map[string]any{"policies": []string{"default"}, "ttl": "24h"}, nil)
 			}
 		})
 	}
@@ -105,12 +108,12 @@ func createTokens(s *realServer, n int) {
 }
 
 // startAgent returns when the node is a voter. Its joiner keeps watching.
-func (c *auditedCluster) startAgent(s *realServer, id node.Identity, credentials string) *auditedAgent {
+func (c *auditedCluster) startAgent(s *servertest.Server, id node.Identity, credentials string) *auditedAgent {
 	log := slog.New(slog.DiscardHandler)
 	session := cluster.NewSession(reference.Secret{}, func() *node.Auth { return &node.Auth{Method: "cert", Mount: "cert", Role: "strongroom-node"} }, certificateOf(credentials))
 	session.Now = c.now
-	api, member := NewMember(credentials, s.addr, session, log)
-	o := JoinOptions(id, server.Products[0], s.addr, credentials, session, log)
+	api, member := NewMember(credentials, s.URL, session, log)
+	o := JoinOptions(id, server.Products[0], s.URL, credentials, session, log)
 	passes := func(context.Context) error { return nil }
 	o.CheckBoot, o.CheckRun, o.Report, o.Restart = passes, passes, func(cluster.Status) {}, nil
 	o.StateDir, o.LockPath = c.t.TempDir(), filepath.Join(c.t.TempDir(), "lock")
@@ -118,7 +121,7 @@ func (c *auditedCluster) startAgent(s *realServer, id node.Identity, credentials
 	var running sync.WaitGroup
 	running.Go(func() { a.joiner.Run(c.t.Context()) })
 	c.t.Cleanup(running.Wait)
-	nodetest.Eventually(c.t, id.NodeID+" is a voter", 15*time.Minute, func() error {
+	eventually.Succeeds(c.t, id.NodeID+" is a voter", 15*time.Minute, func() error {
 		if status := a.joiner.Status(); status.State != cluster.Ready || !status.Voter {
 			return fmt.Errorf("%+v", status)
 		}
@@ -147,7 +150,7 @@ func (c *auditedCluster) run(d time.Duration) []control.Outcome {
 			outcomes[i] = c.verify(a.api, a.stage(c.t.Context()))
 			a.joiner.Retry() // its look at the server, every ten seconds
 			if passed%time.Minute == 0 {
-				nodetest.Eventually(c.t, "the metrics are scraped", time.Minute, func() error {
+				eventually.Succeeds(c.t, "the metrics are scraped", time.Minute, func() error {
 					page, err := a.api.Metrics(c.t.Context())
 					if err != nil {
 						return err
@@ -192,7 +195,7 @@ func TestAgentFindsRootTokenAndNoticesItsRevocation(t *testing.T) {
 	if got := c.run(time.Minute); got[0] != control.Fail {
 		t.Errorf("with the root token: %s", got)
 	}
-	c.servers[0].put("auth/token/revoke-self", nil, nil)
+	c.servers[0].Write(t, "auth/token/revoke-self", nil, nil)
 	if got := c.run(6 * time.Minute); got[0] != control.Pass {
 		t.Errorf("after its revocation: %s", got)
 	}
@@ -211,7 +214,7 @@ func BenchmarkAuditLog(b *testing.B) {
 			Peer: "the limit", PeerBytes: 1e6, Goal: 1})
 	}
 	for i, a := range c.agents {
-		api := host.NewAPI(host.APIOptions{Address: c.servers[i].addr, Authorities: a.material.cas, ServerName: a.material.name, Token: a.Session})
+		api := host.NewAPI(host.APIOptions{Address: c.servers[i].URL, Authorities: a.material.cas, ServerName: a.material.name, Token: a.Session})
 		c.verify(api, control.StageMember)
 	}
 	c.grown()

@@ -17,6 +17,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // joined answers as a server that has joined long ago.
@@ -29,7 +31,7 @@ func joined(w http.ResponseWriter, r *http.Request) {
 }
 
 // identityFile is what configure leaves of a node.hcl with this join block.
-func identityFile(t *testing.T, ca *nodetest.CA, join node.Join) string {
+func identityFile(t *testing.T, ca *certtest.CA, join node.Join) string {
 	t.Helper()
 	content, err := json.Marshal(node.Identity{NodeID: "node-1", ClusterName: "prod", CA: string(ca.PEM), Join: join})
 	if err != nil {
@@ -44,8 +46,8 @@ func identityFile(t *testing.T, ca *nodetest.CA, join node.Join) string {
 
 // The agent joins once the running host has passed, behind an open gate, and shows where it stands.
 func TestAgentJoins(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	creds := ca.Credentials("", "vault-1.example.net")
+	ca := certtest.NewCA(t, certtest.Today())
+	creds := nodetest.Credentials(ca, "", "vault-1.example.net")
 	leaders := node.Join{Leaders: []node.Leader{{Address: "https://vault-2.example.net:8200"}}}
 	for name, c := range map[string]struct {
 		join  node.Join
@@ -67,17 +69,17 @@ func TestAgentJoins(t *testing.T) {
 			m.agent.StateDir = t.TempDir()
 			c.edit(m)
 			_, stop := run(t, m)
-			deadline := time.Now().Add(5 * time.Second)
+			limit := time.Minute
 			if c.state == "" {
-				deadline = time.Now().Add(300 * time.Millisecond)
+				limit = 300 * time.Millisecond
 			}
 			state := ""
-			for state != string(cluster.Ready) && time.Now().Before(deadline) {
+			eventually.Within(limit, func() bool {
 				if j := m.agent.Exporter.Join(); j != nil {
 					state = j.State
 				}
-				time.Sleep(10 * time.Millisecond)
-			}
+				return state == string(cluster.Ready)
+			})
 			if err := stop(); err != nil {
 				t.Error(err)
 			}
@@ -91,8 +93,8 @@ func TestAgentJoins(t *testing.T) {
 
 // With auto_join in node.hcl the agent's joiner asks the cloud.
 func TestAgentAsksTheCloud(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	creds := ca.Credentials("", "vault-1.example.net")
+	ca := certtest.NewCA(t, certtest.Today())
+	creds := nodetest.Credentials(ca, "", "vault-1.example.net")
 	m := newMachine(t)
 	m.gateSays(check.Pass)
 	m.agent.ServerAddr = serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -3,10 +3,8 @@
 package agent
 
 import (
-	"bytes"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
 	"fmt"
 	"net"
 	"net/http"
@@ -24,12 +22,16 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // balanced is a node behind a load balancer.
 type balanced struct {
-	*realServer
+	*servertest.Server
 	name     string
 	exporter *telemetry.Exporter
 	port     string // of the agent
@@ -47,15 +49,15 @@ func TestLoadBalancer(t *testing.T) {
 			t.Skip("needs Debian's package haproxy (make deps)")
 		}
 	}
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	var nodes []*balanced
 	for i := range 3 {
 		ip, name := fmt.Sprintf("127.0.0.%d", i+1), fmt.Sprintf("vault-%d.example.net", i+1)
-		creds := ca.Credentials("", name, "vault.example.net", ip)
-		b := &balanced{realServer: startServer(t, "VAULT_BINARY", ip, name, creds), name: name, exporter: telemetry.NewExporter(telemetry.Build{})}
+		creds := nodetest.Credentials(ca, "", name, "vault.example.net", ip)
+		b := &balanced{Server: startServer(t, servertest.Vault, ip, name, creds), name: name, exporter: telemetry.NewExporter(telemetry.Build{})}
 		log := newMachine(t).agent.Log
 		material := readMaterialFrom("", nodetest.WriteCredentials(t, creds), log)
-		probe := newServerProbe(server.Products[0], b.addr, material, log)
+		probe := newServerProbe(server.Products[0], b.URL, material, log)
 		endpoint := httptest.NewUnstartedServer(b.exporter.Handler(telemetry.Probes{Alive: func() error { return nil }, Server: probe.check}, nil, log))
 		endpoint.Listener.Close()
 		if endpoint.Listener, err = net.Listen("tcp", ip+":0"); err != nil {
@@ -71,19 +73,19 @@ func TestLoadBalancer(t *testing.T) {
 	}
 	all, active := balance(t, haproxy, ca, nodes)
 
-	key := nodes[0].initialize()
-	nodes[0].put("sys/unseal", map[string]string{"key": key}, nil)
-	nodes[0].until("it leads", func() bool { return nodes[0].code("standbyok=false") == 200 })
+	key := nodes[0].Initialize(t)
+	nodes[0].Unseal(t, key)
+	eventually.True(t, "it leads", time.Minute, func() bool { return nodes[0].Health(t, "standbyok=false") == 200 })
 	expect(t, ca, "nobody is verified", all)
 	for _, n := range nodes {
 		n.judged(check.Pass)
 	}
 	expect(t, ca, "two have no key", all, nodes[0].name)
 	expect(t, ca, "two have no key", active, nodes[0].name)
-	nodes[0].put("sys/storage/raft/autopilot/configuration", map[string]string{"server_stabilization_time": "1s"}, nil)
+	nodes[0].Write(t, "sys/storage/raft/autopilot/configuration", map[string]string{"server_stabilization_time": "1s"}, nil)
 	for _, n := range nodes[1:] {
-		n.put("sys/storage/raft/join", map[string]string{"leader_api_addr": nodes[0].addr, "leader_ca_cert": string(ca.PEM)}, nil)
-		n.put("sys/unseal", map[string]string{"key": key}, nil)
+		n.Write(t, "sys/storage/raft/join", map[string]string{"leader_api_addr": nodes[0].URL, "leader_ca_cert": string(ca.PEM)}, nil)
+		n.Unseal(t, key)
 	}
 	expect(t, ca, "all are members", all, nodes[0].name, nodes[1].name, nodes[2].name)
 	expect(t, ca, "one of them leads", active, nodes[0].name)
@@ -93,12 +95,12 @@ func TestLoadBalancer(t *testing.T) {
 	nodes[2].judged(check.Pass)
 	expect(t, ca, "it is again", all, nodes[0].name, nodes[1].name, nodes[2].name)
 
-	nodes[0].until("all of them vote", func() bool { return nodes[0].voters() == 3 })
-	nodes[0].put("sys/step-down", nil, nil)
+	eventually.True(t, "all of them vote", time.Minute, func() bool { return nodes[0].voters(t) == 3 })
+	nodes[0].Write(t, "sys/step-down", nil, nil)
 	var next string
-	nodes[1].until("another one leads", func() bool {
+	eventually.True(t, "another one leads", time.Minute, func() bool {
 		for _, n := range nodes[1:] {
-			if n.code("standbyok=false") == 200 {
+			if n.Health(t, "standbyok=false") == 200 {
 				next = n.name
 			}
 		}
@@ -109,18 +111,8 @@ func TestLoadBalancer(t *testing.T) {
 }
 
 // voters counts those that can lead.
-func (b *balanced) voters() (n int) {
-	b.t.Helper()
-	request, err := http.NewRequest(http.MethodGet, b.addr+"/v1/sys/storage/raft/configuration", nil)
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	request.Header.Set("X-Vault-Token", b.token)
-	answer, err := b.client.Do(request)
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	defer answer.Body.Close()
+func (b *balanced) voters(t *testing.T) (n int) {
+	t.Helper()
 	var out struct {
 		Data struct {
 			Config struct {
@@ -128,9 +120,7 @@ func (b *balanced) voters() (n int) {
 			}
 		}
 	}
-	if err := json.NewDecoder(answer.Body).Decode(&out); err != nil {
-		b.t.Fatal(err)
-	}
+	b.Call(t, http.MethodGet, "sys/storage/raft/configuration", nil, &out)
 	for _, s := range out.Data.Config.Servers {
 		if s.Voter {
 			n++
@@ -140,7 +130,7 @@ func (b *balanced) voters() (n int) {
 }
 
 // balance starts HAProxy as the documentation has it; addresses and pace are the test's.
-func balance(t *testing.T, haproxy string, ca *nodetest.CA, nodes []*balanced) (all, active string) {
+func balance(t *testing.T, haproxy string, ca *certtest.CA, nodes []*balanced) (all, active string) {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/cluster.md")
 	if err != nil {
@@ -159,30 +149,18 @@ func balance(t *testing.T, haproxy string, ca *nodetest.CA, nodes []*balanced) (
 	active = porttest.Address(t, "127.0.0.1")
 	change := []string{"bind :8200", "bind " + all, "bind :8210", "bind " + active, "/etc/haproxy/vault-ca.pem", filepath.Join(dir, "ca.pem"), "inter 2s fall 2 rise 2", "inter 200ms fall 1 rise 1"}
 	for _, n := range nodes {
-		change = append(change, n.name+":8200 port 9810", strings.TrimPrefix(n.addr, "https://")+" port "+n.port)
+		change = append(change, n.name+":8200 port 9810", strings.TrimPrefix(n.URL, "https://")+" port "+n.port)
 	}
 	path := filepath.Join(dir, "haproxy.cfg")
 	if err := os.WriteFile(path, []byte(strings.NewReplacer(change...).Replace(config)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	var log bytes.Buffer
-	cmd := exec.Command(haproxy, "-db", "-f", path)
-	cmd.Stdout, cmd.Stderr = &log, &log
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-		if t.Failed() {
-			t.Logf("haproxy:\n%s", log.String())
-		}
-	})
+	proctest.Start(t, exec.Command(haproxy, "-db", "-f", path))
 	return all, active
 }
 
 // expect waits until traffic to a frontend comes out at these nodes and at no other: in several rounds in a row.
-func expect(t *testing.T, ca *nodetest.CA, when, frontend string, want ...string) {
+func expect(t *testing.T, ca *certtest.CA, when, frontend string, want ...string) {
 	t.Helper()
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(ca.PEM)

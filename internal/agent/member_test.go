@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // fakeMember is what an agent sees of its cluster.
@@ -72,7 +73,7 @@ func TestTokenIsKeptAlive(t *testing.T) {
 
 func TestTokenIsACredential(t *testing.T) {
 	log := slog.New(slog.NewTextHandler(io.Discard, nil))
-	dir := nodetest.WriteCredentials(t, nodetest.NewCA(t, nodetest.Today()).Credentials("", "vault-1.example.net"))
+	dir := nodetest.WriteCredentials(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), "", "vault-1.example.net"))
 	none := filepath.Join(dir, "node.json")
 	if NewSession(dir, none, log).Possible() || NewSession("", none, log).Possible() {
 		t.Error("there is a token, and nobody gave one")

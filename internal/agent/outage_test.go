@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // The unit of an earlier release has no Restart=, so it stays failed.
@@ -86,24 +87,24 @@ func TestExpiredWaiverDoesNotStopAMember(t *testing.T) {
 
 func TestServerProbeAcceptsOwnCertificateAtAnyDate(t *testing.T) {
 	day := func(n int) time.Time { return time.Now().AddDate(0, 0, n) }
-	long := nodetest.Validity{From: day(-9), Until: day(9)}
-	past := nodetest.Validity{From: day(-8), Until: day(-1)}
+	long := certtest.Validity{From: day(-9), Until: day(9)}
+	past := certtest.Validity{From: day(-8), Until: day(-1)}
 	for name, c := range map[string]struct {
-		ca, leaf          nodetest.Validity
+		ca, leaf          certtest.Validity
 		host              string
 		foreign, accepted bool
 	}{
 		"it has expired":         {long, past, "node.example", false, true},
-		"the clock is behind":    {long, nodetest.Validity{From: day(1), Until: day(2)}, "node.example", false, true},
-		"its CA has expired":     {past, nodetest.Validity{From: day(-7), Until: day(2)}, "node.example", false, true},
+		"the clock is behind":    {long, certtest.Validity{From: day(1), Until: day(2)}, "node.example", false, true},
+		"its CA has expired":     {past, certtest.Validity{From: day(-7), Until: day(2)}, "node.example", false, true},
 		"it is for another name": {long, past, "other.example", false, false},
 		"it is of another CA":    {long, past, "node.example", true, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			ca := nodetest.NewCA(t, c.ca)
-			own := ca.Credentials("", "node.example")
+			ca := certtest.NewCA(t, c.ca)
+			own := nodetest.Credentials(ca, "", "node.example")
 			if c.foreign {
-				ca = nodetest.NewCA(t, c.ca)
+				ca = certtest.NewCA(t, c.ca)
 			}
 			cert, key := ca.Issue(c.leaf, c.host)
 			vault, m := &health{}, newMachine(t)

@@ -27,6 +27,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/promtest"
 )
 
@@ -68,24 +70,20 @@ func (p *prometheus) value(expression string) (string, bool) {
 func (p *prometheus) wants(values map[string]string) {
 	p.t.Helper()
 	for expression, want := range values {
-		for deadline := time.Now().Add(60 * time.Second); ; time.Sleep(100 * time.Millisecond) {
-			got, ok := p.value(expression)
-			if ok && got == want {
-				break
+		eventually.Succeeds(p.t, "Prometheus has "+expression, time.Minute, func() error {
+			if got, ok := p.value(expression); !ok || got != want {
+				return fmt.Errorf("got %q, want %s", got, want)
 			}
-			if time.Now().After(deadline) {
-				p.t.Errorf("Prometheus has %s = %q, want %s", expression, got, want)
-				break
-			}
-		}
+			return nil
+		})
 	}
 }
 
 // TestPrometheusAndStatsD has a real Prometheus scrape an agent over TLS with basic authentication, and a StatsD
 // receiver beside it. Both learn the same verdicts.
 func TestPrometheusAndStatsD(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	creds := ca.Credentials("", "node.example", "127.0.0.1")
+	ca := certtest.NewCA(t, certtest.Today())
+	creds := nodetest.Credentials(ca, "", "node.example", "127.0.0.1")
 	dir := t.TempDir()
 	authority := filepath.Join(dir, "ca.pem")
 	if err := os.WriteFile(authority, ca.PEM, 0o600); err != nil {
@@ -118,18 +116,11 @@ func TestPrometheusAndStatsD(t *testing.T) {
 	}()
 	sent := func(line string) {
 		t.Helper()
-		for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+		eventually.True(t, "StatsD receives "+line, time.Minute, func() bool {
 			mu.Lock()
-			ok := figures[line]
-			mu.Unlock()
-			if ok {
-				return
-			}
-			if time.Now().After(deadline) {
-				t.Errorf("StatsD did not hear %s", line)
-				return
-			}
-		}
+			defer mu.Unlock()
+			return figures[line]
+		})
 	}
 
 	m := newMachine(t)

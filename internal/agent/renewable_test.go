@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // leave puts material where configure does, as a directory that was not there before.
@@ -33,8 +34,8 @@ func leave(t *testing.T, dir string, m reference.Material) {
 }
 
 func TestRenewable(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	creds := ca.Credentials("", "node.example")
+	ca := certtest.NewCA(t, certtest.Today())
+	creds := nodetest.Credentials(ca, "", "node.example")
 	dir := filepath.Join(t.TempDir(), "tls")
 	m := newMachine(t)
 	ends := map[string]time.Time{}
@@ -66,7 +67,7 @@ func TestRenewable(t *testing.T) {
 	if !r.refresh() || !shown().Equal(first) {
 		t.Error("without anything new something changed")
 	}
-	later := nodetest.Validity{From: time.Now().Add(-time.Hour), Until: time.Now().Add(20 * time.Hour)}
+	later := certtest.Validity{From: time.Now().Add(-time.Hour), Until: time.Now().Add(20 * time.Hour)}
 	cert, key := ca.Issue(later, "node.example")
 	renewed := reference.Material{Cert: cert, Key: reference.NewSecret(key), CA: ca.PEM}
 	leave(t, dir, renewed)
@@ -85,7 +86,7 @@ func TestRenewable(t *testing.T) {
 		t.Error("a key of another certificate was taken")
 	}
 
-	other := nodetest.NewCA(t, nodetest.Today()).Credentials("", "node.example")
+	other := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), "", "node.example")
 	leave(t, dir, other.Material)
 	if r.refresh() {
 		t.Error("clients go on with authorities that are no longer the node's")
@@ -100,7 +101,7 @@ func TestRenewableFromNothing(t *testing.T) {
 	if r.serverTLS() != nil {
 		t.Error("TLS without a certificate")
 	}
-	leave(t, dir, nodetest.NewCA(t, nodetest.Today()).Credentials("", "a").Material)
+	leave(t, dir, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), "", "a").Material)
 	if r.refresh() {
 		t.Error("the agent goes on in the clear")
 	}

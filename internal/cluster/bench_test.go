@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // BenchmarkJoin measures the time from the first response of a server's API until it is a voter, with a transit seal: by the joiner, and by the server's own
@@ -21,7 +22,7 @@ func BenchmarkJoin(b *testing.B) {
 			measure := func(config string, join func(*member)) time.Duration {
 				nodes++
 				m := w.add(fmt.Sprintf("node-%d", nodes)).start(config)
-				eventuallyOften(b, func() bool { _, err := readState(context.Background(), m.asked()); return err == nil })
+				eventually.True(b, "the server responds", time.Minute, func() bool { _, err := readState(context.Background(), m.asked()); return err == nil })
 				took := benchtest.Time(func() { join(m) })
 				if _, err := first.root().Logical().Write("sys/storage/raft/remove-peer", map[string]any{"server_id": m.id}); err != nil {
 					b.Fatal(err)
@@ -46,17 +47,11 @@ func BenchmarkJoin(b *testing.B) {
 			var ours, theirs []time.Duration
 			for b.Loop() {
 				ours = append(ours, measure("", byJoiner))
-				theirs = append(theirs, measure(retryJoin, func(m *member) { eventuallyOften(b, func() bool { return w.raft(first)[m.id].Voter }) }))
+				theirs = append(theirs, measure(retryJoin, func(m *member) {
+					eventually.True(b, "the node is a voter", time.Minute, func() bool { return w.raft(first)[m.id].Voter })
+				}))
 			}
 			benchtest.Report(b, benchtest.Row{What: "running server to voter, " + p.name, Took: benchtest.Median(ours), Peer: "`retry_join`", PeerTook: benchtest.Median(theirs)})
 		})
-	}
-}
-
-func eventuallyOften(b *testing.B, yes func() bool) {
-	for end := time.Now().Add(time.Minute); !yes(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(end) {
-			b.Fatal("not within a minute")
-		}
 	}
 }

@@ -20,7 +20,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
@@ -83,7 +84,7 @@ func TestProofBeforeJoin(t *testing.T) {
 		first.initialize()
 		second := w.add("second").start().answering()
 		closed := fmt.Sprintf("https://127.0.0.1:%d", porttest.Reserve(t))
-		stranger := nodetest.NewCA(t, season())
+		stranger := certtest.NewCA(t, season())
 		leaderAt := func(address, name string) node.Identity {
 			id := second.identity()
 			id.Join.Leaders = []node.Leader{{Address: address, ServerName: name}}
@@ -207,7 +208,7 @@ func TestWaitsForTheFirst(t *testing.T) {
 		j, seen := second.joiner(second.identity(first), func(o *Options) { o.Limits.Leader = time.Minute })
 		done := make(chan error, 1)
 		go func() { done <- j.Once(t.Context()) }()
-		nodetest.Eventually(t, "it says so", 10*time.Second, func() error {
+		eventually.Succeeds(t, "it says so", 10*time.Second, func() error {
 			if s := j.Status(); s.State != NoneYet || !strings.Contains(s.Reason, "there is no cluster yet") || s.Hint == "" {
 				return fmt.Errorf("%+v", s)
 			}
@@ -241,7 +242,7 @@ func TestKeyHoldersComeLate(t *testing.T) {
 		go func() { done <- j.Once(t.Context()) }()
 		waits := func() {
 			t.Helper()
-			nodetest.Eventually(t, "it waits for key holders", waitLong, func() error {
+			eventually.Succeeds(t, "it waits for key holders", waitLong, func() error {
 				if s := j.Status(); s.State != Unseal || !strings.Contains(s.Reason, "key holders") {
 					return fmt.Errorf("%+v", s)
 				}
@@ -250,7 +251,7 @@ func TestKeyHoldersComeLate(t *testing.T) {
 		}
 		waits()
 		second.kill()
-		nodetest.Eventually(t, "it notices", waitLong, func() error {
+		eventually.Succeeds(t, "it notices", waitLong, func() error {
 			if s := j.Status(); !strings.Contains(s.Reason, "stopped responding") {
 				return fmt.Errorf("%+v", s)
 			}

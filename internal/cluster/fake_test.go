@@ -20,8 +20,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // fake is a server that answers what a test wants, path by path.
@@ -37,9 +38,9 @@ type fake struct {
 // refusal is one in a row of answers.
 type refusal string
 
-func newFake(t *testing.T, ca *nodetest.CA, answers map[string]any) *fake {
+func newFake(t *testing.T, ca *certtest.CA, answers map[string]any) *fake {
 	t.Helper()
-	cert, key := ca.Issue(nodetest.Today(), "fake.example.net", "127.0.0.1")
+	cert, key := ca.Issue(certtest.Today(), "fake.example.net", "127.0.0.1")
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
 		t.Fatal(err)
@@ -125,7 +126,7 @@ func threeAlive() func() object {
 
 // pair is a local server that has not joined, and a leader.
 func pair(t *testing.T) (own, leader *fake, id node.Identity) {
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	own = newFake(t, ca, object{"sys/health": fakeHealth(false, true), "sys/seal-status": object{"type": "transit"}})
 	raft, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -325,7 +326,7 @@ func TestTokenGoesToTheProvenOnly(t *testing.T) {
 
 // A session logs in once, renews, and logs in again when its token has ended before its time.
 func TestSession(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	auth := func(token string) object {
 		return object{"auth": object{"client_token": token, "lease_duration": 3600, "renewable": true}}
 	}
@@ -380,7 +381,7 @@ func TestRunAndWake(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan struct{})
 	go func() { j.Run(ctx); close(done) }()
-	nodetest.Eventually(t, "it is refused", 5*time.Second, func() error {
+	eventually.Succeeds(t, "it is refused", 5*time.Second, func() error {
 		if s := j.Status(); s.State != Refused {
 			return fmt.Errorf("%+v", s)
 		}
@@ -390,7 +391,7 @@ func TestRunAndWake(t *testing.T) {
 	own.answers["sys/health"] = fakeHealth(true, false)
 	own.mu.Unlock()
 	j.Retry()
-	nodetest.Eventually(t, "it is a member", 5*time.Second, func() error {
+	eventually.Succeeds(t, "it is a member", 5*time.Second, func() error {
 		if s := j.Status(); s.State != Ready || s.Reason != "" {
 			return fmt.Errorf("%+v", s)
 		}

@@ -4,6 +4,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
@@ -12,7 +13,7 @@ func forEachProduct(t *testing.T, test func(*testing.T, product)) {
 	if !testsuite.Slow { // the slow tests put the servers under load
 		t.Parallel()
 	}
-	if os.Getenv("OPENBAO_BINARY") == "" {
+	if os.Getenv(servertest.OpenBao) == "" {
 		t.Run("openbao", func(t *testing.T) { t.Skip("OPENBAO_BINARY is not set") })
 	}
 	for _, p := range products(t) {

@@ -18,7 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -151,7 +151,7 @@ func (w *world) joins(m, leader *member) *Joiner {
 	m.start().answering()
 	j, seen := m.joiner(m.identity(leader), m.withCertificate)
 	// As the agent does: on a busy machine the leader may change meanwhile.
-	nodetest.Eventually(w.t, m.id+" is a member", 3*waitLong, func() error {
+	eventually.Succeeds(w.t, m.id+" is a member", 3*waitLong, func() error {
 		if err := j.Once(w.t.Context()); err != nil {
 			return fmt.Errorf("%w\n%s", err, seen.names())
 		}

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -19,9 +18,12 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -34,10 +36,10 @@ type product struct {
 // products are those that the environment names.
 func products(t testing.TB) []product {
 	var out []product
-	if b := os.Getenv("VAULT_BINARY"); b != "" {
+	if b := os.Getenv(servertest.Vault); b != "" {
 		out = append(out, product{"vault", b, false})
 	}
-	if b := os.Getenv("OPENBAO_BINARY"); b != "" {
+	if b := os.Getenv(servertest.OpenBao); b != "" {
 		out = append(out, product{"openbao", b, true})
 	}
 	if len(out) == 0 {
@@ -50,10 +52,10 @@ func products(t testing.TB) []product {
 type world struct {
 	t       testing.TB
 	product product
-	ca      *nodetest.CA
+	ca      *certtest.CA
 	seal    string // HCL
 	token   string // root
-	keys    []string
+	key     string // empty with a seal that unseals by itself
 	members []*member
 }
 
@@ -64,9 +66,7 @@ type member struct {
 	ip           string
 	api, cluster int
 	certificate  tls.Certificate
-	process      *exec.Cmd
-	gone         chan struct{}
-	log          *nodetest.Log
+	process      *proctest.Process
 	change       func(string) string // of the configuration
 	ServerName   string
 
@@ -75,46 +75,22 @@ type member struct {
 }
 
 // season is how long the certificates of a test are valid.
-func season() nodetest.Validity {
-	return nodetest.Validity{From: time.Now().Add(-time.Hour), Until: time.Now().Add(30 * 24 * time.Hour)}
+func season() certtest.Validity {
+	return certtest.Validity{From: time.Now().Add(-time.Hour), Until: time.Now().Add(30 * 24 * time.Hour)}
 }
 
 func newWorld(t testing.TB, p product, transit bool) *world {
-	w := &world{t: t, product: p, ca: nodetest.NewCA(t, season())}
+	w := &world{t: t, product: p, ca: certtest.NewCA(t, season())}
 	if transit {
-		w.seal = transitSeal(t, p)
+		w.seal = servertest.Dev(t, p.binary, servertest.DevOptions{}).TransitSeal(t, "unseal")
 	}
 	return w
-}
-
-// transitSeal starts a server of its own that holds the key of the seal.
-func transitSeal(t testing.TB, p product) string {
-	port := porttest.Reserve(t)
-	cmd := exec.Command(p.binary, "server", "-dev", "-dev-root-token-id=root", fmt.Sprintf("-dev-listen-address=127.0.0.1:%d", port))
-	cmd.Env = []string{"HOME=" + t.TempDir(), "PATH=/usr/bin:/bin"}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	client, err := api.NewClient(&api.Config{Address: fmt.Sprintf("http://127.0.0.1:%d", port)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	client.SetToken("root")
-	nodetest.Eventually(t, "the seal's server has its key", 30*time.Second, func() error {
-		if err := client.Sys().Mount("transit", &api.MountInput{Type: "transit"}); err != nil && !strings.Contains(err.Error(), "already in use") {
-			return err
-		}
-		_, err := client.Logical().Write("transit/keys/unseal", map[string]any{})
-		return err
-	})
-	return fmt.Sprintf("seal \"transit\" {\n  address = \"http://127.0.0.1:%d\"\n  token = \"root\"\n  key_name = \"unseal\"\n  mount_path = \"transit/\"\n  disable_renewal = \"true\"\n}\n", port)
 }
 
 // add makes a node; its server is not started yet.
 func (w *world) add(id string) *member {
 	w.t.Helper()
-	m := &member{w: w, id: id, dir: w.t.TempDir(), ip: fmt.Sprintf("127.0.0.%d", len(w.members)+2), log: &nodetest.Log{}, ServerName: id + ".example.net"}
+	m := &member{w: w, id: id, dir: w.t.TempDir(), ip: fmt.Sprintf("127.0.0.%d", len(w.members)+2), ServerName: id + ".example.net"}
 	m.api = porttest.Reserve(w.t)
 	m.cluster = porttest.Reserve(w.t)
 	m.issue(w.ca, m.ServerName, m.ip)
@@ -127,7 +103,7 @@ func (w *world) add(id string) *member {
 	return m
 }
 
-func (m *member) issue(ca *nodetest.CA, names ...string) {
+func (m *member) issue(ca *certtest.CA, names ...string) {
 	cert, key := ca.Issue(season(), names...)
 	var err error
 	if m.certificate, err = tls.X509KeyPair(cert, key); err != nil {
@@ -177,36 +153,20 @@ listener "tcp" {
 	if err := os.WriteFile(path, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	m.process = exec.Command(m.w.product.binary, "server", "-config="+path)
-	m.process.Stdout, m.process.Stderr = m.log, m.log
-	m.process.Env = []string{"HOME=" + m.dir, "PATH=/usr/bin:/bin"}
-	if err := m.process.Start(); err != nil {
-		t.Fatal(err)
-	}
-	gone := make(chan struct{})
-	process := m.process
-	m.gone = gone
-	go func() { _ = process.Wait(); close(gone) }()
-	t.Cleanup(func() {
-		m.kill()
-		if t.Failed() && !testing.Short() {
-			t.Logf("log of %s:\n%s", m.id, tail(m.log.String(), 40))
-		}
-	})
+	m.process = servertest.Run(t, m.w.product.binary, path)
 	return m
 }
 
 // kill takes the server's power.
 func (m *member) kill() {
 	if m.process != nil {
-		_ = m.process.Process.Kill()
-		<-m.gone
+		m.process.Stop(os.Kill)
 		m.process = nil
 	}
 }
 
 func (m *member) answering() *member {
-	nodetest.Eventually(m.w.t, m.id+" answers", time.Minute, func() error {
+	eventually.Succeeds(m.w.t, m.id+" answers", time.Minute, func() error {
 		_, err := readState(context.Background(), m.asked())
 		return err
 	})
@@ -231,17 +191,12 @@ func (m *member) root() *api.Client { return m.client(m.w.token) }
 func (m *member) initialize() {
 	t := m.w.t
 	t.Helper()
-	request := &api.InitRequest{SecretShares: 1, SecretThreshold: 1}
-	if m.w.seal != "" {
-		request = &api.InitRequest{RecoveryShares: 1, RecoveryThreshold: 1}
-	}
-	made, err := m.client("").Sys().Init(request)
-	if err != nil {
-		t.Fatal(err)
-	}
-	m.w.token, m.w.keys = made.RootToken, made.Keys
+	client := servertest.NewClient(m.url(), m.w.ca.PEM)
+	client.TLS.ServerName = m.ServerName
+	m.w.key = client.Initialize(t)
+	m.w.token = client.Token
 	m.unseal()
-	nodetest.Eventually(t, m.id+" is active", time.Minute, func() error {
+	eventually.Succeeds(t, m.id+" is active", time.Minute, func() error {
 		s, err := readState(t.(interface{ Context() context.Context }).Context(), m.asked())
 		if err == nil && !s.active {
 			err = fmt.Errorf("%+v", s)
@@ -255,7 +210,7 @@ func (m *member) unseal() {
 	if m.w.seal != "" {
 		return
 	}
-	if _, err := m.client("").Sys().Unseal(m.w.keys[0]); err != nil {
+	if _, err := m.client("").Sys().Unseal(m.w.key); err != nil {
 		m.w.t.Fatal(err)
 	}
 }
@@ -330,7 +285,7 @@ func (w *world) raft(leader *member) map[string]vault.RaftServer {
 	w.t.Helper()
 	var members []vault.RaftServer
 	// A leader that heard too late of its followers is none for a moment.
-	nodetest.Eventually(w.t, leader.id+" says who is a member", waitLong, func() (err error) {
+	eventually.Succeeds(w.t, leader.id+" says who is a member", waitLong, func() (err error) {
 		members, err = leader.asked().RaftConfiguration(context.Background(), []byte(w.token))
 		return err
 	})
@@ -347,15 +302,10 @@ func (w *world) raft(leader *member) map[string]vault.RaftServer {
 // quickVoters makes autopilot promote soon.
 func (w *world) quickVoters(leader *member) {
 	w.t.Helper()
-	nodetest.Eventually(w.t, "autopilot is configured", 20*time.Second, func() error {
+	eventually.Succeeds(w.t, "autopilot is configured", 20*time.Second, func() error {
 		_, err := leader.root().Logical().Write("sys/storage/raft/autopilot/configuration", map[string]any{"server_stabilization_time": "1s"})
 		return err
 	})
-}
-
-func tail(s string, lines int) string {
-	all := strings.Split(s, "\n")
-	return strings.Join(all[max(0, len(all)-lines):], "\n")
 }
 
 // expectRefusal holds an error against a part of its reason.

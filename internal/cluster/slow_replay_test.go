@@ -13,7 +13,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // slowCable leads the Raft traffic for a member as slowly as a slow machine digests it. Its address is the member's cluster_addr.
@@ -104,7 +104,7 @@ func slowReplayOf(t *testing.T, p product, before int) {
 		t.Fatalf("%v\n%s", err, seen.names())
 	}
 	if p.name == "vault" {
-		nodetest.Eventually(t, "it takes itself for removed", waitLong, func() error {
+		eventually.Succeeds(t, "it takes itself for removed", waitLong, func() error {
 			own, err := readState(t.Context(), slow.asked())
 			if err == nil && !own.reportsRemoved {
 				err = fmt.Errorf("%+v", own)
@@ -132,7 +132,7 @@ func slowReplayOf(t *testing.T, p product, before int) {
 	// Its word is the same after a restart. Without a token too the node is a member, and so is who knows only this one.
 	unit.kill()
 	slow.answering()
-	nodetest.Eventually(t, "it hears from the active node", waitLong, func() error {
+	eventually.Succeeds(t, "it hears from the active node", waitLong, func() error {
 		own, err := readState(t.Context(), slow.asked())
 		if err == nil && (own.removed || own.sealed || own.leader == "") {
 			err = fmt.Errorf("%+v", own)
@@ -161,14 +161,14 @@ func slowReplayOf(t *testing.T, p product, before int) {
 		}
 		return nil
 	}
-	nodetest.Eventually(t, "it knows that it was removed", waitLong, removed)
+	eventually.Succeeds(t, "it knows that it was removed", waitLong, removed)
 	unit.kill()
-	nodetest.Eventually(t, "it is unsealed", waitLong, func() error {
+	eventually.Succeeds(t, "it is unsealed", waitLong, func() error {
 		own, err := readState(t.Context(), slow.asked())
 		if err == nil && own.sealed {
 			err = errors.New("sealed")
 		}
 		return err
 	})
-	nodetest.Eventually(t, "it still knows", waitLong, removed)
+	eventually.Succeeds(t, "it still knows", waitLong, removed)
 }

@@ -6,13 +6,13 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // sessionAt returns a session that logs in at a fake server, and a function that keeps it as the agent does, every ten seconds.
 func sessionAt(t *testing.T, answers object) (*Session, *fake, func(time.Duration)) {
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	f := newFake(t, ca, answers)
 	client := candidate{f.url, "127.0.0.1", string(ca.PEM)}.client(nil)
 	s := NewSession(reference.Secret{}, func() *node.Auth { return &node.Auth{Method: "cert", Mount: "cert", Role: "strongroom-node"} }, nil)

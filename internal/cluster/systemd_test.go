@@ -14,14 +14,14 @@ func underSystemd(t *testing.T, m *member) *unit {
 	started := make(chan struct{}, 1)
 	go func() {
 		for t.Context().Err() == nil {
-			m.start()
-			u.pid.Store(int64(m.process.Process.Pid))
+			process := m.start().process
+			u.pid.Store(int64(process.Pid))
 			u.starts.Add(1)
 			select {
 			case started <- struct{}{}:
 			default:
 			}
-			<-m.gone
+			<-process.Ended
 		}
 	}()
 	<-started

@@ -32,6 +32,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/packagedate"
 	"github.com/strongroom/strongroom/internal/image/lock"
 	"github.com/strongroom/strongroom/internal/image/netboot"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
@@ -472,13 +474,12 @@ func TestKilledBakeLeavesNothing(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	deadline := time.Now().Add(time.Minute)
-	for !slices.ContainsFunc(commandLines(t), func(c string) bool { return strings.Contains(c, "mmdebstrap") && strings.Contains(c, dir) }) {
-		if time.Now().After(deadline) {
-			cmd.Process.Kill()
-			t.Fatal("the bake did not start within a minute")
-		}
-		time.Sleep(20 * time.Millisecond)
+	started := eventually.Within(time.Minute, func() bool {
+		return slices.ContainsFunc(commandLines(t), func(c string) bool { return strings.Contains(c, "mmdebstrap") && strings.Contains(c, dir) })
+	})
+	if !started {
+		cmd.Process.Kill()
+		t.Fatal("the bake did not start within a minute")
 	}
 	time.Sleep(time.Second) // into the middle of it
 	if err := cmd.Process.Kill(); err != nil {
@@ -486,13 +487,10 @@ func TestKilledBakeLeavesNothing(t *testing.T) {
 	}
 	cmd.Wait()
 	var alive []string
-	for range 100 {
+	eventually.Within(5*time.Second, func() bool {
 		alive = slices.DeleteFunc(commandLines(t), func(c string) bool { return !strings.Contains(c, dir) })
-		if len(alive) == 0 {
-			break
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
+		return len(alive) == 0
+	})
 	if len(alive) > 0 {
 		t.Errorf("processes of the killed bake live on: %q", alive)
 	}
@@ -558,7 +556,7 @@ func TestFullDisk(t *testing.T) {
 	}
 	dir := t.TempDir()
 	bakedSmallDisk(t) // so that the cache is not what fills up
-	cmd := exec.Command("unshare", "--mount", "--", "sh", "-c", `mount -t tmpfs -o size=20m full "$1" && shift && "$@"; r=$?; ls -A "$0"; exit $r`,
+	cmd := nstest.Command(t.Context(), nstest.Mount, "sh", "-c", `mount -t tmpfs -o size=20m full "$1" && shift && "$@"; r=$?; ls -A "$0"; exit $r`,
 		dir, dir, os.Args[0], "-test.run=^TestChildBake$", "-test.v")
 	cmd.Env = append(os.Environ(), childVariable+"=bake", "OUTPUT_DIR="+filepath.Join(dir, "out"))
 	out, err := cmd.CombinedOutput()

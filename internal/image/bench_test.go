@@ -19,23 +19,25 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // The bake of `make image`: the whole catalogue, Vault, hostcheck, raw and qcow2 published.
 func benchmarkSpec(b *testing.B, cache string) image.Spec {
 	b.Helper()
-	vault := os.Getenv("VAULT_BINARY")
+	vault := os.Getenv(servertest.Vault)
 	if vault == "" {
 		b.Fatal("VAULT_BINARY is not set; run `make bench`")
 	}
 	catalogue, err := hardening.Load()
-	must(b, err)
+	must.NoError(b, err)
 	baseline, err := catalogue.Compile(control.Profile{Server: "vault", Platform: "vm", Layout: "sealed", Distribution: "debian/trixie"})
-	must(b, err)
+	must.NoError(b, err)
 	tree, err := baseline.Overlay()
-	must(b, err)
+	must.NoError(b, err)
 	hostcheck, err := filepath.Abs("../../bin/hostcheck")
-	must(b, err)
+	must.NoError(b, err)
 	return image.Spec{
 		Name: "strongroom", Version: "0.0.1", Distribution: "debian/trixie", Architecture: image.AMD64, Overlay: tree,
 		Binaries:  []image.Binary{{Source: vault, Path: "/usr/bin/vault"}, {Source: hostcheck, Path: "/usr/bin/hostcheck"}},
@@ -46,32 +48,25 @@ func benchmarkSpec(b *testing.B, cache string) image.Spec {
 	}
 }
 
-func must(b *testing.B, err error) {
-	b.Helper()
-	if err != nil {
-		b.Fatal(err)
-	}
-}
-
 // bakeOnce logs the seconds of each step.
 func bakeOnce(b *testing.B, spec image.Spec) image.Result {
 	b.Helper()
 	a, err := image.New(spec, slog.New(slog.NewTextHandler(io.Discard, nil)))
-	must(b, err)
+	must.NoError(b, err)
 	defer a.Close()
 	ctx := b.Context()
-	must(b, a.BaseTree(ctx))
-	must(b, a.ApplyOverlay(ctx))
-	must(b, a.Finalize(ctx))
-	must(b, a.RootFilesystem(ctx))
-	must(b, a.Verity(ctx))
-	must(b, a.Initrd(ctx))
-	must(b, a.UnifiedKernel(ctx))
-	must(b, a.Disk(ctx))
-	must(b, a.Convert(ctx))
-	must(b, a.LeakGate(ctx))
-	must(b, a.Manifest(ctx))
-	must(b, a.Publish(ctx))
+	must.NoError(b, a.BaseTree(ctx))
+	must.NoError(b, a.ApplyOverlay(ctx))
+	must.NoError(b, a.Finalize(ctx))
+	must.NoError(b, a.RootFilesystem(ctx))
+	must.NoError(b, a.Verity(ctx))
+	must.NoError(b, a.Initrd(ctx))
+	must.NoError(b, a.UnifiedKernel(ctx))
+	must.NoError(b, a.Disk(ctx))
+	must.NoError(b, a.Convert(ctx))
+	must.NoError(b, a.LeakGate(ctx))
+	must.NoError(b, a.Manifest(ctx))
+	must.NoError(b, a.Publish(ctx))
 	for _, s := range a.Result().Steps {
 		b.Logf("%-22s %6.2f s", s.Step, s.Duration.Seconds())
 	}
@@ -103,17 +98,17 @@ func BenchmarkBakeCold(b *testing.B) {
 func verityFloor(b *testing.B, baked image.Result) func() time.Duration {
 	b.Helper()
 	disk, err := os.Open(filepath.Join(baked.Dir, "disk.raw"))
-	must(b, err)
+	must.NoError(b, err)
 	defer disk.Close()
 	content, err := io.ReadAll(io.NewSectionReader(disk, baked.Partitions[1].Start, baked.Partitions[1].Size))
-	must(b, err)
+	must.NoError(b, err)
 	dir, err := os.MkdirTemp("/dev/shm", "floor") // in memory, like the work directory of a bake
-	must(b, err)
+	must.NoError(b, err)
 	b.Cleanup(func() { os.RemoveAll(dir) })
 	root, tree := filepath.Join(dir, "root"), filepath.Join(dir, "tree")
-	must(b, os.WriteFile(root, content, 0o600))
+	must.NoError(b, os.WriteFile(root, content, 0o600))
 	return func() time.Duration {
-		return benchtest.Time(func() { must(b, exec.Command("veritysetup", "format", root, tree).Run()) })
+		return benchtest.Time(func() { must.NoError(b, exec.Command("veritysetup", "format", root, tree).Run()) })
 	}
 }
 
@@ -129,7 +124,7 @@ func BenchmarkBakeWarm(b *testing.B) {
 			var ours, floor []time.Duration
 			for b.Loop() {
 				changes++
-				must(b, spec.Overlay.Add("the benchmark", overlay.File(fmt.Sprintf("/etc/change-%d", changes), "new\n")))
+				must.NoError(b, spec.Overlay.Add("the benchmark", overlay.File(fmt.Sprintf("/etc/change-%d", changes), "new\n")))
 				var steps []image.StepTime
 				ours = append(ours, benchtest.Time(func() { steps = bakeOnce(b, spec).Steps }))
 				squash := slices.IndexFunc(steps, func(s image.StepTime) bool { return s.Step == "root filesystem" })

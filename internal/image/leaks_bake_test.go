@@ -17,12 +17,13 @@ import (
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/imagetest"
 	"github.com/strongroom/strongroom/internal/image/leaks"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // finalized is the tree of a stock image, up to the leak gate.
 func finalized(t *testing.T, distribution string, allow []leaks.Allowance, plant map[string]string) *image.Assembly {
 	t.Helper()
-	vault := os.Getenv("VAULT_BINARY")
+	vault := os.Getenv(servertest.Vault)
 	if vault == "" {
 		t.Fatal("VAULT_BINARY is not set; run `make test`")
 	}

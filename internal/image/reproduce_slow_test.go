@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/strongroom/strongroom/internal/image/lock"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // TestSameBytesAnywhere bakes from one lock twice. The second bake starts with nothing but the packages, and everything
@@ -165,7 +166,7 @@ func asOrdinaryUser(t *testing.T, argv ...string) *exec.Cmd {
 	tool(t, "chmod", "755", filepath.Join(programs, "mmdebstrap"))
 	script := `mount --bind "$0/sbin" /usr/local/sbin; mount --bind "$0/etc" /etc; mount -t tmpfs -o mode=1777 shm /dev/shm
 exec setpriv --reuid ` + ordinaryID + ` --regid ` + ordinaryID + ` --clear-groups sh -euc 'echo ` + fakeClock + ` >/etc/ld.so.preload; exec "$@"' sh "$@"`
-	return exec.Command("unshare", append([]string{"--mount", "--propagation", "private", "sh", "-euc", script, dir}, argv...)...)
+	return nstest.Command(t.Context(), nstest.Mount, append([]string{"sh", "-euc", script, dir}, argv...)...)
 }
 
 const fakeClock = "/usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1"

@@ -3,16 +3,9 @@
 package plugin_test
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
 	"fmt"
 	"io"
-	"math/big"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -25,6 +18,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // makeRelease makes a release of this checkout for this platform, and returns the directory of its files. The version is greater than any that
@@ -50,24 +45,12 @@ func forge(t *testing.T, repository, tag, assets string) (environment []string) 
 	})
 	mux.Handle("github.com/"+repository+"/releases/download/"+tag+"/", http.StripPrefix("/"+repository+"/releases/download/"+tag, http.FileServer(http.Dir(assets))))
 	server := httptest.NewUnstartedServer(mux)
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	certificate := &x509.Certificate{
-		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "a forge"}, DNSNames: []string{"github.com", "api.github.com"},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour), IsCA: true, BasicConstraintsValid: true,
-		KeyUsage: x509.KeyUsageDigitalSignature | x509.KeyUsageCertSign,
-	}
-	der, err := x509.CreateCertificate(rand.Reader, certificate, certificate, key.Public(), key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	server.TLS = &tls.Config{Certificates: []tls.Certificate{{Certificate: [][]byte{der}, PrivateKey: key}}}
+	cert, key, _ := certtest.SelfSigned(t, time.Now().Add(-time.Hour), time.Now().Add(time.Hour), "github.com", "api.github.com")
+	server.TLS = &tls.Config{Certificates: []tls.Certificate{must.Get(tls.X509KeyPair(cert, key))}}
 	server.StartTLS()
 	t.Cleanup(server.Close)
 	authority := filepath.Join(t.TempDir(), "forge.pem")
-	if err := os.WriteFile(authority, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), 0o600); err != nil {
+	if err := os.WriteFile(authority, cert, 0o600); err != nil {
 		t.Fatal(err)
 	}
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // The checksums of a release are signed and cover all of its files, the same source gives the same release, and its archive has
@@ -84,7 +85,7 @@ func TestBakeFromRelease(t *testing.T) {
 	if !strings.Contains(template, there) {
 		t.Fatalf("the first template of the page has no %s:\n%s", there, template)
 	}
-	template = strings.Replace(template, there, os.Getenv("VAULT_BINARY"), 1)
+	template = strings.Replace(template, there, os.Getenv(servertest.Vault), 1)
 	if err := os.WriteFile(filepath.Join(dir, "vault.pkr.hcl"), []byte(template), 0o644); err != nil {
 		t.Fatal(err)
 	}

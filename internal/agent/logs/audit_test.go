@@ -18,7 +18,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/logs"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // A file system that is full takes the file device away, and not the server: what it answers is in the journal, and the alarms'
@@ -133,7 +134,7 @@ func TestRotation(t *testing.T) {
 	}
 	// What is written after the last signal is in the new file.
 	v.ask("PUT", "kv/last", map[string]any{"value": "x"})
-	nodetest.Eventually(v.t, "the new file is written", time.Minute, func() error {
+	eventually.Succeeds(v.t, "the new file is written", time.Minute, func() error {
 		v.ask("PUT", "kv/last", map[string]any{"value": "x"})
 		_, err := os.Stat(v.audit(logs.AuditFile))
 		return err
@@ -190,7 +191,7 @@ head -c 64k /dev/zero >filler 2>/dev/null || true
 if head -c 4k /dev/zero >more 2>/dev/null; then echo there is room; exit 1; fi; rm more
 "$2" --state "$1/state" "$1/logrotate.conf"
 ls`
-	out, err := exec.Command("unshare", "--map-root-user", "--mount", "sh", "-c", script, "sh", dir, logrotate).CombinedOutput()
+	out, err := nstest.Command(t.Context(), nstest.User+nstest.Mount, "sh", "-c", script, "sh", dir, logrotate).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

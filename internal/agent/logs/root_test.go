@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/logs"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // A real Vault's audit log: what a root token does is told, what another token does is not, and neither is the agent's own.
@@ -39,7 +39,7 @@ func TestRootTokenOfVault(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- w.Run(ctx) }()
-	nodetest.Eventually(v.t, "the watch has begun", time.Minute, func() error {
+	eventually.Succeeds(v.t, "the watch has begun", time.Minute, func() error {
 		s, err := logs.ReadCounters(w.Counters)
 		if err == nil && s == nil {
 			err = fmt.Errorf("nothing is left yet")
@@ -53,7 +53,7 @@ func TestRootTokenOfVault(t *testing.T) {
 		t.Fatal(err)
 	}
 	v.ask("PUT", "auth/token/create", map[string]any{})
-	nodetest.Eventually(v.t, "all of it is told", time.Minute, func() error {
+	eventually.Succeeds(v.t, "all of it is told", time.Minute, func() error {
 		for _, want := range []string{"false update sys/policies/acl/reader 127.0.0.1", "false update auth/token/create 127.0.0.1", "true update auth/token/create 127.0.0.1"} {
 			if !strings.Contains(strings.Join(told(), "\n"), want) {
 				return fmt.Errorf("%q lacks %q", told(), want)

@@ -1,22 +1,18 @@
 package logs_test
 
 import (
-	"bytes"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
-	"github.com/strongroom/strongroom/internal/node/nodetest"
-	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // vault is a real one, unsealed, with the two audit devices of a node: a file below dir/audit, and syslog, whose other end is the test. The
@@ -25,10 +21,8 @@ type vault struct {
 	t       *testing.T
 	dir     string
 	pid     int
-	url     string
-	root    string // the root token
+	client  *servertest.Client
 	journal *journal
-	log     nodetest.Log
 }
 
 // journal is the other end of the syslog device.
@@ -60,10 +54,7 @@ func (j *journal) text() string {
 // startVault starts the program that VAULT_BINARY names. A small disk has 256 KiB.
 func startVault(t *testing.T, smallDisk bool) *vault {
 	t.Helper()
-	program := os.Getenv("VAULT_BINARY")
-	if program == "" {
-		t.Skip("SKIPPED, NOTHING WAS PROVEN: VAULT_BINARY is not set")
-	}
+	program := servertest.Binary(t, servertest.Vault)
 	v := &vault{t: t, dir: t.TempDir()}
 	for _, d := range []string{"audit", "data"} {
 		if err := os.Mkdir(filepath.Join(v.dir, d), 0o700); err != nil {
@@ -71,58 +62,16 @@ func startVault(t *testing.T, smallDisk bool) *vault {
 		}
 	}
 	v.listen()
-	api := porttest.Address(t, "127.0.0.1")
-	cluster := porttest.Address(t, "127.0.0.1")
-	v.url = "http://" + api
-	config := fmt.Sprintf(`
-disable_mlock = true
-api_addr = %[1]q
-cluster_addr = "http://%[4]s"
-storage "raft" {
-  path = "%[2]s/data"
-  node_id = "n1"
-}
-listener "tcp" {
-  address = %[3]q
-  cluster_address = %[4]q
-  tls_disable = true
-}
-telemetry {
-  prometheus_retention_time = "24h"
-  disable_hostname = true
-}
-`, v.url, v.dir, api, cluster)
-	if err := os.WriteFile(filepath.Join(v.dir, "vault.hcl"), []byte(config), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	config := servertest.Config{NodeID: "n1", Data: v.dir + "/data", Extra: `telemetry { prometheus_retention_time = "24h", disable_hostname = true }`}
+	server := servertest.CommandLine(program, config.Write(t))
 	mounts := `mount -t tmpfs run /run && touch /run/log && mount --bind "$1/log" /run/log && if [ -e /dev/log ]; then mount --bind "$1/log" /dev/log; fi && `
 	if smallDisk {
 		mounts += `mount -t tmpfs -o size=256k audit "$1/audit" && `
 	}
-	cmd := exec.Command("unshare", "--map-root-user", "--mount", "sh", "-c", mounts+`exec "$2" server -config="$1/vault.hcl"`, "sh", v.dir, program)
-	cmd.Stdout, cmd.Stderr = &v.log, &v.log
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	v.pid = cmd.Process.Pid
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-		if t.Failed() {
-			t.Log(v.log.String())
-		}
-	})
-	nodetest.Eventually(v.t, "the server answers", time.Minute, func() error {
-		_, err := v.try("GET", "sys/seal-status", nil)
-		return err
-	})
-	made := v.ask("PUT", "sys/init", map[string]any{"secret_shares": 1, "secret_threshold": 1})
-	v.root = made["root_token"].(string)
-	v.ask("PUT", "sys/unseal", map[string]any{"key": made["keys"].([]any)[0]})
-	nodetest.Eventually(v.t, "the server is active", time.Minute, func() error {
-		_, err := v.try("GET", "sys/auth", nil)
-		return err
-	})
+	argv := append([]string{"sh", "-c", mounts + `shift && exec "$@"`, "sh", v.dir}, server...)
+	v.pid = servertest.Launch(t, nstest.Command(t.Context(), nstest.User+nstest.Mount, argv...)).Pid
+	v.client = servertest.NewClient(config.URL(), nil)
+	v.client.Activate(t)
 	v.ask("PUT", "sys/audit/file", map[string]any{"type": "file", "options": map[string]string{"file_path": v.dir + "/audit/audit.log", "mode": "0600"}})
 	v.ask("PUT", "sys/audit/syslog", map[string]any{"type": "syslog", "options": map[string]string{"tag": "vault-audit"}})
 	v.ask("PUT", "sys/mounts/kv", map[string]any{"type": "kv"})
@@ -147,35 +96,14 @@ func (v *vault) audit(name ...string) string {
 }
 
 func (v *vault) try(method, path string, body any) (map[string]any, error) {
-	return v.tryAs(v.root, method, path, body)
+	return v.tryAs(v.client.Token, method, path, body)
 }
 
 func (v *vault) tryAs(token, method, path string, body any) (map[string]any, error) {
-	content, err := json.Marshal(body)
-	if err != nil {
-		return nil, err
-	}
-	request, err := http.NewRequest(method, v.url+"/v1/"+path, bytes.NewReader(content))
-	if err != nil {
-		return nil, err
-	}
-	request.Header.Set("X-Vault-Token", token)
-	answer, err := http.DefaultClient.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	defer answer.Body.Close()
-	said, err := io.ReadAll(answer.Body)
-	if err != nil {
-		return nil, err
-	}
-	if answer.StatusCode >= 300 {
-		return nil, fmt.Errorf("%s: %s: %s", path, answer.Status, said)
-	}
+	client := *v.client
+	client.Token = token
 	out := map[string]any{}
-	if len(said) > 0 && said[0] == '{' {
-		err = json.Unmarshal(said, &out)
-	}
+	err := client.Try(method, path, body, &out)
 	return out, err
 }
 
@@ -191,11 +119,11 @@ func (v *vault) ask(method, path string, body any) map[string]any {
 // figure is one of the server's own metrics; 0 when it is not shown.
 func (v *vault) figure(name string) float64 {
 	v.t.Helper()
-	request, err := http.NewRequest("GET", v.url+"/v1/sys/metrics?format=prometheus", nil)
+	request, err := http.NewRequest("GET", v.client.URL+"/v1/sys/metrics?format=prometheus", nil)
 	if err != nil {
 		v.t.Fatal(err)
 	}
-	request.Header.Set("X-Vault-Token", v.root)
+	request.Header.Set("X-Vault-Token", v.client.Token)
 	answer, err := http.DefaultClient.Do(request)
 	if err != nil {
 		v.t.Fatal(err)

@@ -3,19 +3,18 @@ package logs
 import (
 	"encoding/binary"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
 	"github.com/strongroom/strongroom/systemd"
 )
 
@@ -62,13 +61,13 @@ func (s *shipping) write(n int) {
 
 // receive starts a receiver at the address: systemd-journal-remote, and before it HAProxy, which asks for a certificate of the authority. Debian
 // builds systemd-journal-remote without GnuTLS, so that it cannot ask for one itself.
-func (s *shipping) receive(address string, ca *nodetest.CA) (stop func()) {
+func (s *shipping) receive(address string, ca *certtest.CA) (stop func()) {
 	s.t.Helper()
 	haproxy, err := exec.LookPath("haproxy")
 	if err != nil {
 		s.t.Skip("needs Debian's package haproxy (make deps)")
 	}
-	cert, key := ca.Issue(nodetest.Today(), "logs.example.net", "127.0.0.1")
+	cert, key := ca.Issue(certtest.Today(), "logs.example.net", "127.0.0.1")
 	dir, behind := s.t.TempDir(), porttest.Address(s.t, "127.0.0.1")
 	config := fmt.Sprintf(`defaults
   mode http
@@ -103,34 +102,13 @@ backend remote
 // start starts a program and waits until it listens.
 func (s *shipping) start(address, name string, arguments ...string) (stop func()) {
 	s.t.Helper()
-	cmd := exec.Command(name, arguments...)
-	var log strings.Builder
-	cmd.Stdout, cmd.Stderr = &log, &log
-	if err := cmd.Start(); err != nil {
-		s.t.Fatal(err)
-	}
-	stop = sync.OnceFunc(func() {
-		_ = cmd.Process.Signal(os.Interrupt)
-		_ = cmd.Wait()
-		if s.t.Failed() {
-			s.t.Logf("%s: %s", name, log.String())
-		}
-	})
-	s.t.Cleanup(stop)
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		c, err := net.Dial("tcp", address)
-		if err == nil {
-			c.Close()
-			return stop
-		}
-		if time.Now().After(end) {
-			s.t.Fatalf("%s does not listen: %v", name, err)
-		}
-	}
+	process := proctest.Start(s.t, exec.Command(name, arguments...))
+	process.AwaitListener(s.t, address)
+	return func() { process.Stop(os.Interrupt) }
 }
 
 // ship is one run of what the unit of an image starts, which ends at the end of the journal.
-func (s *shipping) ship(address string, ca, own *nodetest.CA) (string, error) {
+func (s *shipping) ship(address string, ca, own *certtest.CA) (string, error) {
 	s.t.Helper()
 	unit, err := systemd.Files.ReadFile("sealed/ships/usr/lib/systemd/system/strongroom-ship.service")
 	if err != nil {
@@ -141,7 +119,7 @@ func (s *shipping) ship(address string, ca, own *nodetest.CA) (string, error) {
 		s.t.Fatal("the unit does not start systemd-journal-upload")
 	}
 	credentials := s.t.TempDir()
-	cert, key := own.Issue(nodetest.Today(), "vault-1.example.net", "127.0.0.1")
+	cert, key := own.Issue(certtest.Today(), "vault-1.example.net", "127.0.0.1")
 	for name, content := range map[string][]byte{"tls.crt": cert, "tls.key": key, "ca.crt": ca.PEM} {
 		if err := os.WriteFile(filepath.Join(credentials, name), content, 0o600); err != nil {
 			s.t.Fatal(err)
@@ -182,7 +160,7 @@ func (s *shipping) received() []string {
 // that is somebody else gets nothing, and whoever has no certificate of the authority is refused.
 func TestShipping(t *testing.T) {
 	s := &shipping{t: t, dir: t.TempDir()}
-	ca, stranger := nodetest.NewCA(t, nodetest.Today()), nodetest.NewCA(t, nodetest.Today())
+	ca, stranger := certtest.NewCA(t, certtest.Today()), certtest.NewCA(t, certtest.Today())
 	address := porttest.Address(t, "127.0.0.1")
 
 	s.write(30)

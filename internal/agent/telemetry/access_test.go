@@ -14,6 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 func hashed(t *testing.T, password string, cost int) string {
@@ -125,12 +126,12 @@ func TestAccessMistakes(t *testing.T) {
 }
 
 func TestClientCertificates(t *testing.T) {
-	ours, others := nodetest.NewCA(t, nodetest.Today()), nodetest.NewCA(t, nodetest.Today())
-	client := func(ca *nodetest.CA) []tls.Certificate {
+	ours, others := certtest.NewCA(t, certtest.Today()), certtest.NewCA(t, certtest.Today())
+	client := func(ca *certtest.CA) []tls.Certificate {
 		if ca == nil {
 			return nil
 		}
-		creds := ca.Credentials("", "prometheus.example.net")
+		creds := nodetest.Credentials(ca, "", "prometheus.example.net")
 		cert, err := tls.X509KeyPair(creds.Cert, creds.Key.Reveal())
 		if err != nil {
 			t.Fatal(err)
@@ -138,7 +139,7 @@ func TestClientCertificates(t *testing.T) {
 		return []tls.Certificate{cert}
 	}
 	a := access(t, map[string]string{"prometheus": hashed(t, "right", bcrypt.MinCost)}, string(ours.PEM))
-	creds := ours.Credentials("", "127.0.0.1")
+	creds := nodetest.Credentials(ours, "", "127.0.0.1")
 	cert, err := tls.X509KeyPair(creds.Cert, creds.Key.Reveal())
 	if err != nil {
 		t.Fatal(err)
@@ -150,7 +151,7 @@ func TestClientCertificates(t *testing.T) {
 	defer server.Close()
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ours.PEM)
-	ask := func(path string, ca *nodetest.CA, password string) (int, error) {
+	ask := func(path string, ca *certtest.CA, password string) (int, error) {
 		c := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, Certificates: client(ca)}, DisableKeepAlives: true}}
 		r, err := http.NewRequest(http.MethodGet, strings.Replace(server.URL, "http:", "https:", 1)+path, nil)
 		if err != nil {
@@ -169,7 +170,7 @@ func TestClientCertificates(t *testing.T) {
 	}
 	for _, c := range []struct {
 		path, password string
-		ca             *nodetest.CA
+		ca             *certtest.CA
 		want           int // 0: the handshake fails
 	}{
 		{"/report", "right", ours, 200},

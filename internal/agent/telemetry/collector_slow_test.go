@@ -9,21 +9,26 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // OpenTelemetry's own collector takes metrics and entries, by mutual TLS, and shows what it has understood.
 func TestRealCollector(t *testing.T) {
-	program := nodetest.Tool(t, "otelcol")
+	program := tooltest.Build(t, "otelcol")
 	address := porttest.Address(t, "127.0.0.1")
 	dir := t.TempDir()
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	o := shown(t, ca)
 	o.Endpoint = "https://" + address
-	theirs := ca.Credentials("", "127.0.0.1")
+	theirs := nodetest.Credentials(ca, "", "127.0.0.1")
 	config := fmt.Sprintf(`receivers:
   otlp:
     protocols:
@@ -43,32 +48,21 @@ service:
 			t.Fatal(err)
 		}
 	}
-	said := &nodetest.Log{}
-	collector := exec.CommandContext(t.Context(), program, "--config", filepath.Join(dir, "config.yaml"))
-	collector.Stdout, collector.Stderr = said, said
-	if err := collector.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = collector.Process.Kill()
-		_ = collector.Wait()
-		if t.Failed() {
-			t.Log(said)
-		}
-	})
-	until(t, "the collector is ready", func() bool { return strings.Contains(said.String(), "Everything is ready") })
+	collector := proctest.Start(t, exec.Command(program, "--config", filepath.Join(dir, "config.yaml")))
+	collector.AwaitOutput(t, "Everything is ready")
+	said := collector.Log
 	e := verifiedNode()
 	e.SetNode(telemetry.Node{ID: "i-1", Cluster: "prod"})
 	e.SetReport(document(nil), false)
 	j, _ := recorder()
 	pushes(t, e, o, j, quiet)
 	for _, text := range []string{"Name: hostcheck_gate_open", "Name: hostcheck_run_duration_seconds", "service.instance.id: Str(i-1)", "AggregationTemporality: Cumulative"} {
-		until(t, "it has understood "+text, func() bool { return strings.Contains(said.String(), text) })
+		eventually.True(t, "it has understood "+text, time.Minute, func() bool { return strings.Contains(said.String(), text) })
 	}
 	if err := j.Report(document(nil)); err != nil {
 		t.Fatal(err)
 	}
 	for _, text := range []string{"Body: Str(memory-swap-off: fail", "strongroom.control: Str(memory-swap-off)", "SeverityNumber: Fatal(21)"} {
-		until(t, "it has understood "+text, func() bool { return strings.Contains(said.String(), text) })
+		eventually.True(t, "it has understood "+text, time.Minute, func() bool { return strings.Contains(said.String(), text) })
 	}
 }

@@ -27,6 +27,9 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
 )
 
 // collector is what a collector's receiver is to a client: it reads the requests with the types of the collector's own services.
@@ -107,8 +110,8 @@ func (c *collector) bodies() (out []string) {
 // serveOTLP starts a collector that asks for certificates, and gives what a node needs for it.
 func serveOTLP(t *testing.T) (*collector, telemetry.OTLP) {
 	t.Helper()
-	ca := nodetest.NewCA(t, nodetest.Today())
-	theirs := pair(t, ca.Credentials("", "127.0.0.1"))
+	ca := certtest.NewCA(t, certtest.Today())
+	theirs := pair(t, nodetest.Credentials(ca, "", "127.0.0.1"))
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(ca.PEM)
 	c := &collector{t: t}
@@ -122,8 +125,8 @@ func serveOTLP(t *testing.T) (*collector, telemetry.OTLP) {
 }
 
 // shown is a node with a certificate of an authority.
-func shown(t *testing.T, ca *nodetest.CA) telemetry.OTLP {
-	own := pair(t, ca.Credentials("", "127.0.0.1"))
+func shown(t *testing.T, ca *certtest.CA) telemetry.OTLP {
+	own := pair(t, nodetest.Credentials(ca, "", "127.0.0.1"))
 	return telemetry.OTLP{Authorities: ca.PEM, Certificate: func() (*tls.Certificate, error) { return &own, nil }}
 }
 
@@ -145,15 +148,6 @@ func pushes(t *testing.T, e *telemetry.Exporter, o telemetry.OTLP, j *telemetry.
 	t.Cleanup(func() { cancel(); <-done })
 }
 
-func until(t *testing.T, what string, so func() bool) {
-	t.Helper()
-	for end := time.Now().Add(45 * time.Second); !so(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("not so: %s", what)
-		}
-	}
-}
-
 // Each series of /metrics comes, with its value and labels, and says which node it is of.
 func TestOTLPHasWhatMetricsHas(t *testing.T) {
 	c, o := serveOTLP(t)
@@ -162,7 +156,7 @@ func TestOTLPHasWhatMetricsHas(t *testing.T) {
 	e.SetReport(document(nil), false)
 	j, _ := recorder()
 	pushes(t, e, o, j, quiet)
-	until(t, "metrics have come", func() bool { c.mu.Lock(); defer c.mu.Unlock(); return len(c.metrics) > 0 })
+	eventually.True(t, "metrics have come", time.Minute, func() bool { c.mu.Lock(); defer c.mu.Unlock(); return len(c.metrics) > 0 })
 	c.mu.Lock()
 	r := c.metrics[0].ResourceMetrics[0]
 	c.mu.Unlock()
@@ -241,15 +235,15 @@ func attributes(list []*common.KeyValue) map[string]string {
 // the request does not get it again and again.
 func TestOTLPHasWhatTheJournalHas(t *testing.T) {
 	c, o := serveOTLP(t)
-	log := &nodetest.Log{}
+	log := &proctest.Log{}
 	e := verifiedNode()
 	j, _ := recorder()
 	pushes(t, e, o, j, slog.New(slog.NewTextHandler(log, nil)))
-	until(t, "it listens", func() bool { c.mu.Lock(); defer c.mu.Unlock(); return len(c.metrics) > 0 })
+	eventually.True(t, "it listens", time.Minute, func() bool { c.mu.Lock(); defer c.mu.Unlock(); return len(c.metrics) > 0 })
 	if err := j.Report(document(nil)); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the entries have come", func() bool { return len(c.bodies()) == 3 })
+	eventually.True(t, "the entries have come", time.Minute, func() bool { return len(c.bodies()) == 3 })
 	c.mu.Lock()
 	record := c.logs[0].ResourceLogs[0].ScopeLogs[0].LogRecords[0]
 	c.mu.Unlock()
@@ -261,13 +255,13 @@ func TestOTLPHasWhatTheJournalHas(t *testing.T) {
 	if err := j.Report(document(passing)); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "it was refused", func() bool { return strings.Contains(log.String(), "cannot export to the OTLP collector") })
+	eventually.True(t, "it was refused", time.Minute, func() bool { return strings.Contains(log.String(), "cannot export to the OTLP collector") })
 	c.answers(0)
-	until(t, "they come when the collector is back", func() bool { return len(c.bodies()) == 6 })
+	eventually.True(t, "they come when the collector is back", time.Minute, func() bool { return len(c.bodies()) == 6 })
 
 	c.answers(http.StatusBadRequest)
 	if err := j.Report(document(func(d *report.Document) { passing(d); d.Controls[3].Outcome = 2; d.Verdict = "fail" })); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the refusal is told", func() bool { return strings.Contains(log.String(), "400") })
+	eventually.True(t, "the refusal is told", time.Minute, func() bool { return strings.Contains(log.String(), "400") })
 }

@@ -3,6 +3,7 @@ package telemetry_test
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"log/slog"
 	"net"
 	"strings"
@@ -13,6 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // receiver is a StatsD server that remembers every line.
@@ -55,18 +58,14 @@ func (r *receiver) addr() string { return r.conn.LocalAddr().String() }
 func (r *receiver) wants(t *testing.T, lines ...string) {
 	t.Helper()
 	for _, line := range lines {
-		for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+		eventually.Succeeds(t, "receive "+line, time.Minute, func() error {
 			r.mu.Lock()
-			ok := r.seen[line] > 0
-			r.mu.Unlock()
-			if ok {
-				break
+			defer r.mu.Unlock()
+			if r.seen[line] == 0 {
+				return fmt.Errorf("received only %v", r.seen)
 			}
-			if time.Now().After(deadline) {
-				r.mu.Lock()
-				t.Fatalf("%q did not come; there came %v", line, r.seen)
-			}
-		}
+			return nil
+		})
 	}
 }
 
@@ -141,11 +140,7 @@ func TestStatsDNames(t *testing.T) {
 
 	named := newReceiver(t)
 	push(t, telemetry.NewExporter(telemetry.Build{}), telemetry.StatsD{StatsDAddress: named.addr()}, quiet)
-	for deadline := time.Now().Add(20 * time.Second); !named.has("hostcheck."); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("nothing came")
-		}
-	}
+	eventually.True(t, "a metric arrives", time.Minute, func() bool { return named.has("hostcheck.") })
 	if named.has("hostcheck.gate_open") {
 		t.Error("the host's name is missing")
 	}
@@ -153,9 +148,7 @@ func TestStatsDNames(t *testing.T) {
 
 // A receiver that is not there, or not even a name, costs a line in the log.
 func TestStatsDReceiverIsAway(t *testing.T) {
-	gone := newReceiver(t)
-	addr := gone.addr()
-	gone.conn.Close()
+	addr := porttest.Address(t, "127.0.0.1")
 	var mu sync.Mutex
 	var text bytes.Buffer
 	log := slog.New(slog.NewTextHandler(writer(func(p []byte) (int, error) {
@@ -168,18 +161,16 @@ func TestStatsDReceiverIsAway(t *testing.T) {
 	for range 5000 {
 		e.SetReport(document(nil), false) // none of them waits
 	}
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+	eventually.Succeeds(t, "the log names both receivers", time.Minute, func() error {
 		mu.Lock()
 		told := text.String()
 		mu.Unlock()
 		if strings.Contains(told, addr) && strings.Contains(told, "no-such-host.invalid") {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the log says nothing of it: %s", told)
+			return nil
 		}
 		e.SetGate(!e.GateOpen())
-	}
+		return fmt.Errorf("it contains: %s", told)
+	})
 	stop()
 	mu.Lock()
 	defer mu.Unlock()

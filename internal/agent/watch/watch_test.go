@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
 )
 
 const (
@@ -72,43 +72,31 @@ func needsRoot(t *testing.T) {
 	}
 }
 
-func command(t *testing.T, argv ...string) {
+// command runs a command in the namespaces of a process.
+func command(t *testing.T, pid int, argv ...string) {
 	t.Helper()
-	if out, err := exec.Command(argv[0], argv[1:]...).CombinedOutput(); err != nil {
+	if out, err := nstest.Join(t.Context(), pid, argv...).CombinedOutput(); err != nil {
 		t.Fatalf("%q: %v: %s", argv, err, out)
 	}
 }
 
 // namespaces gives a process that waits in mount and network namespaces of its own.
-func namespaces(t *testing.T) (pid string) {
+func namespaces(t *testing.T) (pid int) {
 	t.Helper()
 	needsRoot(t)
-	waits := exec.Command("unshare", "--mount", "--net", "sh", "-c", "echo; exec sleep 600")
-	out, err := waits.StdoutPipe()
-	if err == nil {
-		err = waits.Start()
-	}
-	if err == nil {
-		_, err = out.Read(make([]byte, 1))
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = waits.Process.Kill()
-		_ = waits.Wait()
-	})
-	return fmt.Sprint(waits.Process.Pid)
+	waits := proctest.Start(t, nstest.Command(t.Context(), nstest.Mount+nstest.Net, "sh", "-c", "echo ready; exec sleep 600"))
+	waits.AwaitOutput(t, "ready")
+	return waits.Pid
 }
 
 func TestTable(t *testing.T) {
 	pid, at := namespaces(t), t.TempDir()
-	said := hears(t, table("/proc/"+pid+"/mountinfo"))
+	said := hears(t, table(fmt.Sprintf("/proc/%d/mountinfo", pid)))
 	for range 3 {
-		command(t, "nsenter", "-t", pid, "--mount", "mount", "-t", "tmpfs", "tmpfs", at)
+		command(t, pid, "mount", "-t", "tmpfs", "tmpfs", at)
 		expect(t, said, some)
 		still(t, said)
-		command(t, "nsenter", "-t", pid, "--mount", "umount", at)
+		command(t, pid, "umount", at)
 		expect(t, said, some)
 		still(t, said)
 	}
@@ -126,18 +114,11 @@ func TestTableThatCannotBePolled(t *testing.T) {
 }
 
 // inside has a source open its socket in the network namespace of a process.
-func inside(pid string, listen source) source {
+func inside(pid int, listen source) source {
 	return func(ctx context.Context, ready, changed func()) error {
-		runtime.LockOSThread() // and never unlocked: the thread ends with the goroutine
-		ns, err := os.Open("/proc/" + pid + "/ns/net")
-		if err != nil {
-			return err
-		}
-		defer ns.Close()
-		if err := unix.Setns(int(ns.Fd()), unix.CLONE_NEWNET); err != nil {
-			return err
-		}
-		return listen(ctx, ready, changed)
+		var err error
+		nstest.NetworkOf(pid).Do(func() { err = listen(ctx, ready, changed) })
+		return err
 	}
 }
 
@@ -152,7 +133,7 @@ func TestNftables(t *testing.T) {
 		"add element inet strongroom peers { 192.0.2.1 }",
 		"flush ruleset",
 	} {
-		command(t, append([]string{"nsenter", "-t", pid, "--net", "nft"}, change)...)
+		command(t, pid, "nft", change)
 		expect(t, said, some)
 		still(t, said)
 	}
@@ -164,7 +145,7 @@ func TestRoutes(t *testing.T) {
 	for _, change := range []string{
 		"link set lo up", "address add 192.0.2.1/24 dev lo", "route add 198.51.100.0/24 dev lo", "link set lo promisc on", "route delete 198.51.100.0/24",
 	} {
-		command(t, append([]string{"nsenter", "-t", pid, "--net", "ip"}, strings.Fields(change)...)...)
+		command(t, pid, append([]string{"ip"}, strings.Fields(change)...)...)
 		expect(t, said, some)
 		still(t, said)
 	}
@@ -250,7 +231,7 @@ unshare --mount sh -c 'mount -t proc proc /proc && exec "$0" -test.run "^TestSet
 	echo "$line"
 	case $line in *"it listens"*) echo "$value" >"$1" ;; esac
 done`
-	alone := exec.Command("unshare", "--mount", "--pid", "--fork", "sh", "-c", script, os.Args[0], setting)
+	alone := nstest.Command(t.Context(), nstest.Mount+nstest.PID, "sh", "-c", script, os.Args[0], setting)
 	alone.Env = append(os.Environ(), "STRONGROOM_WATCH_ALONE=1")
 	if out, err := alone.CombinedOutput(); err != nil || !strings.Contains(string(out), "it has heard") {
 		t.Errorf("%v: %s", err, out)

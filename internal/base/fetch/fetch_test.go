@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/fetch/fetchtest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 func TestFetcherGet(t *testing.T) {
@@ -62,9 +63,9 @@ func TestFetcherGet(t *testing.T) {
 				if c.from == 0 {
 					c.from = -time.Hour
 				}
-				cert, key, roots := fetchtest.Certificate(t, begin.Add(c.from), begin.Add(c.until), c.cert)
+				cert, key, roots := certtest.SelfSigned(t, begin.Add(c.from), begin.Add(c.until), c.cert)
 				if c.foreign {
-					_, _, roots = fetchtest.Certificate(t, begin, begin.Add(time.Hour), "config.example")
+					_, _, roots = certtest.SelfSigned(t, begin, begin.Add(time.Hour), "config.example")
 				}
 				net := fetchtest.NewWire()
 				var requests atomic.Int32
@@ -191,7 +192,7 @@ func TestFetchEnds(t *testing.T) {
 // An address that drops packets leaves time for the next one.
 func TestFetchTriesEveryAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		cert, key, roots := fetchtest.Certificate(t, time.Now(), time.Now().Add(time.Hour), "config.example")
+		cert, key, roots := certtest.SelfSigned(t, time.Now(), time.Now().Add(time.Hour), "config.example")
 		net := fetchtest.NewWire()
 		net.Swallowed("[2001:db8::1]:8443")
 		net.HTTPS(t, "192.0.2.1:8443", cert, key, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "document") })

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/fetch/fetchtest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 func TestStream(t *testing.T) {
@@ -53,9 +54,9 @@ func TestStream(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				cert, key, roots := fetchtest.Certificate(t, time.Now().Add(-time.Hour), time.Now().Add(time.Hour), "images.example")
+				cert, key, roots := certtest.SelfSigned(t, time.Now().Add(-time.Hour), time.Now().Add(time.Hour), "images.example")
 				if c.foreign {
-					_, _, roots = fetchtest.Certificate(t, time.Now(), time.Now().Add(time.Hour), "images.example")
+					_, _, roots = certtest.SelfSigned(t, time.Now(), time.Now().Add(time.Hour), "images.example")
 				}
 				net := fetchtest.NewWire()
 				net.HTTPS(t, address, cert, key, c.handler)

@@ -7,6 +7,8 @@ import (
 
 	"github.com/ProtonMail/go-crypto/openpgp"
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // pgpEntity makes a key as gpg would.
@@ -37,15 +39,17 @@ func TestMayEncrypt(t *testing.T) {
 		change func(*openpgp.Entity)
 		want   bool
 	}{
-		"RSA":                   {rsa, nil, true},
-		"a curve":               {curve, nil, true},
-		"version 6":             {packet.Config{Algorithm: packet.PubKeyAlgoEd25519, V6Keys: true}, nil, true},
-		"lives on":              {packet.Config{Algorithm: packet.PubKeyAlgoEdDSA, Time: long, KeyLifetimeSecs: 60 * 24 * 3600}, nil, true},
-		"expired":               {packet.Config{Algorithm: packet.PubKeyAlgoEdDSA, Time: long, KeyLifetimeSecs: 3600}, nil, false},
-		"from the future":       {packet.Config{Algorithm: packet.PubKeyAlgoEdDSA, Time: func() time.Time { return now.Add(48 * time.Hour) }}, nil, false},
-		"signs only":            {rsa, func(e *openpgp.Entity) { e.Subkeys = nil }, false},
-		"revoked":               {curve, func(e *openpgp.Entity) { must(t, e.RevokeKey(packet.KeyCompromised, "", nil)) }, false},
-		"the subkey is revoked": {curve, func(e *openpgp.Entity) { must(t, e.RevokeSubkey(&e.Subkeys[0], packet.KeyCompromised, "", nil)) }, false},
+		"RSA":             {rsa, nil, true},
+		"a curve":         {curve, nil, true},
+		"version 6":       {packet.Config{Algorithm: packet.PubKeyAlgoEd25519, V6Keys: true}, nil, true},
+		"lives on":        {packet.Config{Algorithm: packet.PubKeyAlgoEdDSA, Time: long, KeyLifetimeSecs: 60 * 24 * 3600}, nil, true},
+		"expired":         {packet.Config{Algorithm: packet.PubKeyAlgoEdDSA, Time: long, KeyLifetimeSecs: 3600}, nil, false},
+		"from the future": {packet.Config{Algorithm: packet.PubKeyAlgoEdDSA, Time: func() time.Time { return now.Add(48 * time.Hour) }}, nil, false},
+		"signs only":      {rsa, func(e *openpgp.Entity) { e.Subkeys = nil }, false},
+		"revoked":         {curve, func(e *openpgp.Entity) { must.NoError(t, e.RevokeKey(packet.KeyCompromised, "", nil)) }, false},
+		"the subkey is revoked": {curve, func(e *openpgp.Entity) {
+			must.NoError(t, e.RevokeSubkey(&e.Subkeys[0], packet.KeyCompromised, "", nil))
+		}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, b := pgpEntity(t, &c.config, c.change)
@@ -65,13 +69,6 @@ func TestMayEncrypt(t *testing.T) {
 				_ = CheckEncrypts(b[:i], now)
 			}
 		})
-	}
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }
 

@@ -1,14 +1,8 @@
 package sign_test
 
 import (
-	"bufio"
-	"bytes"
-	"context"
 	"crypto"
 	"fmt"
-	"io"
-	"os"
-	"os/exec"
 	"strings"
 	"testing"
 
@@ -16,7 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/base/signature"
-	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // signerPolicy is all that a bake may ask of the server; docs/image-verification.md shows it.
@@ -27,35 +21,9 @@ path "transit/sign/+" { capabilities = ["update"] }
 // devServer starts a real Vault in memory and gives a client with its root token.
 func devServer(t *testing.T) *vault.Client {
 	t.Helper()
-	binary := os.Getenv("VAULT_BINARY")
-	if binary == "" {
-		t.Skip("SKIPPED, NOTHING WAS PROVEN: VAULT_BINARY is not set; `make test` sets it")
-	}
-	address := porttest.Address(t, "127.0.0.1")
-	ctx, cancel := context.WithCancel(context.Background())
-	cmd := exec.CommandContext(ctx, binary, "server", "-dev", "-dev-no-store-token", "-dev-root-token-id=root", "-dev-listen-address="+address)
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + t.TempDir()}
-	out, err := cmd.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	cmd.Stderr = cmd.Stdout
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { cancel(); cmd.Wait() })
-	var said bytes.Buffer
-	for lines := bufio.NewScanner(io.TeeReader(out, &said)); ; {
-		if !lines.Scan() {
-			t.Fatalf("the server has ended:\n%s", said.String())
-		}
-		if strings.Contains(lines.Text(), "Root Token:") {
-			break
-		}
-	}
-	go io.Copy(io.Discard, out)
-	t.Setenv("VAULT_ADDR", "http://"+address)
-	t.Setenv("VAULT_TOKEN", "root")
+	server := servertest.Dev(t, servertest.Binary(t, servertest.Vault), servertest.DevOptions{})
+	t.Setenv("VAULT_ADDR", server.URL)
+	t.Setenv("VAULT_TOKEN", server.Token)
 	client, err := vault.NewClient(nil)
 	if err != nil {
 		t.Fatal(err)

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")
@@ -78,11 +79,11 @@ func TestGoldenPerProfile(t *testing.T) {
 func describe(t *testing.T, b *baseline.Baseline) string {
 	t.Helper()
 	digest, err := b.Digest()
-	must(t, err)
+	must.NoError(t, err)
 	tree, err := b.Overlay()
-	must(t, err)
+	must.NoError(t, err)
 	overlayDigest, err := tree.Digest()
-	must(t, err)
+	must.NoError(t, err)
 	var w strings.Builder
 	fmt.Fprintf(&w, "baseline %s\noverlay  %s\n\n", digest, overlayDigest)
 	for _, c := range b.Controls {
@@ -109,24 +110,17 @@ func firstDifference(want, got string) string {
 	return fmt.Sprintf("%d lines, want %d", len(g), len(w))
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // A baseline that is written, read and written again has not changed by a byte: what hostcheck
 // checks is what was compiled.
 func TestJSONRoundTrip(t *testing.T) {
 	for name, p := range profiles() {
 		b := checktest.Compile(t, p)
 		first, err := b.JSON()
-		must(t, err)
+		must.NoError(t, err)
 		decoded, digest, err := baseline.Decode(bytes.NewReader(first))
-		must(t, err)
+		must.NoError(t, err)
 		second, err := decoded.JSON()
-		must(t, err)
+		must.NoError(t, err)
 		if !bytes.Equal(first, second) {
 			t.Errorf("%s: %s", name, firstDifference(string(first), string(second)))
 		}
@@ -138,7 +132,7 @@ func TestJSONRoundTrip(t *testing.T) {
 
 func TestNewerBaselineIsNamedAsSuch(t *testing.T) {
 	j, err := checktest.Compile(t, checktest.Profile()).JSON()
-	must(t, err)
+	must.NoError(t, err)
 	for name, text := range map[string]string{
 		"schema": strings.Replace(string(j), baseline.Schema, "strongroom.baseline/v2", 1),
 		"kind":   strings.Replace(string(j), `"kind": "swap"`, `"kind": "tpm_policy"`, 1),
@@ -154,7 +148,7 @@ func TestNewerBaselineIsNamedAsSuch(t *testing.T) {
 
 func TestDecodeRefusesWhatItDoesNotUnderstand(t *testing.T) {
 	j, err := checktest.Compile(t, checktest.Profile()).JSON()
-	must(t, err)
+	must.NoError(t, err)
 	for name, edit := range map[string][2]string{
 		"unknown field of a control":  {`"severity": "must"`, `"severity": "must", "sevrity": "must"`},
 		"unknown field of a resource": {`"name": "kernel.kptr_restrict"`, `"nam": "kernel.kptr_restrict"`},
@@ -179,9 +173,9 @@ func TestDecodeRefusesWhatItDoesNotUnderstand(t *testing.T) {
 
 func TestDecodeReadsWhatWindowsSaves(t *testing.T) {
 	saved, err := checktest.Compile(t, checktest.Profile()).JSON()
-	must(t, err)
+	must.NoError(t, err)
 	_, want, err := baseline.DecodeBytes(saved)
-	must(t, err)
+	must.NoError(t, err)
 	windows := bytes.ReplaceAll(saved, []byte("\n"), []byte("\r\n"))
 	wide := []byte("\xff\xfe")
 	for _, unit := range utf16.Encode([]rune(string(windows))) {
@@ -201,7 +195,7 @@ func TestDecodeReadsWhatWindowsSaves(t *testing.T) {
 
 func FuzzDecode(f *testing.F) {
 	j, err := checktest.Compile(f, checktest.Profile()).JSON()
-	must(f, err)
+	must.NoError(f, err)
 	f.Add(j)
 	f.Add([]byte(`{"schema":"strongroom.baseline/v1","controls":[{"id":"a-b","severity":"must","stage":"boot","resources":[{"kind":"swap","fields":{}}]}]}`))
 	f.Fuzz(func(t *testing.T, raw []byte) {
@@ -211,11 +205,11 @@ func FuzzDecode(f *testing.F) {
 		}
 		// What was accepted can be written, and read again to the same.
 		first, err := b.JSON()
-		must(t, err)
+		must.NoError(t, err)
 		again, _, err := baseline.DecodeBytes(first)
-		must(t, err)
+		must.NoError(t, err)
 		second, err := again.JSON()
-		must(t, err)
+		must.NoError(t, err)
 		if !bytes.Equal(first, second) {
 			t.Error("changed by a round trip")
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 const good = `family: memory
@@ -155,7 +156,7 @@ func TestProfileMistakesAreAllTold(t *testing.T) {
 // A layout stands on some distributions only, and the error for another pair says what to do.
 func TestImpossiblePairsAreRefused(t *testing.T) {
 	c, err := baseline.Parse(family("memory.yaml", good), nil)
-	must(t, err)
+	must.NoError(t, err)
 	for pair, says := range map[[2]string]string{
 		{"sealed", "ubuntu/noble"}:    "layout \"immutable\" does not support distribution \"ubuntu/noble\"\n  hint: use one of debian/trixie, debian/bookworm, or layout \"installed\" for a machine with Ubuntu 24.04 LTS",
 		{"sealed", "rhel/9"}:          `or layout "installed" for a machine with RHEL 9`,
@@ -189,13 +190,13 @@ func TestResourcesHaveConditions(t *testing.T) {
       - accounts_known: {users: [root, "${distribution.accounts}"]}
 `, 1)
 	c, err := baseline.Parse(family("memory.yaml", variants), nil)
-	must(t, err)
+	must.NoError(t, err)
 	for pair, want := range map[[2]string]string{
 		{"sealed", "debian/trixie"}: "1 /chrony.service", {"installed", "debian/bookworm"}: "3 /chrony.service", {"installed", "rhel/9"}: "2 /chronyd.service",
 		{"installed", "ubuntu/noble"}: "/chrony.service",
 	} {
 		b, err := c.Compile(control.Profile{Server: "vault", Platform: "vm", Layout: pair[0], Distribution: pair[1]})
-		must(t, err)
+		must.NoError(t, err)
 		ctl, _ := b.Find("memory-example-one")
 		var got []string
 		for _, res := range ctl.Resources {
@@ -228,7 +229,7 @@ func TestResourcesHaveConditions(t *testing.T) {
 	// A control of which a profile gets nothing would prove nothing there.
 	none := strings.Replace(good, "      - sysctl:", "      - when: {layout: installed}\n        sysctl:", 1)
 	c, err = baseline.Parse(family("memory.yaml", none), nil)
-	must(t, err)
+	must.NoError(t, err)
 	if _, err := c.Compile(control.Profile{Server: "vault", Platform: "vm", Layout: "sealed", Distribution: "debian/trixie"}); err == nil || !strings.Contains(err.Error(), "no resource applies to this profile") {
 		t.Errorf("got %v", err)
 	}
@@ -241,14 +242,14 @@ func TestUnitsOfOtherProfilesStayOut(t *testing.T) {
 		"rhel/usr/a-rhel": {Data: []byte("x")}, "openbao/usr/a-bao": {Data: []byte("x")}, "debian/installed/usr/a-debian": {Data: []byte("x")},
 	}
 	c, err := baseline.Parse(family("memory.yaml", good), units)
-	must(t, err)
+	must.NoError(t, err)
 	for pair, want := range map[[2]string]string{
 		{"sealed", "debian/trixie"}: "/usr/a /usr/a-both /usr/a-sealed", {"installed", "debian/trixie"}: "/usr/a /usr/a-debian", {"installed", "rhel/9"}: "/usr/a /usr/a-rhel",
 	} {
 		b, err := c.Compile(control.Profile{Server: "vault", Platform: "vm", Layout: pair[0], Distribution: pair[1]})
-		must(t, err)
+		must.NoError(t, err)
 		tree, err := b.Overlay()
-		must(t, err)
+		must.NoError(t, err)
 		var got []string
 		for _, f := range tree.Fragments() {
 			if strings.HasPrefix(f.Path, "/usr/a") {

@@ -8,11 +8,12 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/existing"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func TestAWaiverCoversBothIDsOfAControl(t *testing.T) {
 	guide, err := hardening.Guide()
-	must(t, err)
+	must.NoError(t, err)
 	entry := func(id, owner string) string {
 		return "  - {control: " + id + ", reason: migration, owner: " + owner + ", expires: 2027-01-31}\n"
 	}
@@ -28,8 +29,8 @@ func TestAWaiverCoversBothIDsOfAControl(t *testing.T) {
 		{existing.Baseline(guide), entry(ofExisting, "old") + entry(ofBaked, "new"), ofExisting, "old"},
 	} {
 		w, err := baseline.ParseWaivers("waivers.yaml", []byte("waivers:\n"+c.entries))
-		must(t, err)
-		must(t, c.host.Waive(w, control.Lapsed(bakedAt)))
+		must.NoError(t, err)
+		must.NoError(t, c.host.Waive(w, control.Lapsed(bakedAt)))
 		if got := c.host.Waiver(c.id); got == nil || got.Owner != c.want || len(c.host.Waivers) != 1 {
 			t.Errorf("%s: the waivers are %+v, want one of %s for %s", c.entries, c.host.Waivers, c.want, c.id)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // A value is accepted, or refused with an error that names the parameter, the value and the way out.
@@ -214,7 +215,7 @@ func TestMemoryLockIsRefusedForOpenBao(t *testing.T) {
 func file(t *testing.T, p control.Profile, path string) string {
 	t.Helper()
 	tree, err := checktest.Compile(t, p).Overlay()
-	must(t, err)
+	must.NoError(t, err)
 	for _, f := range tree.Fragments() {
 		if f.Path == path {
 			return string(f.Content)
@@ -239,7 +240,7 @@ func TestNetworkParametersReachTheFirewall(t *testing.T) {
 		}
 	}
 	statement, err := checktest.Compile(t, p).JSON()
-	must(t, err)
+	must.NoError(t, err)
 	for _, usual := range []string{"8200", "8201", "9810"} {
 		pattern := regexp.MustCompile(`[^0-9]` + usual + `[^0-9]`)
 		if pattern.MatchString(rules) {

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // The site controls in this file compiled and passed with the first release.
@@ -20,9 +21,9 @@ func withResources(t *testing.T, p control.Profile, resources ...string) *baseli
 	text := "family: acme\ncontrols:\n  - id: acme-own\n    title: Ours\n    severity: must\n    stage: boot\n    refs: [ACME 1]\n    rationale: We need it.\n" +
 		"    resources:\n      - " + strings.Join(resources, "\n      - ") + "\n"
 	c, err := site(t, baseline.File{Name: "site.yaml", Content: []byte(text)})
-	must(t, err)
+	must.NoError(t, err)
 	b, err := c.Compile(p)
-	must(t, err)
+	must.NoError(t, err)
 	return b
 }
 
@@ -105,12 +106,12 @@ func TestTheRunningServerMayHaveTheStatedVariables(t *testing.T) {
 		{"EnvironmentFile: -/run/a.env", "VAULT_TOKEN", control.Fail},
 	} {
 		text, err := withResources(t, checktest.Profile(), serverSettings("a", c.settings)).JSON()
-		must(t, err)
+		must.NoError(t, err)
 		b, _, err := baseline.DecodeBytes(text)
-		must(t, err)
+		must.NoError(t, err)
 		h := checktest.Node(t, b)
 		server, err := h.Process(checktest.ServerPID)
-		must(t, err)
+		must.NoError(t, err)
 		server.Environment = append(slices.Clone(server.Environment), c.variable)
 		clean, _ := b.Find("vault-environment-clean")
 		if got := check.One(t.Context(), b, clean, h.SetProcess(server), control.StageRun); got.Outcome != c.want {
@@ -153,9 +154,9 @@ func TestDoubtfulSiteControlsCompileWithANotice(t *testing.T) {
 
 func TestASiteParameterMayNameAnUnknownPlatform(t *testing.T) {
 	c, err := site(t, baseline.File{Name: "site.yaml", Content: []byte(strings.Replace(goodSite, "type: string,", "type: string, when: {platform: [vm, toaster]}, otherwise: it has no console,", 1))})
-	must(t, err)
+	must.NoError(t, err)
 	b, err := c.Compile(checktest.Profile())
-	must(t, err)
+	must.NoError(t, err)
 	if len(b.Notices) != 1 || !strings.HasPrefix(b.Notices[0], `site.yaml:3: parameter acme_banner: when: platform "toaster" is not one of`) {
 		t.Errorf("notices %q", b.Notices)
 	}
@@ -163,9 +164,9 @@ func TestASiteParameterMayNameAnUnknownPlatform(t *testing.T) {
 
 func TestAWaiverMayEndWithATicketNumber(t *testing.T) {
 	w, err := baseline.ParseWaivers("waivers.yaml", []byte("waivers:\n  - control: kernel-lockdown\n    reason: see ticket #12\n    owner: us\n    expires: 2027-01-31\n"))
-	must(t, err)
+	must.NoError(t, err)
 	b := checktest.Compile(t, checktest.Profile())
-	must(t, b.Waive(w, func(control.Waiver) bool { return false }))
+	must.NoError(t, b.Waive(w, func(control.Waiver) bool { return false }))
 	if len(b.Notices) != 1 || !strings.HasPrefix(b.Notices[0], "waivers.yaml:3: the text ends before #12") {
 		t.Errorf("notices %q", b.Notices)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 const goodSite = `family: acme
@@ -42,20 +43,20 @@ controls:
 func site(t testing.TB, files ...baseline.File) (*baseline.Catalogue, error) {
 	t.Helper()
 	c, err := hardening.Load()
-	must(t, err)
+	must.NoError(t, err)
 	return c.With(files...)
 }
 
 // A site control is rendered and checked like those of the catalogue.
 func TestSiteControlsAreControls(t *testing.T) {
 	c, err := site(t, baseline.File{Name: "controls/site.yaml", Content: []byte(goodSite)})
-	must(t, err)
+	must.NoError(t, err)
 	p := checktest.Profile()
 	p.Parameters = map[string]string{"acme_banner": "keep out"}
 	b, err := c.Compile(p)
-	must(t, err)
+	must.NoError(t, err)
 	tree, err := b.Overlay()
-	must(t, err)
+	must.NoError(t, err)
 	if owner := tree.Owner("/etc/issue"); owner != "acme-banner-shown" {
 		t.Errorf("the banner belongs to %q", owner)
 	}
@@ -65,11 +66,11 @@ func TestSiteControlsAreControls(t *testing.T) {
 	}
 
 	j, err := b.JSON()
-	must(t, err)
+	must.NoError(t, err)
 	decoded, _, err := baseline.DecodeBytes(j)
-	must(t, err)
+	must.NoError(t, err)
 	again, err := decoded.JSON()
-	must(t, err)
+	must.NoError(t, err)
 	if !bytes.Equal(j, again) {
 		t.Error(firstDifference(string(j), string(again)))
 	}
@@ -105,17 +106,17 @@ func TestSiteControlsAreControls(t *testing.T) {
 func TestWithChangesNothingElse(t *testing.T) {
 	plain := checktest.Compile(t, checktest.Profile())
 	want, err := plain.Digest()
-	must(t, err)
+	must.NoError(t, err)
 	c, err := hardening.Load()
-	must(t, err)
+	must.NoError(t, err)
 	same, err := c.With()
-	must(t, err)
+	must.NoError(t, err)
 	if _, err := c.With(baseline.File{Name: "site.yaml", Content: []byte(goodSite)}); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []*baseline.Catalogue{c, same} {
 		b, err := c.Compile(checktest.Profile())
-		must(t, err)
+		must.NoError(t, err)
 		if got, _ := b.Digest(); got != want {
 			t.Errorf("digest %s, want %s", got, want)
 		}
@@ -163,7 +164,7 @@ func TestMistakesOfSiteControlsNameFileAndLine(t *testing.T) {
 func TestASiteControlCannotOverrideOurs(t *testing.T) {
 	text := strings.Replace(goodSite, `name: vm.swappiness, value: "0"`, `name: kernel.sysrq, value: "1"`, 1)
 	c, err := site(t, baseline.File{Name: "site.yaml", Content: []byte(text)})
-	must(t, err)
+	must.NoError(t, err)
 	_, err = c.Compile(checktest.Profile())
 	for _, want := range []string{"site.yaml:21:", "acme-swap-quiet", "kernel-keys-restricted", "sysctl:kernel.sysrq", "kernel.yaml:"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -196,11 +197,11 @@ func TestVariablesOfScripts(t *testing.T) {
 			want = script
 		}
 		quoted, err := json.Marshal(script)
-		must(t, err)
+		must.NoError(t, err)
 		c, err := site(t, baseline.File{Name: "site.yaml", Content: []byte(strings.Replace(goodSite, `"${acme_banner}\n"`, string(quoted), 1))})
-		must(t, err)
+		must.NoError(t, err)
 		b, err := c.Compile(checktest.Profile())
-		must(t, err)
+		must.NoError(t, err)
 		banner, _ := b.Find("acme-banner-shown")
 		if got := banner.Resources[0].(*resource.File).Content; got != want {
 			t.Errorf("%q became %q, want %q", script, got, want)
@@ -220,7 +221,7 @@ func TestVariablesOfScripts(t *testing.T) {
 // The time per control is the same for a file of 50 controls, more than a family of the catalogue has, and for one of 500.
 func BenchmarkSiteControls(b *testing.B) {
 	catalogue, err := hardening.Load()
-	must(b, err)
+	must.NoError(b, err)
 	for _, size := range []int{50, 500} {
 		content := "family: acme\ncontrols:\n"
 		for i := range size {
@@ -245,7 +246,7 @@ func FuzzSiteControls(f *testing.F) {
 	f.Add([]byte("family: a\ncontrols:\n- id: a-b\n  resources:\n  - file: &f {path: /a, content: *f}\n"))
 	// A small catalogue of our own, so that executions are cheap.
 	c, err := baseline.Parse(family("memory.yaml", good), nil)
-	must(f, err)
+	must.NoError(f, err)
 	f.Fuzz(func(t *testing.T, raw []byte) {
 		all, err := c.With(baseline.File{Name: "site.yaml", Content: raw})
 		if err != nil {
@@ -256,13 +257,13 @@ func FuzzSiteControls(f *testing.F) {
 			return
 		}
 		j, err := b.JSON()
-		must(t, err)
+		must.NoError(t, err)
 		decoded, _, err := baseline.DecodeBytes(j)
 		if err != nil {
 			t.Fatalf("accepted site controls make a baseline that cannot be read: %v", err)
 		}
 		again, err := decoded.JSON()
-		must(t, err)
+		must.NoError(t, err)
 		if !bytes.Equal(j, again) {
 			t.Error("changed by a round trip")
 		}

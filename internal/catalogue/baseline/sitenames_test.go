@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
 	"github.com/strongroom/strongroom/internal/conventions/surface"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // The tests in this file take the names from today's catalogue, so they also hold for what it adds in the future.
@@ -29,16 +30,16 @@ func namesake(id string, resources ...string) string {
 func compileNamesakes(t *testing.T, p control.Profile, text string) *baseline.Baseline {
 	t.Helper()
 	c, err := site(t, baseline.File{Name: "site.yaml", Content: []byte(text)})
-	must(t, err)
+	must.NoError(t, err)
 	b, err := c.Compile(p)
-	must(t, err)
+	must.NoError(t, err)
 	return b
 }
 
 func overlayContents(t *testing.T, b *baseline.Baseline) map[string]string {
 	t.Helper()
 	tree, err := b.Overlay()
-	must(t, err)
+	must.NoError(t, err)
 	files := map[string]string{}
 	for _, f := range tree.Fragments() {
 		files[f.Path] = string(f.Content)
@@ -105,7 +106,7 @@ func TestADropInThatMadeWayIsStillVerified(t *testing.T) {
 	} {
 		b := withResources(t, checktest.Profile(), theirs)
 		text, err := b.JSON()
-		must(t, err)
+		must.NoError(t, err)
 		if failures := failuresAtBake(t, b); failures != "" {
 			t.Errorf("%s:\n%s", theirs, failures)
 		}
@@ -113,7 +114,7 @@ func TestADropInThatMadeWayIsStillVerified(t *testing.T) {
 			t.Errorf("%s: the notices are %q", theirs, b.Notices)
 		}
 		onNode, _, err := baseline.DecodeBytes(text)
-		must(t, err)
+		must.NoError(t, err)
 		ours, _ := onNode.Find("vault-scratch-on-data")
 		h := checktest.Tree(t, b).Remove(dir + "50-scratch-strongroom.conf")
 		if got := check.One(t.Context(), onNode, ours, h, control.StageImage).Outcome; got != control.Fail {
@@ -137,7 +138,7 @@ func TestWhatCouldReplaceAControlOfOursIsRefused(t *testing.T) {
 		"account: {name: vault, uid: 700, home: /}",
 	} {
 		c, err := site(t, baseline.File{Name: "site.yaml", Content: []byte("family: acme\ncontrols:\n" + namesake("acme-own", theirs))})
-		must(t, err)
+		must.NoError(t, err)
 		if _, err := c.Compile(checktest.Profile()); err == nil || !strings.Contains(err.Error(), "duplicate resource") {
 			t.Errorf("%s: got %v", theirs, err)
 		}
@@ -204,7 +205,7 @@ func TestASiteKeepsEveryFamilyAndControlThatTheCatalogueHasTakenSince(t *testing
 			family = ours.Family
 		}
 		c, err := site(t, baseline.File{Name: "site.yaml", Content: []byte("family: " + family + "\ncontrols:\n" + namesake(ours.ID, siteFile("/etc/a", "a")))})
-		must(t, err)
+		must.NoError(t, err)
 		if !slices.ContainsFunc(c.Headings(), func(h baseline.Heading) bool { return h.ID == "strongroom-"+ours.ID && h.Severity == ours.Severity }) {
 			t.Errorf("the catalogue's %s is gone", ours.ID)
 		}
@@ -215,8 +216,8 @@ func TestASiteKeepsEveryFamilyAndControlThatTheCatalogueHasTakenSince(t *testing
 
 	b := compileNamesakes(t, checktest.Profile(), "family: watchdog\ncontrols:\n"+namesake("watchdog-configured", siteFile("/etc/a", "a")))
 	waivers, err := baseline.ParseWaivers("waivers.yaml", []byte("waivers: [{control: watchdog-configured, reason: r, owner: o, expires: never}]"))
-	must(t, err)
-	must(t, b.Waive(waivers, func(control.Waiver) bool { return false }))
+	must.NoError(t, err)
+	must.NoError(t, b.Waive(waivers, func(control.Waiver) bool { return false }))
 	theirs, _ := b.Find("watchdog-configured")
 	ours, _ := b.Find("strongroom-watchdog-configured")
 	if theirs.Title != "Ours" || ours.Severity != control.Must || b.Waiver(ours.ID) != nil || len(b.Notices) != 1 {
@@ -226,7 +227,7 @@ func TestASiteKeepsEveryFamilyAndControlThatTheCatalogueHasTakenSince(t *testing
 
 func TestASiteKeepsEveryParameterThatTheCatalogueHasTakenSince(t *testing.T) {
 	catalogue, err := hardening.Load()
-	must(t, err)
+	must.NoError(t, err)
 	names := []string{"privileged_port"}
 	for _, p := range catalogue.Parameters {
 		if !baseline.Reserved("parameter", p.Name) {
@@ -266,7 +267,7 @@ func TestASiteKeepsEveryParameterThatTheCatalogueHasTakenSince(t *testing.T) {
 func asJSON(t *testing.T, v any) string {
 	t.Helper()
 	text, err := json.MarshalIndent(v, "", " ")
-	must(t, err)
+	must.NoError(t, err)
 	return string(text)
 }
 
@@ -288,9 +289,9 @@ func TestASiteKeepsTheDefaultOfItsPort(t *testing.T) {
 func TestAnEarlierBaselineKeepsItsSiteParametersFromHostcheck(t *testing.T) {
 	earlier := string(baselineIn(releasedOverlays(t, "f9090bda")["vault-debian13"]))
 	plain, _, err := baseline.DecodeBytes([]byte(earlier))
-	must(t, err)
+	must.NoError(t, err)
 	later, _, err := baseline.DecodeBytes(baselineIn(releasedOverlays(t, "14af6f49")["vault-debian13"]))
-	must(t, err)
+	must.NoError(t, err)
 	var added []string
 	for name := range later.Profile.Parameters {
 		if _, had := plain.Profile.Parameters[name]; !had && name != "extra_server_settings" {
@@ -299,7 +300,7 @@ func TestAnEarlierBaselineKeepsItsSiteParametersFromHostcheck(t *testing.T) {
 		}
 	}
 	b, _, err := baseline.DecodeBytes([]byte(earlier))
-	must(t, err)
+	must.NoError(t, err)
 	if !slices.Contains(added, "upload_timeout") {
 		t.Fatalf("the later release has added %q", added)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func compileSite(t *testing.T, texts ...string) *baseline.Baseline {
@@ -17,9 +18,9 @@ func compileSite(t *testing.T, texts ...string) *baseline.Baseline {
 		files = append(files, baseline.File{Name: fmt.Sprintf("site%d.yaml", i), Content: []byte(text)})
 	}
 	c, err := site(t, files...)
-	must(t, err)
+	must.NoError(t, err)
 	b, err := c.Compile(checktest.Profile())
-	must(t, err)
+	must.NoError(t, err)
 	return b
 }
 
@@ -47,7 +48,7 @@ func TestAnOverlayHoldsNoBaselineThatANodeCannotRead(t *testing.T) {
 		return compileSite(t, list("blocked", 1_600_000), list("allowed", 1_500_000), list("rest", size))
 	}
 	j, err := with(1).JSON()
-	must(t, err)
+	must.NoError(t, err)
 	fits := 1 + host.MaxFile - len(j)
 	if _, err := with(fits).Overlay(); err != nil {
 		t.Errorf("the largest baseline that a node reads: %v", err)

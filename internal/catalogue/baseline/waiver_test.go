@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 const goodWaivers = `# agreed on 2026-11-02
@@ -40,13 +41,13 @@ func waive(t *testing.T, text string, now time.Time) (*baseline.Baseline, error)
 
 func TestWaiversTravelInTheBaseline(t *testing.T) {
 	b, err := waive(t, waivable(goodWaivers), bakedAt)
-	must(t, err)
+	must.NoError(t, err)
 	j, err := b.JSON()
-	must(t, err)
+	must.NoError(t, err)
 	decoded, _, err := baseline.DecodeBytes(j)
-	must(t, err)
+	must.NoError(t, err)
 	again, err := decoded.JSON()
-	must(t, err)
+	must.NoError(t, err)
 	if !bytes.Equal(j, again) {
 		t.Error(firstDifference(string(j), string(again)))
 	}
@@ -64,7 +65,7 @@ func TestWaiversTravelInTheBaseline(t *testing.T) {
 		t.Error("a control that nobody waived has a waiver")
 	}
 	plain, err := checktest.Compile(t, checktest.Profile()).Digest()
-	must(t, err)
+	must.NoError(t, err)
 	if digest, _ := b.Digest(); digest == plain {
 		t.Error("a waiver does not change the digest")
 	}
@@ -123,9 +124,9 @@ func TestAWaiverOfTodayHasNotExpired(t *testing.T) {
 // A baseline on a host is read as strictly as the file that it came from.
 func TestDecodeRefusesWaiversThatMeanNothing(t *testing.T) {
 	b, err := waive(t, waivable(goodWaivers), bakedAt)
-	must(t, err)
+	must.NoError(t, err)
 	j, err := b.JSON()
-	must(t, err)
+	must.NoError(t, err)
 	for says, edit := range map[string][2]string{
 		"no such control":    {`"control": "clock-disciplined"`, `"control": "clock-undisciplined"`},
 		": duplicate":        {`"control": "clock-disciplined"`, `"control": "memory-swap-off"`},
@@ -163,7 +164,7 @@ func FuzzParseWaivers(f *testing.F) {
 			return
 		}
 		j, err := b.JSON()
-		must(t, err)
+		must.NoError(t, err)
 		if _, _, err := baseline.DecodeBytes(j); err != nil {
 			t.Errorf("accepted waivers make a baseline that cannot be read: %v", err)
 		}

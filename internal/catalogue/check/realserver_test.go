@@ -3,14 +3,11 @@
 package check_test
 
 import (
-	"bytes"
-	"context"
 	"crypto/x509"
 	"fmt"
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -27,9 +24,12 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // realServer is a Vault that runs with the configuration of a node, on this machine's loopback.
@@ -44,13 +44,10 @@ const realName = "vault-1.example.net"
 // startVault writes the configuration that a node has, changed as the test wants it, and starts the real server.
 func startVault(t *testing.T, b *baseline.Baseline, change ...string) *realServer {
 	t.Helper()
-	binary := os.Getenv("VAULT_BINARY")
-	if binary == "" {
-		t.Fatal("VAULT_BINARY is not set; run `make test`")
-	}
+	binary := servertest.Binary(t, servertest.Vault)
 	s := &realServer{root: t.TempDir(), logs: t.TempDir()}
-	season := nodetest.Validity{From: time.Now().Add(-time.Hour), Until: time.Now().Add(90 * 24 * time.Hour)}
-	ca := nodetest.NewCA(t, season)
+	season := certtest.Validity{From: time.Now().Add(-time.Hour), Until: time.Now().Add(90 * 24 * time.Hour)}
+	ca := certtest.NewCA(t, season)
 	cert, key := ca.Issue(season, realName, "127.0.0.1")
 	run := filepath.Join(s.root, "run/vault")
 	data := filepath.Join(s.root, "var/lib/vault")
@@ -82,20 +79,7 @@ func startVault(t *testing.T, b *baseline.Baseline, change ...string) *realServe
 		}
 	}
 
-	ctx, cancel := context.WithCancel(context.Background())
-	var log bytes.Buffer
-	process := exec.CommandContext(ctx, binary, "server", "-config="+own)
-	process.Stdout, process.Stderr = &log, &log
-	if err := process.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		cancel()
-		_ = process.Wait()
-		if t.Failed() {
-			t.Logf("the server's log:\n%s", log.String())
-		}
-	})
+	process := servertest.Run(t, binary, own)
 	settings := vault.DefaultConfig()
 	settings.Address = fmt.Sprintf("https://127.0.0.1:%d", api)
 	settings.MaxRetries = 0
@@ -106,7 +90,7 @@ func startVault(t *testing.T, b *baseline.Baseline, change ...string) *realServe
 		t.Fatal(err)
 	}
 	s.client.ClearToken()
-	nodetest.Eventually(t, "the server answers", time.Minute, func() error { _, err := s.client.Sys().InitStatus(); return err })
+	process.Await(t, "the server answers", func() error { _, err := s.client.Sys().InitStatus(); return err })
 	return s
 }
 
@@ -180,12 +164,6 @@ func agentPolicy(t *testing.T) string {
 func TestRealServerAsAMember(t *testing.T) {
 	b := checktest.Compile(t, checktest.Profile())
 	s := startVault(t, b)
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	sealed := s.check(t, b, control.StageMember, "hvs.none")
 	for _, c := range sealed.Controls {
 		want := control.Pass
@@ -199,11 +177,11 @@ func TestRealServerAsAMember(t *testing.T) {
 
 	sys := s.client.Sys()
 	keys, err := sys.Init(&vault.InitRequest{SecretShares: 1, SecretThreshold: 1})
-	must(err)
+	must.NoError(t, err)
 	_, err = sys.Unseal(keys.Keys[0])
-	must(err)
+	must.NoError(t, err)
 	s.client.SetToken(keys.RootToken)
-	nodetest.Eventually(t, "the server is active", time.Minute, func() error {
+	eventually.Succeeds(t, "the server is active", time.Minute, func() error {
 		health, err := sys.Health()
 		if err == nil && health.Standby {
 			err = fmt.Errorf("standby")
@@ -212,7 +190,7 @@ func TestRealServerAsAMember(t *testing.T) {
 	})
 
 	sink, err := net.Listen("tcp", "127.0.0.1:0") // where the socket device writes to
-	must(err)
+	must.NoError(t, err)
 	defer sink.Close()
 	go func() {
 		for {
@@ -225,26 +203,26 @@ func TestRealServerAsAMember(t *testing.T) {
 	}()
 	fileOptions := map[string]string{"file_path": filepath.Join(s.logs, "audit.log"), "mode": "0600"}
 	socketOptions := map[string]string{"address": sink.Addr().String(), "socket_type": "tcp"}
-	must(sys.EnableAuditWithOptions("file", &vault.EnableAuditOptions{Type: "file", Options: fileOptions}))
-	must(sys.EnableAuditWithOptions("socket", &vault.EnableAuditOptions{Type: "socket", Options: socketOptions}))
-	must(sys.EnableAuthWithOptions("userpass", &vault.EnableAuthOptions{Type: "userpass"}))
+	must.NoError(t, sys.EnableAuditWithOptions("file", &vault.EnableAuditOptions{Type: "file", Options: fileOptions}))
+	must.NoError(t, sys.EnableAuditWithOptions("socket", &vault.EnableAuditOptions{Type: "socket", Options: socketOptions}))
+	must.NoError(t, sys.EnableAuthWithOptions("userpass", &vault.EnableAuthOptions{Type: "userpass"}))
 	autopilot := func(cleanup bool, quorum int, dead string) {
 		t.Helper()
 		_, err := s.client.Logical().Write("sys/storage/raft/autopilot/configuration", map[string]any{
 			"cleanup_dead_servers": cleanup, "min_quorum": quorum, "dead_server_last_contact_threshold": dead})
-		must(err)
+		must.NoError(t, err)
 	}
 	autopilot(true, 3, "24h")
-	must(sys.PutPolicy("strongroom-agent", agentPolicy(t)))
-	must(sys.PutPolicy("admin", `path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }`))
+	must.NoError(t, sys.PutPolicy("strongroom-agent", agentPolicy(t)))
+	must.NoError(t, sys.PutPolicy("admin", `path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }`))
 	create := func(policy string) string {
 		t.Helper()
 		made, err := s.client.Auth().Token().CreateOrphan(&vault.TokenCreateRequest{Policies: []string{policy}, Period: "1h", NoDefaultPolicy: true, DisplayName: policy})
-		must(err)
+		must.NoError(t, err)
 		return made.Auth.ClientToken
 	}
 	agent, admin := create("strongroom-agent"), create("admin")
-	nodetest.Eventually(t, "autopilot is healthy", time.Minute, func() error {
+	eventually.Succeeds(t, "autopilot is healthy", time.Minute, func() error {
 		state, err := sys.RaftAutopilotState()
 		if err == nil && (state == nil || !state.Healthy) {
 			err = fmt.Errorf("not healthy: %+v", state)
@@ -253,7 +231,7 @@ func TestRealServerAsAMember(t *testing.T) {
 	})
 
 	expectFailures(t, s.check(t, b, control.StageMember, agent), "api-root-tokens-none")
-	must(s.client.Auth().Token().RevokeSelf(""))
+	must.NoError(t, s.client.Auth().Token().RevokeSelf(""))
 	s.client.SetToken(admin)
 	expectFailures(t, s.check(t, b, control.StageMember, agent))
 
@@ -262,23 +240,23 @@ func TestRealServerAsAMember(t *testing.T) {
 		fails      string
 		break_, to func()
 	}{
-		{"one audit device", "api-audit-devices-two", func() { must(sys.DisableAudit("socket")) }, func() {
-			must(sys.EnableAuditWithOptions("socket", &vault.EnableAuditOptions{Type: "socket", Options: socketOptions}))
+		{"one audit device", "api-audit-devices-two", func() { must.NoError(t, sys.DisableAudit("socket")) }, func() {
+			must.NoError(t, sys.EnableAuditWithOptions("socket", &vault.EnableAuditOptions{Type: "socket", Options: socketOptions}))
 		}},
 		{"an audit device in clear text", "api-audit-values-hashed", func() {
-			must(sys.EnableAuditWithOptions("raw", &vault.EnableAuditOptions{Type: "file", Options: map[string]string{
+			must.NoError(t, sys.EnableAuditWithOptions("raw", &vault.EnableAuditOptions{Type: "file", Options: map[string]string{
 				"file_path": filepath.Join(s.logs, "raw.log"), "log_raw": "true"}}))
-		}, func() { must(sys.DisableAudit("raw")) }},
+		}, func() { must.NoError(t, sys.DisableAudit("raw")) }},
 		{"an audit file elsewhere", "api-audit-files-confined", func() {
-			must(sys.EnableAuditWithOptions("else", &vault.EnableAuditOptions{Type: "file", Options: map[string]string{
+			must.NoError(t, sys.EnableAuditWithOptions("else", &vault.EnableAuditOptions{Type: "file", Options: map[string]string{
 				"file_path": filepath.Join(s.root, "else.log")}}))
-		}, func() { must(sys.DisableAudit("else")) }},
+		}, func() { must.NoError(t, sys.DisableAudit("else")) }},
 		{"no lockout", "api-user-lockout-effective", func() {
 			off := true
-			must(sys.TuneMountAllowNil("auth/userpass", vault.TuneMountConfigInput{UserLockoutConfig: &vault.TuneUserLockoutConfigInput{DisableLockout: &off}}))
+			must.NoError(t, sys.TuneMountAllowNil("auth/userpass", vault.TuneMountConfigInput{UserLockoutConfig: &vault.TuneUserLockoutConfigInput{DisableLockout: &off}}))
 		}, func() {
 			off := false
-			must(sys.TuneMountAllowNil("auth/userpass", vault.TuneMountConfigInput{UserLockoutConfig: &vault.TuneUserLockoutConfigInput{DisableLockout: &off}}))
+			must.NoError(t, sys.TuneMountAllowNil("auth/userpass", vault.TuneMountConfigInput{UserLockoutConfig: &vault.TuneUserLockoutConfigInput{DisableLockout: &off}}))
 		}},
 		{"no cleanup", "api-autopilot-cleanup-bounded", func() { autopilot(false, 3, "24h") }, func() { autopilot(true, 3, "24h") }},
 		{"a reboot is a death", "api-autopilot-thresholds-sane", func() { autopilot(true, 3, "1m") }, func() { autopilot(true, 3, "24h") }},

@@ -2,13 +2,13 @@ package existing_test
 
 import (
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 func noRules(m *machine) { m.firewall = "stock" }
@@ -79,7 +79,7 @@ func TestNftLoadsThePrintedRules(t *testing.T) {
 		}
 		fix := strings.ReplaceAll(fixOf(t, "firewall-inbound", m)+fixOf(t, "firewall-outbound", m), "/etc/", dir+"/")
 		script := "systemctl() { :; }\n" + fix + fix + "nft -f " + dir + "/vault-output.nft\nnft list ruleset"
-		out, err := exec.Command("unshare", "--net", "sh", "-eu", "-c", script).CombinedOutput()
+		out, err := nstest.Command(t.Context(), nstest.Net, "sh", "-eu", "-c", script).CombinedOutput()
 		if err != nil || strings.Count(string(out), "policy drop") != 2 {
 			t.Errorf("%s: %v: %s\n%s", name, err, out, fix)
 		}

@@ -7,18 +7,20 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/existing"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // oneProcess is this machine with a single process and no units, so that the checks see no server of another test.
@@ -37,41 +39,19 @@ type isolatedVault struct {
 	t       *testing.T
 	program string
 	dir     string
-	process *os.Process
+	process *proctest.Process
 }
 
 // startIsolatedVault starts a server with Raft and some listeners, in which DIR stands for its directory.
 func startIsolatedVault(t *testing.T, listeners string) *isolatedVault {
-	if os.Geteuid() != 0 {
-		t.Skip("SKIPPED, NOTHING WAS PROVEN: a network namespace needs root")
-	}
-	v := &isolatedVault{t: t, program: os.Getenv("VAULT_BINARY"), dir: t.TempDir()}
-	if v.program == "" {
-		v.program = nodetest.Tool(t, "vault")
-	}
-	v.issue(nodetest.Validity{From: time.Now().Add(-time.Minute), Until: time.Now().Add(160 * time.Hour)})
+	nstest.NeedRoot(t)
+	v := &isolatedVault{t: t, program: servertest.Binary(t, servertest.Vault), dir: t.TempDir()}
+	v.issue(certtest.Validity{From: time.Now().Add(-time.Minute), Until: time.Now().Add(160 * time.Hour)})
 	v.configure(listeners)
-	var log nodetest.Log
-	server := exec.Command("sh", "-c", `ip link set lo up && exec "$0" server -config="$1"`, v.program, v.dir+"/vault.hcl")
-	server.Env, server.Stdout, server.Stderr = []string{"PATH=" + os.Getenv("PATH"), "HOME=" + v.dir}, &log, &log
-	server.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
-	if err := server.Start(); err != nil {
-		t.Fatal(err)
-	}
-	v.process = server.Process
-	t.Cleanup(func() {
-		_ = server.Process.Kill()
-		_ = server.Wait()
-		if t.Failed() {
-			t.Log(log.String())
-		}
-	})
-	nodetest.Eventually(t, "the server has started", time.Minute, func() error {
-		if !strings.Contains(log.String(), "server started") {
-			return errors.New("not yet")
-		}
-		return nil
-	})
+	server := servertest.CommandLine(v.program, v.dir+"/vault.hcl")
+	argv := append([]string{"sh", "-c", `ip link set lo up && exec "$@"`, "sh"}, server...)
+	v.process = servertest.Launch(t, nstest.Command(t.Context(), nstest.Net, argv...))
+	v.process.AwaitOutput(t, "server started")
 	return v
 }
 
@@ -81,8 +61,8 @@ func (v *isolatedVault) write(name, content string) {
 	}
 }
 
-func (v *isolatedVault) issue(valid nodetest.Validity) {
-	certificate, key := nodetest.NewCA(v.t, valid).Issue(valid, "vault.example", "127.0.0.1")
+func (v *isolatedVault) issue(valid certtest.Validity) {
+	certificate, key := certtest.NewCA(v.t, valid).Issue(valid, "vault.example", "127.0.0.1")
 	for name, content := range map[string][]byte{"tls.crt": certificate, "tls.key": key} {
 		if err := os.WriteFile(filepath.Join(v.dir, name), content, 0o600); err != nil {
 			v.t.Fatal(err)
@@ -104,7 +84,7 @@ storage "raft" {
 
 // run runs the server's client in the server's network namespace.
 func (v *isolatedVault) run(token string, arguments ...string) (string, error) {
-	client := exec.Command("nsenter", append([]string{fmt.Sprintf("--net=/proc/%d/ns/net", v.process.Pid), v.program}, arguments...)...)
+	client := nstest.NetworkOf(v.process.Pid).Command(append([]string{v.program}, arguments...)...)
 	client.Env = []string{"HOME=" + v.dir, "VAULT_ADDR=https://127.0.0.1:8200", "VAULT_SKIP_VERIFY=1", "VAULT_TOKEN=" + token}
 	out, err := client.CombinedOutput()
 	if err != nil {
@@ -113,7 +93,7 @@ func (v *isolatedVault) run(token string, arguments ...string) (string, error) {
 	return string(out), err
 }
 
-func (v *isolatedVault) must(token string, arguments ...string) string {
+func (v *isolatedVault) output(token string, arguments ...string) string {
 	v.t.Helper()
 	out, err := v.run(token, arguments...)
 	if err != nil {
@@ -124,14 +104,14 @@ func (v *isolatedVault) must(token string, arguments ...string) string {
 
 // unseal initializes the server and returns its root token.
 func (v *isolatedVault) unseal() string {
-	out := v.must("", "operator", "init", "-key-shares=1", "-key-threshold=1")
+	out := v.output("", "operator", "init", "-key-shares=1", "-key-threshold=1")
 	after := func(label string) string {
 		_, rest, _ := strings.Cut(out, label)
 		return strings.Fields(rest)[0]
 	}
-	v.must("", "operator", "unseal", after("Unseal Key 1:"))
+	v.output("", "operator", "unseal", after("Unseal Key 1:"))
 	root := after("Initial Root Token:")
-	nodetest.Eventually(v.t, "the server is active", time.Minute, func() error {
+	eventually.Succeeds(v.t, "the server is active", time.Minute, func() error {
 		_, err := v.run(root, "secrets", "list")
 		return err
 	})
@@ -203,19 +183,19 @@ func TestAuditAndLockoutOfARealServer(t *testing.T) {
 	}
 
 	const audit = "audit-devices-enabled"
-	v.must(root, "audit", "enable", "-path=a", "file", "path="+v.dir+"/a.log")
-	v.must(root, "audit", "enable", "-path=b", "file", "file_path=discard")
+	v.output(root, "audit", "enable", "-path=a", "file", "path="+v.dir+"/a.log")
+	v.output(root, "audit", "enable", "-path=b", "file", "file_path=discard")
 	v.expect(audit, root, control.Fail, "b/ discards its records")
-	v.must(root, "audit", "enable", "-path=c", "file", "file_path="+v.dir+"/c.log")
+	v.output(root, "audit", "enable", "-path=c", "file", "file_path="+v.dir+"/c.log")
 	v.expect(audit, root, control.Pass, "")
 	if err := os.Remove(v.dir + "/c.log"); err != nil {
 		t.Fatal(err)
 	}
 	v.expect(audit, root, control.Fail, "c.log (deleted)")
 
-	v.must(root, "auth", "enable", "userpass")
+	v.output(root, "auth", "enable", "userpass")
 	v.expect("user-lockout-on", "", control.Pending, "needs a token")
 	v.expect("user-lockout-on", root, control.Pass, "")
-	v.must(root, "auth", "tune", "-user-lockout-counter-reset-duration=1s", "userpass")
+	v.output(root, "auth", "tune", "-user-lockout-counter-reset-duration=1s", "userpass")
 	v.expect("user-lockout-on", root, control.Fail, "got 1 s")
 }

@@ -19,7 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 type secret string
@@ -66,8 +66,8 @@ func (v *vault) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // apiOf starts the server and gives a client of it.
 func apiOf(t *testing.T, v *vault, token string, now func() time.Time) *host.API {
 	t.Helper()
-	ca := nodetest.NewCA(t, nodetest.Today())
-	cert, key := ca.Issue(nodetest.Today(), "vault-1.example.net")
+	ca := certtest.NewCA(t, certtest.Today())
+	cert, key := ca.Issue(certtest.Today(), "vault-1.example.net")
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
 		t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // thisMachine reads the real /proc and /sys.
@@ -31,7 +32,7 @@ func TestThisMachine(t *testing.T) {
 			t.Errorf("%s: %d bytes, %v", p, len(b), err)
 		}
 		want, err := os.ReadFile(p)
-		must(t, err)
+		must.NoError(t, err)
 		if strings.HasSuffix(p, "osrelease") && string(b) != string(want) {
 			t.Errorf("%s: %q, want %q", p, b, want)
 		}
@@ -55,12 +56,12 @@ func TestThisMachine(t *testing.T) {
 		t.Errorf("arguments %q, %v", arguments, err)
 	}
 	mounts, err := live.Mounts()
-	must(t, err)
+	must.NoError(t, err)
 	if !slices.ContainsFunc(mounts, func(m host.Mount) bool { return m.Point == "/" && m.FSType != "" && m.Device != "" }) {
 		t.Errorf("no root among %d mounts", len(mounts))
 	}
 	p, err := live.Process(os.Getpid())
-	must(t, err)
+	must.NoError(t, err)
 	if int(p.UIDs[1]) != os.Geteuid() || p.CapBounding == 0 || len(p.Limits) < 10 {
 		t.Errorf("this process: %+v", p)
 	}
@@ -68,16 +69,16 @@ func TestThisMachine(t *testing.T) {
 
 func TestAListenerIsSeen(t *testing.T) {
 	tcp, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
+	must.NoError(t, err)
 	defer tcp.Close()
 	udp, err := net.ListenPacket("udp", "127.0.0.1:0")
-	must(t, err)
+	must.NoError(t, err)
 	defer udp.Close()
 	peer, err := net.Dial("udp", udp.LocalAddr().String())
-	must(t, err)
+	must.NoError(t, err)
 	defer peer.Close()
 	got, err := thisMachine(t).Listeners()
-	must(t, err)
+	must.NoError(t, err)
 	has := func(protocol string, a net.Addr) bool {
 		_, port, _ := net.SplitHostPort(a.String())
 		return slices.ContainsFunc(got, func(l host.Listener) bool {

@@ -1,16 +1,13 @@
 package host_test
 
 import (
-	"fmt"
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
-	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	server "github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -30,32 +27,9 @@ func documented(t *testing.T, page, begin string) string {
 }
 
 func TestNamespacesOfOpenBao(t *testing.T) {
-	program := os.Getenv("OPENBAO_BINARY")
-	if program == "" {
-		t.Skip("SKIPPED, NOTHING WAS PROVEN: OPENBAO_BINARY is not set")
-	}
-	address := porttest.Address(t, "127.0.0.1")
-	var log nodetest.Log
-	process := exec.Command(program, "server", "-dev", "-dev-no-store-token", "-dev-root-token-id=root", "-dev-listen-address="+address)
-	process.Env, process.Stdout, process.Stderr = []string{"HOME=" + t.TempDir()}, &log, &log
-	if err := process.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = process.Process.Kill()
-		_ = process.Wait()
-		if t.Failed() {
-			t.Log(log.String())
-		}
-	})
-	client := server.New(server.Options{Address: "http://" + address, Timeout: 30 * time.Second})
-	nodetest.Eventually(t, "the server is active", time.Minute, func() error {
-		health, err := client.Health(t.Context())
-		if err == nil && health.Standby {
-			err = fmt.Errorf("standby")
-		}
-		return err
-	})
+	program := servertest.Binary(t, servertest.OpenBao)
+	address := servertest.Dev(t, program, servertest.DevOptions{}).URL
+	client := server.New(server.Options{Address: address, Timeout: 30 * time.Second})
 	write := func(namespace, path string, body map[string]any, out any) {
 		t.Helper()
 		if err := client.Do(t.Context(), server.Request{Method: "POST", Path: path, Token: []byte("root"), Namespace: namespace, Body: body}, out); err != nil {
@@ -80,7 +54,7 @@ func TestNamespacesOfOpenBao(t *testing.T) {
 	}
 	write("", "auth/token/create-orphan", map[string]any{"policies": []string{"agent"}, "no_default_policy": true}, &agent)
 
-	h, err := host.Live(host.LiveOptions{Root: t.TempDir(), API: host.NewAPI(host.APIOptions{Address: "http://" + address, Token: secret(agent.Auth.Token)})})
+	h, err := host.Live(host.LiveOptions{Root: t.TempDir(), API: host.NewAPI(host.APIOptions{Address: address, Token: secret(agent.Auth.Token)})})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,6 +3,7 @@ package host
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"net"
 	"os"
 	"os/exec"
@@ -16,6 +17,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/strongroom/strongroom/internal/catalogue/secrets"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 const token = "hvs.CAESIJ2abcdefghijklmnop"
@@ -228,21 +231,17 @@ func TestAProgramThatCannotBeReadIsNotDumpable(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	for deadline := time.Now().Add(5 * time.Second); ; time.Sleep(5 * time.Millisecond) {
+	eventually.Succeeds(t, "the program runs", time.Minute, func() error {
 		p, err := l.Process(cmd.Process.Pid)
-		if err != nil {
-			t.Fatal(err)
+		must.NoError(t, err)
+		if p.Name != "program" {
+			return fmt.Errorf("still %s", p.Name)
 		}
-		if p.Name == "program" {
-			if p.Dumpable {
-				t.Error("it is dumpable")
-			}
-			return
+		if p.Dumpable {
+			t.Error("it is dumpable")
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("still %s", p.Name)
-		}
-	}
+		return nil
+	})
 }
 
 func TestClockOfThisMachine(t *testing.T) {

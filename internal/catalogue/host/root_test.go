@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // hostileTree is one set of files, as a directory and in memory. Both must answer alike, or
@@ -19,16 +20,16 @@ func hostileTree(t *testing.T) map[string]host.Host {
 	t.Helper()
 	dir := t.TempDir()
 	outside := filepath.Join(t.TempDir(), "secret")
-	must(t, os.WriteFile(outside, []byte("outside"), 0o600))
+	must.NoError(t, os.WriteFile(outside, []byte("outside"), 0o600))
 	fake := hosttest.New()
 	file := func(p, content string) {
-		must(t, os.MkdirAll(filepath.Join(dir, filepath.Dir(p)), 0o755))
-		must(t, os.WriteFile(filepath.Join(dir, p), []byte(content), 0o644))
+		must.NoError(t, os.MkdirAll(filepath.Join(dir, filepath.Dir(p)), 0o755))
+		must.NoError(t, os.WriteFile(filepath.Join(dir, p), []byte(content), 0o644))
 		fake.File(p, content)
 	}
 	link := func(p, target string) {
-		must(t, os.MkdirAll(filepath.Join(dir, filepath.Dir(p)), 0o755))
-		must(t, os.Symlink(target, filepath.Join(dir, p)))
+		must.NoError(t, os.MkdirAll(filepath.Join(dir, filepath.Dir(p)), 0o755))
+		must.NoError(t, os.Symlink(target, filepath.Join(dir, p)))
 		fake.Symlink(p, target)
 	}
 	file("/etc/passwd", "inside")
@@ -46,16 +47,9 @@ func hostileTree(t *testing.T) map[string]host.Host {
 	link("/chain1", "/chain2/os-release")
 	link("/chain2", "/lib")
 	tree, err := host.Tree(dir)
-	must(t, err)
-	t.Cleanup(func() { must(t, tree.Close()) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, tree.Close()) })
 	return map[string]host.Host{"tree": tree, "fake": fake}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func TestReadFileStaysInsideTheRoot(t *testing.T) {
@@ -102,17 +96,17 @@ func TestLstatAndStat(t *testing.T) {
 	for kind, h := range hostileTree(t) {
 		t.Run(kind, func(t *testing.T) {
 			info, err := h.Lstat("/etc/absolute")
-			must(t, err)
+			must.NoError(t, err)
 			if info.Mode.Type() != fs.ModeSymlink || info.Target != "/etc/passwd" {
 				t.Errorf("Lstat of a link: %+v", info)
 			}
 			info, err = h.Lstat("/dir/absolute")
-			must(t, err)
+			must.NoError(t, err)
 			if info.Mode.Type() != fs.ModeSymlink {
 				t.Errorf("Lstat through a linked directory: %+v", info)
 			}
 			info, err = h.Stat("/etc/absolute")
-			must(t, err)
+			must.NoError(t, err)
 			if !info.Mode.IsRegular() || info.Mode.Perm() != 0o644 || info.Size != 6 || info.Target != "" {
 				t.Errorf("Stat of a link: %+v", info)
 			}
@@ -130,7 +124,7 @@ func TestReadDir(t *testing.T) {
 	for kind, h := range hostileTree(t) {
 		t.Run(kind, func(t *testing.T) {
 			names, err := h.ReadDir("/dir")
-			must(t, err)
+			must.NoError(t, err)
 			if got := strings.Join(names, " "); got != "above absolute os-release passwd self" {
 				t.Errorf("got %q", got)
 			}
@@ -147,14 +141,14 @@ func TestReadDir(t *testing.T) {
 func TestModesAndOwners(t *testing.T) {
 	dir := t.TempDir()
 	p := filepath.Join(dir, "f")
-	must(t, os.WriteFile(p, nil, 0o600))
-	must(t, os.Chmod(p, 0o711|fs.ModeSetuid|fs.ModeSetgid|fs.ModeSticky))
-	must(t, syscall.Mkfifo(filepath.Join(dir, "pipe"), 0o600))
+	must.NoError(t, os.WriteFile(p, nil, 0o600))
+	must.NoError(t, os.Chmod(p, 0o711|fs.ModeSetuid|fs.ModeSetgid|fs.ModeSticky))
+	must.NoError(t, syscall.Mkfifo(filepath.Join(dir, "pipe"), 0o600))
 	tree, err := host.Tree(dir)
-	must(t, err)
+	must.NoError(t, err)
 	defer tree.Close()
 	info, err := tree.Lstat("/f")
-	must(t, err)
+	must.NoError(t, err)
 	if want := 0o711 | fs.ModeSetuid | fs.ModeSetgid | fs.ModeSticky; info.Mode != want {
 		t.Errorf("mode %v, want %v", info.Mode, want)
 	}
@@ -168,10 +162,10 @@ func TestModesAndOwners(t *testing.T) {
 
 func TestReadFileHasACap(t *testing.T) {
 	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, "max"), make([]byte, host.MaxFile), 0o600))
-	must(t, os.WriteFile(filepath.Join(dir, "over"), make([]byte, host.MaxFile+1), 0o600))
+	must.NoError(t, os.WriteFile(filepath.Join(dir, "max"), make([]byte, host.MaxFile), 0o600))
+	must.NoError(t, os.WriteFile(filepath.Join(dir, "over"), make([]byte, host.MaxFile+1), 0o600))
 	tree, err := host.Tree(dir)
-	must(t, err)
+	must.NoError(t, err)
 	defer tree.Close()
 	if b, err := tree.ReadFile("/max"); err != nil || len(b) != host.MaxFile {
 		t.Errorf("at the cap: %d bytes, %v", len(b), err)
@@ -183,7 +177,7 @@ func TestReadFileHasACap(t *testing.T) {
 
 func TestTreeDoesNotRun(t *testing.T) {
 	tree, err := host.Tree(t.TempDir())
-	must(t, err)
+	must.NoError(t, err)
 	defer tree.Close()
 	ctx := t.Context()
 	for name, ask := range map[string]func() error{

@@ -11,15 +11,16 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func TestSecretsOfAFileInATree(t *testing.T) {
 	dir := t.TempDir()
 	token := "hv" + "s." + strings.Repeat("aB3dE5gH", 3)
-	must(t, os.WriteFile(filepath.Join(dir, "token"), []byte(strings.Repeat("x", 200<<10)+" "+token), 0o600))
-	must(t, os.Mkdir(filepath.Join(dir, "directory"), 0o700))
+	must.NoError(t, os.WriteFile(filepath.Join(dir, "token"), []byte(strings.Repeat("x", 200<<10)+" "+token), 0o600))
+	must.NoError(t, os.Mkdir(filepath.Join(dir, "directory"), 0o700))
 	tree, err := host.Tree(dir)
-	must(t, err)
+	must.NoError(t, err)
 	defer tree.Close()
 	recorder := capture.NewRecorder(tree)
 	if found, err := recorder.Secrets("/token"); err != nil || !slices.Equal(found.Shapes, []string{"a token of Vault or OpenBao"}) {
@@ -34,12 +35,12 @@ func TestSecretsOfAFileInATree(t *testing.T) {
 	// A recording has the answer, and nothing of the file.
 	var out bytes.Buffer
 	_, err = recorder.WriteTo(&out)
-	must(t, err)
+	must.NoError(t, err)
 	if bytes.Contains(out.Bytes(), []byte(token)) {
 		t.Error("the recording has the secret")
 	}
 	replay, err := capture.ReplayBytes(out.Bytes())
-	must(t, err)
+	must.NoError(t, err)
 	if found, err := replay.Secrets("/token"); err != nil || !slices.Equal(found.Shapes, []string{"a token of Vault or OpenBao"}) {
 		t.Errorf("replayed: %v, %v", found, err)
 	}
@@ -47,10 +48,10 @@ func TestSecretsOfAFileInATree(t *testing.T) {
 
 func TestTooLargeToLookThrough(t *testing.T) {
 	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, "large"), nil, 0o600))
-	must(t, os.Truncate(filepath.Join(dir, "large"), host.MaxScan+1))
+	must.NoError(t, os.WriteFile(filepath.Join(dir, "large"), nil, 0o600))
+	must.NoError(t, os.Truncate(filepath.Join(dir, "large"), host.MaxScan+1))
 	tree, err := host.Tree(dir)
-	must(t, err)
+	must.NoError(t, err)
 	defer tree.Close()
 	if _, err := tree.Secrets("/large"); !errors.Is(err, host.ErrTooLarge) {
 		t.Errorf("%v", err)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 type answer = func(member string, path dbus.ObjectPath) (signature string, body []any, errorName string)
@@ -23,11 +24,11 @@ type answer = func(member string, path dbus.ObjectPath) (signature string, body 
 func withSystemd(t *testing.T, answer answer) (*host.LiveHost, *hosttest.Systemd) {
 	t.Helper()
 	dir := t.TempDir()
-	must(t, os.MkdirAll(filepath.Join(dir, "run/systemd"), 0o755))
+	must.NoError(t, os.MkdirAll(filepath.Join(dir, "run/systemd"), 0o755))
 	f := hosttest.ServeSystemd(t, filepath.Join(dir, "run/systemd/private"), answer)
 	live, err := host.Live(host.LiveOptions{Root: dir})
-	must(t, err)
-	t.Cleanup(func() { must(t, live.Close()) })
+	must.NoError(t, err)
+	t.Cleanup(func() { must.NoError(t, live.Close()) })
 	return live, f
 }
 
@@ -86,7 +87,7 @@ func TestUnitProperties(t *testing.T) {
 		}), ""
 	})
 	u, err := live.Unit(t.Context(), "vault.service")
-	must(t, err)
+	must.NoError(t, err)
 	if u.Name != "vault.service" || u.LoadState != "loaded" || u.ActiveState != "active" || u.UnitFileState != "enabled" {
 		t.Errorf("unit %+v", u)
 	}
@@ -164,7 +165,7 @@ func TestUnits(t *testing.T) {
 		}}, ""
 	})
 	got, err := live.Units(t.Context())
-	must(t, err)
+	must.NoError(t, err)
 	want := []host.UnitStatus{{"a.mount", "masked", "inactive"}, {"z.service", "loaded", "failed"}}
 	if len(got) != 2 || got[0] != want[0] || got[1] != want[1] {
 		t.Errorf("got %+v, want %+v", got, want)
@@ -181,7 +182,7 @@ func TestUnitStatus(t *testing.T) {
 	})
 	for range 2 {
 		got, err := live.UnitStatus(t.Context(), "sshd.service")
-		must(t, err)
+		must.NoError(t, err)
 		if want := (host.UnitStatus{Name: "sshd.service", LoadState: "masked", ActiveState: "inactive"}); got != want {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
@@ -202,7 +203,7 @@ func TestExpectedUnits(t *testing.T) {
 	live.ExpectUnits([]string{"a.service", "b.service"})
 	for i, name := range []string{"a.service", "b.service"} {
 		got, err := live.UnitStatus(t.Context(), name)
-		must(t, err)
+		must.NoError(t, err)
 		if want := (host.UnitStatus{Name: name, LoadState: rows[i].LoadState, ActiveState: rows[i].ActiveState}); got != want {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
@@ -225,13 +226,13 @@ func TestSystemdIsAskedOnce(t *testing.T) {
 	})
 	first, cancel := context.WithCancel(t.Context())
 	_, err := live.Unit(first, "a.service")
-	must(t, err)
+	must.NoError(t, err)
 	cancel()
 	for range 3 {
 		_, err := live.Unit(t.Context(), "a.service")
-		must(t, err)
+		must.NoError(t, err)
 		_, err = live.Unit(t.Context(), "b.service")
-		must(t, err)
+		must.NoError(t, err)
 	}
 	if calls := f.Calls.Load(); calls != 2 {
 		t.Errorf("%d calls, want 2", calls)
@@ -273,7 +274,7 @@ func TestAnImpatientCheckDoesNotSpoilTheFact(t *testing.T) {
 
 func TestNoSystemd(t *testing.T) {
 	live, err := host.Live(host.LiveOptions{Root: t.TempDir()})
-	must(t, err)
+	must.NoError(t, err)
 	defer live.Close()
 	if _, err := live.Unit(t.Context(), "a.service"); err == nil || !strings.Contains(err.Error(), "systemd does not run here") || strings.Contains(err.Error(), "uid 0") {
 		t.Errorf("got %v", err)
@@ -283,12 +284,12 @@ func TestNoSystemd(t *testing.T) {
 // A socket that accepts and then says nothing must not hang a check beyond its time.
 func TestSilentSystemd(t *testing.T) {
 	dir := t.TempDir()
-	must(t, os.MkdirAll(filepath.Join(dir, "run/systemd"), 0o755))
+	must.NoError(t, os.MkdirAll(filepath.Join(dir, "run/systemd"), 0o755))
 	listener, err := net.Listen("unix", filepath.Join(dir, "run/systemd/private"))
-	must(t, err)
+	must.NoError(t, err)
 	defer listener.Close()
 	live, err := host.Live(host.LiveOptions{Root: dir})
-	must(t, err)
+	must.NoError(t, err)
 	defer live.Close()
 	short, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()

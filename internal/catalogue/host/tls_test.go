@@ -19,13 +19,13 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // serve starts a TLS server that answers like a sealed Vault, and gives its address and a live host that
 // has the CA certificates at /ca.crt.
-func serve(t *testing.T, ca *nodetest.CA, valid nodetest.Validity, config *tls.Config) (string, *host.LiveHost) {
+func serve(t *testing.T, ca *certtest.CA, valid certtest.Validity, config *tls.Config) (string, *host.LiveHost) {
 	t.Helper()
 	cert, key := ca.Issue(valid, "vault-1.example.net", "10.1.2.3", "2001:db8::1")
 	pair, err := tls.X509KeyPair(cert, key)
@@ -74,8 +74,8 @@ func accepted(l host.TLSListener) string {
 }
 
 func TestTLSListener(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	address, h := serve(t, ca, nodetest.Today(), &tls.Config{MinVersion: tls.VersionTLS12})
+	ca := certtest.NewCA(t, certtest.Today())
+	address, h := serve(t, ca, certtest.Today(), &tls.Config{MinVersion: tls.VersionTLS12})
 	seen, err := h.TLSListener(t.Context(), address, "/ca.crt")
 	if err != nil {
 		t.Fatal(err)
@@ -120,9 +120,9 @@ func TestTLSListener(t *testing.T) {
 }
 
 func TestTLSListenerSeesWhatIsWrong(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	t.Run("old versions and weak suites", func(t *testing.T) {
-		address, h := serve(t, ca, nodetest.Today(), &tls.Config{MinVersion: tls.VersionTLS10, CipherSuites: []uint16{
+		address, h := serve(t, ca, certtest.Today(), &tls.Config{MinVersion: tls.VersionTLS10, CipherSuites: []uint16{
 			tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA, tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256, tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256}})
 		seen, err := h.TLSListener(t.Context(), address, "/ca.crt")
 		if err != nil || accepted(seen) != "1.0 1.1 1.2 1.3" || seen.WeakSuite != "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256" {
@@ -130,16 +130,16 @@ func TestTLSListenerSeesWhatIsWrong(t *testing.T) {
 		}
 	})
 	t.Run("another authority", func(t *testing.T) {
-		address, _ := serve(t, ca, nodetest.Today(), &tls.Config{})
-		h := liveWith(t, map[string][]byte{"ca.crt": nodetest.NewCA(t, nodetest.Today()).PEM})
+		address, _ := serve(t, ca, certtest.Today(), &tls.Config{})
+		h := liveWith(t, map[string][]byte{"ca.crt": certtest.NewCA(t, certtest.Today()).PEM})
 		if seen, err := h.TLSListener(t.Context(), address, "/ca.crt"); err != nil || seen.Untrusted == "" {
 			t.Errorf("%+v, %v", seen, err)
 		}
 	})
 	t.Run("expired, which is not the same as untrusted", func(t *testing.T) {
-		long := nodetest.Validity{From: time.Now().Add(-240 * time.Hour), Until: time.Now().Add(time.Hour)}
-		old := nodetest.NewCA(t, long)
-		address, h := serve(t, old, nodetest.Validity{From: long.From, Until: time.Now().Add(-time.Hour)}, &tls.Config{})
+		long := certtest.Validity{From: time.Now().Add(-240 * time.Hour), Until: time.Now().Add(time.Hour)}
+		old := certtest.NewCA(t, long)
+		address, h := serve(t, old, certtest.Validity{From: long.From, Until: time.Now().Add(-time.Hour)}, &tls.Config{})
 		seen, err := h.TLSListener(t.Context(), address, "/ca.crt")
 		if err != nil || seen.Untrusted != "" || !seen.Certificate.NotAfter.Before(seen.Checked) {
 			t.Errorf("%+v, %v", seen, err)
@@ -147,7 +147,7 @@ func TestTLSListenerSeesWhatIsWrong(t *testing.T) {
 	})
 	t.Run("a client's certificate is asked for", func(t *testing.T) {
 		for _, newest := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
-			address, h := serve(t, ca, nodetest.Today(), &tls.Config{ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: x509.NewCertPool(), MaxVersion: newest})
+			address, h := serve(t, ca, certtest.Today(), &tls.Config{ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: x509.NewCertPool(), MaxVersion: newest})
 			seen, err := h.TLSListener(t.Context(), address, "/ca.crt")
 			if err != nil || !strings.HasPrefix(accepted(seen), "1.2") || seen.Certificate == nil || seen.Health.Status != 0 || seen.Health.Error == "" {
 				t.Errorf("%+v, %v", seen, err)
@@ -171,8 +171,8 @@ func TestTLSListenerSeesWhatIsWrong(t *testing.T) {
 
 // What cannot be asked gives an error and no facts.
 func TestTLSListenerThatCannotBeAsked(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	address, _ := serve(t, ca, nodetest.Today(), &tls.Config{})
+	ca := certtest.NewCA(t, certtest.Today())
+	address, _ := serve(t, ca, certtest.Today(), &tls.Config{})
 	deaf, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -12,19 +12,19 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 func TestTroubleOfAListenerIsNotRemembered(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	pair := func(valid nodetest.Validity) tls.Certificate {
+	ca := certtest.NewCA(t, certtest.Today())
+	pair := func(valid certtest.Validity) tls.Certificate {
 		pair, err := tls.X509KeyPair(ca.Issue(valid, "node.example"))
 		if err != nil {
 			t.Fatal(err)
 		}
 		return pair
 	}
-	good, expired := pair(nodetest.Today()), pair(nodetest.Validity{From: time.Now().Add(-2 * time.Hour), Until: time.Now().Add(-time.Hour)})
+	good, expired := pair(certtest.Today()), pair(certtest.Validity{From: time.Now().Add(-2 * time.Hour), Until: time.Now().Add(-time.Hour)})
 	for _, trouble := range []string{"slow response", "closed connections", "expired certificate"} {
 		t.Run(trouble, func(t *testing.T) {
 			var over atomic.Bool
@@ -74,8 +74,8 @@ func TestTroubleOfAListenerIsNotRemembered(t *testing.T) {
 
 func TestExpiredCAIsNotTheSameAsUntrusted(t *testing.T) {
 	from := time.Now().Add(-48 * time.Hour)
-	ca := nodetest.NewCA(t, nodetest.Validity{From: from, Until: time.Now().Add(-time.Hour)})
-	address, h := serve(t, ca, nodetest.Validity{From: from, Until: time.Now().Add(time.Hour)}, &tls.Config{})
+	ca := certtest.NewCA(t, certtest.Validity{From: from, Until: time.Now().Add(-time.Hour)})
+	address, h := serve(t, ca, certtest.Validity{From: from, Until: time.Now().Add(time.Hour)}, &tls.Config{})
 	if seen, err := h.TLSListener(t.Context(), address, "/ca.crt"); err != nil || seen.Untrusted != "" || seen.IssuerOutdated == "" {
 		t.Errorf("%+v, %v", seen, err)
 	}
@@ -96,16 +96,16 @@ func TestHangingUpIsNotARefusal(t *testing.T) {
 	if err != nil || seen.HungUp == "" || seen.SpeaksTLS() {
 		t.Errorf("a listener that hangs up: %+v, %v", seen, err)
 	}
-	address, h := serve(t, nodetest.NewCA(t, nodetest.Today()), nodetest.Today(), &tls.Config{MinVersion: tls.VersionTLS13})
+	address, h := serve(t, certtest.NewCA(t, certtest.Today()), certtest.Today(), &tls.Config{MinVersion: tls.VersionTLS13})
 	if seen, err := h.TLSListener(t.Context(), address, ""); err != nil || seen.HungUp != "" || !seen.SpeaksTLS() {
 		t.Errorf("a listener that refuses old versions: %+v, %v", seen, err)
 	}
 }
 
 func TestTheEndOfAnIntermediateCAIsSeen(t *testing.T) {
-	valid := nodetest.Validity{From: time.Now().Add(-48 * time.Hour), Until: time.Now().Add(-time.Hour)}
-	issuer := nodetest.NewCA(t, nodetest.Today()).Intermediate(valid)
-	leaf, key := issuer.Issue(nodetest.Today(), "node.example")
+	valid := certtest.Validity{From: time.Now().Add(-48 * time.Hour), Until: time.Now().Add(-time.Hour)}
+	issuer := certtest.NewCA(t, certtest.Today()).Intermediate(valid)
+	leaf, key := issuer.Issue(certtest.Today(), "node.example")
 	chain, err := tls.X509KeyPair(append(leaf, issuer.PEM...), key)
 	if err != nil {
 		t.Fatal(err)

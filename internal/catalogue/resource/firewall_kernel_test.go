@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // catalogueFirewall is the firewall that the real catalogue states.
@@ -39,7 +40,7 @@ func loadRules(t *testing.T, script string) {
 // What is rendered, loaded by the real nft and read back from the kernel is what is verified; and any
 // change but to the elements of a set is seen.
 func TestFirewallInTheKernel(t *testing.T) {
-	inFreshNetns(t)
+	nstest.EnterNewNetwork(t)
 	f := catalogueFirewall(t)
 	rendered, err := f.Render(control.Profile{})
 	if err != nil {
@@ -76,7 +77,7 @@ func TestFirewallInTheKernel(t *testing.T) {
 		{"two rules change places", "flush ruleset\n" + strings.Replace(config, "\t\tct state invalid drop\n\t\tct state established,related accept\n", "\t\tct state established,related accept\n\t\tct state invalid drop\n", 1), control.Fail},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			inFreshNetns(t) // a subtest is a goroutine, and a thread, of its own
+			nstest.EnterNewNetwork(t) // a subtest is a goroutine, and a thread, of its own
 			loadRules(t, config)
 			if c.mutation != "" {
 				loadRules(t, c.mutation)

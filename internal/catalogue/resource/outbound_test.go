@@ -7,6 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 func TestOutboundReadsTheSetsInTheKernel(t *testing.T) {
@@ -24,7 +25,7 @@ func TestOutboundReadsTheSetsInTheKernel(t *testing.T) {
 		{"resolver", "resolver4 { 127.0.0.1 }; restricted_ports { 53 timeout 1h }", control.Pass, ""},
 	} {
 		t.Run(c.elements, func(t *testing.T) {
-			inFreshNetns(t)
+			nstest.EnterNewNetwork(t)
 			rendered, err := catalogueFirewall(t).Render(control.Profile{})
 			if err != nil {
 				t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 func TestSysctlEffective(t *testing.T) {
@@ -126,7 +127,7 @@ var laterFragments = []string{
 // What the resource says of a later fragment is what the real systemd-sysctl makes of it: it fails
 // exactly when the parameter does not end up as ours says.
 func TestSysctlOverridesAgreeWithSystemd(t *testing.T) {
-	inFreshNetns(t)
+	nstest.EnterNewNetwork(t)
 	const tool = "/usr/lib/systemd/systemd-sysctl"
 	if _, err := os.Stat(tool); err != nil {
 		t.Fatalf("%v; run `make deps`", err)

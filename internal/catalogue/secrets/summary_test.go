@@ -19,6 +19,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"github.com/strongroom/strongroom/internal/catalogue/secrets"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // fake makes a secret that nobody can take for a real one, and that no scanner of this repository finds in the source.
@@ -29,35 +30,28 @@ func fake(prefix, set string, n int) string {
 // keys are real ones, in the encodings in which they are left behind.
 func keys(t testing.TB) map[string][]byte {
 	t.Helper()
-	must := func(b []byte, err error) []byte {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-		return b
-	}
 	_, ed, err := ed25519.GenerateKey(rand.Reader)
-	must(nil, err)
+	must.NoError(t, err)
 	ec, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	must(nil, err)
+	must.NoError(t, err)
 	rs, err := rsa.GenerateKey(rand.Reader, 2048)
-	must(nil, err)
+	must.NoError(t, err)
 	open, err := ssh.MarshalPrivateKey(ed, "somebody")
-	must(nil, err)
+	must.NoError(t, err)
 	locked, err := ssh.MarshalPrivateKeyWithPassphrase(ed, "somebody", []byte("a passphrase"))
-	must(nil, err)
+	must.NoError(t, err)
 	block := func(kind string, der []byte) []byte {
 		return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der})
 	}
-	pkcs8 := must(x509.MarshalPKCS8PrivateKey(rs))
-	sec1 := must(x509.MarshalECPrivateKey(ec))
-	service := must(json.Marshal(map[string]string{"type": "service_account", "private_key": string(block("PRIVATE KEY", pkcs8))}))
+	pkcs8 := must.Get(x509.MarshalPKCS8PrivateKey(rs))
+	sec1 := must.Get(x509.MarshalECPrivateKey(ec))
+	service := must.Get(json.Marshal(map[string]string{"type": "service_account", "private_key": string(block("PRIVATE KEY", pkcs8))}))
 	old := pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Headers: map[string]string{"Proc-Type": "4,ENCRYPTED", "DEK-Info": "AES-128-CBC,00"}, Bytes: []byte("x")})
 	return map[string][]byte{
 		"openssh": pem.EncodeToMemory(open), "openssh, with a passphrase": pem.EncodeToMemory(locked),
 		"pkcs8": block("PRIVATE KEY", pkcs8), "pkcs1": block("RSA PRIVATE KEY", x509.MarshalPKCS1PrivateKey(rs)), "sec1": block("EC PRIVATE KEY", sec1),
 		"encrypted, the old way": old, "in JSON": service, "with carriage returns": bytes.ReplaceAll(block("PRIVATE KEY", pkcs8), []byte("\n"), []byte("\r\n")),
-		"DER, pkcs8": pkcs8, "DER, pkcs1": x509.MarshalPKCS1PrivateKey(rs), "DER, sec1": sec1, "DER, ed25519": must(x509.MarshalPKCS8PrivateKey(ed)),
+		"DER, pkcs8": pkcs8, "DER, pkcs1": x509.MarshalPKCS1PrivateKey(rs), "DER, sec1": sec1, "DER, ed25519": must.Get(x509.MarshalPKCS8PrivateKey(ed)),
 		"base64 of PEM, pkcs8":   []byte("client-key-data: " + base64.StdEncoding.EncodeToString(block("PRIVATE KEY", pkcs8))),
 		"base64 of PEM, pkcs1":   []byte("client-key-data: " + base64.StdEncoding.EncodeToString(block("RSA PRIVATE KEY", x509.MarshalPKCS1PrivateKey(rs)))),
 		"base64 of PEM, sec1":    []byte("client-key-data: " + base64.StdEncoding.EncodeToString(block("EC PRIVATE KEY", sec1))),

@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/unitfile"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // showUnits has this machine's systemd load the units of a tree, in a mount namespace of its own, and prints what it has loaded and would
@@ -37,7 +38,7 @@ func TestSystemdLoadsTheSame(t *testing.T) {
 	if out, err := exec.Command("chmod", "-R", "a+rX", tree, tree+"/..").CombinedOutput(); err != nil {
 		t.Fatal(err, string(out))
 	}
-	out, err := exec.Command("unshare", "-m", "bash", "-c", showUnits, "-", tree).CombinedOutput()
+	out, err := nstest.Command(t.Context(), nstest.Mount, "bash", "-c", showUnits, "-", tree).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -4,40 +4,27 @@ package aws_test
 
 import (
 	"fmt"
-	"net/http"
 	"net/http/httputil"
 	"net/url"
 	"os/exec"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/aws"
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // ec2 is an instance whose metadata service is Amazon's own mock of it, which takes requests with a session token only.
 func ec2(t *testing.T, arguments ...string) cloud.Instance {
 	t.Helper()
 	port := fmt.Sprint(porttest.Reserve(t))
-	output := &nodetest.Log{}
-	cmd := exec.Command(nodetest.Tool(t, "ec2-metadata-mock"), append(arguments, "--hostname", "127.0.0.1", "--port", port, "--imdsv2")...)
-	cmd.Stdout, cmd.Stderr = output, output
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
+	cmd := exec.Command(tooltest.Build(t, "ec2-metadata-mock"), append(arguments, "--hostname", "127.0.0.1", "--port", port, "--imdsv2")...)
 	mock := &url.URL{Scheme: "http", Host: "127.0.0.1:" + port}
-	nodetest.Eventually(t, "the metadata service responds", time.Minute, func() error {
-		response, err := http.Get(mock.String())
-		if err != nil {
-			return fmt.Errorf("%w: %s", err, output)
-		}
-		return response.Body.Close()
-	})
+	proctest.Start(t, cmd).AwaitListener(t, mock.Host)
 	n := cloudtest.NewNetwork(t)
 	n.Metadata(httputil.NewSingleHostReverseProxy(mock))
 	return n.Instance(aws.Name)

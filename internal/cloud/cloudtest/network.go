@@ -21,8 +21,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/fetch"
-	"github.com/strongroom/strongroom/internal/base/fetch/fetchtest"
 	"github.com/strongroom/strongroom/internal/cloud"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // metadata is the address of all three metadata services.
@@ -51,7 +51,7 @@ func (n *Network) Serve(host string, h http.Handler) {
 // ServeUntrusted adds a server at https://HOST, and returns its self-signed certificate.
 func (n *Network) ServeUntrusted(host string, h http.Handler) []byte {
 	n.t.Helper()
-	cert, key, _ := fetchtest.Certificate(n.t, time.Now().Add(-time.Hour), time.Now().Add(time.Hour), host)
+	cert, key, _ := certtest.SelfSigned(n.t, time.Now().Add(-time.Hour), time.Now().Add(time.Hour), host)
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
 		n.t.Fatal(err)

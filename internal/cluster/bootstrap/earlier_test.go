@@ -16,7 +16,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // backupsOf returns a sink with one archive for each cluster id. The archive of an empty id has no manifest.
@@ -92,7 +93,7 @@ func TestTracesOfAnEarlierClusterPreventANewOne(t *testing.T) {
 
 // A replaced first node, whose join block leads to no other member, leaves its real server uninitialised until node.hcl names the earlier cluster.
 func TestReplacedNodeStartsNoSecondCluster(t *testing.T) {
-	w := newWorld(t, "vault", "VAULT_BINARY")
+	w := newWorld(t, "vault", servertest.Vault)
 	v := w.start(1, w.seal)
 	m := v.machine()
 	m.options.Backups = []snapshot.Sink{backupsOf(t, "test", "c1")}
@@ -109,7 +110,7 @@ func TestReplacedNodeStartsNoSecondCluster(t *testing.T) {
 }
 
 func TestHintAfterALostResponseLeadsToACluster(t *testing.T) {
-	w := newWorld(t, "vault", "VAULT_BINARY")
+	w := newWorld(t, "vault", servertest.Vault)
 	lock, stateDir := t.TempDir(), t.TempDir()
 	start := func(number int) *machine {
 		m := w.start(number, w.seal).machine()
@@ -120,7 +121,7 @@ func TestHintAfterALostResponseLeadsToACluster(t *testing.T) {
 	m := start(1)
 	m.killedAt("initialize: answered")
 	var own cluster.ServerState
-	nodetest.Eventually(t, "the server is active", time.Minute, func() (err error) {
+	eventually.Succeeds(t, "the server is active", time.Minute, func() (err error) {
 		if own, err = m.options.Server.State(t.Context()); err == nil && !own.Active {
 			return errors.New("it is not")
 		}

@@ -37,22 +37,24 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/aws"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // world is real Vaults on loopback whose seal is another one. That one also has the KV engine that shares are delivered to.
 type world struct {
 	t     *testing.T
-	ca    *nodetest.CA
+	ca    *certtest.CA
 	seal  string
 	other *server // holds the seal's key, and is a sink
 	// product and binary are of the server that is started.
 	product, binary string
-	log             *nodetest.Log
+	log             *proctest.Log
 }
 
 type server struct {
@@ -65,38 +67,15 @@ type server struct {
 }
 
 func newWorld(t *testing.T, product, variable string) *world {
-	binary := os.Getenv(variable)
-	if binary == "" {
-		t.Skipf("SKIPPED, NOTHING WAS PROVEN: %s is not set", variable)
-	}
-	w := &world{t: t, ca: nodetest.NewCA(t, nodetest.Today()), log: &nodetest.Log{}, product: product, binary: binary}
-	t.Cleanup(func() {
-		if t.Failed() {
-			t.Logf("the servers' log:\n%s", w.log)
-		}
-	})
+	binary := servertest.Binary(t, variable)
+	w := &world{t: t, ca: certtest.NewCA(t, certtest.Today()), log: &proctest.Log{}, product: product, binary: binary}
 	w.other = w.start(otherNumber, "")
-	made, err := w.other.client("").Sys().Init(&api.InitRequest{SecretShares: 1, SecretThreshold: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
-	w.other.token = made.RootToken
-	if _, err := w.other.client("").Sys().Unseal(made.Keys[0]); err != nil {
-		t.Fatal(err)
-	}
-	c := w.other.client(made.RootToken)
-	nodetest.Eventually(w.t, "the seal has its key", time.Minute, func() error { return c.Sys().Mount("transit", &api.MountInput{Type: "transit"}) })
-	if _, err := c.Logical().Write("transit/keys/unseal", map[string]any{}); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := c.Logical().Write("transit/keys/shares", map[string]any{}); err != nil {
-		t.Fatal(err)
-	}
-	if err := c.Sys().Mount("secret", &api.MountInput{Type: "kv-v2"}); err != nil {
-		t.Fatal(err)
-	}
-	w.seal = fmt.Sprintf("seal \"transit\" {\n address = %q\n token = %q\n key_name = \"unseal\"\n mount_path = \"transit/\"\n disable_renewal = \"true\"\n tls_ca_cert = \"%s/ca.crt\"\n}\n",
-		w.other.url(), made.RootToken, w.other.dir)
+	other := servertest.NewClient(w.other.url(), w.ca.PEM)
+	other.Activate(t)
+	w.other.token = other.Token
+	w.seal = other.TransitSeal(t, "unseal")
+	other.TransitKey(t, "shares")
+	other.Write(t, "sys/mounts/secret", map[string]string{"type": "kv-v2"}, nil)
 	return w
 }
 
@@ -109,7 +88,7 @@ func (w *world) start(number int, seal string) *server {
 	v := &server{w: w, name: fmt.Sprintf("n%d", number), ip: fmt.Sprintf("127.0.1.%d", number), dir: t.TempDir()}
 	v.api = porttest.Reserve(t)
 	v.cluster = porttest.Reserve(t)
-	cert, key := w.ca.Issue(nodetest.Today(), v.name+".nodes.example.net", v.ip)
+	cert, key := w.ca.Issue(certtest.Today(), v.name+".nodes.example.net", v.ip)
 	var err error
 	if v.certificate, err = tls.X509KeyPair(cert, key); err != nil {
 		t.Fatal(err)
@@ -128,14 +107,12 @@ func (w *world) start(number int, seal string) *server {
 	if err := os.WriteFile(path, []byte(v.config(number == otherNumber)+seal), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.Command(w.binary, "server", "-config="+path)
-	cmd.Env = []string{"HOME=" + v.dir, "PATH=/usr/bin:/bin"}
-	cmd.Stdout, cmd.Stderr = w.log, w.log
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	nodetest.Eventually(w.t, v.name+" answers", time.Minute, func() error { _, err := v.server().State(context.Background()); return err })
+	line := servertest.CommandLine(w.binary, path)
+	cmd := exec.Command(line[0], line[1:]...)
+	// The tests search this directory and this log for secrets.
+	cmd.Env = []string{"HOME=" + v.dir}
+	cmd.Stdout = w.log
+	servertest.Launch(t, cmd).Await(t, v.name+" answers", func() error { _, err := v.server().State(context.Background()); return err })
 	return v
 }
 
@@ -360,9 +337,9 @@ func (m *machine) carol() []byte {
 	return []byte(s.Data["envelope"].(string))
 }
 
-func TestRealVault(t *testing.T) { allOf(t, newWorld(t, "vault", "VAULT_BINARY")) }
+func TestRealVault(t *testing.T) { allOf(t, newWorld(t, "vault", servertest.Vault)) }
 
-func TestRealOpenBao(t *testing.T) { allOf(t, newWorld(t, "openbao", "OPENBAO_BINARY")) }
+func TestRealOpenBao(t *testing.T) { allOf(t, newWorld(t, "openbao", servertest.OpenBao)) }
 
 func allOf(t *testing.T, w *world) {
 	for name, test := range map[string]func(*testing.T, *world){
@@ -371,7 +348,7 @@ func allOf(t *testing.T, w *world) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inner := *w
-			inner.t, inner.log = t, &nodetest.Log{}
+			inner.t, inner.log = t, &proctest.Log{}
 			inner.other = &server{}
 			*inner.other = *w.other
 			inner.other.w = &inner
@@ -409,7 +386,7 @@ func survivesEachKill(t *testing.T, w *world) {
 	// The shares are those of this cluster: with two of them the key holders, and nobody with less, make a root token.
 	shares := []string{m.open(m.volume("alice"), 0), m.open(m.volume("bob"), 1), m.open(m.carol(), 2)}
 	secret.add(shares...)
-	glassCert, glassKey := w.ca.Issue(nodetest.Today(), "x.glass.example.net")
+	glassCert, glassKey := w.ca.Issue(certtest.Today(), "x.glass.example.net")
 	pair, err := tls.X509KeyPair(glassCert, glassKey)
 	if err != nil {
 		t.Fatal(err)
@@ -463,7 +440,7 @@ func survivesEachKill(t *testing.T, w *world) {
 	}
 
 	// An admin gets in, and does not get at the audit devices.
-	aliceCert, aliceKey := w.ca.Issue(nodetest.Today(), "alice.people.example.net")
+	aliceCert, aliceKey := w.ca.Issue(certtest.Today(), "alice.people.example.net")
 	if pair, err = tls.X509KeyPair(aliceCert, aliceKey); err != nil {
 		t.Fatal(err)
 	}

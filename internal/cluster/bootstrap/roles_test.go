@@ -14,7 +14,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // logins is a bootstrapped cluster on a node's default settings, and a client for each policy.
@@ -102,7 +103,7 @@ var certRoles = map[string][2]string{
 
 func (r *logins) login(t *testing.T, policy string) (client, response) {
 	t.Helper()
-	pair, err := tls.X509KeyPair(r.v.w.ca.Issue(nodetest.Today(), certRoles[policy][1]))
+	pair, err := tls.X509KeyPair(r.v.w.ca.Issue(certtest.Today(), certRoles[policy][1]))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -218,7 +219,7 @@ func (r *logins) provisioner(t *testing.T) {
 		"GET auth/approle/role/app", `POST sys/auth/cert-apps {"type":"cert"}`, `POST auth/cert-apps/config {"disable_binding":true}`, "DELETE sys/auth/cert-apps",
 		`POST identity/group {"name":"team","type":"external"}`, writePolicy("app", "# none"), writePolicy("storage", "# none"), "LIST sys/policies/acl",
 		"DELETE sys/policies/acl/storage", `POST auth/token/create {"ttl":"20m"}`, "GET sys/mounts", "GET sys/auth")
-	nodetest.Eventually(t, "the KV engine has set itself up", time.Minute, func() error {
+	eventually.Succeeds(t, "the KV engine has set itself up", time.Minute, func() error {
 		if answer := p.send(t, `POST kv/config {"max_versions":3}`); answer.status >= 300 {
 			return fmt.Errorf("%d %q", answer.status, answer.Errors)
 		}

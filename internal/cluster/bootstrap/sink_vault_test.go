@@ -1,9 +1,13 @@
 package bootstrap
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
+)
 
 func TestKVSecretThatWasDeletedOrDestroyedIsAnEmptySink(t *testing.T) {
-	w := newWorld(t, "vault", "VAULT_BINARY")
+	w := newWorld(t, "vault", servertest.Vault)
 	m := w.other.machine()
 	to := m.options.Identity.Bootstrap.Shares[2].Sink
 	r := &run{Options: m.options}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/terraform"
 )
 
@@ -55,7 +56,7 @@ resource "vault_transit_secret_backend_key" "app" {
 `
 
 func TestProvisionerAppliesTheExampleOfTheVaultProvider(t *testing.T) {
-	w := newWorld(t, "vault", "VAULT_BINARY")
+	w := newWorld(t, "vault", servertest.Vault)
 	r := newLogins(t, w.start(12, w.seal), "cert")
 	provisioner := r.clients["provisioner"]
 	for _, program := range []terraform.Program{terraform.Terraform, terraform.OpenTofu} {

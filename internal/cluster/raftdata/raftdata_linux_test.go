@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
@@ -68,7 +69,7 @@ func TestStepsOnTheDataOfARealServer(t *testing.T) {
 		Index uint64 `json:"raft_committed_index"`
 	}
 	old := []Peer{{ID: "first", Address: strings.TrimPrefix(server.ClusterAddr, "https://")}}
-	nodetest.Eventually(t, "the files agree with the running server", time.Minute, func() error {
+	eventually.Succeeds(t, "the files agree with the running server", time.Minute, func() error {
 		err := server.Read(t.Context(), "sys/leader", nil, &told)
 		if s := do(t, d, Request{Step: Inspect}); s.Last.Index != told.Index || s.Last.Term < 2 || !slices.Equal(s.Members, old) {
 			return fmt.Errorf("the files say %+v, and the server %d (%v)", s, told.Index, err)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 func parse(t testing.TB, pems ...[]byte) []*x509.Certificate {
@@ -24,10 +24,10 @@ func parse(t testing.TB, pems ...[]byte) []*x509.Certificate {
 }
 
 func TestStatesCountOnlyCAsThatARoleNeeds(t *testing.T) {
-	root, other := nodetest.NewCA(t, nodetest.Today()), nodetest.NewCA(t, nodetest.Today())
-	first, second := root.Intermediate(nodetest.Today()), root.Intermediate(nodetest.Today())
-	expired := nodetest.NewCA(t, nodetest.Validity{From: time.Now().AddDate(-1, 0, 0), Until: time.Now().Add(-time.Hour)})
-	leaf, _ := second.Issue(nodetest.Today(), "vault-1.example.net")
+	root, other := certtest.NewCA(t, certtest.Today()), certtest.NewCA(t, certtest.Today())
+	first, second := root.Intermediate(certtest.Today()), root.Intermediate(certtest.Today())
+	expired := certtest.NewCA(t, certtest.Validity{From: time.Now().AddDate(-1, 0, 0), Until: time.Now().Add(-time.Hour)})
+	leaf, _ := second.Issue(certtest.Today(), "vault-1.example.net")
 	for name, c := range map[string]struct {
 		policy            string
 		role, node, chain []*x509.Certificate
@@ -69,8 +69,8 @@ func agentRole(ca []byte) []byte {
 }
 
 func FuzzRead(f *testing.F) {
-	ca := nodetest.NewCA(f, nodetest.Today())
-	cas := parse(f, nodetest.NewCA(f, nodetest.Today()).PEM)
+	ca := certtest.NewCA(f, certtest.Today())
+	cas := parse(f, certtest.NewCA(f, certtest.Today()).PEM)
 	f.Add(agentRole(ca.PEM))
 	f.Add(agentRole(nil))
 	f.Fuzz(func(t *testing.T, response []byte) {
@@ -89,7 +89,7 @@ func FuzzRead(f *testing.F) {
 
 // A cluster usually has five roles.
 func BenchmarkRead(b *testing.B) {
-	api := answering(50, agentRole(nodetest.NewCA(b, nodetest.Today()).PEM))
+	api := answering(50, agentRole(certtest.NewCA(b, certtest.Today()).PEM))
 	for b.Loop() {
 		if _, err := Read(b.Context(), api, "cert"); err != nil {
 			b.Fatal(err)

@@ -23,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // BenchmarkTake takes, verifies, encrypts, stores and reads back a snapshot. The floor copies the same bytes to the same sink and reads them back.
@@ -47,10 +48,10 @@ func compare(b *testing.B, what string, source Source, sink Sink) {
 		heap = max(heap, peakHeap(func() {
 			ours = append(ours, benchtest.Time(func() { result, err = taker(b, source, key(b), sink).Run(b.Context(), true) }))
 		}))
-		must(b, err)
-		must(b, sink.Remove(b.Context(), result.Sinks[0].Archive))
+		must.NoError(b, err)
+		must.NoError(b, sink.Remove(b.Context(), result.Sinks[0].Archive))
 		floor = append(floor, benchtest.Time(func() { copyPlain(b, source, sink, "floor") }))
-		must(b, sink.Remove(b.Context(), "floor"))
+		must.NoError(b, sink.Remove(b.Context(), "floor"))
 	}
 	benchtest.Report(b, benchtest.Row{
 		What: fmt.Sprintf("%s (%d MiB of heap)", what, heap>>20), Took: benchtest.Median(ours),
@@ -58,26 +59,19 @@ func compare(b *testing.B, what string, source Source, sink Sink) {
 	})
 }
 
-func must(b *testing.B, err error) {
-	b.Helper()
-	if err != nil {
-		b.Fatal(err)
-	}
-}
-
 func copyPlain(b *testing.B, source Source, sink Sink, name string) {
 	archive, err := source.Open(b.Context())
-	must(b, err)
+	must.NoError(b, err)
 	defer archive.Close()
 	upload, err := sink.Create(b.Context(), name)
-	must(b, err)
+	must.NoError(b, err)
 	_, err = io.Copy(upload, archive)
-	must(b, errors.Join(err, upload.Commit()))
+	must.NoError(b, errors.Join(err, upload.Commit()))
 	stored, err := sink.Open(b.Context(), name)
-	must(b, err)
+	must.NoError(b, err)
 	defer stored.Close()
 	_, err = io.Copy(struct{ io.Writer }{io.Discard}, stored) // Discard itself reads 8 KiB at a time
-	must(b, err)
+	must.NoError(b, err)
 }
 
 // peakHeap returns by how much the heap grows while a function runs, garbage included.
@@ -113,9 +107,9 @@ func generated(b *testing.B, size int) Source {
 	var plain bytes.Buffer // what the tar has got since the last segment
 	crc, length, state := crc32.NewIEEE(), 0, sha256.New()
 	archive := tar.NewWriter(io.MultiWriter(&plain, crc))
-	write := func(p []byte) { _, err := archive.Write(p); must(b, err) }
+	write := func(p []byte) { _, err := archive.Write(p); must.NoError(b, err) }
 	begin := func(name string, size int) {
-		must(b, archive.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: int64(size)}))
+		must.NoError(b, archive.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: int64(size)}))
 	}
 	segments := [][]byte{{0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff}} // the header of gzip
 	add := func(segment []byte) {
@@ -137,7 +131,7 @@ func generated(b *testing.B, size int) Source {
 	sums := fmt.Appendf(nil, "%x  meta.json\n%x  state.bin\n", sha256.Sum256(meta), state.Sum(nil))
 	begin("SHA256SUMS", len(sums))
 	write(sums)
-	must(b, archive.Close())
+	must.NoError(b, archive.Close())
 	add(deflate(b, plain.Bytes(), (*flate.Writer).Close))
 	add(binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(nil, crc.Sum32()), uint32(length)))
 
@@ -154,9 +148,9 @@ func generated(b *testing.B, size int) Source {
 func deflate(b *testing.B, plain []byte, end func(*flate.Writer) error) []byte {
 	var out bytes.Buffer
 	w, err := flate.NewWriter(&out, flate.DefaultCompression)
-	must(b, err)
+	must.NoError(b, err)
 	_, err = w.Write(plain)
-	must(b, errors.Join(err, end(w)))
+	must.NoError(b, errors.Join(err, end(w)))
 	return out.Bytes()
 }
 
@@ -164,11 +158,11 @@ func filledVault(b *testing.B, size int) Source {
 	v := newWorld(b).start(1, nil)
 	root := v.initialize()
 	client := v.client(root)
-	must(b, client.Sys().Mount("data", &api.MountInput{Type: "kv"}))
+	must.NoError(b, client.Sys().Mount("data", &api.MountInput{Type: "kv"}))
 	value := hex.EncodeToString(random(128 << 10))
 	for i := range size / len(value) {
 		_, err := client.Logical().Write(fmt.Sprintf("data/%d", i), map[string]any{"value": value})
-		must(b, err)
+		must.NoError(b, err)
 	}
 	return v.source(root)
 }

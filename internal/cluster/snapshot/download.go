@@ -114,11 +114,6 @@ func (t *Taker) watch(ctx context.Context, before cluster.Standing, patience tim
 	}
 }
 
-// sleep reports false if the context ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	return wait.Sleep(ctx, d) == nil
-}
-
 // stream reads the server's archive once, and sends it to the verifier and, encrypted, to the sinks.
 func (t *Taker) stream(ctx context.Context, out io.Writer, recipients []age.Recipient) (Content, Sum, Sum, error) {
 	none := func(err error) (Content, Sum, Sum, error) { return Content{}, Sum{}, Sum{}, err }

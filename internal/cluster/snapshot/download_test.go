@@ -12,11 +12,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
+
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // locking is a server that answers nothing while a change of its state waits for the downloads.
@@ -39,7 +41,7 @@ func (s *locking) with(f func()) {
 
 func (s *locking) Standing(ctx context.Context) (now cluster.Standing, _ error) {
 	for waiting := true; waiting; {
-		if !sleep(ctx, s.slow+10*time.Millisecond) {
+		if wait.Sleep(ctx, s.slow+10*time.Millisecond) != nil {
 			return now, ctx.Err()
 		}
 		s.with(func() { now, waiting = s.standing, s.waiting })
@@ -190,7 +192,7 @@ func TestRealServerStepsDownAndSealsDespiteAHangingSink(t *testing.T) {
 		if err := change(); err != nil {
 			t.Error(err)
 		}
-		nodetest.Eventually(t, "the server has changed its state", time.Minute, func() error {
+		eventually.Succeeds(t, "the server has changed its state", time.Minute, func() error {
 			now, err := v.source(token).Standing(t.Context())
 			if err == nil && i > 0 && sameTerm(before, now) {
 				err = errors.New("it is still active")

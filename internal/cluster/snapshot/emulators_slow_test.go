@@ -27,8 +27,10 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/azure"
 	"github.com/strongroom/strongroom/internal/cloud/gcp"
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // realPart is the smallest part of a multipart upload to S3.
@@ -38,16 +40,16 @@ const realPart = 5 << 20
 type emulator struct {
 	address string // host and port
 	http    *http.Client
-	output  *nodetest.Log
+	output  *proctest.Log
 }
 
 // start builds a tool, unless it is in the cache, and starts it. In the arguments ADDRESS, PORT and DIR are replaced; DIR has tls.crt and tls.key.
 func start(t *testing.T, tool string, arguments ...string) *emulator {
 	t.Helper()
-	program := nodetest.Tool(t, tool)
+	program := tooltest.Build(t, tool)
 	dir := t.TempDir()
-	ca := nodetest.NewCA(t, nodetest.Today())
-	cert, key := ca.Issue(nodetest.Today(), "127.0.0.1")
+	ca := certtest.NewCA(t, certtest.Today())
+	cert, key := ca.Issue(certtest.Today(), "127.0.0.1")
 	for name, content := range map[string][]byte{"tls.crt": cert, "tls.key": key} {
 		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
 			t.Fatal(err)
@@ -63,17 +65,14 @@ func start(t *testing.T, tool string, arguments ...string) *emulator {
 	e := &emulator{"127.0.0.1:" + port, &http.Client{
 		Transport:     &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}, &nodetest.Log{}}
+	}, &proctest.Log{}}
 	cmd := exec.Command(program, arguments...)
-	cmd.Stdout, cmd.Stderr, cmd.Dir = e.output, e.output, dir
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	nodetest.Eventually(t, tool+" responds", time.Minute, func() error {
+	cmd.Dir = dir
+	cmd.Stdout = e.output
+	proctest.Start(t, cmd).Await(t, tool+" responds", func() error {
 		response, err := e.http.Get("https://" + e.address)
 		if err != nil {
-			return fmt.Errorf("%w: %s", err, e.output)
+			return err
 		}
 		return response.Body.Close()
 	})

@@ -19,6 +19,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/outbound/outboundtest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 const behindAProxy = `
@@ -44,14 +46,10 @@ func TestABackupReachesS3WhenAProxyIsTheOnlyWayOut(t *testing.T) {
 	if n == nil {
 		return
 	}
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	dir := t.TempDir()
-	write := func(name, content string) { must(os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600)) }
+	write := func(name, content string) {
+		must.NoError(t, os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600))
+	}
 	write("strongroom.snapshot.access", "AKID")
 	write("strongroom.snapshot.secret", "secret")
 	write("tinyproxy.conf", "Port 3128\nListen 192.0.2.2\nTimeout 60\nConnectPort 443\nBasicAuth vault opensesame\n")
@@ -64,19 +62,17 @@ func TestABackupReachesS3WhenAProxyIsTheOnlyWayOut(t *testing.T) {
 			err = tinyproxy.Start()
 		}
 	})
-	must(err)
+	must.NoError(t, err)
 	defer tinyproxy.Process.Kill()
 	go http.Serve(listener, store.Config.Handler)
 
 	config, err := node.Parse("node.hcl", []byte(behindAProxy), node.ImageOf("vault", nil))
-	must(err)
-	must(configure.Nftables{}.Replace(configure.OutboundSets(config.EgressRules(""), false)))
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		if _, err := net.DialTimeout("tcp", "192.0.2.2:3128", time.Second); err == nil || time.Now().After(end) {
-			must(err)
-			break
-		}
-	}
+	must.NoError(t, err)
+	must.NoError(t, configure.Nftables{}.Replace(configure.OutboundSets(config.EgressRules(""), false)))
+	eventually.Succeeds(t, "the proxy listens", time.Minute, func() error {
+		_, err := net.DialTimeout("tcp", "192.0.2.2:3128", time.Second)
+		return err
+	})
 	if _, err := net.DialTimeout("tcp", "198.18.0.3:443", 300*time.Millisecond); err == nil {
 		t.Fatal("the node reaches the store directly")
 	}
@@ -85,12 +81,12 @@ func TestABackupReachesS3WhenAProxyIsTheOnlyWayOut(t *testing.T) {
 		settings := config.ProxySettings(nil)
 		settings.URL = "http://vault:" + password + "@192.0.2.2:3128"
 		content, err := json.Marshal(settings)
-		must(err)
+		must.NoError(t, err)
 		write("proxy.json", string(content))
 		references := reference.Reader{Credentials: dir, RootCAs: x509.NewCertPool()}
 		references.RootCAs.AddCert(store.Certificate())
 		sink, err := OpenSink(config.Snapshot.Sinks[0], references, nil)
-		must(err)
+		must.NoError(t, err)
 		return sink.(objectstore.Bucket)
 	}
 	testBackup(t, open("opensesame"), testPart)

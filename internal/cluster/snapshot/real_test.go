@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -18,55 +17,29 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // world is real Vaults on loopback whose seal is another one.
 type world struct {
 	t    testing.TB
-	ca   *nodetest.CA
+	ca   *certtest.CA
 	seal string
 }
 
 type vault struct {
 	w             *world
 	name, ip, dir string
-	api, cluster  int
+	api           int
 }
 
 func newWorld(t testing.TB) *world {
-	if os.Getenv("VAULT_BINARY") == "" {
-		t.Skip("SKIPPED, NOTHING WAS PROVEN: VAULT_BINARY is not set; `make test` sets it")
-	}
-	w := &world{t: t, ca: nodetest.NewCA(t, nodetest.Today())}
-	port := porttest.Reserve(t)
-	w.run("server", "-dev", "-dev-root-token-id=root", fmt.Sprintf("-dev-listen-address=127.0.0.1:%d", port))
-	client, err := api.NewClient(&api.Config{Address: fmt.Sprintf("http://127.0.0.1:%d", port)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	client.SetToken("root")
-	nodetest.Eventually(w.t, "the seal has its key", 2*time.Minute, func() error {
-		if err := client.Sys().Mount("transit", &api.MountInput{Type: "transit"}); err != nil && !strings.Contains(err.Error(), "already in use") {
-			return err
-		}
-		_, err := client.Logical().Write("transit/keys/unseal", map[string]any{})
-		return err
-	})
-	w.seal = fmt.Sprintf("seal \"transit\" {\n  address = \"http://127.0.0.1:%d\"\n  token = \"root\"\n  key_name = \"unseal\"\n  mount_path = \"transit/\"\n  disable_renewal = \"true\"\n}\n", port)
-	return w
-}
-
-func (w *world) run(arguments ...string) {
-	w.t.Helper()
-	cmd := exec.Command(os.Getenv("VAULT_BINARY"), arguments...)
-	cmd.Env = []string{"HOME=" + w.t.TempDir(), "PATH=/usr/bin:/bin"}
-	if err := cmd.Start(); err != nil {
-		w.t.Fatal(err)
-	}
-	w.t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
+	seal := servertest.Dev(t, servertest.Binary(t, servertest.Vault), servertest.DevOptions{})
+	return &world{t: t, ca: certtest.NewCA(t, certtest.Today()), seal: seal.TransitSeal(t, "unseal")}
 }
 
 // start starts a server that joins a leader, or none.
@@ -74,28 +47,15 @@ func (w *world) start(number int, leader *vault) *vault {
 	t := w.t
 	v := &vault{w: w, name: fmt.Sprintf("n%d", number), ip: fmt.Sprintf("127.0.0.%d", number+50), dir: t.TempDir()}
 	v.api = porttest.Reserve(t)
-	v.cluster = porttest.Reserve(t)
-	cert, privateKey := w.ca.Issue(nodetest.Today(), v.name+".example.net", v.ip)
-	for name, content := range map[string][]byte{"tls.crt": cert, "tls.key": privateKey, "ca.crt": w.ca.PEM} {
-		if err := os.WriteFile(filepath.Join(v.dir, name), content, 0o600); err != nil {
-			t.Fatal(err)
-		}
+	cert, privateKey := w.ca.Issue(certtest.Today(), v.name+".example.net", v.ip)
+	config := servertest.Config{
+		NodeID: v.name, API: fmt.Sprint(v.ip, ":", v.api), Cluster: porttest.Address(t, v.ip), Data: v.dir,
+		Cert: cert, Key: privateKey, Storage: "performance_multiplier = 3\n", Extra: w.seal,
 	}
-	if err := os.Mkdir(filepath.Join(v.dir, "data"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	join := ""
 	if leader != nil {
-		join = fmt.Sprintf("retry_join {\n leader_api_addr = %q\n leader_ca_cert_file = \"%s/ca.crt\"\n }", leader.url(), v.dir)
+		config.Storage += fmt.Sprintf("retry_join { leader_api_addr = %q, leader_ca_cert = %q }", leader.url(), w.ca.PEM)
 	}
-	config := fmt.Sprintf("disable_mlock = true\napi_addr = %q\ncluster_addr = \"https://%s:%d\"\nstorage \"raft\" {\n path = \"%s/data\"\n node_id = %q\n performance_multiplier = 3\n %s\n}\n"+
-		"listener \"tcp\" {\n address = \"%s:%d\"\n cluster_address = \"%s:%d\"\n tls_cert_file = \"%s/tls.crt\"\n tls_key_file = \"%s/tls.key\"\n}\n%s",
-		v.url(), v.ip, v.cluster, v.dir, v.name, join, v.ip, v.api, v.ip, v.cluster, v.dir, v.dir, w.seal)
-	path := filepath.Join(v.dir, "server.hcl")
-	if err := os.WriteFile(path, []byte(config), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	w.run("server", "-config="+path)
+	servertest.Run(t, servertest.Binary(t, servertest.Vault), config.Write(t))
 	return v
 }
 
@@ -114,17 +74,14 @@ func (v *vault) client(token string) *api.Client {
 
 // initialize gives the root token.
 func (v *vault) initialize() string {
-	var made *api.InitResponse
-	nodetest.Eventually(v.w.t, v.name+" is initialized", 2*time.Minute, func() (err error) {
-		made, err = v.client("").Sys().Init(&api.InitRequest{RecoveryShares: 1, RecoveryThreshold: 1})
-		return err
-	})
+	client := servertest.NewClient(v.url(), v.w.ca.PEM)
+	client.Initialize(v.w.t)
 	v.leads()
-	return made.RootToken
+	return client.Token
 }
 
 func (v *vault) leads() {
-	nodetest.Eventually(v.w.t, v.name+" leads", 2*time.Minute, func() error {
+	eventually.Succeeds(v.w.t, v.name+" leads", 2*time.Minute, func() error {
 		l, err := v.client("").Sys().Leader()
 		if err == nil && !l.IsSelf {
 			err = fmt.Errorf("%+v", l)

@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -24,6 +25,7 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/harden/hardentest"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/imagetest"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // rootTree is a machine as far as one can be without a kernel of its own: a Debian tree in namespaces, whose process 1 is
@@ -53,7 +55,7 @@ func newRootTree(t *testing.T) *rootTree {
 	hardentest.Unpack(t, tree)
 	do("cp", filepath.Join(tree, "usr/bin/sleep"), filepath.Join(tree, "usr/local/bin/systemd"))
 	m := &rootTree{dir: tree}
-	m.init = exec.Command("unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", "-eu", "-c", `
+	m.init = nstest.Command(t.Context(), nstest.Mount+nstest.PID, "sh", "-eu", "-c", `
 		mount --bind "$1" "$1"; cd "$1"
 		mount -t proc proc proc; mount -t tmpfs -o mode=0755 run run; mount -t tmpfs -o mode=1777,noexec tmp tmp; mount --rbind /dev dev
 		mkdir -p run/systemd/system
@@ -75,14 +77,17 @@ func newRootTree(t *testing.T) *rootTree {
 }
 
 // pid is that of process 1 of the tree.
-func (m *rootTree) pid() (string, error) {
+func (m *rootTree) pid() (int, error) {
 	out, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", m.init.Process.Pid))
-	return strings.TrimSpace(string(out)), err
+	if err != nil {
+		return 0, err
+	}
+	return strconv.Atoi(strings.TrimSpace(string(out)))
 }
 
 func (m *rootTree) enter(ctx context.Context, argv ...string) (*exec.Cmd, error) {
 	pid, err := m.pid()
-	return exec.CommandContext(ctx, "nsenter", append([]string{"--target", pid, "--mount", "--pid", "--root", "--wdns=/", "--"}, argv...)...), err
+	return nstest.Join(ctx, pid, argv...), err
 }
 
 func (m *rootTree) Run(ctx context.Context, command string, out io.Writer) (int, error) {

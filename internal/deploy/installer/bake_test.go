@@ -23,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/harden/hardentest"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/imagetest"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // bench is a bundle behind a server, and a tree that an installer has made.
@@ -90,8 +91,8 @@ func (b *bench) render(t *testing.T) {
 // install runs the script in a mount namespace, by a shell such as an installer has.
 func (b *bench) install(t *testing.T, shell ...string) (string, error) {
 	t.Helper()
-	argv := append([]string{"--mount", "--propagation", "private", "sh", "-c", `mount --bind "$0" "$0" && exec "$@"`, b.tree}, shell...)
-	out, err := exec.Command("unshare", append(argv, filepath.Join(b.served, ScriptName))...).CombinedOutput()
+	argv := append([]string{"sh", "-c", `mount --bind "$0" "$0" && exec "$@"`, b.tree}, shell...)
+	out, err := nstest.Command(t.Context(), nstest.Mount, append(argv, filepath.Join(b.served, ScriptName))...).CombinedOutput()
 	return string(out), err
 }
 
@@ -256,7 +257,7 @@ func TestInstallScriptFails(t *testing.T) {
 				} else {
 					// The work directory is on a disk that has no room.
 					script := `mkdir "$1"/full && mount -t tmpfs -o size="$2" none "$1"/full && cp -a "$1"/usr "$1"/boot "$1"/full/ && mount --move "$1"/full "$1" && shift 2 && "$@"; result=$?; [ ! -e "$TREE/boot/vmlinuz-6.1.0" ] || exit 0; exit $result`
-					cmd := exec.Command("unshare", append([]string{"--mount", "--propagation", "private", "sh", "-c", script, "sh", b.tree, c.size}, append(argv, filepath.Join(b.served, ScriptName))...)...)
+					cmd := nstest.Command(t.Context(), nstest.Mount, append([]string{"sh", "-c", script, "sh", b.tree, c.size}, append(argv, filepath.Join(b.served, ScriptName))...)...)
 					cmd.Env = append(os.Environ(), "TREE="+b.tree)
 					var text []byte
 					text, err = cmd.CombinedOutput()

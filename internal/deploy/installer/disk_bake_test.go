@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // early are the commands of each installer's file that look at the disk, as the installer finds them there.
@@ -88,7 +90,7 @@ func try(t *testing.T, c Config, device string, present bool) attempt {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, "unshare", "--mount", "--propagation", "private", "--pid", "--fork", "--kill-child",
+	cmd := nstest.Command(ctx, nstest.Mount+nstest.PID,
 		"sh", "-c", installerRun, "installer.sh", dir, device, name, Installer(c.Distribution), "", "")
 	var said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &said, &said

@@ -16,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/strongroom/strongroom/internal/deploy/harden/hardentest"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // late are the commands that an installer runs as its last act, and those that it runs when they fail, as they stand in its file.
@@ -76,7 +77,7 @@ func (b *bench) lastAct(t *testing.T) (output, console string, err error) {
 		if err := os.WriteFile(filepath.Join(dir, "command"), []byte(command), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		return exec.Command("unshare", "--mount", "--propagation", "private", "--pid", "--fork", "--kill-child",
+		return nstest.Command(t.Context(), nstest.Mount+nstest.PID,
 			"sh", "-c", installerRun, "installer.sh", dir, "", "", Autoinstall, b.tree, target(installer)).CombinedOutput()
 	}
 	said, err := run(act)

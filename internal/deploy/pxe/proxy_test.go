@@ -12,6 +12,8 @@ import (
 
 	"github.com/insomniacslk/dhcp/dhcpv4"
 	"github.com/insomniacslk/dhcp/iana"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 var (
@@ -21,13 +23,6 @@ var (
 		Script: "http://192.0.2.2/boot.ipxe", HTTP: "http://192.0.2.2/boot.efi"}
 	client = &net.UDPAddr{IP: net.IPv4(192, 0, 2, 100), Port: 4011}
 )
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func configFor(b Boot) Config {
 	return Config{Address: netip.MustParseAddr("192.0.2.2"), Log: slog.New(slog.DiscardHandler),
@@ -42,7 +37,7 @@ func discover(t testing.TB, class string, architecture iana.Arch, changes ...dhc
 		dhcpv4.WithOption(dhcpv4.OptClientArch(architecture)),
 		dhcpv4.WithGeneric(dhcpv4.OptionClientMachineIdentifier, []byte("\x000123456789abcdef")),
 	}, changes...)...)
-	must(t, err)
+	must.NoError(t, err)
 	return request
 }
 
@@ -104,7 +99,7 @@ func TestLongURLIsNotCutOff(t *testing.T) {
 	long := Boot{HTTP: "http://192.0.2.2/" + strings.Repeat("a", 150) + ".efi"}
 	reply, _ := configFor(long).answer(discover(t, httpClient, iana.EFI_X86_64_HTTP).ToBytes(), 67, client)
 	got, err := dhcpv4.FromBytes(reply.ToBytes())
-	must(t, err)
+	must.NoError(t, err)
 	if file := cmp.Or(got.BootFileNameOption(), got.BootFileName); file != long.HTTP {
 		t.Errorf("the boot file is %q", file)
 	}

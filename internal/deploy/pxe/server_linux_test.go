@@ -1,23 +1,21 @@
 package pxe
 
 import (
-	"bufio"
 	"fmt"
-	"io"
 	"net"
 	"net/netip"
 	"os"
 	"os/exec"
-	"runtime"
 	"strings"
-	"syscall"
 	"testing"
 	"testing/fstest"
 	"time"
 
 	"github.com/insomniacslk/dhcp/dhcpv4"
 
-	"github.com/strongroom/strongroom/internal/testkit/netnstest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
 )
 
 // ip runs commands of ip(8), one on each line.
@@ -31,19 +29,11 @@ func ip(commands string) error {
 }
 
 // host is another network namespace, whose eth0 is connected to a bridge in the test's own.
-type host chan func()
+type host struct{ nstest.Network }
 
 func newHost(t *testing.T, name, bridge, address string) host {
 	t.Helper()
-	h := make(host)
-	go func() {
-		runtime.LockOSThread() // the thread ends with the goroutine
-		for f := range h {
-			f()
-		}
-	}()
-	t.Cleanup(func() { close(h) })
-	h.do(t, func() error { return syscall.Unshare(syscall.CLONE_NEWNET) })
+	h := host{nstest.NewNetwork(t)}
 	h.plug(t, "eth0", address, name, bridge)
 	return h
 }
@@ -52,21 +42,19 @@ func newHost(t *testing.T, name, bridge, address string) host {
 func (h host) plug(t *testing.T, device, address, port, bridge string) {
 	t.Helper()
 	own, err := os.Open("/proc/thread-self/ns/net") // the main thread may be a host's
-	must(t, err)
+	must.NoError(t, err)
 	defer own.Close()
 	h.do(t, func() error {
 		return ip(fmt.Sprintf("link add %s up type veth peer name %s netns /proc/%d/fd/%d\naddress add %s dev %[1]s",
 			device, port, os.Getpid(), own.Fd(), address))
 	})
-	must(t, ip("link set "+port+" master "+bridge+" up"))
+	must.NoError(t, ip("link set "+port+" master "+bridge+" up"))
 }
 
 // do calls f in the namespace, where the sockets and processes that f creates stay.
 func (h host) do(t *testing.T, f func() error) {
 	t.Helper()
-	result := make(chan error)
-	h <- func() { result <- f() }
-	must(t, <-result)
+	h.Do(func() { must.NoError(t, f()) })
 }
 
 // dnsmasq starts Debian's DHCP server on a host, and waits until it is ready.
@@ -74,14 +62,7 @@ func (h host) dnsmasq(t *testing.T, arguments ...string) {
 	t.Helper()
 	cmd := exec.Command("dnsmasq", append([]string{"--no-daemon", "--conf-file=/dev/null", "--port=0", "--no-ping",
 		"--leasefile-ro"}, arguments...)...)
-	log, err := cmd.StderrPipe()
-	must(t, err)
-	h.do(t, cmd.Start)
-	t.Cleanup(func() { cmd.Process.Kill(); cmd.Wait() })
-	if line, _ := bufio.NewReader(log).ReadString('\n'); !strings.Contains(line, "started") {
-		t.Fatalf("dnsmasq: %s", line)
-	}
-	go io.Copy(io.Discard, log)
+	h.Do(func() { proctest.Start(t, cmd).AwaitOutput(t, "started") })
 }
 
 // firmware is the DHCP client of a host.
@@ -110,8 +91,8 @@ func (f firmware) exchange(request *dhcpv4.DHCPv4, to string, servers int) map[s
 			f.Fatalf("only these replies have come: %v", replies)
 		}
 		_, err := f.WriteTo(request.ToBytes(), net.UDPAddrFromAddrPort(netip.MustParseAddrPort(to)))
-		must(f, err)
-		must(f, f.SetReadDeadline(time.Now().Add(200*time.Millisecond)))
+		must.NoError(f, err)
+		must.NoError(f, f.SetReadDeadline(time.Now().Add(200*time.Millisecond)))
 		for buffer := make([]byte, largestPacket); ; {
 			length, _, err := f.ReadFrom(buffer)
 			if err != nil {
@@ -133,18 +114,18 @@ const (
 // startProxy creates two networks, and starts the proxy on the first.
 func startProxy(t *testing.T) Config {
 	t.Helper()
-	must(t, ip("link add rack up type bridge\naddress add "+proxy+"/24 dev rack\n"+
+	must.NoError(t, ip("link add rack up type bridge\naddress add "+proxy+"/24 dev rack\n"+
 		"link add office up type bridge\naddress add 198.51.100.2/24 dev office"))
 	config := configFor(files)
 	config.Interface, config.Address, config.Files = "rack", netip.Addr{}, fstest.MapFS{files.UEFI: {Data: []byte("MZ")}}
 	server, err := Listen(config)
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { server.Close() })
 	return config
 }
 
 func TestProxyWorksBesideTheSitesServer(t *testing.T) {
-	if !netnstest.Inside(t) {
+	if !nstest.Inside(t) {
 		return
 	}
 	startProxy(t)
@@ -182,12 +163,12 @@ func TestProxyWorksBesideTheSitesServer(t *testing.T) {
 }
 
 func TestProxyAnswersThroughARealRelay(t *testing.T) {
-	if !netnstest.Inside(t) {
+	if !nstest.Inside(t) {
 		return
 	}
 	startProxy(t)
 	router := newHost(t, "router", "rack", "192.0.2.254/24")
-	must(t, ip("link add remote up type bridge\nroute add 203.0.113.0/24 via 192.0.2.254"))
+	must.NoError(t, ip("link add remote up type bridge\nroute add 203.0.113.0/24 via 192.0.2.254"))
 	router.plug(t, "eth1", "203.0.113.1/24", "uplink", "remote")
 	router.dnsmasq(t, "--dhcp-relay=203.0.113.1,"+proxy)
 	f := newHost(t, "machine", "remote", "203.0.113.50/24").firmware(t)
@@ -197,11 +178,11 @@ func TestProxyAnswersThroughARealRelay(t *testing.T) {
 }
 
 func TestListenExplainsWhatIsWrong(t *testing.T) {
-	if !netnstest.Inside(t) {
+	if !nstest.Inside(t) {
 		return
 	}
 	config := startProxy(t)
-	must(t, ip("address add 198.51.100.3/24 dev office\nlink add bare up type bridge\nlink add idle type bridge"))
+	must.NoError(t, ip("address add 198.51.100.3/24 dev office\nlink add bare up type bridge\nlink add idle type bridge"))
 	for name, want := range map[string]string{
 		"rack":   "another DHCP or TFTP server",
 		"eth9":   "one of: lo, ",
@@ -217,7 +198,7 @@ func TestListenExplainsWhatIsWrong(t *testing.T) {
 	config.Interface, config.Address = "office", netip.MustParseAddr("198.51.100.3")
 	for range 2 { // Close frees the ports
 		server, err := Listen(config)
-		must(t, err)
-		must(t, server.Close())
+		must.NoError(t, err)
+		must.NoError(t, server.Close())
 	}
 }

@@ -8,13 +8,15 @@ import (
 	"testing"
 	"testing/fstest"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func serveTFTP(t testing.TB, files fstest.MapFS) net.Addr {
 	t.Helper()
 	listen := func() (net.PacketConn, error) { return net.ListenPacket("udp4", "127.0.0.1:0") }
 	conn, err := listen()
-	must(t, err)
+	must.NoError(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan struct{})
 	go func() {
@@ -28,15 +30,15 @@ func serveTFTP(t testing.TB, files fstest.MapFS) net.Addr {
 // ask sends a read request, and returns a function that receives the next packet.
 func ask(t *testing.T, server net.Addr, name string) func() string {
 	conn, err := net.ListenPacket("udp4", "127.0.0.1:0")
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { conn.Close() })
 	_, err = conn.WriteTo([]byte("\x00\x01"+name+"\x00octet\x00"), server)
-	must(t, err)
+	must.NoError(t, err)
 	return func() string {
 		buffer := make([]byte, largestPacket)
-		must(t, conn.SetReadDeadline(time.Now().Add(time.Minute)))
+		must.NoError(t, conn.SetReadDeadline(time.Now().Add(time.Minute)))
 		length, _, err := conn.ReadFrom(buffer)
-		must(t, err)
+		must.NoError(t, err)
 		return string(buffer[:length])
 	}
 }
@@ -79,6 +81,6 @@ func BenchmarkParseRequestWithManyOptions(b *testing.B) {
 	packet := append([]byte(usualRequest), bytes.Repeat([]byte("timeout\x005\x00"), 100)...)
 	for b.Loop() {
 		_, err := parseRequest(packet)
-		must(b, err)
+		must.NoError(b, err)
 	}
 }

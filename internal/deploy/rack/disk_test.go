@@ -12,14 +12,15 @@ import (
 
 	"github.com/strongroom/strongroom/internal/lab/bmc"
 	"github.com/strongroom/strongroom/internal/node/install"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-func (s *site) loseRecords() { must(s.t, os.RemoveAll(filepath.Join(s.dir, "rack.state"))) }
+func (s *site) loseRecords() { must.NoError(s.t, os.RemoveAll(filepath.Join(s.dir, "rack.state"))) }
 
 func (b *box) awaitNode(id string) {
 	b.site.t.Helper()
-	nodetest.Eventually(b.site.t, "the node "+id, time.Minute, func() error {
+	eventually.Succeeds(b.site.t, "the node "+id, time.Minute, func() error {
 		if n := b.node(); n == nil || n.NodeID != id {
 			return errors.New("it does not run")
 		}
@@ -30,7 +31,7 @@ func (b *box) awaitNode(id string) {
 func TestADiskThatWasMovedToAnotherMachineIsNeitherStartedNorErased(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 2)
-	must(t, s.up())
+	must.NoError(t, s.up())
 	a, b := s.machines[0], s.machines[1]
 	a.Machine.Stop()
 	b.Machine.Stop()
@@ -52,9 +53,9 @@ func TestADiskThatWasMovedToAnotherMachineIsNeitherStartedNorErased(t *testing.T
 func TestADiskThatIsLeftOverFromARunningMachineCanBeErased(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 2)
-	must(t, s.up("m2"))
+	must.NoError(t, s.up("m2"))
 	put(t, s.machines[0].disk(), s.machines[1].content())
-	must(t, s.Erase(t.Context(), Erasure{Name: "m1", Abandon: true, Confirm: yes}))
+	must.NoError(t, s.Erase(t.Context(), Erasure{Name: "m1", Abandon: true, Confirm: yes}))
 	if !s.machines[0].empty() {
 		t.Error("the disk is not empty")
 	}
@@ -65,7 +66,7 @@ func TestEraseOverwritesADiskWhoseBeginningIsZero(t *testing.T) {
 	s := newSite(t, 1)
 	b := s.machines[0]
 	put(t, b.disk(), append(make([]byte, diskSize/2), bytes.Repeat([]byte("key"), diskSize/6)...))
-	must(t, s.Erase(t.Context(), Erasure{Name: "m1", Abandon: true, Confirm: yes}))
+	must.NoError(t, s.Erase(t.Context(), Erasure{Name: "m1", Abandon: true, Confirm: yes}))
 	if !b.empty() {
 		t.Error("the disk is not empty")
 	}

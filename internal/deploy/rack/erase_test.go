@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/lab/bmc"
 	"github.com/strongroom/strongroom/internal/lab/bmc/bmctest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func yes(string) error { return nil }
@@ -32,7 +33,7 @@ func (c *named) Read(ctx context.Context, path string, out any) error {
 // newCluster returns three installed machines, of which the first is active.
 func newCluster(t *testing.T) (*site, *named) {
 	s := newSite(t, 3)
-	must(t, s.up())
+	must.NoError(t, s.up())
 	var ids []string
 	for _, b := range s.machines {
 		ids = append(ids, b.node().NodeID)
@@ -57,7 +58,7 @@ func TestReplaceStopsTheActiveMemberAfterItsStepDownAndRemovesItBeforeItErases(t
 		}
 		return nil
 	}
-	must(t, s.Erase(t.Context(), Erasure{Name: "m1", Replace: true, Confirm: yes}))
+	must.NoError(t, s.Erase(t.Context(), Erasure{Name: "m1", Replace: true, Confirm: yes}))
 	if c.Server(old) != nil || len(c.Servers) != 2 || b.node().NodeID == old {
 		t.Errorf("the members are %v, and the node is %s", c.Servers, b.node().NodeID)
 	}
@@ -75,7 +76,7 @@ func TestNewHardwareTakesThePlaceOfADeadMemberOnlyByReplace(t *testing.T) {
 	s.machines[2] = s.newBox("m3", 99, bmctest.Options{})
 	s.load()
 	wantError(t, s.up(), "m3: its secrets went to the machine with the MAC address 52:54:00:00:01:03")
-	must(t, s.Erase(t.Context(), Erasure{Name: "m3", Replace: true, Confirm: yes}))
+	must.NoError(t, s.Erase(t.Context(), Erasure{Name: "m3", Replace: true, Confirm: yes}))
 	if c.Server(old) != nil || s.machines[2].node() == nil {
 		t.Errorf("the members are %v", c.Servers)
 	}
@@ -109,13 +110,13 @@ func TestEraseChangesNothingWithoutConsent(t *testing.T) {
 		t.Error("the member, its disk or its power was touched")
 	}
 	b.Machine.Stop()
-	must(t, s.up())
+	must.NoError(t, s.up())
 	b.wantBoots(bmc.HTTP, bmc.Disk) // No one-time boot was left behind.
 }
 
 func TestAnInterruptedEraseIsFinishedByTheSameCommand(t *testing.T) {
 	s := newSite(t, 1)
-	must(t, s.up())
+	must.NoError(t, s.up())
 	b := s.machines[0]
 	reached, _ := b.holdAt("erasing the disk")
 	ctx, interrupt := context.WithCancel(t.Context())
@@ -125,9 +126,9 @@ func TestAnInterruptedEraseIsFinishedByTheSameCommand(t *testing.T) {
 	}()
 	wantError(t, s.Erase(ctx, Erasure{Name: "m1", Abandon: true, Confirm: yes}), "canceled")
 	wantError(t, s.up(), "erasing its disk has not finished")
-	must(t, s.Erase(t.Context(), Erasure{Name: "m1", Confirm: yes})) // It has left, so no cluster is needed.
+	must.NoError(t, s.Erase(t.Context(), Erasure{Name: "m1", Confirm: yes})) // It has left, so no cluster is needed.
 	if !b.empty() || b.Machine.On() {
 		t.Errorf("the disk is empty: %t; the machine is on: %t", b.empty(), b.Machine.On())
 	}
-	must(t, s.up())
+	must.NoError(t, s.up())
 }

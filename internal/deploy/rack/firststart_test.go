@@ -4,13 +4,14 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func TestOnlyAMachineThatIsInstalledNeedsARecoveryBlock(t *testing.T) {
 	s := newSite(t, 2)
-	must(t, s.up("m1"))
+	must.NoError(t, s.up("m1"))
 	s.Image.Parameters["data_encryption"] = "tpm"
-	must(t, s.up("m1"))
+	must.NoError(t, s.up("m1"))
 	_, err := s.Plan(t.Context(), Selection{})
 	wantError(t, err, "m2", "no recovery block")
 	wantError(t, s.up(), "m2", "no recovery block")
@@ -24,6 +25,6 @@ func TestRulesOfTheBootstrapApplyOnlyWhileThereIsNoCluster(t *testing.T) {
 	founder.Join.Leaders = []node.Leader{{Address: "https://m2.test:8200"}}
 	wantError(t, s.up(), "m1", "share holder: cannot encrypt")
 	s.machines[0].wantBoots()
-	must(t, s.up("m2"))
-	must(t, s.up())
+	must.NoError(t, s.up("m2"))
+	must.NoError(t, s.up())
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/bmc/bmctest"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/install"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func TestANonVoterThatMayBePromotedCountsAsAVoterWhileItIsStopped(t *testing.T) {
@@ -36,14 +37,14 @@ func TestAnEarlierInstallerErasesNoNodeThatMayBeAnotherSilentMachines(t *testing
 	s := newSite(t, 2)
 	check := func(names ...string) error {
 		machines, done, err := s.observe(t.Context(), names)
-		must(t, err)
+		must.NoError(t, err)
 		defer done()
 		return machines[0].checkDiskToErase(t.Context(), install.Finding{Node: true})
 	}
 	wantError(t, check("m1"), "it may be that of m2")
-	must(t, s.up("m2"))
+	must.NoError(t, s.up("m2"))
 	s.machines[1].Machine.Stop()
-	must(t, check("m1")) // The record shows that m2 is other hardware.
+	must.NoError(t, check("m1")) // The record shows that m2 is other hardware.
 }
 
 func TestNoMachineIsInstalledThatWouldInitialiseASecondCluster(t *testing.T) {
@@ -57,7 +58,7 @@ func TestNoMachineIsInstalledThatWouldInitialiseASecondCluster(t *testing.T) {
 			first.Join.Leaders = append(first.Join.Leaders, node.Leader{Address: "https://" + host + ":8200"})
 		}
 	}
-	must(t, s.up("m3"))
+	must.NoError(t, s.up("m3"))
 	for _, c := range []struct {
 		leaders     []string
 		state, want string // of m3's server, and for m1
@@ -71,11 +72,11 @@ func TestNoMachineIsInstalledThatWouldInitialiseASecondCluster(t *testing.T) {
 		joins(c.leaders...)
 		s.machines[2].status.Server.State = c.state
 		steps, err := s.Plan(t.Context(), Selection{Names: []string{"m1"}})
-		if must(t, err); string(steps[0].Action) != c.want {
+		if must.NoError(t, err); string(steps[0].Action) != c.want {
 			t.Errorf("%+v: the plan is %+v", c, steps)
 		}
 	}
-	must(t, s.up("m1"))
+	must.NoError(t, s.up("m1"))
 	joins("m1.test")
 	s.machines[2].Machine.Stop()
 	err := s.Erase(t.Context(), Erasure{Name: "m1", Replace: true, Abandon: true, Confirm: yes})
@@ -87,7 +88,7 @@ func TestARunningMachineKeepsItsPowerIfItsBMCSeemsToBeAnotherOnes(t *testing.T) 
 	s := newSite(t, 1)
 	b := s.machines[0]
 	stranger := bmctest.Start(t, bmctest.Options{MAC: net.HardwareAddr{0x52, 0x54, 0, 0, 9, 9}})
-	must(t, stranger.Machine.Start(bmc.Start{Target: bmc.Disk}))
+	must.NoError(t, stranger.Machine.Start(bmc.Start{Target: bmc.Disk}))
 	b.Config = stranger.Config
 	put(t, filepath.Join(s.dir, "m1", "password"), []byte(stranger.Password))
 	s.load()
@@ -110,8 +111,8 @@ func TestAMachineWithAnAddInCardIsKnownByTheUUIDOfItsInstallation(t *testing.T) 
 	b.mac = net.HardwareAddr{0x52, 0x54, 0, 0, 9, 9}
 	put(t, filepath.Join(b.root, "sys/class/net/eth1/address"), []byte(b.mac.String()))
 	s.load()
-	must(t, s.up())
-	must(t, s.Erase(t.Context(), Erasure{Name: "m1", Replace: true, Abandon: true, Confirm: yes}))
+	must.NoError(t, s.up())
+	must.NoError(t, s.Erase(t.Context(), Erasure{Name: "m1", Replace: true, Abandon: true, Confirm: yes}))
 }
 
 // Otherwise one member would be removed and another one erased, which costs a cluster of three its quorum.
@@ -125,7 +126,7 @@ func TestAMachineIsNotErasedWhileAnotherOnesNodeHasItsAddress(t *testing.T) {
 		err := s.Erase(t.Context(), Erasure{Name: "m2", Confirm: yes})
 		wantError(t, err, "the node at m2.test is that of m3")
 		wantError(t, s.up(), "the node at m3.test is that of m2")
-		must(t, os.RemoveAll(filepath.Join(s.dir, "rack.state")))
+		must.NoError(t, os.RemoveAll(filepath.Join(s.dir, "rack.state")))
 	}
 	if len(c.Servers) != 3 || s.machines[1].node() == nil {
 		t.Error("a member was removed or erased")
@@ -151,7 +152,7 @@ func TestSwappedHardwareIsRefusedWithAnyOneWitness(t *testing.T) {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
 			s := newSite(t, 2)
-			must(t, s.up())
+			must.NoError(t, s.up())
 			silence(s)
 			s.swapHardware()
 			err := s.up()
@@ -167,7 +168,7 @@ func TestSwappedHardwareIsRefusedWithAnyOneWitness(t *testing.T) {
 func TestARenamedMachineIsKnownByItsNodeAndNotByItsHardwareAlone(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 1)
-	must(t, s.up())
+	must.NoError(t, s.up())
 	s.Inventory.Machines[0].Name = "new"
 	if got := s.actions(false); got != "nothing" {
 		t.Errorf("the plan is %q", got)
@@ -209,7 +210,7 @@ func TestAMachineThatTheWrongBMCHasStartedIsSwitchedOffUnchanged(t *testing.T) {
 func TestSilentMachinesAreRestartedOneAtATimeUntilOneIsANode(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, 3)
-	must(t, s.up())
+	must.NoError(t, s.up())
 	s.loseRecords()
 	s.Ask = func(context.Context, string) (operator.NodeStatus, error) { return operator.NodeStatus{}, errSilent }
 	s.Limits.Wait = 2 * time.Second

@@ -25,6 +25,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
@@ -121,7 +122,7 @@ func newPlay(t *testing.T, s *site, dir string, seed uint64) *play {
 	mistakes[p.mistake](p)
 	if p.lostState = p.oneIn(4); p.lostState {
 		p.note("rack.state is lost")
-		must(t, os.RemoveAll(filepath.Join(dir, "rack.state")))
+		must.NoError(t, os.RemoveAll(filepath.Join(dir, "rack.state")))
 	}
 	p.allowBlindCuts()
 	return p
@@ -210,7 +211,7 @@ func (p *play) drawTroubles() {
 			h.runs = ""
 		case "is new":
 			p.raft.Servers = slices.DeleteFunc(p.raft.Servers, func(s quorumtest.Server) bool { return s.ID == h.disk.nodeID })
-			must(p.t, os.Remove(p.recordOf(name)))
+			must.NoError(p.t, os.Remove(p.recordOf(name)))
 			p.switchOff(h)
 			h.disk, h.trusts = &platter{}, false
 			if p.oneIn(2) {
@@ -428,7 +429,7 @@ func (p *play) run() (succeeded bool) {
 		}
 	})
 	p.running.Wait()
-	must(p.t, os.RemoveAll(p.dir))
+	must.NoError(p.t, os.RemoveAll(p.dir))
 	return succeeded
 }
 
@@ -504,7 +505,7 @@ func (p *play) execute(d *desk, c command) error {
 	defer p.mu.Unlock()
 	if d.stepsLeft = 0; d.killed { // What it has recorded since then was never written.
 		d.killed, err = false, errKilled
-		must(p.t, os.RemoveAll(state))
+		must.NoError(p.t, os.RemoveAll(state))
 		_ = os.Rename(state+".killed", state)
 	}
 	p.note("the result: %v", err)

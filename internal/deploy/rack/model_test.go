@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
+
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/disk/volume"
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
@@ -163,10 +165,10 @@ func (w *world) switchOn(h *host) {
 	installer := h.armed && (!h.secureBoot || h.trusts)
 	h.cut, h.runs, h.armed = cut, "firmware", false
 	w.running.Go(func() {
-		if !pause(ctx, h.delay) {
+		if wait.Sleep(ctx, h.delay) != nil {
 			return
 		}
-		if installer && w.serving() && !(w.install(ctx, h) && pause(ctx, h.delay)) {
+		if installer && w.serving() && !(w.install(ctx, h) && wait.Sleep(ctx, h.delay) == nil) {
 			return
 		}
 		w.bootDisk(ctx, h)
@@ -201,7 +203,7 @@ func (w *world) bootDisk(ctx context.Context, h *host) {
 		}
 		w.settle()
 	})
-	for waits && pause(ctx, 30*time.Second) {
+	for waits && wait.Sleep(ctx, 30*time.Second) == nil {
 		w.live(ctx, func() { waits = !w.join(h.disk) })
 	}
 }
@@ -249,17 +251,17 @@ func (w *world) install(ctx context.Context, h *host) (restarts bool) {
 		return s.answer(message, netip.MustParseAddr("192.0.2.1"), key)
 	}
 	insist := func(step install.Step) (install.Reply, bool) {
-		for wait := 5 * time.Second; ; wait = min(2*wait, time.Minute) {
+		for delay := 5 * time.Second; ; delay = min(2*delay, time.Minute) {
 			if reply, err := tell(step, ""); err == nil {
 				return reply, true
 			}
-			if !pause(ctx, wait) {
+			if wait.Sleep(ctx, delay) != nil {
 				return install.Reply{}, false
 			}
 		}
 	}
 	order, ok := insist(install.StepHello)
-	if !ok || !pause(ctx, 5*time.Second) {
+	if !ok || wait.Sleep(ctx, 5*time.Second) != nil {
 		return false
 	}
 	selector := order.Disk
@@ -281,7 +283,7 @@ func (w *world) install(ctx context.Context, h *host) (restarts bool) {
 	case order.Erase:
 		if m.Examines || !looksEmpty {
 			w.live(ctx, func() { w.overwrite(h) })
-			if !pause(ctx, time.Minute) || !w.live(ctx, func() { *h.disk = platter{} }) {
+			if wait.Sleep(ctx, time.Minute) != nil || !w.live(ctx, func() { *h.disk = platter{} }) {
 				return false
 			}
 		}
@@ -296,11 +298,11 @@ func (w *world) install(ctx context.Context, h *host) (restarts bool) {
 		return true
 	}
 	w.live(ctx, func() { w.overwrite(h) })
-	if !pause(ctx, 30*time.Second) {
+	if wait.Sleep(ctx, 30*time.Second) != nil {
 		return false
 	}
 	reply, ok := insist(install.StepSeed)
-	if !ok || !pause(ctx, time.Second) {
+	if !ok || wait.Sleep(ctx, time.Second) != nil {
 		return false
 	}
 	v, _ := volume.Open(bytes.NewReader(reply.Seed))

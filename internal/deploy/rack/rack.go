@@ -21,7 +21,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 	"github.com/strongroom/strongroom/internal/node/preflight"
@@ -91,9 +90,4 @@ func each(machines []*machine, f func(*machine) error) error {
 	}
 	group.Wait()
 	return errors.Join(errs...)
-}
-
-// pause reports whether the time has passed before the context has ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	return wait.Sleep(ctx, d) == nil
 }

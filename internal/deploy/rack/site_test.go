@@ -34,22 +34,17 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/seed"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
 )
 
 const imageSize, diskSize = 2 << 20, 6 << 20
 
 var rootHash = strings.Repeat("ab", 32)
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func wantError(t *testing.T, err error, parts ...string) {
 	t.Helper()
@@ -62,14 +57,14 @@ func wantError(t *testing.T, err error, parts ...string) {
 
 func put(t testing.TB, path string, content []byte) {
 	t.Helper()
-	must(t, os.MkdirAll(filepath.Dir(path), 0o700))
-	must(t, os.WriteFile(path, content, 0o600))
+	must.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
+	must.NoError(t, os.WriteFile(path, content, 0o600))
 }
 
 // partitioned creates a disk with one partition.
 func partitioned(t *testing.T, path, name string) {
 	put(t, path, nil)
-	must(t, os.Truncate(path, diskSize))
+	must.NoError(t, os.Truncate(path, diskSize))
 	sfdisk := exec.Command("sfdisk", "--quiet", "--no-reread", "--no-tell-kernel", path)
 	sfdisk.Stdin = strings.NewReader("label: gpt\nstart=2048, size=2048, name=" + name + "\n")
 	if out, err := sfdisk.CombinedOutput(); err != nil {
@@ -84,10 +79,10 @@ type site struct {
 	dir      string
 	key      crypto.Signer
 	order    install.Order
-	ca       *nodetest.CA
+	ca       *certtest.CA
 	httpPort int
 	machines []*box
-	said     nodetest.Log
+	said     proctest.Log
 }
 
 // box is a simulated machine.
@@ -108,15 +103,15 @@ type box struct {
 }
 
 func newSite(t *testing.T, machines int, options ...bmctest.Options) *site {
-	s := &site{t: t, dir: t.TempDir(), ca: nodetest.NewCA(t, nodetest.Today()), httpPort: porttest.Reserve(t)}
+	s := &site{t: t, dir: t.TempDir(), ca: certtest.NewCA(t, certtest.Today()), httpPort: porttest.Reserve(t)}
 	s.key, _ = nodekey.New()
 	private, err := nodekey.Encode(s.key)
-	must(t, err)
+	must.NoError(t, err)
 	put(t, filepath.Join(s.dir, "seed.key"), private)
-	put(t, filepath.Join(s.dir, "operators.pem"), nodetest.NewCA(t, nodetest.Today()).PEM)
+	put(t, filepath.Join(s.dir, "operators.pem"), certtest.NewCA(t, certtest.Today()).PEM)
 	s.bake()
 	public, err := signature.PublicPEM(s.key.Public())
-	must(t, err)
+	must.NoError(t, err)
 	profile := checktest.Compile(t, checktest.Profile()).Profile
 	image := preflight.Image{Server: checktest.Product(t, profile), Parameters: maps.Clone(profile.Parameters)}
 	image.Parameters["seed_keys"] = string(public)
@@ -140,14 +135,14 @@ func newSite(t *testing.T, machines int, options ...bmctest.Options) *site {
 func (s *site) bake() {
 	partitioned(s.t, filepath.Join(s.dir, "disk.raw"), "strongroom-root")
 	disk, err := os.ReadFile(filepath.Join(s.dir, "disk.raw"))
-	must(s.t, err)
+	must.NoError(s.t, err)
 	s.bundle(disk[:imageSize])
 }
 
 // bundle replaces the netboot bundle.
 func (s *site) bundle(disk []byte) {
 	dir := filepath.Join(s.dir, "image", "netboot")
-	must(s.t, os.RemoveAll(dir))
+	must.NoError(s.t, os.RemoveAll(dir))
 	m := netboot.Manifest{RootHash: rootHash}
 	for role, content := range map[netboot.Role][]byte{netboot.UnifiedKernel: []byte("installer"), netboot.Kernel: {1},
 		netboot.Initrd: {2}, netboot.Root: {3}, netboot.Disk: disk} {
@@ -159,7 +154,7 @@ func (s *site) bundle(disk []byte) {
 		URL: fmt.Sprintf("https://localhost:%d/v1/%s", porttest.Reserve(s.t), m.File(netboot.Disk).Name)}
 	m.CommandLine = "roothash=" + rootHash + " " + s.order.Arguments()
 	_, err := netboot.Finish(s.t.Context(), dir, m, nil)
-	must(s.t, err)
+	must.NoError(s.t, err)
 }
 
 func (s *site) newBox(name string, number byte, o bmctest.Options) *box {
@@ -168,10 +163,10 @@ func (s *site) newBox(name string, number byte, o bmctest.Options) *box {
 	o.MAC, o.OnStart = b.mac, b.start
 	b.BMC = bmctest.Start(t, o)
 	c, err := redfish.Connect(t.Context(), b.Config)
-	must(t, err)
+	must.NoError(t, err)
 	defer c.Close()
 	d, err := c.Describe(t.Context())
-	must(t, err)
+	must.NoError(t, err)
 	for path, value := range map[string]string{"sys/class/net/eth0/address": b.mac.String(), "dev/sda": "",
 		"sys/class/dmi/id/product_uuid": d.UUID, "sys/class/dmi/id/product_serial": "serial-" + name,
 		"sys/block/sda/size": fmt.Sprint(diskSize / 512), "sys/block/sda/ro": "0",
@@ -179,7 +174,7 @@ func (s *site) newBox(name string, number byte, o bmctest.Options) *box {
 		put(t, filepath.Join(b.root, path), []byte(value))
 	}
 	b.newDisk()
-	certificate, key := s.ca.Issue(nodetest.Today(), name+".test")
+	certificate, key := s.ca.Issue(certtest.Today(), name+".test")
 	put(t, filepath.Join(s.dir, name, node.CredentialCert), certificate)
 	put(t, filepath.Join(s.dir, name, node.CredentialKey), key)
 	put(t, filepath.Join(s.dir, name, "password"), []byte(b.Password+"\n"))
@@ -222,9 +217,9 @@ node {
 	}
 	var err error
 	s.Inventory, err = inventory.Parse(filepath.Join(s.dir, "rack.hcl"), []byte(text))
-	must(s.t, err)
+	must.NoError(s.t, err)
 	_, err = s.Inventory.Check(s.Image)
-	must(s.t, err)
+	must.NoError(s.t, err)
 }
 
 func (s *site) up(names ...string) error { return s.Up(s.t.Context(), Selection{Names: names}) }
@@ -232,7 +227,7 @@ func (s *site) up(names ...string) error { return s.Up(s.t.Context(), Selection{
 // actions returns the plan as one line.
 func (s *site) actions(restart bool) string {
 	steps, err := s.Plan(s.t.Context(), Selection{Restart: restart})
-	must(s.t, err)
+	must.NoError(s.t, err)
 	var actions []string
 	for _, step := range steps {
 		actions = append(actions, string(step.Action))
@@ -273,12 +268,12 @@ func (b *box) ports() (macs []string) {
 func (b *box) disk() string { return filepath.Join(b.root, "dev/sda") }
 
 func (b *box) newDisk() {
-	must(b.site.t, errors.Join(os.Truncate(b.disk(), 0), os.Truncate(b.disk(), diskSize)))
+	must.NoError(b.site.t, errors.Join(os.Truncate(b.disk(), 0), os.Truncate(b.disk(), diskSize)))
 }
 
 func (b *box) content() []byte {
 	content, err := os.ReadFile(b.disk())
-	must(b.site.t, err)
+	must.NoError(b.site.t, err)
 	return content
 }
 

@@ -22,14 +22,16 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
-	"github.com/strongroom/strongroom/internal/testkit/netnstest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
 func (s *site) awaitSaid(text string) {
 	s.t.Helper()
-	nodetest.Eventually(s.t, "the output "+text, time.Minute, func() error {
+	eventually.Succeeds(s.t, "the output "+text, time.Minute, func() error {
 		if !strings.Contains(s.said.String(), text) {
 			return errors.New("it is missing")
 		}
@@ -73,7 +75,7 @@ func TestUpGivesEachMachineItsOwnSeedAndThenDoesNothing(t *testing.T) {
 	if got := s.actions(false); got != "install install" || len(s.machines[0].targets()) > 0 {
 		t.Errorf("the plan is %q, and has started %q", got, s.machines[0].targets())
 	}
-	must(t, s.up())
+	must.NoError(t, s.up())
 	for i, b := range s.machines {
 		key, _ := os.ReadFile(filepath.Join(s.dir, b.name, node.CredentialKey))
 		other, _ := os.ReadFile(filepath.Join(s.dir, s.machines[1-i].name, node.CredentialKey))
@@ -88,25 +90,25 @@ func TestUpGivesEachMachineItsOwnSeedAndThenDoesNothing(t *testing.T) {
 			t.Errorf("%s is left with the medium %q and %d sessions", b.name, b.Machine.Medium(), b.Sessions())
 		}
 	}
-	must(t, os.Remove(filepath.Join(s.dir, "m2", node.CredentialKey))) // Installed machines need neither.
-	must(t, os.Remove(filepath.Join(s.dir, "seed.key")))
+	must.NoError(t, os.Remove(filepath.Join(s.dir, "m2", node.CredentialKey))) // Installed machines need neither.
+	must.NoError(t, os.Remove(filepath.Join(s.dir, "seed.key")))
 	if got := s.actions(true); got != "nothing nothing" {
 		t.Errorf("the second plan is %q", got)
 	}
 	s.machines[1].Machine.Stop()
-	must(t, s.Up(t.Context(), Selection{Restart: true}))
+	must.NoError(t, s.Up(t.Context(), Selection{Restart: true}))
 	s.machines[0].wantBoots(bmc.HTTP)
 	s.machines[1].wantBoots(bmc.CD, bmc.Disk)
 }
 
 func TestUpWithoutItsRecordsKeepsANodeThatIsOff(t *testing.T) {
 	s := newSite(t, 1)
-	must(t, s.up())
+	must.NoError(t, s.up())
 	b := s.machines[0]
 	before := b.content()
 	b.Machine.Stop()
-	must(t, os.RemoveAll(filepath.Join(s.dir, "rack.state")))
-	must(t, s.up())
+	must.NoError(t, os.RemoveAll(filepath.Join(s.dir, "rack.state")))
+	must.NoError(t, s.up())
 	if !bytes.Equal(before, b.content()) || strings.Count(s.said.String(), "secrets were sent") != 1 {
 		t.Error("the disk was changed, or the secrets were sent again")
 	}
@@ -132,7 +134,7 @@ func TestNothingIsPoweredOnIfTheCredentialsOfOneMachineAreWrong(t *testing.T) {
 	for want, spoil := range map[string]func(s *site){
 		"needs the credentials strongroom.tls.key": func(s *site) { os.Remove(filepath.Join(s.dir, "m2", node.CredentialKey)) },
 		"is not valid for m2.test": func(s *site) {
-			certificate, key := s.ca.Issue(nodetest.Today(), "m1.test")
+			certificate, key := s.ca.Issue(certtest.Today(), "m1.test")
 			put(t, filepath.Join(s.dir, "m2", node.CredentialCert), certificate)
 			put(t, filepath.Join(s.dir, "m2", node.CredentialKey), key)
 		},
@@ -144,7 +146,7 @@ func TestNothingIsPoweredOnIfTheCredentialsOfOneMachineAreWrong(t *testing.T) {
 		"of different bakes": func(s *site) { s.RootHash = strings.Repeat("cd", 32) },
 		"only one run can use it at a time": func(s *site) {
 			l, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", s.httpPort))
-			must(t, err)
+			must.NoError(t, err)
 			t.Cleanup(func() { l.Close() })
 		},
 	} {
@@ -157,18 +159,18 @@ func TestNothingIsPoweredOnIfTheCredentialsOfOneMachineAreWrong(t *testing.T) {
 
 func TestAMachineThatIsOnIsRestartedOnlyOnRequestAndNeverIfItIsAMember(t *testing.T) {
 	s := newSite(t, 3)
-	must(t, s.up("m1", "m2"))
-	must(t, s.machines[2].Machine.Start(bmc.Start{Target: bmc.Disk}))
+	must.NoError(t, s.up("m1", "m2"))
+	must.NoError(t, s.machines[2].Machine.Start(bmc.Start{Target: bmc.Disk}))
 	wantError(t, s.up("m3"), "may be in use", "--restart")
 
 	// m2 is a member that cannot be reached, and nothing is recorded about it.
-	must(t, os.RemoveAll(filepath.Join(s.dir, "rack.state")))
+	must.NoError(t, os.RemoveAll(filepath.Join(s.dir, "rack.state")))
 	s.machines[1].status = nil
 	s.machines[0].status.Members = &operator.Members{List: []operator.Member{{NodeID: "two", Host: "m2.test"}}}
 	if got := s.actions(true); got != "nothing wait install" {
 		t.Errorf("the plan is %q", got)
 	}
-	must(t, s.Up(t.Context(), Selection{Names: []string{"m3"}, Restart: true}))
+	must.NoError(t, s.Up(t.Context(), Selection{Names: []string{"m3"}, Restart: true}))
 	s.Limits.Wait = 100 * time.Millisecond
 	wantError(t, s.Up(t.Context(), Selection{Restart: true}), "m2: it is not a verified member", "no route")
 	s.machines[1].wantBoots(bmc.HTTP)
@@ -200,7 +202,7 @@ func TestAnInterruptedRunIsContinuedWithoutARestart(t *testing.T) {
 			t.Errorf("%s: the plan is %q", line, got)
 		}
 		release()
-		must(t, s.up())
+		must.NoError(t, s.up())
 		s.machines[0].wantBoots(bmc.HTTP)
 	}
 }
@@ -212,7 +214,7 @@ func TestAMachineWhoseInstallerNeverStartedIsStartedAgain(t *testing.T) {
 	wantError(t, s.up(), "its installer has not called", "read its console")
 	<-reached
 	s.Limits.Wait, s.Limits.Grace = time.Minute, 50*time.Millisecond
-	must(t, s.up())
+	must.NoError(t, s.up())
 	s.machines[0].wantBoots(bmc.HTTP, bmc.HTTP)
 }
 
@@ -231,13 +233,13 @@ func TestSecretsAreNotSentToASecondInstallation(t *testing.T) {
 	if bytes.Contains(b.content(), []byte("PRIVATE KEY")) {
 		t.Error("the second disk has the secrets")
 	}
-	must(t, s.Erase(t.Context(), Erasure{Name: "m1", Replace: true, Abandon: true, Confirm: yes}))
+	must.NoError(t, s.Erase(t.Context(), Erasure{Name: "m1", Replace: true, Abandon: true, Confirm: yes}))
 }
 
 // twin returns a second machine that says the same about itself as b, except for these files.
 func twin(b *box, files map[string]string) string {
 	root := b.site.t.TempDir()
-	must(b.site.t, os.CopyFS(root, os.DirFS(b.root)))
+	must.NoError(b.site.t, os.CopyFS(root, os.DirFS(b.root)))
 	for name, value := range files {
 		put(b.site.t, filepath.Join(root, name), []byte(value))
 	}
@@ -306,7 +308,7 @@ func TestTheCertificateIsEnrolledWhereTheBMCCan(t *testing.T) {
 	s := newSite(t, 2, bmctest.Options{}, bmctest.Options{Without: []bmc.Feature{bmc.Enrolment}})
 	block, _ := pem.Decode(s.ca.PEM)
 	put(t, filepath.Join(s.dir, "image", "secure-boot", "db.cer"), block.Bytes)
-	must(t, s.up())
+	must.NoError(t, s.up())
 	starts := s.machines[0].Machine.Starts()
 	if len(starts) != 2 || starts[0].SecureBoot || len(starts[0].Certificates) > 0 {
 		t.Fatalf("the firmware was changed before the installer had seen the disk: %+v", starts)
@@ -322,13 +324,13 @@ func TestTheCertificateIsEnrolledWhereTheBMCCan(t *testing.T) {
 // A change of the firmware's keys would lock the member's encrypted data.
 func TestTheFirmwareOfAMemberWithoutARecordIsNotChanged(t *testing.T) {
 	s := newSite(t, 2)
-	must(t, s.up())
+	must.NoError(t, s.up())
 	block, _ := pem.Decode(s.ca.PEM)
 	put(t, filepath.Join(s.dir, "image", "secure-boot", "db.cer"), block.Bytes)
-	must(t, os.RemoveAll(filepath.Join(s.dir, "rack.state")))
+	must.NoError(t, os.RemoveAll(filepath.Join(s.dir, "rack.state")))
 	s.machines[0].status.Members = &operator.Members{List: []operator.Member{{NodeID: "two", Host: "m2.test"}}}
 	s.machines[1].Machine.Stop()
-	must(t, s.up())
+	must.NoError(t, s.up())
 	if strings.Contains(s.said.String(), "enrolled") {
 		t.Error("the certificate was enrolled")
 	}
@@ -344,7 +346,7 @@ func TestMixedUpBMCsAreRefused(t *testing.T) {
 }
 
 func TestProxyDHCPAnswersOnlyAMachineThatIsExpected(t *testing.T) {
-	if !netnstest.Inside(t) {
+	if !nstest.Inside(t) {
 		return
 	}
 	s := newSite(t, 2)
@@ -354,16 +356,16 @@ func TestProxyDHCPAnswersOnlyAMachineThatIsExpected(t *testing.T) {
 	wantError(t, s.up("m1"), "only by PXE", "set interface")
 	s.load(`interface = "lo"`)
 	// Of several addresses, the proxy uses the one that installers call.
-	must(t, exec.Command("ip", "address", "add", "127.0.0.9/8", "dev", "lo").Run())
+	must.NoError(t, exec.Command("ip", "address", "add", "127.0.0.9/8", "dev", "lo").Run())
 
 	machines, done, err := s.observe(t.Context(), nil)
-	must(t, err)
+	must.NoError(t, err)
 	defer done()
 	k, err := s.prepare(t.Context(), machines)
-	must(t, err)
+	must.NoError(t, err)
 	defer k.close()
 	server, err := s.serve(k, machines)
-	must(t, err)
+	must.NoError(t, err)
 	defer server.close()
 	if _, answered := server.offer(b.mac); answered {
 		t.Error("a machine gets an answer before it is expected")
@@ -376,10 +378,10 @@ func TestProxyDHCPAnswersOnlyAMachineThatIsExpected(t *testing.T) {
 		t.Errorf("the expected machine gets an answer: %t; the other one does: %t", answered, other)
 	}
 	file, err := tftpFiles{server}.Open(boot.UEFI)
-	must(t, err)
+	must.NoError(t, err)
 	file.Close()
-	must(t, b.Machine.Start(bmc.Start{Target: bmc.PXE}))
-	must(t, <-result)
+	must.NoError(t, b.Machine.Start(bmc.Start{Target: bmc.PXE}))
+	must.NoError(t, <-result)
 	if _, answered := server.offer(b.mac); answered {
 		t.Error("the installed machine would boot the installer again")
 	}
@@ -402,7 +404,7 @@ func TestManyMachinesAreInstalledAFewAtATime(t *testing.T) {
 			}
 		}
 	}
-	must(t, s.up())
+	must.NoError(t, s.up())
 	if n := strings.Count(s.said.String(), "it is a verified member"); n != count || excess.Load() > 0 {
 		t.Errorf("%d members, and %d installations above the limit", n, excess.Load())
 	}
@@ -410,7 +412,7 @@ func TestManyMachinesAreInstalledAFewAtATime(t *testing.T) {
 
 func TestStatusSaysWhatANodeLacks(t *testing.T) {
 	s := newSite(t, 1)
-	must(t, s.up())
+	must.NoError(t, s.up())
 	b := s.machines[0]
 	good := *b.status
 	failing := &operator.Verification{Verdict: "fail", Stage: "run", Failing: []string{"swap-off"}}
@@ -430,7 +432,7 @@ func TestStatusSaysWhatANodeLacks(t *testing.T) {
 		change(&status)
 		b.status = &status
 		all, err := s.Status(t.Context())
-		must(t, err)
+		must.NoError(t, err)
 		if got := all[0]; got.Verified != (want == "") || !strings.Contains(strings.Join(got.Problems, ""), want) ||
 			got.Power != "on" || got.Notices != nil {
 			t.Errorf("want %q, got %+v", want, got)

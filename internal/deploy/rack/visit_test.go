@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/redfish"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 const testMAC, testUUID = "52:54:00:00:00:01", "4c4c4544-0042-3510-8052-b4c04f4e3332"
@@ -90,8 +91,8 @@ func TestAnInstallerThatRepeatsItselfMakesNoProgress(t *testing.T) {
 
 func TestARunThatWatchesANodeDoesNotForgetThatAnotherRunErasesIt(t *testing.T) {
 	_, v := expecting(t, install.Assignment{})
-	must(t, v.set(record{Stage: erasing, MAC: testMAC}))
-	must(t, v.noteInstalled("old"))
+	must.NoError(t, v.set(record{Stage: erasing, MAC: testMAC}))
+	must.NoError(t, v.noteInstalled("old"))
 	if r, err := readRecord(v.recordPath); r.Stage != erasing {
 		t.Errorf("%+v, %v", r, err)
 	}

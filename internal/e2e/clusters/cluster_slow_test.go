@@ -20,7 +20,8 @@ import (
 	"filippo.io/age/armor"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -49,7 +50,7 @@ func newCluster(t *testing.T, programs, port string) *cluster {
 	if c.key, err = age.GenerateX25519Identity(); err != nil {
 		t.Fatal(err)
 	}
-	image := c.NewImageWith(networkControls, programs+"/hostcheck", os.Getenv("VAULT_BINARY"),
+	image := c.NewImageWith(networkControls, programs+"/hostcheck", os.Getenv(servertest.Vault),
 		map[string]string{"api_port": port})
 	for n := 1; n <= 3; n++ {
 		c.nodes[n] = c.NewNode(fmt.Sprint("node-", n), address(n), image, 512)
@@ -91,17 +92,6 @@ bootstrap {
 `, nodes, c.key.Recipient())
 }
 
-func (c *cluster) eventually(what string, try func() error) {
-	c.t.Helper()
-	nodetest.Eventually(c.t, what, 2*world.Patience, func() error {
-		err := try()
-		if err != nil {
-			time.Sleep(time.Second)
-		}
-		return err
-	})
-}
-
 // trust is the configuration of a client of a node, with a certificate if one is given.
 func (c *cluster) trust(name string, certificate ...tls.Certificate) *tls.Config {
 	config := vault.TLS(certificates.Pool(c.ca), name)
@@ -118,7 +108,7 @@ func (c *cluster) client(n int, port string, config *tls.Config) *vault.Client {
 func (c *cluster) expect(n int, name, path, text string) {
 	c.t.Helper()
 	agent := &http.Client{Timeout: time.Minute, Transport: &http.Transport{TLSClientConfig: c.trust(name), DisableKeepAlives: true}}
-	c.eventually(fmt.Sprintf("%s of node %d contains %s", path, n, text), func() error {
+	eventually.Succeeds(c.t, fmt.Sprintf("%s of node %d contains %s", path, n, text), 2*world.Patience, func() error {
 		response, err := agent.Get("https://" + address(n) + ":9810" + path)
 		if err != nil {
 			return err
@@ -143,7 +133,7 @@ func (c *cluster) expectReady(n int, name string) {
 // expectJournal waits until the journal of a unit contains a text.
 func (c *cluster) expectJournal(n int, unit, text string) {
 	c.t.Helper()
-	c.eventually(fmt.Sprintf("%s of node %d logs %q", unit, n, text), func() error {
+	eventually.Succeeds(c.t, fmt.Sprintf("%s of node %d logs %q", unit, n, text), 2*world.Patience, func() error {
 		if log := c.nodes[n].Journal("--unit="+unit, "--output=cat"); !strings.Contains(log, text) {
 			return errors.New(log)
 		}

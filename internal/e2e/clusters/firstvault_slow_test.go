@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
@@ -51,7 +52,7 @@ vault() { "$VAULT_BINARY" "$@"; }
 	}
 	expectIssuer := func(n int, want string) {
 		t.Helper()
-		c.eventually(fmt.Sprintf("node %d has a certificate of %s", n, want), func() error {
+		eventually.Succeeds(c.t, fmt.Sprintf("node %d has a certificate of %s", n, want), 2*world.Patience, func() error {
 			conn, err := tls.Dial("tcp", hostName(n)+":8200", c.trust(""))
 			if err != nil {
 				return err

@@ -15,8 +15,9 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -63,7 +64,7 @@ server {
 
 func (c *cluster) expectMembers(n int, token []byte, want int) {
 	c.t.Helper()
-	c.eventually(fmt.Sprint(want, " members"), func() error {
+	eventually.Succeeds(c.t, fmt.Sprint(want, " members"), 2*world.Patience, func() error {
 		members, err := c.client(n, "8443", c.trust(clusterName)).RaftConfiguration(c.t.Context(), token)
 		if err == nil && len(members) != want {
 			err = fmt.Errorf("%+v", members)
@@ -88,8 +89,8 @@ func TestClusterWorksBehindARestrictedAPI(t *testing.T) {
 				return
 			}
 			c := newCluster(t, programs, test.port)
-			month := nodetest.Validity{From: time.Now().Add(-time.Hour), Until: time.Now().Add(720 * time.Hour)}
-			ca, clients := nodetest.NewCA(t, month), nodetest.NewCA(t, month)
+			month := certtest.Validity{From: time.Now().Add(-time.Hour), Until: time.Now().Add(720 * time.Hour)}
+			ca, clients := certtest.NewCA(t, month), certtest.NewCA(t, month)
 			c.ca = ca.PEM
 			certificate, key := ca.Issue(month, clusterName)
 			for n, machine := range c.nodes {
@@ -142,9 +143,9 @@ func TestClusterWorksBehindARestrictedAPI(t *testing.T) {
 }
 
 // expectRolloutToConnect gives the client of a rollout a certificate of the clients' CA, as an operator would.
-func (c *cluster) expectRolloutToConnect(token []byte, clients *nodetest.CA) {
+func (c *cluster) expectRolloutToConnect(token []byte, clients *certtest.CA) {
 	t := c.t
-	certificate, key := clients.Issue(nodetest.Today(), "operator.example.net")
+	certificate, key := clients.Issue(certtest.Today(), "operator.example.net")
 	for variable, content := range map[string][]byte{
 		"VAULT_CACERT": c.ca, "VAULT_CLIENT_CERT": certificate, "VAULT_CLIENT_KEY": key,
 	} {
@@ -193,8 +194,8 @@ func TestNodesWithoutClientAuthJoinWithASecondCertificate(t *testing.T) {
 		return
 	}
 	c := newCluster(t, programs, "8200")
-	month := nodetest.Validity{From: time.Now().Add(-time.Hour), Until: time.Now().Add(720 * time.Hour)}
-	ca, clients := nodetest.NewCA(t, month), nodetest.NewCA(t, month)
+	month := certtest.Validity{From: time.Now().Add(-time.Hour), Until: time.Now().Add(720 * time.Hour)}
+	ca, clients := certtest.NewCA(t, month), certtest.NewCA(t, month)
 	c.ca = ca.PEM
 	certificate, key := ca.IssueFor([]x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, month, clusterName)
 	second, secondKey := clients.Issue(month, "member.example.net")
@@ -217,7 +218,7 @@ func TestNodesWithoutClientAuthJoinWithASecondCertificate(t *testing.T) {
 		Token string `json:"root_token"`
 	}
 	first := c.client(1, "8443", c.trust(clusterName))
-	c.eventually("the first server responds", func() error { _, err := first.Health(t.Context()); return err })
+	eventually.Succeeds(c.t, "the first server responds", 2*world.Patience, func() error { _, err := first.Health(t.Context()); return err })
 	if err := first.Write(t.Context(), "sys/init", nil, map[string]int{"recovery_shares": 1, "recovery_threshold": 1}, &made); err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // event is a fault or an action that begins at a machine, with the group's lock. It lasts for, or waits for at most, d.
@@ -81,8 +83,8 @@ func sinkFault(mood string) event {
 	return func(s *storm, m *machine, d time.Duration) {
 		s.note("the sink is %s", mood)
 		s.count("faults")
-		s.must(os.WriteFile(sinkMood, []byte(mood), 0o600))
-		s.after(d, func() { s.must(os.WriteFile(sinkMood, nil, 0o600)) })
+		must.Do(os.WriteFile(sinkMood, []byte(mood), 0o600))
+		s.after(d, func() { must.Do(os.WriteFile(sinkMood, nil, 0o600)) })
 		backUp(s, m, d)
 	}
 }
@@ -140,7 +142,7 @@ func terminate(s *storm, m *machine, _ time.Duration) {
 func (s *storm) announce(m *machine) {
 	if !m.destroyed {
 		s.note("%s: the cloud announces its termination", m.id)
-		s.must(os.WriteFile(filepath.Join(m.directory(), noticeFile), nil, 0o600))
+		must.Do(os.WriteFile(filepath.Join(m.directory(), noticeFile), nil, 0o600))
 	}
 }
 

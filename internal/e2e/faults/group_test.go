@@ -13,7 +13,9 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -32,7 +34,7 @@ const (
 type group struct {
 	*world.World
 	t     *testing.T
-	ca    *nodetest.CA
+	ca    *certtest.CA
 	key   *age.X25519Identity
 	size  int
 	token []byte // root
@@ -56,13 +58,6 @@ func (w *group) locked(do func()) {
 	}
 }
 
-// must reports an error of the test's own machinery, from any goroutine.
-func (w *group) must(err error) {
-	if err != nil {
-		panic(err)
-	}
-}
-
 // note, count and existing expect the lock.
 func (w *group) note(format string, args ...any) {
 	w.events = append(w.events, fmt.Sprintf("%s %5.1f  ", time.Now().UTC().Format("15:04:05"), time.Since(w.began).Seconds())+fmt.Sprintf(format, args...))
@@ -80,7 +75,7 @@ func newGroup(t *testing.T, size, outdated int) *group {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := &group{World: world.New(t), t: t, ca: nodetest.NewCA(t, nodetest.Today()), key: key, size: size, desired: size, began: time.Now(), counts: map[string]int{}}
+	w := &group{World: world.New(t), t: t, ca: certtest.NewCA(t, certtest.Today()), key: key, size: size, desired: size, began: time.Now(), counts: map[string]int{}}
 	t.Cleanup(w.end)
 	w.Shell(`mkdir -p $1 $2`, nodeDirectory, bucket)
 	w.locked(func() {
@@ -105,7 +100,7 @@ func (w *group) initialize(m *machine) []byte {
 	var response struct {
 		Token string `json:"root_token"`
 	}
-	nodetest.Eventually(w.t, m.id+" is initialized", patience, func() error {
+	eventually.Succeeds(w.t, m.id+" is initialized", patience, func() error {
 		return m.api.Write(w.t.Context(), "sys/init", nil, map[string]any{"recovery_shares": 1, "recovery_threshold": 1}, &response)
 	})
 	return []byte(response.Token)
@@ -118,7 +113,7 @@ func (w *group) setUp(m *machine) {
 	write("sys/auth/cert", map[string]any{"type": "cert"})
 	for _, name := range []string{"strongroom-agent", "strongroom-snapshot", "strongroom-rollout"} {
 		policy, err := os.ReadFile("../../cluster/bootstrap/policies/" + name + ".hcl")
-		w.must(err)
+		must.Do(err)
 		write("sys/policies/acl/"+name, map[string]any{"policy": string(policy)})
 		write("auth/cert/certs/"+name, map[string]any{"certificate": string(w.ca.PEM), "token_policies": name, "token_no_default_policy": true, "token_ttl": "1h"})
 	}
@@ -166,7 +161,7 @@ func (w *group) active() *machine {
 
 // onActive repeats a request at the active node until it succeeds.
 func (w *group) onActive(what string, request func(*machine) error) {
-	nodetest.Eventually(w.t, what, patience, func() error {
+	eventually.Succeeds(w.t, what, patience, func() error {
 		time.Sleep(200 * time.Millisecond)
 		if m := w.active(); m != nil {
 			return request(m)

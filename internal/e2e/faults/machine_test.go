@@ -14,7 +14,10 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -58,16 +61,16 @@ func (w *group) create(root string) *machine {
 		}
 	}
 	identity, err := json.Marshal(id)
-	w.must(err)
+	must.Do(err)
 	// All nodes share one certificate, which does not contain their addresses.
-	certificate, key := w.ca.Issue(nodetest.Today(), clusterHost)
+	certificate, key := w.ca.Issue(certtest.Today(), clusterHost)
 	for name, content := range map[string][]byte{
 		"node.json": identity, "tls/tls.crt": certificate, "tls/tls.key": key, "tls/ca.crt": w.ca.PEM, "data/empty": nil,
 		"server.hcl": fmt.Appendf(nil, serverConfig, m.address, m.directory(), m.id),
 	} {
 		name = filepath.Join(m.directory(), name)
-		w.must(os.MkdirAll(filepath.Dir(name), 0o700))
-		w.must(os.WriteFile(name, content, 0o600))
+		must.Do(os.MkdirAll(filepath.Dir(name), 0o700))
+		must.Do(os.WriteFile(name, content, 0o600))
 	}
 	w.machines = append(w.machines, m)
 	return m
@@ -99,7 +102,7 @@ func (m *machine) boot() {
 }
 
 func (m *machine) startServer() {
-	command := m.w.Command(m.id, os.Getenv("VAULT_BINARY"), "server", "-config="+m.directory()+"/server.hcl")
+	command := m.w.Command(m.id, servertest.CommandLine(os.Getenv(servertest.Vault), m.directory()+"/server.hcl")...)
 	m.server = m.start(command, func(line string) {
 		// Some messages are repeated every second.
 		if _, message, _ := strings.Cut(line, " "); len(m.serverLog) == 0 || !strings.HasSuffix(m.serverLog[len(m.serverLog)-1], message) {
@@ -112,10 +115,9 @@ func (m *machine) startServer() {
 // play starts the test program in a role, and calls ended, which may be nil, when it has exited.
 func (m *machine) play(role, argument string, ended func(output string)) {
 	self, err := os.Executable()
-	m.w.must(err)
-	command := m.w.Command(m.id, self)
+	must.Do(err)
+	command := m.w.Command(m.id, nstest.CommandLine(nstest.Mount, self)...)
 	command.Env = []string{roleVariable + "=" + role, machineVariable + "=" + m.directory(), argumentVariable + "=" + argument}
-	command.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNS}
 	var output []string
 	m.start(command, func(line string) {
 		if role == "agent" {
@@ -145,9 +147,9 @@ func (m *machine) play(role, argument string, ended func(output string)) {
 func (m *machine) start(command *exec.Cmd, each func(string), ended func()) *os.Process {
 	command.Env = append(command.Env, "HOME="+m.directory(), "TMPDIR="+m.directory(), "GOMAXPROCS=2")
 	output, err := command.StdoutPipe()
-	m.w.must(err)
+	must.Do(err)
 	command.Stderr = command.Stdout
-	m.w.must(command.Start())
+	must.Do(command.Start())
 	m.processes = append(m.processes, command.Process)
 	go func() {
 		for lines := bufio.NewScanner(output); lines.Scan(); {

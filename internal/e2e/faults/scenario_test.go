@@ -19,9 +19,9 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/operate/restore"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 const (
@@ -204,7 +204,7 @@ func (s *storm) writeUntil(ctx context.Context) {
 func (s *storm) awaitWrite() {
 	var before, now int
 	s.locked(func() { before = len(s.acknowledged) })
-	nodetest.Eventually(s.t, "the cluster accepts a write", patience, func() error {
+	eventually.Succeeds(s.t, "the cluster accepts a write", patience, func() error {
 		if s.locked(func() { now = len(s.acknowledged) }); now == before {
 			return errors.New("none is acknowledged")
 		}

@@ -19,11 +19,14 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
 	"github.com/strongroom/strongroom/internal/operate/authority"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -61,7 +64,7 @@ type containers struct {
 	*world.World
 	story
 	t                *testing.T
-	ca               *nodetest.CA
+	ca               *certtest.CA
 	operators, admin authority.Pair
 	machines         map[int]*world.Node
 	moved            atomic.Bool
@@ -71,14 +74,14 @@ type containers struct {
 }
 
 func newContainers(t *testing.T, told story, programs string) *containers {
-	c := &containers{World: world.New(t), story: told, t: t, ca: nodetest.NewCA(t, nodetest.Today()), machines: map[int]*world.Node{}}
+	c := &containers{World: world.New(t), story: told, t: t, ca: certtest.NewCA(t, certtest.Today()), machines: map[int]*world.Node{}}
 	c.operators, c.admin = newAdmin(t)
 	parameters := map[string]string{"server_linking": "dynamic"} // A server may be linked dynamically.
 	if c.uses(upgrades) {
 		parameters["slots"] = "2"
 		c.images = map[bool]*slotwritertest.Image{true: slotwritertest.NewImage(t, "2.0", 1<<20), false: slotwritertest.NewImage(t, "3.0", 2<<20)}
 	}
-	image := c.NewImage(programs+"/hostcheck", os.Getenv("VAULT_BINARY"), parameters)
+	image := c.NewImage(programs+"/hostcheck", os.Getenv(servertest.Vault), parameters)
 	image.Add("/usr/lib/systemd/system/vault.service.d/broken.conf", []byte("[Service]\nExecStartPre=+/usr/bin/test ! -e "+brokenMark+"\n"), 0o644)
 
 	all := c.members()
@@ -91,7 +94,7 @@ func newContainers(t *testing.T, told story, programs string) *containers {
 			c.InstallSlots(image, name(i))
 			c.machines[i].CloseGate(c.images[false].RootHash)
 		}
-		c.provide(i, nodetest.Today())
+		c.provide(i, certtest.Today())
 		if i != c.newcomer() {
 			c.Start(i)
 		}
@@ -137,16 +140,16 @@ func (c *containers) config(i int) string {
 	return b.String() + "}\n"
 }
 
-func (c *containers) provide(i int, validity nodetest.Validity) {
+func (c *containers) provide(i int, validity certtest.Validity) {
 	certificate, key := c.ca.Issue(validity, c.host(i))
 	c.machines[i].Provide(map[string][]byte{
 		node.CredentialConfig: []byte(c.config(i)), node.CredentialCert: certificate, node.CredentialKey: key,
 		node.CredentialCA: c.ca.PEM, node.CredentialOperatorCA: c.operators.Certificate, node.CredentialToken: agentToken,
 	})
 	directory := c.machines[i].Path("/var/lib/hostcheck")
-	must(c.t, os.MkdirAll(directory, 0o755))
-	must(c.t, os.WriteFile(directory+"/tls.crt", certificate, 0o600))
-	must(c.t, os.WriteFile(directory+"/tls.key", key, 0o600))
+	must.NoError(c.t, os.MkdirAll(directory, 0o755))
+	must.NoError(c.t, os.WriteFile(directory+"/tls.crt", certificate, 0o600))
+	must.NoError(c.t, os.WriteFile(directory+"/tls.key", key, 0o600))
 }
 
 func (c *containers) server(i int) *vault.Client {
@@ -169,7 +172,7 @@ func (c *containers) initialize(first int, members ...int) {
 		body = map[string]int{"secret_shares": 1, "secret_threshold": 1}
 	}
 	slow := vault.New(vault.Options{Address: "https://" + c.host(first) + ":8200", Unverified: true, Timeout: patience})
-	nodetest.Eventually(c.t, "the cluster is initialised", patience, func() error {
+	eventually.Succeeds(c.t, "the cluster is initialised", patience, func() error {
 		return slow.Write(c.t.Context(), "sys/init", nil, body, &made)
 	})
 	for _, share := range made.Shares {
@@ -185,7 +188,7 @@ func (c *containers) initialize(first int, members ...int) {
 }
 
 func (c *containers) awaitVoters() {
-	nodetest.Eventually(c.t, "all are voters", patience, func() error {
+	eventually.Succeeds(c.t, "all are voters", patience, func() error {
 		state, err := c.server(0).AutopilotState(c.t.Context(), ownToken)
 		if err == nil && len(state.Voters) != c.Voters {
 			err = fmt.Errorf("%+v", state)
@@ -215,7 +218,7 @@ func (c *containers) Move() {
 	c.moved.Store(true)
 	for _, i := range c.members() {
 		c.machines[i].Move(c.host(i))
-		c.provide(i, nodetest.Today())
+		c.provide(i, certtest.Today())
 	}
 }
 
@@ -226,9 +229,9 @@ func (c *containers) Impair(cutOff, broken int) {
 			rule = "ip protocol tcp"
 		}
 		c.Drop(name(i), rule)
-		must(c.t, os.RemoveAll(m.Path(brokenMark)))
+		must.NoError(c.t, os.RemoveAll(m.Path(brokenMark)))
 		if i == broken {
-			must(c.t, os.WriteFile(m.Path(brokenMark), nil, 0o644))
+			must.NoError(c.t, os.WriteFile(m.Path(brokenMark), nil, 0o644))
 		}
 	}
 }
@@ -239,7 +242,7 @@ func (c *containers) AllowLogins(allowed bool) {
 	if allowed {
 		path, body = "auth/token/create-orphan", map[string]any{"id": string(agentToken)}
 	}
-	within(time.Minute, func() bool {
+	eventually.Within(time.Minute, func() bool {
 		for _, i := range c.members() {
 			if c.Condition(i) != cluster.Active {
 				continue
@@ -252,7 +255,7 @@ func (c *containers) AllowLogins(allowed bool) {
 }
 
 func (c *containers) Publish(valid bool) {
-	validity := nodetest.Today()
+	validity := certtest.Today()
 	if !valid {
 		validity.Until = time.Now().Add(-time.Hour)
 	}

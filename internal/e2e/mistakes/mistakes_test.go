@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 )
@@ -23,9 +24,9 @@ const (
 
 func newAdmin(t *testing.T) (operators, admin authority.Pair) {
 	operators, err := authority.New("operators", time.Now().Add(24*time.Hour))
-	must(t, err)
+	must.NoError(t, err)
 	admin, err = authority.Issue(operators, "test", operator.Admin, time.Now(), 12*time.Hour)
-	must(t, err)
+	must.NoError(t, err)
 	return operators, admin
 }
 
@@ -80,6 +81,6 @@ func inMemory(t *testing.T) string {
 	if err != nil {
 		return t.TempDir()
 	}
-	t.Cleanup(func() { must(t, os.RemoveAll(directory)) })
+	t.Cleanup(func() { must.NoError(t, os.RemoveAll(directory)) })
 	return directory
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/operate/authority"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // model is a site on the simulated clock of testing/synctest. The client, the operations on the nodes, the rule of the
@@ -79,7 +80,7 @@ func newModel(t *testing.T, told story, seed uint64, directory string, admin aut
 func (s *model) found(id string, voters []*machine) {
 	var members []raftdata.Peer
 	for _, m := range voters {
-		must(s.t, m.configure())
+		must.NoError(s.t, m.configure())
 		members = append(members, raftdata.Peer{ID: m.id, Address: m.raftAddress()})
 	}
 	for _, m := range voters {
@@ -157,7 +158,7 @@ func (s *model) File(m mistake) []byte { return []byte(m) }
 
 func (s *model) Session(nodes []client.Entry) *client.Session {
 	directory, err := os.MkdirTemp(s.directory, "context")
-	must(s.t, err)
+	must.NoError(s.t, err)
 	session := openSession(s.t, directory, s.admin, s.admin.Certificate, nodes)
 	session.Transport = transport(s.operatorAPI)
 	session.Connect = func(_ context.Context, e link.Endpoint) link.Link { return s.connect(nil, e) }

@@ -13,6 +13,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // patience is for whatever has to happen, on a machine that may be very busy.
@@ -64,19 +66,9 @@ func (s *scene) logf(format string, args ...any) {
 	s.log = append(s.log, fmt.Sprintf("%6.1f ", time.Since(s.began).Seconds())+fmt.Sprintf(format, args...))
 }
 
-// within reports whether something has become true within a time.
-func within(limit time.Duration, isTrue func() bool) bool {
-	for end := time.Now().Add(limit); !isTrue(); time.Sleep(time.Second) {
-		if !time.Now().Before(end) {
-			return false
-		}
-	}
-	return true
-}
-
 func (s *scene) await(what string, isTrue func() bool) {
 	s.t.Helper()
-	if !within(patience, isTrue) {
+	if !eventually.Within(patience, isTrue) {
 		s.t.Fatalf("after %s it is not true that %s; the servers are %q", patience, what, s.conditions())
 	}
 }
@@ -200,7 +192,7 @@ func (s *scene) stageOutage() {
 	}
 	s.awaitNodes()
 	_, err := s.run(s.t.Context(), command{verb: recovers, session: s.Session(s.entries())})
-	must(s.t, err)
+	must.NoError(s.t, err)
 	s.writeSome()
 	s.power(true, s.Off...)
 	s.awaitNodes()
@@ -211,7 +203,7 @@ func (s *scene) stageOutage() {
 func (s *scene) awaitNodes() {
 	for _, i := range s.running() {
 		nodes, err := s.watcher.Nodes(s.Address(i))
-		must(s.t, err)
+		must.NoError(s.t, err)
 		s.await(fmt.Sprint("machine ", i, " answers"), func() bool {
 			status, err := client.Status(s.t.Context(), nodes[0])
 			return err == nil && status.Cluster != ""
@@ -355,7 +347,7 @@ func (s *scene) repair() {
 		}
 	}
 	for range 4 {
-		if within(30*time.Second, s.allServe) {
+		if eventually.Within(30*time.Second, s.allServe) {
 			return
 		}
 		s.judgeUnity()

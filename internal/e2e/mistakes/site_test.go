@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/authority"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // site has the machines of a story. It begins with a whole cluster of the voters, and with the stranger if the story
@@ -58,7 +59,7 @@ type site interface {
 // openSession writes a context, and opens it.
 func openSession(t *testing.T, directory string, admin authority.Pair, clusterCA []byte, nodes []client.Entry) *client.Session {
 	path := filepath.Join(directory, "contexts.yaml")
-	must(t, client.Update(path, func(f *client.File) error {
+	must.NoError(t, client.Update(path, func(f *client.File) error {
 		f.Current = "test"
 		f.Contexts["test"] = &client.Context{
 			ClusterCA: string(clusterCA), Certificate: string(admin.Certificate), Key: string(admin.Key), Nodes: nodes,
@@ -66,13 +67,6 @@ func openSession(t *testing.T, directory string, admin authority.Pair, clusterCA
 		return nil
 	}))
 	session, err := client.Open(path, "")
-	must(t, err)
+	must.NoError(t, err)
 	return session
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }

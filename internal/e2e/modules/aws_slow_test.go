@@ -20,6 +20,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
 
 	"github.com/strongroom/strongroom/internal/testkit/moto"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/terraform"
 )
 
@@ -41,20 +42,20 @@ func newAccount(t *testing.T, program terraform.Program) *account {
 	}
 	a := &account{Workspace: terraform.New(t, program, "examples/aws", "aws", "time"), t: t}
 	a.Env = append(a.Env, env...)
-	a.sdk = must(config.LoadDefaultConfig(t.Context()))
+	a.sdk = must.Get(config.LoadDefaultConfig(t.Context()))
 	a.ec2 = ec2.NewFromConfig(a.sdk)
 	a.s3 = s3.NewFromConfig(a.sdk, func(o *s3.Options) { o.UsePathStyle = true })
 
-	vpc := must(a.ec2.CreateVpc(t.Context(), &ec2.CreateVpcInput{CidrBlock: aws.String("10.1.0.0/16")})).Vpc
+	vpc := must.Get(a.ec2.CreateVpc(t.Context(), &ec2.CreateVpcInput{CidrBlock: aws.String("10.1.0.0/16")})).Vpc
 	var subnets []string
 	for i, zone := range []string{"a", "b", "c"} {
-		subnets = append(subnets, *must(a.ec2.CreateSubnet(t.Context(), &ec2.CreateSubnetInput{
+		subnets = append(subnets, *must.Get(a.ec2.CreateSubnet(t.Context(), &ec2.CreateSubnetInput{
 			VpcId: vpc.VpcId, CidrBlock: aws.String(fmt.Sprintf("10.1.%d.0/24", i)),
 			AvailabilityZone: aws.String(moto.Region + zone),
 		})).Subnet.SubnetId)
 	}
 	image := func(name string) string {
-		return *must(a.ec2.RegisterImage(t.Context(), &ec2.RegisterImageInput{
+		return *must.Get(a.ec2.RegisterImage(t.Context(), &ec2.RegisterImageInput{
 			Name: &name, RootDeviceName: aws.String("/dev/xvda"), Architecture: "x86_64",
 		})).ImageId
 	}
@@ -88,7 +89,7 @@ func (a *account) applyInPlace() map[string]string {
 }
 
 func (a *account) machines() (ids []string) {
-	groups := must(autoscaling.NewFromConfig(a.sdk).DescribeAutoScalingGroups(a.t.Context(), nil))
+	groups := must.Get(autoscaling.NewFromConfig(a.sdk).DescribeAutoScalingGroups(a.t.Context(), nil))
 	for _, group := range groups.AutoScalingGroups {
 		for _, instance := range group.Instances {
 			ids = append(ids, *instance.InstanceId)
@@ -111,10 +112,10 @@ func (a *account) expectMachines(count int, earlier []string) []string {
 // userData returns the node.hcl that a new machine would get, after checking it.
 func (a *account) userData() string {
 	a.t.Helper()
-	latest := must(a.ec2.DescribeLaunchTemplateVersions(a.t.Context(), &ec2.DescribeLaunchTemplateVersionsInput{
+	latest := must.Get(a.ec2.DescribeLaunchTemplateVersions(a.t.Context(), &ec2.DescribeLaunchTemplateVersionsInput{
 		LaunchTemplateName: aws.String("vault-prod-eu1"), Versions: []string{"$Latest"},
 	})).LaunchTemplateVersions[0]
-	text := string(must(base64.StdEncoding.DecodeString(*latest.LaunchTemplateData.UserData)))
+	text := string(must.Get(base64.StdEncoding.DecodeString(*latest.LaunchTemplateData.UserData)))
 	checkNodeConfig(a.t, text)
 	return text
 }
@@ -123,7 +124,7 @@ func (a *account) userData() string {
 func (a *account) backUp() {
 	const archive = "backup"
 	sum := md5.Sum([]byte(archive))
-	must(a.s3.PutObject(a.t.Context(), &s3.PutObjectInput{
+	must.Get(a.s3.PutObject(a.t.Context(), &s3.PutObjectInput{
 		Bucket: aws.String("vault-prod-eu1-123456789012"), Key: aws.String("snapshots/archive"),
 		Body: strings.NewReader(archive), ContentMD5: aws.String(base64.StdEncoding.EncodeToString(sum[:])),
 	}))
@@ -190,7 +191,7 @@ func TestAWSClusterSurvivesChangesUntilItIsTornDown(t *testing.T) {
 	a.Run("state", "rm", "module.vault.aws_s3_bucket_object_lock_configuration.backup")
 	a.Run("destroy", "-auto-approve")
 	a.expectMachines(0, nil)
-	if buckets := must(a.s3.ListBuckets(t.Context(), nil)).Buckets; len(buckets) > 0 {
+	if buckets := must.Get(a.s3.ListBuckets(t.Context(), nil)).Buckets; len(buckets) > 0 {
 		t.Errorf("the bucket %s is left", *buckets[0].Name)
 	}
 }
@@ -201,7 +202,7 @@ func TestAWSRestoreStartsOneNodeWithoutAnIssuer(t *testing.T) {
 		return
 	}
 	a.Write("old.tf", `resource "aws_kms_key" "old" {}`)
-	secret := must(secretsmanager.NewFromConfig(a.sdk).CreateSecret(t.Context(),
+	secret := must.Get(secretsmanager.NewFromConfig(a.sdk).CreateSecret(t.Context(),
 		&secretsmanager.CreateSecretInput{Name: aws.String("vault-tls")}))
 	arguments := []string{
 		`pki_address = null`, fmt.Sprintf("tls_secret = %q", *secret.ARN), `operators = ["10.8.0.0/24"]`,
@@ -237,7 +238,7 @@ func TestAWSTeardownKeepsTheKeyOfBackupsThatRemain(t *testing.T) {
 	}
 	a.Run("state", "rm", "module.vault.aws_kms_key.seal[0]", "module.vault.aws_s3_bucket.backup")
 	a.Run("destroy", "-auto-approve")
-	if buckets := must(a.s3.ListBuckets(t.Context(), nil)).Buckets; len(buckets) != 1 {
+	if buckets := must.Get(a.s3.ListBuckets(t.Context(), nil)).Buckets; len(buckets) != 1 {
 		t.Error("the teardown has deleted the bucket that it should keep")
 	}
 }
@@ -249,14 +250,14 @@ func TestAWSClusterOfTheReleasedExampleMovesToTheModule(t *testing.T) {
 	}
 	// Both versions share the state and the variables, of which the released one lacks only strict_egress.
 	today, released := a.Dir, filepath.Join(a.Dir, "..", "released")
-	variables := string(must(os.ReadFile(filepath.Join(today, "terraform.tfvars"))))
+	variables := string(must.Get(os.ReadFile(filepath.Join(today, "terraform.tfvars"))))
 	a.Write("terraform.tfvars", strings.Replace(variables, "strict_egress", "# strict_egress", 1))
 	if err := os.CopyFS(released, os.DirFS("testdata/f9090bda/aws")); err != nil {
 		t.Fatal(err)
 	}
 	a.Dir = released
 	for _, name := range []string{"terraform.tfvars", "moto.auto.tfvars", "moto_override.tf"} {
-		a.Write(name, string(must(os.ReadFile(filepath.Join(today, name)))))
+		a.Write(name, string(must.Get(os.ReadFile(filepath.Join(today, name)))))
 	}
 	a.Init()
 	a.Run("apply", "-auto-approve")
@@ -264,7 +265,7 @@ func TestAWSClusterOfTheReleasedExampleMovesToTheModule(t *testing.T) {
 	balancer, replace := a.Output("load_balancer"), a.Output("replace")
 
 	a.Dir = today
-	a.Write("terraform.tfstate", string(must(os.ReadFile(filepath.Join(released, "terraform.tfstate")))))
+	a.Write("terraform.tfstate", string(must.Get(os.ReadFile(filepath.Join(released, "terraform.tfstate")))))
 	a.Init()
 	var created []string
 	for address, actions := range a.applyInPlace() {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/Azure/azure-sdk-for-go/sdk/resourcemanager/compute/armcompute/v6"
 
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/terraform"
 )
 
@@ -34,7 +35,7 @@ func withoutAzapi(w *terraform.Workspace) {
 		if err != nil || !strings.Contains(entry.Name(), ".tf") || !entry.Type().IsRegular() {
 			return err
 		}
-		text := must(os.ReadFile(name))
+		text := must.Get(os.ReadFile(name))
 		for _, edit := range edits {
 			text = regexp.MustCompile(edit[0]).ReplaceAll(text, []byte(edit[1]))
 		}
@@ -53,10 +54,10 @@ func TestAzureModulePassesItsTestsAndNodeCheck(t *testing.T) {
 			body := plan.Resources[i].Change.After["input"].(map[string]any)["body"]
 			var set armcompute.VirtualMachineScaleSet
 			var understood any
-			if err := json.Unmarshal(must(json.Marshal(body)), &set); err != nil {
+			if err := json.Unmarshal(must.Get(json.Marshal(body)), &set); err != nil {
 				t.Fatalf("%s: %v", name, err)
 			}
-			if json.Unmarshal(must(json.Marshal(set)), &understood) != nil || !reflect.DeepEqual(understood, body) {
+			if json.Unmarshal(must.Get(json.Marshal(set)), &understood) != nil || !reflect.DeepEqual(understood, body) {
 				t.Errorf("%s: the scale set is\n%v\nand Azure understands\n%v", name, body, understood)
 			}
 		}

@@ -9,13 +9,6 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
-
 // eachProgram runs a test with Terraform, and in `make test-slow` with OpenTofu too.
 func eachProgram(t *testing.T, test func(*testing.T, terraform.Program)) {
 	programs := []terraform.Program{terraform.Terraform}

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/terraform"
 )
 
@@ -93,7 +94,7 @@ func (p *googleProject) respond(r *http.Request, body object) object {
 	case last == "o" || last == "anywhereCaches" || last == "cryptoKeyVersions":
 		return object{}
 	case last == "resize":
-		p.size.Store(must(strconv.ParseInt(r.FormValue("size"), 10, 64)))
+		p.size.Store(must.Get(strconv.ParseInt(r.FormValue("size"), 10, 64)))
 		return p.objects[parent]
 	case last == "setLabels":
 		p.objects[parent]["labels"] = body["labels"]

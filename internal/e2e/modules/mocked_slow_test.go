@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/terraform"
 	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
@@ -26,7 +28,14 @@ type mockedCloud struct {
 // workspace returns the cloud's directory in modules or examples, or nil in the run of the test that only starts the
 // isolated run.
 func (c mockedCloud) workspace(t *testing.T, program terraform.Program, top string) *terraform.Workspace {
-	if !tooltest.Isolated(t, string(program), "terraform-provider-"+c.provider, "terraform-provider-time") {
+	if !nstest.IsInside() {
+		// The inner run has no network from which to install the tools.
+		for _, tool := range []string{string(program), "terraform-provider-" + c.provider, "terraform-provider-time"} {
+			tooltest.Path(t, tool)
+		}
+		t.Parallel()
+	}
+	if !nstest.Inside(t) {
 		return nil
 	}
 	return terraform.New(t, program, filepath.Join(top, c.name), c.provider, "time")
@@ -80,7 +89,7 @@ func (c mockedCloud) example(t *testing.T, runs string) *terraform.Workspace {
 }
 
 func read(w *terraform.Workspace, name string) string {
-	return string(must(os.ReadFile(filepath.Join(w.Dir, name))))
+	return string(must.Get(os.ReadFile(filepath.Join(w.Dir, name))))
 }
 
 // edit replaces texts in a file of a workspace. The arguments are pairs of an old and a new text.

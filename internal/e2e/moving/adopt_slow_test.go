@@ -18,7 +18,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -75,12 +77,12 @@ type adoptPlan struct {
 
 func (m *move) put(name string, content []byte, mode os.FileMode) {
 	m.t.Helper()
-	m.must(os.WriteFile(work+"/"+name, content, mode))
+	must.NoError(m.t, os.WriteFile(work+"/"+name, content, mode))
 }
 
 func (m *move) buildByHand() {
 	// /var/log is that of the old servers.
-	m.Shell(`mkdir -p $1/plugins $1/bin && ln -s $2 $1/bin/vault && mount -t tmpfs none /var/log`, work, os.Getenv("VAULT_BINARY"))
+	m.Shell(`mkdir -p $1/plugins $1/bin && ln -s $2 $1/bin/vault && mount -t tmpfs none /var/log`, work, os.Getenv(servertest.Vault))
 	m.put("ca.pem", m.ca.PEM, 0o600)
 	m.put("tls.crt", m.certificate, 0o600)
 	m.put("tls.key", m.key, 0o600)
@@ -88,12 +90,10 @@ func (m *move) buildByHand() {
 	for i, host := range m.old {
 		name := fmt.Sprint("old-", i+1)
 		m.Plug(name, host)
-		m.must(os.Mkdir(work+"/"+host, 0o700))
+		must.NoError(m.t, os.Mkdir(work+"/"+host, 0o700))
 		m.put(name+".hcl", fmt.Appendf(nil, handBuiltConfig, host, work, i+1), 0o600)
-		server := m.Command(name, os.Getenv("VAULT_BINARY"), "server", "-config="+work+"/"+name+".hcl")
-		server.Env = []string{"HOME=" + work}
-		m.must(server.Start())
-		m.servers[host] = server.Process
+		server := servertest.CommandLine(servertest.Binary(m.t, servertest.Vault), work+"/"+name+".hcl")
+		m.servers[host] = servertest.Launch(m.t, m.Command(name, server...)).Process
 	}
 	m.initialize()
 	m.write("sys/audit/file", object{"type": "file", "options": object{"file_path": work + "/audit.log"}}, nil)
@@ -170,7 +170,7 @@ func (m *move) remedy(plan adoptPlan, subject string) {
 func (m *move) bake(plan adoptPlan) *world.Image {
 	const root = "cafe"
 	plan.Parameters[plugins.Parameter] = plugins.Format(plan.Plugins)
-	image := m.NewImage(m.programs+"/hostcheck", os.Getenv("VAULT_BINARY"), plan.Parameters)
+	image := m.NewImage(m.programs+"/hostcheck", os.Getenv(servertest.Vault), plan.Parameters)
 	image.SetRootHash(root)
 	for _, p := range plan.Plugins {
 		image.Add("/usr/libexec/vault/"+p.Command, m.plugin, 0o755)
@@ -181,7 +181,7 @@ func (m *move) bake(plan adoptPlan) *world.Image {
 	}
 	manifest, err := json.Marshal(object{"schema": "strongroom.image/v1", "version": "1.0.0", "root_hash": root, "profile": "vault/vm",
 		"parameters": checktest.Compile(m.t, profile).Profile.Parameters})
-	m.must(err)
+	must.NoError(m.t, err)
 	m.put("manifest.json", manifest, 0o600)
 	return image
 }
@@ -197,24 +197,24 @@ func (m *move) startNode(name, host string, image *world.Image, config string) *
 func (m *move) rollOut(token string, image *world.Image, flags, interruptAt string) (output string, err error) {
 	m.t.Helper()
 	config, err := os.ReadFile(work + "/node.hcl")
-	m.must(err)
+	must.NoError(m.t, err)
 	command := m.command(token, `exec imagebuild rollout . --adopt --patience 3m `+flags+
 		` --add 'echo platform start' -- sh -c 'echo platform stop $STRONGROOM_NODE_HOST' 2>&1`)
 	pipe, err := command.StdoutPipe()
-	m.must(err)
-	m.must(command.Start())
+	must.NoError(m.t, err)
+	must.NoError(m.t, command.Start())
 	for lines := bufio.NewScanner(pipe); lines.Scan(); {
 		line := lines.Text()
 		m.t.Log(line)
 		output += line + "\n"
 		switch host, stops := strings.CutPrefix(line, "platform stop "); {
 		case stops:
-			m.must(m.servers[host].Kill())
+			must.NoError(m.t, m.servers[host].Kill())
 		case line == "platform start":
 			m.startNode(fmt.Sprint("node-", m.started+1), m.new[m.started], image, string(config))
 			m.started++
 		case interruptAt != "" && strings.Contains(line, interruptAt):
-			m.must(command.Process.Signal(os.Interrupt))
+			must.NoError(m.t, command.Process.Signal(os.Interrupt))
 		}
 	}
 	return output, command.Wait()
@@ -224,7 +224,7 @@ func (m *move) rollOut(token string, image *world.Image, flags, interruptAt stri
 func (m *move) unfitNodeStaysOut(host string) {
 	m.t.Helper()
 	config := fmt.Sprintf(sealedConfig, host) + world.SealBlock + "auth \"cert\" {}\n"
-	n := m.startNode("unfit", host, m.NewImage(m.programs+"/hostcheck", os.Getenv("VAULT_BINARY")), config)
+	n := m.startNode("unfit", host, m.NewImage(m.programs+"/hostcheck", os.Getenv(servertest.Vault)), config)
 	defer n.Kill()
 	m.awaitPage(host, "/healthz", http.StatusNotImplemented, "unfit", "the audit device file/ writes to", "vault audit disable file/")
 	m.awaitPage(host, "/metrics", http.StatusOK, `hostcheck_takeover_obstacles{kind="audit"} 1`,
@@ -238,7 +238,7 @@ func TestHandBuiltClusterMovesOntoNodes(t *testing.T) {
 	programs := world.Build(t, "hostcheck", "imagebuild")
 	example := os.Getenv(pluginVariable)
 	if example == "" {
-		example = nodetest.Tool(t, "vault-plugin-example")
+		example = tooltest.Build(t, "vault-plugin-example")
 	}
 	if !world.Enter(t, pluginVariable+"="+example) {
 		return
@@ -247,7 +247,7 @@ func TestHandBuiltClusterMovesOntoNodes(t *testing.T) {
 	m.old, m.new = m.hosts[:3], m.hosts[3:6]
 	var err error
 	m.plugin, err = os.ReadFile(example)
-	m.must(err)
+	must.NoError(m.t, err)
 	m.buildByHand()
 	const longLived = "an-application"
 	m.write("auth/token/create", object{"id": longLived, "policies": []string{"default"}, "ttl": "4000h"}, nil)
@@ -271,7 +271,7 @@ func TestHandBuiltClusterMovesOntoNodes(t *testing.T) {
 	m.unfitNodeStaysOut(m.hosts[6])
 	m.awaitVoters(m.old...)
 
-	m.must(os.Mkdir("/var/log/vault", 0o700))
+	must.NoError(m.t, os.Mkdir("/var/log/vault", 0o700))
 	m.remedy(plan, "audit device")
 	if plan = m.adopt(); !plan.Ready {
 		t.Fatalf("the cluster is not ready: %+v", plan.Findings)

@@ -18,7 +18,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -31,7 +33,7 @@ type object = map[string]any
 type cluster struct {
 	*world.World
 	t                *testing.T
-	ca               *nodetest.CA
+	ca               *certtest.CA
 	certificate, key []byte
 	hosts            []string // at which a server may run
 	clients          map[string]*vault.Client
@@ -41,35 +43,16 @@ type cluster struct {
 }
 
 func newCluster(t *testing.T, numbers ...int) *cluster {
-	c := &cluster{World: world.New(t), t: t, ca: nodetest.NewCA(t, nodetest.Today()), clients: map[string]*vault.Client{}}
+	c := &cluster{World: world.New(t), t: t, ca: certtest.NewCA(t, certtest.Today()), clients: map[string]*vault.Client{}}
 	cas := certificates.Pool(c.ca.PEM)
 	for _, n := range numbers {
 		host := fmt.Sprint(world.Subnet, n)
 		c.hosts = append(c.hosts, host)
 		c.clients[host] = vault.New(vault.Options{Address: "https://" + host + ":8200", CAs: cas, Timeout: 30 * time.Second, Connections: 8})
 	}
-	c.certificate, c.key = c.ca.Issue(nodetest.Today(), append([]string{nodeName}, c.hosts...)...)
+	c.certificate, c.key = c.ca.Issue(certtest.Today(), append([]string{nodeName}, c.hosts...)...)
 	c.web = &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{TLSClientConfig: vault.TLS(cas, ""), DisableKeepAlives: true}}
 	return c
-}
-
-func (c *cluster) must(err error) {
-	c.t.Helper()
-	if err != nil {
-		c.t.Fatal(err)
-	}
-}
-
-func (c *cluster) eventually(what string, try func() error) {
-	c.t.Helper()
-	c.t.Log(time.Now().Format(time.TimeOnly), "waiting until", what)
-	nodetest.Eventually(c.t, what, world.Patience, func() error {
-		err := try()
-		if err != nil {
-			time.Sleep(300 * time.Millisecond)
-		}
-		return err
-	})
 }
 
 // credentials are those of a node with this node.hcl.
@@ -85,7 +68,7 @@ func (c *cluster) initialize() {
 		Token  string   `json:"root_token"`
 		Shares []string `json:"recovery_keys"`
 	}
-	c.eventually("the cluster is initialized", func() error {
+	eventually.Succeeds(c.t, "the cluster is initialized", world.Patience, func() error {
 		return c.clients[c.hosts[0]].Write(c.t.Context(), "sys/init", nil, object{"recovery_shares": 1, "recovery_threshold": 1}, &keys)
 	})
 	c.root, c.share = []byte(keys.Token), keys.Shares[0]
@@ -127,7 +110,7 @@ func (c *cluster) awaitActive() (host string) {
 
 func (c *cluster) onActive(what string, request func(*vault.Client) error) {
 	c.t.Helper()
-	c.eventually(what, func() error {
+	eventually.Succeeds(c.t, what, world.Patience, func() error {
 		if host := c.active(); host != "" {
 			return request(c.clients[host])
 		}
@@ -177,7 +160,7 @@ func (c *cluster) agent(host, path string) (int, string) {
 // awaitPage waits until an agent responds with a status code and a page that contains all parts.
 func (c *cluster) awaitPage(host, path string, code int, parts ...string) {
 	c.t.Helper()
-	c.eventually(fmt.Sprintf("%s%s says %d %q", host, path, code, parts), func() error {
+	eventually.Succeeds(c.t, fmt.Sprintf("%s%s says %d %q", host, path, code, parts), world.Patience, func() error {
 		got, page := c.agent(host, path)
 		if got != code || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(page, part) }) {
 			return fmt.Errorf("%d %s", got, page)
@@ -190,7 +173,7 @@ func (c *cluster) join(host string) report.Join {
 	c.t.Helper()
 	var d struct{ Join report.Join }
 	_, page := c.agent(host, "/report")
-	c.must(json.Unmarshal([]byte(page), &d))
+	must.NoError(c.t, json.Unmarshal([]byte(page), &d))
 	return d.Join
 }
 

@@ -17,6 +17,9 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -61,7 +64,7 @@ func newMigration(t *testing.T, programs string) *migration {
 	m := &migration{cluster: newCluster(t, 11, 12, 13), nodes: map[string]*world.Node{}}
 	kms := nodetest.NewKMS(t, m.ca, world.Hub)
 	listener, err := tls.Listen("tcp", world.Hub+":8443", kms.TLS)
-	m.must(err)
+	must.NoError(m.t, err)
 	go func() { _ = http.Serve(listener, kms.Config.Handler) }() // until the world ends
 	m.kms, m.secrets = seal{"awskms", kms.Seal("https://" + world.Hub + ":8443")}, kms.Credentials
 
@@ -71,7 +74,7 @@ func newMigration(t *testing.T, programs string) *migration {
 	m.Write(m.keeper, []byte(world.SealToken), "sys/policies/acl/second", object{"policy": `path "transit/+/second" { capabilities = ["update"] }`})
 	m.Write(m.keeper, []byte(world.SealToken), "auth/token/create", object{"id": "second", "policies": []string{"second"}})
 
-	image := m.NewImage(programs+"/hostcheck", os.Getenv("VAULT_BINARY"))
+	image := m.NewImage(programs+"/hostcheck", os.Getenv(servertest.Vault))
 	image.Add("/etc/ssl/certs/ca-certificates.crt", m.ca.PEM, 0o644)
 	for i, host := range m.hosts {
 		m.nodes[host] = m.NewNode(fmt.Sprint("node-", i+1), host, image, 256)
@@ -103,7 +106,7 @@ func (m *migration) awaitReady() {
 
 func (m *migration) unseal(host string, migrate bool) {
 	m.t.Helper()
-	m.eventually(host+" is unsealed", func() error {
+	eventually.Succeeds(m.t, host+" is unsealed", world.Patience, func() error {
 		var status vault.SealStatus
 		err := m.clients[host].Write(m.t.Context(), "sys/unseal", nil, object{"key": m.share, "migrate": migrate}, &status)
 		if err == nil && status.Sealed {
@@ -151,7 +154,7 @@ func (m *migration) change(from, to seal, halfway func(active string, standbys [
 	if halfway != nil {
 		halfway(active, standbys)
 	}
-	m.eventually("a former standby has changed the seal", func() error {
+	eventually.Succeeds(m.t, "a former standby has changed the seal", world.Patience, func() error {
 		if m.active() == active {
 			_ = m.clients[active].Write(m.t.Context(), "sys/step-down", m.root, nil, nil) // it is repeated
 			time.Sleep(3 * time.Second)
@@ -194,12 +197,12 @@ func (m *migration) change(from, to seal, halfway func(active string, standbys [
 // refusesRollout checks that a rollout of another image leaves the cluster alone.
 func (m *migration) refusesRollout(active string) {
 	m.t.Helper()
-	m.must(os.WriteFile(world.Directory+"/ca.pem", m.ca.PEM, 0o600))
+	must.NoError(m.t, os.WriteFile(world.Directory+"/ca.pem", m.ca.PEM, 0o600))
 	m.t.Setenv("VAULT_ADDR", "https://"+active+":8200")
 	m.t.Setenv("VAULT_CACERT", world.Directory+"/ca.pem")
 	m.t.Setenv("VAULT_TOKEN", string(m.root))
 	source, err := rollout.FromEnvironment(8200, 9810)
-	m.must(err)
+	must.NoError(m.t, err)
 	r := rollout.Rollout{Cluster: source, All: true, Timeout: time.Minute, Interval: time.Second, Print: func(string) {}}
 	if err := r.Run(m.t.Context()); err == nil || !strings.Contains(err.Error(), "nothing was changed") || !strings.Contains(err.Error(), "is changing its seal") {
 		m.t.Fatalf("the rollout ends with %v", err)
@@ -239,7 +242,7 @@ func TestSealChangesToAnotherKeyInSpiteOfInterruptions(t *testing.T) {
 
 	// Nothing needs the first key any more.
 	m.Write(m.keeper, []byte(world.SealToken), "transit/keys/unseal/config", object{"deletion_allowed": true})
-	m.must(m.keeper.Do(t.Context(), vault.Request{Method: http.MethodDelete, Path: "transit/keys/unseal", Token: []byte(world.SealToken)}, nil))
+	must.NoError(m.t, m.keeper.Do(t.Context(), vault.Request{Method: http.MethodDelete, Path: "transit/keys/unseal", Token: []byte(world.SealToken)}, nil))
 	for _, host := range m.hosts {
 		m.boot(host, secondKey.block)
 	}

@@ -18,10 +18,12 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/authority"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -59,7 +61,7 @@ type site struct {
 	machines        []*world.Node
 	servers         []*vault.Client
 	admin, operator []*client.Node
-	ca              *nodetest.CA
+	ca              *certtest.CA
 	operators       authority.Pair
 	sessions        map[operator.Role]*client.Session
 }
@@ -85,14 +87,14 @@ func newSiteWith(t testing.TB, variable string, parameters map[string]string, pr
 		Progress: func(n *client.Node, sentence string) { t.Log(time.Now().Format(time.TimeOnly), n.Address, sentence) }}
 	// A server may be linked dynamically.
 	image := s.NewImage(programs+"/hostcheck", os.Getenv(variable), map[string]string{"server_linking": "dynamic"}, parameters)
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	s.ca = ca
 	operators, err := authority.New("operators", time.Now().Add(time.Hour))
-	s.must(err)
+	must.NoError(s.t, err)
 	s.operators = operators
 	for i := range 3 {
 		m := s.NewNode(fmt.Sprint("node-", i+1), host(i), image, 256)
-		certificate, key := ca.Issue(nodetest.Today(), host(i))
+		certificate, key := ca.Issue(certtest.Today(), host(i))
 		m.Provide(map[string][]byte{node.CredentialConfig: []byte(config), node.CredentialCert: certificate,
 			node.CredentialKey: key, node.CredentialCA: ca.PEM, node.CredentialOperatorCA: operators.Certificate,
 			node.CredentialToken: token, "strongroom.snapshot.token": token})
@@ -106,7 +108,7 @@ func newSiteWith(t testing.TB, variable string, parameters map[string]string, pr
 	var made struct {
 		Root string `json:"root_token"`
 	}
-	s.eventually("the cluster is initialised", func() error {
+	eventually.Succeeds(s.t, "the cluster is initialised", world.Patience, func() error {
 		return s.servers[0].Write(t.Context(), "sys/init", nil, map[string]int{"recovery_shares": 1, "recovery_threshold": 1}, &made)
 	})
 	s.Write(s.servers[0], []byte(made.Root), "auth/token/create", map[string]any{"id": string(token)})
@@ -117,33 +119,21 @@ func newSiteWith(t testing.TB, variable string, parameters map[string]string, pr
 	return s
 }
 
-func (s *site) nodesAs(role operator.Role, operators authority.Pair, ca *nodetest.CA) []*client.Node {
+func (s *site) nodesAs(role operator.Role, operators authority.Pair, ca *certtest.CA) []*client.Node {
 	own, err := authority.Issue(operators, "test", role, time.Now(), 50*time.Minute)
-	s.must(err)
+	must.NoError(s.t, err)
 	path := filepath.Join(s.t.TempDir(), "context.yaml")
-	s.must(client.Update(path, func(f *client.File) error {
+	must.NoError(s.t, client.Update(path, func(f *client.File) error {
 		f.Current, f.Contexts["test"] = "test",
 			&client.Context{ClusterCA: string(ca.PEM), Certificate: string(own.Certificate), Key: string(own.Key)}
 		return nil
 	}))
 	session, err := client.Open(path, "")
-	s.must(err)
+	must.NoError(s.t, err)
 	s.sessions[role] = session
 	nodes, err := session.Nodes(host(0), host(1), host(2))
-	s.must(err)
+	must.NoError(s.t, err)
 	return nodes
-}
-
-func (s *site) must(err error) {
-	s.t.Helper()
-	if err != nil {
-		s.t.Fatal(err)
-	}
-}
-
-func (s *site) eventually(what string, try func() error) {
-	s.t.Helper()
-	nodetest.Eventually(s.t, what, world.Patience, try)
 }
 
 func errorOf(changes []procedure.Change, err error) error {
@@ -170,7 +160,7 @@ func (s *site) survey(raft bool) []procedure.Member {
 
 // roles returns the index of the active node, and those of the others.
 func (s *site) roles() (active int, standbys []int) {
-	s.eventually("a node is active", func() error {
+	eventually.Succeeds(s.t, "a node is active", world.Patience, func() error {
 		active = slices.IndexFunc(s.survey(false), func(m procedure.Member) bool { return m.Result.Condition == cluster.Active })
 		return map[bool]error{true: errors.New("none is")}[active < 0]
 	})
@@ -180,7 +170,7 @@ func (s *site) roles() (active int, standbys []int) {
 // requireWhole waits until the three nodes are the healthy voters, and have the data.
 func (s *site) requireWhole() {
 	s.t.Helper()
-	s.eventually("the cluster is whole", func() error {
+	eventually.Succeeds(s.t, "the cluster is whole", world.Patience, func() error {
 		state, err := s.servers[0].AutopilotState(s.t.Context(), token)
 		if err == nil && (!state.Healthy || len(state.Voters) != 3 || len(state.Servers) != 3) {
 			err = fmt.Errorf("%+v", state)
@@ -197,12 +187,12 @@ func (s *site) requireWhole() {
 // recover plans and executes a recovery, as soon as no node sees an active node any more.
 func (s *site) recover(wish procedure.Wish) (plan procedure.Plan) {
 	s.t.Helper()
-	s.eventually("a recovery can be planned", func() (err error) {
+	eventually.Succeeds(s.t, "a recovery can be planned", world.Patience, func() (err error) {
 		plan, err = procedure.NewPlan(s.survey(true), wish)
 		return err
 	})
 	s.t.Log(plan.Steps())
-	s.must(errorOf(s.Recover(s.t.Context(), plan), nil))
+	must.NoError(s.t, errorOf(s.Recover(s.t.Context(), plan), nil))
 	return plan
 }
 

@@ -22,6 +22,8 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
@@ -41,7 +43,7 @@ func (s *site) rollOut(image *slotwritertest.Image, until string) (rebooted []st
 	}
 	web := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: certificates.Pool(s.ca.PEM)}}}
 	servers, err := api.NewClient(&api.Config{Address: "https://" + host(0) + ":8200", HttpClient: web})
-	s.must(err)
+	must.NoError(s.t, err)
 	servers.SetToken(string(token))
 	err = (&rollout.Rollout{
 		Cluster: &rollout.Source{Client: servers, Agents: web, APIPort: 8200, AgentPort: 9810},
@@ -73,7 +75,7 @@ func (s *site) keepWriting() (finish func() int) {
 		stop()
 		writing.Wait()
 		for _, path := range acknowledged {
-			s.eventually(path+" can be read", func() error { return s.servers[0].Read(s.t.Context(), path, token, nil) })
+			eventually.Succeeds(s.t, path+" can be read", world.Patience, func() error { return s.servers[0].Read(s.t.Context(), path, token, nil) })
 		}
 		return len(acknowledged)
 	}
@@ -99,7 +101,7 @@ func TestRolloutInPlaceKeepsWritesAndIDsAndStopsAtAFallback(t *testing.T) {
 		}
 	}
 	rest, err := s.rollOut(good, "")
-	s.must(err)
+	must.NoError(s.t, err)
 	if all := append(first, rest...); len(all) != 3 || all[2] != host(active) {
 		t.Errorf("%v have rebooted, and %s was active", all, host(active))
 	}
@@ -120,7 +122,7 @@ func TestRolloutInPlaceKeepsWritesAndIDsAndStopsAtAFallback(t *testing.T) {
 	}
 
 	for i, m := range s.survey(false) {
-		if s.must(m.Err); m.Result.NodeID != before[i].Result.NodeID || m.Result.Slots.Running != good.RootHash || s.starts(i) > 3 {
+		if must.NoError(s.t, m.Err); m.Result.NodeID != before[i].Result.NodeID || m.Result.Slots.Running != good.RootHash || s.starts(i) > 3 {
 			t.Errorf("%s is now %s, runs %s, and has started its server %d times", before[i].Result.NodeID, m.Result.NodeID,
 				m.Result.Slots.Running, s.starts(i))
 		}
@@ -149,11 +151,11 @@ func BenchmarkUpgrade(b *testing.B) {
 	node := s.operator[standbys[0]:][:1]
 	var upgrades, reboots []time.Duration
 	for i := range 7 {
-		s.must(s.turn(node, operator.Reboot, nil))
+		must.NoError(s.t, s.turn(node, operator.Reboot, nil))
 		reboots = append(reboots, time.Since(stopped))
 		s.requireWhole()
 		image := slotwritertest.NewImage(b, fmt.Sprint(i+2), 1<<20)
-		s.must(errorOf(s.Upgrade(b.Context(), node, procedure.Upgrade{Image: image.Parts()})))
+		must.NoError(s.t, errorOf(s.Upgrade(b.Context(), node, procedure.Upgrade{Image: image.Parts()})))
 		upgrades = append(upgrades, time.Since(stopped))
 		s.requireWhole()
 	}

@@ -18,18 +18,22 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
 func TestSnapshotRestartAndRebootKeepTheQuorum(t *testing.T) {
-	s := newSite(t, "VAULT_BINARY")
+	s := newSite(t, servertest.Vault)
 	if s == nil {
 		return
 	}
 	archives := map[string]bool{}
 	for range 3 {
 		_, result, err := s.Snapshot(t.Context(), s.operator)
-		if s.must(err); !result.Sinks[0].Stored {
+		if must.NoError(s.t, err); !result.Sinks[0].Stored {
 			t.Fatalf("no snapshot was stored: %+v", result)
 		}
 		archives[result.Sinks[0].Archive] = true
@@ -65,7 +69,7 @@ func TestSnapshotRestartAndRebootKeepTheQuorum(t *testing.T) {
 	operators.Wait()
 	active, _ := s.roles()
 	changes, err := s.InTurn(t.Context(), s.operator, procedure.Turn{Operation: operator.Reboot})
-	if s.must(errorOf(changes, err)); changes[2].Node != s.operator[active] {
+	if must.NoError(s.t, errorOf(changes, err)); changes[2].Node != s.operator[active] {
 		t.Errorf("%s was rebooted last, and %s was the active node", changes[2].Node.Address, host(active))
 	}
 	stop()
@@ -81,7 +85,7 @@ func TestSnapshotRestartAndRebootKeepTheQuorum(t *testing.T) {
 }
 
 func TestReloadReturnsToTheOldFileIfTheNodeFails(t *testing.T) {
-	s := newSite(t, "VAULT_BINARY")
+	s := newSite(t, servertest.Vault)
 	if s == nil {
 		return
 	}
@@ -100,27 +104,27 @@ func TestReloadReturnsToTheOldFileIfTheNodeFails(t *testing.T) {
 			t.Fatalf("the server has started %d times, with the notices %q; want %d and %d", s.starts(i), got, starts, notices)
 		}
 	}
-	s.must(reload(s.operator, messages.ReloadParameters{}))
+	must.NoError(s.t, reload(s.operator, messages.ReloadParameters{}))
 	s.requireError(reload(s.operator, file("", "")), operator.Forbidden, "only an admin")
 	s.requireError(reload(s.admin, file("raft {", "rafts {")), operator.Failed, "has returned to the previous node.hcl")
 	require(1, 0)
-	s.must(reload(s.admin, file(`monitoring    = [`, `monitoring    = ["10.99.0.2", `)))
+	must.NoError(s.t, reload(s.admin, file(`monitoring    = [`, `monitoring    = ["10.99.0.2", `)))
 	require(1, 1)
-	s.must(reload(s.admin, file("multiplier = 3", "multiplier = 4")))
+	must.NoError(s.t, reload(s.admin, file("multiplier = 3", "multiplier = 4")))
 	require(2, 1)
 	s.requireError(reload(s.admin, file(`mount_path = "transit/"`, `mount_path = "absent/"`)), operator.Failed, "has returned")
 	require(3, 1)
 	s.machines[i].Kill()
 	s.machines[i].Start()
 	require(4, 1)
-	s.must(reload(s.operator, messages.ReloadParameters{}))
+	must.NoError(s.t, reload(s.operator, messages.ReloadParameters{}))
 	require(4, 1)
-	s.must(reload(s.admin, messages.ReloadParameters{Forget: true}))
+	must.NoError(s.t, reload(s.admin, messages.ReloadParameters{Forget: true}))
 	require(5, 0)
 }
 
 func TestMembersThatReturnAfterARecoveryFormNoSecondCluster(t *testing.T) {
-	s := newSite(t, "VAULT_BINARY")
+	s := newSite(t, servertest.Vault)
 	if s == nil {
 		return
 	}
@@ -130,21 +134,21 @@ func TestMembersThatReturnAfterARecoveryFormNoSecondCluster(t *testing.T) {
 		t.Fatal("a recovery was planned while a node is active")
 	}
 	for _, i := range dead {
-		s.eventually("the agent has marked the member", func() error {
+		eventually.Succeeds(s.t, "the agent has marked the member", world.Patience, func() error {
 			return map[bool]error{false: errors.New("not yet")}[strings.Contains(s.machines[i].Journal("--unit=hostcheck.service"), "state=ready")]
 		})
 	}
 	s.machines[dead[0]].Kill()
 	s.machines[dead[1]].Kill()
 	s.recover(procedure.Wish{Action: messages.SetPeers})
-	s.must(s.servers[survivor].Read(t.Context(), "strongroom/data/proof", token, nil))
+	must.NoError(s.t, s.servers[survivor].Read(t.Context(), "strongroom/data/proof", token, nil))
 	s.requireError(s.Reset(t.Context(), s.survey(false)[survivor], messages.ResetParameters{}).Err, operator.Refused, "last copy")
 
 	for _, i := range dead {
 		s.machines[i].Start()
 	}
 	for _, i := range dead {
-		s.eventually("the gate keeps the server down", func() error {
+		eventually.Succeeds(s.t, "the gate keeps the server down", world.Patience, func() error {
 			if !strings.Contains(s.machines[i].Journal("--unit=hostcheck-gate.service"), "node-not-held") {
 				return errors.New("it does not")
 			}
@@ -161,7 +165,7 @@ func TestMembersThatReturnAfterARecoveryFormNoSecondCluster(t *testing.T) {
 	s.requireWhole()
 	s.requireError(s.Reset(t.Context(), before[dead[0]], messages.ResetParameters{}).Err, operator.WrongNode, "the request is for node")
 
-	s.must(s.Reset(t.Context(), s.survey(false)[survivor], messages.ResetParameters{}).Err)
+	must.NoError(s.t, s.Reset(t.Context(), s.survey(false)[survivor], messages.ResetParameters{}).Err)
 	s.requireWhole()
 	for i, m := range s.survey(true) {
 		copies := 1 // The recovery has set the data aside.
@@ -176,13 +180,13 @@ func TestMembersThatReturnAfterARecoveryFormNoSecondCluster(t *testing.T) {
 
 // Vault 2.0 is the first that requires a token for generate-root.
 func TestGenerateRootAndRecoveryModeLastForOneStart(t *testing.T) {
-	s := newSite(t, "VAULT_RELEASE_BINARY")
+	s := newSite(t, servertest.VaultRelease)
 	if s == nil {
 		return
 	}
 	require := func(path string, open bool, notice string) {
 		t.Helper()
-		s.eventually(fmt.Sprint(path, " is open: ", open), func() error {
+		eventually.Succeeds(s.t, fmt.Sprint(path, " is open: ", open), world.Patience, func() error {
 			err := s.servers[0].Read(t.Context(), path, nil, nil)
 			if status := vault.StatusCode(err); open && err != nil || !open && status != http.StatusForbidden {
 				return fmt.Errorf("got %v", err)
@@ -194,22 +198,22 @@ func TestGenerateRootAndRecoveryModeLastForOneStart(t *testing.T) {
 		})
 	}
 	require("sys/generate-root/attempt", false, "generate-root")
-	s.must(s.turn(s.admin, operator.Recover, func(stop messages.StopParameters) any {
+	must.NoError(s.t, s.turn(s.admin, operator.Recover, func(stop messages.StopParameters) any {
 		return messages.RecoverParameters{StopParameters: stop, Action: messages.GenerateRoot}
 	}))
 	require("sys/generate-root/attempt", true, "generate-root")
 	if log := s.machines[0].Journal("--unit=hostcheck-gate.service"); !strings.Contains(log, "generate-root-closed") {
 		t.Errorf("the gate has not reported the exception:\n%s", log)
 	}
-	s.must(s.turn(s.admin, operator.Restart, nil))
+	must.NoError(s.t, s.turn(s.admin, operator.Restart, nil))
 	require("sys/generate-root/attempt", false, "generate-root")
 
 	s.machines[1].Kill()
 	s.machines[2].Kill()
 	s.recover(procedure.Wish{Action: messages.RecoveryMode})
 	require("sys/generate-recovery-token/attempt", true, "recovery mode")
-	s.must(s.turn(s.admin[:1], operator.Restart, nil))
-	s.eventually("the server is active again", func() error {
+	must.NoError(s.t, s.turn(s.admin[:1], operator.Restart, nil))
+	eventually.Succeeds(s.t, "the server is active again", world.Patience, func() error {
 		if own := s.survey(false)[0].Result; own.Condition != cluster.Active || len(own.Notices) > 0 {
 			return fmt.Errorf("%+v", own)
 		}

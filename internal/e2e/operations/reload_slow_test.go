@@ -17,9 +17,12 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
@@ -32,19 +35,19 @@ const fromFiles = config + `tls {
 `
 
 // publish writes the files of fromFiles on one machine.
-func (s *site) publish(i int, issuer *nodetest.CA, trusted []byte) {
-	certificate, key := issuer.Issue(nodetest.Today(), host(i))
+func (s *site) publish(i int, issuer *certtest.CA, trusted []byte) {
+	certificate, key := issuer.Issue(certtest.Today(), host(i))
 	directory := filepath.Join(world.Directory, fmt.Sprint("node-", i+1), "var/lib/hostcheck")
 	for name, content := range map[string][]byte{"tls.crt": certificate, "tls.key": key, "ca.crt": trusted} {
-		s.must(os.WriteFile(filepath.Join(directory, name), content, 0o600))
+		must.NoError(s.t, os.WriteFile(filepath.Join(directory, name), content, 0o600))
 	}
 }
 
 // requireCertificatesOf waits until a new client that trusts one CA can connect to each server.
-func (s *site) requireCertificatesOf(ca *nodetest.CA) {
+func (s *site) requireCertificatesOf(ca *certtest.CA) {
 	s.t.Helper()
 	for i := range s.machines {
-		s.eventually("a new client can connect", func() error {
+		eventually.Succeeds(s.t, "a new client can connect", world.Patience, func() error {
 			conn, err := tls.Dial("tcp", host(i)+":8200", &tls.Config{RootCAs: certificates.Pool(ca.PEM)})
 			if err != nil {
 				return err
@@ -58,7 +61,7 @@ func (s *site) requireCertificatesOf(ca *nodetest.CA) {
 func (s *site) requireReturn(nodes []*client.Node, wish procedure.Reload, why string) {
 	s.t.Helper()
 	changes, err := s.Reload(s.t.Context(), nodes, wish)
-	s.must(err)
+	must.NoError(s.t, err)
 	s.requireError(changes[0].Err, operator.Failed, "has returned to the previous node.hcl")
 	s.requireError(changes[0].Err, operator.Failed, why)
 	s.t.Log(changes[0].Err)
@@ -72,7 +75,7 @@ func (s *site) requireReturn(nodes []*client.Node, wish procedure.Reload, why st
 }
 
 func TestReloadIsKeptOnlyIfNewConnectionsProveIt(t *testing.T) {
-	s := newSite(t, "VAULT_BINARY")
+	s := newSite(t, servertest.Vault)
 	if s == nil {
 		return
 	}
@@ -93,7 +96,7 @@ func TestReloadIsKeptOnlyIfNewConnectionsProveIt(t *testing.T) {
 
 	// A dead member blocks nothing, and the node returns by itself if its client is interrupted.
 	s.machines[standbys[1]].Kill()
-	s.must(errorOf(s.Reload(t.Context(), one, procedure.Reload{})))
+	must.NoError(s.t, errorOf(s.Reload(t.Context(), one, procedure.Reload{})))
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	tired := s.Runner
@@ -103,7 +106,7 @@ func TestReloadIsKeptOnlyIfNewConnectionsProveIt(t *testing.T) {
 		}
 	}
 	s.requireError(errorOf(tired.Reload(ctx, one, edited("raft {", "# sent\nraft {"))), operator.Failed, "the outcome is unknown")
-	s.eventually("the node has returned", func() error {
+	eventually.Succeeds(s.t, "the node has returned", world.Patience, func() error {
 		status, err := client.Status(t.Context(), one[0])
 		if err == nil && status.ConfigDigest != node.Digest([]byte(config)) {
 			err = errors.New("it uses the file that was sent")
@@ -113,13 +116,13 @@ func TestReloadIsKeptOnlyIfNewConnectionsProveIt(t *testing.T) {
 }
 
 func TestReloadChangesTheCAOnlyInTheOrderOfTheRunbook(t *testing.T) {
-	s := newSite(t, "VAULT_BINARY")
+	s := newSite(t, servertest.Vault)
 	if s == nil {
 		return
 	}
-	next := nodetest.NewCA(t, nodetest.Today())
+	next := certtest.NewCA(t, certtest.Today())
 	both := slices.Concat(s.ca.PEM, next.PEM)
-	nodes := s.nodesAs(operator.Admin, s.operators, &nodetest.CA{PEM: both})
+	nodes := s.nodesAs(operator.Admin, s.operators, &certtest.CA{PEM: both})
 	wish := procedure.Reload{Content: []byte(fromFiles)}
 	_, standbys := s.roles()
 	i := standbys[0]
@@ -134,13 +137,13 @@ func TestReloadChangesTheCAOnlyInTheOrderOfTheRunbook(t *testing.T) {
 	s.requireCertificatesOf(s.ca)
 
 	for _, step := range []struct {
-		issuer  *nodetest.CA
+		issuer  *certtest.CA
 		trusted []byte
 	}{{s.ca, both}, {next, both}, {next, next.PEM}} {
 		for i := range s.machines {
 			s.publish(i, step.issuer, step.trusted)
 		}
-		s.must(errorOf(s.Reload(t.Context(), nodes, wish)))
+		must.NoError(s.t, errorOf(s.Reload(t.Context(), nodes, wish)))
 		s.requireCertificatesOf(step.issuer)
 	}
 }

@@ -15,32 +15,26 @@ import (
 	"github.com/strongroom/strongroom/internal/image/netboot"
 	"github.com/strongroom/strongroom/internal/node/datadisk"
 	"github.com/strongroom/strongroom/internal/node/install"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
-
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
 
 // makeISO writes an unsigned installer of the disk into the directory of s. With damaged, the image in the installer
 // differs from the digest on its command line.
 func (s *synthetic) makeISO(t *testing.T, damaged bool) string {
 	t.Helper()
 	at := func(name string) string { return filepath.Join(s.dir, name) }
-	image := must(os.ReadFile(s.disk))[:s.at["verity"]+s.size["verity"]]
+	image := must.Get(os.ReadFile(s.disk))[:s.at["verity"]+s.size["verity"]]
 	size := int64(len(image))
 	order := install.Order{
-		Disk: must(datadisk.ParseSelector("id:first")), URL: install.InMemory,
+		Disk: must.Get(datadisk.ParseSelector("id:first")), URL: install.InMemory,
 		Image: install.Image{SHA256: digest.Bytes(image), Size: size, Disk: size + 2*mebibyte},
 	}
 	if damaged {
 		image[mebibyte-1]++
 	}
-	put(t, s.dir, "head", string(must(install.PackHead(bytes.NewReader(image[:s.at["root"]]), false))))
+	put(t, s.dir, "head", string(must.Get(install.PackHead(bytes.NewReader(image[:s.at["root"]]), false))))
 	open := func(name string) *os.File {
-		f := must(os.Open(at(name)))
+		f := must.Get(os.Open(at(name)))
 		t.Cleanup(func() { f.Close() })
 		return f
 	}
@@ -49,7 +43,7 @@ func (s *synthetic) makeISO(t *testing.T, damaged bool) string {
 		t.Fatal(err)
 	}
 	put(t, s.dir, "iso.efi", string(measuretest.Program(measuretest.Stub("257.13-1~deb13u1"),
-		measuretest.Section{Name: ".osrel", Data: must(os.ReadFile(at("tree/usr/lib/os-release")))},
+		measuretest.Section{Name: ".osrel", Data: must.Get(os.ReadFile(at("tree/usr/lib/os-release")))},
 		measuretest.Section{Name: ".cmdline", Data: []byte("roothash=" + s.rootHash + " " + order.Arguments())},
 		measuretest.Section{Name: ".uname", Data: []byte("6.12.0")},
 		measuretest.Section{Name: ".initrd", Data: initrd.Bytes()},
@@ -60,7 +54,7 @@ func (s *synthetic) makeISO(t *testing.T, damaged bool) string {
 	run(t, "", "mmd", "-i", fat, "::/EFI", "::/EFI/BOOT")
 	run(t, "", "mcopy", "-i", fat, at("iso.efi"), "::/EFI/BOOT/BOOTX64.EFI")
 	run(t, "", "xorriso", "-outdev", "stdio:"+iso, "-map", fat, "/fat", "-boot_image", "any", "efi_path=/fat", "-commit")
-	put(t, s.dir, "disk.iso", string(must(os.ReadFile(iso))))
+	put(t, s.dir, "disk.iso", string(must.Get(os.ReadFile(iso))))
 	return at("disk.iso")
 }
 
@@ -84,7 +78,7 @@ func TestISOIsComparedWithItsCommandLineAndWithTheDisk(t *testing.T) {
 	expect(i, inspect.Pass, "verity-data", "")
 	matches(t, "../../../docs/schema/inspection-v1.json", i)
 
-	put(t, s.dir, "manifest.json", string(must(json.Marshal(map[string]any{
+	put(t, s.dir, "manifest.json", string(must.Get(json.Marshal(map[string]any{
 		"schema": "strongroom.image/v1", "root_hash": s.rootHash,
 		"files": []map[string]string{{"name": "disk.raw", "format": "raw"}, {"name": "disk.iso", "format": "iso"}},
 	}))))

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/image/measure/measuretest"
 	"github.com/strongroom/strongroom/internal/image/secureboot"
 	"github.com/strongroom/strongroom/internal/node/slot"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func TestDiskWithSlotsFailsIfLoaderSettingsOrIdleSlotAreChanged(t *testing.T) {
@@ -42,7 +43,7 @@ func TestDiskWithSlotsFailsIfLoaderSettingsOrIdleSlotAreChanged(t *testing.T) {
 		t.Fatalf("verdict %s: fail %q, unknown %q", i.Verdict, bad(i, inspect.Fail), bad(i, inspect.Unknown))
 	}
 
-	intact := must(os.ReadFile(s.disk))
+	intact := must.Get(os.ReadFile(s.disk))
 	for want, change := range map[string]func(){
 		"not a trusted certificate": func() { copyIn("EFI/BOOT/BOOTX64.EFI", loader(identity(t))) },
 		"not what a bake writes":    func() { copyIn(slot.LoaderConf, []byte("editor yes\n")) },

@@ -29,6 +29,7 @@ import (
 	"github.com/cavaliergopher/cpio"
 
 	"github.com/strongroom/strongroom/internal/image/netboot"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 const rootHash = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
@@ -80,15 +81,7 @@ func identity(t testing.TB, key crypto.Signer, usage ...x509.ExtKeyUsage) (certi
 	}
 	issue := func(c, parent *x509.Certificate, public any) *x509.Certificate {
 		c.NotBefore, c.NotAfter = time.Now().Add(-time.Hour), time.Now().Add(time.Hour)
-		der, err := x509.CreateCertificate(rand.Reader, c, parent, public, authorityKey)
-		if err != nil {
-			t.Fatal(err)
-		}
-		parsed, err := x509.ParseCertificate(der)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return parsed
+		return certtest.Sign(t, c, parent, public, authorityKey)
 	}
 	root := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "root"}, IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}
 	authority := issue(root, root, authorityKey.Public())

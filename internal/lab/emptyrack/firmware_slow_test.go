@@ -18,7 +18,8 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/pxe"
 	"github.com/strongroom/strongroom/internal/deploy/redfish"
 	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
-	"github.com/strongroom/strongroom/internal/testkit/netnstest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // banner is what the boot file, Debian's iPXE, prints when it starts.
@@ -42,7 +43,7 @@ func awaitConsole(t *testing.T, m *Machine, text string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute)
 	defer cancel()
-	must(t, wait.Until(ctx, 200*time.Millisecond, func(context.Context) error {
+	must.NoError(t, wait.Until(ctx, 200*time.Millisecond, func(context.Context) error {
 		if console, _ := os.ReadFile(m.ConsoleLog); !bytes.Contains(console, []byte(text)) {
 			return fmt.Errorf("the console lacks %q: %q", text, console)
 		}
@@ -66,13 +67,13 @@ func TestFirmwareStartsTheBootFile(t *testing.T) {
 		{"unless Secure Boot forbids it", redfish.Medium, "boot.iso", true, "Access Denied"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if !netnstest.Inside(t) {
+			if !nstest.Inside(t) {
 				return
 			}
 			r, dir := start(t, 1), bootFiles(t)
-			must(t, os.WriteFile(filepath.Join(dir, "script"), []byte("#!ipxe\necho the script runs\nreboot\n"), 0o600))
+			must.NoError(t, os.WriteFile(filepath.Join(dir, "script"), []byte("#!ipxe\necho the script runs\nreboot\n"), 0o600))
 			listener, err := net.Listen("tcp", r.Address.String()+":80")
-			must(t, err)
+			must.NoError(t, err)
 			defer listener.Close()
 			go http.Serve(listener, http.FileServer(http.Dir(dir)))
 			base, url := "http://"+r.Address.String()+"/", ""
@@ -82,23 +83,23 @@ func TestFirmwareStartsTheBootFile(t *testing.T) {
 				files := pxe.Boot{UEFI: "boot.efi", HTTP: base + "boot.efi", Script: base + "script"}
 				proxy, err := pxe.Listen(pxe.Config{Interface: Interface, Files: os.DirFS(dir),
 					Boot: func(net.HardwareAddr) (pxe.Boot, bool) { return files, true }})
-				must(t, err)
+				must.NoError(t, err)
 				defer proxy.Close()
 			}
 			m := r.Machines[0]
 			client := connect(t, m)
 			if c.secureBoot {
 				_, err := client.Enrol(t.Context(), secureboottest.Certificate(t, secureboottest.Key(t, 2048)))
-				must(t, err)
+				must.NoError(t, err)
 			}
-			must(t, client.BootOnce(t.Context(), c.method, url))
-			must(t, client.PowerOn(t.Context()))
+			must.NoError(t, client.BootOnce(t.Context(), c.method, url))
+			must.NoError(t, client.PowerOn(t.Context()))
 			awaitConsole(t, m, c.want)
 			if c.method == redfish.PXE {
 				// The script has rebooted the machine, which now tries its empty disk.
 				awaitConsole(t, m, "UEFI Misc Device")
 			}
-			must(t, client.PowerOff(t.Context()))
+			must.NoError(t, client.PowerOff(t.Context()))
 			if m.VM() != nil {
 				t.Error("QEMU still runs")
 			}

@@ -6,20 +6,14 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/deploy/redfish"
-	"github.com/strongroom/strongroom/internal/testkit/netnstest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func start(t *testing.T, machines int) *Rack {
 	t.Helper()
 	r, err := Start(t.Context(), Options{Machines: machines, Dir: t.TempDir(), MemoryMiB: 512})
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { r.Close() })
 	return r
 }
@@ -27,13 +21,13 @@ func start(t *testing.T, machines int) *Rack {
 func connect(t *testing.T, m *Machine) *redfish.Machine {
 	t.Helper()
 	client, err := redfish.Connect(t.Context(), m.BMC)
-	must(t, err)
+	must.NoError(t, err)
 	t.Cleanup(func() { client.Close() })
 	return client
 }
 
 func TestThisHostReachesTheBMCsOfMachinesThatAreOff(t *testing.T) {
-	if !netnstest.Inside(t) {
+	if !nstest.Inside(t) {
 		return
 	}
 	r := start(t, 2)

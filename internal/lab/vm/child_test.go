@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // TestStartChild kills a parent, which is this test again, and waits for the end of its child.
@@ -50,15 +52,13 @@ func TestStartChild(t *testing.T) {
 	}
 	parent.Process.Kill()
 	parent.Wait()
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
+	ended := eventually.Within(10*time.Second, func() bool {
 		// A zombie has ended too.
 		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", child))
-		if err != nil || strings.Contains(string(status), ") Z ") {
-			return
-		}
-		if time.Now().After(deadline) {
-			syscall.Kill(child, syscall.SIGKILL)
-			t.Fatal("the child survives its parent")
-		}
+		return err != nil || strings.Contains(string(status), ") Z ")
+	})
+	if !ended {
+		syscall.Kill(child, syscall.SIGKILL)
+		t.Fatal("the child survives its parent")
 	}
 }

@@ -13,9 +13,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // nodeWith returns a new machine, and a parser of node.hcl files that contain a text.
@@ -75,10 +75,10 @@ func TestNewNodeNeedsAClientCertificateIfTheAPIRequiresOne(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	today := nodetest.Today()
-	cluster, clients, other := nodetest.NewCA(t, today), nodetest.NewCA(t, today), nodetest.NewCA(t, today)
+	today := certtest.Today()
+	cluster, clients, other := certtest.NewCA(t, today), certtest.NewCA(t, today), certtest.NewCA(t, today)
 	write(o.path("/etc/clients.pem"), clients.PEM)
-	client := func(ca *nodetest.CA) []byte { cert, _ := ca.Issue(today, "node.example"); return cert }
+	client := func(ca *certtest.CA) []byte { cert, _ := ca.Issue(today, "node.example"); return cert }
 	serverOnly, _ := cluster.IssueFor([]x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, today, "node.example")
 	choose := func(own, second []byte) (byClientCA bool, err error) {
 		config := parse(`join { srv = "_vault._tcp.example.net" }

@@ -18,6 +18,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // dropping is a ruleset that allows only the egress sets, on the loopback interface too.
@@ -36,10 +38,9 @@ func TestRunFetchesThroughTheFirewall(t *testing.T) {
 	if err != nil {
 		t.Skip("SKIPPED: nft is not installed (apt-get install nftables)")
 	}
-	if !inOwnNetwork(t) {
+	if !nstest.Inside(t) {
 		return
 	}
-	ip(t, "link", "set", "lo", "up")
 	load := exec.Command(nft, "-f", "-")
 	load.Stdin = strings.NewReader("table inet strongroom {\n" + declarations() + dropping + "}\n")
 	if out, err := load.CombinedOutput(); err != nil {
@@ -55,7 +56,7 @@ func TestRunFetchesThroughTheFirewall(t *testing.T) {
 
 	for name, trusted := range map[string]bool{"trusted": true, "not trusted": false} {
 		t.Run(name, func(t *testing.T) {
-			creds := nodetest.NewCA(t, nodetest.Today()).Credentials(config, "node.example")
+			creds := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config, "node.example")
 			creds.Config = nil
 			o, _, _ := machine(t, creds)
 			o.Firewall = configure.Nftables{}
@@ -68,7 +69,7 @@ func TestRunFetchesThroughTheFirewall(t *testing.T) {
 			defer server.Close()
 			ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
 			if !trusted {
-				ca = nodetest.NewCA(t, nodetest.Today()).PEM
+				ca = certtest.NewCA(t, certtest.Today()).PEM
 			}
 			put(t, o.Root, reference.ConfigServerCAPath, string(ca))
 			put(t, o.Root, "run/systemd/netif/leases/2", "OPTION_224="+hex.EncodeToString([]byte(server.URL))+"\n")

@@ -6,11 +6,12 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // beginAWS starts a fake of AWS KMS.
 func beginAWS(t *testing.T, _ string) sealed {
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	kms := nodetest.NewKMS(t, ca, "127.0.0.1")
 	caFile := filepath.Join(t.TempDir(), "ca.pem")
 	if err := os.WriteFile(caFile, ca.PEM, 0o600); err != nil {

@@ -9,13 +9,14 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // A node serves with a certificate for servers only. What needs one for clients is reported.
 func TestCertificateForServersOnly(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	serverOnly := ca.Credentials(config, "node.example").Material
-	cert, key := ca.IssueFor([]x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, nodetest.Today(), "node.example")
+	ca := certtest.NewCA(t, certtest.Today())
+	serverOnly := nodetest.Credentials(ca, config, "node.example").Material
+	cert, key := ca.IssueFor([]x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, certtest.Today(), "node.example")
 	serverOnly.Cert, serverOnly.Key = cert, reference.NewSecret(key)
 
 	for block, want := range map[string]string{
@@ -40,7 +41,7 @@ func TestCertificateForServersOnly(t *testing.T) {
 }
 
 func TestClientCertificateOfSeal(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	const seal = `seal "transit" {
   address     = "https://transit.example:8200"
   key_name    = "unseal"
@@ -48,8 +49,8 @@ func TestClientCertificateOfSeal(t *testing.T) {
   client_cert = "credential:strongroom.seal.client.crt"
   client_key  = "credential:strongroom.seal.client.key"
 }`
-	cert, key := ca.IssueFor([]x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, nodetest.Today(), "node.example")
-	_, other := ca.Issue(nodetest.Today(), "node.example")
+	cert, key := ca.IssueFor([]x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}, certtest.Today(), "node.example")
+	_, other := ca.Issue(certtest.Today(), "node.example")
 	for name, c := range map[string]struct {
 		key          []byte
 		fails, warns string
@@ -57,7 +58,7 @@ func TestClientCertificateOfSeal(t *testing.T) {
 		"key of another certificate": {other, "seal: client_cert and client_key: tls: private key does not match", ""},
 		"for servers only":           {key, "", "seal: client_cert: its server may refuse this node"},
 	} {
-		o, _, log := machine(t, ca.Credentials(config+seal, "node.example"))
+		o, _, log := machine(t, nodetest.Credentials(ca, config+seal, "node.example"))
 		put(t, o.Credentials, "strongroom.seal.token", "hvs.token")
 		put(t, o.Credentials, "strongroom.seal.client.crt", string(cert))
 		put(t, o.Credentials, "strongroom.seal.client.key", string(c.key))

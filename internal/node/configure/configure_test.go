@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 const config = `
@@ -106,7 +107,7 @@ func read(t *testing.T, root, path string) string {
 }
 
 func TestRunWritesTheNode(t *testing.T) {
-	creds := nodetest.NewCA(t, nodetest.Today()).Credentials(config, "node.example")
+	creds := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config, "node.example")
 	o, fw, log := machine(t, creds)
 	result, err := configure.Run(context.Background(), o)
 	if err != nil {
@@ -166,7 +167,7 @@ func TestRunWritesTheNode(t *testing.T) {
 
 // An OpenBao node has its files where OpenBao's unit looks for them, and nothing where Vault's would.
 func TestRunWritesAnOpenBaoNode(t *testing.T) {
-	o, _, _ := machine(t, nodetest.NewCA(t, nodetest.Today()).Credentials(config, "node.example"))
+	o, _, _ := machine(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config, "node.example"))
 	o.Server = openbao
 	result, err := configure.Run(context.Background(), o)
 	if err != nil {
@@ -186,13 +187,13 @@ func TestRunWritesAnOpenBaoNode(t *testing.T) {
 // A later boot finds everything there, with other randomness: the identity stays, the rest is
 // written anew.
 func TestRunAgainKeepsTheIdentity(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	o, _, _ := machine(t, ca.Credentials(config, "node.example"))
+	ca := certtest.NewCA(t, certtest.Today())
+	o, _, _ := machine(t, nodetest.Credentials(ca, config, "node.example"))
 	first, err := configure.Run(context.Background(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	renewed := ca.Credentials(config, "node.example")
+	renewed := nodetest.Credentials(ca, config, "node.example")
 	o.Credentials = nodetest.WriteCredentials(t, renewed)
 	o.Random = strings.NewReader(strings.Repeat("x", 64))
 	if err := os.Chmod(filepath.Join(o.Root, "run/vault"), 0o777); err != nil {
@@ -214,8 +215,8 @@ func TestRunAgainKeepsTheIdentity(t *testing.T) {
 }
 
 func TestRunRefuses(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	good := ca.Credentials(config, "node.example")
+	ca := certtest.NewCA(t, certtest.Today())
+	good := nodetest.Credentials(ca, config, "node.example")
 	cases := map[string]struct {
 		creds  node.Credentials
 		edit   func(*configure.Options)
@@ -225,8 +226,8 @@ func TestRunRefuses(t *testing.T) {
 		"no credentials at all":  {creds: good, edit: func(o *configure.Options) { o.Credentials = "" }, want: "strongroom.node.hcl"},
 		"no node.hcl":            {creds: node.Credentials{Material: reference.Material{Cert: good.Cert}}, want: "node.hcl not found"},
 		"no key":                 {creds: node.Credentials{Config: good.Config, Material: reference.Material{Cert: good.Cert, CA: good.CA}}, want: "cannot read credential strongroom.tls.key: not found", opened: true},
-		"error in node.hcl":      {creds: ca.Credentials(config+"\nbogus = 1\n", "node.example"), want: `strongroom.node.hcl:11: unknown key "bogus"`},
-		"certificate of another": {creds: ca.Credentials(config, "other.example"), want: "not valid for node.example", opened: true},
+		"error in node.hcl":      {creds: nodetest.Credentials(ca, config+"\nbogus = 1\n", "node.example"), want: `strongroom.node.hcl:11: unknown key "bogus"`},
+		"certificate of another": {creds: nodetest.Credentials(ca, config, "other.example"), want: "not valid for node.example", opened: true},
 		"another cluster port":   {creds: good, edit: func(o *configure.Options) { o.Baked.ClusterPort = 18201 }, want: "port 8201, but Raft uses port 18201 in this image\n  hint: correct the port in cluster_addr", opened: true},
 		"no address":             {creds: good, edit: func(o *configure.Options) { o.Resolve = func(string) (string, error) { return "https://:8201", nil } }, want: `"https://:8201"`, opened: true},
 		"two addresses": {creds: good, edit: func(o *configure.Options) {
@@ -267,7 +268,7 @@ func TestRunRefuses(t *testing.T) {
 
 // Reading randomness that ends early must not leave an id of zeros.
 func TestRunNeedsRandomness(t *testing.T) {
-	o, _, _ := machine(t, nodetest.NewCA(t, nodetest.Today()).Credentials(config, "node.example"))
+	o, _, _ := machine(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config, "node.example"))
 	o.Random = strings.NewReader("short")
 	if _, err := configure.Run(context.Background(), o); err == nil {
 		t.Fatal("no error")
@@ -278,7 +279,7 @@ func TestRunNeedsRandomness(t *testing.T) {
 }
 
 func TestMeasurementsAreCopied(t *testing.T) {
-	creds := nodetest.NewCA(t, nodetest.Today()).Credentials(config, "node.example")
+	creds := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config, "node.example")
 	const left = "run/hostcheck/strongroom.measurements"
 	o, _, _ := machine(t, creds)
 	if _, err := configure.Run(t.Context(), o); err != nil {
@@ -301,7 +302,7 @@ func TestMeasurementsAreCopied(t *testing.T) {
 }
 
 func TestRunDropsTheSlashAfterATemplate(t *testing.T) {
-	o, _, _ := machine(t, nodetest.NewCA(t, nodetest.Today()).Credentials(config, "node.example"))
+	o, _, _ := machine(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config, "node.example"))
 	o.Resolve = func(string) (string, error) { return "https://10.0.2.15:8201/", nil }
 	if id, err := configure.Run(t.Context(), o); err != nil || id.ClusterAddr != "https://10.0.2.15:8201" {
 		t.Errorf("got %+v, %v", id, err)

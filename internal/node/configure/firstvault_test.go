@@ -19,8 +19,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
@@ -142,14 +142,14 @@ func TestFallbackIsUsedOnlyUntilTheIssuerResponds(t *testing.T) {
 	w.run("Vault root CA", "issue cluster", "create-secret")
 	o := w.instance("AWS", "secretsmanager.eu-central-1.amazonaws.com",
 		"api_addr = \"https://vault.example.net:8200\"\n"+docstest.Code(t, firstVault, `issuer "vault"`))
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	put(t, o.Root, "etc/ssl/certs/vault-ca.pem", read(t, w.dir, "ca.pem")+string(ca.PEM))
 	away, issued := errors.New("the issuer is sealed"), ""
 	o.Issue = func(_ context.Context, _ node.Issuer, _ reference.Reader, names []string) ([]byte, reference.Secret, error) {
 		if away != nil {
 			return nil, reference.Secret{}, away
 		}
-		cert, key := ca.Issue(nodetest.Today(), names...)
+		cert, key := ca.Issue(certtest.Today(), names...)
 		issued = string(cert)
 		return cert, reference.NewSecret(key), nil
 	}

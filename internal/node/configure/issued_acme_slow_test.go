@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/issue"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // validatingInRequest is an authority that validates a name before it responds to the request for the challenge, as
@@ -59,7 +60,6 @@ func (a *validatingInRequest) ServeHTTP(w http.ResponseWriter, r *http.Request) 
 
 // order returns the error of an order for two names, which may take as long as limit.
 func (a *validatingInRequest) order(t *testing.T, limit time.Duration) error {
-	ip(t, "link", "set", "lo", "up")
 	server := httptest.NewTLSServer(a)
 	t.Cleanup(server.Close)
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
@@ -73,7 +73,7 @@ func (a *validatingInRequest) order(t *testing.T, limit time.Duration) error {
 
 func TestACMEAuthorityThatWaitsForAClosedPortGetsTheHintForThatPort(t *testing.T) {
 	t.Parallel()
-	if !inOwnNetwork(t) {
+	if !nstest.Inside(t) {
 		return
 	}
 	a := &validatingInRequest{validate: func() bool { <-t.Context().Done(); return false }}
@@ -85,7 +85,7 @@ func TestACMEAuthorityThatWaitsForAClosedPortGetsTheHintForThatPort(t *testing.T
 
 func TestACMEValidationMayTakeLongerThanARequest(t *testing.T) {
 	t.Parallel()
-	if !inOwnNetwork(t) {
+	if !nstest.Inside(t) {
 		return
 	}
 	a := &validatingInRequest{validate: func() bool { time.Sleep(11 * time.Second); return true }}

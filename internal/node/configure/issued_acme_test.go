@@ -18,6 +18,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/issue"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // ordering is a node.hcl whose authority connects to the node by its address and by its name.
@@ -41,12 +43,11 @@ firewall {
 // acmeAuthority is a Vault whose PKI secrets engine speaks ACME, as docs/node-config.md sets it up.
 func acmeAuthority(t *testing.T) authority {
 	t.Helper()
-	ip(t, "link", "set", "lo", "up")
 	ip(t, "address", "add", "10.0.2.15/32", "dev", "lo")
-	setHosts(t, "10.0.2.15 vault-1.example.net\n") // Vault 2 validates no name that leads to loopback
+	nstest.ReplaceFile(t, "/etc/hosts", "10.0.2.15 vault-1.example.net\n") // Vault 2 validates no name that leads to loopback
 	a := startAuthority(t)
 	a.allowHeaders(t, "Replay-Nonce", "Location", "Link")
-	a.call(t, http.MethodPost, "pki/config/cluster", map[string]any{"path": a.address + "/v1/pki"}, nil)
+	a.Call(t, http.MethodPost, "pki/config/cluster", map[string]any{"path": a.URL + "/v1/pki"}, nil)
 	a.role(t, "nodes", map[string]any{"allowed_domains": "example.net", "allow_subdomains": true, "ttl": "24h"})
 	a.configure(t, nil)
 	return a
@@ -59,22 +60,22 @@ func (a authority) configure(t *testing.T, other map[string]any) {
 	for key, value := range other {
 		config[key] = value
 	}
-	a.call(t, http.MethodPost, "pki/config/acme", config, nil)
+	a.Call(t, http.MethodPost, "pki/config/acme", config, nil)
 }
 
 func (a authority) allowHeaders(t *testing.T, names ...string) {
 	t.Helper()
-	a.call(t, http.MethodPost, "sys/mounts/pki/tune", map[string]any{"allowed_response_headers": names}, nil)
+	a.Call(t, http.MethodPost, "sys/mounts/pki/tune", map[string]any{"allowed_response_headers": names}, nil)
 }
 
 // client is a node that orders its certificate.
 func (a authority) client(t *testing.T) configure.Options {
 	t.Helper()
-	o, _, _ := machine(t, node.Credentials{Config: []byte(strings.Replace(ordering, "ADDRESS", a.address, 1)), Material: reference.Material{CA: a.ca}})
+	o, _, _ := machine(t, node.Credentials{Config: []byte(strings.Replace(ordering, "ADDRESS", a.URL, 1)), Material: reference.Material{CA: a.ca}})
 	o.Resolve = func(text string) (string, error) {
 		return strings.ReplaceAll(text, "{{ GetPrivateIP }}", "10.0.2.15"), nil
 	}
-	o.RootCAs = certificates.Pool(a.keeper.ca)
+	o.RootCAs = certificates.Pool(a.Server.CA)
 	account := filepath.Join(t.TempDir(), "acme.json")
 	o.Issue = func(ctx context.Context, issuer node.Issuer, reader reference.Reader, names []string) ([]byte, reference.Secret, error) {
 		return issue.Client{Now: o.Now, Account: account}.Certificate(ctx, issuer, reader, names)
@@ -84,8 +85,8 @@ func (a authority) client(t *testing.T) configure.Options {
 
 // The authority connects to port 80, which is open during the order only. A binding is good for one account, which the renewal uses again.
 func TestACMECertificate(t *testing.T) {
-	vaultBinary(t)
-	if !inOwnNetwork(t) {
+	servertest.Binary(t, servertest.Vault)
+	if !nstest.Inside(t) {
 		return
 	}
 	a := acmeAuthority(t)
@@ -93,7 +94,7 @@ func TestACMECertificate(t *testing.T) {
 	var binding struct {
 		Data struct{ ID, Key string }
 	}
-	a.call(t, http.MethodPost, "pki/acme/new-eab", nil, &binding)
+	a.Call(t, http.MethodPost, "pki/acme/new-eab", nil, &binding)
 
 	r := &renewing{t: t, o: a.client(t)}
 	replace("contact ", "eab_key_id = \"credential:strongroom.eab.id\"\neab_key = \"credential:strongroom.eab.key\"\ncontact ")(&r.o)
@@ -126,8 +127,8 @@ func TestACMECertificate(t *testing.T) {
 
 // An error names the authority, the reason and the fix.
 func TestACMERefuses(t *testing.T) {
-	vaultBinary(t)
-	if !inOwnNetwork(t) {
+	servertest.Binary(t, servertest.Vault)
+	if !nstest.Inside(t) {
 		return
 	}
 	a := acmeAuthority(t)
@@ -143,7 +144,7 @@ func TestACMERefuses(t *testing.T) {
 		change func(*configure.Options)
 		want   []string
 	}{
-		"name":          {change: replace(`"vault-1.example.net"`, `"other.example"`), want: []string{"cannot get a certificate for 10.0.2.15, other.example from " + a.address + "/v1/pki/acme/directory: ", "other.example", "hint: allow the name in the authority's policy"}},
+		"name":          {change: replace(`"vault-1.example.net"`, `"other.example"`), want: []string{"cannot get a certificate for 10.0.2.15, other.example from " + a.URL + "/v1/pki/acme/directory: ", "other.example", "hint: allow the name in the authority's policy"}},
 		"addresses":     {change: replace(`["vault-1.example.net"]`, `[]`), want: []string{"common name 10.0.2.15 not allowed", "hint: if the certificate names addresses only, set require_cn = false"}},
 		"no binding":    {config: map[string]any{"eab_policy": "always-required"}, want: []string{"externalAccountBinding", "hint: set eab_key_id and eab_key"}},
 		"no ACME":       {config: map[string]any{"enabled": false}, want: []string{"hint: correct directory"}},

@@ -21,8 +21,9 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/issue"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // issuing is a node.hcl that all nodes of a group share.
@@ -45,23 +46,14 @@ firewall { egress = ["192.0.2.7"] }
 // authority is a server that issues certificates to nodes. The test's build of Vault lacks the auth methods of the clouds. Its method jwt accepts the
 // same login, and verifies the token as they do.
 type authority struct {
-	keeper
+	*servertest.Server
 	ca     []byte // of the certificates that it issues
 	signer ed25519.PrivateKey
 }
 
-func vaultBinary(t *testing.T) string {
-	t.Helper()
-	binary := os.Getenv("VAULT_BINARY")
-	if binary == "" {
-		t.Skip("SKIPPED, NOTHING WAS PROVEN: VAULT_BINARY is not set")
-	}
-	return binary
-}
-
 func startAuthority(t *testing.T) authority {
 	t.Helper()
-	binary := vaultBinary(t)
+	binary := servertest.Binary(t, servertest.Vault)
 	public, private, err := ed25519.GenerateKey(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -70,20 +62,20 @@ func startAuthority(t *testing.T) authority {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := authority{keeper: startKeeper(t, binary), signer: private}
-	write := func(path string, body map[string]any) { a.call(t, http.MethodPost, path, body, nil) }
+	a := authority{Server: servertest.Dev(t, binary, servertest.DevOptions{TLSDirectory: t.TempDir()}), signer: private}
+	write := func(path string, body map[string]any) { a.Call(t, http.MethodPost, path, body, nil) }
 	write("sys/policies/acl/node", map[string]any{"policy": `path "pki/sign/*" { capabilities = ["update"] }`})
 	for _, method := range []string{"gcp", "azure"} {
 		write("sys/auth/"+method, map[string]any{"type": "jwt"})
 		write("auth/"+method+"/config", map[string]any{"jwt_validation_pubkeys": string(pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}))})
-		audience := map[string]string{"gcp": a.address + "/vault/strongroom-node", "azure": "https://management.azure.com/"}[method]
+		audience := map[string]string{"gcp": a.URL + "/vault/strongroom-node", "azure": "https://management.azure.com/"}[method]
 		write("auth/"+method+"/role/strongroom-node", map[string]any{"role_type": "jwt", "user_claim": "sub", "bound_audiences": audience, "token_policies": "node"})
 	}
 	write("sys/mounts/pki", map[string]any{"type": "pki"})
 	var root struct {
 		Data struct{ Certificate string }
 	}
-	a.call(t, http.MethodPost, "pki/root/generate/internal", map[string]any{"common_name": "nodes", "ttl": "240h"}, &root)
+	a.Call(t, http.MethodPost, "pki/root/generate/internal", map[string]any{"common_name": "nodes", "ttl": "240h"}, &root)
 	a.ca = []byte(root.Data.Certificate)
 	a.role(t, "strongroom-node", nil)
 	return a
@@ -96,7 +88,7 @@ func (a authority) role(t *testing.T, name string, other map[string]any) {
 	for key, value := range other {
 		role[key] = value
 	}
-	a.call(t, http.MethodPost, "pki/roles/"+name, role, nil)
+	a.Call(t, http.MethodPost, "pki/roles/"+name, role, nil)
 }
 
 // token is a JWT that expires in a minute.
@@ -134,9 +126,9 @@ func (a authority) machine(t *testing.T, method, role string) configure.Options 
 	o.Resolve = func(text string) (string, error) {
 		return strings.ReplaceAll(text, "{{ GetPrivateIP }}", "10.0.2.15"), nil
 	}
-	o.RootCAs = certificates.Pool(a.keeper.ca)
+	o.RootCAs = certificates.Pool(a.Server.CA)
 	o.Issue = func(ctx context.Context, issuer node.Issuer, reader reference.Reader, names []string) ([]byte, reference.Secret, error) {
-		issuer.Vault.Address = a.address
+		issuer.Vault.Address = a.URL
 		return issue.Client{Metadata: cloudtest.MetadataFunc(a.metadata), Now: o.Now}.Certificate(ctx, issuer, reader, names)
 	}
 	return o
@@ -213,13 +205,13 @@ func TestIssuedCertificate(t *testing.T) {
 // An error names the server, its path and the fix.
 func TestIssuerRefuses(t *testing.T) {
 	a := startAuthority(t)
-	other := nodetest.NewCA(t, nodetest.Today())
+	other := certtest.NewCA(t, certtest.Today())
 	for name, c := range map[string]struct {
 		role   map[string]any // differences from a good one
 		change func(*configure.Options)
 		want   []string
 	}{
-		"address":            {role: map[string]any{"allow_ip_sans": false}, want: []string{"cannot get a certificate for 10.0.2.15, vault.example from " + a.address + "/v1/pki/sign/", "hint: set allow_ip_sans"}},
+		"address":            {role: map[string]any{"allow_ip_sans": false}, want: []string{"cannot get a certificate for 10.0.2.15, vault.example from " + a.URL + "/v1/pki/sign/", "hint: set allow_ip_sans"}},
 		"name":               {role: map[string]any{"allowed_domains": "other.example"}, want: []string{"common name vault.example not allowed", "hint: allow the name"}},
 		"key":                {role: map[string]any{"key_type": "rsa"}, want: []string{"hint: set key_type = ec"}},
 		"dropped name":       {role: map[string]any{"use_csr_sans": false}, want: []string{"the certificate is not valid for 10.0.2.15", "hint: set use_csr_sans"}},
@@ -227,10 +219,10 @@ func TestIssuerRefuses(t *testing.T) {
 		"no role":            {change: replace(`role    = "`, `role    = "no-`), want: []string{"unknown role", "hint: write the role"}},
 		"no name":            {change: replace(`["vault.example"]`, `[]`), want: []string{"common_name field is required", "hint: set require_cn = false"}},
 		"no mount":           {change: replace("ttl ", "mount = \"other\"\nttl "), want: []string{"/v1/other/sign/", "permission denied", "hint: the policy"}},
-		"login":              {change: replace(`auth "gcp" { role = "strongroom-node"`, `auth "gcp" { role = "other"`), want: []string{"cannot log in to " + a.address + " at auth/gcp as other", "hint: the role has to exist"}},
+		"login":              {change: replace(`auth "gcp" { role = "strongroom-node"`, `auth "gcp" { role = "other"`), want: []string{"cannot log in to " + a.URL + " at auth/gcp as other", "hint: the role has to exist"}},
 		"auth method":        {change: replace(`auth "gcp"`, `auth "aws"`), want: []string{"at auth/aws as strongroom-node", "hint: enable the auth method there"}},
 		"another CA":         {change: func(o *configure.Options) { put(t, o.Credentials, node.CredentialCA, string(other.PEM)) }, want: []string{"does not chain up to a CA in credential strongroom.tls.ca", "hint: "}},
-		"untrusted":          {change: func(o *configure.Options) { o.RootCAs = x509.NewCertPool() }, want: []string{"cannot log in to " + a.address, "untrusted server certificate", "hint: add the CA of its certificate to tls.ca"}},
+		"untrusted":          {change: func(o *configure.Options) { o.RootCAs = x509.NewCertPool() }, want: []string{"cannot log in to " + a.URL, "untrusted server certificate", "hint: add the CA of its certificate to tls.ca"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			role := strings.ReplaceAll(name, " ", "-")

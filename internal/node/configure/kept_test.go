@@ -15,9 +15,10 @@ import (
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/voucher"
 	operators "github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 const operatedConfig = config + operatorBlock
@@ -32,13 +33,13 @@ func (m *operated) plant(source, content string, sent bool, more map[string]any)
 		fields[name] = value
 	}
 	encoded, err := json.Marshal(fields)
-	m.must(err)
+	must.NoError(m.t, err)
 	put(m.t, m.Root, node.KeptConfigPath, string(encoded))
 }
 
 func (m *operated) expectBootWith(want string) {
 	m.t.Helper()
-	m.must(m.boot())
+	must.NoError(m.t, m.boot())
 	if got, _ := configure.Current(m.Root); string(got) != want {
 		m.t.Errorf("the node has booted with:%s", got)
 	}
@@ -69,7 +70,7 @@ func TestKeptFileWithoutEvidenceCountsOnlyIfItGrantsNothing(t *testing.T) {
 			for _, sent := range []bool{true, false} {
 				m := newOperated(t)
 				m.provide(node.CredentialConfig, c.source)
-				m.must(m.boot())
+				must.NoError(m.t, m.boot())
 				m.plant(c.source, c.kept, sent, map[string]any{"tags": []string{""}})
 				if c.used {
 					m.expectBootWith(c.kept)
@@ -84,7 +85,7 @@ func TestKeptFileWithoutEvidenceCountsOnlyIfItGrantsNothing(t *testing.T) {
 func TestFileWithoutEvidenceDoesNotLetStandbysAnswerReads(t *testing.T) {
 	m := newOperated(t)
 	m.Server = openbao
-	m.must(m.boot())
+	must.NoError(m.t, m.boot())
 	m.plant(operatedConfig, operatedConfig+"raft { standby_reads = true }\n", true, nil)
 	m.expectBootWith(operatedConfig)
 }
@@ -92,12 +93,12 @@ func TestFileWithoutEvidenceDoesNotLetStandbysAnswerReads(t *testing.T) {
 func TestImageWithSeedKeysTakesOnlyTheRevocationsOfAFileWithoutEvidence(t *testing.T) {
 	m := newOperated(t)
 	public, _, err := ed25519.GenerateKey(nil)
-	m.must(err)
+	must.NoError(m.t, err)
 	key, err := signature.PublicPEM(public)
-	m.must(err)
-	m.must(os.MkdirAll(m.Root+"/usr/lib/strongroom", 0o755))
+	must.NoError(m.t, err)
+	must.NoError(m.t, os.MkdirAll(m.Root+"/usr/lib/strongroom", 0o755))
 	put(t, m.Root, "usr/lib/strongroom/seed-keys.pem", string(key))
-	m.must(m.boot())
+	must.NoError(m.t, m.boot())
 	m.plant(operatedConfig, strings.Replace(operatedConfig, `"00:AB:cd"`, `"00:AB:cd", "77"`, 1), true, nil)
 	m.expectBootWith(operatedConfig)
 	if s, _, _ := m.api(); !slices.Equal(s.Block.Revoked, []string{"abcd", "77"}) {
@@ -109,7 +110,7 @@ func TestImageWithSeedKeysTakesOnlyTheRevocationsOfAFileWithoutEvidence(t *testi
 
 func TestDamagedFileIsReportedUntilTheSourceChanges(t *testing.T) {
 	m := newOperated(t)
-	m.must(m.boot())
+	must.NoError(m.t, m.boot())
 	put(t, m.Root, node.KeptConfigPath, "{damaged")
 	m.expectBootWith(operatedConfig)
 	m.expectNotice("could not be verified")
@@ -120,7 +121,7 @@ func TestDamagedFileIsReportedUntilTheSourceChanges(t *testing.T) {
 
 func TestPlantedFileIsNotUsedForAnInvalidSourceOrByAReload(t *testing.T) {
 	m := newOperated(t)
-	m.must(m.boot())
+	must.NoError(m.t, m.boot())
 	m.plant(operatedConfig, widened, true, nil)
 	m.reload("", configure.Terms{})
 	m.expectBootWith(operatedConfig)
@@ -135,26 +136,26 @@ func TestPlantedFileIsNotUsedForAnInvalidSourceOrByAReload(t *testing.T) {
 func TestPlantedFileDoesNotSetUpTheNetwork(t *testing.T) {
 	o, _, _ := immutable(t, config+networkBlock)
 	m := &operated{Options: o, t: t}
-	m.must(os.MkdirAll(o.Root+"/var/lib/hostcheck", 0o755))
+	must.NoError(m.t, os.MkdirAll(o.Root+"/var/lib/hostcheck", 0o755))
 	m.plant(config+networkBlock, config+strings.Replace(networkBlock, ".15/", ".66/", 1), false, nil)
-	if m.must(configure.PrepareNetwork(t.Context(), o)); !strings.Contains(read(t, o.Root, bondFile), ".15/") {
+	if must.NoError(m.t, configure.PrepareNetwork(t.Context(), o)); !strings.Contains(read(t, o.Root, bondFile), ".15/") {
 		t.Error("the node has the planted address")
 	}
 }
 
 func TestTagsDoNotCoverAnotherContent(t *testing.T) {
 	m := newOperated(t)
-	m.must(m.boot())
+	must.NoError(m.t, m.boot())
 	m.reload(operatedConfig+"on_drift = \"stop\"\n", configure.Terms{})
 	var genuine struct{ Tags []string }
-	m.must(json.Unmarshal([]byte(read(t, m.Root, node.KeptConfigPath)), &genuine))
+	must.NoError(m.t, json.Unmarshal([]byte(read(t, m.Root, node.KeptConfigPath)), &genuine))
 	m.plant(operatedConfig, widened, true, map[string]any{"tags": genuine.Tags})
 	m.expectBootWith(operatedConfig)
 }
 
 func TestFileOfAnEarlierReleaseIsTaggedWhileItIsInUse(t *testing.T) {
 	m := newOperated(t)
-	m.must(m.boot())
+	must.NoError(m.t, m.boot())
 	m.reload(widened, configure.Terms{})
 	m.plant(operatedConfig, widened, true, nil)
 	m.reload("", configure.Terms{})
@@ -188,22 +189,22 @@ func TestVoucherOutlastsTheReplacementOfAllCredentials(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := newOperated(t)
 			issued, err := operators.Issue(c.issuer, "holder", c.role, time.Now(), time.Minute)
-			m.must(err)
+			must.NoError(m.t, err)
 			holder, err := tls.X509KeyPair(issued.Certificate, issued.Key)
-			m.must(err)
+			must.NoError(m.t, err)
 			v, err := voucher.Sign(holder, c.purpose, node.Digest([]byte(c.signed)))
-			m.must(err)
+			must.NoError(m.t, err)
 			source := operatedConfig
 			if c.revoked {
 				chain, err := certificates.Parse(issued.Certificate)
-				m.must(err)
+				must.NoError(m.t, err)
 				source = strings.Replace(source, "00:AB:cd", chain[0].SerialNumber.Text(16), 1)
 			}
 			m.provide(node.CredentialConfig, source)
 			m.provide(node.CredentialOperatorCA, string(ca.Certificate))
-			m.must(m.boot())
+			must.NoError(m.t, m.boot())
 			m.reload(widened, configure.Terms{Vouchers: map[voucher.Purpose]*voucher.Voucher{voucher.Sent: v}})
-			m.issue(m.cluster, nodetest.Today(), "node.example")
+			m.issue(m.cluster, certtest.Today(), "node.example")
 
 			m.provide(node.CredentialOperatorCA, "")
 			if err := m.boot(); err == nil || !strings.Contains(err.Error(), "cannot check") {

@@ -14,9 +14,10 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/voucher"
 	operators "github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // keyless is the node.hcl of a node without a secret credential.
@@ -28,12 +29,12 @@ func edit(document, old, new string) string { return strings.Replace(document, o
 // newAdmin writes a new CA of the operators to a file, and returns an admin's certificate of that CA.
 func (m *operated) newAdmin(file string) tls.Certificate {
 	ca, err := operators.New("operators", time.Now().Add(time.Hour))
-	m.must(err)
+	must.NoError(m.t, err)
 	put(m.t, m.Root, file, string(ca.Certificate))
 	issued, err := operators.Issue(ca, "holder", operator.Admin, time.Now(), time.Minute)
-	m.must(err)
+	must.NoError(m.t, err)
 	admin, err := tls.X509KeyPair(issued.Certificate, issued.Key)
-	m.must(err)
+	must.NoError(m.t, err)
 	return admin
 }
 
@@ -45,13 +46,13 @@ func newKeyless(t *testing.T) (*operated, tls.Certificate) {
 	m.provide(node.CredentialOperatorCA, "")
 	m.provide(node.CredentialConfig, keyless)
 	admin := m.newAdmin("etc/operators.crt")
-	m.must(m.boot())
+	must.NoError(m.t, m.boot())
 	return m, admin
 }
 
 func (m *operated) vouch(admin tls.Certificate, p voucher.Purpose, document string) configure.Terms {
 	v, err := voucher.Sign(admin, p, node.Digest([]byte(document)))
-	m.must(err)
+	must.NoError(m.t, err)
 	return configure.Terms{Vouchers: map[voucher.Purpose]*voucher.Voucher{p: v}}
 }
 
@@ -59,9 +60,9 @@ func (m *operated) vouch(admin tls.Certificate, p voucher.Purpose, document stri
 func (m *operated) startImageTrial() {
 	rootHash := strings.Repeat("ab", 32)
 	state, err := json.Marshal(slotstate.State{Trial: &slotstate.Trial{Image: slotstate.Image{RootHash: rootHash}}})
-	m.must(err)
-	m.must(os.MkdirAll(m.Root+slotstate.Directory, 0o755))
-	m.must(os.MkdirAll(m.Root+"/proc", 0o755))
+	must.NoError(m.t, err)
+	must.NoError(m.t, os.MkdirAll(m.Root+slotstate.Directory, 0o755))
+	must.NoError(m.t, os.MkdirAll(m.Root+"/proc", 0o755))
 	put(m.t, m.Root, slotstate.Path, string(state))
 	put(m.t, m.Root, "proc/cmdline", "roothash="+rootHash+"\n")
 }
@@ -78,10 +79,10 @@ func TestUnverifiedFileStaysUntilAnAdminReplacesIt(t *testing.T) {
 	for name, replace := range map[string]func(*operated){
 		"forget": func(m *operated) {
 			trial, err := configure.BeginTrial(m.Root, nil, true)
-			m.must(err)
+			must.NoError(m.t, err)
 			_, err = configure.Run(m.t.Context(), m.Options)
-			m.must(err)
-			m.must(trial.Accept())
+			must.NoError(m.t, err)
+			must.NoError(m.t, trial.Accept())
 			m.expectNotice("")
 		},
 		"send": func(m *operated) {
@@ -92,7 +93,7 @@ func TestUnverifiedFileStaysUntilAnAdminReplacesIt(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newOperated(t)
-			m.must(m.boot())
+			must.NoError(m.t, m.boot())
 			m.plant(operatedConfig, widened, true, nil)
 			before := read(t, m.Root, node.KeptConfigPath)
 			m.expectBootWith(operatedConfig)
@@ -111,7 +112,7 @@ func TestUnverifiedFileStaysUntilAnAdminReplacesIt(t *testing.T) {
 
 func TestImageOnTrialFailsInsteadOfIgnoringTheKeptFile(t *testing.T) {
 	m := newOperated(t)
-	m.must(m.boot())
+	must.NoError(m.t, m.boot())
 	m.plant(operatedConfig, widened, true, nil)
 	before := read(t, m.Root, node.KeptConfigPath)
 	m.startImageTrial()
@@ -129,7 +130,7 @@ func TestUpgradeUsesTheFileThatAnEarlierReleaseHasKeptWithItsVoucher(t *testing.
 	m, admin := newKeyless(t)
 	body := edit(keyless, "192.0.2.9", "198.51.100.66")
 	signed, err := m.vouch(admin, voucher.Sent, body).Vouchers[voucher.Sent].Attach([]byte(body))
-	m.must(err)
+	must.NoError(m.t, err)
 	m.startImageTrial()
 	for _, sent := range []bool{true, false} {
 		m.plant(keyless, string(signed), sent, nil)
@@ -145,7 +146,7 @@ func TestUpgradeUsesTheFileThatAnEarlierReleaseHasKeptWithItsVoucher(t *testing.
 
 func TestRefusedSourceWithoutAnOperatorBlockStaysUnused(t *testing.T) {
 	m := newOperated(t)
-	m.must(m.boot())
+	must.NoError(m.t, m.boot())
 	m.provide(node.CredentialConfig, edit(config, `"test"`, `"staging"`))
 	trial, _ := m.try("", configure.Terms{})
 	m.revert(trial)
@@ -186,7 +187,7 @@ func TestOutageOfTheOperatorsCADoesNotKeepAKeylessNodeDown(t *testing.T) {
 	m, admin := newKeyless(t)
 	sent := edit(keyless, "192.0.2.7", "192.0.2.8")
 	m.reload(sent, m.vouch(admin, voucher.Sent, sent))
-	m.must(os.Remove(m.Root + "/etc/operators.crt"))
+	must.NoError(m.t, os.Remove(m.Root+"/etc/operators.crt"))
 	m.expectBootWith(sent)
 
 	m.plant(keyless, sent, true, map[string]any{"voucher": m.vouch(m.newAdmin("etc/other.crt"), voucher.Sent, sent).Vouchers[voucher.Sent]})
@@ -233,7 +234,7 @@ func TestVoucherDoesNotCountInAnotherCluster(t *testing.T) {
 
 func TestFileThatOnlyGrantsNothingIsNeverTagged(t *testing.T) {
 	m := newOperated(t)
-	m.must(m.boot())
+	must.NoError(m.t, m.boot())
 	harmless := operatedConfig + "server { ui = true }\n"
 	m.plant(operatedConfig, harmless, true, nil)
 	m.expectBootWith(harmless)
@@ -260,15 +261,15 @@ func TestReloadChecksAFileAlthoughTheNodeIsNotConfigured(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := newOperated(t)
 			m.Random = strings.NewReader(strings.Repeat("0123456789abcdef", 2))
-			m.must(m.boot())
+			must.NoError(m.t, m.boot())
 			m.provide(node.CredentialCert, "")
 			if m.boot() == nil {
 				t.Fatal("the node is configured")
 			}
 			if c.reset {
-				m.must(os.Remove(m.Root + configure.NodeIDPath))
+				must.NoError(m.t, os.Remove(m.Root+configure.NodeIDPath))
 			}
-			m.issue(m.cluster, nodetest.Today(), "node.example")
+			m.issue(m.cluster, certtest.Today(), "node.example")
 			_, err := m.try(c.file, c.terms)
 			if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
 				t.Errorf("got %v, want %q", err, c.want)
@@ -280,7 +281,7 @@ func TestReloadChecksAFileAlthoughTheNodeIsNotConfigured(t *testing.T) {
 func TestReloadWarnsIfItCannotReadTheRevocationsOfAFile(t *testing.T) {
 	for mistake, warns := range map[string]bool{"{": true, "mistake = true\n": false} {
 		m := newOperated(t)
-		m.must(m.boot())
+		must.NoError(m.t, m.boot())
 		trial, _ := m.try(operatedConfig+mistake, configure.Terms{})
 		if warnings := fmt.Sprint(trial.Warnings().IfFailed); strings.Contains(warnings, "not in force") != warns {
 			t.Errorf("%q: the warnings are %s", mistake, warnings)

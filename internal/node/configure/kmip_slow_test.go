@@ -13,15 +13,17 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 	serverconfig "github.com/strongroom/strongroom/internal/vault/config"
 )
 
 // OpenBao's library of the seal kmip gets the options and the files that configure has written, and uses a KMIP server
 // that requires a client certificate.
 func TestLibraryOfKMIPSealAcceptsTheRenderedOptions(t *testing.T) {
-	tool := nodetest.Tool(t, "openbao-kmip")
-	cluster, keys := nodetest.NewCA(t, nodetest.Today()), nodetest.NewCA(t, nodetest.Today())
+	tool := tooltest.Build(t, "openbao-kmip")
+	cluster, keys := certtest.NewCA(t, certtest.Today()), certtest.NewCA(t, certtest.Today())
 	block := fmt.Sprintf(`seal "kmip" {
   endpoint      = "127.0.0.1:%d"
   server_name   = "kms.example"
@@ -35,10 +37,10 @@ func TestLibraryOfKMIPSealAcceptsTheRenderedOptions(t *testing.T) {
 }
 `, porttest.Reserve(t))
 	withEgress := strings.Replace(config, "firewall {", "firewall {\n  egress = [\"192.0.2.9\"]", 1)
-	o, _, _ := machine(t, cluster.Credentials(withEgress+block, "node.example"))
+	o, _, _ := machine(t, nodetest.Credentials(cluster, withEgress+block, "node.example"))
 	o.Server = openbao
-	clientCert, clientKey := keys.IssueFor([]x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, nodetest.Today(), "node.example")
-	serverCert, serverKey := keys.Issue(nodetest.Today(), "kms.example")
+	clientCert, clientKey := keys.IssueFor([]x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}, certtest.Today(), "node.example")
+	serverCert, serverKey := keys.Issue(certtest.Today(), "kms.example")
 	put(t, o.Credentials, "strongroom.seal.ca", string(keys.PEM))
 	put(t, o.Credentials, "strongroom.seal.client.crt", string(clientCert))
 	put(t, o.Credentials, "strongroom.seal.client.key", string(serverKey))

@@ -1,40 +1,21 @@
 package configure_test
 
 import (
-	"errors"
 	"net"
 	"net/netip"
-	"os"
-	"os/exec"
 	"slices"
-	"syscall"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // A server that listens on all addresses of the node can be reached at an address that no interface has.
 func TestAcceptAddresses(t *testing.T) {
-	if os.Getenv(inNamespace) == "" {
-		again := exec.Command("/proc/self/exe", "-test.run=^TestAcceptAddresses$", "-test.v")
-		again.Env = append(os.Environ(), inNamespace+"=1")
-		again.SysProcAttr = &syscall.SysProcAttr{
-			Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNET,
-			UidMappings: []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getuid(), Size: 1}},
-			GidMappings: []syscall.SysProcIDMap{{ContainerID: 0, HostID: os.Getgid(), Size: 1}},
-		}
-		out, err := again.CombinedOutput()
-		if errors.Is(err, syscall.EPERM) || errors.Is(err, syscall.ENOSPC) {
-			t.Skip("SKIPPED: this machine allows no user namespaces")
-		}
-		if err != nil {
-			t.Fatalf("%v\n%s", err, out)
-		}
+	if !nstest.Inside(t) {
 		return
-	}
-	if out, err := exec.Command("ip", "link", "set", "lo", "up").CombinedOutput(); err != nil {
-		t.Fatalf("ip: %v\n%s", err, out)
 	}
 	server, err := net.Listen("tcp", ":0")
 	if err != nil {
@@ -70,7 +51,7 @@ func TestAcceptAddresses(t *testing.T) {
 }
 
 func TestRunAcceptsVirtualIPs(t *testing.T) {
-	o, _, _ := machine(t, nodetest.NewCA(t, nodetest.Today()).Credentials(config+"virtual_ips = [\"10.0.0.9\"]\n", "node.example"))
+	o, _, _ := machine(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config+"virtual_ips = [\"10.0.0.9\"]\n", "node.example"))
 	var got []netip.Prefix
 	o.Accept = func(addresses []netip.Prefix) error { got = addresses; return nil }
 	if _, err := configure.Run(t.Context(), o); err != nil || !slices.Equal(got, prefixes("10.0.0.9/32")) {

@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 const logsBlock = "logs {\n  receiver = \"https://logs.example.net:19532\"\n}\n"
@@ -22,8 +23,8 @@ func withReceiver(block string) string {
 
 // Only root can read the files of the shipper.
 func TestLogs(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	o, fw, log := machine(t, ca.Credentials(withReceiver(logsBlock), "node.example"))
+	ca := certtest.NewCA(t, certtest.Today())
+	o, fw, log := machine(t, nodetest.Credentials(ca, withReceiver(logsBlock), "node.example"))
 	o.Baked.LogShipping = true
 	if _, err := configure.Run(t.Context(), o); err != nil {
 		t.Fatal(err)
@@ -64,7 +65,7 @@ func TestLogsOfAnotherImage(t *testing.T) {
 		"with another port": {true, 443, "logs: receiver: port 19532, but this image allows port 443 only"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o, fw, _ := machine(t, nodetest.NewCA(t, nodetest.Today()).Credentials(withReceiver(logsBlock), "node.example"))
+			o, fw, _ := machine(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), withReceiver(logsBlock), "node.example"))
 			o.Baked.LogShipping, o.Baked.LogPort = c.ships, c.port
 			if _, err := configure.Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%v, want %q", err, c.want)
@@ -78,20 +79,20 @@ func TestLogsOfAnotherImage(t *testing.T) {
 
 // The shipper is restarted only for a new certificate of the node or a new CA of the receiver.
 func TestRenewedLogs(t *testing.T) {
-	r := &renewing{t: t, ca: nodetest.NewCA(t, nodetest.Today())}
-	r.o, _, _ = machine(t, r.ca.Credentials(withReceiver(strings.Replace(logsBlock, "\n}", "\n  ca = \"credential:strongroom.logs.ca\"\n}", 1)), "node.example", "127.0.0.1"))
+	r := &renewing{t: t, ca: certtest.NewCA(t, certtest.Today())}
+	r.o, _, _ = machine(t, nodetest.Credentials(r.ca, withReceiver(strings.Replace(logsBlock, "\n}", "\n  ca = \"credential:strongroom.logs.ca\"\n}", 1)), "node.example", "127.0.0.1"))
 	r.o.Baked.LogShipping = true
-	put(t, r.o.Credentials, node.CredentialLogsCA, string(nodetest.NewCA(t, nodetest.Today()).PEM))
+	put(t, r.o.Credentials, node.CredentialLogsCA, string(certtest.NewCA(t, certtest.Today()).PEM))
 	r.configure()
 	if done, err := r.renew(); err != nil || done.Logs {
 		t.Errorf("nothing is new: %+v, %v", done, err)
 	}
-	other := string(nodetest.NewCA(t, nodetest.Today()).PEM)
+	other := string(certtest.NewCA(t, certtest.Today()).PEM)
 	put(t, r.o.Credentials, node.CredentialLogsCA, other)
 	if done, err := r.renew(); err != nil || !done.Logs || done.TLS || read(t, r.o.Root, "run/hostcheck/logs/ca.crt") != other {
 		t.Errorf("a new CA: %+v, %v", done, err)
 	}
-	fresh := r.ca.Credentials(config, "node.example", "127.0.0.1")
+	fresh := nodetest.Credentials(r.ca, config, "node.example", "127.0.0.1")
 	r.offer(fresh.Material)
 	if done, err := r.renew(); err != nil || !done.Logs || !done.TLS {
 		t.Errorf("a new certificate: %+v, %v", done, err)

@@ -3,9 +3,7 @@
 package configure_test
 
 import (
-	"cmp"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -13,7 +11,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -22,9 +19,12 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/catalogue/settings/settingstest"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	serverconfig "github.com/strongroom/strongroom/internal/vault/config"
 )
 
@@ -34,24 +34,24 @@ type movedServer struct {
 	listeners []string // the API's first
 	token     string
 	blocks    string
-	log       *nodetest.Log
+	log       *proctest.Log
 	config    *serverconfig.Settings
-	consul    *nodetest.Log // the requests that Consul got
+	consul    *proctest.Log // the requests that Consul got
 }
 
 // start configures a node, and starts and unseals Vault with the result. Only paths and addresses are replaced.
 func (d deployment) start(t *testing.T) *movedServer {
 	t.Helper()
-	binary := os.Getenv("VAULT_RELEASE_BINARY")
+	binary := os.Getenv(servertest.VaultRelease)
 	if binary == "" && strings.Contains(d.blocks, "service_registration") {
 		t.Skip("VAULT_RELEASE_BINARY is not set, and this Vault was built without the registration in Consul")
 	}
-	ca := nodetest.NewCA(t, nodetest.Today())
-	pair, err := tls.X509KeyPair(ca.Issue(nodetest.Today(), "127.0.0.1"))
+	ca := certtest.NewCA(t, certtest.Today())
+	pair, err := tls.X509KeyPair(ca.Issue(certtest.Today(), "127.0.0.1"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &movedServer{blocks: d.blocks, log: &nodetest.Log{}, consul: &nodetest.Log{}}
+	s := &movedServer{blocks: d.blocks, consul: &proctest.Log{}}
 	consul := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(s.consul, "%s token=%s\n", r.URL.Path, r.Header.Get("X-Consul-Token"))
 		io.WriteString(w, "[]")
@@ -92,34 +92,21 @@ func (d deployment) start(t *testing.T) *movedServer {
 	}
 	put(t, o.Root, "moved.hcl", content)
 
-	process := exec.CommandContext(t.Context(), cmp.Or(binary, os.Getenv("VAULT_BINARY")), "server", "-config="+filepath.Join(o.Root, "moved.hcl"))
-	process.Env = []string{"HOME=" + o.Root, "CONSUL_HTTP_TOKEN_FILE=" + o.Root + "/run/vault/settings/" + render.ConsulTokenFile}
-	process.Stdout, process.Stderr = s.log, s.log
-	if err := process.Start(); err != nil {
-		t.Fatal(err)
+	if binary == "" {
+		binary = servertest.Binary(t, servertest.Vault)
 	}
+	consulToken := "CONSUL_HTTP_TOKEN_FILE=" + o.Root + "/run/vault/settings/" + render.ConsulTokenFile
+	s.log = servertest.Run(t, binary, filepath.Join(o.Root, "moved.hcl"), consulToken).Log
 	t.Cleanup(func() {
-		if _ = process.Wait(); t.Failed() {
-			t.Logf("%s\n%s", content, s.log)
+		if t.Failed() {
+			t.Log(content)
 		}
 	})
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(ca.PEM)
-	s.client = &http.Client{Timeout: 2 * time.Minute, Transport: &http.Transport{
-		TLSClientConfig: &tls.Config{RootCAs: roots, Certificates: []tls.Certificate{pair}}}}
-	nodetest.Eventually(t, "the server answers", time.Minute, func() error { return s.call("GET", "sys/init", "", nil) })
-	var keys struct {
-		Keys  []string
-		Token string `json:"root_token"`
-	}
-	if err := s.call("PUT", "sys/init", `{"secret_shares": 1, "secret_threshold": 1}`, &keys); err != nil {
-		t.Fatal(err)
-	}
-	s.token = keys.Token
-	if err := s.call("PUT", "sys/unseal", `{"key": "`+keys.Keys[0]+`"}`, nil); err != nil {
-		t.Fatal(err)
-	}
-	nodetest.Eventually(t, "the server is active", time.Minute, func() error { return s.call("GET", "sys/mounts", "", nil) })
+	client := servertest.NewClient("https://"+s.listeners[0], ca.PEM)
+	client.TLS.Certificates = []tls.Certificate{pair}
+	client.Activate(t)
+	s.client = client.HTTP
+	s.token = client.Token
 	return s
 }
 
@@ -170,7 +157,7 @@ func (s *movedServer) hasItsSettings(t *testing.T) {
 		}
 	}
 	if s.config.Below(settings.Consul) != "" {
-		nodetest.Eventually(t, "the server registers in Consul", time.Minute, func() error {
+		eventually.Succeeds(t, "the server registers in Consul", time.Minute, func() error {
 			want := "/v1/agent/service/register token=\n"
 			if strings.Contains(s.blocks, "consul.token") {
 				want = "/v1/agent/service/register token=" + consulToken

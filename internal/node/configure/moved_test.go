@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	serverconfig "github.com/strongroom/strongroom/internal/vault/config"
 )
 
@@ -53,7 +54,7 @@ func movedDeployments(t *testing.T) []deployment {
 const consulToken = "6f1ed002-ab55-4b8c-9d3e-0c1f5e2a7b44"
 
 // prepare returns a machine of the deployment's image. One CA is that of the cluster, of its clients and of Consul.
-func (d deployment) prepare(t *testing.T, ca *nodetest.CA) (configure.Options, *baseline.Baseline) {
+func (d deployment) prepare(t *testing.T, ca *certtest.CA) (configure.Options, *baseline.Baseline) {
 	t.Helper()
 	profile := checktest.Profile()
 	profile.Server, profile.Parameters = d.server, d.parameters
@@ -61,8 +62,8 @@ func (d deployment) prepare(t *testing.T, ca *nodetest.CA) (configure.Options, *
 	text := strings.NewReplacer("CONSUL", "consul.example:8501", "STATSD", "127.0.0.1:8125").Replace(d.blocks)
 	text = strings.NewReplacer(":8200", ":"+cmp.Or(d.parameters["api_port"], "8200"),
 		"firewall {", "firewall {\n  egress = [\"10.3.0.0/24\"]").Replace(config) + text
-	o, _, _ := machine(t, ca.Credentials(text, "node.example", "127.0.0.1"))
-	cert, key := ca.Issue(nodetest.Today(), "client.example")
+	o, _, _ := machine(t, nodetest.Credentials(ca, text, "node.example", "127.0.0.1"))
+	cert, key := ca.Issue(certtest.Today(), "client.example")
 	for name, content := range map[string]string{
 		"clients.ca": string(ca.PEM), "consul.ca": string(ca.PEM), "consul.token": consulToken + "\n", "seal.secret": "4711",
 		"consul.client.crt": string(cert), "consul.client.key": string(key),
@@ -104,7 +105,7 @@ func configured(t *testing.T, o configure.Options, b *baseline.Baseline) string 
 }
 
 func TestPublicDeploymentsPassTheGateWithAllTheirSettings(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	for _, d := range movedDeployments(t) {
 		t.Run(d.name, func(t *testing.T) {
 			o, b := d.prepare(t, ca)

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 const (
@@ -32,7 +33,7 @@ const (
 // immutable is a node with one port. It records the units that are started or restarted.
 func immutable(t *testing.T, document string) (configure.Options, *[]string, *bytes.Buffer) {
 	t.Helper()
-	o, _, log := machine(t, nodetest.NewCA(t, nodetest.Today()).Credentials(document, "node.example"))
+	o, _, log := machine(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), document, "node.example"))
 	for _, dir := range []string{"run/systemd/network", "run/hostcheck", "var/lib/hostcheck", "etc/chrony", "proc/sys/kernel"} {
 		if err := os.MkdirAll(filepath.Join(o.Root, dir), 0o755); err != nil {
 			t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // The kernel's own firewall, in a fresh network namespace, listed by the real nft.
@@ -19,7 +20,7 @@ func TestNftables(t *testing.T) {
 	if err != nil {
 		t.Skip("SKIPPED: nft is not installed (apt-get install nftables)")
 	}
-	if !inOwnNetwork(t) {
+	if !nstest.Inside(t) {
 		return
 	}
 

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/fetch"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // where is a machine that a data disk may be in.
@@ -110,7 +111,7 @@ func TestNodeID(t *testing.T) {
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			creds := nodetest.NewCA(t, nodetest.Today()).Credentials(config, "node.example")
+			creds := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config, "node.example")
 			o, _, _ := machine(t, creds)
 			c.first.becomes(t, &o)
 			if _, err := configure.Run(t.Context(), o); err != nil {

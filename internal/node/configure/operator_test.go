@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 const operatorBlock = `
@@ -26,7 +27,7 @@ operator {
 type operated struct {
 	configure.Options
 	t                  *testing.T
-	cluster, operators *nodetest.CA
+	cluster, operators *certtest.CA
 	sets               map[string]int
 }
 
@@ -38,9 +39,9 @@ func (m *operated) Replace(sets []configure.Set) error {
 }
 
 func newOperated(t *testing.T) *operated {
-	m := &operated{t: t, cluster: nodetest.NewCA(t, nodetest.Today()), operators: nodetest.NewCA(t, nodetest.Today())}
+	m := &operated{t: t, cluster: certtest.NewCA(t, certtest.Today()), operators: certtest.NewCA(t, certtest.Today())}
 	var fw *firewall
-	m.Options, fw, _ = machine(t, m.cluster.Credentials(config+operatorBlock, "node.example"))
+	m.Options, fw, _ = machine(t, nodetest.Credentials(m.cluster, config+operatorBlock, "node.example"))
 	m.Firewall, m.Baked.OperatorPort, m.sets = replacing{fw, m.Replace}, 9811, map[string]int{}
 	put(t, m.Root, "etc/group", read(t, m.Root, "etc/group")+strings.Replace(read(t, m.Root, "etc/group"), "openbao", "hostcheck-operator", 1))
 	m.provide(node.CredentialOperatorCA, string(m.operators.PEM))
@@ -167,10 +168,10 @@ func TestOperatorBlockIsRefused(t *testing.T) {
 			m.provide(node.CredentialOperatorCA, string(m.operators.PEM)+string(m.cluster.PEM))
 		},
 		"or its issuer": func(m *operated) {
-			m.provide(node.CredentialCA, string(m.operators.Intermediate(nodetest.Today()).PEM))
+			m.provide(node.CredentialCA, string(m.operators.Intermediate(certtest.Today()).PEM))
 		},
 		"is not a CA": func(m *operated) {
-			leaf, _ := m.operators.Issue(nodetest.Today(), "holder")
+			leaf, _ := m.operators.Issue(certtest.Today(), "holder")
 			m.provide(node.CredentialOperatorCA, string(leaf))
 		},
 		node.CredentialOperatorCA: func(m *operated) { m.provide(node.CredentialOperatorCA, "") },
@@ -193,8 +194,8 @@ func TestRenewReadsTheOperatorsCAAndEndorsesAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, before, _ := m.api()
-	both := string(m.operators.PEM) + string(nodetest.NewCA(t, nodetest.Today()).PEM)
-	cert, key := m.cluster.Issue(nodetest.Validity{From: time.Now().Add(-time.Minute), Until: time.Now().Add(20 * time.Hour)}, "node.example")
+	both := string(m.operators.PEM) + string(certtest.NewCA(t, certtest.Today()).PEM)
+	cert, key := m.cluster.Issue(certtest.Validity{From: time.Now().Add(-time.Minute), Until: time.Now().Add(20 * time.Hour)}, "node.example")
 	m.provide(node.CredentialOperatorCA, both)
 	m.provide(node.CredentialCert, string(cert))
 	m.provide(node.CredentialKey, string(key))

@@ -12,12 +12,13 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 const license = "license { key = \"file:/etc/license\" }\n"
 
 func TestAttemptsOrderOneCertificate(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	hcl := strings.NewReplacer("METHOD", "gcp", "ROLE", "node").Replace(issuing) + license
 	o, _, _ := machine(t, node.Credentials{Config: []byte(hcl), Material: reference.Material{CA: ca.PEM}})
 	o.Resolve = func(text string) (string, error) {
@@ -26,7 +27,7 @@ func TestAttemptsOrderOneCertificate(t *testing.T) {
 	orders := 0
 	o.Issue = func(_ context.Context, _ node.Issuer, _ reference.Reader, names []string) ([]byte, reference.Secret, error) {
 		orders++
-		cert, key := ca.Issue(nodetest.Today(), names...)
+		cert, key := ca.Issue(certtest.Today(), names...)
 		return cert, reference.NewSecret(key), nil
 	}
 	for range 3 {
@@ -69,7 +70,7 @@ func TestCertificateIsRenewedWhileAnotherSourceIsAway(t *testing.T) {
 	if err := os.Remove(r.o.Root + "/etc/license"); err != nil {
 		t.Fatal(err)
 	}
-	fresh := r.ca.Credentials("", "node.example").Material
+	fresh := nodetest.Credentials(r.ca, "", "node.example").Material
 	r.offer(fresh)
 	done, err := r.renew()
 	if server, _ := r.shown(); !done.TLS || server != string(fresh.Cert) {
@@ -94,7 +95,7 @@ func TestExpiredCertificateStopsOnlyANewNode(t *testing.T) {
 	r.o.Now = later
 	r.configure()
 
-	r.offer(r.ca.Credentials("", "other.example").Material)
+	r.offer(nodetest.Credentials(r.ca, "", "other.example").Material)
 	if _, err := configure.Run(t.Context(), r.o); err == nil || !strings.Contains(err.Error(), "is not valid for node.example") {
 		t.Errorf("an expired certificate for another name: %v", err)
 	}

@@ -11,11 +11,12 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/outbound"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 func TestTheProxyBlockIsAppliedAndRemoved(t *testing.T) {
 	const block = "\nproxy {\n  url = \"http://proxy.example.net:3128\"\n  credentials = \"credential:strongroom.proxy\"\n}\n"
-	o, _, _ := machine(t, nodetest.NewCA(t, nodetest.Today()).Credentials(config+block, "node.example"))
+	o, _, _ := machine(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config+block, "node.example"))
 	group := read(t, o.Root, "etc/group")
 	put(t, o.Root, "etc/group", group+strings.Replace(group, "openbao", "hostcheck-diagnose", 1))
 	put(t, o.Credentials, "strongroom.proxy", "vault:o'pen se@same\n")

@@ -15,13 +15,17 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 	"github.com/strongroom/strongroom/internal/vault/release"
 )
 
 func TestPKCS11GetsTheBakedPluginAndLibraryAndItsPINByFile(t *testing.T) {
 	const block = "seal \"pkcs11\" {\n  token_label = \"bao\"\n  key_label = \"root\"\n  pin = \"credential:strongroom.seal.secret\"\n}\n"
 	digest := strings.Repeat("1", 64)
-	o, _, log := machine(t, nodetest.NewCA(t, nodetest.Today()).Credentials(config+block, "node.example"))
+	o, _, log := machine(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config+block, "node.example"))
 	put(t, o.Credentials, "strongroom.seal.secret", "user:PLANTED pin\n")
 	o.Server, o.Release = openbao, func(string) (release.Version, error) { return release.SealPlugins.Since, nil }
 	o.Baked.Parameters = map[string]string{plugins.LibraryParameter: "/opt/hsm/hsm.so"}
@@ -49,16 +53,13 @@ func TestPKCS11GetsTheBakedPluginAndLibraryAndItsPINByFile(t *testing.T) {
 
 // The commands are those of docs/plugins.md.
 func TestPluginIsRegisteredAndUpgradedAsInTheManual(t *testing.T) {
-	binary := os.Getenv("VAULT_BINARY")
-	if binary == "" {
-		t.Skip("SKIPPED, NOTHING WAS PROVEN: VAULT_BINARY is not set")
-	}
-	older, err := os.ReadFile(nodetest.Tool(t, "vault-plugin-example"))
+	binary := servertest.Binary(t, servertest.Vault)
+	older, err := os.ReadFile(tooltest.Build(t, "vault-plugin-example"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	ca := nodetest.NewCA(t, nodetest.Today())
-	o, _, _ := machine(t, ca.Credentials(config, "node.example", "127.0.0.1"))
+	ca := certtest.NewCA(t, certtest.Today())
+	o, _, _ := machine(t, nodetest.Credentials(ca, config, "node.example", "127.0.0.1"))
 	files, digests := fstest.MapFS{}, map[string]string{}
 	var list []plugins.Plugin
 	for version, program := range map[string][]byte{"v1.2.0": older, "v1.3.0": append(older[:len(older):len(older)], 0)} {
@@ -74,21 +75,15 @@ func TestPluginIsRegisteredAndUpgradedAsInTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	path, address := local(t, o.Root, vault, read(t, o.Root, vault.Config), plugins.Directory(vault), directory)
-	startServer(t, binary, nil, "-config="+path)
-	api := client{address: address, http: trusting(ca.PEM)}
-	api.wait(t, http.StatusNotImplemented)
-	var keys struct {
-		Keys      []string `json:"keys"`
-		RootToken string   `json:"root_token"`
-	}
-	api.call(t, http.MethodPut, "sys/init", map[string]any{"secret_shares": 1, "secret_threshold": 1}, &keys)
-	api.call(t, http.MethodPut, "sys/unseal", map[string]any{"key": keys.Keys[0]}, nil)
-	api.wait(t, http.StatusOK)
+	servertest.Run(t, binary, path)
+	api := servertest.NewClient(address, ca.PEM)
+	api.AwaitHealth(t, http.StatusNotImplemented)
+	api.Activate(t)
 
 	run := func(line string) string {
 		t.Helper()
 		command := exec.CommandContext(t.Context(), binary, strings.Fields(line)...)
-		command.Env = []string{"VAULT_ADDR=" + address, "VAULT_TOKEN=" + keys.RootToken, "VAULT_CACERT_BYTES=" + string(ca.PEM), "HOME=" + o.Root}
+		command.Env = []string{"VAULT_ADDR=" + address, "VAULT_TOKEN=" + api.Token, "VAULT_CACERT_BYTES=" + string(ca.PEM), "HOME=" + o.Root}
 		out, err := command.CombinedOutput()
 		if err != nil {
 			t.Fatalf("vault %s: %v\n%s", line, err, out)
@@ -104,7 +99,7 @@ func TestPluginIsRegisteredAndUpgradedAsInTheManual(t *testing.T) {
 	register("v1.3.0")
 	run("secrets tune -plugin-version=v1.3.0 acme/")
 	run("plugin reload -type=secret -plugin=acme -scope=global")
-	nodetest.Eventually(t, "the new version serves the mount", time.Minute, func() error {
+	eventually.Succeeds(t, "the new version serves the mount", time.Minute, func() error {
 		if command := run("read -field=command acme/process"); !strings.HasSuffix(command, "/acme-v1.3.0") {
 			return fmt.Errorf("%s serves it", command)
 		}

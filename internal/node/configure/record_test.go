@@ -21,6 +21,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 var record = flag.String("record", "", "directory for the files that TestRecordData writes")
@@ -81,7 +83,7 @@ retire "aws" {
 
 // TestRecordData configures a node, and stores what it and its Vault have written: internal/conventions/surface/testdata/data/README.md.
 func TestRecordData(t *testing.T) {
-	binary := os.Getenv("VAULT_BINARY")
+	binary := os.Getenv(servertest.Vault)
 	if *record == "" || binary == "" {
 		t.Fatal("set VAULT_BINARY, and -record DIRECTORY after -args")
 	}
@@ -90,28 +92,21 @@ func TestRecordData(t *testing.T) {
 		t.Fatal(err)
 	}
 	recipient := identity.Recipient().String()
-	ca := nodetest.NewCA(t, nodetest.Today())
-	o, _, _ := machine(t, ca.Credentials(strings.ReplaceAll(recorded, "RECIPIENT", recipient), "node.example", "127.0.0.1"))
+	ca := certtest.NewCA(t, certtest.Today())
+	o, _, _ := machine(t, nodetest.Credentials(ca, strings.ReplaceAll(recorded, "RECIPIENT", recipient), "node.example", "127.0.0.1"))
 	id, err := configure.Run(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}
 	path, address := local(t, o.Root, vault, read(t, o.Root, vault.Config))
-	stop := startServer(t, binary, nil, "-config="+path)
-	c := client{address: address, http: trusting(ca.PEM)}
-	c.wait(t, http.StatusNotImplemented)
-	var keys struct {
-		Unseal []string `json:"keys_base64"`
-		Token  string   `json:"root_token"`
-	}
-	c.call(t, http.MethodPut, "sys/init", map[string]any{"secret_shares": 1, "secret_threshold": 1}, &keys)
-	c.call(t, http.MethodPut, "sys/unseal", map[string]any{"key": keys.Unseal[0]}, nil)
-	c.wait(t, http.StatusOK)
-	c.token = keys.Token
-	c.call(t, http.MethodPost, "sys/mounts/kv", map[string]any{"type": "kv"}, nil)
-	c.call(t, http.MethodPost, "kv/canary", map[string]any{"sings": "yes"}, nil)
+	process := servertest.Run(t, binary, path)
+	c := servertest.NewClient(address, ca.PEM)
+	c.AwaitHealth(t, http.StatusNotImplemented)
+	key := c.Activate(t)
+	c.Call(t, http.MethodPost, "sys/mounts/kv", map[string]any{"type": "kv"}, nil)
+	c.Call(t, http.MethodPost, "kv/canary", map[string]any{"sings": "yes"}, nil)
 	taker := snapshot.Taker{Options: snapshot.Options{
-		Source:     cluster.NewSource(address, "node.example", string(ca.PEM), nil, cluster.NewSession(reference.NewSecret([]byte(keys.Token)), nil, nil)),
+		Source:     cluster.NewSource(address, "node.example", string(ca.PEM), nil, cluster.NewSession(reference.NewSecret([]byte(c.Token)), nil, nil)),
 		Sinks:      []snapshot.Sink{snapshot.File{Directory: filepath.Join(*record, "snapshots")}},
 		Recipients: id.Snapshot.Recipients, Every: id.Snapshot.Every, Retention: snapshot.Retention{For: time.Hour, Least: 1},
 		ClusterName: id.ClusterName, NodeID: id.NodeID, Server: vault.ID, Now: time.Now, Log: slog.Default(),
@@ -119,13 +114,13 @@ func TestRecordData(t *testing.T) {
 	if _, err := taker.Run(t.Context(), true); err != nil {
 		t.Fatal(err)
 	}
-	stop()
+	process.Stop(os.Interrupt)
 	if out, err := exec.Command("tar", "-czf", filepath.Join(*record, "raft.tar.gz"), "-C", filepath.Join(o.Root, "data"), ".").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
 	for name, content := range map[string]string{
 		"node-id": read(t, o.Root, configure.NodeIDPath), "node.json": read(t, o.Root, node.IdentityPath), "vault.hcl": read(t, o.Root, vault.Config),
-		"age-identity.txt": identity.String() + "\n", "unseal-key": keys.Unseal[0] + "\n", "root-token": keys.Token + "\n",
+		"age-identity.txt": identity.String() + "\n", "unseal-key": key + "\n", "root-token": c.Token + "\n",
 	} {
 		put(t, *record, name, content)
 	}

@@ -20,6 +20,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 const register12 = "sys/class/tpm/tpm0/pcr-sha256/12"
@@ -29,7 +30,7 @@ const secureBootOn = "sys/firmware/efi/efivars/SecureBoot-8be4df61-93ca-11d2-aa0
 // guarded is a machine that was configured, and that can guard a key.
 func guarded(t *testing.T, recovery string) configure.Options {
 	t.Helper()
-	creds := nodetest.NewCA(t, nodetest.Today()).Credentials(config+recovery, "node.example")
+	creds := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config+recovery, "node.example")
 	o, _, _ := machine(t, creds)
 	if _, err := configure.Run(t.Context(), o); err != nil {
 		t.Fatal(err)

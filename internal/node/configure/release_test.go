@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/vault/release"
 )
 
@@ -36,7 +37,7 @@ func TestReleases(t *testing.T) {
 		"unknown":                    {block: gcpSeal, config: "seal \"gcpckms\" {", warning: "cannot tell the version of OpenBao"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o, _, log := machine(t, nodetest.NewCA(t, nodetest.Today()).Credentials(config+c.block, "node.example"))
+			o, _, log := machine(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config+c.block, "node.example"))
 			if err := os.WriteFile(filepath.Join(o.Credentials, "strongroom.seal.key"), []byte(strings.Repeat("k", 32)), 0o600); err != nil {
 				t.Fatal(err)
 			}

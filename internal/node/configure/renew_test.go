@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -18,22 +17,25 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // renewing is a configured node whose references can change.
 type renewing struct {
 	t        *testing.T
 	o        configure.Options
-	ca       *nodetest.CA
+	ca       *certtest.CA
 	reloads  int
 	failing  error // of a reload
 	reloaded func()
 }
 
 func newRenewing(t *testing.T, seal string) *renewing {
-	r := &renewing{t: t, ca: nodetest.NewCA(t, nodetest.Today())}
-	r.o, _, _ = machine(t, r.ca.Credentials(config+seal, "node.example", "127.0.0.1"))
+	r := &renewing{t: t, ca: certtest.NewCA(t, certtest.Today())}
+	r.o, _, _ = machine(t, nodetest.Credentials(r.ca, config+seal, "node.example", "127.0.0.1"))
 	return r
 }
 
@@ -80,7 +82,7 @@ func TestRenew(t *testing.T) {
 	}
 
 	// The next run repeats a failed reload.
-	fresh := r.ca.Credentials("", "node.example").Material
+	fresh := nodetest.Credentials(r.ca, "", "node.example").Material
 	r.offer(fresh)
 	r.failing = errors.New("boom")
 	if done, err := r.renew(); err == nil || done.TLS || !strings.Contains(err.Error(), "cannot reload Vault with the new TLS material: boom") {
@@ -103,8 +105,8 @@ func TestRenew(t *testing.T) {
 	}
 
 	// The agent's identity gets a new CA too.
-	other := nodetest.NewCA(t, nodetest.Today())
-	r.offer(other.Credentials("", "node.example").Material)
+	other := certtest.NewCA(t, certtest.Today())
+	r.offer(nodetest.Credentials(other, "", "node.example").Material)
 	if done, err := r.renew(); err != nil || !done.TLS || !strings.Contains(read(t, r.o.Root, node.IdentityPath), strings.ReplaceAll(string(other.PEM[30:60]), "\n", `\n`)) {
 		t.Errorf("another CA: %+v, %v", done, err)
 	}
@@ -117,29 +119,29 @@ func TestRenewRefuses(t *testing.T) {
 		offer func(r *renewing) reference.Material
 		want  string
 	}{
-		"another host": {func(r *renewing) reference.Material { return r.ca.Credentials("", "other.example").Material }, "not valid for node.example"},
+		"another host": {func(r *renewing) reference.Material { return nodetest.Credentials(r.ca, "", "other.example").Material }, "not valid for node.example"},
 		"certificate of another CA": {func(r *renewing) reference.Material {
-			m := nodetest.NewCA(t, nodetest.Today()).Credentials("", "node.example").Material
+			m := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), "", "node.example").Material
 			m.CA = r.ca.PEM
 			return m
 		}, "does not chain up to"},
 		"key of another": {func(r *renewing) reference.Material {
-			m := r.ca.Credentials("", "node.example").Material
-			m.Key = r.ca.Credentials("", "node.example").Key
+			m := nodetest.Credentials(r.ca, "", "node.example").Material
+			m.Key = nodetest.Credentials(r.ca, "", "node.example").Key
 			return m
 		}, "does not match"},
 		"expired": {func(r *renewing) reference.Material {
-			cert, key := r.ca.Issue(nodetest.Validity{From: time.Now().Add(-2 * time.Hour), Until: time.Now().Add(-time.Hour)}, "node.example")
+			cert, key := r.ca.Issue(certtest.Validity{From: time.Now().Add(-2 * time.Hour), Until: time.Now().Add(-time.Hour)}, "node.example")
 			return reference.Material{Cert: cert, Key: reference.NewSecret(key), CA: r.ca.PEM}
 		}, "expired at"},
 		"of next year": {func(r *renewing) reference.Material {
-			future := nodetest.NewCA(t, nodetest.Validity{From: time.Now().Add(year), Until: time.Now().Add(2 * year)})
-			cert, key := future.Issue(nodetest.Validity{From: time.Now().Add(year), Until: time.Now().Add(2 * year)}, "node.example")
+			future := certtest.NewCA(t, certtest.Validity{From: time.Now().Add(year), Until: time.Now().Add(2 * year)})
+			cert, key := future.Issue(certtest.Validity{From: time.Now().Add(year), Until: time.Now().Add(2 * year)}, "node.example")
 			return reference.Material{Cert: cert, Key: reference.NewSecret(key), CA: future.PEM}
 		}, "not valid before"},
 		"nothing": {func(*renewing) reference.Material { return reference.Material{} }, "cannot read credential strongroom.tls.crt: empty value"},
 		"damaged": {func(r *renewing) reference.Material {
-			m := r.ca.Credentials("", "node.example").Material
+			m := nodetest.Credentials(r.ca, "", "node.example").Material
 			m.Cert = []byte("x")
 			return m
 		}, "no PEM certificate found"},
@@ -163,7 +165,7 @@ func TestRenewRefuses(t *testing.T) {
 func TestRenewSeal(t *testing.T) {
 	r := newRenewing(t, seals["transit"].block)
 	put(t, r.o.Credentials, "strongroom.seal.ca", string(r.ca.PEM))
-	cert, key := r.ca.Issue(nodetest.Today(), "a")
+	cert, key := r.ca.Issue(certtest.Today(), "a")
 	put(t, r.o.Credentials, "strongroom.seal.client.crt", string(cert))
 	put(t, r.o.Credentials, "strongroom.seal.client.key", string(key))
 	put(t, r.o.Credentials, "strongroom.seal.token", "first")
@@ -183,10 +185,7 @@ func TestRenewSeal(t *testing.T) {
 
 // A real server shows the renewed certificate after SIGHUP, which is how its unit is reloaded, and does not restart.
 func TestServerShowsTheRenewedCertificate(t *testing.T) {
-	binary := os.Getenv("VAULT_BINARY")
-	if binary == "" {
-		t.Skip("SKIPPED, NOTHING WAS PROVEN: VAULT_BINARY is not set")
-	}
+	binary := servertest.Binary(t, servertest.Vault)
 	r := newRenewing(t, "")
 	r.configure()
 	if err := os.Mkdir(filepath.Join(r.o.Root, "data"), 0o700); err != nil {
@@ -198,15 +197,11 @@ func TestServerShowsTheRenewedCertificate(t *testing.T) {
 		vault.Run, filepath.Join(r.o.Root, vault.Run), `"`+vault.Data+`"`, `"`+filepath.Join(r.o.Root, "data")+`"`,
 		`"[::]:8200"`, fmt.Sprintf(`"127.0.0.1:%d"`, api), `"[::]:8201"`, fmt.Sprintf(`"127.0.0.1:%d"`, cluster),
 	).Replace(read(t, r.o.Root, vault.Config)))
-	server := exec.Command(binary, "server", "-config="+filepath.Join(r.o.Root, "server.hcl"))
-	if err := server.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = server.Process.Kill(); _ = server.Wait() })
-	c := client{address: fmt.Sprintf("https://127.0.0.1:%d", api), http: trusting(r.ca.PEM)}
-	c.wait(t, http.StatusNotImplemented)
+	server := servertest.Run(t, binary, filepath.Join(r.o.Root, "server.hcl"))
+	c := servertest.NewClient(fmt.Sprintf("https://127.0.0.1:%d", api), r.ca.PEM)
+	c.AwaitHealth(t, http.StatusNotImplemented)
 	serial := func() string {
-		conn, err := tls.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", api), c.http.Transport.(*http.Transport).TLSClientConfig)
+		conn, err := tls.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", api), c.TLS)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -214,16 +209,12 @@ func TestServerShowsTheRenewedCertificate(t *testing.T) {
 		return conn.ConnectionState().PeerCertificates[0].SerialNumber.String()
 	}
 	before := serial()
-	r.offer(r.ca.Credentials("", "node.example", "127.0.0.1").Material)
-	r.reloaded = func() { r.failing = server.Process.Signal(syscall.SIGHUP) }
+	r.offer(nodetest.Credentials(r.ca, "", "node.example", "127.0.0.1").Material)
+	r.reloaded = func() { r.failing = server.Signal(syscall.SIGHUP) }
 	if done, err := r.renew(); err != nil || !done.TLS {
 		t.Fatal(done, err)
 	}
-	for deadline := time.Now().Add(20 * time.Second); serial() == before; time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the server still shows the old certificate")
-		}
-	}
+	eventually.True(t, "the server shows the new certificate", 20*time.Second, func() bool { return serial() != before })
 }
 
 // The server reads a new licence when it is reloaded.

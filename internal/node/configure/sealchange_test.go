@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 const twoSeals = `
@@ -27,7 +28,7 @@ seal "transit" {
 `
 
 func TestTwoSealsHaveTheirOwnSecretsAndAreBothChecked(t *testing.T) {
-	o, _, _ := machine(t, nodetest.NewCA(t, nodetest.Today()).Credentials(config+twoSeals, "node.example", "127.0.0.1"))
+	o, _, _ := machine(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config+twoSeals, "node.example", "127.0.0.1"))
 	put(t, o.Credentials, "strongroom.seal2.token", "new")
 	if _, err := configure.Run(t.Context(), o); err == nil || !strings.Contains(err.Error(), "disabled seal: token") {
 		t.Errorf("without the token of the old seal: %v", err)

@@ -3,18 +3,16 @@
 package configure_test
 
 import (
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // OpenBao unseals itself with a seal that is a plugin of the image.
 func TestServerUnsealsWithPlugin(t *testing.T) {
-	binary := os.Getenv("OPENBAO_BINARY")
-	if binary == "" {
-		t.Skip("SKIPPED, NOTHING WAS PROVEN: OPENBAO_BINARY is not set")
-	}
+	binary := servertest.Binary(t, servertest.OpenBao)
 	if out, err := exec.Command("../../../tools/build", "openbao-awskms").CombinedOutput(); err != nil {
 		t.Fatalf("tools/build openbao-awskms: %v\n%s", err, out)
 	}

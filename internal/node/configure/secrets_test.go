@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // planted is what is looked for: a secret by its own text, and what it becomes in other forms.
@@ -49,7 +50,7 @@ func keptSecrets(p server.Product) map[string]fs.FileMode {
 
 // With any configuration and any error, no secret gets into a log, an error, or another file than its own.
 func TestSecretsStayWhereTheyBelong(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	type kase struct {
 		product server.Product
 		block   string
@@ -104,7 +105,7 @@ telemetry { basic_auth = { a = "credential:strongroom.metrics.bcrypt" } }`, edit
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			creds := ca.Credentials(config+c.block, "node.example")
+			creds := nodetest.Credentials(ca, config+c.block, "node.example")
 			o, _, log := machine(t, creds)
 			o.Server = c.product
 			secrets := planted{}
@@ -136,9 +137,9 @@ telemetry { basic_auth = { a = "credential:strongroom.metrics.bcrypt" } }`, edit
 }
 
 // plant writes a recognizable value to every credential.
-func plant(t *testing.T, ca *nodetest.CA, dir string, secrets planted) {
+func plant(t *testing.T, ca *certtest.CA, dir string, secrets planted) {
 	t.Helper()
-	cert, key := ca.Issue(nodetest.Today(), "client")
+	cert, key := ca.Issue(certtest.Today(), "client")
 	for _, name := range node.CredentialNames {
 		value := []byte("PLANTED-" + name + "-0123456789abcdef")
 		switch name {

@@ -1,9 +1,7 @@
 package configure_test
 
 import (
-	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -29,9 +27,11 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	serverconfig "github.com/strongroom/strongroom/internal/vault/config"
 )
 
@@ -201,19 +201,9 @@ func TestUploadTimeoutComesFromTheBaseline(t *testing.T) {
 // The real server starts with the rendered file, apart from where things lie on this machine,
 // and answers as the file says.
 func TestServerAcceptsTheConfig(t *testing.T) {
-	for _, c := range []struct {
-		product       server.Product
-		variable, who string
-	}{
-		{vault, "VAULT_BINARY", "`make test` sets it"},
-		{openbao, "OPENBAO_BINARY", "OpenBao cannot be built from its Go module; set it to a bao of 2.6 or later"},
-	} {
-		t.Run(c.product.ID, func(t *testing.T) {
-			binary := os.Getenv(c.variable)
-			if binary == "" {
-				t.Skipf("SKIPPED, NOTHING WAS PROVEN: %s is not set: %s", c.variable, c.who)
-			}
-			acceptsTheConfig(t, c.product, binary)
+	for _, product := range server.Products {
+		t.Run(product.ID, func(t *testing.T) {
+			acceptsTheConfig(t, product, servertest.Binary(t, servertest.Products[product.ID]))
 		})
 	}
 }
@@ -221,8 +211,8 @@ func TestServerAcceptsTheConfig(t *testing.T) {
 func acceptsTheConfig(t *testing.T, product server.Product, binary string) {
 	dir := t.TempDir()
 	// diagnose warns of a certificate that ends within a month.
-	season := nodetest.Validity{From: time.Now().Add(-time.Hour), Until: time.Now().Add(90 * 24 * time.Hour)}
-	ca := nodetest.NewCA(t, season)
+	season := certtest.Validity{From: time.Now().Add(-time.Hour), Until: time.Now().Add(90 * 24 * time.Hour)}
+	ca := certtest.NewCA(t, season)
 	cert, key := ca.Issue(season, "vault-1.example.net", "127.0.0.1")
 	for path, content := range map[string][]byte{"tls.crt": cert, "tls.key": key} {
 		if err := os.WriteFile(filepath.Join(dir, path), content, 0o600); err != nil {
@@ -257,42 +247,18 @@ func acceptsTheConfig(t *testing.T, product server.Product, binary string) {
 		}
 	}
 
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	var log strings.Builder
-	server := exec.CommandContext(ctx, binary, "server", "-config="+path)
-	server.Stdout, server.Stderr = &log, &log
-	if err := server.Start(); err != nil {
-		t.Fatal(err)
+	client := servertest.NewClient(fmt.Sprintf("https://127.0.0.1:%d", api), ca.PEM)
+	servertest.Run(t, binary, path).Await(t, "the server responds", client.Ping)
+	resp, err := client.HTTP.Get(client.URL + "/v1/sys/health")
+	must.NoError(t, err)
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusNotImplemented {
+		t.Errorf("health of a fresh node is %d, want 501 (not initialised)", resp.StatusCode)
 	}
-	exited := make(chan error, 1)
-	go func() { exited <- server.Wait() }()
-	t.Cleanup(func() { _ = server.Process.Kill() })
-
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(ca.PEM)
-	client := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
-	for {
-		resp, err := client.Get(fmt.Sprintf("https://127.0.0.1:%d/v1/sys/health", api))
-		if err == nil {
-			defer resp.Body.Close()
-			if resp.StatusCode != http.StatusNotImplemented {
-				t.Errorf("health of a fresh node is %d, want 501 (not initialised)", resp.StatusCode)
-			}
-			if got := resp.Header.Get("Strict-Transport-Security"); got != "max-age=31536000" {
-				t.Errorf("Strict-Transport-Security is %q", got)
-			}
-			break
-		}
-		select {
-		case err := <-exited:
-			t.Fatalf("the server ended: %v\n%s", err, log.String())
-		case <-ctx.Done():
-			t.Fatalf("no response from the server: %v", err)
-		case <-time.After(100 * time.Millisecond):
-		}
+	if got := resp.Header.Get("Strict-Transport-Security"); got != "max-age=31536000" {
+		t.Errorf("Strict-Transport-Security is %q", got)
 	}
-	old := &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}
+	old := &tls.Config{RootCAs: client.TLS.RootCAs, MinVersion: tls.VersionTLS10, MaxVersion: tls.VersionTLS11}
 	if conn, err := tls.Dial("tcp", fmt.Sprintf("127.0.0.1:%d", api), old); err == nil {
 		conn.Close()
 		t.Error("the server speaks TLS 1.1")

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/node/configure"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 var withConsul = deployment{server: "vault", blocks: `server {
@@ -24,7 +24,7 @@ var withConsul = deployment{server: "vault", blocks: `server {
 const tokenFile = "run/vault/settings/consul-token.secret"
 
 func TestConsulTokenIsOnlyInItsFile(t *testing.T) {
-	o, b := withConsul.prepare(t, nodetest.NewCA(t, nodetest.Today()))
+	o, b := withConsul.prepare(t, certtest.NewCA(t, certtest.Today()))
 	var log strings.Builder
 	o.Log = slog.New(slog.NewTextHandler(&log, nil))
 	elsewhere := configured(t, o, b) + read(t, o.Root, "run/hostcheck/node.json") + log.String()
@@ -37,8 +37,8 @@ func TestConsulTokenIsOnlyInItsFile(t *testing.T) {
 }
 
 func TestWrongFilesOfTheServerBlockAreRefused(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	_, otherKey := ca.Issue(nodetest.Today(), "other.example")
+	ca := certtest.NewCA(t, certtest.Today())
+	_, otherKey := ca.Issue(certtest.Today(), "other.example")
 	for credential, c := range map[string]struct{ content, want string }{
 		"consul.client.key": {string(otherKey), "tls_key_file is not the key of tls_cert_file"},
 		"consul.client.crt": {"hunter2", "server: service_registration.consul.tls_cert_file"},
@@ -54,7 +54,7 @@ func TestWrongFilesOfTheServerBlockAreRefused(t *testing.T) {
 }
 
 func TestRenewalReplacesTheConsulTokenUntilTheServerHasReloaded(t *testing.T) {
-	o, b := withConsul.prepare(t, nodetest.NewCA(t, nodetest.Today()))
+	o, b := withConsul.prepare(t, certtest.NewCA(t, certtest.Today()))
 	configured(t, o, b)
 	put(t, o.Credentials, "strongroom.consul.token", "the-next-token")
 	for _, step := range []struct {

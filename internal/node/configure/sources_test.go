@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // The result does not depend on the source of node.hcl.
@@ -58,7 +59,7 @@ func TestRunFromEverySource(t *testing.T) {
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			creds := nodetest.NewCA(t, nodetest.Today()).Credentials(config, "node.example")
+			creds := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config, "node.example")
 			creds.Config = nil
 			o, fw, log := machine(t, creds)
 			for _, dir := range []string{"var/lib/hostcheck", "run/systemd/netif/leases", "sys/class/dmi/id", "usr/lib/strongroom"} {
@@ -113,7 +114,7 @@ func configServer(t *testing.T, o *configure.Options) string {
 
 // The firewall is closed again when the document could not be had, and the node stays without one.
 func TestRunClosesTheFirewallBehindAFailure(t *testing.T) {
-	creds := nodetest.NewCA(t, nodetest.Today()).Credentials(config, "node.example")
+	creds := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config, "node.example")
 	creds.Config = nil
 	o, fw, _ := machine(t, creds)
 	for _, dir := range []string{"run/systemd/netif/leases", "usr/lib/strongroom"} {
@@ -122,7 +123,7 @@ func TestRunClosesTheFirewallBehindAFailure(t *testing.T) {
 		}
 	}
 	url := configServer(t, &o)
-	put(t, o.Root, reference.ConfigServerCAPath, string(nodetest.NewCA(t, nodetest.Today()).PEM)) // another one
+	put(t, o.Root, reference.ConfigServerCAPath, string(certtest.NewCA(t, certtest.Today()).PEM)) // another one
 	put(t, o.Root, "run/systemd/netif/leases/2", "OPTION_224="+hex.EncodeToString([]byte(url))+"\n")
 	_, err := configure.Run(t.Context(), o)
 	if err == nil || !strings.Contains(err.Error(), "untrusted server certificate") || strings.Contains(err.Error(), "hush") {

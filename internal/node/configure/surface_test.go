@@ -11,11 +11,13 @@ import (
 	"github.com/strongroom/strongroom/internal/conventions/surface"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // A node stays who it is when it starts from the image of a later release.
 func TestOldNodeID(t *testing.T) {
-	o, _, _ := machine(t, nodetest.NewCA(t, nodetest.Today()).Credentials(config, "node.example"))
+	o, _, _ := machine(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), config, "node.example"))
 	cloud.becomes(t, &o)
 	if err := os.MkdirAll(filepath.Join(o.Root, "var/lib/hostcheck"), 0o755); err != nil {
 		t.Fatal(err)
@@ -31,16 +33,13 @@ func TestOldNodeID(t *testing.T) {
 
 // Vault opens the data of an old node and returns its secret: with the vault.hcl of then, and with the one that configure writes at the next boot.
 func TestOldRaft(t *testing.T) {
-	binary := os.Getenv("VAULT_BINARY")
-	if binary == "" {
-		t.Skip("SKIPPED, NOTHING WAS PROVEN: VAULT_BINARY is not set")
-	}
+	binary := servertest.Binary(t, servertest.Vault)
 	was := surface.Directory(t, "node")
 	oldConfig := read(t, was, "vault.hcl")
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	for _, name := range []string{"old vault.hcl", "new vault.hcl"} {
 		t.Run(name, func(t *testing.T) {
-			o, _, _ := machine(t, ca.Credentials(config, "node.example", "127.0.0.1"))
+			o, _, _ := machine(t, nodetest.Credentials(ca, config, "node.example", "127.0.0.1"))
 			if err := os.MkdirAll(filepath.Join(o.Root, "var/lib/hostcheck"), 0o755); err != nil {
 				t.Fatal(err)
 			}
@@ -56,13 +55,14 @@ func TestOldRaft(t *testing.T) {
 			if out, err := exec.Command("tar", "-xzf", filepath.Join(was, "raft.tar.gz"), "-C", filepath.Join(o.Root, "data")).CombinedOutput(); err != nil {
 				t.Fatalf("%v: %s", err, out)
 			}
-			startServer(t, binary, nil, "-config="+path)
-			c := client{address: address, http: trusting(ca.PEM), token: strings.TrimSpace(read(t, was, "root-token"))}
-			c.wait(t, http.StatusServiceUnavailable) // sealed
-			c.call(t, http.MethodPut, "sys/unseal", map[string]any{"key": strings.TrimSpace(read(t, was, "unseal-key"))}, nil)
-			c.wait(t, http.StatusOK)
+			servertest.Run(t, binary, path)
+			c := servertest.NewClient(address, ca.PEM)
+			c.Token = strings.TrimSpace(read(t, was, "root-token"))
+			c.AwaitHealth(t, http.StatusServiceUnavailable) // sealed
+			c.Call(t, http.MethodPut, "sys/unseal", map[string]any{"key": strings.TrimSpace(read(t, was, "unseal-key"))}, nil)
+			c.AwaitHealth(t, http.StatusOK)
 			var secret struct{ Data map[string]string }
-			if c.call(t, http.MethodGet, "kv/canary", nil, &secret); secret.Data["sings"] != "yes" {
+			if c.Call(t, http.MethodGet, "kv/canary", nil, &secret); secret.Data["sings"] != "yes" {
 				t.Errorf("the secret is %v", secret.Data)
 			}
 		})

@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // A step is "source NAME", "boot", "begin", "begin NAME" (a file is sent), "forget", "run", "accept" or "revert".
@@ -44,9 +45,9 @@ func TestWhichNodeConfigWinsAfterAReload(t *testing.T) {
 				}
 				return []byte(content)
 			}
-			o, _, _ := machine(t, nodetest.NewCA(t, nodetest.Today()).Credentials(string(file("a")), "node.example"))
+			o, _, _ := machine(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), string(file("a")), "node.example"))
 			o.Baked.OperatorPort, o.Random = 9811, strings.NewReader(strings.Repeat("0123456789abcdef", 64))
-			put(t, "/", filepath.Join(o.Credentials, node.CredentialOperatorCA), string(nodetest.NewCA(t, nodetest.Today()).PEM))
+			put(t, "/", filepath.Join(o.Credentials, node.CredentialOperatorCA), string(certtest.NewCA(t, certtest.Today()).PEM))
 			put(t, o.Root, "etc/group", read(t, o.Root, "etc/group")+"hostcheck-operator:x:0:\n")
 			var trial *configure.Trial
 			for step := range strings.SplitSeq("boot, "+script, ", ") {
@@ -91,7 +92,7 @@ func TestRefusedReloadDoesNotHideANewSecretOfTheSeal(t *testing.T) {
 }
 `
 	content = strings.Replace(content, "firewall {", "firewall {\n  egress = [\"192.0.2.9\"]", 1)
-	o, _, _ := machine(t, nodetest.NewCA(t, nodetest.Today()).Credentials(content, "node.example"))
+	o, _, _ := machine(t, nodetest.Credentials(certtest.NewCA(t, certtest.Today()), content, "node.example"))
 	run := func(token string) {
 		t.Helper()
 		put(t, "/", filepath.Join(o.Credentials, "strongroom.seal.token"), token)

@@ -13,15 +13,9 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
-
-func (m *operated) must(err error) {
-	m.t.Helper()
-	if err != nil {
-		m.t.Fatal(err)
-	}
-}
 
 // try begins a reload, and returns the result of configure. sent is empty for a reload from the source.
 func (m *operated) try(sent string, terms configure.Terms) (*configure.Trial, error) {
@@ -31,8 +25,8 @@ func (m *operated) try(sent string, terms configure.Terms) (*configure.Trial, er
 		content = []byte(sent)
 	}
 	trial, err := configure.BeginTrial(m.Root, content, false)
-	m.must(err)
-	m.must(trial.Require(terms))
+	must.NoError(m.t, err)
+	must.NoError(m.t, trial.Require(terms))
 	_, err = configure.Run(m.t.Context(), m.Options)
 	return trial, err
 }
@@ -41,19 +35,19 @@ func (m *operated) try(sent string, terms configure.Terms) (*configure.Trial, er
 func (m *operated) reload(sent string, terms configure.Terms) {
 	m.t.Helper()
 	trial, err := m.try(sent, terms)
-	m.must(err)
-	m.must(trial.Accept())
+	must.NoError(m.t, err)
+	must.NoError(m.t, trial.Accept())
 }
 
 func (m *operated) revert(trial *configure.Trial) {
 	m.t.Helper()
-	m.must(trial.Revert())
+	must.NoError(m.t, trial.Revert())
 	_, err := configure.Run(m.t.Context(), m.Options)
-	m.must(err)
-	m.must(trial.End())
+	must.NoError(m.t, err)
+	must.NoError(m.t, trial.End())
 }
 
-func (m *operated) issue(ca *nodetest.CA, valid nodetest.Validity, name string) {
+func (m *operated) issue(ca *certtest.CA, valid certtest.Validity, name string) {
 	cert, key := ca.Issue(valid, name)
 	m.provide(node.CredentialCert, string(cert))
 	m.provide(node.CredentialKey, string(key))
@@ -69,35 +63,35 @@ func (m *operated) material() string {
 		}
 	}
 	_, chain, err := nodekey.Unbundle([]byte(read(m.t, m.Root, node.OperatorDirectory+"/"+node.OperatorIdentityFile)))
-	m.must(err)
+	must.NoError(m.t, err)
 	return all + string(certificates.Encode(chain[1:]))
 }
 
 // fingerprintOf returns the fingerprint of a CA's key, as the terms of a trial contain it.
-func (m *operated) fingerprintOf(ca *nodetest.CA) []string {
+func (m *operated) fingerprintOf(ca *certtest.CA) []string {
 	certs, err := certificates.Parse(ca.PEM)
-	m.must(err)
+	must.NoError(m.t, err)
 	return []string{nodekey.Fingerprint(certs[0])}
 }
 
-func between(from, until time.Duration) nodetest.Validity {
-	return nodetest.Validity{From: time.Now().Add(from), Until: time.Now().Add(until)}
+func between(from, until time.Duration) certtest.Validity {
+	return certtest.Validity{From: time.Now().Add(from), Until: time.Now().Add(until)}
 }
 
 func TestReloadRefusesMaterialThatIsNotValidNow(t *testing.T) {
 	for want, spoil := range map[string]func(*operated){
 		"expired at":        func(m *operated) { m.issue(m.cluster, between(-50*time.Minute, -time.Minute), "node.example") },
 		"not valid before":  func(m *operated) { m.issue(m.cluster, between(time.Hour, 2*time.Hour), "node.example") },
-		"does not chain up": func(m *operated) { m.issue(m.operators, nodetest.Today(), "node.example") },
-		"not valid for":     func(m *operated) { m.issue(m.cluster, nodetest.Today(), "other.example") },
+		"does not chain up": func(m *operated) { m.issue(m.operators, certtest.Today(), "node.example") },
+		"not valid for":     func(m *operated) { m.issue(m.cluster, certtest.Today(), "other.example") },
 		"does not match": func(m *operated) {
-			_, key := m.cluster.Issue(nodetest.Today(), "node.example")
+			_, key := m.cluster.Issue(certtest.Today(), "node.example")
 			m.provide(node.CredentialKey, string(key))
 		},
 	} {
 		t.Run(want, func(t *testing.T) {
 			m := newOperated(t)
-			m.must(m.boot())
+			must.NoError(m.t, m.boot())
 			before := m.material()
 			spoil(m)
 			trial, err := m.try("", configure.Terms{})
@@ -113,12 +107,12 @@ func TestReloadRefusesMaterialThatIsNotValidNow(t *testing.T) {
 
 func TestExpiredCertificateBlocksNeitherAnotherChangeNorItsRenewal(t *testing.T) {
 	m := newOperated(t)
-	m.must(m.boot())
+	must.NoError(m.t, m.boot())
 	m.issue(m.cluster, between(-50*time.Minute, -time.Minute), "node.example")
-	m.must(m.boot())
+	must.NoError(m.t, m.boot())
 	expired := m.material()
 	m.reload(config+operatorBlock+"# sent\n", configure.Terms{})
-	m.issue(m.cluster, nodetest.Today(), "node.example")
+	m.issue(m.cluster, certtest.Today(), "node.example")
 	if m.reload("", configure.Terms{}); m.material() == expired {
 		t.Error("the expired certificate is still in use")
 	}
@@ -129,20 +123,20 @@ func TestReturnRestoresWhatTheReferencesGaveBefore(t *testing.T) {
 	seal := "seal \"transit\" {\naddress = \"https://seal.example\"\nkey_name = \"k\"\ntoken = \"credential:strongroom.seal.token\"\n}\n"
 	m.provide(node.CredentialConfig, strings.Replace(config, "firewall {", "firewall {\negress = [\"192.0.2.9\"]", 1)+operatorBlock+seal)
 	m.provide("strongroom.seal.token", "good")
-	m.must(m.boot())
+	must.NoError(m.t, m.boot())
 	state := func() string {
 		return m.material() + read(t, m.Root, node.IdentityPath) + read(t, m.Root, m.Server.Config) + read(t, m.Root, m.Server.Run+"/seal/token")
 	}
 	before := state()
 
-	foreign := nodetest.NewCA(t, nodetest.Today())
-	m.issue(foreign, nodetest.Today(), "node.example")
+	foreign := certtest.NewCA(t, certtest.Today())
+	m.issue(foreign, certtest.Today(), "node.example")
 	m.provide(node.CredentialCA, string(foreign.PEM))
 	m.provide("strongroom.seal.token", "wrong")
 	_, err := m.try("", configure.Terms{}) // Its operation is killed.
-	m.must(err)
+	must.NoError(m.t, err)
 	trial, err := m.try("", configure.Terms{})
-	if m.must(err); state() == before {
+	if must.NoError(m.t, err); state() == before {
 		t.Fatal("the trial has changed nothing")
 	}
 	if info, err := os.Stat(m.Root + m.Server.Run + "/previous.json"); err != nil || info.Mode().Perm() != 0o600 {
@@ -178,7 +172,7 @@ func TestReloadRefusesWhatIsKnownToShutSomebodyOut(t *testing.T) {
 	} {
 		m := newOperated(t)
 		m.provide(node.CredentialConfig, good)
-		m.must(m.boot())
+		must.NoError(m.t, m.boot())
 		_, err := m.try(strings.Replace(good, c.old, c.new, 1), c.terms)
 		if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s for %s: got %v, want %q", c.new, c.old, err, c.want)
@@ -191,10 +185,10 @@ func TestReloadRefusesWhatIsKnownToShutSomebodyOut(t *testing.T) {
 
 func TestReloadKeepsTheCAOfItsClientAndNoOtherThatWasRemoved(t *testing.T) {
 	m := newOperated(t)
-	other := nodetest.NewCA(t, nodetest.Today())
+	other := certtest.NewCA(t, certtest.Today())
 	both := string(m.operators.PEM) + string(other.PEM)
 	m.provide(node.CredentialOperatorCA, both)
-	m.must(m.boot())
+	must.NoError(m.t, m.boot())
 	m.provide(node.CredentialOperatorCA, string(other.PEM))
 
 	trial, err := m.try("", configure.Terms{Issuers: m.fingerprintOf(m.operators)})
@@ -219,7 +213,7 @@ func TestFailedReloadKeepsItsRevocations(t *testing.T) {
 		for _, fromSource := range []bool{true, false} {
 			t.Run(fmt.Sprint(name, ", from the source: ", fromSource), func(t *testing.T) {
 				m := newOperated(t)
-				m.must(m.boot())
+				must.NoError(m.t, m.boot())
 				expect := func(when string, revoked bool) {
 					t.Helper()
 					if s, _, _ := m.api(); slices.Contains(s.Block.Revoked, "77") != revoked || !slices.Contains(s.Block.Revoked, "abcd") {
@@ -234,7 +228,7 @@ func TestFailedReloadKeepsItsRevocations(t *testing.T) {
 				trial, _ := m.try(sent, configure.Terms{})
 				m.revert(trial)
 				expect("after the return", true)
-				m.must(m.boot())
+				must.NoError(m.t, m.boot())
 				expect("after a boot", true)
 				m.reload(config+operatorBlock+"# other\n", configure.Terms{})
 				expect("after a reload that does not mention it", true)
@@ -248,19 +242,19 @@ func TestFailedReloadKeepsItsRevocations(t *testing.T) {
 
 func TestVerdictCountsOnlyForTheTrialThatWaits(t *testing.T) {
 	m := newOperated(t)
-	m.must(m.boot())
+	must.NoError(m.t, m.boot())
 	trial, err := m.try("", configure.Terms{})
-	m.must(err)
+	must.NoError(m.t, err)
 	if err := (configure.Verdict{Token: "other"}).Deliver(m.Root); err == nil || trial.Verdict() != nil {
 		t.Errorf("a verdict with another token was delivered: %v", err)
 	}
-	m.must(configure.Verdict{Token: trial.Token, Objection: "first"}.Deliver(m.Root))
-	m.must(configure.Verdict{Token: trial.Token}.Deliver(m.Root))
+	must.NoError(m.t, configure.Verdict{Token: trial.Token, Objection: "first"}.Deliver(m.Root))
+	must.NoError(m.t, configure.Verdict{Token: trial.Token}.Deliver(m.Root))
 	if v := trial.Verdict(); v == nil || v.Objection != "first" {
 		t.Errorf("got %+v", v)
 	}
 	for _, end := range []func() error{trial.Revert, trial.End} {
-		m.must(end())
+		must.NoError(m.t, end())
 		if err := (configure.Verdict{Token: trial.Token}).Deliver(m.Root); err == nil || trial.Verdict() != nil {
 			t.Errorf("a late verdict was delivered: %v", err)
 		}

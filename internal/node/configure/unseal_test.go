@@ -1,10 +1,7 @@
 package configure_test
 
 import (
-	"bytes"
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -21,7 +18,9 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // sealed is a seal that a server of this machine can have.
@@ -37,7 +36,6 @@ type sealed struct {
 // A server whose configuration and seal files configure has written unseals itself after a restart: with a key in
 // another server, in a key service, or in a file.
 func TestServerUnsealsByItself(t *testing.T) {
-	binaries := map[server.Product]string{vault: os.Getenv("VAULT_BINARY"), openbao: os.Getenv("OPENBAO_BINARY")}
 	for _, c := range []struct {
 		product server.Product
 		kind    string
@@ -47,17 +45,14 @@ func TestServerUnsealsByItself(t *testing.T) {
 		{openbao, "transit", beginTransit}, {openbao, "static", beginStatic},
 	} {
 		t.Run(c.kind+" on "+c.product.ID, func(t *testing.T) {
-			binary := binaries[c.product]
-			if binary == "" {
-				t.Skip("SKIPPED, NOTHING WAS PROVEN: there is no binary of this server")
-			}
+			binary := servertest.Binary(t, servertest.Products[c.product.ID])
 			unsealsByItself(t, c.product, binary, c.begin(t, binary))
 		})
 	}
 }
 
 func beginTransit(t *testing.T, binary string) sealed {
-	keeper := startKeeper(t, binary)
+	keeper := servertest.Dev(t, binary, servertest.DevOptions{TLSDirectory: t.TempDir()})
 	return sealed{
 		kind: "transit",
 		block: `
@@ -69,8 +64,8 @@ seal "transit" {
 }
 `,
 		// As a shell writes it: with the end of the line, which must not reach the server.
-		credentials: map[string]string{"strongroom.seal.token": keeper.transitToken(t) + "\n", "strongroom.seal.ca": string(keeper.ca)},
-		replace:     []string{"https://transit.example:8200", keeper.address},
+		credentials: map[string]string{"strongroom.seal.token": transitToken(t, keeper) + "\n", "strongroom.seal.ca": string(keeper.CA)},
+		replace:     []string{"https://transit.example:8200", keeper.URL},
 	}
 }
 
@@ -85,8 +80,8 @@ func beginStatic(*testing.T, string) sealed {
 }
 
 func unsealsByItself(t *testing.T, product server.Product, binary string, seal sealed) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	o, _, _ := machine(t, ca.Credentials(config+seal.block, "node.example", "127.0.0.1"))
+	ca := certtest.NewCA(t, certtest.Today())
+	o, _, _ := machine(t, nodetest.Credentials(ca, config+seal.block, "node.example", "127.0.0.1"))
 	o.Server = product
 	for name, value := range seal.credentials {
 		put(t, o.Credentials, name, value)
@@ -113,24 +108,20 @@ func unsealsByItself(t *testing.T, product server.Product, binary string, seal s
 	}
 	path, address := local(t, o.Root, product, written, seal.replace...)
 
-	node := client{address: address, http: trusting(ca.PEM)}
-	stop := startServer(t, binary, seal.environment, "-config="+path)
-	node.wait(t, http.StatusNotImplemented)
-	var keys struct {
-		RootToken string `json:"root_token"`
-	}
-	node.call(t, http.MethodPut, "sys/init", map[string]any{"recovery_shares": 1, "recovery_threshold": 1}, &keys)
-	node.wait(t, http.StatusOK)
-	stop()
+	node := servertest.NewClient(address, ca.PEM)
+	first := servertest.Run(t, binary, path, seal.environment...)
+	node.AwaitHealth(t, http.StatusNotImplemented)
+	node.Initialize(t)
+	node.AwaitHealth(t, http.StatusOK)
+	first.Stop(os.Interrupt)
 
-	startServer(t, binary, seal.environment, "-config="+path)
-	node.wait(t, http.StatusOK) // unsealed by itself
+	servertest.Run(t, binary, path, seal.environment...)
+	node.AwaitHealth(t, http.StatusOK) // unsealed by itself
 	var status struct {
 		Type   string `json:"type"`
 		Sealed bool   `json:"sealed"`
 	}
-	node.token = keys.RootToken
-	node.call(t, http.MethodGet, "sys/seal-status", nil, &status)
+	node.Call(t, http.MethodGet, "sys/seal-status", nil, &status)
 	if status.Type != seal.kind || status.Sealed {
 		t.Errorf("seal status %+v", status)
 	}
@@ -165,17 +156,13 @@ func withoutSyslog(config string) string {
 // The servers read the configuration of each seal. They would read one with an option that they do not know as well, and no
 // cloud can be asked here: that the options are right is seen for those seals only with which a server unseals itself.
 func TestServerParsesEachSeal(t *testing.T) {
-	binaries := map[string]string{"vault": os.Getenv("VAULT_BINARY"), "openbao": os.Getenv("OPENBAO_BINARY")}
 	for name, seal := range seals {
 		for _, product := range server.Products {
 			if name == "static" {
 				continue // OpenBao unseals itself with every option of it
 			}
 			t.Run(name+" on "+product.ID, func(t *testing.T) {
-				binary := binaries[product.ID]
-				if binary == "" {
-					t.Skip("SKIPPED, NOTHING WAS PROVEN: there is no binary of this server")
-				}
+				binary := servertest.Binary(t, servertest.Products[product.ID])
 				c := parsed(t, product, seal.block)
 				dir := t.TempDir()
 				for _, f := range c.Seal.Files {
@@ -198,38 +185,11 @@ func TestServerParsesEachSeal(t *testing.T) {
 	}
 }
 
-// keeper is the server that has the key.
-type keeper struct {
-	client
-	ca []byte
-}
-
-func startKeeper(t *testing.T, binary string) keeper {
-	t.Helper()
-	dir := t.TempDir()
-	port := porttest.Reserve(t)
-	startServer(t, binary, nil, "-dev-tls", "-dev-tls-cert-dir="+dir, "-dev-root-token-id=root", "-dev-no-store-token", fmt.Sprintf("-dev-listen-address=127.0.0.1:%d", port))
-	var ca []byte
-	for range 200 {
-		found, err := filepath.Glob(filepath.Join(dir, "*-ca.pem"))
-		if err == nil && len(found) == 1 {
-			if ca, err = os.ReadFile(found[0]); err == nil && bytes.Contains(ca, []byte("END CERTIFICATE")) {
-				break
-			}
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
-	k := keeper{client{fmt.Sprintf("https://127.0.0.1:%d", port), "root", trusting(ca)}, ca}
-	k.wait(t, http.StatusOK)
-	return k
-}
-
 // transitToken makes the key, and a token that may use it and nothing else.
-func (k keeper) transitToken(t *testing.T) string {
+func transitToken(t *testing.T, k *servertest.Server) string {
 	t.Helper()
-	k.call(t, http.MethodPost, "sys/mounts/transit", map[string]any{"type": "transit"}, nil)
-	k.call(t, http.MethodPost, "transit/keys/unseal", nil, nil)
-	k.call(t, http.MethodPut, "sys/policies/acl/unseal", map[string]any{"policy": `
+	k.TransitKey(t, "unseal")
+	k.Call(t, http.MethodPut, "sys/policies/acl/unseal", map[string]any{"policy": `
 path "transit/encrypt/unseal" { capabilities = ["update"] }
 path "transit/decrypt/unseal" { capabilities = ["update"] }`}, nil)
 	var made struct {
@@ -237,94 +197,6 @@ path "transit/decrypt/unseal" { capabilities = ["update"] }`}, nil)
 			Token string `json:"client_token"`
 		} `json:"auth"`
 	}
-	k.call(t, http.MethodPost, "auth/token/create-orphan", map[string]any{"policies": []string{"unseal"}, "period": "1h"}, &made)
+	k.Call(t, http.MethodPost, "auth/token/create-orphan", map[string]any{"policies": []string{"unseal"}, "period": "1h"}, &made)
 	return made.Auth.Token
-}
-
-// startServer runs a server until the test ends, or until it is stopped as systemd does.
-func startServer(t *testing.T, binary string, environment []string, args ...string) (stop func()) {
-	t.Helper()
-	var log bytes.Buffer
-	cmd := exec.Command(binary, append([]string{"server"}, args...)...)
-	cmd.Stdout, cmd.Stderr = &log, &log
-	cmd.Env = append(append(os.Environ(), "HOME="+t.TempDir()), environment...)
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	done := make(chan struct{})
-	go func() { _ = cmd.Wait(); close(done) }()
-	stop = func() {
-		_ = cmd.Process.Signal(os.Interrupt)
-		select {
-		case <-done:
-		case <-time.After(30 * time.Second):
-			_ = cmd.Process.Kill()
-			<-done
-		}
-	}
-	t.Cleanup(func() {
-		stop()
-		if t.Failed() {
-			t.Logf("%s:\n%s", cmd, log.String())
-		}
-	})
-	return stop
-}
-
-// client talks to one server.
-type client struct {
-	address string
-	token   string
-	http    *http.Client
-}
-
-func trusting(ca []byte) *http.Client {
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(ca)
-	return &http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true}}
-}
-
-// wait polls the health until it has the expected status.
-func (c client) wait(t *testing.T, want int) {
-	t.Helper()
-	var last string
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
-		resp, err := c.http.Get(c.address + "/v1/sys/health")
-		if err != nil {
-			last = err.Error()
-			continue
-		}
-		resp.Body.Close()
-		if resp.StatusCode == want {
-			return
-		}
-		last = resp.Status
-	}
-	t.Fatalf("%s: health is %s, want %d", c.address, last, want)
-}
-
-func (c client) call(t *testing.T, method, path string, in, out any) {
-	t.Helper()
-	body, err := json.Marshal(in)
-	if err != nil {
-		t.Fatal(err)
-	}
-	request, err := http.NewRequestWithContext(t.Context(), method, c.address+"/v1/"+path, bytes.NewReader(body))
-	if err != nil {
-		t.Fatal(err)
-	}
-	request.Header.Set("X-Vault-Token", c.token)
-	resp, err := c.http.Do(request)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode >= 300 {
-		t.Fatalf("%s %s: %s", method, path, resp.Status)
-	}
-	if out != nil {
-		if err := json.NewDecoder(resp.Body).Decode(out); err != nil {
-			t.Fatal(err)
-		}
-	}
 }

@@ -12,22 +12,22 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // Errors that end by themselves are retried; the last one is reported.
 func TestRetries(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	tomorrow := nodetest.Validity{From: time.Now().Add(time.Hour), Until: time.Now().Add(48 * time.Hour)}
+	ca := certtest.NewCA(t, certtest.Today())
+	tomorrow := certtest.Validity{From: time.Now().Add(time.Hour), Until: time.Now().Add(48 * time.Hour)}
 	for name, c := range map[string]struct {
-		valid  nodetest.Validity
+		valid  certtest.Validity
 		status int
 		error  string
 		want   []string
 	}{
-		"sealed server":                {nodetest.Today(), 503, "Vault is sealed", []string{"timed out: auth/gcp/login: HTTP status 503: Vault is sealed"}},
-		"clock behind for AWS":         {nodetest.Today(), 400, "received error code 403 from STS: Signature expired: 1 is now earlier than 2", []string{"Signature expired: 1", "hint: this node's clock is at "}},
+		"sealed server":                {certtest.Today(), 503, "Vault is sealed", []string{"timed out: auth/gcp/login: HTTP status 503: Vault is sealed"}},
+		"clock behind for AWS":         {certtest.Today(), 400, "received error code 403 from STS: Signature expired: 1 is now earlier than 2", []string{"Signature expired: 1", "hint: this node's clock is at "}},
 		"clock behind its certificate": {tomorrow, 503, "", []string{"timed out: ", "not valid before " + tomorrow.From.UTC().Format(time.RFC3339), "hint: check that the time servers can be reached"}},
 	} {
 		t.Run(name, func(t *testing.T) {

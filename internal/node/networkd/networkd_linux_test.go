@@ -8,13 +8,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/networkd"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // Both networks have a gateway, and the node's own connections prefer that of the clients.
@@ -223,10 +224,8 @@ func start(t *testing.T, n *netconf.Network) string {
 // await waits until nothing is missing.
 func await(t *testing.T, missing func() string) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); missing() != ""; time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal(missing())
-		}
+	if !eventually.Within(time.Minute, func() bool { return missing() == "" }) {
+		t.Fatal(missing())
 	}
 }
 
@@ -234,19 +233,12 @@ func await(t *testing.T, missing func() string) {
 // /sys tells networkd not to wait for udev.
 func isolated(t *testing.T) bool {
 	t.Helper()
-	const marker = "STRONGROOM_TEST_NETNS"
-	if os.Getenv(marker) != "" {
+	if nstest.Inside(t) {
 		shell(t, `mount -t tmpfs -o mode=755 tmpfs /run
 			mount -t sysfs -o ro sysfs /sys
 			mkdir -p /run/systemd/network
 			test ! -d /etc/systemd/network || mount -t tmpfs -o mode=755 tmpfs /etc/systemd/network`)
 		return true
-	}
-	again := exec.Command("/proc/self/exe", "-test.run=^"+t.Name()+"$")
-	again.Env = append(os.Environ(), marker+"=1")
-	again.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWNS}
-	if out, err := again.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
 	}
 	return false
 }

@@ -10,10 +10,10 @@ import (
 	"math/big"
 	"net"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // CA is a certificate authority for one test.
@@ -25,11 +25,11 @@ type CA struct {
 }
 
 // Validity is the validity period of a certificate.
-type Validity struct{ From, Until time.Time }
+type Validity = certtest.Validity
 
 // Today returns a period from yesterday until tomorrow.
 func Today() Validity {
-	return Validity{time.Now().Add(-24 * time.Hour), time.Now().Add(24 * time.Hour)}
+	return certtest.Today()
 }
 
 // NewCA returns a root CA.

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // KMS is a fake of AWS KMS in eu-central-1, with the three requests of a seal and the key alias/unseal. It checks the access key, the session token and the
@@ -18,10 +20,12 @@ type KMS struct {
 }
 
 // NewKMS starts a fake with a certificate for a host.
-func NewKMS(t testing.TB, ca *CA, host string) *KMS {
+func NewKMS(t testing.TB, ca interface {
+	Issue(Validity, ...string) (cert, key []byte)
+}, host string) *KMS {
 	t.Helper()
 	const id, session = "AKIDEXAMPLE", "a-session-of-the-test"
-	cert, key := ca.Issue(Today(), host)
+	cert, key := ca.Issue(certtest.Today(), host)
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
 		t.Fatal(err)

@@ -15,6 +15,7 @@ import (
 	"github.com/google/nftables"
 
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // medianTime is the usual time of one call.
@@ -46,7 +47,7 @@ func BenchmarkNewConnection(b *testing.B) {
 	}
 	connect := func() {
 		c, err := net.Dial("tcp", "198.18.0.7:443")
-		w.must(err)
+		must.NoError(w.t, err)
 		c.(*net.TCPConn).SetLinger(0)
 		c.Close()
 	}
@@ -55,11 +56,11 @@ func BenchmarkNewConnection(b *testing.B) {
 	for range 15 {
 		w.Load(&plain)
 		c := new(nftables.Conn)
-		w.must(c.SetAddElements(set("egress4"), []nftables.SetElement{{Key: make([]byte, 4)}}))
-		w.must(c.Flush())
+		must.NoError(w.t, c.SetAddElements(set("egress4"), []nftables.SetElement{{Key: make([]byte, 4)}}))
+		must.NoError(w.t, c.Flush())
 		without = medianTime(500, connect)
 		w.Load(w.Firewall)
-		w.must(new(sets).allow(slices.Clone(services), time.Minute))
+		must.NoError(w.t, new(sets).allow(slices.Clone(services), time.Minute))
 		ratios = append(ratios, float64(medianTime(500, connect))/float64(without))
 	}
 	b.ReportMetric(float64(without.Microseconds()), "µs-without")
@@ -81,13 +82,13 @@ func BenchmarkThousandNames(b *testing.B) {
 	lookUp := func() {
 		next++
 		_, err := net.LookupHost(fmt.Sprintf("host-%d.example.net", next%1000))
-		w.must(err)
+		must.NoError(w.t, err)
 	}
 	resident := func() float64 {
 		status, err := os.ReadFile("/proc/self/status")
-		w.must(err)
+		must.NoError(w.t, err)
 		kib, err := strconv.ParseFloat(string(regexp.MustCompile(`RssAnon:\s*(\d+)`).FindSubmatch(status)[1]), 64)
-		w.must(err)
+		must.NoError(w.t, err)
 		return kib / 1024
 	}
 	debug.FreeOSMemory()

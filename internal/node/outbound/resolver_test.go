@@ -15,6 +15,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 var kms = map[string][]uint16{"kms.example.net": {443}}
@@ -42,7 +44,7 @@ func TestAThousandConnectionsToARotatingNameSucceedAndNoOthers(t *testing.T) {
 		address := others[i%4]
 		if name, port, _ := net.SplitHostPort(address); net.ParseIP(name) == nil {
 			addresses, err := net.DefaultResolver.LookupIP(t.Context(), []string{"ip4", "ip6"}[i/4%2], name)
-			w.must(err)
+			must.NoError(w.t, err)
 			address = net.JoinHostPort(addresses[0].String(), port)
 		}
 		dials.Go(func() {
@@ -56,7 +58,7 @@ func TestAThousandConnectionsToARotatingNameSucceedAndNoOthers(t *testing.T) {
 		t.Errorf("the counter shows %d refused packets (%v) after 100 attempts", refused, ok)
 	}
 	live, err := host.Live(host.LiveOptions{})
-	w.must(err)
+	must.NoError(w.t, err)
 	defer live.Close()
 	for _, o := range w.Firewall.Verify(t.Context(), live, control.StageBoot) {
 		if o.Outcome != control.Pass {
@@ -83,7 +85,7 @@ func TestNamesWorkThroughAliasesSearchDomainsWildcardsAndTCP(t *testing.T) {
 		t.Error("a wildcard allows its domain")
 	}
 	answer, err := dns.Exchange(new(dns.Msg).SetQuestion("kms.example.net.", dns.TypeA), "[2001:db8::2]:53")
-	if w.must(err); answer.Answer[1].Header().Ttl != 300 {
+	if must.NoError(w.t, err); answer.Answer[1].Header().Ttl != 300 {
 		t.Errorf("a cache may keep the address for longer than it is open: %v", answer.Answer[1])
 	}
 	w.plan(map[string][]uint16{"new.example.net": {443}})
@@ -102,7 +104,7 @@ func TestAnOldAddressExpiresAndItsConnectionSurvives(t *testing.T) {
 	w.plan(kms)
 	w.start(2 * time.Second)
 	c := w.connect("tcp4", "kms.example.net:443")
-	w.eventually("the address expires", func() bool { return !w.passes(c.RemoteAddr().String()) })
+	eventually.True(w.t, "the address expires", 20*time.Second, func() bool { return !w.passes(c.RemoteAddr().String()) })
 	c.SetDeadline(time.Now().Add(5 * time.Second))
 	c.Write([]byte{1})
 	if _, err := c.Read(make([]byte, 1)); err != nil {
@@ -122,18 +124,18 @@ func TestTheNodeKeepsDNSWithoutTheResolver(t *testing.T) {
 	stop()
 	// A resolver that is killed leaves its lease behind.
 	_, err := new(sets).restrict(restrictions{ports: []uint16{53, 123}, dnsServers: []netip.Addr{netip.MustParseAddr("192.0.2.2")}}, time.Second)
-	w.must(err)
-	w.eventually("DNS and NTP work again", func() bool {
+	must.NoError(w.t, err)
+	eventually.True(w.t, "DNS and NTP work again", 20*time.Second, func() bool {
 		_, err := net.LookupHost("member.example.net")
 		return err == nil && w.passes("198.19.0.1:123")
 	})
 	w.start(0)
 	w.connect("tcp4", address).Close()
 	w.Load(w.Firewall)
-	w.eventually("the resolver notices the reload", running)
+	eventually.True(w.t, "the resolver notices the reload", 20*time.Second, running)
 	w.connect("tcp4", "kms.example.net:443").Close()
-	w.must(os.Remove(w.root + PlanPath))
-	w.eventually("the resolver stops", func() bool { return !running() })
+	must.NoError(w.t, os.Remove(w.root+PlanPath))
+	eventually.True(w.t, "the resolver stops", 20*time.Second, func() bool { return !running() })
 }
 
 func TestADeadDNSServerIsPassedOver(t *testing.T) {
@@ -203,7 +205,7 @@ func TestDNSTimeAndMetadataAreRestrictedOnlyWhileTheResolverRuns(t *testing.T) {
 		}
 	}
 	w.write("/etc/chrony/chrony.conf", "server time.example.net nts\n")
-	w.eventually("chrony may use NTS", func() bool { return as(101, udp("198.19.0.7:123")) && as(101, tcp("198.19.0.7:4460")) })
+	eventually.True(w.t, "chrony may use NTS", 20*time.Second, func() bool { return as(101, udp("198.19.0.7:123")) && as(101, tcp("198.19.0.7:4460")) })
 }
 
 func TestOnlyKnownDNSServersAreRestricted(t *testing.T) {

@@ -18,6 +18,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/node/outbound/outboundtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // world is a node whose DNS server gives a new address in each answer, with servers at ports 80, 443 and 5432.
@@ -73,21 +75,14 @@ func echo(l net.Listener) {
 	}
 }
 
-func (w *world) must(err error) {
-	w.t.Helper()
-	if err != nil {
-		w.t.Fatal(err)
-	}
-}
-
 func (w *world) write(path, content string) {
-	w.must(os.MkdirAll(filepath.Dir(w.root+path), 0o755))
-	w.must(atomicfile.WriteFile(w.root+path, []byte(content), 0o644))
+	must.NoError(w.t, os.MkdirAll(filepath.Dir(w.root+path), 0o755))
+	must.NoError(w.t, atomicfile.WriteFile(w.root+path, []byte(content), 0o644))
 }
 
 func (w *world) useDNS(resolvConf string) {
 	w.write("/etc/resolv.conf", resolvConf)
-	w.must(os.WriteFile("/etc/resolv.conf", []byte(resolvConf), 0o644))
+	must.NoError(w.t, os.WriteFile("/etc/resolv.conf", []byte(resolvConf), 0o644))
 }
 
 func (w *world) ServeDNS(out dns.ResponseWriter, query *dns.Msg) {
@@ -122,7 +117,7 @@ func (w *world) plan(names map[string][]uint16) {
 	content, err := json.Marshal(Plan{
 		Port: uint16(w.Firewall.Filter.ResolverPort), Names: names, MetadataAccounts: []uint32{0, 800}, TimeAccounts: []uint32{101},
 	})
-	w.must(err)
+	must.NoError(w.t, err)
 	w.write(PlanPath, string(content))
 }
 
@@ -134,23 +129,14 @@ func (w *world) start(keep time.Duration) (stop func()) {
 	go func() { done <- r.Run(ctx) }()
 	stop = sync.OnceFunc(func() {
 		cancel()
-		w.must(<-done)
+		must.NoError(w.t, <-done)
 	})
 	w.t.Cleanup(stop)
-	w.eventually("the resolver runs", running)
+	eventually.True(w.t, "the resolver runs", 20*time.Second, running)
 	return stop
 }
 
 func running() bool { ok, _ := Running(); return ok }
-
-func (w *world) eventually(what string, ok func() bool) {
-	w.t.Helper()
-	for end := time.Now().Add(20 * time.Second); !ok(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			w.t.Fatalf("it never happened that %s", what)
-		}
-	}
-}
 
 // connect fails the test unless the first packet of the connection passes the firewall.
 func (w *world) connect(network, address string) net.Conn {
@@ -167,7 +153,7 @@ func (w *world) connect(network, address string) net.Conn {
 func (w *world) passes(address string) bool {
 	w.t.Helper()
 	c, err := net.Dial("udp", address)
-	w.must(err)
+	must.NoError(w.t, err)
 	defer c.Close()
 	_, err = c.Write([]byte{0})
 	if err != nil && !strings.Contains(err.Error(), "not permitted") {

@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 const (
@@ -85,9 +86,9 @@ func TestCheckAppliesTheRulesOfEveryMoment(t *testing.T) {
 }
 
 func TestCredentialsAreReadAsANodeReadsThem(t *testing.T) {
-	ca, operators := nodetest.NewCA(t, nodetest.Today()), nodetest.NewCA(t, nodetest.Today())
-	cert, key := ca.Issue(nodetest.Today(), "node.example")
-	otherCert, otherKey := ca.Issue(nodetest.Today(), "other.example")
+	ca, operators := certtest.NewCA(t, certtest.Today()), certtest.NewCA(t, certtest.Today())
+	cert, key := ca.Issue(certtest.Today(), "node.example")
+	otherCert, otherKey := ca.Issue(certtest.Today(), "other.example")
 	r, err := preflight.Check("node.hcl", []byte(plain+`operator { clients = ["10.0.0.1"] }`+"\n"), defaultImage(t))
 	if err != nil || !r.Valid {
 		t.Fatal(err, r.Mistakes)
@@ -109,10 +110,10 @@ func TestCredentialsAreReadAsANodeReadsThem(t *testing.T) {
 }
 
 func TestEachPartOfTheTLSMaterialIsCheckedWithoutTheOthers(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	cert, key := ca.Issue(nodetest.Today(), "node.example")
-	otherCert, otherKey := ca.Issue(nodetest.Today(), "other.example")
-	lastMonth := nodetest.Validity{From: time.Now().AddDate(0, -2, 0), Until: time.Now().AddDate(0, -1, 0)}
+	ca := certtest.NewCA(t, certtest.Today())
+	cert, key := ca.Issue(certtest.Today(), "node.example")
+	otherCert, otherKey := ca.Issue(certtest.Today(), "other.example")
+	lastMonth := certtest.Validity{From: time.Now().AddDate(0, -2, 0), Until: time.Now().AddDate(0, -1, 0)}
 	oldCert, oldKey := ca.Issue(lastMonth, "node.example")
 	junk := []byte("junk")
 	r, err := preflight.Check("node.hcl", []byte(plain), defaultImage(t))
@@ -131,7 +132,7 @@ func TestEachPartOfTheTLSMaterialIsCheckedWithoutTheOthers(t *testing.T) {
 		"an expired pair":        {cert: oldCert, key: oldKey, want: "expired at"},
 		"another node's pair":    {cert: otherCert, key: otherKey, want: "not valid for node.example"},
 		"an expired certificate": {cert: oldCert, want: "expired at"},
-		"another CA":             {cert: cert, ca: nodetest.NewCA(t, nodetest.Today()).PEM, want: "does not chain"},
+		"another CA":             {cert: cert, ca: certtest.NewCA(t, certtest.Today()).PEM, want: "does not chain"},
 		"junk as the key":        {key: junk, want: node.CredentialKey},
 		"junk as the CA":         {ca: junk, want: node.CredentialCA},
 	} {

@@ -19,10 +19,11 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 func TestMaterial(t *testing.T) {
-	want := nodetest.NewCA(t, nodetest.Today()).Credentials("cluster {}", "a.example")
+	want := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), "cluster {}", "a.example")
 	got, err := reference.Reader{Credentials: nodetest.WriteCredentials(t, want)}.Material(t.Context(), want.From)
 	if err != nil {
 		t.Fatal(err)
@@ -34,8 +35,8 @@ func TestMaterial(t *testing.T) {
 
 // Certificates and keys as tools and people write them. What configure writes has each of them alone, because the server skips what it cannot read.
 func TestMaterialOfTools(t *testing.T) {
-	ca, next := nodetest.NewCA(t, nodetest.Today()), nodetest.NewCA(t, nodetest.Today())
-	good := ca.Credentials("", "a.example")
+	ca, next := certtest.NewCA(t, certtest.Today()), certtest.NewCA(t, certtest.Today())
+	good := nodetest.Credentials(ca, "", "a.example")
 	key, both := string(good.Key.Reveal()), string(ca.PEM)+string(next.PEM)
 	for name, c := range map[string]struct{ ca, key, fails string }{
 		"Notepad":                   {"\xef\xbb\xbf" + strings.ReplaceAll(both, "\n", "\r\n"), "\xef\xbb\xbf" + strings.ReplaceAll(key, "\n", "\r\n"), ""},
@@ -45,7 +46,7 @@ func TestMaterialOfTools(t *testing.T) {
 		"CA certificate cut off":    {both[:len(both)-200], key, "invalid credential strongroom.tls.ca: line"},
 		"CA without its first line": {string(ca.PEM) + string(next.PEM[28:]), key, "invalid credential strongroom.tls.ca: line"},
 		"key with a passphrase":     {both, "-----BEGIN ENCRYPTED PRIVATE KEY-----\nAAAA\n-----END ENCRYPTED PRIVATE KEY-----\n", "invalid credential strongroom.tls.key: the key is encrypted with a passphrase"},
-		"two keys":                  {both, key + string(next.Credentials("", "b.example").Key.Reveal()), ""},
+		"two keys":                  {both, key + string(nodetest.Credentials(next, "", "b.example").Key.Reveal()), ""},
 		"legacy code page":          {"# Z\xfcrich\n" + both, "friendlyName: Z\xfcrich\n" + key, ""},
 		"commented out":             {"# " + strings.ReplaceAll(string(good.Cert), "\n", "\n# ") + "\n" + both, "#" + strings.ReplaceAll(key, "\n", "\n#") + "\n" + key, ""},
 		"key that is none":          {both, "PLANTED", "invalid credential strongroom.tls.key: no private key in PEM found"},
@@ -65,7 +66,7 @@ func TestMaterialOfTools(t *testing.T) {
 }
 
 func TestMaterialNamesWhatIsMissing(t *testing.T) {
-	from := nodetest.NewCA(t, nodetest.Today()).Credentials("").From
+	from := nodetest.Credentials(certtest.NewCA(t, certtest.Today()), "").From
 	if _, err := (reference.Reader{}).Material(t.Context(), from); err == nil || !strings.Contains(err.Error(), "CREDENTIALS_DIRECTORY") {
 		t.Errorf("without a directory: %v", err)
 	}
@@ -86,8 +87,8 @@ func TestMaterialNamesWhatIsMissing(t *testing.T) {
 
 // The server has a certificate of the cluster's CA and requests the node's.
 func TestReadOverHTTPS(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	cert, key := ca.Issue(nodetest.Today(), "127.0.0.1", "pki.example")
+	ca := certtest.NewCA(t, certtest.Today())
+	cert, key := ca.Issue(certtest.Today(), "127.0.0.1", "pki.example")
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
 		t.Fatal(err)
@@ -187,8 +188,8 @@ func TestBcrypt(t *testing.T) {
 func TestSealFile(t *testing.T) {
 	raw := []byte("0123456789abcdef0123456789abcde\n") // a key may end like a line
 	const encoded = "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZQo="
-	ca := nodetest.NewCA(t, nodetest.Today())
-	_, key := ca.Issue(nodetest.Today(), "a")
+	ca := certtest.NewCA(t, certtest.Today())
+	_, key := ca.Issue(certtest.Today(), "a")
 	for name, c := range map[string]struct {
 		content     reference.Content
 		given, want string

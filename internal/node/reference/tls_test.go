@@ -11,27 +11,28 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 func TestCheckTLS(t *testing.T) {
 	const host = "vault-1.example.net"
-	today := nodetest.Today()
-	ca := nodetest.NewCA(t, today)
-	good := ca.Credentials("", host, "10.0.0.1")
+	today := certtest.Today()
+	ca := certtest.NewCA(t, today)
+	good := nodetest.Credentials(ca, "", host, "10.0.0.1")
 
 	year := 365 * 24 * time.Hour
-	old := nodetest.NewCA(t, nodetest.Validity{From: time.Now().Add(-2 * year), Until: time.Now().Add(year)})
+	old := certtest.NewCA(t, certtest.Validity{From: time.Now().Add(-2 * year), Until: time.Now().Add(year)})
 	expired := good
-	cert, key := old.Issue(nodetest.Validity{From: time.Now().Add(-year), Until: time.Now().Add(-time.Hour)}, host)
+	cert, key := old.Issue(certtest.Validity{From: time.Now().Add(-year), Until: time.Now().Add(-time.Hour)}, host)
 	expired.Cert, expired.Key, expired.CA = cert, reference.NewSecret(key), old.PEM
 
 	intermediate := ca.Intermediate(today)
-	below := intermediate.Credentials("", host)
+	below := nodetest.Credentials(intermediate, "", host)
 	below.CA = ca.PEM
 	complete := below
 	complete.Cert = append(slices.Clone(below.Cert), intermediate.PEM...)
 
-	future := nodetest.NewCA(t, nodetest.Validity{From: time.Now().Add(year), Until: time.Now().Add(2 * year)})
+	future := certtest.NewCA(t, certtest.Validity{From: time.Now().Add(year), Until: time.Now().Add(2 * year)})
 	twoRoots := good
 	twoRoots.CA = append(slices.Clone(ca.PEM), future.PEM...)
 
@@ -40,7 +41,7 @@ func TestCheckTLS(t *testing.T) {
 		edit(&c)
 		return c
 	}
-	other := ca.Credentials("", host)
+	other := nodetest.Credentials(ca, "", host)
 
 	cases := map[string]struct {
 		creds   node.Credentials
@@ -90,11 +91,11 @@ func TestCheckTLS(t *testing.T) {
 
 // The cases are those of Vault's auth method cert, which verifies a chain for the usage clientAuth.
 func TestCheckClient(t *testing.T) {
-	today := nodetest.Today()
-	ca := nodetest.NewCA(t, today)
+	today := certtest.Today()
+	ca := certtest.NewCA(t, today)
 	intermediate := ca.Intermediate(today)
 	for name, c := range map[string]struct {
-		issuer *nodetest.CA
+		issuer *certtest.CA
 		usages []x509.ExtKeyUsage
 		now    time.Time
 		fails  bool

@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // awaitCounts waits for an operator until a deadline. The API reports the counts one after the other, and the last
@@ -29,7 +30,7 @@ func (m *machine) awaitCounts(counts ...uint64) error {
 func (m *machine) passGate() string {
 	const path = "/run/hostcheck/report.json"
 	var text bytes.Buffer
-	m.must(report.WriteJSON(&text, &report.Document{Schema: report.Schema, Stage: control.StageBoot, Verdict: check.Pass,
+	must.NoError(m.t, report.WriteJSON(&text, &report.Document{Schema: report.Schema, Stage: control.StageBoot, Verdict: check.Pass,
 		Controls: []report.Control{{ID: "memory-swap-off", Severity: control.Must, Stage: control.StageBoot, Outcome: control.Pass}}}))
 	m.put(path, text.String())
 	return path
@@ -37,14 +38,14 @@ func (m *machine) passGate() string {
 
 func TestTrialThatNobodyReachesFallsBackAndSaysSo(t *testing.T) {
 	for name, end := range map[string]func(*machine){
-		"the deadline passes":         func(m *machine) { m.must(m.GiveUp(m.log, m.Reason(m.passGate()))) },
+		"the deadline passes":         func(m *machine) { must.NoError(m.t, m.GiveUp(m.log, m.Reason(m.passGate()))) },
 		"somebody resets the machine": func(*machine) {},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				m := newMachine(t)
-				m.must(m.arm(next, "1.22.0", false))
-				m.must(m.boot(next))
+				must.NoError(m.t, m.arm(next, "1.22.0", false))
+				must.NoError(m.t, m.boot(next))
 				if err := m.awaitCounts(0); !errors.Is(err, errNotReached) {
 					t.Fatalf("the wait has ended with %v", err)
 				}
@@ -52,8 +53,8 @@ func TestTrialThatNobodyReachesFallsBackAndSaysSo(t *testing.T) {
 					t.Fatalf("the server may start: %v", err)
 				}
 				end(m)
-				m.must(m.boot(old))
-				m.must(m.Accept(m.log)) // The newer server has not opened the data.
+				must.NoError(m.t, m.boot(old))
+				must.NoError(m.t, m.Accept(m.log)) // The newer server has not opened the data.
 				if f := m.state().Failure(next.RootHash); f == nil || f.Reason != notReached {
 					t.Errorf("the failure is %+v", f)
 				}
@@ -75,8 +76,8 @@ func TestOnlyARequestAfterTheGateMakesATrialPermanent(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			m := newMachine(t)
-			m.must(m.arm(next, "1.22.0", false))
-			m.must(m.boot(next))
+			must.NoError(m.t, m.arm(next, "1.22.0", false))
+			must.NoError(m.t, m.boot(next))
 			err := errors.Join(m.awaitCounts(tt.counts...), m.Accept(m.log))
 			if permanent := m.load() == next.RootHash; permanent != tt.permanent || (err == nil) != tt.permanent {
 				t.Errorf("%s: permanent is %t, with the error %v", tt.name, permanent, err)
@@ -89,12 +90,12 @@ func TestPermanentImageWaitsForNobody(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newMachine(t)
 		m.upgrade(next, "1.22.0")
-		m.must(m.boot(next))
-		m.must(m.awaitCounts(0))
-		m.must(m.Accept(m.log))
+		must.NoError(m.t, m.boot(next))
+		must.NoError(m.t, m.awaitCounts(0))
+		must.NoError(m.t, m.Accept(m.log))
 
-		m.must(m.arm(imageOf(3), "1.22.0", false)) // The trial of another image is not its own.
-		m.must(m.awaitCounts(0))
-		m.must(m.Accept(m.log))
+		must.NoError(m.t, m.arm(imageOf(3), "1.22.0", false)) // The trial of another image is not its own.
+		must.NoError(m.t, m.awaitCounts(0))
+		must.NoError(m.t, m.Accept(m.log))
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // machine is a node's files, with a boot loader that follows the rules of systemd-boot.
@@ -37,27 +38,20 @@ func newMachine(t *testing.T) *machine {
 	m := &machine{Node: Node{Root: t.TempDir()}, t: t, servers: map[string]string{old.RootHash: "1.21.1"}}
 	m.log = slog.New(slog.NewTextHandler(&m.console, nil))
 	m.put(EntriesDir+"/"+FirstEntry(old.RootHash), old.RootHash)
-	m.must(m.boot(old))
-	m.must(m.accept())
+	must.NoError(m.t, m.boot(old))
+	must.NoError(m.t, m.accept())
 	return m
-}
-
-func (m *machine) must(err error) {
-	m.t.Helper()
-	if err != nil {
-		m.t.Fatal(err)
-	}
 }
 
 func (m *machine) put(name, content string) {
 	m.t.Helper()
-	m.must(os.MkdirAll(filepath.Dir(m.path(name)), 0o755))
-	m.must(os.WriteFile(m.path(name), []byte(content), 0o644))
+	must.NoError(m.t, os.MkdirAll(filepath.Dir(m.path(name)), 0o755))
+	must.NoError(m.t, os.WriteFile(m.path(name), []byte(content), 0o644))
 }
 
 func (m *machine) files() (names []string) {
 	files, err := os.ReadDir(m.path(EntriesDir))
-	m.must(err)
+	must.NoError(m.t, err)
 	for _, f := range files {
 		names = append(names, f.Name())
 	}
@@ -66,7 +60,7 @@ func (m *machine) files() (names []string) {
 
 func (m *machine) state() slotstate.State {
 	state, err := m.State()
-	m.must(err)
+	must.NoError(m.t, err)
 	return state
 }
 
@@ -80,17 +74,17 @@ func (m *machine) load() string {
 		}
 	}
 	hash, err := m.read(EntriesDir + "/" + best.name())
-	m.must(err)
+	must.NoError(m.t, err)
 	if best.counter == oneTry {
-		m.must(os.Rename(m.path(EntriesDir+"/"+best.name()), m.path(EntriesDir+"/"+best.with(noTry).name())))
+		must.NoError(m.t, os.Rename(m.path(EntriesDir+"/"+best.name()), m.path(EntriesDir+"/"+best.with(noTry).name())))
 	}
 	m.run(string(hash))
 	return string(hash)
 }
 
 func (m *machine) run(hash string) {
-	m.must(os.RemoveAll(m.path("/run")))
-	m.must(os.MkdirAll(m.path("/run/hostcheck"), 0o755))
+	must.NoError(m.t, os.RemoveAll(m.path("/run")))
+	must.NoError(m.t, os.MkdirAll(m.path("/run/hostcheck"), 0o755))
 	m.put("/proc/cmdline", "roothash="+hash+" ro\n")
 	m.put(slotstate.ServerPath, m.servers[hash]+"\n")
 	m.console.Reset()
@@ -118,9 +112,9 @@ func (m *machine) arm(image slotstate.Image, server string, allowOlder bool) err
 
 func (m *machine) upgrade(image slotstate.Image, server string) {
 	m.t.Helper()
-	m.must(m.arm(image, server, false))
-	m.must(m.boot(image))
-	m.must(m.accept())
+	must.NoError(m.t, m.arm(image, server, false))
+	must.NoError(m.t, m.boot(image))
+	must.NoError(m.t, m.accept())
 }
 
 // accept does what the unit does after the gate, while an operator keeps asking the node.
@@ -140,12 +134,12 @@ func (m *machine) has(name string) bool {
 func TestEachUpgradeLeavesOnePermanentEntry(t *testing.T) {
 	m := newMachine(t)
 	for n := 12; n > 1; n-- { // older versions, and more than nine entries
-		m.must(m.arm(imageOf(n), "1.22.0", false))
-		m.must(m.boot(imageOf(n)))
+		must.NoError(m.t, m.arm(imageOf(n), "1.22.0", false))
+		must.NoError(m.t, m.boot(imageOf(n)))
 		if !m.has(trialMark) || m.has(acceptedMark) || !errors.Is(m.Clear(), ErrOnTrial) {
 			t.Fatal("the trial is not protected")
 		}
-		m.must(m.accept())
+		must.NoError(m.t, m.accept())
 	}
 	if got := m.files(); !slices.Equal(got, []string{"12-020202020202.efi"}) || !m.has(acceptedMark) {
 		t.Errorf("the entries are %q", got)
@@ -159,15 +153,15 @@ func TestFailedTrialIsRememberedUntilItIsRepeated(t *testing.T) {
 	for name, reason := range map[string]string{"gave up": "the gate failed", "hung": ""} {
 		t.Run(name, func(t *testing.T) {
 			m := newMachine(t)
-			m.must(m.arm(next, "1.22.0", false))
+			must.NoError(m.t, m.arm(next, "1.22.0", false))
 			if m.load(); reason != "" {
-				m.must(m.GiveUp(m.log, reason))
+				must.NoError(m.t, m.GiveUp(m.log, reason))
 			} else {
 				reason = noReason
 			}
 			for range 2 {
-				m.must(m.boot(old))
-				m.must(m.accept())
+				must.NoError(m.t, m.boot(old))
+				must.NoError(m.t, m.accept())
 				s := m.state()
 				if len(s.Failed) != 1 || s.Failed[0].Image != next || s.Failed[0].Reason != reason || s.FellBack != next.RootHash ||
 					s.Staged != nil || s.Trial != nil || s.NewestServer != "1.21.1" || len(m.files()) != 1 {
@@ -188,16 +182,16 @@ func TestFailedTrialIsRememberedUntilItIsRepeated(t *testing.T) {
 func TestOnlyTheLatestFailuresAreKept(t *testing.T) {
 	m := newMachine(t)
 	for n := range maxFailures + 2 {
-		m.must(m.arm(imageOf(n+2), "1.21.1", false))
+		must.NoError(m.t, m.arm(imageOf(n+2), "1.21.1", false))
 		m.load()
-		m.must(m.GiveUp(m.log, strings.Repeat("ä", 3*maxReason)))
-		m.must(m.boot(old))
+		must.NoError(m.t, m.GiveUp(m.log, strings.Repeat("ä", 3*maxReason)))
+		must.NoError(m.t, m.boot(old))
 	}
 	last := imageOf(maxFailures + 3)
 	if s := m.state(); len(s.Failed) != maxFailures || s.Failed[0].Image != imageOf(4) || len(s.Failure(last.RootHash).Reason) > maxReason {
 		t.Errorf("%d failures, the first is %s", len(s.Failed), s.Failed[0].Image)
 	}
-	m.must(m.Forget(last.RootHash))
+	must.NoError(m.t, m.Forget(last.RootHash))
 	if s := m.state(); s.FellBack != "" || s.Failure(last.RootHash) != nil {
 		t.Error("the failure was not forgotten")
 	}
@@ -205,32 +199,32 @@ func TestOnlyTheLatestFailuresAreKept(t *testing.T) {
 
 func TestStagedImageStartsOnlyWhileItIsArmed(t *testing.T) {
 	m := newMachine(t)
-	m.must(m.arm(next, "1.21.1", false))
-	m.must(m.Arm(next.RootHash, false))
-	m.must(m.accept()) // The old server restarts.
-	m.must(m.Disarm())
-	m.must(m.Disarm())
-	m.must(m.boot(old))
+	must.NoError(m.t, m.arm(next, "1.21.1", false))
+	must.NoError(m.t, m.Arm(next.RootHash, false))
+	must.NoError(m.t, m.accept()) // The old server restarts.
+	must.NoError(m.t, m.Disarm())
+	must.NoError(m.t, m.Disarm())
+	must.NoError(m.t, m.boot(old))
 	if m.Arm(imageOf(3).RootHash, false) == nil || m.MarkStaged(old) == nil || m.MarkStaged(slotstate.Image{RootHash: "../x"}) == nil {
 		t.Error("an image that is not staged, runs already or has no root hash is accepted")
 	}
-	m.must(m.Arm(next.RootHash, false))
-	m.must(m.boot(next))
+	must.NoError(m.t, m.Arm(next.RootHash, false))
+	must.NoError(m.t, m.boot(next))
 }
 
 func TestOlderServerOpensTheDataOnlyIfTheOperatorInsists(t *testing.T) {
 	m := newMachine(t)
-	m.must(m.arm(next, "1.20.9", false))
-	m.must(m.boot(next))
+	must.NoError(m.t, m.arm(next, "1.20.9", false))
+	must.NoError(m.t, m.boot(next))
 	if err := m.accept(); err == nil || !strings.Contains(err.Error(), "1.20.9 must not open data that 1.21.1") {
 		t.Fatalf("got %v", err)
 	}
-	m.must(m.boot(old))
-	m.must(m.arm(next, "1.20.9", true))
-	m.must(m.boot(next))
-	m.must(m.accept())
-	m.must(m.boot(next))
-	m.must(m.accept())
+	must.NoError(m.t, m.boot(old))
+	must.NoError(m.t, m.arm(next, "1.20.9", true))
+	must.NoError(m.t, m.boot(next))
+	must.NoError(m.t, m.accept())
+	must.NoError(m.t, m.boot(next))
+	must.NoError(m.t, m.accept())
 }
 
 func TestOldImageThatSomebodyStartsKeepsItsServerDown(t *testing.T) {
@@ -238,30 +232,30 @@ func TestOldImageThatSomebodyStartsKeepsItsServerDown(t *testing.T) {
 	m.upgrade(next, "1.22.0")
 	m.put(EntriesDir+"/"+FirstEntry(old.RootHash), old.RootHash)
 	m.run(old.RootHash)
-	m.must(m.Start(m.log, time.Now()))
+	must.NoError(m.t, m.Start(m.log, time.Now()))
 	if m.accept() == nil {
 		t.Error("the older server may start")
 	}
-	m.must(m.boot(next))
+	must.NoError(m.t, m.boot(next))
 }
 
 func TestTrialEndsEvenIfTheLoaderCannotCount(t *testing.T) {
 	m := newMachine(t)
-	m.must(m.arm(next, "1.21.1", false))
+	must.NoError(m.t, m.arm(next, "1.21.1", false))
 	m.run(next.RootHash)
-	m.must(m.Start(m.log, time.Now()))
-	m.must(m.boot(old))
+	must.NoError(m.t, m.Start(m.log, time.Now()))
+	must.NoError(m.t, m.boot(old))
 }
 
 func TestDamageStopsATrialButNoPermanentImage(t *testing.T) {
 	for name, damage := range map[string]func(*machine){
 		"record":  func(m *machine) { m.put(slotstate.Path, "{") },
-		"entries": func(m *machine) { m.must(os.RemoveAll(m.path(ESP))) },
+		"entries": func(m *machine) { must.NoError(m.t, os.RemoveAll(m.path(ESP))) },
 	} {
 		for _, trial := range []bool{false, true} {
 			m := newMachine(t)
 			if trial {
-				m.must(m.arm(next, "1.21.1", false))
+				must.NoError(m.t, m.arm(next, "1.21.1", false))
 			}
 			m.load()
 			damage(m)
@@ -299,8 +293,8 @@ func TestPowerCutBeforeAnyWriteLeavesANodeThatStartsItsServer(t *testing.T) {
 
 			m.Before = nil
 			running := m.load()
-			m.must(m.Start(m.log, time.Now()))
-			m.must(m.accept())
+			must.NoError(m.t, m.Start(m.log, time.Now()))
+			must.NoError(m.t, m.accept())
 			s := m.state()
 			if opened && running != next.RootHash || s.NewestServer != m.servers[running] || s.Trial != nil || m.load() != running {
 				t.Fatalf("cut before %q: %.12s runs with the state %+v and the entries %q", cut, running, s, m.files())
@@ -326,7 +320,7 @@ func TestReasonNamesWhatKeptTheGateClosed(t *testing.T) {
 	m.put(path, "{")
 	require("unreadable")
 	var text bytes.Buffer
-	m.must(report.WriteJSON(&text, &report.Document{Schema: report.Schema, Stage: control.StageBoot, Verdict: check.Fail,
+	must.NoError(m.t, report.WriteJSON(&text, &report.Document{Schema: report.Schema, Stage: control.StageBoot, Verdict: check.Fail,
 		Controls: []report.Control{{ID: "memory-swap-off", Severity: control.Must, Stage: control.StageBoot, Outcome: control.Fail}}}))
 	m.put(path, text.String())
 	require("the gate failed: memory-swap-off (fail)")
@@ -339,15 +333,15 @@ func TestTrialFallsBackIfItsAcceptanceIsNotRecorded(t *testing.T) {
 		"the disk is full": func(m *machine) { _ = m.GiveUp(m.log, "the reason cannot be written either") },
 		"the power fails, and then the gate": func(m *machine) {
 			m.Before = nil
-			if m.must(m.boot(next)); !m.has(trialMark) {
+			if must.NoError(m.t, m.boot(next)); !m.has(trialMark) {
 				m.t.Error("nothing would end this boot")
 			}
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newMachine(t)
-			m.must(m.arm(next, "1.22.0", false))
-			m.must(m.boot(next))
+			must.NoError(m.t, m.arm(next, "1.22.0", false))
+			must.NoError(m.t, m.boot(next))
 			m.put(reachedMark, "")
 			m.Before = func(write string) error {
 				if strings.Contains(write, slotstate.Path) {
@@ -360,8 +354,8 @@ func TestTrialFallsBackIfItsAcceptanceIsNotRecorded(t *testing.T) {
 			}
 			end(m)
 			m.Before = nil
-			m.must(m.boot(old))
-			if m.must(m.accept()); m.state().FellBack != next.RootHash {
+			must.NoError(m.t, m.boot(old))
+			if must.NoError(m.t, m.accept()); m.state().FellBack != next.RootHash {
 				t.Errorf("the state is %+v", m.state())
 			}
 		})

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/conventions/surface"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // releasedMachine has the entries and the state that the release 14af6f49 has left. Its permanent image is old.
@@ -20,28 +21,28 @@ func releasedMachine(t *testing.T, name string) *machine {
 // Every upgrade in place hands these files from one release to the next.
 func TestOldArmedImageStartsOnTrialAndBecomesPermanent(t *testing.T) {
 	m := releasedMachine(t, "armed")
-	m.must(m.boot(next))
+	must.NoError(m.t, m.boot(next))
 	if !m.has(trialMark) {
 		t.Fatal("the image is not on trial")
 	}
-	m.must(m.accept())
+	must.NoError(m.t, m.accept())
 	if s := m.state(); s.Trial != nil || s.NewestServer != "1.20.9" || len(m.files()) != 1 {
 		t.Errorf("the state is %+v, and the entries are %q", s, m.files())
 	}
-	m.must(m.boot(next))
+	must.NoError(m.t, m.boot(next))
 }
 
 func TestOldStagedImageCanBeArmed(t *testing.T) {
 	m := releasedMachine(t, "staged")
-	m.must(m.boot(old))
-	m.must(m.Arm(next.RootHash, true))
-	m.must(m.boot(next))
+	must.NoError(m.t, m.boot(old))
+	must.NoError(m.t, m.Arm(next.RootHash, true))
+	must.NoError(m.t, m.boot(next))
 }
 
 func TestOldFailureKeepsItsReason(t *testing.T) {
 	for _, name := range []string{"given-up", "fallen-back"} {
 		m := releasedMachine(t, name)
-		m.must(m.boot(old))
+		must.NoError(m.t, m.boot(old))
 		s := m.state()
 		failure := s.Failure(s.FellBack)
 		if failure == nil || failure.Image != imageOf(3) || failure.Reason != "the gate is closed by memory-swap-off" {

@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 type (
@@ -30,24 +31,10 @@ type (
 
 const small = 256 << 10
 
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
-
-func check(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func TestNodeRefusesUnsuitableImagesAndChangesNothing(t *testing.T) {
 	const variables = "/sys/firmware/efi/efivars/"
 	_, stranger, _ := ed25519.GenerateKey(nil)
-	policy := &must(rsa.GenerateKey(rand.Reader, 2048)).PublicKey
+	policy := &must.Get(rsa.GenerateKey(rand.Reader, 2048)).PublicKey
 	secureBoot := func(m *machine, i *baked, certificate string) {
 		m.Put(variables+"SecureBoot-8be4df61-93ca-11d2-aa0d-00e098032b8c", "\x06\x00\x00\x00\x01")
 		m.Put(slotstate.CertificatePath, "aa\n")
@@ -55,7 +42,7 @@ func TestNodeRefusesUnsuitableImagesAndChangesNothing(t *testing.T) {
 	}
 	encrypted := func(m *machine, i *baked, key string) {
 		m.Profile.Parameters["data_encryption"] = "tpm"
-		m.Put("/run/systemd/tpm2-pcr-public-key.pem", string(must(signature.PublicPEM(policy)))+"\x00")
+		m.Put("/run/systemd/tpm2-pcr-public-key.pem", string(must.Get(signature.PublicPEM(policy)))+"\x00")
 		i.Parameters["data_encryption"], i.Measured["policy_key"] = "tpm", key
 	}
 	first := slotwritertest.NewImage(t, "1.9.0", small)
@@ -68,7 +55,7 @@ func TestNodeRefusesUnsuitableImagesAndChangesNothing(t *testing.T) {
 		"an unknown key":                {change: func(_ *machine, i *baked) { i.Signer = stranger }, want: "not signed with a key"},
 		"the key of the running image": {change: func(m *machine, i *baked) {
 			i.Signer = stranger
-			m.Put(baseline.KeyPath, string(must(signature.PublicPEM(stranger.Public()))))
+			m.Put(baseline.KeyPath, string(must.Get(signature.PublicPEM(stranger.Public()))))
 			m.Put(slotstate.KeysPath, "# none\n")
 		}},
 		"an expired statement": {want: "expired at 2020", change: func(_ *machine, i *baked) {
@@ -87,15 +74,15 @@ func TestNodeRefusesUnsuitableImagesAndChangesNothing(t *testing.T) {
 			change: func(_ *machine, i *baked) { i.Manifest["slots"] = map[string]string{"server_release": "1.20.4"} }},
 		"an image that has failed": {want: "failed on this node before: the gate is closed by swap-off",
 			insist: slotwriter.Insist{Retry: true}, change: func(m *machine, i *baked) {
-				check(t, m.Stage(t.Context(), i.Parts(), slotwriter.Insist{}))
-				check(t, m.Node.Arm(i.RootHash, false))
+				must.NoError(t, m.Stage(t.Context(), i.Parts(), slotwriter.Insist{}))
+				must.NoError(t, m.Node.Arm(i.RootHash, false))
 				m.Boot(false, i)
 				m.Boot(true, first)
 			}},
 		"a node that is on trial": {want: "still on trial", change: func(m *machine, _ *baked) {
 			trial := slotwritertest.NewImage(t, "1.9.1", small)
-			check(t, m.Stage(t.Context(), trial.Parts(), slotwriter.Insist{}))
-			check(t, m.Node.Arm(trial.RootHash, false))
+			must.NoError(t, m.Stage(t.Context(), trial.Parts(), slotwriter.Insist{}))
+			must.NoError(t, m.Node.Arm(trial.RootHash, false))
 			m.Boot(false, trial)
 		}},
 		"the running image":    {change: func(_ *machine, i *baked) { *i = *first }, want: "already runs"},
@@ -109,7 +96,7 @@ func TestNodeRefusesUnsuitableImagesAndChangesNothing(t *testing.T) {
 		"an image with one slot": {change: func(_ *machine, i *baked) { delete(i.Manifest, "slots") },
 			want: "baked with one slot"},
 		"a node with one slot": {want: "node has one slot",
-			change: func(m *machine, _ *baked) { check(t, os.Remove(m.Node.Root+slotstate.ServerPath)) }},
+			change: func(m *machine, _ *baked) { must.NoError(t, os.Remove(m.Node.Root+slotstate.ServerPath)) }},
 		"a disk without an idle slot": {change: func(m *machine, _ *baked) { m.Fdisk("d\n4\nw\n") }, want: "and an idle one"},
 		"a disk of another image": {want: "the running slot",
 			change: func(m *machine, _ *baked) { m.Put("/proc/cmdline", "roothash="+strings.Repeat("0", 64)) }},
@@ -117,11 +104,11 @@ func TestNodeRefusesUnsuitableImagesAndChangesNothing(t *testing.T) {
 		"Secure Boot, unsigned":         {change: func(m *machine, i *baked) { secureBoot(m, i, "") }, want: "kernel is not signed"},
 		"Secure Boot, signed otherwise": {change: func(m *machine, i *baked) { secureBoot(m, i, "bb") }, want: "another Secure Boot"},
 		"Secure Boot in an unknown state": {want: "kernel is not signed",
-			change: func(m *machine, _ *baked) { check(t, os.MkdirAll(m.Node.Root+variables, 0o755)) }},
+			change: func(m *machine, _ *baked) { must.NoError(t, os.MkdirAll(m.Node.Root+variables, 0o755)) }},
 		"Secure Boot, forbidden": {want: "dbx forbids", change: func(m *machine, i *baked) {
 			secureBoot(m, i, "aa")
 			i.Measured["authenticode"] = i.RootHash
-			m.Put(variables+"dbx-d719b2cb-3d3a-4596-a3bc-dad00e67656f", "header"+string(must(hex.DecodeString(i.RootHash))))
+			m.Put(variables+"dbx-d719b2cb-3d3a-4596-a3bc-dad00e67656f", "header"+string(must.Get(hex.DecodeString(i.RootHash))))
 		}},
 		"the same policy key": {change: func(m *machine, i *baked) { encrypted(m, i, digest.Bytes(x509.MarshalPKCS1PublicKey(policy))) }},
 		"another policy key":  {change: func(m *machine, i *baked) { encrypted(m, i, "cc") }, want: "TPM would not unlock"},
@@ -131,19 +118,19 @@ func TestNodeRefusesUnsuitableImagesAndChangesNothing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m, image := slotwritertest.NewMachine(t, first, 512, 1), slotwritertest.NewImage(t, "1.10.0", small)
 			tt.change(m, image)
-			disk, state := must(os.ReadFile(m.Disk)), must(os.ReadFile(m.Node.Root+slotstate.Path))
+			disk, state := must.Get(os.ReadFile(m.Disk)), must.Get(os.ReadFile(m.Node.Root+slotstate.Path))
 			others := slotwriter.Insist{Older: !tt.insist.Older, OlderServer: !tt.insist.OlderServer, Retry: !tt.insist.Retry}
 			if tt.want != "" {
 				if err := m.Stage(t.Context(), image.Parts(), others); err == nil || !strings.Contains(err.Error(), tt.want) {
 					t.Fatalf("got %v, want %q", err, tt.want)
 				}
-				if !bytes.Equal(disk, must(os.ReadFile(m.Disk))) || !bytes.Equal(state, must(os.ReadFile(m.Node.Root+slotstate.Path))) {
+				if !bytes.Equal(disk, must.Get(os.ReadFile(m.Disk))) || !bytes.Equal(state, must.Get(os.ReadFile(m.Node.Root+slotstate.Path))) {
 					t.Error("the refusal has changed the node")
 				}
 			}
 			if tt.want == "" || tt.insist != (slotwriter.Insist{}) {
-				check(t, m.Stage(t.Context(), image.Parts(), tt.insist))
-				check(t, m.Node.Arm(image.RootHash, tt.insist.OlderServer))
+				must.NoError(t, m.Stage(t.Context(), image.Parts(), tt.insist))
+				must.NoError(t, m.Node.Arm(image.RootHash, tt.insist.OlderServer))
 				m.Boot(true, image)
 			}
 		})
@@ -176,6 +163,6 @@ func BenchmarkReadOffer(b *testing.B) {
 			image.Parameters[fmt.Sprint("parameter_", i)] = "value"
 		}
 		parts := image.Parts()
-		return func() { must(readOffer(parts.Statement, parts.Manifest)) }
+		return func() { must.Get(readOffer(parts.Statement, parts.Manifest)) }
 	})
 }

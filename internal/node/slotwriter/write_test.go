@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 var errCut = errors.New("the power is cut")
@@ -62,7 +63,7 @@ func (p *power) flush(survive func(write, sector int) bool) {
 	for i, w := range p.cached {
 		for at := 0; at < len(w.content); at += p.sector {
 			if survive(len(p.cached)-1-i, at/p.sector) {
-				must(p.Disk.WriteAt(w.content[at:min(at+p.sector, len(w.content))], w.at+int64(at)))
+				must.Get(p.Disk.WriteAt(w.content[at:min(at+p.sector, len(w.content))], w.at+int64(at)))
 			}
 		}
 	}
@@ -71,11 +72,11 @@ func (p *power) flush(survive func(write, sector int) bool) {
 
 // partition returns the content of a partition.
 func partition(m *machine, number int) []byte {
-	disk := must(m.OpenDisk())
+	disk := must.Get(m.OpenDisk())
 	defer disk.Close()
-	p := must(gpt.Read(disk, disk.Size())).Best().Partitions[number-1]
+	p := must.Get(gpt.Read(disk, disk.Size())).Best().Partitions[number-1]
 	content := make([]byte, p.Size)
-	must(disk.ReadAt(content, p.Start))
+	must.Get(disk.ReadAt(content, p.Start))
 	return content
 }
 
@@ -88,10 +89,10 @@ func upgrade(t *testing.T, m *machine, image *baked) error {
 
 func requireSoundTable(t *testing.T, m *machine) {
 	t.Helper()
-	disk := must(m.OpenDisk())
+	disk := must.Get(m.OpenDisk())
 	defer disk.Close()
-	table := must(gpt.Read(disk, disk.Size()))
-	check(t, errors.Join(table.PrimaryErr, table.BackupErr, table.MismatchErr, table.ProtectiveErr))
+	table := must.Get(gpt.Read(disk, disk.Size()))
+	must.NoError(t, errors.Join(table.PrimaryErr, table.BackupErr, table.MismatchErr, table.ProtectiveErr))
 	if out := m.Fdisk("v\n"); table.Primary.EntriesAt != 2*table.Sector || !strings.Contains(out, "No errors detected") {
 		t.Fatalf("the entries are at byte %d, and fdisk says: %s", table.Primary.EntriesAt, out)
 	}
@@ -115,7 +116,7 @@ func TestNodeStartsAfterAPowerCutAtEveryStep(t *testing.T) {
 			t.Parallel()
 			for steps := 0; ; steps++ {
 				m := slotwritertest.NewMachine(t, first, tt.sector, 1)
-				check(t, upgrade(t, m, earlier))
+				must.NoError(t, upgrade(t, m, earlier))
 				kept := func() []byte { return bytes.Join([][]byte{partition(m, 1), partition(m, 2), partition(m, 5)}, nil) }
 				before, sound := kept(), m.Writer
 				p := &power{left: steps, sector: tt.sector, survive: tt.survive}
@@ -135,7 +136,7 @@ func TestNodeStartsAfterAPowerCutAtEveryStep(t *testing.T) {
 					t.Fatalf("%v: fdisk, whose library systemd-repart uses, says: %s", cut, out)
 				}
 				if m.Boot(true, first, earlier, next) != next {
-					check(t, upgrade(t, m, next))
+					must.NoError(t, upgrade(t, m, next))
 					m.Boot(true, next)
 				}
 				requireSoundTable(t, m)
@@ -153,9 +154,9 @@ func TestUpgradesAlternateBetweenTheSlots(t *testing.T) {
 	m := slotwritertest.NewMachine(t, running, 4096, 4)
 	for i, root := range []int{4, 2, 4} {
 		next := slotwritertest.NewImage(t, fmt.Sprint(i+2), (3-i)<<20+4096)
-		check(t, m.Stage(t.Context(), next.Parts(), slotwriter.Insist{}))
+		must.NoError(t, m.Stage(t.Context(), next.Parts(), slotwriter.Insist{}))
 		m.Boot(true, running) // a staged image does not start
-		check(t, m.Node.Arm(next.RootHash, false))
+		must.NoError(t, m.Node.Arm(next.RootHash, false))
 		if running = m.Boot(true, next); !bytes.HasPrefix(partition(m, root), next.Root) {
 			t.Fatalf("version %s is not in partition %d", next.Version, root)
 		}
@@ -183,7 +184,7 @@ func TestImageThatDiffersFromItsStatementIsNotStaged(t *testing.T) {
 		"describes another root": func(_ *machine, i *baked) { i.Tree[74]++ },
 		"in 64 of 64 blocks": func(m *machine, _ *baked) {
 			open := m.OpenDisk
-			m.OpenDisk = func() (slotwriter.Disk, error) { return faulty{must(open())}, nil }
+			m.OpenDisk = func() (slotwriter.Disk, error) { return faulty{must.Get(open())}, nil }
 		},
 	} {
 		m, image := slotwritertest.NewMachine(t, first, 512, 1), slotwritertest.NewImage(t, "2", small)
@@ -210,13 +211,13 @@ func TestStagingAgainWritesOnlyIfTheSlotIsDamaged(t *testing.T) {
 		{func() {}, 1},
 		{func() { m.Put(slot.StagedPath, "damaged") }, 2},
 		{func() {
-			disk := must(m.OpenDisk())
+			disk := must.Get(m.OpenDisk())
 			defer disk.Close()
-			must(disk.WriteAt([]byte("damaged"), 4<<20))
+			must.Get(disk.WriteAt([]byte("damaged"), 4<<20))
 		}, 3},
 	} {
 		tt.damage()
-		if check(t, m.Stage(t.Context(), image.Parts(), slotwriter.Insist{})); writes != tt.want {
+		if must.NoError(t, m.Stage(t.Context(), image.Parts(), slotwriter.Insist{})); writes != tt.want {
 			t.Fatalf("the image was written %d times, want %d", writes, tt.want)
 		}
 	}
@@ -228,15 +229,15 @@ func BenchmarkStage(b *testing.B) {
 	m, image := slotwritertest.NewMachine(b, slotwritertest.NewImage(b, "1", small), 512, size>>20), slotwritertest.NewImage(b, "2", size)
 	var staged, copied []time.Duration
 	for range 5 {
-		check(b, m.Node.Clear())
+		must.NoError(b, m.Node.Clear())
 		copied = append(copied, benchtest.Time(func() {
-			disk := must(m.OpenDisk())
+			disk := must.Get(m.OpenDisk())
 			defer disk.Close()
 			to := io.MultiWriter(io.NewOffsetWriter(disk, size+11<<20), sha256.New()) // the idle root
-			must(io.CopyBuffer(to, struct{ io.Reader }{bytes.NewReader(image.Root)}, make([]byte, 1<<20)))
-			check(b, disk.Sync())
+			must.Get(io.CopyBuffer(to, struct{ io.Reader }{bytes.NewReader(image.Root)}, make([]byte, 1<<20)))
+			must.NoError(b, disk.Sync())
 		}))
-		staged = append(staged, benchtest.Time(func() { check(b, m.Stage(b.Context(), image.Parts(), slotwriter.Insist{})) }))
+		staged = append(staged, benchtest.Time(func() { must.NoError(b, m.Stage(b.Context(), image.Parts(), slotwriter.Insist{})) }))
 	}
 	benchtest.Report(b, benchtest.Row{What: "stage an image with a root of 256 MiB and a kernel of 32 MiB",
 		Took: benchtest.Median(staged), Peer: "copy, hash and flush the root", PeerTook: benchtest.Median(copied), Goal: 1.3})

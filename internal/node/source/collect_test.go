@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/seed"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 const (
@@ -45,16 +46,9 @@ func newSeeded(t *testing.T) *seeded {
 	return m
 }
 
-func (m *seeded) must(err error) {
-	m.t.Helper()
-	if err != nil {
-		m.t.Fatal(err)
-	}
-}
-
 func (m *seeded) put(path string, content []byte) {
-	m.must(os.MkdirAll(filepath.Dir(m.path(path)), 0o700))
-	m.must(os.WriteFile(m.path(path), content, 0o600))
+	must.NoError(m.t, os.MkdirAll(filepath.Dir(m.path(path)), 0o700))
+	must.NoError(m.t, os.WriteFile(m.path(path), content, 0o600))
 }
 
 func (m *seeded) attach(device string, image []byte) {
@@ -68,7 +62,7 @@ func (m *seeded) image(files texts, key crypto.Signer) []byte {
 		contents[name] = []byte(content)
 	}
 	image, err := seed.Image(contents, key)
-	m.must(err)
+	must.NoError(m.t, err)
 	return image
 }
 
@@ -89,7 +83,7 @@ func (m *seeded) trustKeys(keys ...ed25519.PrivateKey) {
 	file := []byte("# A comment.\n")
 	for _, key := range keys {
 		encoded, err := signature.PublicPEM(key.Public())
-		m.must(err)
+		must.NoError(m.t, err)
 		file = append(file, encoded...)
 	}
 	m.put("/usr/lib/strongroom/seed-keys.pem", file)
@@ -100,7 +94,7 @@ func testKey(n byte) ed25519.PrivateKey { return ed25519.NewKeyFromSeed(bytes.Re
 // finds collects the seeds, and expects node.hcl from a source.
 func (m *seeded) finds(source string) {
 	m.t.Helper()
-	m.must(m.Collect(m.t.Context()))
+	must.NoError(m.t, m.Collect(m.t.Context()))
 	if d, err := m.Find(m.t.Context()); err != nil || d.Source != source || string(d.Content) != seedHCL {
 		m.t.Fatalf("got %q from %q, %v; want node.hcl from %s", d.Content, d.Source, err, source)
 	}
@@ -108,7 +102,7 @@ func (m *seeded) finds(source string) {
 
 func (m *seeded) fails(reason string) {
 	m.t.Helper()
-	m.must(m.Collect(m.t.Context()))
+	must.NoError(m.t, m.Collect(m.t.Context()))
 	if _, err := m.Find(m.t.Context()); err == nil || !strings.Contains(err.Error(), reason) {
 		m.t.Fatalf("got %v, want %q", err, reason)
 	}
@@ -137,7 +131,7 @@ func (m *seeded) stores(want texts) {
 func (m *seeded) address() string {
 	m.t.Helper()
 	_, n, _, err := m.Offline(m.t.Context())
-	if m.must(err); n == nil || len(n.Ethernets) == 0 {
+	if must.NoError(m.t, err); n == nil || len(n.Ethernets) == 0 {
 		return ""
 	}
 	return n.Ethernets[0].Addresses[0]
@@ -246,7 +240,7 @@ func TestSeedThatIsLateChangedOrGone(t *testing.T) {
 			t.Errorf("the log lacks %q:\n%s", want, &m.log)
 		}
 	}
-	m.must(os.Remove(m.path(seedPath))) // as a reboot does
+	must.NoError(m.t, os.Remove(m.path(seedPath))) // as a reboot does
 	m.fails("no seed")
 }
 

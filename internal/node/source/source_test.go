@@ -21,6 +21,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/cloudtest"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // nodeHCL is enough for a source, which does not parse it.
@@ -208,13 +210,16 @@ func TestSources(t *testing.T) {
 
 		"file of another": {prepare: func(m *machine) {
 			onDisk(m, nodeHCL)
-			m.must(os.Chown(filepath.Join(m.Root, node.ConfigPath), 12345, -1))
+			must.NoError(m.t, os.Chown(filepath.Join(m.Root, node.ConfigPath), 12345, -1))
 		}, wantErr: "owned by uid 12345, want root"},
-		"file for all": {prepare: func(m *machine) { onDisk(m, nodeHCL); m.must(os.Chmod(filepath.Join(m.Root, node.ConfigPath), 0o622)) }, wantErr: "writable by group or others (mode 0622)"},
+		"file for all": {prepare: func(m *machine) {
+			onDisk(m, nodeHCL)
+			must.NoError(m.t, os.Chmod(filepath.Join(m.Root, node.ConfigPath), 0o622))
+		}, wantErr: "writable by group or others (mode 0622)"},
 		"link": {prepare: func(m *machine) {
 			onDisk(m, nodeHCL)
-			m.must(os.Rename(filepath.Join(m.Root, node.ConfigPath), filepath.Join(m.Root, "elsewhere")))
-			m.must(os.Symlink(filepath.Join(m.Root, "elsewhere"), filepath.Join(m.Root, node.ConfigPath)))
+			must.NoError(m.t, os.Rename(filepath.Join(m.Root, node.ConfigPath), filepath.Join(m.Root, "elsewhere")))
+			must.NoError(m.t, os.Symlink(filepath.Join(m.Root, "elsewhere"), filepath.Join(m.Root, node.ConfigPath)))
 		}, wantErr: "not a regular file"},
 		"empty file":  {prepare: func(m *machine) { onDisk(m, " ") }, wantErr: "invalid /var/lib/hostcheck/node.hcl: empty file"},
 		"gzip":        {prepare: func(m *machine) { onDisk(m, "\x1f\x8b\x08") }, wantErr: "compressed with gzip"},
@@ -247,16 +252,9 @@ func TestSources(t *testing.T) {
 	}
 }
 
-func (m *machine) must(err error) {
-	m.t.Helper()
-	if err != nil {
-		m.t.Fatal(err)
-	}
-}
-
 func credential(m *machine, content string) {
 	m.t.Helper()
-	m.must(os.WriteFile(filepath.Join(m.Credentials, node.CredentialConfig), []byte(content), 0o400))
+	must.NoError(m.t, os.WriteFile(filepath.Join(m.Credentials, node.CredentialConfig), []byte(content), 0o400))
 }
 
 func onDisk(m *machine, content string) { m.put(node.ConfigPath, content) }
@@ -415,7 +413,7 @@ func TestSourceURL(t *testing.T) {
 		}, source: shownURL},
 		"Secure Boot unknown": {prepare: func(m *machine) {
 			cmdline(m, "strongroom.node="+url)
-			m.must(os.Remove(filepath.Join(m.Root, "sys/firmware/efi/efivars", secureBootVariable)))
+			must.NoError(m.t, os.Remove(filepath.Join(m.Root, "sys/firmware/efi/efivars", secureBootVariable)))
 		}, wantErr: "cannot determine whether Secure Boot is on: no EFI variables found"},
 		"Secure Boot garbled": {prepare: func(m *machine) {
 			cmdline(m, "strongroom.node="+url)
@@ -423,15 +421,15 @@ func TestSourceURL(t *testing.T) {
 		}, wantErr: "invalid EFI variable SecureBoot"},
 		"firmware without Secure Boot": {prepare: func(m *machine) {
 			cmdline(m, "strongroom.node="+url)
-			m.must(os.Rename(filepath.Join(m.Root, "sys/firmware/efi/efivars", secureBootVariable), filepath.Join(m.Root, "sys/firmware/efi/efivars/Lang-8be4df61")))
+			must.NoError(m.t, os.Rename(filepath.Join(m.Root, "sys/firmware/efi/efivars", secureBootVariable), filepath.Join(m.Root, "sys/firmware/efi/efivars/Lang-8be4df61")))
 		}, source: shownURL},
 		"no UEFI": {prepare: func(m *machine) {
 			cmdline(m, "strongroom.node="+url)
-			m.must(os.RemoveAll(filepath.Join(m.Root, "sys/firmware")))
+			must.NoError(m.t, os.RemoveAll(filepath.Join(m.Root, "sys/firmware")))
 		}, source: shownURL},
 		"no CA file in the image": {prepare: func(m *machine) {
 			lease(m, "2", option(url))
-			m.must(os.Remove(filepath.Join(m.Root, reference.ConfigServerCAPath)))
+			must.NoError(m.t, os.Remove(filepath.Join(m.Root, reference.ConfigServerCAPath)))
 			onDisk(m, nodeHCL)
 		}, wantErr: "bake the image with node_config_ca"},
 		"invalid CA file": {prepare: func(m *machine) {
@@ -442,7 +440,7 @@ func TestSourceURL(t *testing.T) {
 		"empty CA file": {prepare: func(m *machine) { lease(m, "2", option(url)); m.put(reference.ConfigServerCAPath, "# none\n\n") }, wantErr: "the image has no CA certificate for the server"},
 		"another CA": {prepare: func(m *machine) {
 			lease(m, "2", option(url))
-			other, _, _ := fetchtest.Certificate(m.t, time.Now(), time.Now().Add(time.Hour), "config.example")
+			other, _, _ := certtest.SelfSigned(m.t, time.Now(), time.Now().Add(time.Hour), "config.example")
 			m.put(reference.ConfigServerCAPath, string(other))
 			onDisk(m, nodeHCL)
 		}, wantErr: "untrusted server certificate"},
@@ -458,7 +456,7 @@ func TestSourceURL(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				m := newMachine(t)
-				cert, key, _ := fetchtest.Certificate(t, time.Now().Add(-time.Hour), time.Now().Add(time.Hour), "config.example")
+				cert, key, _ := certtest.SelfSigned(t, time.Now().Add(-time.Hour), time.Now().Add(time.Hour), "config.example")
 				m.put(reference.ConfigServerCAPath, string(cert))
 				m.net.HTTPS(t, "192.0.2.1:443", cert, key, func(w http.ResponseWriter, r *http.Request) {
 					switch r.URL.RequestURI() {

@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/conventions/surface"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/seed"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // A seed stays attached while its node is upgraded in place, so later releases read it and accept its signature.
@@ -30,7 +31,7 @@ func TestOldSeed(t *testing.T) {
 		} else {
 			m.attach("sr0", m.image(asText, nil))
 		}
-		m.must(m.Collect(t.Context()))
+		must.NoError(m.t, m.Collect(t.Context()))
 		d, err := m.Find(t.Context())
 		if err != nil || !bytes.Equal(d.Content, surface.Data(t, "14af6f49/seed/"+seed.Config)) {
 			t.Errorf("%s: got %q: %v", form, d.Content, err)

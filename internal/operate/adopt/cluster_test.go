@@ -11,8 +11,10 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
@@ -50,9 +52,9 @@ user_lockout "userpass" { lockout_threshold = "10" }
 `
 
 func TestRunningClusterIsAdopted(t *testing.T) {
-	variables := []string{"VAULT_BINARY"}
+	variables := []string{servertest.Vault}
 	if testsuite.Slow {
-		variables = append(variables, "VAULT_RELEASE_BINARY")
+		variables = append(variables, servertest.VaultRelease)
 	}
 	for _, variable := range variables {
 		t.Run(variable, func(t *testing.T) { adoptRunningCluster(t, newSite(t, variable)) })
@@ -68,8 +70,8 @@ func adoptRunningCluster(t *testing.T, s *site) {
 		s.write(host+"/.keep", "")
 		file := s.write(host+".hcl", fmt.Sprintf(handBuilt, host, apiPort, clusterPort, s.dir))
 		// The server gets a /var/log of its own, as an old member on which the audit directory was created.
-		s.start("unshare", "--mount", "sh", "-c", `mount -t tmpfs tmpfs /var/log && mkdir /var/log/vault && exec "$@"`, "sh",
-			s.program, "server", "-config="+file)
+		ownLogs := nstest.CommandLine(nstest.Mount, "sh", "-c", `mount -t tmpfs tmpfs /var/log && mkdir /var/log/vault && exec "$@"`, "sh")
+		s.start(append(ownLogs, servertest.CommandLine(s.program, file)...)...)
 		files, addresses = append(files, file), append(addresses, fmt.Sprintf("https://%s:%d", host, apiPort))
 		s.unseal(addresses[len(addresses)-1])
 	}
@@ -93,7 +95,7 @@ func adoptRunningCluster(t *testing.T, s *site) {
 		return created.Auth.Token
 	}
 	reader := token("adopt")
-	nodetest.Eventually(t, "both members are healthy", patience, func() error {
+	eventually.Succeeds(t, "both members are healthy", patience, func() error {
 		if plan := s.plan(standby, reader, Input{}); find(plan, Blocker, "autopilot") != nil || !strings.Contains(everything(plan), "standbys at 127.0.0.2") {
 			return errors.New(table(plan))
 		}

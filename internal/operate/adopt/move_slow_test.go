@@ -11,8 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -27,7 +28,7 @@ type oldMachine struct {
 }
 
 func newOldMachine(t *testing.T, section string) *oldMachine {
-	m := &oldMachine{site: newSite(t, "VAULT_RELEASE_BINARY"), section: section, stop: func() {}}
+	m := &oldMachine{site: newSite(t, servertest.VaultRelease), section: section, stop: func() {}}
 	free := func() string { return porttest.Address(t, "127.0.0.1") }
 	api, cluster, secure := free(), free(), free()
 	m.address, m.tls, m.consul = "http://"+api, "https://"+secure, free()
@@ -63,7 +64,7 @@ func (m *oldMachine) run(script string) (output string) {
 			m.stop()
 		case "systemctl start vault", "systemctl restart vault":
 			m.stop()
-			m.stop = m.start(m.program, "server", "-config="+m.dir+"/etc")
+			m.stop = m.start(servertest.CommandLine(m.program, m.dir+"/etc")...)
 			m.unseal(m.address)
 		default:
 			output += m.shell(m.address, line)
@@ -100,7 +101,7 @@ func (m *oldMachine) startConsul() {
 	m.start(program, "agent", "-dev", "-log-level=warn", "-bind=127.0.0.1", "-hcl", fmt.Sprintf(
 		"disable_update_check = true\nports { http = %s, server = %d, serf_lan = %d, serf_wan = -1, dns = -1, grpc = -1 }",
 		api, port(), port()))
-	nodetest.Eventually(m.t, "Consul has a leader", patience, func() error {
+	eventually.Succeeds(m.t, "Consul has a leader", patience, func() error {
 		return m.client("http://"+m.consul).Read(m.t.Context(), "catalog/nodes", nil, nil)
 	})
 }
@@ -162,9 +163,9 @@ func (m *oldMachine) joinSecondMember() {
 	api, cluster := port(), port()
 	second := strings.NewReplacer("0.0.0.0:8200", api, "vault-1.example.net:8200", api, "0.0.0.0:8201", cluster,
 		"vault-1.example.net:8201", cluster, "/opt/vault/raft", m.t.TempDir(), `"vault-1"`, `"vault-2"`)
-	stop := m.start(m.program, "server", "-config="+m.write("second.hcl", second.Replace(plainAddress+plainListener+m.block(`storage "raft"`))))
+	stop := m.start(servertest.CommandLine(m.program, m.write("second.hcl", second.Replace(plainAddress+plainListener+m.block(`storage "raft"`))))...)
 	defer stop()
-	nodetest.Eventually(m.t, "the second member starts", patience, func() error {
+	eventually.Succeeds(m.t, "the second member starts", patience, func() error {
 		_, err := m.client("http://" + api).SealStatus(m.t.Context())
 		return err
 	})

@@ -12,7 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -27,12 +30,9 @@ type site struct {
 }
 
 func newSite(t *testing.T, variable string) *site {
-	s := &site{t: t, program: os.Getenv(variable), dir: t.TempDir()}
-	if s.program == "" {
-		t.Skip("SKIPPED, NOTHING WAS PROVEN: " + variable + " is not set")
-	}
-	ca := nodetest.NewCA(t, nodetest.Today())
-	cert, key := ca.Issue(nodetest.Today(), "127.0.0.1", "127.0.0.2")
+	s := &site{t: t, program: servertest.Binary(t, variable), dir: t.TempDir()}
+	ca := certtest.NewCA(t, certtest.Today())
+	cert, key := ca.Issue(certtest.Today(), "127.0.0.1", "127.0.0.2")
 	s.write("tls/tls.crt", string(cert))
 	s.write("tls/tls.key", string(key))
 	s.write("ca.pem", string(ca.PEM))
@@ -62,45 +62,26 @@ func (s *site) client(address string) *vault.Client {
 
 // start runs a program until the test ends, or until the returned function is called.
 func (s *site) start(args ...string) (stop func()) {
-	var log nodetest.Log
 	command := exec.Command(args[0], args[1:]...)
-	command.Stdout, command.Stderr, command.Dir = &log, &log, s.dir
-	if err := command.Start(); err != nil {
-		s.t.Fatal(err)
-	}
-	stop = func() {
-		command.Process.Signal(os.Interrupt)
-		command.Wait()
-	}
-	s.t.Cleanup(func() {
-		command.Process.Kill()
-		command.Wait()
-		if text := log.String(); s.t.Failed() {
-			s.t.Logf("%s:\n%s", args[len(args)-1], text[max(0, len(text)-2000):])
-		}
-	})
-	return stop
+	command.Dir = s.dir
+	process := servertest.Launch(s.t, command)
+	return func() { process.Stop(os.Interrupt) }
 }
 
 // unseal waits for a server, initialises it if it is the first, and waits until it serves requests.
 func (s *site) unseal(address string) {
 	s.t.Helper()
 	client, ctx := s.client(address), s.t.Context()
-	nodetest.Eventually(s.t, "the server starts", patience, func() error { _, err := client.SealStatus(ctx); return err })
+	eventually.Succeeds(s.t, "the server starts", patience, func() error { _, err := client.SealStatus(ctx); return err })
 	if s.token == "" {
-		var keys struct {
-			Keys  []string
-			Token string `json:"root_token"`
-		}
-		if err := client.Write(ctx, "sys/init", nil, map[string]int{"secret_shares": 1, "secret_threshold": 1}, &keys); err != nil {
-			s.t.Fatal(err)
-		}
-		s.unsealKey, s.token = keys.Keys[0], keys.Token
+		first := servertest.NewClient(address, must.Get(os.ReadFile(filepath.Join(s.dir, "ca.pem"))))
+		s.unsealKey = first.Initialize(s.t)
+		s.token = first.Token
 	}
-	nodetest.Eventually(s.t, "the server accepts the key", patience, func() error {
+	eventually.Succeeds(s.t, "the server accepts the key", patience, func() error {
 		return client.Write(ctx, "sys/unseal", nil, map[string]string{"key": s.unsealKey}, nil)
 	})
-	nodetest.Eventually(s.t, "the server serves requests", patience, func() error {
+	eventually.Succeeds(s.t, "the server serves requests", patience, func() error {
 		return client.Read(ctx, "sys/mounts", []byte(s.token), nil)
 	})
 }

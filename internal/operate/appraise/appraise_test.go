@@ -3,12 +3,9 @@ package appraise_test
 import (
 	"bytes"
 	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
 	"crypto/sha256"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/pem"
 	"io"
 	"math/big"
 	"slices"
@@ -23,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 var nonce = attest.Hex(bytes.Repeat([]byte{7}, 32))
@@ -216,7 +214,7 @@ func TestKeyOfCertificate(t *testing.T) {
 	authority, authorityKey := certificate(t, now, nil, nil, nil)
 	other, _ := certificate(t, now, nil, nil, nil)
 	leaf, _ := certificate(t, now, s.want.Key, authority, authorityKey)
-	key, err := appraise.KeyOfCertificate(toPEM(leaf), toPEM(authority), now)
+	key, err := appraise.KeyOfCertificate(certtest.PEM(leaf), certtest.PEM(authority), now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -225,10 +223,10 @@ func TestKeyOfCertificate(t *testing.T) {
 		t.Errorf("failed: %q", failed)
 	}
 	for name, err := range map[string]error{
-		"another authority": second(appraise.KeyOfCertificate(toPEM(leaf), toPEM(other), now)),
-		"expired":           second(appraise.KeyOfCertificate(toPEM(leaf), toPEM(authority), now.Add(48*time.Hour))),
-		"no certificate":    second(appraise.KeyOfCertificate([]byte(s.document.Key.PEM), toPEM(authority), now)),
-		"no authority":      second(appraise.KeyOfCertificate(toPEM(leaf), nil, now)),
+		"another authority": second(appraise.KeyOfCertificate(certtest.PEM(leaf), certtest.PEM(other), now)),
+		"expired":           second(appraise.KeyOfCertificate(certtest.PEM(leaf), certtest.PEM(authority), now.Add(48*time.Hour))),
+		"no certificate":    second(appraise.KeyOfCertificate([]byte(s.document.Key.PEM), certtest.PEM(authority), now)),
+		"no authority":      second(appraise.KeyOfCertificate(certtest.PEM(leaf), nil, now)),
 	} {
 		if err == nil {
 			t.Errorf("%s: trusted", name)
@@ -238,32 +236,17 @@ func TestKeyOfCertificate(t *testing.T) {
 
 func second[T any](_ T, err error) error { return err }
 
-func toPEM(c *x509.Certificate) []byte {
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})
-}
-
 // certificate makes one for a key, or an authority without an issuer.
 func certificate(t *testing.T, now time.Time, public any, issuer *x509.Certificate, issuerKey *ecdsa.PrivateKey) (*x509.Certificate, *ecdsa.PrivateKey) {
 	t.Helper()
 	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: "test"}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(24 * time.Hour)}
 	var private *ecdsa.PrivateKey
 	if issuer == nil {
-		var err error
-		if private, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
-			t.Fatal(err)
-		}
+		private = certtest.NewKey(t)
 		template.IsCA, template.BasicConstraintsValid, template.KeyUsage = true, true, x509.KeyUsageCertSign
 		issuer, issuerKey, public = template, private, private.Public()
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, issuer, public, issuerKey)
-	if err != nil {
-		t.Fatal(err)
-	}
-	c, err := x509.ParseCertificate(der)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return c, private
+	return certtest.Sign(t, template, issuer, public, issuerKey), private
 }
 
 // Whatever a node sends, it is checked and nothing of it passes but what was signed.

@@ -14,18 +14,12 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
-
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
 
 func edit(t *testing.T, path string, change func(*client.Context)) {
 	t.Helper()
@@ -36,14 +30,14 @@ func edit(t *testing.T, path string, change func(*client.Context)) {
 
 // greet runs one command against a node, and returns its notices.
 func greet(t *testing.T, path, address string, acceptExpired bool) (notices string, err error) {
-	s := must(client.Open(path, "test"))
+	s := must.Get(client.Open(path, "test"))
 	defer s.Close()
 	s.AcceptExpired, s.Notice = acceptExpired, func(sentence string) { notices += sentence + "\n" }
-	_, err = must(s.Nodes(address))[0].Hello(t.Context())
+	_, err = must.Get(s.Nodes(address))[0].Hello(t.Context())
 	return notices, err
 }
 
-var expired = nodetest.Validity{From: time.Now().Add(-23 * time.Hour), Until: time.Now().Add(-time.Hour)}
+var expired = certtest.Validity{From: time.Now().Add(-23 * time.Hour), Until: time.Now().Add(-time.Hour)}
 
 func TestKnownKeyReplacesAnUnusableCertificate(t *testing.T) {
 	site := operatortest.NewSite(t)
@@ -54,8 +48,8 @@ func TestKnownKeyReplacesAnUnusableCertificate(t *testing.T) {
 	}
 	for reason, spoil := range map[string]func(){
 		"has expired":        func() { n.Endorse(site.Cluster.Issue(expired, "127.0.0.1")) },
-		"not 127.0.0.1":      func() { n.Endorse(site.Cluster.Issue(nodetest.Today(), "192.0.2.1")) },
-		"unknown authority":  func() { n.Endorse(nodetest.NewCA(t, nodetest.Today()).Issue(nodetest.Today(), "127.0.0.1")) },
+		"not 127.0.0.1":      func() { n.Endorse(site.Cluster.Issue(certtest.Today(), "192.0.2.1")) },
+		"unknown authority":  func() { n.Endorse(certtest.NewCA(t, certtest.Today()).Issue(certtest.Today(), "127.0.0.1")) },
 		"has no certificate": func() { n.Endorse(nil, nil) },
 	} {
 		spoil()
@@ -80,7 +74,7 @@ func TestKnownKeyReplacesAnUnusableCertificate(t *testing.T) {
 func TestCopiedCertificateDoesNotEndorseAnotherKey(t *testing.T) {
 	site := operatortest.NewSite(t)
 	n := site.Start("node-1", nil)
-	public, _ := site.Cluster.Issue(nodetest.Today(), "127.0.0.1")
+	public, _ := site.Cluster.Issue(certtest.Today(), "127.0.0.1")
 	own, _, _ := nodekey.Bundle(n.Key, nil)
 	if err := os.WriteFile(filepath.Join(n.Directory, node.OperatorIdentityFile), append(own, public...), 0o600); err != nil {
 		t.Fatal(err)
@@ -95,13 +89,13 @@ func TestReplacedNodeNeedsACertificateAndDisplacesTheOldKey(t *testing.T) {
 	site := operatortest.NewSite(t)
 	n := site.Start("node-1", nil)
 	path, old := site.ContextFile(site.Issue(operator.Reader)), n.Key
-	must(greet(t, path, n.Address, false))
-	n.Key = must(nodekey.New())
+	must.Get(greet(t, path, n.Address, false))
+	n.Key = must.Get(nodekey.New())
 	n.Endorse(nil, nil)
 	if _, err := greet(t, path, n.Address, false); err == nil || !strings.Contains(err.Error(), "had before") {
 		t.Errorf("without a certificate: got %v", err)
 	}
-	n.Endorse(site.Cluster.Issue(nodetest.Today(), "127.0.0.1"))
+	n.Endorse(site.Cluster.Issue(certtest.Today(), "127.0.0.1"))
 	if notices, err := greet(t, path, n.Address, false); err != nil || !strings.Contains(notices, "another key") {
 		t.Errorf("with a certificate: got %q, %v", notices, err)
 	}
@@ -139,7 +133,7 @@ func TestNodesAreRecognizedAtOtherAddresses(t *testing.T) {
 		t.Fatal(err)
 	}
 	greetBoth("after a move")
-	if c := must(client.Load(path)).Contexts["test"]; len(c.Nodes) != 2 || len(c.Moved) != 0 || must(c.Find("node-b")) != b.Address {
+	if c := must.Get(client.Load(path)).Contexts["test"]; len(c.Nodes) != 2 || len(c.Moved) != 0 || must.Get(c.Find("node-b")) != b.Address {
 		t.Errorf("got %+v and %v", c.Nodes, c.Moved)
 	}
 }
@@ -158,10 +152,10 @@ func TestMembersAreFoundKeptAndDropped(t *testing.T) {
 	expect := func(when string, list *operator.Members, want string) {
 		t.Helper()
 		members.Store(list)
-		s := must(client.Open(path, "test"))
+		s := must.Get(client.Open(path, "test"))
 		defer s.Close()
 		got := ""
-		for _, o := range must(s.Members(t.Context())) {
+		for _, o := range must.Get(s.Members(t.Context())) {
 			if got += o.Result.NodeID; o.Err != nil {
 				got += "!"
 			}
@@ -200,8 +194,8 @@ func FuzzContextFile(f *testing.F) {
 			t.Fatal(err)
 		}
 		if client.Update(path, func(*client.File) error { return nil }) == nil {
-			must(client.Load(path))
-		} else if !slices.Equal(must(os.ReadFile(path)), content) {
+			must.Get(client.Load(path))
+		} else if !slices.Equal(must.Get(os.ReadFile(path)), content) {
 			t.Fatal("a file with a mistake was changed")
 		}
 	})

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -21,49 +20,20 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/reference"
-	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // program is that of a product, from the environment.
 func program(t *testing.T, product string) string {
 	t.Helper()
-	variable := map[string]string{"vault": "VAULT_BINARY", "openbao": "OPENBAO_BINARY"}[product]
-	path := os.Getenv(variable)
-	if path == "" {
-		t.Skipf("SKIPPED, NOTHING WAS PROVEN: %s is not set", variable)
-	}
-	return path
+	return servertest.Binary(t, servertest.Products[product])
 }
 
 // transit is a Vault that holds the keys of seals.
 func transit(t *testing.T) (block func(key string) string) {
 	t.Helper()
-	address := porttest.Address(t, "127.0.0.1")
-	cmd := exec.Command(program(t, "vault"), "server", "-dev", "-dev-root-token-id=root", "-dev-no-store-token", "-dev-listen-address="+address)
-	cmd.Env = []string{"HOME=" + t.TempDir(), "PATH=/usr/bin:/bin"}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	client, err := api.NewClient(&api.Config{Address: "http://" + address})
-	if err != nil {
-		t.Fatal(err)
-	}
-	client.SetToken("root")
-	for end := time.Now().Add(time.Minute); ; time.Sleep(pace) {
-		if err = client.Sys().Mount("transit", &api.MountInput{Type: "transit"}); err == nil || strings.Contains(err.Error(), "already in use") {
-			break
-		}
-		if time.Now().After(end) {
-			t.Fatal(err)
-		}
-	}
-	return func(key string) string {
-		if _, err := client.Logical().Write("transit/keys/"+key, map[string]any{}); err != nil {
-			t.Fatal(err)
-		}
-		return fmt.Sprintf("seal \"transit\" {\n  address = \"http://%s\"\n  token = \"root\"\n  key_name = %q\n  mount_path = \"transit/\"\n  disable_renewal = \"true\"\n}\n", address, key)
-	}
+	server := servertest.Dev(t, program(t, "vault"), servertest.DevOptions{})
+	return func(key string) string { return server.TransitSeal(t, key) }
 }
 
 // backup is an archive of a real cluster with one secret.

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func TestOnlyHarmlessRequestsAreRepeated(t *testing.T) {
@@ -125,18 +126,12 @@ func TestAddressMayBeAUnixSocket(t *testing.T) {
 
 // outlivesItsLoadBalancer needs the environment to name a real server.
 func outlivesItsLoadBalancer(t *testing.T) {
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	direct, err := ReadEnvironment(Needs{})
-	check(err)
+	must.NoError(t, err)
 	member, err := url.Parse(direct.Address)
-	check(err)
+	must.NoError(t, err)
 	port, err := strconv.Atoi(member.Port())
-	check(err)
+	must.NoError(t, err)
 	proxy := httputil.NewSingleHostReverseProxy(member)
 	proxy.Transport = direct.Transport
 	balancer := httptest.NewServer(proxy)
@@ -144,17 +139,17 @@ func outlivesItsLoadBalancer(t *testing.T) {
 	t.Setenv("VAULT_ADDR", " "+balancer.URL+"/ui/vault/dashboard?a=b")
 	t.Setenv("VAULT_TOKEN", direct.Token+"\n")
 	connection, err := ReadEnvironment(Needs{})
-	check(err)
+	must.NoError(t, err)
 	server, _, err := connection.Open()
-	check(err)
+	must.NoError(t, err)
 	c := NewClient(server, Options{Timeout: time.Minute, MemberPort: port})
-	check(c.Read(t.Context(), configurationPath, nil))
-	check(c.Write(t.Context(), "cubbyhole/a", map[string]string{"value": "kept"}, nil))
+	must.NoError(t, c.Read(t.Context(), configurationPath, nil))
+	must.NoError(t, c.Write(t.Context(), "cubbyhole/a", map[string]string{"value": "kept"}, nil))
 	balancer.Close()
 	var secret struct{ Data struct{ Value string } }
-	check(c.Read(t.Context(), "cubbyhole/a", &secret))
+	must.NoError(t, c.Read(t.Context(), "cubbyhole/a", &secret))
 	status, err := c.SealStatus(t.Context(), member.Hostname())
-	check(err)
+	must.NoError(t, err)
 	if secret.Data.Value != "kept" || status.Type != "shamir" {
 		t.Errorf("the member returns %+v and %+v", secret, status)
 	}

@@ -16,27 +16,28 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/remote"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // network connects addresses to servers on loopback. An address with several servers is a load balancer, which takes them in turn.
 type network struct {
 	t      *testing.T
-	ca     *nodetest.CA
+	ca     *certtest.CA
 	routes map[string][]string
 	turn   atomic.Int32
 }
 
 func newNetwork(t *testing.T) *network {
-	return &network{t: t, ca: nodetest.NewCA(t, nodetest.Today()), routes: map[string][]string{}}
+	return &network{t: t, ca: certtest.NewCA(t, certtest.Today()), routes: map[string][]string{}}
 }
 
 // serve starts a server whose certificate has one name, and adds it to some addresses.
 func (n *network) serve(name string, handler http.HandlerFunc, addresses ...string) {
-	pair, err := tls.X509KeyPair(n.ca.Issue(nodetest.Today(), name))
-	must(n.t, err)
+	pair, err := tls.X509KeyPair(n.ca.Issue(certtest.Today(), name))
+	must.NoError(n.t, err)
 	s := httptest.NewUnstartedServer(handler)
 	s.TLS, s.Config.ErrorLog = &tls.Config{Certificates: []tls.Certificate{pair}}, log.New(io.Discard, "", 0)
 	s.StartTLS()
@@ -59,7 +60,7 @@ func (n *network) finder() *remote.Finder {
 			}
 			return new(net.Dialer).DialContext(ctx, kind, to[int(n.turn.Add(1)-1)%len(to)])
 		}})
-	must(n.t, err)
+	must.NoError(n.t, err)
 	return f
 }
 
@@ -123,7 +124,7 @@ func TestFindsTheActiveNode(t *testing.T) {
 				fails(t, err, c.want)
 				return
 			}
-			must(t, err)
+			must.NoError(t, err)
 			defer s.Close()
 			// The next request stays with that node.
 			if h, err := s.Health(t.Context()); err != nil || h.Standby || h.ClusterID != "ours" || s.Address != c.want {

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // memoryGoal is the most that the command may occupy, in MiB.
@@ -20,7 +22,7 @@ const memoryGoal = 64
 // a restored secret, since Vault's command ends before the server has applied the snapshot. The secrets are large, which the server applies fastest, so
 // that the client's share of the time is as large as it can be.
 func BenchmarkRestore(b *testing.B) {
-	w := newWorld(b, "VAULT_BINARY")
+	w := newWorld(b, servertest.Vault)
 	if out, err := exec.Command("go", "build", "-o", w.dir, "github.com/strongroom/strongroom/cmd/imagebuild", "filippo.io/age/cmd/age").CombinedOutput(); err != nil {
 		b.Fatalf("%v\n%s", err, out)
 	}
@@ -49,7 +51,7 @@ func BenchmarkRestore(b *testing.B) {
 			}
 		})
 		target.stop()
-		must(b, os.RemoveAll(target.dir))
+		must.NoError(b, os.RemoveAll(target.dir))
 		return ended, took, peak
 	}
 	var ours, peer, peerEnded []time.Duration
@@ -74,13 +76,13 @@ var highWaterMark = regexp.MustCompile(`VmHWM:\s*([0-9]+) kB`)
 
 // runWatchingMemory returns the peak resident size of a command in KiB. It does not use the size from wait4, which includes that of the parent.
 func runWatchingMemory(b *testing.B, cmd *exec.Cmd) (peak int) {
-	must(b, cmd.Start())
+	must.NoError(b, cmd.Start())
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
 	for {
 		select {
 		case err := <-ended:
-			must(b, err)
+			must.NoError(b, err)
 			return peak
 		case <-time.After(50 * time.Millisecond):
 			status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", cmd.Process.Pid)) // it may have ended

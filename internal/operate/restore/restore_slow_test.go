@@ -14,14 +14,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
-func TestRealOpenBao(t *testing.T) { restoresAfterRefusals(t, "OPENBAO_BINARY") }
+func TestRealOpenBao(t *testing.T) { restoresAfterRefusals(t, servertest.OpenBao) }
 
 // Both transit keys have the same id, so only the seal can tell them apart.
 func TestRealVaultRefusesAnotherKeyBeforeTheUpload(t *testing.T) {
-	w := newWorld(t, "VAULT_BINARY")
+	w := newWorld(t, servertest.Vault)
 	archive := w.start(w.seal("unseal"), "").initialise().fill(12, 256<<10).backUp()
 	target := w.start(w.seal("another"), "").initialise()
 	r := target.restoring(t, archive).over(func(sent, _ int) error {
@@ -37,7 +39,7 @@ func TestRealVaultRefusesAnotherKeyBeforeTheUpload(t *testing.T) {
 }
 
 func TestRealVaultUploadDoesNotWaitForARequestThatItBlocks(t *testing.T) {
-	w := newWorld(t, "VAULT_BINARY")
+	w := newWorld(t, servertest.Vault)
 	seal := w.seal("unseal")
 	archive := w.start(seal, "").initialise().fill(12, 256<<10).backUp()
 	r := w.start(seal, "").initialise().restoring(t, archive)
@@ -54,11 +56,11 @@ func TestRealVaultUploadDoesNotWaitForARequestThatItBlocks(t *testing.T) {
 		}
 	}
 	_, err := r.run(t.Context())
-	must(t, err)
+	must.NoError(t, err)
 }
 
 func TestRealVaultWithShamir(t *testing.T) {
-	w := newWorld(t, "VAULT_BINARY")
+	w := newWorld(t, servertest.Vault)
 	source := w.start("", "").initialise().fill(12, 256<<10)
 	archive := source.backUp()
 
@@ -67,7 +69,7 @@ func TestRealVaultWithShamir(t *testing.T) {
 		r := source.restoring(t, archive)
 		r.Overwrite = source.id
 		result, err := r.run(t.Context())
-		must(t, err)
+		must.NoError(t, err)
 		if value, err := source.canary(source.root); value != "archived" || result.Sealed {
 			t.Errorf("the canary is %q, %v; %+v", value, err, result)
 		}
@@ -91,7 +93,7 @@ func TestRealVaultWithShamir(t *testing.T) {
 			return nil
 		}
 		result, err := r.run(t.Context())
-		must(t, err)
+		must.NoError(t, err)
 		if value, err := target.canary(source.root); value != "archived" || result.Sealed || result.ClusterID != source.id {
 			t.Errorf("the canary is %q, %v; %+v", value, err, result)
 		}
@@ -104,14 +106,14 @@ func TestRealVaultWithShamir(t *testing.T) {
 }
 
 func TestRealVaultBehindALoadBalancer(t *testing.T) {
-	w := newWorld(t, "VAULT_BINARY")
+	w := newWorld(t, servertest.Vault)
 	seal := w.seal("unseal")
 	source := w.start(seal, "").initialise().fill(12, 256<<10)
 	archive := source.backUp()
 	source.stop()
 	active := w.start(seal, "").initialise()
 	ca, err := os.ReadFile(filepath.Join(w.dir, "ca.pem"))
-	must(t, err)
+	must.NoError(t, err)
 	nodes := []*process{w.start(seal, ""), w.start(seal, ""), active}
 	for _, s := range nodes[:2] {
 		s.write("sys/storage/raft/join", map[string]any{"leader_api_addr": "https://" + active.host, "leader_ca_cert": string(ca), "leader_tls_servername": clusterName})
@@ -119,7 +121,7 @@ func TestRealVaultBehindALoadBalancer(t *testing.T) {
 	everyNode := func(id string) {
 		t.Helper()
 		for _, s := range nodes {
-			nodetest.Eventually(t, "the node serves the cluster", 2*time.Minute, func() error {
+			eventually.Succeeds(t, "the node serves the cluster", 2*time.Minute, func() error {
 				h, err := s.Health(t.Context())
 				if err == nil && h.ClusterID != id {
 					err = fmt.Errorf("%+v", h)
@@ -140,7 +142,7 @@ func TestRealVaultBehindALoadBalancer(t *testing.T) {
 		return new(net.Dialer).DialContext(ctx, network, nodes[int(turn.Add(1)-1)%len(nodes)].host)
 	}
 	_, err = r.run(t.Context())
-	must(t, err)
+	must.NoError(t, err)
 	everyNode(source.id)
 	if value, err := active.canary(source.root); value != "archived" {
 		t.Errorf("the canary is %q, %v", value, err)
@@ -151,14 +153,14 @@ func TestRealVaultBehindALoadBalancer(t *testing.T) {
 func TestRealVaultNeedsNoMoreRoomThanEstimated(t *testing.T) {
 	for size, secrets := range map[int]int{550: 30000, 2000: 15000, 256 << 10: 200} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
-			w := newWorld(t, "VAULT_BINARY")
+			w := newWorld(t, servertest.Vault)
 			source := w.start("", "").initialise().fill(secrets, size)
 			r := source.restoring(t, source.backUp())
 			r.Overwrite = source.id
 			result, err := r.run(t.Context())
-			must(t, err)
+			must.NoError(t, err)
 			database, err := os.Stat(filepath.Join(source.dir, "vault.db"))
-			must(t, err)
+			must.NoError(t, err)
 			t.Logf("%s unpacked, a database of %s, estimated %s", Size(result.Unpacked), Size(database.Size()), Size(result.Room-result.Unpacked))
 			if result.Unpacked+database.Size() > result.Room {
 				t.Error("the estimate is too low")

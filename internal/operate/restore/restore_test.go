@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // altered copies an archive with its manifest, and changes one of them. A result of nil leaves the file out.
@@ -17,18 +19,18 @@ func altered(t *testing.T, archive, suffix string, change func([]byte) []byte) s
 	path := filepath.Join(t.TempDir(), filepath.Base(archive))
 	for _, s := range []string{"", ".json"} {
 		content, err := os.ReadFile(archive + s)
-		must(t, err)
+		must.NoError(t, err)
 		if s == suffix {
 			content = change(content)
 		}
 		if content != nil {
-			must(t, os.WriteFile(path+s, content, 0o600))
+			must.NoError(t, os.WriteFile(path+s, content, 0o600))
 		}
 	}
 	return path
 }
 
-func TestRealVault(t *testing.T) { restoresAfterRefusals(t, "VAULT_BINARY") }
+func TestRealVault(t *testing.T) { restoresAfterRefusals(t, servertest.Vault) }
 
 // restoresAfterRefusals takes one target through everything that must leave it unchanged, and then restores it.
 func restoresAfterRefusals(t *testing.T, variable string) {
@@ -111,7 +113,7 @@ func restoresAfterRefusals(t *testing.T, variable string) {
 		})
 		r.Overwrite = target.id
 		result, err := r.run(t.Context())
-		must(t, err)
+		must.NoError(t, err)
 		if value, err := target.canary(source.root); value != "archived" || result.ClusterID != source.id || result.Sealed || !r.keyFits || !broken.Load() {
 			t.Fatalf("the canary is %q, %v; %+v", value, err, result)
 		}
@@ -129,7 +131,7 @@ func restoresAfterRefusals(t *testing.T, variable string) {
 		r = target.restoring(t, noManifest)
 		r.Overwrite = source.id
 		result, err := r.run(t.Context())
-		must(t, err)
+		must.NoError(t, err)
 		if value, err := target.canary(source.root); value != "archived" || result.ClusterID != source.id {
 			t.Fatalf("the canary is %q, %v; %+v", value, err, result)
 		}

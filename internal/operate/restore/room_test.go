@@ -8,6 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // agent reports the free space of a node; a negative one is not reported.
@@ -51,7 +52,7 @@ func TestChecksTheRoomOfEveryMember(t *testing.T) {
 				Agents: &Agents{Port: 9810, User: "operator", Password: reference.NewSecret([]byte("secret"))}}}
 			var err error
 			r.active, err = r.finder.Find(t.Context(), "")
-			must(t, err)
+			must.NoError(t, err)
 			defer r.active.Close()
 			if err = r.checkRoom(t.Context(), snapshot.Content{Entries: 1e6}); c.refusal != "" {
 				fails(t, err, c.refusal, "--ignore-room")

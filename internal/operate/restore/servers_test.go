@@ -14,7 +14,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -24,20 +23,17 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // clusterName is the only name in the certificate that all servers of a test share.
 const clusterName = "vault.example.net"
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func fails(t testing.TB, err error, want ...string) {
 	t.Helper()
@@ -60,18 +56,15 @@ type world struct {
 
 // newWorld uses the program that a variable names.
 func newWorld(t testing.TB, variable string) *world {
-	w := &world{t: t, program: os.Getenv(variable), dir: t.TempDir(), trust: &tls.Config{RootCAs: x509.NewCertPool(), ServerName: clusterName}}
-	if w.program == "" {
-		t.Skipf("SKIPPED, NOTHING WAS PROVEN: %s is not set", variable)
-	}
-	ca := nodetest.NewCA(t, nodetest.Today())
-	cert, key := ca.Issue(nodetest.Today(), clusterName)
+	w := &world{t: t, program: servertest.Binary(t, variable), dir: t.TempDir(), trust: &tls.Config{RootCAs: x509.NewCertPool(), ServerName: clusterName}}
+	ca := certtest.NewCA(t, certtest.Today())
+	cert, key := ca.Issue(certtest.Today(), clusterName)
 	w.trust.RootCAs.AppendCertsFromPEM(ca.PEM)
 	var err error
 	w.identity, err = age.GenerateX25519Identity()
-	must(t, err)
+	must.NoError(t, err)
 	for name, content := range map[string][]byte{"ca.pem": ca.PEM, "tls.crt": cert, "tls.key": key, "key.txt": []byte(w.identity.String() + "\n")} {
-		must(t, os.WriteFile(filepath.Join(w.dir, name), content, 0o600))
+		must.NoError(t, os.WriteFile(filepath.Join(w.dir, name), content, 0o600))
 	}
 	return w
 }
@@ -81,7 +74,6 @@ type process struct {
 	*vault.Client
 	w           *world
 	dir, host   string
-	seal        string
 	stop        func()
 	root, key   string // after initialise; key only with the seal shamir
 	id, version string
@@ -89,7 +81,7 @@ type process struct {
 
 // start starts an empty server. Its listener gets further settings.
 func (w *world) start(seal, listener string) *process {
-	s := &process{w: w, dir: w.t.TempDir(), host: fmt.Sprintf("127.0.0.1:%d", nodetest.FreePort(w.t, "127.0.0.1")), seal: seal}
+	s := &process{w: w, dir: w.t.TempDir(), host: porttest.Address(w.t, "127.0.0.1")}
 	config := fmt.Sprintf(`disable_mlock = true
 api_addr = "https://%[1]s"
 cluster_addr = "https://127.0.0.1:%[2]d"
@@ -105,28 +97,17 @@ listener "tcp" {
   %[5]s
 }
 %[6]s
-`, s.host, nodetest.FreePort(w.t, "127.0.0.1"), s.dir, w.dir, listener, seal)
-	must(w.t, os.WriteFile(filepath.Join(s.dir, "server.hcl"), []byte(config), 0o600))
+`, s.host, porttest.Reserve(w.t), s.dir, w.dir, listener, seal)
+	must.NoError(w.t, os.WriteFile(filepath.Join(s.dir, "server.hcl"), []byte(config), 0o600))
 	s.Client = vault.Over(&http.Transport{TLSClientConfig: w.trust, MaxIdleConnsPerHost: writers}, "https://"+s.host, time.Minute)
 	s.launch()
-	w.t.Cleanup(func() {
-		if s.stop(); w.t.Failed() {
-			log, _ := os.ReadFile(filepath.Join(s.dir, "log"))
-			w.t.Logf("the log of %s ends with:\n%s", s.host, log[max(0, len(log)-1500):])
-		}
-	})
 	return s
 }
 
 func (s *process) launch() {
-	log, err := os.Create(filepath.Join(s.dir, "log"))
-	must(s.w.t, err)
-	defer log.Close()
-	cmd := exec.Command(s.w.program, "server", "-config="+filepath.Join(s.dir, "server.hcl"))
-	cmd.Env, cmd.Stdout, cmd.Stderr = []string{"HOME=" + s.dir, "TMPDIR=" + s.dir}, log, log
-	must(s.w.t, cmd.Start())
-	s.stop = sync.OnceFunc(func() { _ = cmd.Process.Kill(); _ = cmd.Wait() })
-	nodetest.Eventually(s.w.t, "the server responds", time.Minute, func() error {
+	server := servertest.Run(s.w.t, s.w.program, filepath.Join(s.dir, "server.hcl"), "TMPDIR="+s.dir)
+	s.stop = func() { server.Stop(os.Kill) }
+	server.Await(s.w.t, "the server responds", func() error {
 		_, err := s.SealStatus(context.Background())
 		return err
 	})
@@ -134,25 +115,16 @@ func (s *process) launch() {
 
 // initialise makes the server the active node of a new cluster.
 func (s *process) initialise() *process {
-	request := map[string]int{"recovery_shares": 1, "recovery_threshold": 1}
-	if s.seal == "" {
-		request = map[string]int{"secret_shares": 1, "secret_threshold": 1}
-	}
-	var made struct {
-		Keys      []string
-		RootToken string `json:"root_token"`
-	}
-	must(s.w.t, s.Write(s.w.t.Context(), "sys/init", nil, request, &made))
-	if s.root = made.RootToken; s.seal == "" {
-		s.key = made.Keys[0]
-		s.write("sys/unseal", map[string]any{"key": s.key})
-	}
+	client := servertest.NewClient("https://"+s.host, must.Get(os.ReadFile(filepath.Join(s.w.dir, "ca.pem"))))
+	client.TLS.ServerName = clusterName
+	s.key = client.Activate(s.w.t)
+	s.root = client.Token
 	s.awaitActive()
 	return s
 }
 
 func (s *process) awaitActive() {
-	nodetest.Eventually(s.w.t, "the server is active", time.Minute, func() error {
+	eventually.Succeeds(s.w.t, "the server is active", time.Minute, func() error {
 		h, err := s.Health(s.w.t.Context())
 		if s.id, s.version = h.ClusterID, h.Version; err == nil && (h.Sealed || h.Standby) {
 			err = fmt.Errorf("%+v", h)
@@ -163,7 +135,7 @@ func (s *process) awaitActive() {
 
 func (s *process) write(path string, body map[string]any) {
 	s.w.t.Helper()
-	must(s.w.t, s.Write(s.w.t.Context(), path, []byte(s.root), body, nil))
+	must.NoError(s.w.t, s.Write(s.w.t.Context(), path, []byte(s.root), body, nil))
 }
 
 // canary reads the secret that fill writes.
@@ -219,24 +191,24 @@ func (s *process) fill(secrets, size int) *process {
 func (s *process) backUp() string {
 	t := s.w.t
 	plain, err := s.Open(t.Context(), vault.Request{Path: checkedPath, Token: []byte(s.root)}, 0)
-	must(t, err)
+	must.NoError(t, err)
 	defer plain.Close()
 	path := filepath.Join(t.TempDir(), "prod.20261122T203000Z.0a1b2c3d.snap.age")
 	file, err := os.Create(path)
-	must(t, err)
+	must.NoError(t, err)
 	defer file.Close()
 	sum := sha256.New()
 	encrypted, err := age.Encrypt(io.MultiWriter(file, sum), s.w.identity.Recipient())
-	must(t, err)
+	must.NoError(t, err)
 	content, err := snapshot.Verify(io.TeeReader(plain, encrypted))
-	must(t, err)
-	must(t, encrypted.Close())
+	must.NoError(t, err)
+	must.NoError(t, encrypted.Close())
 	info, err := file.Stat()
-	must(t, err)
+	must.NoError(t, err)
 	manifest, err := json.Marshal(snapshot.Manifest{Schema: snapshot.Schema, Archive: filepath.Base(path), Taken: time.Now(), Verified: time.Now(), ClusterName: "prod",
 		ClusterID: s.id, Version: s.version, Content: content, Encrypted: snapshot.Sum{Size: info.Size(), SHA256: hex.EncodeToString(sum.Sum(nil))}})
-	must(t, err)
-	must(t, os.WriteFile(path+".json", manifest, 0o600))
+	must.NoError(t, err)
+	must.NoError(t, os.WriteFile(path+".json", manifest, 0o600))
 	return path
 }
 

@@ -20,8 +20,3 @@ func FromEnvironment(apiPort, agentPort int) (*Source, error) {
 	agents := remote.EitherName(&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: c.Transport.TLSClientConfig}, name)
 	return &Source{Client: client, Agents: &http.Client{Transport: agents}, APIPort: apiPort, AgentPort: agentPort}, nil
 }
-
-// EitherName is [remote.EitherName].
-func EitherName(base *http.Transport, cluster string) http.RoundTripper {
-	return remote.EitherName(base, cluster)
-}

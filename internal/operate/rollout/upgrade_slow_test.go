@@ -30,8 +30,12 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // program is a server's program and the root hash of the image that it stands for.
@@ -42,10 +46,8 @@ func TestUpgrade(t *testing.T) {
 	for _, tt := range []struct{ product, previous string }{{"vault", "1.20.4"}, {"openbao", "2.5.5"}} {
 		t.Run(tt.product, func(t *testing.T) {
 			variable := strings.ToUpper(tt.product)
-			from, to := os.Getenv(variable+"_PREVIOUS_BINARY"), os.Getenv(variable+"_BINARY")
-			if to == "" {
-				t.Skipf("SKIPPED, NOTHING WAS PROVEN: %s_BINARY is not set", variable)
-			}
+			to := servertest.Binary(t, servertest.Products[tt.product])
+			from := os.Getenv(variable + "_PREVIOUS_BINARY")
 			if from == "" {
 				from = filepath.Join(t.TempDir(), tt.product)
 				if out, err := exec.CommandContext(t.Context(), "../../../tools/official", tt.product, tt.previous, from).CombinedOutput(); err != nil {
@@ -128,7 +130,7 @@ func (o *observed) Write(ctx context.Context, path string, body, out any) error 
 type fleet struct {
 	t                   *testing.T
 	openbao             bool
-	ca                  *nodetest.CA
+	ca                  *certtest.CA
 	api, cluster, agent int
 	key, token          string
 	initialized         chan struct{}
@@ -141,14 +143,16 @@ type fleet struct {
 type machine struct {
 	id, ip, dir string
 	client      *vault.Client
-	process     *exec.Cmd
+	process     *proctest.Process
 	agent       *httptest.Server
 	stopped     bool
 }
 
 func newFleet(t *testing.T, openbao bool) *fleet {
-	f := &fleet{t: t, openbao: openbao, ca: nodetest.NewCA(t, nodetest.Today()), initialized: make(chan struct{})}
-	f.api, f.cluster, f.agent = nodetest.FreePort(t, "127.0.0.1"), nodetest.FreePort(t, "127.0.0.1"), nodetest.FreePort(t, "127.0.0.1")
+	f := &fleet{t: t, openbao: openbao, ca: certtest.NewCA(t, certtest.Today()), initialized: make(chan struct{})}
+	f.api = porttest.Reserve(t)
+	f.cluster = porttest.Reserve(t)
+	f.agent = porttest.Reserve(t)
 	return f
 }
 
@@ -169,7 +173,7 @@ func (f *fleet) start(r program) *machine {
 	f.nodes = append(f.nodes, m)
 	f.mu.Unlock()
 
-	certificate, key := f.ca.Issue(nodetest.Today(), m.ip)
+	certificate, key := f.ca.Issue(certtest.Today(), m.ip)
 	config := fmt.Sprintf(`api_addr     = %q
 cluster_addr = %q
 %s
@@ -200,18 +204,8 @@ listener "tcp" {
 	}
 	m.client.SetToken(f.token)
 
-	log := &nodetest.Log{}
-	m.process = exec.Command(r.binary, "server", "-config="+filepath.Join(m.dir, "server.hcl"))
-	m.process.Stdout, m.process.Stderr, m.process.Env = log, log, []string{"HOME=" + m.dir, "PATH=/usr/bin:/bin"}
-	if err := m.process.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		f.stop(m.ip)
-		if t.Failed() {
-			t.Logf("log of %s:\n%s", m.id, log)
-		}
-	})
+	m.process = servertest.Run(t, r.binary, filepath.Join(m.dir, "server.hcl"))
+	t.Cleanup(func() { f.stop(m.ip) })
 	f.serveReport(m, r.root)
 	go f.unseal(m)
 	return m
@@ -256,8 +250,7 @@ func (f *fleet) stop(ip string) {
 	for _, m := range f.nodes {
 		if m.ip == ip && !m.stopped {
 			m.stopped = true
-			_ = m.process.Process.Kill()
-			_ = m.process.Wait()
+			m.process.Stop(os.Kill)
 			m.agent.Close()
 		}
 	}
@@ -270,15 +263,12 @@ func (f *fleet) running() []*machine {
 }
 
 func (f *fleet) initialize(m *machine) {
-	var made *vault.InitResponse
-	nodetest.Eventually(f.t, "the first server is initialized", time.Minute, func() (err error) {
-		made, err = m.client.Sys().Init(&vault.InitRequest{SecretShares: 1, SecretThreshold: 1})
-		return err
-	})
-	f.key, f.token = made.Keys[0], made.RootToken
+	client := servertest.NewClient(m.url(f.api), f.ca.PEM)
+	f.key = client.Initialize(f.t)
+	f.token = client.Token
 	m.client.SetToken(f.token)
 	close(f.initialized)
-	nodetest.Eventually(f.t, "the first server is active", time.Minute, func() error { return m.client.Sys().Mount("kv", &vault.MountInput{Type: "kv"}) })
+	eventually.Succeeds(f.t, "the first server is active", time.Minute, func() error { return m.client.Sys().Mount("kv", &vault.MountInput{Type: "kv"}) })
 	if _, err := m.client.Logical().Write("sys/storage/raft/autopilot/configuration", map[string]any{"server_stabilization_time": "1s"}); err != nil {
 		f.t.Fatal(err)
 	}

@@ -17,14 +17,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
-
-func check(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 func shell(t testing.TB, dir, script string, arguments ...string) {
 	t.Helper()
@@ -44,17 +38,17 @@ func output(t testing.TB, i *slotwritertest.Image) string {
 	i.Manifest["partitions"] = []partition{{gpt.TypeESP, 1 << 20, 1 << 20}, {gpt.TypeRootVerity, 2 << 20, 1 << 20},
 		{gpt.TypeRoot, 3 << 20, 1 << 20}, {gpt.TypeRootVerity, 4 << 20, 1 << 20}, {gpt.TypeRoot, 5 << 20, 1 << 20}}
 	manifest, err := json.Marshal(i.Manifest)
-	check(t, err)
+	must.NoError(t, err)
 	signed, err := statement.Sign(t.Context(), statement.Statement{
 		Subjects: []statement.Subject{{Name: statement.ManifestName, SHA256: digest.Bytes(manifest)}},
 		Predicate: statement.Predicate{Name: i.Name, Version: i.Version, RootHash: i.RootHash, Profile: "vault/vm",
 			Parameters: i.Parameters, Baseline: "b", Report: "r", SBOMs: map[string]string{"s": "s"}, Time: time.Now(), ValidUntil: time.Now().Add(time.Hour),
 			Measurements: measure.Statement{Kernels: []measure.Kernel{{Name: "iso"}, {Name: "disk", SHA256: digest.Bytes(i.Kernel)}}}},
 	}, slotwritertest.Key())
-	check(t, err)
+	must.NoError(t, err)
 	for name, content := range map[string][]byte{statement.ManifestName: manifest, statement.FileName: signed,
 		"kernel": i.Kernel, "tree": i.Tree, "root": i.Root} {
-		check(t, os.WriteFile(filepath.Join(dir, name), content, 0o600))
+		must.NoError(t, os.WriteFile(filepath.Join(dir, name), content, 0o600))
 	}
 	shell(t, dir, `mkfs.vfat -C esp 1024; mmd -i esp ::/EFI ::/EFI/Linux; mcopy -i esp kernel ::/EFI/Linux/$1
 		at=0; for part in esp tree root; do dd if=$part of=disk.raw bs=1M seek=$((at += 1)) conv=notrunc; done`,
@@ -72,11 +66,11 @@ func TestNodeStagesTheOutputOfABake(t *testing.T) {
 		dir := output(t, next)
 		shell(t, dir, script)
 		parts, disk, err := Open(dir)
-		check(t, err)
+		must.NoError(t, err)
 		defer disk.Close()
 		m := slotwritertest.NewMachine(t, first, 4096, 1)
-		check(t, m.Stage(t.Context(), parts, slotwriter.Insist{}))
-		check(t, m.Node.Arm(next.RootHash, false))
+		must.NoError(t, m.Stage(t.Context(), parts, slotwriter.Insist{}))
+		must.NoError(t, m.Node.Arm(next.RootHash, false))
 		m.Boot(true, next)
 	}
 }
@@ -104,15 +98,15 @@ func TestIncompleteOutputIsNamed(t *testing.T) {
 func FuzzOpen(f *testing.F) {
 	dir := output(f, slotwritertest.NewImage(f, "2", 64<<10))
 	good, err := os.ReadFile(filepath.Join(dir, statement.ManifestName))
-	check(f, err)
+	must.NoError(f, err)
 	f.Add(good)
 	f.Add([]byte(strings.ReplaceAll(string(good), "1048576", "9223372036854775807")))
 	f.Fuzz(func(t *testing.T, manifest []byte) {
 		name := filepath.Join(dir, statement.ManifestName)
-		check(t, os.WriteFile(name, manifest, 0o600))
+		must.NoError(t, os.WriteFile(name, manifest, 0o600))
 		if parts, disk, err := Open(name); err == nil {
 			sizes, _ := parts.Stream()
-			check(t, errors.Join(sizes.Validate(), disk.Close()))
+			must.NoError(t, errors.Join(sizes.Validate(), disk.Close()))
 		}
 	})
 }

@@ -15,8 +15,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 const provisioners = `
@@ -60,7 +61,7 @@ const provisioners = `
 // the tree, stock post-processors behind it.
 func TestBake(t *testing.T) {
 	w := plugintest.New(t)
-	plugin := nodetest.Tool(t, "vault-plugin-example")
+	plugin := tooltest.Build(t, "vault-plugin-example")
 	dir := w.Template(t, w.Vault()+pluginBlock(plugin), provisioners)
 	for name, content := range map[string]string{"tool": "#!/bin/sh\n", "conf/a.conf": "a", "conf/sub/b.conf": "b"} {
 		file := filepath.Join(dir, name)
@@ -254,11 +255,7 @@ func TestInterrupt(t *testing.T) {
 	if left := plugintest.Entries(t, dir); left != "test.pkr.hcl" {
 		t.Errorf("left: %s", left)
 	}
-	for deadline := time.Now().Add(10 * time.Second); running(t, marker); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the provisioner's child still runs")
-		}
-	}
+	eventually.True(t, "the provisioner's child ends", 10*time.Second, func() bool { return !running(t, marker) })
 }
 
 // running reports whether a process has an argument.

@@ -11,12 +11,13 @@ import (
 
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // BenchmarkMistake measures the edit loop: from `packer build` until it names the control that a provisioner has broken.
 func BenchmarkMistake(b *testing.B) {
 	w := plugintest.New(b)
-	dir := w.Template(b, fmt.Sprintf("vault { binary = %q }", os.Getenv("VAULT_BINARY")),
+	dir := w.Template(b, fmt.Sprintf("vault { binary = %q }", os.Getenv(servertest.Vault)),
 		`provisioner "shell" { inline = ["echo '/dev/vdb none swap sw 0 0' >>/etc/fstab"] }`)
 	build := func() {
 		if out, err := w.Command(b, dir, "build", ".").CombinedOutput(); err == nil || !strings.Contains(string(out), "memory-swap-off") {

@@ -18,6 +18,8 @@ import (
 	"time"
 
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
+
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // dirTree is a directory that plays the image tree: the real one needs a bake.
@@ -156,31 +158,20 @@ func TestCancelledCommandIsKilled(t *testing.T) {
 	if err := c.Start(ctx, cmd); err != nil {
 		t.Fatal(err)
 	}
-	for tries := 0; ; tries++ {
-		if text, err := os.ReadFile(tree.path("pid")); err == nil && len(text) > 1 {
-			break
-		}
-		if tries == 500 {
-			t.Fatal("the command does not start")
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
+	eventually.True(t, "the command starts", time.Minute, func() bool {
+		text, err := os.ReadFile(tree.path("pid"))
+		return err == nil && len(text) > 1
+	})
 	cancel()
 	if status := cmd.Wait(); status != 137 {
 		t.Errorf("status %d, want that of a killed command", status)
 	}
 	pid := strings.TrimSpace(read(t, tree.path("pid")))
 	// The signal has been sent to the whole group; a busy machine may take a moment to deliver it to each.
-	for tries := 0; ; tries++ {
+	eventually.True(t, "the child ends", 5*time.Second, func() bool {
 		state, err := os.ReadFile("/proc/" + pid + "/stat")
-		if err != nil || strings.Contains(string(state), ") Z ") {
-			break
-		}
-		if tries == 500 {
-			t.Fatalf("the child still runs: %s", state)
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
+		return err != nil || strings.Contains(string(state), ") Z ")
+	})
 }
 
 func TestCloseEndsCommandsAndRefusesMore(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // An account that exists for one command only.
@@ -61,7 +62,7 @@ func unprivileged(t *testing.T, capabilities bool, dir string, environment []str
 		}
 	}
 	script += "exec setpriv --reuid " + containerID + " --regid " + containerID + " --clear-groups --inh-caps=-all --bounding-set=-all,+setuid,+setgid -- \"$@\""
-	cmd := exec.CommandContext(t.Context(), "unshare", append([]string{"--mount", "--propagation", "private", "sh", "-euc", script, "sh"}, argv...)...)
+	cmd := nstest.Command(t.Context(), nstest.Mount, append([]string{"sh", "-euc", script, "sh"}, argv...)...)
 	cmd.Dir, cmd.Env = dir, environment
 	return cmd
 }

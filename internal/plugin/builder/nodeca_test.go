@@ -7,7 +7,7 @@ import (
 
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 func TestPrepareNodeConfigCA(t *testing.T) {
@@ -15,7 +15,7 @@ func TestPrepareNodeConfigCA(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	baked, err := prepare(t, with(map[string]any{"node_config_ca": writeFile(t, "ca.pem", "# Acme\n"+string(ca.PEM))}))
 	if err != nil {
 		t.Fatal(err)
@@ -33,7 +33,7 @@ func TestPrepareNodeConfigCA(t *testing.T) {
 	if owner := baked.plan.spec.Overlay.Owner("/usr/lib/strongroom/node-ca.pem"); owner != "node-config-authority-baked" {
 		t.Errorf("the file belongs to %q", owner)
 	}
-	leaf, key := ca.Issue(nodetest.Today(), "config.example")
+	leaf, key := ca.Issue(certtest.Today(), "config.example")
 	for name, c := range map[string]struct{ file, says string }{
 		"no such file": {"/nowhere/ca.pem", "no such file"},
 		"empty":        {writeFile(t, "ca.pem", ""), "is empty"},

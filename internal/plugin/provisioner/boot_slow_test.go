@@ -26,6 +26,7 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/stockdebian"
 	"github.com/strongroom/strongroom/internal/testkit/vmlimit"
 )
@@ -94,10 +95,7 @@ func hardenMachine(t *testing.T, w plugintest.Workbench, m *stockdebian.Machine,
 	if err != nil {
 		t.Fatal(err)
 	}
-	vault := os.Getenv("VAULT_BINARY")
-	if vault == "" {
-		t.Skip("VAULT_BINARY is not set")
-	}
+	vault := servertest.Binary(t, servertest.Vault)
 	dir = t.TempDir()
 	text := fmt.Sprintf(`
 source "null" "machine" {

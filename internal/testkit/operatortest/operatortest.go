@@ -23,16 +23,17 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/authority"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // Site has the two CAs, and the nodes that were started with them.
 type Site struct {
 	Operators authority.Pair
-	Cluster   *nodetest.CA
+	Cluster   *certtest.CA
 	Nodes     []*Node
 	t         testing.TB
 }
@@ -40,15 +41,8 @@ type Site struct {
 // NewSite makes the CAs.
 func NewSite(t testing.TB) *Site {
 	ca, err := authority.New("operators", time.Now().Add(24*time.Hour))
-	check(t, err)
-	return &Site{Operators: ca, Cluster: nodetest.NewCA(t, nodetest.Today()), t: t}
-}
-
-func check(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must.NoError(t, err)
+	return &Site{Operators: ca, Cluster: certtest.NewCA(t, certtest.Today()), t: t}
 }
 
 // Node is a listener with its workers.
@@ -71,17 +65,17 @@ type Node struct {
 // Start starts a node with an id, whose boot id is "boot-1". It runs until the test ends.
 func (s *Site) Start(id string, handlers worker.Handlers) *Node {
 	dir, err := os.MkdirTemp("", "operator") // the path of a socket must be short
-	check(s.t, err)
+	must.NoError(s.t, err)
 	s.t.Cleanup(func() { os.RemoveAll(dir) })
 	n := &Node{Address: porttest.Address(s.t, "127.0.0.1"), Directory: filepath.Join(dir, "settings"), Counters: dir + "/counters", t: s.t}
 	n.log = slog.New(slog.NewTextHandler(n, nil))
 	n.Identity.Store(&operator.Node{NodeID: id, BootID: "boot-1"})
 	n.Settings = node.OperatorSettings{CA: string(s.Operators.Certificate), ClusterCA: string(s.Cluster.PEM)}
 	n.Settings.Block.Clients = node.Networks{"127.0.0.1/32"}
-	check(s.t, os.Mkdir(n.Directory, 0o700))
+	must.NoError(s.t, os.Mkdir(n.Directory, 0o700))
 	n.Key, err = nodekey.New()
-	check(s.t, err)
-	n.Endorse(s.Cluster.Issue(nodetest.Today(), "127.0.0.1"))
+	must.NoError(s.t, err)
+	n.Endorse(s.Cluster.Issue(certtest.Today(), "127.0.0.1"))
 	n.Configure()
 	started := map[string]bool{}
 	for _, op := range operator.Operations() {
@@ -103,7 +97,7 @@ func (n *Node) Socket(worker string) string { return filepath.Join(filepath.Dir(
 
 func (n *Node) startWorker(w worker.Worker) {
 	socket, err := net.Listen("unix", n.Socket(w.Name))
-	check(n.t, err)
+	must.NoError(n.t, err)
 	n.t.Cleanup(func() { socket.Close() })
 	go func() {
 		for {
@@ -119,15 +113,15 @@ func (n *Node) startWorker(w worker.Worker) {
 func (n *Node) listen() {
 	l, err := listener.New(listener.Options{Directory: n.Directory, Socket: n.Socket, Node: n.here, Counters: n.Counters,
 		Now: func() time.Time { return time.Now().Add(time.Duration(n.Skew.Load())) }, Log: n.log})
-	check(n.t, err)
+	must.NoError(n.t, err)
 	socket, err := net.Listen("tcp", n.Address)
-	check(n.t, err)
+	must.NoError(n.t, err)
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- l.Serve(ctx, socket) }()
 	n.stop = sync.OnceFunc(func() {
 		cancel()
-		check(n.t, <-done)
+		must.NoError(n.t, <-done)
 	})
 }
 
@@ -143,8 +137,8 @@ func (n *Node) Restart() {
 // Configure writes Settings.
 func (n *Node) Configure() {
 	content, err := json.Marshal(n.Settings)
-	check(n.t, err)
-	check(n.t, atomicfile.WriteFile(filepath.Join(n.Directory, node.OperatorSettingsFile), content, 0o600))
+	must.NoError(n.t, err)
+	must.NoError(n.t, atomicfile.WriteFile(filepath.Join(n.Directory, node.OperatorSettingsFile), content, 0o600))
 }
 
 // Endorse has a certificate endorse Key. Without one, the node presents only Key.
@@ -152,12 +146,12 @@ func (n *Node) Endorse(certificate, key []byte) {
 	var endorser *tls.Certificate
 	if certificate != nil {
 		pair, err := tls.X509KeyPair(certificate, key)
-		check(n.t, err)
+		must.NoError(n.t, err)
 		endorser = &pair
 	}
 	bundle, _, err := nodekey.Bundle(n.Key, endorser)
-	check(n.t, err)
-	check(n.t, atomicfile.WriteFile(filepath.Join(n.Directory, node.OperatorIdentityFile), bundle, 0o600))
+	must.NoError(n.t, err)
+	must.NoError(n.t, atomicfile.WriteFile(filepath.Join(n.Directory, node.OperatorIdentityFile), bundle, 0o600))
 }
 
 // Write adds to the node's log.
@@ -177,7 +171,7 @@ func (n *Node) Log() string {
 // Issue returns a certificate with a role, for the holder "test-ROLE".
 func (s *Site) Issue(role operator.Role) authority.Pair {
 	pair, err := authority.Issue(s.Operators, "test-"+string(role), role, time.Now(), time.Hour)
-	check(s.t, err)
+	must.NoError(s.t, err)
 	return pair
 }
 
@@ -188,7 +182,7 @@ func (s *Site) ContextFile(holder authority.Pair) string {
 	for _, n := range s.Nodes {
 		c.Entry(n.Address)
 	}
-	check(s.t, client.Update(path, func(f *client.File) error {
+	must.NoError(s.t, client.Update(path, func(f *client.File) error {
 		f.Current, f.Contexts["test"] = "test", c
 		return nil
 	}))
@@ -198,9 +192,9 @@ func (s *Site) ContextFile(holder authority.Pair) string {
 // Client returns a client of a node, with a new certificate that has a role.
 func (s *Site) Client(n *Node, role operator.Role) *client.Node {
 	session, err := client.Open(s.ContextFile(s.Issue(role)), "test")
-	check(s.t, err)
+	must.NoError(s.t, err)
 	s.t.Cleanup(session.Close)
 	nodes, err := session.Nodes(n.Address)
-	check(s.t, err)
+	must.NoError(s.t, err)
 	return nodes[0]
 }

@@ -12,12 +12,13 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"time"
 
 	"golang.org/x/crypto/ssh"
+
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // The build user, who has sudo like the first user of a cloud image.
@@ -75,11 +76,11 @@ func bake(ctx context.Context, suite, dir, cache string, log *slog.Logger, furth
 		return nil, err
 	}
 	defer os.Remove(overlay)
-	script := []string{"--mount", "--pid", "--fork", "--kill-child", "--", "sh", "-c", diskScript, "disk.sh", packages, overlay, image.Disk, rootUUID, espSerial}
+	options := nstest.Mount + nstest.PID
 	if os.Geteuid() != 0 {
-		script = append([]string{"--user", "--map-root-user", "--map-auto"}, script...)
+		options += nstest.User + " --map-auto"
 	}
-	cmd := exec.CommandContext(ctx, "unshare", script...)
+	cmd := nstest.Command(ctx, options, "sh", "-c", diskScript, "disk.sh", packages, overlay, image.Disk, rootUUID, espSerial)
 	// An ordinary user's PATH often lacks sbin.
 	cmd.Env = append(os.Environ(), "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C.UTF-8")
 	return image, run(cmd)

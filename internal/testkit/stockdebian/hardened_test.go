@@ -25,6 +25,9 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/harden"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // guideUnit checks the machine as one without a baseline, which it hides, and leaves the report on the disk: nobody can log in.
@@ -107,7 +110,7 @@ func TestVerifyHardenedMachine(t *testing.T) {
 			return tree, errors.Join(tree.Add("test", overlay.File("/usr/lib/systemd/system/guide.service", guideUnit)),
 				tree.Add("test", overlay.Symlink("/usr/lib/systemd/system/multi-user.target.wants/guide.service", "../guide.service")))
 		},
-		Programs: []image.Binary{{Source: os.Getenv("VAULT_BINARY"), Path: "/usr/bin/vault"}, {Source: hostcheck, Path: "/usr/bin/hostcheck"}},
+		Programs: []image.Binary{{Source: os.Getenv(servertest.Vault), Path: "/usr/bin/vault"}, {Source: hostcheck, Path: "/usr/bin/hostcheck"}},
 		Accounts: []string{"vault"},
 		Name:     "test", Version: "1.0.0",
 		Execute: func(script string, _ bool) (string, error) { return "sudo sh " + script, nil },
@@ -128,15 +131,14 @@ func TestVerifyHardenedMachine(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer node.Close()
-	for deadline := time.Now().Add(15 * time.Minute); ; time.Sleep(time.Second) {
+	eventually.Succeeds(t, "the machine checks itself", 15*time.Minute, func() error {
 		console, err := os.ReadFile(m.ConsoleLog())
-		if err != nil || time.Now().After(deadline) {
-			t.Fatalf("the machine has not checked itself: %v\n%s", err, console[max(0, len(console)-10000):])
+		must.NoError(t, err)
+		if !strings.Contains(string(console), "guide: done") {
+			return fmt.Errorf("its console ends with:\n%s", console[max(0, len(console)-10000):])
 		}
-		if strings.Contains(string(console), "guide: done") {
-			break
-		}
-	}
+		return nil
+	})
 	if _, err := node.PowerOff(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 var (
@@ -64,7 +65,7 @@ func buildHostcheck(t *testing.T) string {
 }
 
 // programs are the variables with the servers' programs, by their clients.
-var programs = map[string]string{"vault": "VAULT_BINARY", "bao": "OPENBAO_BINARY"}
+var programs = map[string]string{"vault": servertest.Vault, "bao": servertest.OpenBao}
 
 // install runs a script that starts a server with the program in /tmp, and initialises it.
 func install(t *testing.T, m *Machine, client, script string) *vaultServer {

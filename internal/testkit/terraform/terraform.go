@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
@@ -53,7 +54,7 @@ func New(t testing.TB, program Program, dir string, providers ...string) *Worksp
 		w.copy(filepath.Join(tooltest.Root(t), name), filepath.Join(top, name))
 	}
 	w.Dir = filepath.Join(top, dir)
-	w.must(os.MkdirAll(w.Dir, 0o755))
+	must.NoError(w.t, os.MkdirAll(w.Dir, 0o755))
 	return w
 }
 
@@ -61,7 +62,7 @@ func New(t testing.TB, program Program, dir string, providers ...string) *Worksp
 func (w *Workspace) copy(from, to string) {
 	w.t.Helper()
 	private := regexp.MustCompile(`^\.terraform|\.tfstate|^terraform\.tfvars|\.auto\.tfvars`)
-	w.must(fs.WalkDir(os.DirFS(from), ".", func(name string, entry fs.DirEntry, err error) error {
+	must.NoError(w.t, fs.WalkDir(os.DirFS(from), ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 			return err
@@ -84,41 +85,34 @@ func (w *Workspace) copy(from, to string) {
 // the program itself reveals.
 func (w *Workspace) installProviders(names []string) {
 	w.t.Helper()
-	w.must(os.Mkdir(w.mirror, 0o755))
+	must.NoError(w.t, os.Mkdir(w.mirror, 0o755))
 	w.Write("main.tf", `provider "time" {}`)
 	registry := regexp.MustCompile(`provider\[(.+)/time\]`).FindStringSubmatch(w.Run("providers"))
 	if registry == nil {
 		w.t.Fatal("the command `providers` did not name the provider")
 	}
-	w.must(os.Remove(filepath.Join(w.Dir, "main.tf")))
+	must.NoError(w.t, os.Remove(filepath.Join(w.Dir, "main.tf")))
 	for _, name := range names {
 		tool := "terraform-provider-" + name
 		path := tooltest.Path(w.t, tool)
 		version := strings.TrimPrefix(filepath.Base(filepath.Dir(path)), tool+"-")
 		dir := filepath.Join(w.mirror, registry[1], name, version, runtime.GOOS+"_"+runtime.GOARCH)
-		w.must(os.MkdirAll(dir, 0o755))
-		w.must(os.Symlink(path, filepath.Join(dir, tool+"_v"+version)))
-	}
-}
-
-func (w *Workspace) must(err error) {
-	w.t.Helper()
-	if err != nil {
-		w.t.Fatal(err)
+		must.NoError(w.t, os.MkdirAll(dir, 0o755))
+		must.NoError(w.t, os.Symlink(path, filepath.Join(dir, tool+"_v"+version)))
 	}
 }
 
 // Write writes a file of the configuration.
 func (w *Workspace) Write(name, text string) {
 	w.t.Helper()
-	w.must(os.WriteFile(filepath.Join(w.Dir, name), []byte(text), 0o644))
+	must.NoError(w.t, os.WriteFile(filepath.Join(w.Dir, name), []byte(text), 0o644))
 }
 
 // UseReadme writes the first block of HCL in the configuration's README.md to terraform.tfvars.
 func (w *Workspace) UseReadme() {
 	w.t.Helper()
 	readme, err := os.ReadFile(filepath.Join(w.Dir, "README.md"))
-	w.must(err)
+	must.NoError(w.t, err)
 	for _, block := range (docstest.Page{Text: string(readme)}).Blocks() {
 		if block.Language == "hcl" {
 			w.Write("terraform.tfvars", block.Text)
@@ -153,7 +147,7 @@ func (w *Workspace) Try(args ...string) (string, error) {
 func (w *Workspace) Run(args ...string) string {
 	w.t.Helper()
 	out, err := w.Try(args...)
-	w.must(err)
+	must.NoError(w.t, err)
 	return out
 }
 
@@ -174,7 +168,7 @@ func (w *Workspace) Plan(args ...string) map[string]string {
 			Change  struct{ Actions []string }
 		} `json:"resource_changes"`
 	}
-	w.must(json.Unmarshal([]byte(w.Run("show", "-json", "plan")), &plan))
+	must.NoError(w.t, json.Unmarshal([]byte(w.Run("show", "-json", "plan")), &plan))
 	changes := map[string]string{}
 	for _, c := range plan.Changes {
 		if actions := strings.Join(c.Change.Actions, ","); actions != "no-op" && actions != "read" {

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // NewImageWith is [World.NewImage] with a baseline that also keeps the controls whose ids match.
@@ -21,7 +22,7 @@ func (w *World) NewImageWith(controls *regexp.Regexp, hostcheck, server string, 
 		return !ownControls.MatchString(c.ID) && !controls.MatchString(c.ID)
 	})
 	content, err := b.JSON()
-	must(err)
-	must(os.WriteFile(filepath.Join(image.directory, baseline.Path), content, 0o644))
+	must.Do(err)
+	must.Do(os.WriteFile(filepath.Join(image.directory, baseline.Path), content, 0o644))
 	return image
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // Image is what a [Node] boots: the units of hostcheck and the server, the firewall and the journal of a real overlay,
@@ -70,10 +71,10 @@ func (w *World) NewImage(hostcheck, server string, parameters ...map[string]stri
 // NewImageOf renders the overlay of a profile. Its baseline also keeps the controls whose ids match.
 func (w *World) NewImageOf(profile control.Profile, controls *regexp.Regexp, hostcheck, server string) *Image {
 	directory, err := os.MkdirTemp(Directory, "image")
-	must(err)
+	must.Do(err)
 	b := checktest.Compile(w.t, profile)
 	tree, err := b.Overlay()
-	must(err)
+	must.Do(err)
 	files := slices.DeleteFunc(tree.Fragments(), func(f overlay.Fragment) bool {
 		return !ownFiles.MatchString(f.Path) || f.Mode.IsDir()
 	})
@@ -81,20 +82,20 @@ func (w *World) NewImageOf(profile control.Profile, controls *regexp.Regexp, hos
 		return !ownControls.MatchString(c.ID) && !controls.MatchString(c.ID)
 	})
 	short, err := b.JSON()
-	must(err)
+	must.Do(err)
 	files = append(files, overlay.File(baseline.Path, string(short)))
 	for _, name := range hostUnits {
 		content, err := os.ReadFile(units + name)
-		must(err)
+		must.Do(err)
 		files = append(files, overlay.File(units+name, string(content)))
 	}
 	for _, f := range slices.Concat(files, containerFiles) {
 		name := filepath.Join(directory, f.Path)
-		must(os.MkdirAll(filepath.Dir(name), 0o755))
+		must.Do(os.MkdirAll(filepath.Dir(name), 0o755))
 		if f.Target != "" {
-			must(os.Symlink(f.Target, name))
+			must.Do(os.Symlink(f.Target, name))
 		} else {
-			must(os.WriteFile(name, f.Content, f.Mode))
+			must.Do(os.WriteFile(name, f.Content, f.Mode))
 		}
 	}
 	w.Shell(`systemd-sysusers --root=$1 && cp /etc/protocols /etc/services $1/etc`, directory)
@@ -104,8 +105,8 @@ func (w *World) NewImageOf(profile control.Profile, controls *regexp.Regexp, hos
 // Add puts a file into the image, below /usr or /etc. Nodes see it from their next boot.
 func (i *Image) Add(name string, content []byte, mode os.FileMode) {
 	name = filepath.Join(i.directory, name)
-	must(os.MkdirAll(filepath.Dir(name), 0o755))
-	must(os.WriteFile(name, content, mode))
+	must.Do(os.MkdirAll(filepath.Dir(name), 0o755))
+	must.Do(os.WriteFile(name, content, mode))
 }
 
 // SetRootHash makes the agents report a root hash, which a rollout compares with that of its image.
@@ -130,7 +131,7 @@ func Build(t testing.TB, programs ...string) string {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	must(os.Setenv(variable, directory)) // t.Setenv would forbid parallel subtests
-	t.Cleanup(func() { must(os.Unsetenv(variable)) })
+	must.Do(os.Setenv(variable, directory)) // t.Setenv would forbid parallel subtests
+	t.Cleanup(func() { must.Do(os.Unsetenv(variable)) })
 	return directory
 }

@@ -14,6 +14,9 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 //go:embed boot.sh
@@ -38,14 +41,14 @@ func (w *World) NewNode(name, address string, image *Image, dataMiB int) *Node {
 	w.Shell(`mkdir -p $1/root $1/var $1/cgroup $1/credentials && mount -t cgroup2 none $1/cgroup`, n.directory)
 	// systemd needs a control group of its own. It is made below that of the test.
 	groups, err := os.ReadFile("/proc/self/cgroup")
-	must(err)
+	must.Do(err)
 	_, own, _ := strings.Cut("\n"+string(groups), "\n0::")
 	n.cgroup, err = os.MkdirTemp(filepath.Join(n.directory, "cgroup", strings.TrimSpace(own)), "strongroom-test-")
-	must(err)
+	must.Do(err)
 	n.format(dataMiB)
 	w.t.Cleanup(func() {
 		n.Kill()
-		must(os.Remove(n.cgroup))
+		must.Do(os.Remove(n.cgroup))
 		if w.t.Failed() {
 			w.t.Logf("the journal of %s ends with:\n%s", name, n.Journal("--lines=120"))
 		}
@@ -65,7 +68,7 @@ func (n *Node) Provide(credentials map[string][]byte) {
 	all := map[string][]byte{"strongroom.seal.token": []byte(SealToken), "strongroom.seal.ca": n.w.SealCA}
 	maps.Copy(all, credentials)
 	for name, content := range all {
-		must(os.WriteFile(filepath.Join(n.directory, "credentials", name), content, 0o600))
+		must.Do(os.WriteFile(filepath.Join(n.directory, "credentials", name), content, 0o600))
 	}
 }
 
@@ -83,9 +86,10 @@ func (n *Node) Start() {
 func (n *Node) run(off chan struct{}) {
 	defer close(off)
 	for {
-		boot := n.w.Command(n.name, "sh", "-c", `echo $$ > "$0/cgroup.procs" && exec "$@"`, n.cgroup,
-			"unshare", "--mount", "--pid", "--uts", "--ipc", "--cgroup", "--fork", "--kill-child",
+		joinGroup := []string{"sh", "-c", `echo $$ > "$0/cgroup.procs" && exec "$@"`, n.cgroup}
+		container := nstest.CommandLine(nstest.Container,
 			"sh", "-c", bootScript, "boot", n.directory, n.image.directory, n.image.Hostcheck, n.image.Server)
+		boot := n.w.Command(n.name, append(joinGroup, container...)...)
 		out, err := boot.CombinedOutput()
 		n.removeGroups()
 		n.mu.Lock()
@@ -103,7 +107,7 @@ func (n *Node) run(off chan struct{}) {
 // removeGroups removes the control groups that systemd has made, as soon as their processes have ended.
 func (n *Node) removeGroups() {
 	var groups []string
-	must(filepath.WalkDir(n.cgroup, func(name string, entry fs.DirEntry, err error) error {
+	must.Do(filepath.WalkDir(n.cgroup, func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.IsDir() && name != n.cgroup {
 			groups = append(groups, name)
 		}
@@ -123,7 +127,7 @@ func (n *Node) Kill() {
 	n.off = nil
 	n.mu.Unlock()
 	for off != nil {
-		must(os.WriteFile(filepath.Join(n.cgroup, "cgroup.kill"), []byte("1"), 0))
+		must.Do(os.WriteFile(filepath.Join(n.cgroup, "cgroup.kill"), []byte("1"), 0))
 		select {
 		case <-off:
 			return
@@ -141,7 +145,7 @@ func (n *Node) Erase(dataMiB int) {
 
 // Enlarge sets the size that the data partition has from the next boot on.
 func (n *Node) Enlarge(dataMiB int) {
-	must(os.WriteFile(filepath.Join(n.directory, "size"), fmt.Appendf(nil, "%dm", dataMiB), 0o600))
+	must.Do(os.WriteFile(filepath.Join(n.directory, "size"), fmt.Appendf(nil, "%dm", dataMiB), 0o600))
 }
 
 // Move gives the machine another address.

@@ -9,7 +9,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -29,9 +31,9 @@ func TestNodeKeepsItsDataOverAPowerCut(t *testing.T) {
 	if !Enter(t) {
 		return
 	}
-	w, ca := New(t), nodetest.NewCA(t, nodetest.Today())
-	n := w.NewNode("node-1", Subnet+"11", w.NewImage(programs+"/hostcheck", os.Getenv("VAULT_BINARY")), 256)
-	certificate, key := ca.Issue(nodetest.Today(), Subnet+"11")
+	w, ca := New(t), certtest.NewCA(t, certtest.Today())
+	n := w.NewNode("node-1", Subnet+"11", w.NewImage(programs+"/hostcheck", os.Getenv(servertest.Vault)), 256)
+	certificate, key := ca.Issue(certtest.Today(), Subnet+"11")
 	n.Provide(map[string][]byte{
 		node.CredentialConfig: []byte(config), node.CredentialCert: certificate, node.CredentialKey: key, node.CredentialCA: ca.PEM,
 	})
@@ -40,7 +42,7 @@ func TestNodeKeepsItsDataOverAPowerCut(t *testing.T) {
 	w.Write(client, nil, "sys/init", map[string]any{"recovery_shares": 1, "recovery_threshold": 1})
 	n.Kill()
 	n.Start()
-	nodetest.Eventually(t, "the server is active again", Patience, func() error {
+	eventually.Succeeds(t, "the server is active again", Patience, func() error {
 		h, err := client.Health(t.Context())
 		if err == nil && (h.Sealed || h.Standby) {
 			err = errors.New("it is sealed, or a standby")

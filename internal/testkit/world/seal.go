@@ -2,12 +2,12 @@ package world
 
 import (
 	"os"
-	"os/exec"
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/certificates"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -42,26 +42,17 @@ const (
 const Patience = 3 * time.Minute
 
 func (w *World) startSeal() {
-	must(os.Mkdir(Directory+"/seal", 0o755))
-	seal := exec.CommandContext(w.t.Context(), os.Getenv("VAULT_BINARY"), "server", "-dev-tls", "-dev-no-store-token",
-		"-dev-root-token-id="+SealToken, "-dev-tls-cert-dir="+Directory+"/seal", "-dev-tls-san="+Hub,
-		"-dev-listen-address="+Hub+":8200")
-	seal.Env = []string{"HOME=" + Directory}
-	must(seal.Start())
-	nodetest.Eventually(w.t, "the seal has a certificate", Patience, func() (err error) {
-		if w.SealCA, err = os.ReadFile(sealCAPath); err == nil {
-			_, err = certificates.Parse(w.SealCA)
-		}
-		return err
+	must.Do(os.Mkdir(Directory+"/seal", 0o755))
+	seal := servertest.Dev(w.t, servertest.Binary(w.t, servertest.Vault), servertest.DevOptions{
+		Address: Hub + ":8200", Token: SealToken, TLSDirectory: Directory + "/seal",
 	})
-	client := vault.New(vault.Options{Address: SealAddress, CAs: certificates.Pool(w.SealCA), Timeout: time.Minute})
-	w.Write(client, []byte(SealToken), "sys/mounts/transit", map[string]any{"type": "transit"})
-	w.Write(client, []byte(SealToken), "transit/keys/unseal", map[string]any{})
+	seal.TransitKey(w.t, "unseal")
+	w.SealCA = seal.CA
 }
 
 // Write repeats a request until it has succeeded, or an earlier attempt has.
 func (w *World) Write(client *vault.Client, token []byte, path string, body map[string]any) {
-	nodetest.Eventually(w.t, "write "+path, Patience, func() error {
+	eventually.Succeeds(w.t, "write "+path, Patience, func() error {
 		err := client.Write(w.t.Context(), path, token, body, nil)
 		if err != nil && strings.Contains(err.Error(), "already in use") {
 			return nil

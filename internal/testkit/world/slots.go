@@ -7,6 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // loader plays systemd-boot. It chooses an entry, uses up its try, and takes the root hash from the kernel. An image
@@ -38,7 +39,7 @@ func (w *World) InstallSlots(image *Image, machine string) {
 	if image.first == nil {
 		image.first = slotwritertest.NewImage(w.t, "1.0", 1<<20)
 		key, err := signature.PublicPEM(slotwritertest.Key().Public())
-		must(err)
+		must.Do(err)
 		for path, content := range map[string]string{"/etc/loader": loader, slotstate.KeysPath: string(key),
 			slotstate.ServerPath: "1.21.1\n", "/usr/lib/os-release": "ID=debian\nIMAGE_ID=node\nIMAGE_VERSION=1.0\n"} {
 			image.Add(path, []byte(content), 0o644)
@@ -54,5 +55,5 @@ func (w *World) InstallSlots(image *Image, machine string) {
 
 // CloseGate makes the gate of an image fail on a machine with two slots.
 func (n *Node) CloseGate(rootHash string) {
-	must(os.WriteFile(n.Path("/var/bad/"+rootHash), nil, 0o644))
+	must.Do(os.WriteFile(n.Path("/var/bad/"+rootHash), nil, 0o644))
 }

@@ -7,12 +7,13 @@ package world
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
-	"regexp"
 	"strings"
-	"syscall"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 const (
@@ -22,42 +23,25 @@ const (
 	// Directory is in memory, and exists only in the world.
 	Directory = "/run/world"
 
-	insideVariable = "STRONGROOM_WORLD"
-	summaryMark    = "summary: "
+	summaryMark = "summary: "
 )
 
 // Enter runs the test, subtest or benchmark once more, in new namespaces, and reports whether this is that run. The
 // caller returns if it is not. The inner run also gets the variables, which have the form NAME=VALUE.
 func Enter(t testing.TB, variables ...string) (inside bool) {
 	t.Helper()
-	if os.Getenv(insideVariable) != "" {
+	if nstest.IsInside() {
 		return true
 	}
-	if os.Getenv("VAULT_BINARY") == "" {
-		t.Skip("SKIPPED, NOTHING WAS PROVEN: VAULT_BINARY is not set; `make test` sets it")
-	}
-	self, err := os.Executable()
-	if err != nil {
-		t.Fatal(err)
-	}
-	only := "^" + strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/^") + "$"
-	arguments := []string{"--net", "--pid", "--fork", "--kill-child", "--mount-proc",
-		self, "-test.run=" + only, "-test.v", "-test.timeout=25m"}
-	passed := "--- PASS: " + t.Name() + " "
-	if _, measures := t.(*testing.B); measures {
-		arguments, passed = append(arguments, "-test.bench="+only, "-test.benchtime=1x"), "ns/op"
-	}
-	if os.Geteuid() != 0 {
-		arguments = append([]string{"--map-root-user"}, arguments...)
-	}
-	again := exec.CommandContext(t.Context(), "unshare", arguments...)
-	again.Env = append(append(os.Environ(), variables...), insideVariable+"=1", "PATH="+os.Getenv("PATH")+":/usr/sbin:/sbin")
-	again.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	out, err := again.CombinedOutput()
-	if err != nil || !strings.Contains(string(out), passed) {
-		t.Fatalf("%s\nthe test has failed in its namespaces (%v)", out, err)
-	}
-	for line := range strings.Lines(string(out)) {
+	servertest.Binary(t, servertest.Vault)
+	var out strings.Builder
+	defer func() {
+		if t.Failed() {
+			t.Log(out.String())
+		}
+	}()
+	nstest.Rerun(t, &out, variables...)
+	for line := range strings.Lines(out.String()) {
 		if _, summary, ok := strings.Cut(line, summaryMark); ok {
 			t.Log(strings.TrimSpace(summary))
 		}
@@ -74,11 +58,11 @@ type World struct {
 // New sets up the world of a test for which [Enter] has returned true.
 func New(t testing.TB) *World {
 	t.Helper()
-	if os.Getenv(insideVariable) == "" {
+	if !nstest.IsInside() {
 		t.Fatal("world.New needs the namespaces of world.Enter")
 	}
 	w := &World{t: t}
-	w.Shell(`mount -t tmpfs -o mode=755 none /run && mkdir -p $1 && ip link set lo up &&
+	w.Shell(`mount -t tmpfs -o mode=755 none /run && mkdir -p $1 &&
 		ip link add name switch address 02:00:00:00:00:01 type bridge && ip address add $2/24 dev switch &&
 		ip link set dev switch up && cp /etc/hosts $1/hosts && mount --bind $1/hosts /etc/hosts`, Directory, Hub)
 	w.startSeal()
@@ -88,17 +72,10 @@ func New(t testing.TB) *World {
 // Summary logs a line that is also shown if the test passes.
 func (w *World) Summary(line string) { w.t.Log(summaryMark + line) }
 
-// must reports an error of the world's own machinery, from any goroutine.
-func must(err error) {
-	if err != nil {
-		panic(err)
-	}
-}
-
 // Shell runs a script at the hub, and panics if it fails.
 func (w *World) Shell(script string, arguments ...string) {
 	if out, err := exec.Command("sh", append([]string{"-c", script, "sh"}, arguments...)...).CombinedOutput(); err != nil {
-		must(fmt.Errorf("%s: %w (the test needs iproute2 and nftables): %s", script, err, out))
+		must.Do(fmt.Errorf("%s: %w (the test needs iproute2 and nftables): %s", script, err, out))
 	}
 }
 
@@ -117,8 +94,8 @@ func (w *World) Name(host, address string) {
 }
 
 // Command prepares a program that runs in the network of a machine.
-func (w *World) Command(machine, program string, arguments ...string) *exec.Cmd {
-	return exec.Command("nsenter", append([]string{"--net=/run/netns/" + machine, program}, arguments...)...)
+func (w *World) Command(machine string, argv ...string) *exec.Cmd {
+	return nstest.Network("/run/netns/" + machine).Command(argv...)
 }
 
 // Drop makes a machine ignore the packets of other machines that match a rule of nftables; empty: none.

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/buildinfo"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 func TestParse(t *testing.T) {
@@ -73,10 +74,7 @@ func TestOfProgram(t *testing.T) {
 	if _, err := OfProgram("release_test.go"); err == nil || !strings.Contains(err.Error(), "cannot read the server's version") {
 		t.Errorf("not a program: %v", err)
 	}
-	program := os.Getenv("VAULT_BINARY")
-	if program == "" {
-		t.Skip("SKIPPED, NOTHING WAS PROVEN: VAULT_BINARY is not set; `make test` sets it")
-	}
+	program := servertest.Binary(t, servertest.Vault)
 	v, err := OfProgram(program)
 	if err != nil {
 		t.Fatal(err)

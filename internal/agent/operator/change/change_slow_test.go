@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // cutEverywhere cuts the power after the first change of an operation, then after the second, and so on. Each time the
@@ -24,7 +25,7 @@ func (m *machine) cutEverywhere(prepare func(), ask func() error, booted, finish
 		prepare()
 		m.steps, m.last = steps, ""
 		if err := ask(); m.last == "" {
-			m.must(err)
+			must.NoError(m.t, err)
 			m.steps = -1
 			finished()
 			m.t.Logf("the power was cut after: %s", strings.Join(points, ", "))
@@ -48,7 +49,7 @@ func TestRecoverySurvivesAPowerCutAtEveryStep(t *testing.T) {
 func TestUndoSurvivesAPowerCutAtEveryStep(t *testing.T) {
 	m := newMachine(t)
 	m.boot()
-	m.must(m.ask(operator.Recover, m.alone()))
+	must.NoError(m.t, m.ask(operator.Recover, m.alone()))
 	undo := func() error { return m.ask(operator.Recover, messages.RecoverParameters{Action: messages.Undo}) }
 	m.cutEverywhere(m.boot, undo, func() {}, m.server.RequireProof)
 }
@@ -57,18 +58,18 @@ func TestResetSurvivesAPowerCutAtEveryStep(t *testing.T) {
 	m := newMachine(t)
 	old, saved := m.server.NodeID, t.TempDir()
 	m.server.Stop(os.Interrupt)
-	m.must(os.CopyFS(saved, os.DirFS(m.server.Data)))
+	must.NoError(m.t, os.CopyFS(saved, os.DirFS(m.server.Data)))
 	initialized := func() bool {
 		h, err := m.server.Health(t.Context())
-		m.must(err)
+		must.NoError(m.t, err)
 		return h.Initialized
 	}
 	prepare := func() {
 		m.server.Stop(os.Kill)
-		m.must(m.remove(cluster.DefaultStateDir + "/former"))
-		m.must(os.WriteFile(m.path(configure.NodeIDPath), []byte(old), 0o644))
-		m.must(os.RemoveAll(m.server.Data))
-		m.must(os.CopyFS(m.server.Data, os.DirFS(saved)))
+		must.NoError(m.t, m.remove(cluster.DefaultStateDir+"/former"))
+		must.NoError(m.t, os.WriteFile(m.path(configure.NodeIDPath), []byte(old), 0o644))
+		must.NoError(m.t, os.RemoveAll(m.server.Data))
+		must.NoError(m.t, os.CopyFS(m.server.Data, os.DirFS(saved)))
 		m.boot()
 	}
 	booted := func() {
@@ -78,7 +79,7 @@ func TestResetSurvivesAPowerCutAtEveryStep(t *testing.T) {
 	}
 	m.cutEverywhere(prepare, func() error { return m.ask(operator.Reset, messages.ResetParameters{Abandon: true}) }, booted, func() {
 		_, was, err := cluster.FormerMember(m.path(cluster.DefaultStateDir), m.server.NodeID)
-		if m.must(err); !was || initialized() || m.server.NodeID == old {
+		if must.NoError(m.t, err); !was || initialized() || m.server.NodeID == old {
 			t.Fatalf("after a power cut at %q: kept from a bootstrap: %t, id %s, before %s", m.last, was, m.server.NodeID, old)
 		}
 	})
@@ -93,15 +94,15 @@ func TestOnlyMemberRefusesWhatCostsItsServiceOrItsData(t *testing.T) {
 			t.Errorf("%s: got %v with the notices %q, want a refusal with %q", operation, err, node.Notices(m.Root), why)
 		}
 	}
-	m.must(m.server.Write(t.Context(), "sys/mounts/strongroom", m.server.Token, map[string]string{"type": "kv-v2"}, nil))
+	must.NoError(m.t, m.server.Write(t.Context(), "sys/mounts/strongroom", m.server.Token, map[string]string{"type": "kv-v2"}, nil))
 	refuses(operator.Restart, struct{}{}, "only voter")
 	refuses(operator.Recover, m.alone(), "has an active node")
 	refuses(operator.Recover, messages.RecoverParameters{Action: messages.Hold}, "has an active node")
 	refuses(operator.Reset, struct{}{}, "last copy")
 	refuses(operator.Reset, messages.ResetParameters{RiskQuorum: true}, "last copy")
 	refuses(operator.Snapshot, struct{}{}, "no snapshot block")
-	m.must(m.ask(operator.Restart, messages.StopParameters{RiskQuorum: true}))
-	m.must(m.ask(operator.Restart, struct{}{})) // it is sealed anyway
+	must.NoError(m.t, m.ask(operator.Restart, messages.StopParameters{RiskQuorum: true}))
+	must.NoError(m.t, m.ask(operator.Restart, struct{}{})) // it is sealed anyway
 	refuses(operator.Reset, struct{}{}, "last copy")
 	other := m.alone()
 	other.Peers[0].ID = "other"
@@ -114,7 +115,7 @@ func TestSurveyNamesTheMembersWhoseSealedServersRespond(t *testing.T) {
 	m := newMachine(t)
 	m.boot()
 	j, err := m.Joiner()
-	m.must(err)
+	must.NoError(m.t, err)
 	const own = "127.0.0.1:8201" // a member is asked at its host, with the port of the API
 	if active, running := j.ActiveNode(t.Context(), []string{"127.0.0.3:1", own}); active != "" || len(running) != 1 || running[0] != own {
 		t.Errorf("got the active node %q and the running members %q, want only %s running", active, running, own)
@@ -130,8 +131,8 @@ func BenchmarkRecover(b *testing.B) {
 		m.loseQuorum()
 		m.inUnit = 0
 		took = append(took, benchtest.Time(func() {
-			m.must(m.ask(operator.Survey, messages.SurveyParameters{Raft: true}))
-			m.must(m.ask(operator.Recover, m.alone()))
+			must.NoError(m.t, m.ask(operator.Survey, messages.SurveyParameters{Raft: true}))
+			must.NoError(m.t, m.ask(operator.Recover, m.alone()))
 			m.timed(m.server.RequireProof)
 		}))
 		own = append(own, m.inUnit)

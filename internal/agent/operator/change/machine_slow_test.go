@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // machine is a node with a real server. It plays systemd, the gate and configure, so that its power can be cut at
@@ -57,24 +58,17 @@ func newMachine(t testing.TB) *machine {
 		return cluster.New(cluster.Options{Identity: id, Local: id.APIAddr, StateDir: m.path(cluster.DefaultStateDir),
 			Session: cluster.NewSession(reference.NewSecret(m.server.Token), nil, nil), Log: slog.New(slog.DiscardHandler)}), nil
 	}
-	m.must(errors.Join(os.MkdirAll(m.path(cluster.DefaultStateDir), 0o755), os.MkdirAll(m.path("/run/hostcheck"), 0o755)))
+	must.NoError(m.t, errors.Join(os.MkdirAll(m.path(cluster.DefaultStateDir), 0o755), os.MkdirAll(m.path("/run/hostcheck"), 0o755)))
 	m.boot()
 	m.server.Initialize()
 	return m
-}
-
-func (m *machine) must(err error) {
-	m.t.Helper()
-	if err != nil {
-		m.t.Fatal(err)
-	}
 }
 
 // boot cuts the power, and starts the server if the gate is open.
 func (m *machine) boot() {
 	m.steps = -1
 	m.server.Stop(os.Kill)
-	m.must(m.Run(m.t.Context(), configureUnit))
+	must.NoError(m.t, m.Run(m.t.Context(), configureUnit))
 	_ = m.Run(m.t.Context(), m.Server.Unit)
 }
 
@@ -120,8 +114,8 @@ func (m *machine) ask(operation string, parameters any) error {
 	go worker.Worker{Name: "control", Handlers: m.Handlers(), Log: slog.New(slog.DiscardHandler),
 		Node: func() (operator.Node, error) { return here, nil }}.Serve(m.t.Context(), theirs)
 	raw, err := json.Marshal(parameters)
-	m.must(err)
-	m.must(json.NewEncoder(ours).Encode(operator.Order{Operation: operation, Client: operator.Client{Role: operator.Admin},
+	must.NoError(m.t, err)
+	must.NoError(m.t, json.NewEncoder(ours).Encode(operator.Order{Operation: operation, Client: operator.Client{Role: operator.Admin},
 		Request: operator.Request{ID: "request", Node: here, Parameters: raw}}))
 	return operator.ReadEvents(ours, func(e operator.Event) error {
 		if e.Error != nil {
@@ -142,7 +136,7 @@ func (m *machine) loseQuorum() {
 	m.server.Stop(os.Kill)
 	peers := append(m.alone().Peers, raftdata.Peer{ID: "dead-1", Address: "127.0.0.3:1"}, raftdata.Peer{ID: "dead-2", Address: "127.0.0.4:1"})
 	_, err := m.Data(m.t.Context(), raftdata.Request{Step: raftdata.Recover, Peers: peers, NoCopy: true})
-	m.must(err)
+	must.NoError(m.t, err)
 	m.server.Start()
 	m.server.SubmitKey()
 }

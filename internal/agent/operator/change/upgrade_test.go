@@ -19,12 +19,12 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
@@ -124,7 +124,7 @@ func (s *slottedSite) expect(role operator.Role, u procedure.Upgrade, want, rebo
 		s.t.Fatalf("got the reboots %q and:\n%swant %q and %q", s.reboots, got, reboots, want)
 	}
 	for _, m := range s.machines { // an operation ends after it has answered
-		nodetest.Eventually(s.t, "the operation has ended", time.Minute, func() error {
+		eventually.Succeeds(s.t, "the operation has ended", time.Minute, func() error {
 			lock, err := m.node.lock()
 			lock.Close()
 			return err
@@ -195,7 +195,7 @@ func TestTrialIsNotArmedUnlessTheNodeReboots(t *testing.T) {
 	m.noReboot = errors.New("systemd does not answer")
 	_, err := client.Call[messages.Outcome](t.Context(), s.Client(m.api, operator.Operator), operator.Upgrade,
 		messages.UpgradeParameters{RootHash: s.new.RootHash}, client.Options{})
-	nodetest.Eventually(t, "the node has given up", time.Minute, func() error {
+	eventually.Succeeds(t, "the node has given up", time.Minute, func() error {
 		return map[bool]error{false: fmt.Errorf("not yet: %v", err)}[strings.Contains(m.api.Log(), "systemd does not answer")]
 	})
 	if m.Boot(true, s.old); !m.restarted || m.state().Staged == nil {
@@ -215,7 +215,7 @@ func TestUploadThatEndsEarlyStagesNothing(t *testing.T) {
 	err := upload(s.new, func(r io.Reader) io.Reader {
 		return io.MultiReader(io.LimitReader(r, 2<<20), iotest.ErrReader(errors.New("the client is interrupted")))
 	})
-	nodetest.Eventually(t, "the node has noticed", time.Minute, func() error {
+	eventually.Succeeds(t, "the node has noticed", time.Minute, func() error {
 		return map[bool]error{false: errors.New(m.api.Log())}[strings.Contains(m.api.Log(), "result=failed took=")]
 	})
 	if m.Boot(true, s.old); err == nil || m.state().Staged != nil {

@@ -18,7 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
@@ -76,8 +76,8 @@ func resolver(t *testing.T, srvPort string) *net.Resolver {
 }
 
 func TestProbeNamesTheStepThatFails(t *testing.T) {
-	cluster, other := nodetest.NewCA(t, nodetest.Today()), nodetest.NewCA(t, nodetest.Today())
-	withTLS := func(ca *nodetest.CA, valid nodetest.Validity, config *tls.Config) string {
+	cluster, other := certtest.NewCA(t, certtest.Today()), certtest.NewCA(t, certtest.Today())
+	withTLS := func(ca *certtest.CA, valid certtest.Validity, config *tls.Config) string {
 		pair, err := tls.X509KeyPair(ca.Issue(valid, "good.test"))
 		if err != nil {
 			t.Fatal(err)
@@ -89,8 +89,8 @@ func TestProbeNamesTheStepThatFails(t *testing.T) {
 			}
 		})
 	}
-	good, foreign := withTLS(cluster, nodetest.Today(), &tls.Config{}), withTLS(other, nodetest.Today(), &tls.Config{})
-	past := nodetest.Validity{From: time.Now().Add(-2 * time.Hour), Until: time.Now().Add(-time.Hour)}
+	good, foreign := withTLS(cluster, certtest.Today(), &tls.Config{}), withTLS(other, certtest.Today(), &tls.Config{})
+	past := certtest.Validity{From: time.Now().Add(-2 * time.Hour), Until: time.Now().Add(-time.Hour)}
 	mutual := &tls.Config{ClientAuth: tls.RequireAnyClientCert, MaxVersion: tls.VersionTLS12}
 	plain := serve(t, func(conn net.Conn) { fmt.Fprint(conn, "HTTP/1.1 400 Bad Request\r\n\r\n") })
 	at := func(port string, change func(*node.Destination)) node.Destination {
@@ -107,7 +107,7 @@ func TestProbeNamesTheStepThatFails(t *testing.T) {
 		{at(good, nil), "tls", ""},
 		{at(good, func(d *node.Destination) { d.Host, d.ServerName = "127.0.0.1", "good.test" }), "tls", ""},
 		{at("", func(d *node.Destination) { d.Protocol, d.Host = node.OverSRV, "_vault._tcp.good.test" }), "tls", ""},
-		{at(withTLS(cluster, nodetest.Today(), mutual), nil), "tls", ""},
+		{at(withTLS(cluster, certtest.Today(), mutual), nil), "tls", ""},
 		{at(foreign, func(d *node.Destination) { d.CAFrom, d.CA = "file:/ca", string(other.PEM) }), "tls", ""},
 		{at(foreign, func(d *node.Destination) { d.CAFrom = "https://good.test/ca" }), "tls", ""},
 		{at(plain, func(d *node.Destination) { d.Protocol = node.OverTCP }), "tcp", ""},

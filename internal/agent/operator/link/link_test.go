@@ -8,7 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
 	"github.com/strongroom/strongroom/internal/base/certificates"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
@@ -31,27 +31,27 @@ func serve(t *testing.T, config *tls.Config) net.Listener {
 }
 
 func TestConnectReportsHowFarItGets(t *testing.T) {
-	ca := nodetest.NewCA(t, nodetest.Today())
-	with := func(issuer *nodetest.CA, valid nodetest.Validity, name string) *tls.Config {
+	ca := certtest.NewCA(t, certtest.Today())
+	with := func(issuer *certtest.CA, valid certtest.Validity, name string) *tls.Config {
 		pair, err := tls.X509KeyPair(issuer.Issue(valid, name))
 		if err != nil {
 			t.Fatal(err)
 		}
 		return &tls.Config{Certificates: []tls.Certificate{pair}}
 	}
-	mutual := with(ca, nodetest.Today(), "node.example")
+	mutual := with(ca, certtest.Today(), "node.example")
 	mutual.ClientAuth, mutual.MaxVersion = tls.RequireAnyClientCert, tls.VersionTLS12
-	past := nodetest.Validity{From: time.Now().Add(-30 * time.Minute), Until: time.Now().Add(-time.Minute)}
+	past := certtest.Validity{From: time.Now().Add(-30 * time.Minute), Until: time.Now().Add(-time.Minute)}
 	closed := serve(t, nil)
 	for name, c := range map[string]struct {
 		server net.Listener
 		want   link.Stage
 	}{
-		"a valid certificate":              {serve(t, with(ca, nodetest.Today(), "node.example")), link.Verified},
+		"a valid certificate":              {serve(t, with(ca, certtest.Today(), "node.example")), link.Verified},
 		"a client certificate is required": {serve(t, mutual), link.Verified},
 		"an expired certificate":           {serve(t, with(ca, past, "node.example")), link.Connected},
-		"another name":                     {serve(t, with(ca, nodetest.Today(), "other.example")), link.Connected},
-		"another CA":                       {serve(t, with(nodetest.NewCA(t, nodetest.Today()), nodetest.Today(), "node.example")), link.Connected},
+		"another name":                     {serve(t, with(ca, certtest.Today(), "other.example")), link.Connected},
+		"another CA":                       {serve(t, with(certtest.NewCA(t, certtest.Today()), certtest.Today(), "node.example")), link.Connected},
 		"no handshake":                     {serve(t, nil), link.Connected},
 		"a closed port":                    {closed, link.Refused},
 	} {

@@ -26,22 +26,17 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/authority"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
 const patience = 30 * time.Second
 
 var here = operator.Node{NodeID: "node-1", BootID: "boot-1"}
-
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
 
 // counting starts a node whose handlers only count their calls.
 func counting(t *testing.T) (*operatortest.Site, *operatortest.Node, *atomic.Int32) {
@@ -81,7 +76,7 @@ func rawClient(t *testing.T, n *operatortest.Node, certificate *tls.Certificate)
 }
 
 func pairOf(p authority.Pair) *tls.Certificate {
-	return new(must(tls.X509KeyPair(p.Certificate, p.Key)))
+	return new(must.Get(tls.X509KeyPair(p.Certificate, p.Key)))
 }
 
 func (r raw) hello() (hello operator.Hello, err error) {
@@ -115,7 +110,7 @@ func (r raw) post(operation, body string) error {
 }
 
 func (r raw) request() string {
-	return string(must(json.Marshal(operator.Request{ID: must(r.hello()).RequestID, Node: here})))
+	return string(must.Get(json.Marshal(operator.Request{ID: must.Get(r.hello()).RequestID, Node: here})))
 }
 
 func TestEachRoleAgainstEachOperation(t *testing.T) {
@@ -136,8 +131,8 @@ func TestEachRoleAgainstEachOperation(t *testing.T) {
 			want = append(want, operator.Count{Operation: op.Name, Role: string(role), Result: string(code), Total: 1})
 		}
 	}
-	nodetest.Eventually(t, "every request is in the log and the counters", patience, func() error {
-		counters, lines := must(operator.ReadCounters(n.Counters)), strings.Split(n.Log(), "\n")
+	eventually.Succeeds(t, "every request is in the log and the counters", patience, func() error {
+		counters, lines := must.Get(operator.ReadCounters(n.Counters)), strings.Split(n.Log(), "\n")
 		for _, w := range want {
 			if counters == nil || !slices.Contains(counters.Requests, w) || !slices.ContainsFunc(lines, func(l string) bool {
 				return strings.Contains(l, fmt.Sprintf("operation=%s client=test-%s ", w.Operation, w.Role)) &&
@@ -176,12 +171,12 @@ func TestBadRequestsChangeNothing(t *testing.T) {
 		{"another node", "reset", strings.Replace(named, "node-1", "node-2", 1) + "}", operator.WrongNode},
 		{"an earlier boot", "reboot", strings.Replace(named, "boot-1", "boot-0", 1) + "}", operator.WrongNode},
 	} {
-		body := strings.Replace(c.body, `"ID"`, `"`+must(admin.hello()).RequestID+`"`, 1)
+		body := strings.Replace(c.body, `"ID"`, `"`+must.Get(admin.hello()).RequestID+`"`, 1)
 		if err := admin.post(c.operation, body); codeOf(err) != c.want || calls.Load() != 0 {
 			t.Errorf("%s: got %s (%v) after %d calls, want %s", c.name, codeOf(err), err, calls.Load(), c.want)
 		}
 	}
-	response := must(admin.Get("https://" + n.Address + operator.Path(operator.Reset)))
+	response := must.Get(admin.Get("https://" + n.Address + operator.Path(operator.Reset)))
 	if response.Body.Close(); response.StatusCode != http.StatusBadRequest || calls.Load() != 0 {
 		t.Errorf("GET gives %s", response.Status)
 	}
@@ -207,19 +202,19 @@ func TestRequestRunsOnlyOnce(t *testing.T) {
 }
 
 // issue signs a certificate of an admin after a change. Its chain includes the issuer's.
-func issue(issuer *tls.Certificate, change func(*x509.Certificate)) *tls.Certificate {
+func issue(t testing.TB, issuer *tls.Certificate, change func(*x509.Certificate)) *tls.Certificate {
 	c := &x509.Certificate{
 		Subject:   pkix.Name{CommonName: "holder", OrganizationalUnit: []string{"IT", operator.Admin.Unit()}},
 		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
 	}
 	change(c)
-	parent, key := c, must(nodekey.New())
+	parent, key := c, must.Get(nodekey.New())
 	signer, chain := any(key), [][]byte(nil)
 	if issuer != nil {
 		parent, signer, chain = issuer.Leaf, issuer.PrivateKey, issuer.Certificate
 	}
-	der := must(x509.CreateCertificate(rand.Reader, c, parent, key.Public(), signer))
-	return &tls.Certificate{Certificate: append([][]byte{der}, chain...), PrivateKey: key, Leaf: must(x509.ParseCertificate(der))}
+	leaf := certtest.Sign(t, c, parent, key.Public(), signer)
+	return &tls.Certificate{Certificate: append([][]byte{leaf.Raw}, chain...), PrivateKey: key, Leaf: leaf}
 }
 
 func TestOnlyValidCertificatesAreAccepted(t *testing.T) {
@@ -228,16 +223,16 @@ func TestOnlyValidCertificatesAreAccepted(t *testing.T) {
 	asCA := func(c *x509.Certificate) {
 		c.IsCA, c.BasicConstraintsValid, c.Subject.CommonName = true, true, rand.Text()
 	}
-	ours, next := pairOf(site.Operators), issue(nil, asCA)
-	cluster, branch, revokedBranch := issue(next, asCA), issue(next, asCA), issue(next, asCA)
-	revoked := issue(ours, asIs)
+	ours, next := pairOf(site.Operators), issue(t, nil, asCA)
+	cluster, branch, revokedBranch := issue(t, next, asCA), issue(t, next, asCA), issue(t, next, asCA)
+	revoked := issue(t, ours, asIs)
 	pem := func(c *tls.Certificate) string { return string(certificates.Encode([]*x509.Certificate{c.Leaf})) }
 	n.Settings.CA, n.Settings.ClusterCA = n.Settings.CA+pem(next), pem(cluster)
 	n.Settings.Block.Revoked = []string{revoked.Leaf.SerialNumber.Text(16), revokedBranch.Leaf.SerialNumber.Text(16)}
 	n.Configure()
 	const handshake = "" // the alert or the reset of the connection may arrive first
-	for name, c := range map[string]*tls.Certificate{"first CA": issue(ours, asIs), "second CA": issue(next, asIs),
-		"intermediate CA": issue(branch, asIs)} {
+	for name, c := range map[string]*tls.Certificate{"first CA": issue(t, ours, asIs), "second CA": issue(t, next, asIs),
+		"intermediate CA": issue(t, branch, asIs)} {
 		if hello, err := rawClient(t, n, c).hello(); err != nil || hello.Client.Role != operator.Admin {
 			t.Errorf("%s: got %+v, %v", name, hello, err)
 		}
@@ -247,17 +242,17 @@ func TestOnlyValidCertificatesAreAccepted(t *testing.T) {
 		want        string
 	}{
 		"none":              {nil, handshake},
-		"self-signed":       {issue(nil, asIs), handshake},
-		"another CA":        {issue(issue(nil, asCA), asIs), handshake},
-		"the cluster's CA":  {issue(cluster, asIs), handshake},
-		"issued by a user":  {issue(pairOf(site.Issue(operator.Reader)), asIs), handshake},
-		"for servers":       {issue(ours, func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} }), handshake},
-		"expired":           {issue(ours, func(c *x509.Certificate) { c.NotAfter = time.Now().Add(-time.Minute) }), "the node's clock shows"},
-		"not valid yet":     {issue(ours, func(c *x509.Certificate) { c.NotBefore = time.Now().Add(time.Minute) }), "the node's clock shows"},
+		"self-signed":       {issue(t, nil, asIs), handshake},
+		"another CA":        {issue(t, issue(t, nil, asCA), asIs), handshake},
+		"the cluster's CA":  {issue(t, cluster, asIs), handshake},
+		"issued by a user":  {issue(t, pairOf(site.Issue(operator.Reader)), asIs), handshake},
+		"for servers":       {issue(t, ours, func(c *x509.Certificate) { c.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth} }), handshake},
+		"expired":           {issue(t, ours, func(c *x509.Certificate) { c.NotAfter = time.Now().Add(-time.Minute) }), "the node's clock shows"},
+		"not valid yet":     {issue(t, ours, func(c *x509.Certificate) { c.NotBefore = time.Now().Add(time.Minute) }), "the node's clock shows"},
 		"revoked":           {revoked, "is revoked"},
-		"of a revoked CA":   {issue(revokedBranch, asIs), "is revoked"},
-		"nameless":          {issue(ours, func(c *x509.Certificate) { c.Subject.CommonName = "" }), "does not name its holder"},
-		"of a mere section": {issue(ours, func(c *x509.Certificate) { c.Subject.OrganizationalUnit = []string{"admin"} }), "has no role"},
+		"of a revoked CA":   {issue(t, revokedBranch, asIs), "is revoked"},
+		"nameless":          {issue(t, ours, func(c *x509.Certificate) { c.Subject.CommonName = "" }), "does not name its holder"},
+		"of a mere section": {issue(t, ours, func(c *x509.Certificate) { c.Subject.OrganizationalUnit = []string{"admin"} }), "has no role"},
 	} {
 		_, err := rawClient(t, n, c.certificate).hello()
 		if answered := errors.As(err, new(*operator.Error)); err == nil || answered == (c.want == handshake) ||
@@ -265,12 +260,12 @@ func TestOnlyValidCertificatesAreAccepted(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
-	old := rawClient(t, n, issue(ours, asIs))
+	old := rawClient(t, n, issue(t, ours, asIs))
 	old.config.MaxVersion = tls.VersionTLS12
 	if _, err := old.hello(); err == nil {
 		t.Error("TLS 1.2 is accepted")
 	}
-	nodetest.Eventually(t, "all refused handshakes are logged", patience, func() error {
+	eventually.Succeeds(t, "all refused handshakes are logged", patience, func() error {
 		if got := strings.Count(n.Log(), "refused a connection"); got != 7 {
 			return fmt.Errorf("got %d", got)
 		}
@@ -294,7 +289,7 @@ func TestNodeWithWrongClockAcceptsCertificateForItsTime(t *testing.T) {
 	site, n, _ := counting(t)
 	const skew = -20 * 365 * 24 * time.Hour
 	n.Skew.Store(int64(skew))
-	then := must(authority.Issue(site.Operators, "holder", operator.Admin, time.Now().Add(skew), time.Hour))
+	then := must.Get(authority.Issue(site.Operators, "holder", operator.Admin, time.Now().Add(skew), time.Hour))
 	if _, err := rawClient(t, n, pairOf(then)).hello(); err != nil {
 		t.Error(err)
 	}
@@ -325,7 +320,7 @@ func TestReadersAndStrangersCannotKeepAnAdminOut(t *testing.T) {
 	}
 	var first net.Conn
 	for i := range 80 {
-		silent, idle := must(net.Dial("tcp", n.Address)), must(tls.Dial("tcp", n.Address, reader.config))
+		silent, idle := must.Get(net.Dial("tcp", n.Address)), must.Get(tls.Dial("tcp", n.Address, reader.config))
 		defer silent.Close()
 		defer idle.Close()
 		if i == 0 {
@@ -375,9 +370,9 @@ func TestChangeOutlivesItsClientAndReadingDoesNot(t *testing.T) {
 			t.Errorf("%s: %v", operation, err)
 		}
 	}
-	nodetest.Eventually(t, "the result of the restart is counted", patience, func() error {
+	eventually.Succeeds(t, "the result of the restart is counted", patience, func() error {
 		want := operator.Count{Operation: operator.Restart, Role: "operator", Result: "ok", Total: 1}
-		if c := must(operator.ReadCounters(n.Counters)); c == nil || !slices.Contains(c.Requests, want) {
+		if c := must.Get(operator.ReadCounters(n.Counters)); c == nil || !slices.Contains(c.Requests, want) {
 			return fmt.Errorf("got %+v", c)
 		}
 		return nil
@@ -408,7 +403,7 @@ func TestAnswerCarriesItemsDataAndHints(t *testing.T) {
 
 func TestWorkerChecksTheOrderAgain(t *testing.T) {
 	_, n, calls := counting(t)
-	reset := must(operator.Find(operator.Reset))
+	reset := must.Get(operator.Find(operator.Reset))
 	admin, request := operator.Client{Role: operator.Admin}, operator.Request{ID: "A", Node: here}
 	for want, c := range map[operator.Code]struct {
 		worker string
@@ -418,7 +413,7 @@ func TestWorkerChecksTheOrderAgain(t *testing.T) {
 		operator.Malformed: {reset.Worker, operator.Order{Operation: reset.Name, Client: admin, Request: operator.Request{ID: "A"}}},
 		operator.Unknown:   {"status", operator.Order{Operation: reset.Name, Client: admin, Request: request}},
 	} {
-		conn := must(net.Dial("unix", n.Socket(c.worker)))
+		conn := must.Get(net.Dial("unix", n.Socket(c.worker)))
 		var answer operator.Event
 		if err := errors.Join(json.NewEncoder(conn).Encode(c.order), json.NewDecoder(conn).Decode(&answer), conn.Close()); err != nil {
 			t.Fatal(err)
@@ -431,9 +426,9 @@ func TestWorkerChecksTheOrderAgain(t *testing.T) {
 
 func TestPortClosesWhenTheAPIIsTurnedOff(t *testing.T) {
 	site, n, _ := counting(t)
-	must(site.Client(n, operator.Reader).Hello(t.Context()))
+	must.Get(site.Client(n, operator.Reader).Hello(t.Context()))
 	os.Remove(filepath.Join(n.Directory, node.OperatorSettingsFile))
-	nodetest.Eventually(t, "the port is closed", patience, func() error {
+	eventually.Succeeds(t, "the port is closed", patience, func() error {
 		conn, err := net.Dial("tcp", n.Address)
 		if err != nil {
 			return nil

@@ -8,10 +8,11 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func TestCertificateFromTheManualsOpenSSLCommandsIsAccepted(t *testing.T) {
-	_, commands, _ := strings.Cut(string(must(os.ReadFile("../../../../docs/operating.md"))), "    openssl req")
+	_, commands, _ := strings.Cut(string(must.Get(os.ReadFile("../../../../docs/operating.md"))), "    openssl req")
 	commands, _, _ = strings.Cut(commands, "    imagebuild")
 	site, n, _ := counting(t)
 	t.Chdir(t.TempDir())
@@ -23,7 +24,7 @@ func TestCertificateFromTheManualsOpenSSLCommandsIsAccepted(t *testing.T) {
 	if out, err := exec.Command("sh", "-ec", "openssl req"+commands).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	hello, err := rawClient(t, n, new(must(tls.LoadX509KeyPair("alice.crt", "alice.key")))).hello()
+	hello, err := rawClient(t, n, new(must.Get(tls.LoadX509KeyPair("alice.crt", "alice.key")))).hello()
 	if err != nil || hello.Client.Name != "alice" || hello.Client.Role != operator.Admin {
 		t.Errorf("got %+v, %v", hello.Client, err)
 	}

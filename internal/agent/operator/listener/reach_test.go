@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/listener"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // relabelled is a socket on loopback whose connections report other addresses.
@@ -58,10 +59,10 @@ func TestOnlyAValidClientOnAnotherMachineReachesTheNode(t *testing.T) {
 			now = now.Add(2 * time.Hour)
 		}
 		counters := filepath.Join(t.TempDir(), "counters")
-		l := must(listener.New(listener.Options{Directory: n.Directory, Socket: n.Socket, Counters: counters,
+		l := must.Get(listener.New(listener.Options{Directory: n.Directory, Socket: n.Socket, Counters: counters,
 			Node: func() (operator.Node, error) { return here, nil }, Now: func() time.Time { return now.Add(time.Minute) },
 			Log: slog.New(slog.DiscardHandler)}))
-		socket := must(net.Listen("tcp", "127.0.0.1:0"))
+		socket := must.Get(net.Listen("tcp", "127.0.0.1:0"))
 		n.Address = socket.Addr().String()
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan error)
@@ -72,7 +73,7 @@ func TestOnlyAValidClientOnAnotherMachineReachesTheNode(t *testing.T) {
 		if err := <-ended; err != nil {
 			t.Fatal(err)
 		}
-		if got := must(operator.ReadCounters(counters)).Reached; got != tt.want || (err != nil) != tt.expired {
+		if got := must.Get(operator.ReadCounters(counters)).Reached; got != tt.want || (err != nil) != tt.expired {
 			t.Errorf("%+v: got the count %d and the error %v", tt, got, err)
 		}
 	}

@@ -16,9 +16,11 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -44,8 +46,8 @@ func TestStatusOfANodeThroughItsLife(t *testing.T) {
 		return
 	}
 	w, site := world.New(t), operatortest.NewSite(t)
-	n := w.NewNode("node-1", address, w.NewImage(programs+"/hostcheck", os.Getenv("VAULT_BINARY")), 256)
-	certificate, key := site.Cluster.Issue(nodetest.Today(), address)
+	n := w.NewNode("node-1", address, w.NewImage(programs+"/hostcheck", os.Getenv(servertest.Vault)), 256)
+	certificate, key := site.Cluster.Issue(certtest.Today(), address)
 	credentials := map[string][]byte{node.CredentialCert: certificate, node.CredentialKey: key,
 		node.CredentialCA: site.Cluster.PEM, node.CredentialOperatorCA: site.Operators.Certificate}
 	boot := func(config string) {
@@ -64,7 +66,7 @@ func TestStatusOfANodeThroughItsLife(t *testing.T) {
 	}
 	await := func(what string, holds func(operator.NodeStatus) bool) (s operator.NodeStatus) {
 		t.Helper()
-		nodetest.Eventually(t, what, world.Patience, func() (err error) {
+		eventually.Succeeds(t, what, world.Patience, func() (err error) {
 			session.Close()
 			if s, err = client.Status(t.Context(), nodes[0]); err == nil && !holds(s) {
 				err = fmt.Errorf("got %+v", s)
@@ -90,7 +92,7 @@ func TestStatusOfANodeThroughItsLife(t *testing.T) {
 	var initialized struct {
 		Token string `json:"root_token"`
 	}
-	nodetest.Eventually(t, "the server is initialized", world.Patience, func() error {
+	eventually.Succeeds(t, "the server is initialized", world.Patience, func() error {
 		return server.Write(t.Context(), "sys/init", nil, map[string]any{"recovery_shares": 1, "recovery_threshold": 1}, &initialized)
 	})
 	if log := n.Journal("--unit=hostcheck-operator.service"); strings.Contains(ports(), ":9811") || strings.Contains(log, "operator") {
@@ -107,7 +109,7 @@ func TestStatusOfANodeThroughItsLife(t *testing.T) {
 		t.Errorf("got %+v", s)
 	}
 	scraper := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: cas}}}
-	nodetest.Eventually(t, "the request is in the metrics and the journal", world.Patience, func() error {
+	eventually.Succeeds(t, "the request is in the metrics and the journal", world.Patience, func() error {
 		response, err := scraper.Get("https://" + address + ":9810/metrics")
 		if err != nil {
 			return err

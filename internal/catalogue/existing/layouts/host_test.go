@@ -5,6 +5,7 @@ package layouts
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"debug/buildinfo"
 	"fmt"
 	"io/fs"
@@ -20,6 +21,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // withoutPower runs a command without the capabilities that would reach beyond the namespaces.
@@ -35,7 +38,7 @@ type machine struct {
 }
 
 // server returns the server's program. A release is preferred, since the one that we compile has only Raft's storage.
-func server() string { return cmp.Or(os.Getenv("VAULT_RELEASE_BINARY"), os.Getenv("VAULT_BINARY")) }
+func server() string { return cmp.Or(os.Getenv(servertest.VaultRelease), os.Getenv(servertest.Vault)) }
 
 // onlyRaft reports whether the server was compiled without its other storage types.
 var onlyRaft = sync.OnceValue(func() bool {
@@ -95,7 +98,7 @@ func start(t testing.TB, hostcheck, layout, variant string) *machine {
 	group := controlGroup(t)
 	command := slices.Concat(
 		[]string{"sh", "-c", `echo $$ >"$0/cgroup.procs" && exec "$@"`, group},
-		[]string{"unshare", "--mount", "--pid", "--net", "--uts", "--ipc", "--cgroup", "--fork", "--kill-child"},
+		nstest.CommandLine(nstest.Container+nstest.Net),
 		withoutPower,
 		[]string{"sh", filepath.Join(scripts, "boot.sh"), t.TempDir(), scripts, program, hostcheck, debianPackages(t)},
 	)
@@ -197,8 +200,7 @@ func controlGroup(t testing.TB) string {
 
 // command returns a command that runs as root on the host.
 func (m *machine) command(arguments ...string) *exec.Cmd {
-	enter := []string{"--target", fmt.Sprint(m.first), "--mount", "--pid", "--net", "--uts", "--ipc", "--cgroup", "--"}
-	cmd := exec.Command("nsenter", slices.Concat(enter, withoutPower, arguments)...)
+	cmd := nstest.Join(context.Background(), m.first, slices.Concat(withoutPower, arguments)...)
 	cmd.Env = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "HOME=/root"}
 	cmd.Env = append(cmd.Env, "VARIANT="+m.variant, fmt.Sprint("ONLY_RAFT=", onlyRaft()))
 	return cmd

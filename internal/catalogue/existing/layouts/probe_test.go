@@ -8,8 +8,6 @@ import (
 	"maps"
 	"net"
 	"net/netip"
-	"os"
-	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -17,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // origin is an address of another machine, with the host's address in the same network. See networks in common.sh.
@@ -125,32 +123,5 @@ func (m *machine) inNetwork(name string, f func()) {
 	if name != "" {
 		file = fmt.Sprintf("/proc/%d/root/run/netns/%s", m.first, name)
 	}
-	if err := enter(file, f); err != nil {
-		panic(fmt.Sprintf("enter the network %q: %v", name, err)) // The caller may be any goroutine, and has no socket.
-	}
-}
-
-// enter calls f in a network namespace. The thread returns afterwards, because a host ends with the thread that has
-// started it.
-func enter(namespace string, f func()) error {
-	runtime.LockOSThread()
-	own, err := os.Open("/proc/thread-self/ns/net")
-	if err != nil {
-		return err
-	}
-	defer own.Close()
-	other, err := os.Open(namespace)
-	if err != nil {
-		return err
-	}
-	defer other.Close()
-	if err := unix.Setns(int(other.Fd()), unix.CLONE_NEWNET); err != nil {
-		return err
-	}
-	f()
-	if err := unix.Setns(int(own.Fd()), unix.CLONE_NEWNET); err != nil {
-		return err
-	}
-	runtime.UnlockOSThread()
-	return nil
+	nstest.Network(file).Do(f)
 }

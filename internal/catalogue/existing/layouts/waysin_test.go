@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // paste runs the fixes of some checks twice. Each check must have a finding.
@@ -113,12 +114,6 @@ func TestFixOfTheFirewallKeepsTunnels(t *testing.T) {
 	t.Parallel()
 	m := start(t, buildHostcheck(t), withoutServer, "unsound")
 	lan := origins[0]
-	check := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
 	type socket interface {
 		Read([]byte) (int, error)
 		SetReadDeadline(time.Time) error
@@ -130,20 +125,20 @@ func TestFixOfTheFirewallKeepsTunnels(t *testing.T) {
 	for network, address := range map[string]string{"udp": ":51820", "ip4:47": "0.0.0.0"} { // WireGuard and GRE
 		var receiver net.PacketConn
 		m.inNetwork("", func() { receiver, err = net.ListenPacket(network, address) })
-		check(err)
+		must.NoError(t, err)
 		receivers[network] = receiver.(socket)
 		senders[network], err = m.dial(lan, network, 51820)
-		check(err)
+		must.NoError(t, err)
 	}
 	var relay net.Listener
 	m.inNetwork(lan.machine, func() { relay, err = net.Listen("tcp", lan.source+":0") })
-	check(err)
+	must.NoError(t, err)
 	defer relay.Close()
 	quiet := net.Dialer{KeepAlive: -1}
 	m.inNetwork("", func() { receivers["tcp"], err = quiet.Dial("tcp", relay.Addr().String()) })
-	check(err)
+	must.NoError(t, err)
 	senders["tcp"], err = relay.Accept()
-	check(err)
+	must.NoError(t, err)
 
 	m.paste("firewall-inbound")
 	m.run("nft list table inet vault_input")
@@ -151,8 +146,8 @@ func TestFixOfTheFirewallKeepsTunnels(t *testing.T) {
 		defer sender.Close()
 		defer receivers[network].Close()
 		_, err := sender.Write([]byte("a packet"))
-		check(err)
-		check(receivers[network].SetReadDeadline(time.Now().Add(patience)))
+		must.NoError(t, err)
+		must.NoError(t, receivers[network].SetReadDeadline(time.Now().Add(patience)))
 		if _, err := receivers[network].Read(make([]byte, 100)); err != nil {
 			t.Errorf("the fix closed the tunnel over %s: %v", network, err)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // everything asks all there is to ask.
@@ -93,9 +94,9 @@ func TestReplayAnswersLikeTheHost(t *testing.T) {
 	want := everything(recorder)
 	var first, second bytes.Buffer
 	_, err := recorder.WriteTo(&first)
-	must(t, err)
+	must.NoError(t, err)
 	replay, err := capture.Replay(bytes.NewReader(first.Bytes()))
-	must(t, err)
+	must.NoError(t, err)
 	again := capture.NewRecorder(replay)
 	if diff := cmp.Diff(want, everything(again)); diff != "" {
 		t.Errorf("host, replay:\n%s", diff)
@@ -109,7 +110,7 @@ func TestReplayAnswersLikeTheHost(t *testing.T) {
 	_, _ = other.Swaps()
 	everything(other)
 	_, err = other.WriteTo(&second)
-	must(t, err)
+	must.NoError(t, err)
 	if first.String() != second.String() {
 		t.Error("two recordings of one host differ")
 	}
@@ -126,9 +127,9 @@ func TestReplayIsLoudAboutWhatWasNotAsked(t *testing.T) {
 	_, _ = capture.NewRecorder(recordedHost().FailFact("Units", cancelled.Err())).Units(cancelled)
 	var b bytes.Buffer
 	_, err := recorder.WriteTo(&b)
-	must(t, err)
+	must.NoError(t, err)
 	replay, err := capture.Replay(&b)
-	must(t, err)
+	must.NoError(t, err)
 	if _, err := replay.Stat("/etc/passwd"); !errors.Is(err, host.ErrNotRecorded) || errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("Stat, where Lstat was recorded: %v", err)
 	}
@@ -148,7 +149,7 @@ func TestAnInterruptedQuestionIsNotRecorded(t *testing.T) {
 		}
 		var b bytes.Buffer
 		_, e := recorder.WriteTo(&b)
-		must(t, e)
+		must.NoError(t, e)
 		if strings.Contains(b.String(), "Swaps") {
 			t.Errorf("%v was recorded: %s", err, b.String())
 		}
@@ -163,7 +164,7 @@ func TestRecorderIsConcurrent(t *testing.T) {
 	}
 	group.Wait()
 	_, err := recorder.WriteTo(&bytes.Buffer{})
-	must(t, err)
+	must.NoError(t, err)
 }
 
 func TestSecretsNeverReachTheRecording(t *testing.T) {
@@ -189,18 +190,18 @@ func TestSecretsNeverReachTheRecording(t *testing.T) {
 	}
 	for _, f := range files {
 		b, err := recorder.ReadFile(f)
-		must(t, err)
+		must.NoError(t, err)
 		if !bytes.Contains(b, []byte("SECRET")) && !bytes.Contains(b, []byte("U0VDUkVU")) {
 			t.Errorf("%s: the recorder changed what it passes on: %s", f, b)
 		}
 	}
 	_, err := recorder.KernelArguments()
-	must(t, err)
+	must.NoError(t, err)
 	_, err = recorder.Unit(t.Context(), "a.service")
-	must(t, err)
+	must.NoError(t, err)
 	var out bytes.Buffer
 	_, err = recorder.WriteTo(&out)
-	must(t, err)
+	must.NoError(t, err)
 	for _, secret := range []string{"SECRET", "U0VDUkVU"} {
 		for line := range strings.Lines(strings.ReplaceAll(out.String(), "AWS_SECRET_ACCESS_KEY", "")) {
 			if strings.Contains(line, secret) {
@@ -209,7 +210,7 @@ func TestSecretsNeverReachTheRecording(t *testing.T) {
 		}
 	}
 	replay, err := capture.Replay(&out)
-	must(t, err)
+	must.NoError(t, err)
 	for file, want := range map[string]string{
 		"/etc/shadow":            "root:*:1::::::\na:$y$[redacted]:1::::::\nb:!$6$[redacted]:1::::::\nc::1::::::\nd:!:1::::::\ne:[redacted]:1::::::\nf:!![redacted]:1::::::\n",
 		"/etc/ssl/server.pem":    "-----BEGIN CERTIFICATE-----\nUFVCTElD\n-----END CERTIFICATE-----\n-----BEGIN RSA PRIVATE KEY-----\n[redacted]\n-----END RSA PRIVATE KEY-----\n",
@@ -218,7 +219,7 @@ func TestSecretsNeverReachTheRecording(t *testing.T) {
 		"/etc/env":               "VAULT_TOKEN=s.[redacted]\nAWS_SECRET_ACCESS_KEY=[redacted]\nURL=https://user:[redacted]@db.example/x\n",
 	} {
 		b, err := replay.ReadFile(file)
-		must(t, err)
+		must.NoError(t, err)
 		if string(b) != want {
 			t.Errorf("%s:\n got %q\nwant %q", file, b, want)
 		}
@@ -242,11 +243,11 @@ api_addr = "https://10.0.0.1:8200"
 	_, _ = recorder.ReadFile("/etc/x")
 	var b bytes.Buffer
 	_, err := recorder.WriteTo(&b)
-	must(t, err)
+	must.NoError(t, err)
 	replay, err := capture.Replay(&b)
-	must(t, err)
+	must.NoError(t, err)
 	got, err := replay.ReadFile("/etc/x")
-	must(t, err)
+	must.NoError(t, err)
 	if diff := cmp.Diff(text, string(got)); diff != "" {
 		t.Error(diff)
 	}
@@ -269,19 +270,12 @@ func TestReplayIsLoudAboutAnAnswerThatIsNone(t *testing.T) {
 	for _, value := range []string{`null`, `[]`, `{"mode": "420"}`, `{"mode": 4294967296}`, `{"mode": -1}`, `{"uid": 1.5}`, `{"size": null}`, `{"target": 1}`, `{"mode": 1, "mode": 2}`, `{"more": 1}`, `{"text": 1}`, `{"base64": "?"}`} {
 		replay, err := capture.Replay(strings.NewReader(`{"schema":"strongroom.capture/v1","host":{},"answers":[
 			{"method":"Lstat","argument":"/x","value":` + value + `},{"method":"ReadFile","argument":"/x","value":` + value + `}]}`))
-		must(t, err)
+		must.NoError(t, err)
 		if _, err := replay.Lstat("/x"); err == nil || !strings.Contains(err.Error(), "Lstat(/x)") {
 			t.Errorf("Lstat takes %s: %v", value, err)
 		}
 		if _, err := replay.ReadFile("/x"); err == nil || !strings.Contains(err.Error(), "ReadFile(/x)") {
 			t.Errorf("ReadFile takes %s: %v", value, err)
 		}
-	}
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
 	}
 }

@@ -12,15 +12,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 var tree = flag.String("tree", "", "root tree of Debian with the firewall programs, for TestRecordFirewalls")
@@ -118,9 +116,9 @@ func TestRecordFirewalls(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			host, peer := connectedNamespaces(t)
 			var f firewall
-			host.do(func() {
+			host.Do(func() {
 				// The namespace of processes ends firewalld with the script, before it could remove its rules.
-				cmd := exec.Command("unshare", "--mount", "--pid", "--fork", "--kill-child", "--root="+*tree, "--mount-proc", "sh", "-e")
+				cmd := nstest.Command(t.Context(), nstest.Mount+nstest.PID+nstest.Options(" --mount-proc --root="+*tree), "sh", "-e")
 				cmd.Stdin = strings.NewReader(script)
 				if out, err := cmd.CombinedOutput(); err != nil {
 					t.Errorf("%v\n%s", err, out)
@@ -155,12 +153,12 @@ func TestRecordFirewalls(t *testing.T) {
 }
 
 // arrives makes a real connection, or sends a datagram.
-func arrives(t *testing.T, from, to namespace, p nft.Packet) bool {
+func arrives(t *testing.T, from, to nstest.Network, p nft.Packet) bool {
 	const patience = 500 * time.Millisecond
 	address := netip.AddrPortFrom(p.Destination, p.Port).String()
 	var server io.Closer
 	var err error
-	to.do(func() {
+	to.Do(func() {
 		if p.Protocol == "udp" {
 			server, err = net.ListenPacket("udp", address)
 		} else {
@@ -172,7 +170,7 @@ func arrives(t *testing.T, from, to namespace, p nft.Packet) bool {
 	}
 	defer server.Close()
 	var client net.Conn
-	from.do(func() { client, err = net.DialTimeout(p.Protocol, address, patience) })
+	from.Do(func() { client, err = net.DialTimeout(p.Protocol, address, patience) })
 	if err != nil {
 		return false
 	}
@@ -191,48 +189,18 @@ func arrives(t *testing.T, from, to namespace, p nft.Packet) bool {
 	return err == nil
 }
 
-// namespace is a network namespace with a thread in it.
-type namespace struct {
-	calls chan func()
-	path  string
-}
-
-func (n namespace) do(f func()) {
-	done := make(chan struct{})
-	n.calls <- func() { defer close(done); f() }
-	<-done
-}
-
-func newNamespace(t *testing.T) namespace {
-	n := namespace{calls: make(chan func())}
-	t.Cleanup(func() { close(n.calls) })
-	go func() {
-		runtime.LockOSThread() // never unlocked: the thread ends with the goroutine
-		for f := range n.calls {
-			f()
-		}
-	}()
-	n.do(func() {
-		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
-			t.Error(err)
-		}
-		n.path = fmt.Sprintf("/proc/%d/task/%d/ns/net", os.Getpid(), unix.Gettid())
-	})
-	return n
-}
-
 // connectedNamespaces joins two namespaces by an Ethernet link: a host, and a peer without a firewall.
-func connectedNamespaces(t *testing.T) (host, peer namespace) {
-	host, peer = newNamespace(t), newNamespace(t)
-	ip := func(n namespace, arguments string) {
-		n.do(func() {
+func connectedNamespaces(t *testing.T) (host, peer nstest.Network) {
+	host, peer = nstest.NewNetwork(t), nstest.NewNetwork(t)
+	ip := func(n nstest.Network, arguments string) {
+		n.Do(func() {
 			if out, err := exec.Command("ip", strings.Fields(arguments)...).CombinedOutput(); err != nil {
 				t.Errorf("ip %s: %v\n%s", arguments, err, out)
 			}
 		})
 	}
-	ip(host, "link add eth0 type veth peer name eth0 netns "+peer.path)
-	for i, n := range []namespace{peer, host} {
+	ip(host, "link add eth0 type veth peer name eth0 netns "+string(peer))
+	for i, n := range []nstest.Network{peer, host} {
 		ip(n, "link set lo up")
 		ip(n, "link set eth0 up")
 		ip(n, fmt.Sprintf("address add 192.0.2.%d/24 dev eth0", i+1))

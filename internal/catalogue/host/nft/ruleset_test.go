@@ -1,31 +1,23 @@
 package nft_test
 
 import (
-	"os"
 	"os/exec"
-	"runtime"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
 // inFreshNetns runs the test on a thread with an empty network namespace of its own. The thread is
 // never unlocked, so that the runtime ends it with the goroutine.
 func inFreshNetns(t testing.TB) {
 	t.Helper()
-	if os.Geteuid() != 0 {
-		t.Skip("SKIPPED, NOTHING WAS PROVEN: reading nftables needs root; run `make test` as root")
-	}
+	nstest.EnterNewNetwork(t)
 	if _, err := exec.LookPath("nft"); err != nil {
 		t.Fatal("nft is not installed; run `make deps`")
-	}
-	runtime.LockOSThread()
-	if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
-		t.Fatalf("cannot make a network namespace: %v", err)
 	}
 }
 

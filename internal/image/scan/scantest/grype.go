@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
@@ -30,7 +31,7 @@ func NewGrype(t testing.TB, advisories ...Advisory) Grype {
 	load("create table `db_metadata` (`build_timestamp` datetime not null, `model` integer not null, " +
 		"`revision` integer not null, `addition` integer not null);" +
 		"insert into db_metadata values ('" + time.Now().UTC().Format(time.RFC3339) + "', 6, 1, 4);")
-	must(t, os.Rename(filepath.Join(g.home, ".cache/grype/db/6/vulnerability.db"), filepath.Join(g.home, "made-up.db")))
+	must.NoError(t, os.Rename(filepath.Join(g.home, ".cache/grype/db/6/vulnerability.db"), filepath.Join(g.home, "made-up.db")))
 	load(grypeRows(t, advisories))
 	return g
 }
@@ -95,7 +96,7 @@ func (g Grype) Scan(t testing.TB, sbom string, args ...string) Result {
 			Artifact      struct{ Name string }
 		}
 	}
-	must(t, json.Unmarshal(g.Run(t, append([]string{"sbom:" + sbom, "--output=json"}, args...)...), &report))
+	must.NoError(t, json.Unmarshal(g.Run(t, append([]string{"sbom:" + sbom, "--output=json"}, args...)...), &report))
 	r := Result{Distribution: report.Distro.Name + " " + report.Distro.Version}
 	for _, m := range report.Matches {
 		r.Findings = append(r.Findings, m.Vulnerability.ID+" "+m.Artifact.Name)

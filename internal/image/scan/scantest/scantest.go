@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // Advisory is a made-up flaw in all versions of a package before the fixed one.
@@ -63,11 +65,11 @@ func Zip(t testing.TB, records ...Object) string {
 	archive := zip.NewWriter(&content)
 	for _, r := range records {
 		w, err := archive.Create(r["id"].(string) + ".json")
-		must(t, err)
+		must.NoError(t, err)
 		_, err = w.Write(marshal(t, r))
-		must(t, err)
+		must.NoError(t, err)
 	}
-	must(t, archive.Close())
+	must.NoError(t, archive.Close())
 	return write(t, filepath.Join(t.TempDir(), "all.zip"), content.Bytes())
 }
 
@@ -84,24 +86,17 @@ func CVEList(t testing.TB, advisories ...Advisory) string {
 	return dir
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func marshal(t testing.TB, v any) []byte {
 	t.Helper()
 	content, err := json.Marshal(v)
-	must(t, err)
+	must.NoError(t, err)
 	return content
 }
 
 func write(t testing.TB, name string, content []byte) string {
 	t.Helper()
-	must(t, os.MkdirAll(filepath.Dir(name), 0o755))
-	must(t, os.WriteFile(name, content, 0o644))
+	must.NoError(t, os.MkdirAll(filepath.Dir(name), 0o755))
+	must.NoError(t, os.WriteFile(name, content, 0o644))
 	return name
 }
 

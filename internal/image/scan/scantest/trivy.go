@@ -11,6 +11,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
@@ -25,22 +26,22 @@ func NewTrivy(t testing.TB, advisories ...Advisory) Trivy {
 	write(t, filepath.Join(s.home, "db", "metadata.json"),
 		marshal(t, Object{"Version": 2, "UpdatedAt": now, "DownloadedAt": now, "NextUpdate": now.Add(time.Hour)}))
 	db, err := bbolt.Open(filepath.Join(s.home, "db", "trivy.db"), 0o644, nil)
-	must(t, err)
+	must.NoError(t, err)
 	defer db.Close()
-	must(t, db.Update(func(tx *bbolt.Tx) error {
+	must.NoError(t, db.Update(func(tx *bbolt.Tx) error {
 		details, err := tx.CreateBucket([]byte("vulnerability"))
-		must(t, err)
+		must.NoError(t, err)
 		for _, a := range advisories {
 			source, value := "go::made-up", Object{"VulnerableVersions": []string{"<" + cmp.Or(a.Fixed, "9999")}}
 			if release, ok := strings.CutPrefix(a.Ecosystem, "Debian:"); ok {
 				source, value = "debian "+release, Object{"FixedVersion": a.Fixed}
 			}
 			bucket, err := tx.CreateBucketIfNotExists([]byte(source))
-			must(t, err)
+			must.NoError(t, err)
 			bucket, err = bucket.CreateBucketIfNotExists([]byte(a.Package))
-			must(t, err)
-			must(t, bucket.Put([]byte(a.ID), marshal(t, value)))
-			must(t, details.Put([]byte(a.ID), marshal(t, Object{"Severity": "HIGH"})))
+			must.NoError(t, err)
+			must.NoError(t, bucket.Put([]byte(a.ID), marshal(t, value)))
+			must.NoError(t, details.Put([]byte(a.ID), marshal(t, Object{"Severity": "HIGH"})))
 		}
 		return nil
 	}))
@@ -56,7 +57,7 @@ func (s Trivy) Scan(t testing.TB, sbom string, args ...string) Result {
 			Vulnerabilities []struct{ VulnerabilityID, PkgName string }
 		}
 	}
-	must(t, json.Unmarshal(output(t, s.home, nil, append([]string{
+	must.NoError(t, json.Unmarshal(output(t, s.home, nil, append([]string{
 		s.program, "sbom", sbom, "--cache-dir=.", "--format=json", "--scanners=vuln",
 		"--offline-scan", "--skip-db-update", "--skip-java-db-update", "--skip-version-check", "--disable-telemetry",
 	}, args...)...), &report))

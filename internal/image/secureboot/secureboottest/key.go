@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 )
 
 // Epoch is within the validity of the certificates.
@@ -35,15 +37,7 @@ func Certificate(t testing.TB, key crypto.Signer) *x509.Certificate {
 		SerialNumber: big.NewInt(4711), Subject: pkix.Name{CommonName: "Strongroom test"},
 		NotBefore: Epoch.AddDate(-5, 0, 0), NotAfter: Epoch.AddDate(10, 0, 0), KeyUsage: x509.KeyUsageDigitalSignature,
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	certificate, err := x509.ParseCertificate(der)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return certificate
+	return certtest.Sign(t, template, template, key.Public(), key)
 }
 
 // KeyPEM returns the key in PEM.

@@ -3,51 +3,33 @@ package outboundtest
 
 import (
 	"fmt"
-	"os"
 	"os/exec"
-	"path/filepath"
-	"runtime"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
-
-const inside = "STRONGROOM_TEST_OUTBOUND"
 
 // Network connects the node, which is the test's process, to one other namespace. The node has 192.0.2.1 and
 // 2001:db8::1. The other side has 192.0.2.2, 2001:db8::2, and all of 198.18.0.0/15, 2001:db8:1::/64 and 169.254.0.0/16.
 type Network struct {
 	Firewall *resource.Firewall
 	t        testing.TB
-	outside  chan func()
+	outside  nstest.Network
 }
 
 // Enter runs the test or benchmark again in new namespaces. It returns the network in that run, and nil in the first.
 func Enter(t testing.TB) *Network {
 	t.Helper()
-	if os.Getenv(inside) == "" {
-		runAgain(t)
+	if !nstest.Inside(t) {
 		return nil
 	}
-	n := &Network{t: t, outside: make(chan func())}
-	go func() {
-		runtime.LockOSThread() // the thread ends with the process
-		for f := range n.outside {
-			f()
-		}
-	}()
-	var thread int
-	var err error
-	n.Outside(func() { thread, err = syscall.Gettid(), syscall.Unshare(syscall.CLONE_NEWNET) })
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := &Network{t: t, outside: nstest.NewNetwork(t)}
 	const both = "link set lo up\nlink set eth0 up\naddr add 192.0.2.%[1]d/24 dev eth0\naddr add 2001:db8::%[1]d/64 dev eth0 nodad\n"
-	n.run(fmt.Sprintf("link add eth0 type veth peer name eth0 netns %d\n", thread)+fmt.Sprintf(both, 1)+
+	n.run(fmt.Sprintf("link add eth0 type veth peer name eth0 netns %s\n", n.outside)+fmt.Sprintf(both, 1)+
 		"route add default via 192.0.2.2\nroute add ::/0 via 2001:db8::2\n", "ip", "-batch", "-")
 	n.Outside(func() {
 		n.run(fmt.Sprintf(both, 2)+"route add local 198.18.0.0/15 dev lo\nroute add local 169.254.0.0/16 dev lo\n"+
@@ -64,25 +46,9 @@ func Enter(t testing.TB) *Network {
 	return n
 }
 
-func runAgain(t testing.TB) {
-	again := exec.Command("/proc/self/exe", "-test.v", "-test.run=^"+t.Name()+"$")
-	if _, ok := t.(*testing.B); ok {
-		again = exec.Command("/proc/self/exe", "-test.run=^$", "-test.benchtime=1x", "-test.bench=^"+t.Name()+"$")
-	}
-	again.Env = append(os.Environ(), inside+"=1")
-	again.SysProcAttr = &syscall.SysProcAttr{Unshareflags: syscall.CLONE_NEWNET | syscall.CLONE_NEWNS}
-	out, err := again.CombinedOutput()
-	if err != nil {
-		t.Fatalf("in namespaces, which need root: %v\n%s", err, out)
-	}
-	t.Logf("%s", out)
-}
-
 // Outside calls f in the other namespace, where the sockets and processes that f creates stay.
 func (n *Network) Outside(f func()) {
-	done := make(chan struct{})
-	n.outside <- func() { defer close(done); f() }
-	<-done
+	n.outside.Do(f)
 }
 
 // Load replaces the node's ruleset, as nftables.service does.
@@ -96,13 +62,7 @@ func (n *Network) Load(f *resource.Firewall) {
 
 // Replace changes the content of a file for this test only.
 func (n *Network) Replace(path, content string) {
-	file := filepath.Join(n.t.TempDir(), "file")
-	if err := os.WriteFile(file, []byte(content), 0o644); err != nil {
-		n.t.Fatal(err)
-	}
-	if err := syscall.Mount(file, path, "", syscall.MS_BIND, ""); err != nil {
-		n.t.Fatal(err)
-	}
+	nstest.ReplaceFile(n.t, path, content)
 }
 
 func (n *Network) run(input, program string, arguments ...string) {

@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // Key returns the key that signs the images, and that the machines trust.
@@ -34,13 +35,6 @@ type Image struct {
 	Manifest           map[string]any
 
 	t testing.TB
-}
-
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 func run(t testing.TB, input, program string, arguments ...string) string {
@@ -69,12 +63,12 @@ func parameters() map[string]string {
 func NewImage(t testing.TB, version string, size int) *Image {
 	i := &Image{Root: random(size), Signer: Key(), t: t}
 	root, tree := filepath.Join(t.TempDir(), "root"), filepath.Join(t.TempDir(), "tree")
-	must(t, os.WriteFile(root, i.Root, 0o600))
+	must.NoError(t, os.WriteFile(root, i.Root, 0o600))
 	_, hash, _ := strings.Cut(run(t, "", "/sbin/veritysetup", "format", root, tree), "Root hash:")
 	i.Image = slotstate.Image{Name: "node", Version: version, RootHash: strings.Fields(hash)[0]}
 	var err error
 	i.Tree, err = os.ReadFile(tree)
-	must(t, err)
+	must.NoError(t, err)
 	i.Kernel = append([]byte(i.RootHash), random(size/8)...)
 	i.Measured = map[string]string{"name": "disk", "sha256": digest.Bytes(i.Kernel)}
 	i.Parameters = parameters()
@@ -88,7 +82,7 @@ func NewImage(t testing.TB, version string, size int) *Image {
 func (i *Image) Parts() slotwriter.Parts {
 	encode := func(value map[string]any) []byte {
 		content, err := json.Marshal(value)
-		must(i.t, err)
+		must.NoError(i.t, err)
 		return content
 	}
 	const kind = "application/vnd.in-toto+json"
@@ -97,7 +91,7 @@ func (i *Image) Parts() slotwriter.Parts {
 		"predicate": i.Predicate, "subject": []any{map[string]any{"name": "manifest.json",
 			"digest": map[string]string{"sha256": digest.Bytes(manifest)}}}})
 	made, err := signature.Sign(i.Signer, kind, payload)
-	must(i.t, err)
+	must.NoError(i.t, err)
 	statement := encode(map[string]any{"payloadType": kind, "payload": payload, "signatures": []any{map[string]any{"sig": made}}})
 	return slotwriter.Parts{Image: i.Image, Statement: statement, Manifest: manifest, Kernel: section(i.Kernel),
 		Tree: section(i.Tree), Root: section(i.Root)}

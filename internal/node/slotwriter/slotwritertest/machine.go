@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // Machine is a node with two slots. Its files, including those of the EFI system partition, are below Node.Root.
@@ -42,13 +43,13 @@ func NewMachine(t testing.TB, first *Image, sector, slotMiB int) *Machine {
 		Profile: control.Profile{Server: "vault", Parameters: parameters()}, Now: time.Now, Progress: func(string, ...any) {},
 		OpenDisk: func() (slotwriter.Disk, error) { return slotwriter.OpenFile(m.Disk) }}
 	disk, err := os.Create(m.Disk)
-	must(t, err)
+	must.NoError(t, err)
 	defer disk.Close()
 	script, at := "label: gpt\nunit: sectors\n", mebibyte
 	add := func(kind, id string, size int, content []byte) {
 		script += fmt.Sprintf("start=%d, size=%d, type=%s, uuid=%s\n", at/sector, size*mebibyte/sector, kind, uuid.MustParse(id))
 		_, err := disk.WriteAt(content, int64(at))
-		must(t, err)
+		must.NoError(t, err)
 		at += size * mebibyte
 	}
 	add(gpt.TypeRootVerity, first.RootHash[32:], slotMiB/64+1, first.Tree)
@@ -56,17 +57,17 @@ func NewMachine(t testing.TB, first *Image, sector, slotMiB int) *Machine {
 	add(gpt.TypeRootVerity, strings.Repeat("1", 32), slotMiB/64+1, nil)
 	add(gpt.TypeRoot, strings.Repeat("2", 32), slotMiB, nil)
 	add("L", strings.Repeat("3", 32), 1, random(4096))
-	must(t, disk.Truncate(int64(at+mebibyte)))
+	must.NoError(t, disk.Truncate(int64(at+mebibyte)))
 	m.writeTable(disk, script, int64(at))
 	key, err := signature.PublicPEM(Key().Public())
-	must(t, err)
+	must.NoError(t, err)
 	m.Put(slotstate.KeysPath, string(key))
 	m.Put(slotstate.ServerPath, "1.21.1\n")
 	m.Put("/etc/os-release", "ID=debian\nIMAGE_ID="+first.Name+"\nIMAGE_VERSION="+first.Version+"\n")
 	m.Put("/run/hostcheck/report.json", "")
 	m.Put("/proc/cmdline", "roothash="+first.RootHash+"\n")
 	m.Put(slot.EntriesDir+"/"+slot.FirstEntry(first.RootHash), string(first.Kernel))
-	must(t, m.Node.Accept(slog.New(slog.DiscardHandler)))
+	must.NoError(t, m.Node.Accept(slog.New(slog.DiscardHandler)))
 	return m
 }
 
@@ -86,7 +87,7 @@ func (m *Machine) writeTable(disk *os.File, script string, end int64) {
 	access := map[bool]func([]byte, int64) (int, error){false: disk.ReadAt, true: disk.WriteAt}[known]
 	for i, at := range []int64{0, end} {
 		_, err := access(kept.([]byte)[i*mebibyte:][:mebibyte], at)
-		must(m.t, err)
+		must.NoError(m.t, err)
 	}
 	tables.Store(script, kept)
 }
@@ -94,8 +95,8 @@ func (m *Machine) writeTable(disk *os.File, script string, end int64) {
 // Put writes a file of the node.
 func (m *Machine) Put(name, content string) {
 	name = filepath.Join(m.Node.Root, name)
-	must(m.t, os.MkdirAll(filepath.Dir(name), 0o755))
-	must(m.t, os.WriteFile(name, []byte(content), 0o644))
+	must.NoError(m.t, os.MkdirAll(filepath.Dir(name), 0o755))
+	must.NoError(m.t, os.WriteFile(name, []byte(content), 0o644))
 }
 
 // Fdisk runs commands of fdisk on the disk, and returns its output.
@@ -125,7 +126,7 @@ func (m *Machine) Stage(ctx context.Context, image slotwriter.Parts, insist slot
 func (m *Machine) Boot(gatePasses bool, images ...*Image) *Image {
 	m.t.Helper()
 	entries, err := filepath.Glob(m.Node.Root + slot.EntriesDir + "/*.efi")
-	must(m.t, err)
+	must.NoError(m.t, err)
 	rank := func(entry string) int {
 		text, _, _ := strings.Cut(filepath.Base(entry), "-")
 		number, _ := strconv.Atoi(text)
@@ -136,19 +137,19 @@ func (m *Machine) Boot(gatePasses bool, images ...*Image) *Image {
 	}
 	entry := slices.MaxFunc(entries, func(a, b string) int { return rank(a) - rank(b) })
 	kernel, err := os.ReadFile(entry)
-	must(m.t, err)
-	must(m.t, os.Rename(entry, strings.Replace(entry, "+1.efi", "+0-1.efi", 1)))
+	must.NoError(m.t, err)
+	must.NoError(m.t, os.Rename(entry, strings.Replace(entry, "+1.efi", "+0-1.efi", 1)))
 	i := slices.IndexFunc(images, func(i *Image) bool { return bytes.Equal(i.Kernel, kernel) })
 	if i < 0 {
 		m.t.Fatalf("the loader starts %s, which is damaged", entry)
 	}
 	image := images[i]
 	disk, err := slotwriter.OpenFile(m.Disk)
-	must(m.t, err)
+	must.NoError(m.t, err)
 	defer disk.Close()
 	table, err := gpt.Read(disk, disk.Size())
-	must(m.t, err)
-	must(m.t, table.PrimaryErr)
+	must.NoError(m.t, err)
+	must.NoError(m.t, table.PrimaryErr)
 	for id, content := range map[string][]byte{image.RootHash[:32]: image.Root, image.RootHash[32:]: image.Tree} {
 		found := slices.DeleteFunc(slices.Clone(table.Primary.Partitions), func(p gpt.Partition) bool {
 			return p.UUID != uuid.MustParse(id).String()
@@ -162,20 +163,20 @@ func (m *Machine) Boot(gatePasses bool, images ...*Image) *Image {
 		}
 	}
 	marks, err := filepath.Glob(m.Node.Root + "/run/hostcheck/slot-*")
-	must(m.t, err)
+	must.NoError(m.t, err)
 	for _, mark := range marks {
-		must(m.t, os.Remove(mark))
+		must.NoError(m.t, os.Remove(mark))
 	}
 	m.Put("/proc/cmdline", "roothash="+image.RootHash+"\n")
 	m.Put("/etc/os-release", "IMAGE_ID="+image.Name+"\nIMAGE_VERSION="+image.Version+"\n")
 	log := slog.New(slog.DiscardHandler)
-	must(m.t, m.Node.Start(log, time.Now()))
+	must.NoError(m.t, m.Node.Start(log, time.Now()))
 	if gatePasses {
 		var requests uint64 // of an operator who keeps asking
-		must(m.t, m.Node.AwaitOperator(m.t.Context(), log, func() uint64 { requests++; return requests }))
-		must(m.t, m.Node.Accept(log))
+		must.NoError(m.t, m.Node.AwaitOperator(m.t.Context(), log, func() uint64 { requests++; return requests }))
+		must.NoError(m.t, m.Node.Accept(log))
 	} else {
-		must(m.t, m.Node.GiveUp(log, "the gate is closed by swap-off"))
+		must.NoError(m.t, m.Node.GiveUp(log, "the gate is closed by swap-off"))
 	}
 	return image
 }
