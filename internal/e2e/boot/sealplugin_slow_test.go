@@ -18,14 +18,14 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // TestBootSealPlugin boots an image of OpenBao with the plugin of a seal twice: the gate opens, the server starts the plugin inside its sandbox, and unseals
 // itself after the second boot.
 func TestBootSealPlugin(t *testing.T) {
-	if os.Getenv("OPENBAO_BINARY") == "" {
-		t.Skip("SKIPPED, NOTHING WAS PROVEN: OPENBAO_BINARY is not set")
-	}
+	servertest.Binary(t, servertest.OpenBao)
 	t.Parallel()
 	if out, err := exec.CommandContext(t.Context(), "../../../tools/build", "openbao-awskms").CombinedOutput(); err != nil {
 		t.Fatalf("tools/build openbao-awskms: %v\n%s", err, out)
@@ -38,7 +38,7 @@ func TestBootSealPlugin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ca := nodetest.NewCA(t, nodetest.Today())
+	ca := certtest.NewCA(t, certtest.Today())
 	kms := nodetest.NewKMS(t, ca, "host.lab")
 	if err := bake(t.Context(), recipe{
 		name: "sealplugin", server: "openbao",

@@ -20,9 +20,7 @@ type KMS struct {
 }
 
 // NewKMS starts a fake with a certificate for a host.
-func NewKMS(t testing.TB, ca interface {
-	Issue(Validity, ...string) (cert, key []byte)
-}, host string) *KMS {
+func NewKMS(t testing.TB, ca *certtest.CA, host string) *KMS {
 	t.Helper()
 	const id, session = "AKIDEXAMPLE", "a-session-of-the-test"
 	cert, key := ca.Issue(certtest.Today(), host)
