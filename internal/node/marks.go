@@ -30,7 +30,7 @@ const (
 	// IgnoredNotice is the notice for [IgnoredConfigPath], and replaces KeptNotice. A client recognises it too.
 	IgnoredNotice = "a kept node.hcl could not be verified, and is not in use: " + KeptRemedy
 	// KeptRemedy ends the doubt about a kept node.hcl, also on a node of an earlier release.
-	KeptRemedy = "send the file again with this release's imagebuild node reload --file, or discard it with --forget"
+	KeptRemedy = "send the file again with this release's imagebuild node reload --node-config, or discard it with --from-source"
 )
 
 // Notices returns a sentence for each file that an operation has left below root, which is "/" on a node.

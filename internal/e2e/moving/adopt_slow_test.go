@@ -198,7 +198,7 @@ func (m *move) rollOut(token string, image *world.Image, flags, interruptAt stri
 	m.t.Helper()
 	config, err := os.ReadFile(work + "/node.hcl")
 	must.NoError(m.t, err)
-	command := m.command(token, `exec imagebuild rollout . --adopt --patience 3m `+flags+
+	command := m.command(token, `exec imagebuild rollout . --adopt --timeout 3m `+flags+
 		` --add 'echo platform start' -- sh -c 'echo platform stop $STRONGROOM_NODE_HOST' 2>&1`)
 	pipe, err := command.StdoutPipe()
 	must.NoError(m.t, err)
@@ -285,14 +285,14 @@ func TestHandBuiltClusterMovesOntoNodes(t *testing.T) {
 	if _, err := m.rollOut(token, image, "", "removing old-"); err == nil {
 		t.Fatal("the rollout was not interrupted")
 	}
-	out, err = m.rollOut(token, image, "--check false", "")
+	out, err = m.rollOut(token, image, "--smoke-test false", "")
 	last := m.awaitActive()
 	if err == nil || !strings.Contains(out, "is active again and was not removed") || !slices.Contains(m.old, last) {
 		t.Fatalf("after a failed check the rollout ends with %v, and %s is active", err, last)
 	}
 	m.awaitVoters(append([]string{last}, m.new...)...)
 	for range 2 {
-		if _, err := m.rollOut(token, image, "--check true", ""); err != nil {
+		if _, err := m.rollOut(token, image, "--smoke-test true", ""); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -116,7 +116,7 @@ func TestImageOnTrialFailsInsteadOfIgnoringTheKeptFile(t *testing.T) {
 	m.plant(operatedConfig, widened, true, nil)
 	before := read(t, m.Root, node.KeptConfigPath)
 	m.startImageTrial()
-	if err := m.boot(); !strings.Contains(fmt.Sprint(err), "reload --file") {
+	if err := m.boot(); !strings.Contains(fmt.Sprint(err), "reload --node-config") {
 		t.Errorf("got %v", err)
 	}
 	if _, err := os.Stat(m.Root + m.Server.Config); err == nil || read(t, m.Root, node.KeptConfigPath) != before {

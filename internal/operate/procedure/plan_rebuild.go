@@ -100,7 +100,7 @@ func (p *Plan) choose(answered, survivors []Member) (Member, error) {
 	}
 	if m, found := first(answered, wasReturning); found {
 		return Member{}, hints.With(fmt.Errorf("%s has no data, because its return to a copy was interrupted", m.Node.Address),
-			"finish that with --undo --keep "+m.Node.Address+", or choose the node to go on with by --keep NODE")
+			"finish that with imagebuild node recover undo --keep "+m.Node.Address+", or choose the node to go on with by --keep NODE")
 	}
 	if len(survivors) == 0 {
 		return Member{}, hints.With(errors.New("no node that has answered has usable Raft data"),

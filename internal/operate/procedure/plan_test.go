@@ -170,7 +170,7 @@ func TestPlanOfARecovery(t *testing.T) {
 			members: []Member{member("d", 5, 9, keptWith("a", "d", "e")), member("e", 5, 9, held), member("a", 0, 0, damaged)},
 			want:    "an unfinished recovery has counted on the member a"},
 		"a node whose return to a copy was interrupted is not overlooked": {
-			members: []Member{member("a", 0, 0, held, hasCopy), member("b", 5, 100)}, want: "--undo --keep a"},
+			members: []Member{member("a", 0, 0, held, hasCopy), member("b", 5, 100)}, want: "imagebuild node recover undo --keep a"},
 		"a sealed node that was left out is reset": {
 			members: []Member{member("a", 6, 12, wentOn(5, 9), active), member("b", 5, 9, is(cluster.Sealed)), member("c", 5, 9, is(cluster.Down))},
 			want:    "reset bc"},

@@ -162,8 +162,8 @@ func TestCheckOfAnUpgradeLooksAtTheKeptNodeConfig(t *testing.T) {
 		r := procedure.Runner{Progress: func(_ *client.Node, sentence string) { said += sentence }}
 		c.survey.Slots = &operator.Slots{Running: "old"}
 		err := r.Check(t.Context(), procedure.Member{Node: site.Client(n, operator.Operator), Result: c.survey}, u).Err
-		refuses := strings.Contains(fmt.Sprint(err), "reload --file")
-		if refuses != c.refuses || (err != nil) != c.refuses || strings.Contains(said, "reload --file") != c.warns {
+		refuses := strings.Contains(fmt.Sprint(err), "reload --node-config")
+		if refuses != c.refuses || (err != nil) != c.refuses || strings.Contains(said, "reload --node-config") != c.warns {
 			t.Errorf("%s: got %v after %q", name, err, said)
 		}
 	}

@@ -59,7 +59,7 @@ func (n *Node) note(word string) (by string, found bool) {
 // busy is the refusal of an operation while another one holds the lock.
 func (n *Node) busy() error {
 	if by, staging := n.note(stagingNote); staging {
-		return operator.Errorf(operator.Busy, "wait until it has ended, or end it as an admin with imagebuild node upgrade --cancel",
+		return operator.Errorf(operator.Busy, "wait until it has ended, or end it as an admin with imagebuild node cancel-upgrade",
 			"the client %s is staging an image on this node", by)
 	}
 	return operator.Errorf(operator.Busy, "wait until it has ended; the journal names its client",

@@ -254,7 +254,7 @@ func TestAdminCancelsAStagingThatBlocksTheOtherOperations(t *testing.T) {
 	}()
 	<-writing
 	if err := forget(); err == nil || !strings.Contains(err.Error(), `"test-operator" is staging`) ||
-		!strings.Contains(err.Error(), "node upgrade --cancel") {
+		!strings.Contains(err.Error(), "node cancel-upgrade") {
 		t.Errorf("the refusal is %v", err)
 	}
 	if c := cancel(uploader); c.Err == nil || operator.ErrorOf(c.Err).Code != operator.Forbidden {
