@@ -2,12 +2,12 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -23,6 +23,9 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 // BenchmarkIdle runs the agent for some time (STRONGROOM_IDLE, two minutes) as it runs on a node where nothing happens, and
@@ -83,7 +86,7 @@ func startAgent(b *testing.B, more ...control.Control) runningAgent {
 		b.Fatalf("%v\n%s", err, out)
 	}
 	profile := checktest.Profile()
-	port := unused(b)
+	port := strconv.Itoa(porttest.Reserve(b))
 	profile.Parameters = map[string]string{"agent_port": port}
 	compiled := checktest.Compile(b, profile)
 	compiled.Controls = append(compiled.Controls, more...)
@@ -115,7 +118,7 @@ func startAgent(b *testing.B, more ...control.Control) runningAgent {
 		b.Fatal(err)
 	}
 	agent := runningAgent{run: filepath.Dir(run)}
-	agent.Cmd = exec.Command("unshare", "--mount", "sh", "-c", `mount --bind "$1" /run && mount --bind "$2" "$3" && exec "$4" run`, "sh",
+	agent.Cmd = nstest.Command(context.Background(), nstest.Mount, "sh", "-c", `mount --bind "$1" /run && mount --bind "$2" "$3" && exec "$4" run`, "sh",
 		filepath.Dir(run), mounted, filepath.Dir(filepath.Dir(baseline.Path)), binary)
 	agent.Env = append(os.Environ(), "CREDENTIALS_DIRECTORY="+nodetest.WriteCredentials(b, nodetest.Credentials(ca, "", "127.0.0.1")))
 	agent.Stdout, agent.Stderr = &log, &log
@@ -144,25 +147,11 @@ func startAgent(b *testing.B, more ...control.Control) runningAgent {
 		}
 		return string(page), err
 	}
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(100 * time.Millisecond) {
-		if _, err = agent.scrape("/report"); err == nil {
-			break
-		}
-		if time.Now().After(deadline) {
-			b.Fatal(err)
-		}
-	}
+	eventually.Succeeds(b, "the agent serves its report", 30*time.Second, func() error {
+		_, err := agent.scrape("/report")
+		return err
+	})
 	return agent
-}
-
-func unused(b *testing.B) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer l.Close()
-	_, port, _ := net.SplitHostPort(l.Addr().String())
-	return port
 }
 
 // status gives a figure of /proc/PID/status, in KiB.

@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
@@ -31,7 +32,7 @@ func BenchmarkIdleOperator(b *testing.B) {
 	_, port, _ := net.SplitHostPort(n.Address)
 	n.Settings.Port, _ = strconv.Atoi(port)
 	n.Configure()
-	service := exec.Command("unshare", "--mount", "sh", "-c",
+	service := nstest.Command(b.Context(), nstest.Mount, "sh", "-c",
 		`mount -t tmpfs none /run && mkdir -p "$1" "$2" && cp "$3"/* "$1" && exec "$4" operator`, "sh",
 		node.OperatorDirectory, filepath.Dir(operator.CountersPath), n.Directory, binary)
 	if err := service.Start(); err != nil {

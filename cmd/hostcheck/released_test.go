@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,6 +28,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/systemd"
 )
 
@@ -186,11 +186,7 @@ func (h *oldHost) configure(t *testing.T, name string) {
 	installSelf(t, filepath.Join(root, "usr/bin/hostcheck"))
 	before := listFiles(t, root)
 
-	// The thread stays locked, so that it ends with the test, and its namespace with it. Its children inherit the namespace.
-	runtime.LockOSThread()
-	if err := syscall.Unshare(syscall.CLONE_NEWNET); err != nil {
-		t.Skipf("SKIPPED: this machine allows no network namespace: %v", err)
-	}
+	nstest.EnterNewNetwork(t) // the commands below inherit it
 	if out, err := exec.Command("nft", "-f", filepath.Join(root, "etc/nftables.conf")).CombinedOutput(); err != nil {
 		t.Fatalf("nft: %v (apt-get install nftables)\n%s", err, out)
 	}

@@ -25,17 +25,17 @@ func TestSignedOverlay(t *testing.T) {
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}
-	must := func(line string) {
+	succeed := func(line string) {
 		t.Helper()
 		if out, err := shell(line); err != nil {
 			t.Fatalf("%s: %v\n%s", line, err, out)
 		}
 	}
-	must("gpg --batch --quiet --pinentry-mode loopback --passphrase 'open sesame' --quick-generate-key builder@example.com ed25519 sign 1y")
+	succeed("gpg --batch --quiet --pinentry-mode loopback --passphrase 'open sesame' --quick-generate-key builder@example.com ed25519 sign 1y")
 	defer shell("gpgconf --kill all")
-	must("gpg --batch --pinentry-mode loopback --passphrase 'open sesame' --armor --export-secret-keys builder@example.com >builder.key")
-	must("gpg --batch --export builder@example.com >builder.gpg")
-	must("echo 'open sesame' >passphrase")
+	succeed("gpg --batch --pinentry-mode loopback --passphrase 'open sesame' --armor --export-secret-keys builder@example.com >builder.key")
+	succeed("gpg --batch --export builder@example.com >builder.gpg")
+	succeed("echo 'open sesame' >passphrase")
 
 	in := func(name string) string { return filepath.Join(dir, name) }
 
@@ -46,8 +46,8 @@ func TestSignedOverlay(t *testing.T) {
 		t.Fatal(stderr)
 	}
 	signed := "gpgv --keyring ./builder.gpg node/manifest.json.sig node/manifest.json"
-	must(signed)
-	must("sed -i s/preseed/Preseed/ node/manifest.json")
+	succeed(signed)
+	succeed("sed -i s/preseed/Preseed/ node/manifest.json")
 	if _, err := shell(signed); err == nil {
 		t.Error("gpgv takes another manifest")
 	}
@@ -66,10 +66,10 @@ func TestSignedOverlay(t *testing.T) {
 			t.Error("two runs sign differently")
 		}
 		verify := "gpgv --keyring ./builder.gpg " + name + ".sig " + name
-		must(verify)
-		must("sha256sum --strict -c " + name + ".sha256")
-		must("mkdir root && tar --keep-directory-symlink -xpf " + name + " -C root && test -e root/usr/share/strongroom/baseline.json; rm -r root")
-		must("printf x | dd of=" + name + " bs=1 seek=1000 conv=notrunc")
+		succeed(verify)
+		succeed("sha256sum --strict -c " + name + ".sha256")
+		succeed("mkdir root && tar --keep-directory-symlink -xpf " + name + " -C root && test -e root/usr/share/strongroom/baseline.json; rm -r root")
+		succeed("printf x | dd of=" + name + " bs=1 seek=1000 conv=notrunc")
 		if _, err := shell(verify); err == nil {
 			t.Error("gpgv takes a flipped byte")
 		}

@@ -26,6 +26,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 	"github.com/strongroom/strongroom/internal/testkit/vmlimit"
 )
@@ -246,16 +247,13 @@ func TestBoot(t *testing.T) {
 				continue // belongs to files
 			}
 			series := fmt.Sprintf("hostcheck_listening{source=%q} 1\n", source)
-			for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(pollInterval) {
+			eventually.Succeeds(t, "the metrics contain "+series, 2*time.Minute, func() error {
 				metrics, err := node.Metrics(t.Context())
-				if err == nil && strings.Contains(string(metrics), series) {
-					break
+				if err == nil && !strings.Contains(string(metrics), series) {
+					return fmt.Errorf("they are:\n%s", metrics)
 				}
-				if time.Now().After(deadline) {
-					t.Errorf("the metrics lack %s: %v\n%s", series, err, metrics)
-					break
-				}
-			}
+				return err
+			})
 		}
 	})
 	t.Run("its TPM vouches for it", func(t *testing.T) { requireAttested(t, node, dir) })

@@ -201,19 +201,24 @@ func (sh *shell) run(commands string) (string, error) {
 func (sh *shell) follow(s step) string {
 	sh.t.Helper()
 	looking := looks.MatchString(s.commands) && len(s.prints) > 0
-	for began := time.Now(); ; time.Sleep(time.Second) {
-		out, err := sh.run(s.commands)
-		missing := slices.DeleteFunc(slices.Clone(s.prints), func(line string) bool { return contains(out, line) })
-		done := len(missing) == 0 && (err == nil || looking)
-		if !done && looking && time.Since(began) < world.Patience {
-			continue
-		}
-		sh.t.Logf("%s\n$ %s\n%s", time.Since(began).Round(time.Second), strings.TrimSpace(s.commands), out)
-		if !done {
-			sh.t.Fatalf("the commands have failed (%v), or have not printed %q", err, missing)
-		}
-		return out
+	var limit time.Duration // a step that changes something runs only once
+	if looking {
+		limit = world.Patience
 	}
+	var out string
+	var err error
+	var missing []string
+	began := time.Now()
+	done := eventually.Within(limit, func() bool {
+		out, err = sh.run(s.commands)
+		missing = slices.DeleteFunc(slices.Clone(s.prints), func(line string) bool { return contains(out, line) })
+		return len(missing) == 0 && (err == nil || looking)
+	})
+	sh.t.Logf("%s\n$ %s\n%s", time.Since(began).Round(time.Second), strings.TrimSpace(s.commands), out)
+	if !done {
+		sh.t.Fatalf("the commands have failed (%v), or have not printed %q", err, missing)
+	}
+	return out
 }
 
 // contains reports whether a line of the output matches a line of the page, whatever the widths of the columns are.

@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/lab/drill"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // The test program is the supervisor too, of a lab without machines.
@@ -214,14 +215,10 @@ func TestCrash(t *testing.T) {
 			if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
 				t.Fatal(err)
 			}
-			for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
-				if _, err := Do(t.Context(), dir, Status, "", io.Discard); errors.Is(err, ErrNoLab) {
-					break
-				}
-				if time.Now().After(deadline) {
-					t.Fatal("a killed lab is reported as up")
-				}
-			}
+			eventually.True(t, "the killed lab is reported as down", 10*time.Second, func() bool {
+				_, err := Do(t.Context(), dir, Status, "", io.Discard)
+				return errors.Is(err, ErrNoLab)
+			})
 			if _, err := os.Stat(filepath.Join(dir, "disk.qcow2")); err != nil {
 				t.Fatalf("the test proves nothing: %v", err)
 			}
@@ -239,11 +236,10 @@ func TestTerminated(t *testing.T) {
 	if err := syscall.Kill(lockOwner(dir), syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
-		if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
-			return
-		}
-	}
+	eventually.Within(10*time.Second, func() bool {
+		_, err := os.Stat(dir)
+		return errors.Is(err, fs.ErrNotExist)
+	})
 	requireGone(t, dir)
 }
 
