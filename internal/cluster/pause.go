@@ -86,8 +86,8 @@ func (j *Joiner) counted(ctx context.Context, members []string) (asking *Joiner,
 			return nil, "its server is " + map[bool]string{true: "sealed", false: string(own)}[own == AwaitsKeys]
 		}
 		// A server that does not respond to requests may still vote.
-		for _, active := range j.actives(ctx, members) {
-			asking = j.through(active)
+		if actives := j.actives(ctx, members); len(actives) > 0 {
+			asking = j.through(actives[0])
 			s, err := asking.members(ctx)
 			m, _ := s.Find(j.Identity.NodeID)
 			mayVote := own == Down && err != nil
