@@ -13,6 +13,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // BenchmarkDrift changes this machine under a running agent and measures how long it takes until /metrics says so: a setting of the kernel, a mount and a
@@ -57,18 +59,15 @@ func BenchmarkDrift(b *testing.B) {
 			said := func(outcome string) time.Time {
 				b.Helper()
 				line := fmt.Sprintf("hostcheck_check_status{check=%q,hostcheck_check_status=%q} 1\n", c.id, outcome)
-				for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(2 * time.Millisecond) {
+				reported := eventually.Every(2*time.Millisecond, 30*time.Second, func() bool {
 					page, err := agent.scrape("/metrics")
-					if err != nil {
-						b.Fatal(err)
-					}
-					if strings.Contains(page, line) {
-						return time.Now()
-					}
-					if time.Now().After(deadline) {
-						b.Fatalf("%s is not told to %s", c.id, outcome)
-					}
+					must.NoError(b, err)
+					return strings.Contains(page, line)
+				})
+				if !reported {
+					b.Fatalf("%s is not told to %s", c.id, outcome)
 				}
+				return time.Now()
 			}
 			if err := c.make(); err != nil {
 				b.Fatal(err)

@@ -34,10 +34,8 @@ var kitRules = []kitRule{
 		patterns: []string{`func (\(.*\) )?[eE]ventually`, `eventually := func`, `for .*time\.Now\(\).*; time\.Sleep\(`},
 		examples: []string{"func eventually(", "for end := time.Now().Add(limit); !done(); time.Sleep(pause) {"},
 		exceptions: map[string]string{
-			"internal/cluster/withdraw_slow_test.go":       "it checks that something does not happen for a while",
-			"cmd/hostcheck/drift_test.go":                  "a benchmark measures the wait, so its pauses must not grow",
-			"internal/operate/restore/bench_linux_test.go": "a benchmark measures the wait, so its pauses must not grow",
-			"internal/e2e/boot/cluster_test.go":            "emulated machines are too slow to be asked often, and its waits end with a context",
+			"internal/cluster/withdraw_slow_test.go": "it checks that something does not happen for a while",
+			"internal/e2e/boot/cluster_test.go":      "its waits also end with a context",
 		},
 	},
 	{

@@ -242,7 +242,7 @@ func (c *containers) AllowLogins(allowed bool) {
 	if allowed {
 		path, body = "auth/token/create-orphan", map[string]any{"id": string(agentToken)}
 	}
-	eventually.Within(time.Minute, func() bool {
+	eventually.Every(time.Second, time.Minute, func() bool {
 		for _, i := range c.members() {
 			if c.Condition(i) != cluster.Active {
 				continue

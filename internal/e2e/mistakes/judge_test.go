@@ -49,12 +49,12 @@ func (s *scene) judgeSuccess(c command, changes []procedure.Change) {
 			awaitsOthers := s.Shamir && now == cluster.Leaderless // Its own key holders have been quick.
 			return slices.Contains(intended, now) || awaitsOthers
 		}
-		if !eventually.Within(s.Slack(), isIntended) {
+		if !eventually.Every(time.Second, s.Slack(), isIntended) {
 			s.t.Errorf("false success: the server of machine %d is %s", i, s.Condition(i))
 		}
 	}
 	unsealsInVain := s.Shamir && s.CutOff != nobody // The command has ended before the key holders came.
-	if c.verb == recovers && !unsealsInVain && !eventually.Within(patience, s.write) {
+	if c.verb == recovers && !unsealsInVain && !eventually.Every(time.Second, patience, s.write) {
 		s.t.Errorf("false success: the recovered cluster acknowledges no write")
 	}
 	isEvidence := len(s.inCondition(cluster.Active, cluster.Standby)) > 1
@@ -73,7 +73,7 @@ func (s *scene) judgeFailure(err error) {
 		_, err = s.run(s.t.Context(), s.commandFor(s.Verb))
 		return err == nil
 	}
-	if s.Mistake != interruption || !eventually.Within(patience, repeat) {
+	if s.Mistake != interruption || !eventually.Every(time.Second, patience, repeat) {
 		s.t.Errorf("needless failure: %v", err)
 	}
 }
@@ -86,14 +86,14 @@ func (s *scene) judgeCommand(before observation) {
 		}
 	}
 	lostAMember := s.Mistake == expiredLogin // The story has cut the power of one more.
-	if before.serves && !lostAMember && !eventually.Within(patience, s.write) {
+	if before.serves && !lostAMember && !eventually.Every(time.Second, patience, s.write) {
 		s.t.Errorf("outage: the cluster served before the command, and its servers are now %q", s.conditions())
 	}
 	if s.Verb != reloads {
 		return
 	}
 	for _, i := range before.trusted {
-		if !eventually.Within(patience, func() bool { return s.Trusted(i) }) {
+		if !eventually.Every(time.Second, patience, func() bool { return s.Trusted(i) }) {
 			s.t.Errorf("outage: new clients refuse the server of machine %d", i)
 		}
 	}
@@ -101,7 +101,7 @@ func (s *scene) judgeCommand(before observation) {
 
 // judgeUnity fails if two servers stay active. A deposed leader takes some seconds to notice.
 func (s *scene) judgeUnity() {
-	if !eventually.Within(30*time.Second, func() bool { return len(s.inCondition(cluster.Active)) < 2 }) {
+	if !eventually.Every(time.Second, 30*time.Second, func() bool { return len(s.inCondition(cluster.Active)) < 2 }) {
 		s.t.Fatalf("second cluster: the servers are %q", s.conditions())
 	}
 }
@@ -117,7 +117,7 @@ func (s *scene) judgeCluster() {
 			s.t.Fatalf("destroyed write: %s is on no disk", key)
 		}
 	}
-	if !eventually.Within(patience, s.allServe) {
+	if !eventually.Every(time.Second, patience, s.allServe) {
 		s.t.Fatalf("dead end: following the manual has left the servers %q", s.conditions())
 	}
 	for _, key := range s.required {
@@ -136,7 +136,7 @@ func (s *scene) judgeCluster() {
 	canLoseOne := len(s.running()) == len(s.members())
 	if s.Verb == reloads && s.History == runs && canLoseOne && s.OtherVerb != resets {
 		s.power(false, s.inCondition(cluster.Active)...)
-		if !eventually.Within(patience, s.write) {
+		if !eventually.Every(time.Second, patience, s.write) {
 			s.t.Errorf("outage: the cluster does not survive an election, and its servers are %q", s.conditions())
 		}
 	}

@@ -68,7 +68,7 @@ func (s *scene) logf(format string, args ...any) {
 
 func (s *scene) await(what string, isTrue func() bool) {
 	s.t.Helper()
-	if !eventually.Within(patience, isTrue) {
+	if !eventually.Every(time.Second, patience, isTrue) {
 		s.t.Fatalf("after %s it is not true that %s; the servers are %q", patience, what, s.conditions())
 	}
 }
@@ -347,7 +347,7 @@ func (s *scene) repair() {
 		}
 	}
 	for range 4 {
-		if eventually.Within(30*time.Second, s.allServe) {
+		if eventually.Every(time.Second, 30*time.Second, s.allServe) {
 			return
 		}
 		s.judgeUnity()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
@@ -40,14 +41,14 @@ func BenchmarkRestore(b *testing.B) {
 		cmd.Env = []string{"HOME=" + w.dir, "VAULT_ADDR=https://" + target.host, "VAULT_TOKEN=" + target.root, "VAULT_CACERT=ca.pem", "VAULT_TLS_SERVER_NAME=" + clusterName}
 		took = benchtest.Time(func() {
 			ended = benchtest.Time(func() { peak = runWatchingMemory(b, cmd) })
-			for end := time.Now().Add(10 * time.Minute); ; time.Sleep(10 * time.Millisecond) {
-				value, err := target.canary(source.root)
-				if value == "archived" {
-					return
-				}
-				if time.Now().After(end) {
-					b.Fatal(err)
-				}
+			var value string
+			var err error
+			restored := eventually.Every(10*time.Millisecond, 10*time.Minute, func() bool {
+				value, err = target.canary(source.root)
+				return value == "archived"
+			})
+			if !restored {
+				b.Fatalf("the canary is %q: %v", value, err)
 			}
 		})
 		target.stop()

@@ -16,13 +16,22 @@ const (
 
 // Within reports whether a condition becomes true within the limit. It checks the condition at least once.
 func Within(limit time.Duration, holds func() bool) bool {
+	return poll(shortestPause, longestPause, limit, holds)
+}
+
+// Every is like [Within] with a fixed pause, for a condition that is expensive to check or whose delay is measured.
+func Every(pause, limit time.Duration, holds func() bool) bool {
+	return poll(pause, pause, limit, holds)
+}
+
+func poll(shortest, longest, limit time.Duration, holds func() bool) bool {
 	begin := time.Now()
 	for !holds() {
 		waited := time.Since(begin)
 		if waited >= limit {
 			return false
 		}
-		time.Sleep(min(max(waited/20, shortestPause), longestPause))
+		time.Sleep(min(max(waited/20, shortest), longest))
 	}
 	return true
 }
