@@ -25,6 +25,8 @@ func TestJoinExitCodes(t *testing.T) {
 			}
 		})
 	}
+	risky := root()
+	risky.SetArgs([]string{"leave", "--risk-quorum"})
 	for name, c := range map[string]struct {
 		err  error
 		code int
@@ -32,7 +34,7 @@ func TestJoinExitCodes(t *testing.T) {
 		// This machine has no /run/hostcheck/node.json.
 		"join without a configured node":  {join(t.Context()), exitFail},
 		"leave without a configured node": {leave(t.Context(), false, cluster.Retirement{}), exitFail},
-		"risk without retire":             {leave(t.Context(), false, cluster.Retirement{RiskQuorum: true}), exitUsage},
+		"risk without retire":             {risky.ExecuteContext(t.Context()), exitUsage},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := code(c.err, false); got != c.code {
