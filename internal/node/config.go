@@ -108,6 +108,7 @@ func (c *Config) check(file *hclfile.Block, image Image) {
 	c.Seal = ChooseSeal(c.Seals, file.Blocks("seal"))
 	ifValid(file.Block("license"), func(at *hclfile.Block) { c.License.check(at, image) })
 	ifValid(file.Block("tls"), c.TLS.check)
+	ifValid(file.Block("tls"), func(*hclfile.Block) { c.checkFirstCertificate(file) })
 	ifValid(file.Block("telemetry"), c.Telemetry.check)
 	ifValid(file.Block("recovery"), c.Recovery.check)
 	ifValid(file.Block("operator"), c.Operator.check)

@@ -9,12 +9,31 @@ import (
 	"github.com/strongroom/strongroom/internal/node/hclfile"
 )
 
-// Issuer issues the node's certificate, for a key that the node makes. Either Vault or ACME is set.
+// Issuer issues the node's certificate, for a key that the node makes. One of Vault, ACME and Cluster is set.
 type Issuer struct {
-	Type  string       `hcl:"type,label"`
-	Names []string     `hcl:"names,optional" format:"certificate name"` // beside those of the node
-	Vault *VaultIssuer `hcl:"vault,block" kind:"nested"`
-	ACME  *ACMEIssuer  `hcl:"acme,block" kind:"nested"`
+	Type    string         `hcl:"type,label"`
+	Names   []string       `hcl:"names,optional" format:"certificate name"` // beside those of the node
+	Vault   *VaultIssuer   `hcl:"vault,block" kind:"nested"`
+	ACME    *ACMEIssuer    `hcl:"acme,block" kind:"nested"`
+	Cluster *ClusterIssuer `hcl:"cluster,block" kind:"nested"`
+}
+
+// What a cluster needs in order to issue the certificates of its own nodes.
+const (
+	// ClusterPKIMount is the default mount of the PKI secrets engine, and ClusterPKIRole is the default role there.
+	ClusterPKIMount = "strongroom-pki"
+	ClusterPKIRole  = "strongroom-node"
+	// CertificateLoginRole is the role of the cert auth method whose policy may only sign there.
+	CertificateLoginRole = "strongroom-certificate"
+)
+
+// ClusterIssuer is the PKI secrets engine of the node's own cluster. An operator signs the first certificate, with which
+// the node logs in to get the next one.
+type ClusterIssuer struct {
+	Mount string `hcl:"mount,optional" format:"path" default:"strongroom-pki"`
+	Role  string `hcl:"role,optional" format:"name" default:"strongroom-node"`
+	// TTL is like that of [VaultIssuer].
+	TTL time.Duration `hcl:"ttl,optional" min:"6h" max:"3650d"`
 }
 
 // VaultIssuer is the PKI secrets engine of another Vault or OpenBao.
@@ -47,6 +66,9 @@ type ACMEIssuer struct {
 
 // Reference is the location of the certificate in messages.
 func (i *Issuer) Reference() Reference {
+	if i.Cluster != nil {
+		return "the node's store"
+	}
 	if i.Vault != nil {
 		return Reference(i.Vault.Address + "/v1/" + i.Vault.Mount + "/sign/" + i.Vault.Role)
 	}
@@ -62,12 +84,23 @@ func issuerAuthKinds() []hclfile.Schema {
 }
 
 func (i *Issuer) check(at *hclfile.Block) {
-	if i.Vault == nil {
+	switch {
+	case i.ACME != nil:
 		checkTogether(at, "eab_key_id", "eab_key")
+	case i.Vault != nil:
+		auth := i.Vault.Auth
+		checkWithCloud(at.Block("auth"), all.Providers().Logins().Find(auth.Method).Block, auth.Options)
+	}
+}
+
+// checkFirstCertificate refuses a node that could never get the certificate with which it logs in to its cluster.
+func (c *Config) checkFirstCertificate(file *hclfile.Block) {
+	if c.TLS.ClusterIssuer() == nil || c.TLS.Fallback != nil || file.Block("operator") != nil {
 		return
 	}
-	auth := i.Vault.Auth
-	checkWithCloud(at.Block("auth"), all.Providers().Logins().Find(auth.Method).Block, auth.Options)
+	at := file.Block("tls")
+	at.Fail(at.Block("issuer").Start(), "add an operator block, so that an operator can sign the certificate, or a fallback block",
+		`tls: issuer "cluster" requires a source for the node's first certificate`)
 }
 
 func email(key, text string) (string, error) {

@@ -89,6 +89,9 @@ func (j Join) checkReach(at *hclfile.Block, peers, egress *allowed) {
 }
 
 func (i *Issuer) checkReach(at *hclfile.Block, egress, acmeServers *allowed) {
+	if i.Cluster != nil {
+		return // The node asks its own server and the members.
+	}
 	egress.neededBy(at.Start(), "issuer", "the address of the issuer")
 	if i.Vault != nil {
 		egress.url(at.Key("address"), i.Vault.Address)

@@ -35,6 +35,14 @@ const (
 // References returns the locations of the material.
 func (t TLS) References() reference.TLS { return reference.TLS{Cert: t.Cert, Key: t.Key, CA: t.CA} }
 
+// ClusterIssuer returns the issuer if it is the node's own cluster, and otherwise nil.
+func (t TLS) ClusterIssuer() *ClusterIssuer {
+	if t.Issuer == nil {
+		return nil
+	}
+	return t.Issuer.Cluster
+}
+
 func (t *TLS) check(at *hclfile.Block) {
 	checkTogether(at, "client_cert", "client_key")
 	if t.Issuer == nil {

@@ -22,6 +22,11 @@ const (
 	Reset    = "reset"
 	Stage    = "stage"   // writes an image to the idle slot
 	Upgrade  = "upgrade" // reboots into the staged image, on trial
+
+	// These require issuer "cluster" in node.hcl.
+	RequestCertificate = "csr"     // returns a signing request for a key that the node has made
+	InstallCertificate = "certify" // installs the chain that was signed for that request
+	RenewCertificate   = "renew"   // has the cluster issue a certificate now, even if none is due
 )
 
 // Effect is what an operation does to the node.
@@ -68,6 +73,10 @@ func Operations() []Operation {
 
 		{Stage, Operator, Changes, "stage", 3 * time.Hour},
 		{Upgrade, Operator, Changes, "control", 15 * time.Minute},
+
+		{RequestCertificate, Operator, Reads, "control", 2 * time.Minute},
+		{InstallCertificate, Operator, Changes, "control", 15 * time.Minute},
+		{RenewCertificate, Operator, Changes, "control", 15 * time.Minute},
 	}
 }
 

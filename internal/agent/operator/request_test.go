@@ -26,7 +26,7 @@ func TestTableHasTheRolesOfTheManual(t *testing.T) {
 	}
 	for role, want := range map[operator.Role]string{
 		operator.Reader:   "status logs support probe ",
-		operator.Operator: "snapshot restart reboot reload connect confirm survey stage upgrade ",
+		operator.Operator: "snapshot restart reboot reload connect confirm survey stage upgrade csr certify renew ",
 		operator.Admin:    "recover reset ",
 	} {
 		if got[role] != want {

@@ -49,7 +49,7 @@ var additions = []addition{
 	},
 	{
 		parameter: "alias_series",
-		names:     []string{"firewall.hide_uninitialised", "audit.name", "audit.*.name"},
+		names:     []string{"firewall.hide_uninitialised", "audit.name", "audit.*.name", "tls.issuer.cluster"},
 	},
 }
 

@@ -1,0 +1,42 @@
+package messages
+
+import (
+	"fmt"
+
+	"github.com/strongroom/strongroom/internal/base/certificates"
+)
+
+// SigningRequest is the result of [operator.RequestCertificate]. A node returns a request for the same key until a
+// certificate for that key is installed.
+type SigningRequest struct {
+	Cluster string `json:"cluster"` // its name
+	// Request is a certificate signing request in PEM.
+	Request string `json:"request"`
+	// Names are the DNS names and IP addresses that node.hcl requires. The request contains them too.
+	Names []string `json:"names"`
+	// CA contains the certificates of tls.ca, in PEM. The chain must lead to one of them.
+	CA string `json:"ca"`
+	// Current is the node's certificate with its intermediates, in PEM. It may have expired, or be the fallback. It is
+	// empty while the node waits for a certificate.
+	Current string `json:"current,omitempty"`
+}
+
+// MaxChain is the number of bytes in a chain that a node accepts.
+const MaxChain = 32 << 10
+
+// InstallParameters are those of [operator.InstallCertificate], whose result is an [Outcome].
+type InstallParameters struct {
+	// Chain is the node's certificate followed by its intermediates, in PEM.
+	Chain string `json:"chain"`
+}
+
+// Validate checks the parameters.
+func (p InstallParameters) Validate() error {
+	if len(p.Chain) > MaxChain {
+		return fmt.Errorf("the chain is %d bytes, the maximum is %d", len(p.Chain), MaxChain)
+	}
+	if _, err := certificates.Parse([]byte(p.Chain)); err != nil {
+		return fmt.Errorf("chain: %w", err)
+	}
+	return nil
+}
