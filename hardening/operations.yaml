@@ -104,6 +104,10 @@ controls:
               ${server.config} rw,
               ${server.run}/.partial-* rw,
 
+              # The node's own secrets.
+              /var/lib/hostcheck/secrets/{,*} rw,
+              /run/strongroom-secrets/{,first-}key r,
+
               # With two slots: the trial of an upgrade.
               /efi/EFI/Linux/ r,
               /efi/EFI/Linux/* rw,

@@ -14,7 +14,7 @@ import (
 var secretPaths = []string{
 	"/run/credentials/*", "/run/credentials/*/*", "/proc/*/environ", "/etc/ssl/private/*", "/run/vault/tls/*.key",
 	"/sys/firmware/dmi/entries/11-*/*", "/sys/firmware/dmi/tables/*", "/sys/firmware/qemu_fw_cfg/by_name/*/*/*/raw",
-	"/run/credstore/*", "/run/hostcheck/seed.json",
+	"/run/credstore/*", "/run/strongroom-secrets/*", "/var/lib/hostcheck/secrets/*", "/run/hostcheck/seed.json",
 }
 
 func redactFile(p string, b []byte) []byte {
