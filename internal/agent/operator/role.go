@@ -13,17 +13,18 @@ type Role string
 // The roles, from the weakest.
 const (
 	Reader   Role = "reader"
+	Holder   Role = "holder" // of a key share
 	Operator Role = "operator"
 	Admin    Role = "admin"
 )
 
 // Roles lists the roles, from the weakest.
-func Roles() []Role { return []Role{Reader, Operator, Admin} }
+func Roles() []Role { return []Role{Reader, Holder, Operator, Admin} }
 
 // ParseRole returns the role with a name.
 func ParseRole(name string) (Role, error) {
 	if !slices.Contains(Roles(), Role(name)) {
-		return "", fmt.Errorf("%q is not a role: use reader, operator or admin", name)
+		return "", fmt.Errorf("%q is not a role: use reader, holder, operator or admin", name)
 	}
 	return Role(name), nil
 }
@@ -39,6 +40,14 @@ const unitPrefix = "strongroom:"
 
 // Unit is the organizational unit (OU) that grants the role in the subject of a certificate.
 func (r Role) Unit() string { return unitPrefix + string(r) }
+
+// Units are the organizational units of a new certificate. A holder is a reader to nodes that do not know the role.
+func (r Role) Units() []string {
+	if r == Holder {
+		return []string{Reader.Unit(), Holder.Unit()}
+	}
+	return []string{r.Unit()}
+}
 
 // Client is the holder of a certificate of the operators' CA.
 type Client struct {

@@ -38,6 +38,10 @@ func (d Directory) Do(q Request) (State, error) {
 	var err error
 	switch q.Step {
 	case Inspect:
+	case ReadKeys:
+		var s State
+		err = d.read(appliedFile, &s, readKeys)
+		return s, err
 	case Recover:
 		err = d.whileStopped(func() error { return d.recover(q.Peers, q.NoCopy) })
 	case Undo:

@@ -51,6 +51,8 @@ type State struct {
 	NoRoom  string `json:"no_room,omitempty"` // why a recovery could not keep its copy
 	// LeftOut are the members that recoveries of this server have left out, and where its log ended at that time.
 	LeftOut map[string]Position `json:"left_out,omitempty"`
+	// Keys is the only field that the step [ReadKeys] sets, and no other step sets it.
+	Keys Keys `json:"keys,omitzero"`
 }
 
 // PartedFrom returns where the log ended when a recovery left a member out.
@@ -120,9 +122,10 @@ func (s State) Quorum(counts func(id string) bool) bool {
 // Step is one thing that can be done to the data.
 type Step string
 
-// All steps but Inspect and Discard require a stopped server. Each can be interrupted, and done again.
+// All steps but Inspect, ReadKeys and Discard require a stopped server. Each can be interrupted, and done again.
 const (
 	Inspect  Step = "inspect"   // changes nothing
+	ReadKeys Step = "read-keys" // changes nothing
 	Recover  Step = "recover"   // keeps a copy, and writes peers.json
 	Undo     Step = "undo"      // sets the data aside as a copy, and replaces it by an earlier copy
 	Discard  Step = "discard"   // deletes the copies

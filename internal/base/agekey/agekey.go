@@ -1,0 +1,61 @@
+// Package agekey reads the public keys of people. It never starts one of age's plugins, because a node has none.
+package agekey
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"filippo.io/age"
+	"filippo.io/age/agessh"
+	"filippo.io/age/plugin"
+	"filippo.io/age/tag"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+)
+
+const kindsHint = `use the public key that age-keygen prints ("age1…"), or the line in ~/.ssh/id_ed25519.pub or id_rsa.pub`
+
+// Parse parses an age key, an SSH key, or the key of a hardware token. Its error never quotes the text, which may be the
+// private key.
+func Parse(text string) (age.Recipient, error) {
+	upper := strings.ToUpper(text)
+	for _, mark := range []string{"AGE-SECRET-KEY-", "AGE-PLUGIN-", "PRIVATE KEY-----"} {
+		if strings.Contains(upper, mark) {
+			return nil, invalid("this is the private key: generate a new key pair if others have seen it, and use the public key")
+		}
+	}
+	if strings.ContainsAny(text, "\r\n") {
+		return nil, invalid("use exactly one key, on one line")
+	}
+	var recipient age.Recipient
+	name, data, err := plugin.ParseRecipient(text)
+	switch {
+	case strings.HasPrefix(text, "ecdsa-"), strings.HasPrefix(text, "sk-"):
+		return nil, invalid("this kind of SSH key cannot decrypt; " + kindsHint)
+	case strings.HasPrefix(text, "ssh-"):
+		recipient, err = agessh.ParseRecipient(text)
+	case err != nil:
+		recipient, err = age.ParseX25519Recipient(text)
+	case name == "pq":
+		recipient, err = age.ParseHybridRecipient(text)
+	case name == "tag", name == "tagpq":
+		recipient, err = tag.ParseRecipient(text)
+	case name == "yubikey":
+		recipient, err = newPIVRecipient(data)
+	default:
+		return nil, invalid(fmt.Sprintf(`a node cannot run age-plugin-%s: have the plugin print its key as "age1tag1…"`, name))
+	}
+	if err != nil {
+		return nil, invalid(kindsHint)
+	}
+	return recipient, nil
+}
+
+func invalid(hint string) error { return hints.With(errors.New("invalid age public key"), hint) }
+
+// Bare removes the comment of an SSH key, so that two spellings of a key are equal.
+func Bare(text string) string {
+	fields := strings.Fields(text)
+	return strings.Join(fields[:min(2, len(fields))], " ")
+}

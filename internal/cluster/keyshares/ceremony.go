@@ -1,0 +1,79 @@
+package keyshares
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/text"
+)
+
+// Purpose is what a [Ceremony] makes. It is also the name of its command.
+type Purpose string
+
+// The purposes.
+const (
+	Rekey        Purpose = "rekey"
+	GenerateRoot Purpose = "generate-root"
+)
+
+// Purposes lists the purposes. One ceremony of each can run at a time.
+func Purposes() []Purpose { return []Purpose{Rekey, GenerateRoot} }
+
+// Stage is what a [Ceremony] waits for.
+type Stage string
+
+// The stages. Only a rekey has the stage Proving.
+const (
+	Approving Stage = "approving" // the present holders give their shares
+	Proving   Stage = "proving"   // the new holders give their new shares, which are not valid yet
+	Finished  Stage = "finished"
+	// Foreign means that somebody has used the server's own API for it. It can only be cancelled.
+	Foreign Stage = "foreign"
+)
+
+// Ceremony is a procedure in which holders take part one after the other. It lives in the memory of the active node.
+type Ceremony struct {
+	Purpose Purpose   `json:"purpose"`
+	ID      string    `json:"id"` // the server's nonce
+	Stage   Stage     `json:"stage"`
+	By      string    `json:"started_by,omitempty"`
+	Started time.Time `json:"started,omitzero"`
+	// For are the holders of the new shares, or the one person who gets the root token.
+	For   Roster `json:"for,omitzero"`
+	Tally Tally  `json:"tally"` // of this stage
+}
+
+// Tally counts the shares that a server has collected.
+type Tally struct {
+	Progress int `json:"progress"`
+	Required int `json:"required"`
+	// Given names the holders. A share that was sent to the server's own API has no name.
+	Given []string `json:"given,omitempty"`
+}
+
+// RunDirectory contains the state of the ceremonies and of an unsealing. It is in memory, as the server's own state is.
+const RunDirectory = "/run/hostcheck/shares"
+
+// CeremonyPath is the file that describes a running ceremony. It contains no secret.
+func CeremonyPath(p Purpose) string { return RunDirectory + "/" + string(p) + ".json" }
+
+// ReadCeremony returns the ceremony that was started on the node below root, or nil. The server forgets a ceremony when
+// it ceases to be active, and the file stays until the next request of a holder.
+func ReadCeremony(root string, p Purpose) (*Ceremony, error) {
+	content, err := text.ReadFile(filepath.Join(root, CeremonyPath(p)))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	var c Ceremony
+	if err == nil {
+		err = json.Unmarshal(content, &c)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", CeremonyPath(p), err)
+	}
+	return &c, nil
+}

@@ -1,0 +1,41 @@
+package keyshares
+
+import (
+	"fmt"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+)
+
+// Fits returns why a share is not one of those that a server's data requires, or nil. The server itself cannot tell
+// before it has enough shares, and then discards the right ones too.
+func (e Envelope) Fits(cluster string, data raftdata.Keys) error {
+	// An auto-unseal encrypts its key again when the key service rotates, so only a Shamir seal keeps its digest.
+	comparable := e.Storage != "" && e.Kind == UnsealKey && data.Shamir
+	switch {
+	case e.Cluster != cluster:
+		return hints.With(fmt.Errorf("%s belongs to the cluster %q, and this node to %q", e, e.Cluster, cluster),
+			"select the share's cluster with --context; if its backup was restored here, pass --share FILE --unchecked")
+	case data.Digest == "": // The node cannot say what it requires.
+		return nil
+	case e.Ceremony == data.Rekey && comparable && e.Storage != data.Digest:
+		return hints.With(fmt.Errorf("%s belongs to another cluster that is also called %q", e, cluster),
+			"use the share of the cluster whose data this node has; if only its root key was rotated, pass --share FILE --unchecked")
+	case e.Ceremony == data.Rekey:
+		return nil
+	case e.Ceremony != "" && (e.Replaces == data.Rekey || data.Rekey == ""):
+		return hints.With(fmt.Errorf("%s is from %s, and this node's data requires the older shares of %s", e, Origin(e.Ceremony), Origin(data.Rekey)),
+			"that rekey was not finished, this node has missed it, or an older backup was restored: ask the earlier holders")
+	}
+	return hints.With(fmt.Errorf("%s is from %s, and a rekey has replaced it: this node's data requires the shares of %s",
+		e, Origin(e.Ceremony), Origin(data.Rekey)),
+		"if you are still a holder, get your new share with imagebuild shares fetch")
+}
+
+// Origin names where a set of shares comes from, within a sentence.
+func Origin(ceremony string) string {
+	if ceremony == "" {
+		return "the bootstrap"
+	}
+	return fmt.Sprintf("the rekey %.8s", ceremony)
+}

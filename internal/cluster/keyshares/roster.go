@@ -1,0 +1,64 @@
+package keyshares
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/strongroom/strongroom/internal/base/agekey"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/names"
+)
+
+// maxHolders is also the limit of the bootstrap block.
+const maxHolders = 20
+
+// Holder is a person with a public key that [agekey.Parse] accepts.
+type Holder struct {
+	Name string `json:"name"`
+	Key  string `json:"key,omitempty"` // empty: the holder uses OpenPGP
+}
+
+// Roster lists the holders of one set of shares.
+type Roster struct {
+	Threshold int      `json:"threshold,omitempty"` // the number of shares that are required
+	Holders   []Holder `json:"holders,omitempty"`
+}
+
+// Names returns the names of the holders.
+func (r Roster) Names() []string {
+	var all []string
+	for _, h := range r.Holders {
+		all = append(all, h.Name)
+	}
+	return all
+}
+
+// Validate returns why no shares can be made for these holders.
+func (r Roster) Validate() error {
+	for i, h := range r.Holders[:min(len(r.Holders), maxHolders)] {
+		if !names.IsName(h.Name) {
+			return hints.With(fmt.Errorf("holder %d has an invalid name", i+1), "use letters, digits, dots, dashes and underscores")
+		}
+		if _, err := agekey.Parse(h.Key); err != nil {
+			return fmt.Errorf("holder %s: %w", h.Name, err)
+		}
+		for _, earlier := range r.Holders[:i] {
+			if earlier.Name == h.Name {
+				return fmt.Errorf("the holder %s is listed twice", h.Name)
+			}
+			if agekey.Bare(earlier.Key) == agekey.Bare(h.Key) {
+				return hints.With(fmt.Errorf("%s and %s have the same public key", earlier.Name, h.Name), "use one key for each share")
+			}
+		}
+	}
+	switch count := len(r.Holders); {
+	case count < 1 || count > maxHolders:
+		return fmt.Errorf("there must be 1 to %d holders, and there are %d", maxHolders, count)
+	case r.Threshold < 1 || r.Threshold > count:
+		return hints.With(fmt.Errorf("the threshold %d is not a number from 1 to %d, the number of holders", r.Threshold, count),
+			"set --threshold, or add holders")
+	case r.Threshold == 1 && count > 1:
+		return hints.With(errors.New("the threshold 1 is allowed for a single holder only"), "use 2 or more")
+	}
+	return nil
+}
