@@ -314,6 +314,7 @@ controls:
               ${server.run}/** rw,
               /run/hostcheck/ rw,
               /run/hostcheck/** rw,
+              /run/hostcheck/keyring.lock rwk,
               /var/lib/hostcheck/ rw,
               # A link, because it makes the node's id for good and never over another.
               /var/lib/hostcheck/** rwl,

@@ -108,6 +108,10 @@ controls:
               /var/lib/hostcheck/secrets/{,*} rw,
               /run/strongroom-secrets/{,first-}key r,
 
+              # The node's signing request, and the order for another certificate.
+              /run/hostcheck/enrolment.json r,
+              /run/hostcheck/certificate-order.json rw,
+
               # With two slots: the trial of an upgrade.
               /efi/EFI/Linux/ r,
               /efi/EFI/Linux/* rw,

@@ -34,7 +34,7 @@ func (a Access) loopback(host int) netip.AddrPort {
 // the leader can present a certificate, but cannot send a header. No PROXY behaviour requires one, though.
 func (c *Config) restricts(api Listener) bool {
 	return api.RequiresClientCert || api.RequiresForwardedFor || api.ProxyBehavior == denyUnauthorized ||
-		api.IgnoresClientCerts && (c.Auth != nil || c.Bootstrap != nil)
+		api.IgnoresClientCerts && (c.Auth != nil || c.Bootstrap != nil || c.TLS.ClusterIssuer() != nil)
 }
 
 const denyUnauthorized = "deny_unauthorized"

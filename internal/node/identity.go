@@ -37,3 +37,6 @@ type Identity struct {
 	// StopOnDrift makes the agent stop the server when a must control fails and the cluster keeps its quorum.
 	StopOnDrift bool `json:"stop_on_drift,omitempty"`
 }
+
+// MembersPath lists the members that the agent has last seen.
+const MembersPath = "/var/lib/hostcheck/members.json"

@@ -27,6 +27,9 @@ const (
 	CertificateLoginRole = "strongroom-certificate"
 )
 
+// SignCommand gives a node with issuer "cluster" a certificate through the operator's API.
+const SignCommand = "imagebuild certificate sign"
+
 // ClusterIssuer is the PKI secrets engine of the node's own cluster. An operator signs the first certificate, with which
 // the node logs in to get the next one.
 type ClusterIssuer struct {
@@ -67,7 +70,7 @@ type ACMEIssuer struct {
 // Reference is the location of the certificate in messages.
 func (i *Issuer) Reference() Reference {
 	if i.Cluster != nil {
-		return "the node's store"
+		return "store:the node's store"
 	}
 	if i.Vault != nil {
 		return Reference(i.Vault.Address + "/v1/" + i.Vault.Mount + "/sign/" + i.Vault.Role)

@@ -100,6 +100,7 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 	}
 	in, err := o.inputsOfRun(ctx, config, own)
 	o.endorseOperator(ctx, in.material)
+	o.publishEnrolment(ctx, config, own, in)
 	o.writeDestinations(ctx, config, zone, in.material.CA)
 	for _, notice := range preflight.Notices(config, o.Baked) {
 		o.Log.WarnContext(ctx, notice.Text(document.Source))

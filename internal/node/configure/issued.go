@@ -40,8 +40,8 @@ func (o Options) material(ctx context.Context, reader reference.Reader, config *
 	return m, errors.Join(notRenewed, err), nil
 }
 
-// nodeMaterial reads the node's own certificate and the CA. If node.hcl has an issuer, the certificate and its key are
-// those of this boot, until they are due for renewal: the key is never on a disk.
+// nodeMaterial reads the node's own certificate and the CA. With an issuer other than the cluster, the certificate and its
+// key are those of this boot, until they are due for renewal: the key is never on a disk.
 func (o Options) nodeMaterial(ctx context.Context, reader reference.Reader, config *node.Config, own addresses) (_ reference.Material, notRenewed, err error) {
 	issuer := config.TLS.Issuer
 	if issuer == nil {
@@ -53,6 +53,9 @@ func (o Options) nodeMaterial(ctx context.Context, reader reference.Reader, conf
 		return m, nil, err
 	}
 	names := certificateNames(config, own)
+	if issuer.Cluster != nil {
+		return o.clusterMaterial(ctx, reader, config, m, names)
+	}
 	inUse := node.AgentTLS
 	if config.TLS.Fallback != nil {
 		inUse = issuedDirectory // the agent may have the fallback, which is always due for renewal

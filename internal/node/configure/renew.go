@@ -47,7 +47,9 @@ func Renew(ctx context.Context, o Options, reload func(context.Context) error) (
 	if err != nil {
 		return Renewal{}, err
 	}
-	in, unread := o.read(ctx, config, addresses{id.APIAddr, id.ClusterAddr})
+	own := addresses{id.APIAddr, id.ClusterAddr}
+	in, unread := o.read(ctx, config, own)
+	o.publishEnrolment(ctx, config, own, in)
 	if in.materialErr != nil {
 		return Renewal{}, unread
 	}

@@ -1,15 +1,14 @@
 // Package issue has the node's certificate issued: by the PKI secrets engine of another Vault or OpenBao, where the node logs in as an instance of a
-// cloud, or by ACME, whose authority connects to the node to validate its names. The node makes the key, and sends only the request that the key signs.
+// cloud, by that of its own cluster, where it logs in with its certificate, or by ACME, whose authority connects to the node to validate its names.
+// The node makes the key, and sends only the request that the key signs.
 package issue
 
 import (
 	"context"
-	"crypto/ecdsa"
-	"crypto/elliptic"
+	"crypto"
 	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/pem"
 	"fmt"
 	"net"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
@@ -41,19 +41,10 @@ type Client struct {
 func (c Client) Certificate(ctx context.Context, issuer node.Issuer, reader reference.Reader, names []string) (cert []byte, key reference.Secret, err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	key, csr, err := newRequest(names)
 	if err != nil {
 		return nil, key, err
 	}
-	csr, err := request(private, names)
-	if err != nil {
-		return nil, key, err
-	}
-	pkcs8, err := x509.MarshalPKCS8PrivateKey(private)
-	if err != nil {
-		return nil, key, err
-	}
-	key = reference.NewSecret(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: pkcs8}))
 
 	var chain []*x509.Certificate
 	if issuer.ACME != nil {
@@ -72,8 +63,22 @@ func (c Client) Certificate(ctx context.Context, issuer node.Issuer, reader refe
 	return certificates.Encode(chain), key, nil
 }
 
-// request returns a certificate signing request in DER. Its common name is the first DNS name: roles allow no address there.
-func request(key *ecdsa.PrivateKey, names []string) ([]byte, error) {
+// newRequest makes a key, and returns it in PEM with its [Request].
+func newRequest(names []string) (key reference.Secret, csr []byte, err error) {
+	private, err := nodekey.New()
+	if err != nil {
+		return key, nil, err
+	}
+	encoded, err := nodekey.Encode(private)
+	if err != nil {
+		return key, nil, err
+	}
+	csr, err = Request(private, names)
+	return reference.NewSecret(encoded), csr, err
+}
+
+// Request returns a certificate signing request in DER. Its common name is the first DNS name: roles allow no address there.
+func Request(key crypto.Signer, names []string) ([]byte, error) {
 	var template x509.CertificateRequest
 	for _, name := range names {
 		if ip := net.ParseIP(name); ip != nil {

@@ -13,11 +13,7 @@ import (
 
 // login returns a token. It is not revoked after its use: that would revoke the certificate of a role with generate_lease.
 func (s server) login(ctx context.Context) ([]byte, error) {
-	var response struct {
-		Auth struct {
-			Token string `json:"client_token"`
-		} `json:"auth"`
-	}
+	var response loggedIn
 	err := fetch.Retry(ctx, s.OnRetry, func(ctx context.Context) error {
 		body, err := s.proof(ctx) // of this time
 		if err != nil {
@@ -28,10 +24,21 @@ func (s server) login(ctx context.Context) ([]byte, error) {
 	if err != nil {
 		return nil, explain(err, s.loginRefusals())
 	}
-	if response.Auth.Token == "" {
+	return response.token()
+}
+
+// loggedIn is the response to a login.
+type loggedIn struct {
+	Auth struct {
+		Token string `json:"client_token"`
+	} `json:"auth"`
+}
+
+func (l loggedIn) token() ([]byte, error) {
+	if l.Auth.Token == "" {
 		return nil, errors.New("the response has no token")
 	}
-	return []byte(response.Auth.Token), nil
+	return []byte(l.Auth.Token), nil
 }
 
 // signatureExpired is a part of the error of AWS for a node whose clock is behind, until a time server has corrected it.

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/fetch"
@@ -65,21 +66,35 @@ type signed struct {
 	} `json:"data"`
 }
 
+func (s signed) chain() ([]*x509.Certificate, error) {
+	chain, err := certificates.Parse([]byte(strings.Join(append([]string{s.Data.Certificate}, s.Data.Chain...), "\n")))
+	if err != nil {
+		return nil, fmt.Errorf("invalid response: %w", err)
+	}
+	return chain, nil
+}
+
+// signBody asks for the lifetime of the role if ttl is 0.
+func signBody(csr []byte, ttl time.Duration) map[string]any {
+	body := map[string]any{"csr": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr})), "remove_roots_from_chain": true}
+	if ttl != 0 {
+		body["ttl"] = ttl.String()
+	}
+	return body
+}
+
 // sign returns the certificate and its intermediates.
 func (s server) sign(ctx context.Context, token, csr []byte, names []string) ([]*x509.Certificate, error) {
-	body := map[string]any{"csr": string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: csr})), "remove_roots_from_chain": true}
-	if s.TTL != 0 {
-		body["ttl"] = s.TTL.String()
-	}
+	body := signBody(csr, s.TTL)
 	var response signed
 	path := s.Mount + "/sign/" + url.PathEscape(s.Role)
 	err := fetch.Retry(ctx, s.OnRetry, func(ctx context.Context) error { return s.post(ctx, path, token, body, &response) })
 	if err != nil {
 		return nil, explain(err, refusals)
 	}
-	chain, err := certificates.Parse([]byte(strings.Join(append([]string{response.Data.Certificate}, response.Data.Chain...), "\n")))
+	chain, err := response.chain()
 	if err != nil {
-		return nil, fmt.Errorf("invalid response: %w", err)
+		return nil, err
 	}
 	return chain, checkNames(chain[0], names)
 }
@@ -110,7 +125,7 @@ type refusal struct{ text, hint string }
 
 // explain removes the path from a refusal by the server, and adds the fix.
 func explain(err error, known []refusal) error {
-	if status := vault.StatusCode(err); status < 400 || temporary(status) {
+	if !isRefusal(err) {
 		return err
 	}
 	reason := vault.Reason(err)
@@ -120,4 +135,10 @@ func explain(err error, known []refusal) error {
 		}
 	}
 	return errors.New(reason)
+}
+
+// isRefusal reports whether a server has refused a request, and would do so again.
+func isRefusal(err error) bool {
+	status := vault.StatusCode(err)
+	return status >= 400 && !temporary(status)
 }

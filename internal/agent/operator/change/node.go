@@ -95,6 +95,10 @@ func (n *Node) Handlers() worker.Handlers {
 		operator.Recover:  worker.Handle(exclusive(n, (*operation).recover)),
 		operator.Reset:    worker.Handle(exclusive(n, (*operation).reset)),
 		operator.Upgrade:  worker.Handle(n.upgradeOrCancel),
+
+		operator.RequestCertificate: worker.Handle(n.requestCertificate),
+		operator.InstallCertificate: worker.Handle(exclusive(n, (*operation).installCertificate)),
+		operator.RenewCertificate:   worker.Handle(exclusive(n, (*operation).renewCertificate)),
 	}
 }
 

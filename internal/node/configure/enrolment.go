@@ -1,0 +1,111 @@
+package configure
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/issue"
+	"github.com/strongroom/strongroom/internal/node/keyring"
+	"github.com/strongroom/strongroom/internal/node/nodekey"
+)
+
+// Only configure handles the keyring. The operator's API exchanges these two files with it, and neither contains a secret.
+const (
+	enrolmentPath = "/run/hostcheck/enrolment.json"
+	orderPath     = "/run/hostcheck/certificate-order.json"
+)
+
+// Enrolment is what the last run or renewal has found on a node with issuer "cluster".
+type Enrolment struct {
+	Cluster string   `json:"cluster"`
+	Names   []string `json:"names"`
+	CA      []byte   `json:"ca"`      // in PEM
+	Current []byte   `json:"current"` // the chain in PEM; nil: the node waits for one
+	Request []byte   `json:"request"` // in DER; nil: the node cannot keep a key
+	Problem string   `json:"problem"` // why there is no new certificate, or no request
+}
+
+// ReadEnrolment returns nil if the node has another issuer, or if configure has not got far enough.
+func ReadEnrolment(root string) (*Enrolment, error) {
+	return readJSON[Enrolment](root, enrolmentPath)
+}
+
+// publishEnrolment only logs its failure, which must not keep the server down.
+func (o Options) publishEnrolment(ctx context.Context, config *node.Config, own addresses, in inputs) {
+	var err error
+	switch {
+	case config.TLS.ClusterIssuer() == nil:
+		err = os.RemoveAll(o.path(enrolmentPath))
+	case len(in.material.CA) > 0:
+		err = writeJSON(o.Root, enrolmentPath, o.enrolment(ctx, config, own, in))
+	}
+	if err != nil {
+		o.Log.ErrorContext(ctx, "cannot update the signing request for the operator's API", "error", err)
+	}
+}
+
+func (o Options) enrolment(ctx context.Context, config *node.Config, own addresses, in inputs) Enrolment {
+	e := Enrolment{Cluster: config.Cluster.Name, Names: certificateNames(config, own), CA: in.material.CA, Current: in.material.Cert}
+	var err error
+	e.Request, err = o.signingRequest(ctx, e.Names)
+	if problem := errors.Join(err, in.materialErr, in.notRenewed); problem != nil {
+		e.Problem = problem.Error()
+	}
+	return e
+}
+
+// signingRequest stores a new key before it returns a request for it.
+func (o Options) signingRequest(ctx context.Context, names []string) ([]byte, error) {
+	lock, err := o.lockKeyring(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer lock.Close()
+	ring, err := o.readKeyring(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if ring.Next == nil {
+		if ring.Next, err = nodekey.New(); err != nil {
+			return nil, err
+		}
+		if err := o.writeKeyring(ring); err != nil {
+			return nil, err
+		}
+	}
+	return issue.Request(ring.Next, names)
+}
+
+// Check returns why the node would refuse to install a chain.
+func (e *Enrolment) Check(chain []*x509.Certificate, now time.Time) error {
+	if !chain[0].IsCA && !e.hasKeyOf(chain[0]) { // A chain in the wrong order gets its own message.
+		return keyring.ErrOtherKey
+	}
+	return keyring.Needs{Names: e.Names, CA: e.CA, Now: now}.Check(chain)
+}
+
+func (e *Enrolment) hasKeyOf(cert *x509.Certificate) bool {
+	if request, err := x509.ParseCertificateRequest(e.Request); err == nil && keyring.Certifies(cert, request.PublicKey) {
+		return true
+	}
+	current, err := certificates.Parse(e.Current)
+	return err == nil && keyring.Certifies(cert, current[0].PublicKey)
+}
+
+// Order asks the next run or renewal for another certificate.
+type Order struct {
+	Chain []byte `json:"chain"` // to install, in PEM
+	Renew bool   `json:"renew"` // even if the certificate is not due
+}
+
+// Place replaces any earlier order.
+func (order Order) Place(root string) error { return writeJSON(root, orderPath, order) }
+
+// WithdrawOrder removes an order that no run has executed, and reports whether there was one.
+func WithdrawOrder(root string) bool { return os.Remove(filepath.Join(root, orderPath)) == nil }

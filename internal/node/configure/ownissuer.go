@@ -1,0 +1,242 @@
+package configure
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/keyring"
+	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/node/source"
+)
+
+const (
+	// bootPatience is how long a boot waits for the cluster if the server can start without a new certificate.
+	bootPatience = 4 * time.Second
+	// renewalPatience leaves time for the other references.
+	renewalPatience = readTimeout / 2
+
+	signHint = "run " + node.SignCommand + " for this node: docs/certificates.md"
+)
+
+// ownIssuer finds the certificate of a node with issuer "cluster", for one run.
+type ownIssuer struct {
+	Options
+	config   *node.Config
+	needs    keyring.Needs
+	ring     keyring.Keyring
+	fallback []keyring.Pair // at most one
+}
+
+// clusterMaterial completes the material with the best certificate that the node has or can get.
+func (o Options) clusterMaterial(ctx context.Context, reader reference.Reader, config *node.Config, m reference.Material,
+	names []string,
+) (_ reference.Material, notRenewed, err error) {
+	lock, err := o.lockKeyring(ctx)
+	if err != nil {
+		return m, nil, err
+	}
+	defer lock.Close()
+	c := &ownIssuer{Options: o, config: config, needs: keyring.Needs{Names: names, CA: m.CA, Now: o.Now()}}
+	var unreadable error
+	c.ring, unreadable = o.readKeyring(ctx)
+	noFallback := c.readFallback(ctx, reader.WithCAs(m.CA))
+	problem := unreadable
+	if unreadable == nil { // Otherwise a new certificate could replace keys that are only out of reach.
+		problem = c.update(ctx)
+	}
+
+	pair, kind := c.best()
+	if kind == none && unreadable != nil {
+		return m, nil, errors.Join(unreadable, noFallback)
+	}
+	if kind == none {
+		return m, nil, c.waiting(errors.Join(problem, noFallback))
+	}
+	m.Cert, m.Key = pair.PEM(), pair.Key
+	if kind == ofFallback {
+		m.From.Cert, m.From.Key = config.TLS.Fallback.Cert, config.TLS.Fallback.Key
+	}
+	notRenewed = c.describe(pair, kind, problem)
+	if o.trying() && notRenewed != nil {
+		return m, notRenewed, c.judgeTrial(pair, notRenewed)
+	}
+	return m, notRenewed, nil
+}
+
+// readFallback reads the fallback unless the node has a better certificate.
+func (c *ownIssuer) readFallback(ctx context.Context, reader reference.Reader) error {
+	own, kind := c.best()
+	from := c.config.TLS.Fallback
+	if from == nil || kind == ofKeyring && !c.needs.Expired(own) {
+		return nil
+	}
+	chain, key, err := reader.Pair(ctx, from.Cert, from.Key)
+	if err != nil {
+		return fmt.Errorf("tls: fallback: %w", err)
+	}
+	pair, err := keyring.NewPair(chain, key, nil)
+	if err != nil {
+		return fmt.Errorf("tls: fallback: %w", err)
+	}
+	c.fallback = []keyring.Pair{pair}
+	return nil
+}
+
+// pairKind says where a pair comes from.
+type pairKind int
+
+const (
+	none pairKind = iota
+	ofKeyring
+	ofFallback
+)
+
+// best returns the pair that the server is to use. Only a node that has run before starts with an expired one.
+func (c *ownIssuer) best() (keyring.Pair, pairKind) {
+	pairs := slices.Concat(c.ring.Pairs, c.fallback)
+	i := c.needs.Best(pairs)
+	_, noID := c.state().read()
+	switch {
+	case i < 0, noID != nil && c.needs.Expired(pairs[i]):
+		return keyring.Pair{}, none
+	case i < len(c.ring.Pairs):
+		return pairs[i], ofKeyring
+	}
+	return pairs[i], ofFallback
+}
+
+// update executes an operator's order, or else renews a certificate that is due.
+func (c *ownIssuer) update(ctx context.Context) error {
+	order, err := readJSON[Order](c.Root, orderPath)
+	if order != nil || err != nil {
+		defer WithdrawOrder(c.Root) // A run that is stopped leaves the order to the next one.
+	}
+	pair, kind := c.best()
+	switch {
+	case err != nil:
+		return err
+	case order != nil && order.Chain != nil:
+		return c.install(order.Chain)
+	case order != nil && order.Renew, kind != ofKeyring, c.needs.Due(pair):
+		return c.renew(ctx)
+	case len(c.ring.Pairs) > 1 && !c.mayReturn():
+		return c.keepPair(pair) // This deletes the keys that a reload has left.
+	}
+	return nil
+}
+
+func (c *ownIssuer) install(chain []byte) error {
+	pair, err := c.ring.Match(chain, c.needs.Names)
+	if err != nil {
+		return err
+	}
+	if err := c.needs.Check(pair.Chain); err != nil {
+		return err
+	}
+	return c.keepPair(pair)
+}
+
+// renew does nothing if no certificate can log in. The caller sees that from the best pair.
+func (c *ownIssuer) renew(ctx context.Context) error {
+	inUse := c.pairInUse()
+	logins := slices.Concat(c.ring.Pairs, c.fallback, inUse) // A pair for other names or another CA may still log in.
+	patience := renewalPatience
+	if best, kind := c.best(); kind != none {
+		logins = slices.Insert(logins, 0, best)
+		if isBoot := len(inUse) == 0; isBoot {
+			patience = bootPatience
+		}
+	}
+	logins = slices.DeleteFunc(logins, c.needs.Expired)
+	if len(logins) == 0 {
+		return nil
+	}
+	if err := c.checkClient(logins[0].PEM(), c.needs.CA); err != nil {
+		return hints.With(fmt.Errorf("the node cannot log in: %s", reasonOf(err)), signHint)
+	}
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	renewed, err := c.ownCluster(c.config, c.needs.CA).Renew(ctx, logins[0], c.needs)
+	if err != nil {
+		return err
+	}
+	return c.keepPair(renewed)
+}
+
+// keepPair stores a pair before the server uses it. It replaces the other pairs unless a reload may return to them.
+func (c *ownIssuer) keepPair(pair keyring.Pair) error {
+	ring := c.ring.With(pair)
+	if !c.mayReturn() {
+		ring.Pairs = ring.Pairs[:1]
+	}
+	if err := c.writeKeyring(ring); err != nil {
+		return err
+	}
+	c.ring = ring
+	return nil
+}
+
+// mayReturn reports whether a reload is on trial. It reads the file, because a renewal can run beside the reload.
+func (c *ownIssuer) mayReturn() bool {
+	trial, err := readJSON[Trial](c.Root, trialPath)
+	return trial != nil || err != nil
+}
+
+// waiting returns the error of a node whose server cannot start. why may be nil.
+func (c *ownIssuer) waiting(why error) error {
+	if pairs := slices.Concat(c.ring.Pairs, c.fallback); len(pairs) > 0 {
+		if unfit := c.needs.Check(pairs[0].Chain); unfit != nil {
+			why = errors.Join(errors.New(reasonOf(unfit)), why)
+		}
+	}
+	names := strings.Join(c.needs.Names, ", ")
+	if c.trying() {
+		return errors.Join(hints.With(fmt.Errorf("the node has no certificate for %s", names), beforeReloadHint), why)
+	}
+	return errors.Join(hints.With(fmt.Errorf("the node waits for a certificate for %s", names), signHint), why)
+}
+
+const beforeReloadHint = "let the cluster issue it, or first give the node such a certificate with " + node.SignCommand +
+	" or a fallback block"
+
+// describe returns what an operator has to know about the pair that the server gets, or nil.
+func (c *ownIssuer) describe(pair keyring.Pair, kind pairKind, problem error) error {
+	expires := pair.Expires().UTC().Format(time.RFC3339)
+	switch {
+	case c.needs.Expired(pair):
+		expired := fmt.Errorf("the node's certificate expired at %s, so the node cannot log in to renew it", expires)
+		return errors.Join(hints.With(expired, signHint), problem)
+	case problem == nil:
+		return nil
+	case kind == ofFallback:
+		return fmt.Errorf("the node uses its fallback certificate until the cluster issues one: %w", problem)
+	}
+	return fmt.Errorf("the node's certificate is not renewed, the old one stays in use until %s: %w", expires, problem)
+}
+
+// judgeTrial refuses a reload that asks for a name and does not get it. Any other reload only gets a warning, because it
+// may be what repairs the cluster.
+func (c *ownIssuer) judgeTrial(pair keyring.Pair, notRenewed error) error {
+	if missing := keyring.Missing(pair.Chain[0], c.addedNames()); len(missing) > 0 {
+		refusal := fmt.Errorf("the node has no certificate for %s", strings.Join(missing, ", "))
+		return errors.Join(hints.With(refusal, beforeReloadHint), notRenewed)
+	}
+	c.trial.Noted.IfAccepted = append(c.trial.Noted.IfAccepted, reasonOf(notRenewed))
+	return writeJSON(c.Root, trialPath, c.trial)
+}
+
+// addedNames returns the names that the trial adds on a node that had this issuer before.
+func (c *ownIssuer) addedNames() []string {
+	before, invalid := c.parse(source.Document{Content: c.trial.Previous})
+	if invalid != nil || c.previous == nil || before.TLS.ClusterIssuer() == nil {
+		return nil
+	}
+	had := certificateNames(before, addresses{c.previous.Identity.APIAddr, c.previous.Identity.ClusterAddr})
+	return slices.DeleteFunc(slices.Clone(c.needs.Names), func(name string) bool { return slices.Contains(had, name) })
+}

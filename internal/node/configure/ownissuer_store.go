@@ -1,0 +1,68 @@
+package configure
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/filelock"
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/node/keyring"
+	"github.com/strongroom/strongroom/internal/node/secrets"
+)
+
+// keyringLockPath keeps a run and a renewal from overwriting each other's keys.
+const keyringLockPath = "/run/hostcheck/keyring.lock"
+
+// lockKeyring holds the lock until the file is closed.
+func (o Options) lockKeyring(ctx context.Context) (*os.File, error) {
+	path := o.path(keyringLockPath)
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return nil, err
+	}
+	lock, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	err = wait.Every(100*time.Millisecond).For(readTimeout).Retry(ctx, func() error { return filelock.Try(lock) })
+	if err != nil {
+		lock.Close()
+		return nil, fmt.Errorf("cannot lock %s: %w", keyringLockPath, err)
+	}
+	return lock, nil
+}
+
+// readKeyring begins anew if the keyring is damaged, so that an operator can give the node another certificate.
+func (o Options) readKeyring(ctx context.Context) (keyring.Keyring, error) {
+	content, err := secrets.Store{Root: o.Root}.Read(keyring.Secret)
+	if errors.Is(err, fs.ErrNotExist) {
+		return keyring.Keyring{}, nil
+	}
+	if _, cannotOpen := errors.AsType[*fs.PathError](err); cannotOpen || errors.Is(err, secrets.ErrLocked) {
+		return keyring.Keyring{}, fmt.Errorf("cannot read the node's key: %w", err)
+	}
+	var ring keyring.Keyring
+	if err == nil {
+		ring, err = keyring.Decode(content)
+	}
+	if err != nil {
+		o.Log.ErrorContext(ctx, "the node's stored key is damaged, so it makes a new one", "error", err)
+		return keyring.Keyring{}, nil
+	}
+	return ring, nil
+}
+
+func (o Options) writeKeyring(ring keyring.Keyring) error {
+	content, err := ring.Encode()
+	if err == nil {
+		err = secrets.Store{Root: o.Root}.Write(keyring.Secret, content.Reveal())
+	}
+	if err != nil {
+		return fmt.Errorf("cannot keep the node's key: %w", err)
+	}
+	return nil
+}
