@@ -13,6 +13,7 @@ func TestCommandsFollowTheConventions(t *testing.T) {
 	commandtest.Conventions(t, newRootCommand(), "../..", []string{
 		"adopt", "controls", "diff", "fleet", "inspect", "lock", "metal", "metal check", "netboot", "netboot serve",
 		"overlay", "prove", "report", "scan", "verify", "verify-attest", "version",
+		"certificate", "certificate create-ca", "certificate issue", "certificate request",
 		"cloud", "cloud check", "cloud check aws", "cloud check azure", "cloud check google",
 		"lab", "lab env", "lab log", "lab rack", "lab status", "lab supervise", "lab up",
 		"node", "node ca", "node ca create", "node ca issue", "node check", "node logs", "node probe", "node seed",

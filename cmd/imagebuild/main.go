@@ -108,7 +108,7 @@ result takes --format, for example --format json.`,
 	commandline.Group(root, "Examine images and reports",
 		newInspectCommand(), newVerifyCommand(), newScanCommand(), newDiffCommand(), newProveCommand(), newLabCommand(), newReportCommand())
 	commandline.Group(root, "Operate clusters",
-		newNodeCommand(), newAdoptCommand(), newFleetCommand(), newRolloutCommand(),
+		newNodeCommand(), newCertificateCommand(), newAdoptCommand(), newFleetCommand(), newRolloutCommand(),
 		newRackCommand(), newCloudCommand(), newRolesCommand(), newSnapshotCommand(), newVerifyAttestCommand())
 	root.AddCommand(newVersionCommand())
 	return root

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/go-secure-stdlib/parseutil"
@@ -109,7 +110,8 @@ To revoke the certificate, add the serial number that this command prints to ope
 		if len(args) != 1 || *name == "" || *output == "" {
 			mistakes = append(mistakes, errors.New("the CA's directory, --name and --output are required"))
 		}
-		if base := filepath.Base(*output); base == authority.KeyFile || base == authority.CertificateFile {
+		ofCAs := []string{authority.KeyFile, authority.CertificateFile, authority.RootKeyFile}
+		if slices.Contains(ofCAs, filepath.Base(*output)) {
 			mistakes = append(mistakes, errors.New("--output names a file of the CA"))
 		}
 		if err := errors.Join(mistakes...); err != nil {

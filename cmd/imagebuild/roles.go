@@ -268,6 +268,7 @@ func newRolesInstallCommand() *cobra.Command {
 	var f rolesFlags
 	var ca, peopleCA, agentRole, snapshotRole string
 	var nodes, admins, breakGlass, rollout []string
+	var issuer bool
 	c := &cobra.Command{
 		Use:   "install",
 		Short: "Create or update the policies, the roles and the engine that the nodes need",
@@ -276,23 +277,32 @@ lock for removals, and the cert auth method with its roles. Use it for a cluster
 
 Each of the flags --nodes, --admins, --break-glass and --rollout creates a role for certificates with that DNS name. To
 a role that exists, install only adds the CA and the name. Without these flags, it updates the policies of an earlier
-release. It replaces a policy strongroom-* that you have edited. It does not enable audit devices.`,
+release. It replaces a policy strongroom-* that you have edited. It does not enable audit devices.
+
+With --issuer, it also prepares the cluster to issue the certificates of its nodes, as docs/certificates.md describes.`,
 		Example: `  imagebuild roles install
   imagebuild roles install --ca ca.pem --nodes '*.nodes.example.net' \
       --admins '*.admins.example.net' --break-glass '*.keyholders.example.net'`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
-			setup := roles.Setup{Mount: f.mount}
+			setup := roles.Setup{Mount: f.mount, Issuer: issuer}
+			if issuer && len(nodes) == 0 {
+				return &usageError{c.CommandPath(), errors.New("--issuer requires --ca and --nodes")}
+			}
 			if peopleCA == "" {
 				peopleCA = ca
 			}
-			for _, w := range []roles.Wanted{
+			wanted := []roles.Wanted{
 				{Name: agentRole, Policy: policies.Agent, CA: ca, Names: nodes},
 				{Name: snapshotRole, Policy: policies.Snapshot, CA: ca, Names: nodes},
 				{Name: "admins", Policy: policies.Admin, CA: peopleCA, Names: admins},
 				{Name: "break-glass", Policy: policies.BreakGlass, CA: peopleCA, Names: breakGlass},
 				{Name: "rollout", Policy: policies.Rollout, CA: peopleCA, Names: rollout},
-			} {
+			}
+			if issuer {
+				wanted = append(wanted, roles.ForIssuer(ca, nodes)...)
+			}
+			for _, w := range wanted {
 				if len(w.Names) == 0 {
 					continue
 				}
@@ -327,6 +337,7 @@ release. It replaces a policy strongroom-* that you have edited. It does not ena
 	c.Flags().StringArrayVar(&admins, "admins", nil, "DNS `NAME` in the certificates of administrators")
 	c.Flags().StringArrayVar(&breakGlass, "break-glass", nil, "DNS `NAME` in the certificates of key holders")
 	c.Flags().StringArrayVar(&rollout, "rollout", nil, "DNS `NAME` in the certificate that runs rollouts")
+	c.Flags().BoolVar(&issuer, "issuer", false, "add the PKI engine and the roles with which the nodes renew their certificates")
 	c.Flags().StringVar(&agentRole, "agent-role", roles.AgentRole, "`NAME` of the role in the auth block of node.hcl")
 	c.Flags().StringVar(&snapshotRole, "snapshot-role", roles.SnapshotRole, "`NAME` of the role in the snapshot block")
 	return c

@@ -88,6 +88,10 @@ func Parse(name string, src []byte, image Image) (*Config, error) {
 		return nil, err
 	}
 	c.Seals = nil
+	if c.TLS.ClusterIssuer() != nil {
+		c.IssuesCertificates = true
+		c.IssuerNames = c.TLS.Issuer.Names
+	}
 	c.ClusterName, c.Identity.Seal, c.StopOnDrift = c.Cluster.Name, c.Seal.Type, c.OnDrift == "stop"
 	return c, nil
 }

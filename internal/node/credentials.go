@@ -13,6 +13,8 @@ const (
 	// CredentialMeasurements are the expected TPM measurements (strongroom.measurements/v1). They are optional, and not
 	// secret.
 	CredentialMeasurements = "strongroom.measurements"
+	// CredentialTicket is the key by which imagebuild rack recognizes a node that has no certificate yet.
+	CredentialTicket = "strongroom.operator.ticket"
 	// CredentialLogsCA are the CA certificates of the receiver of the journal.
 	CredentialLogsCA = "strongroom.logs.ca"
 	// CredentialSnapshotToken is a token of the server that can only read snapshots.
@@ -30,7 +32,7 @@ var CredentialNames = []string{
 	"strongroom.consul.ca", "strongroom.consul.client.crt", "strongroom.consul.client.key", "strongroom.consul.token",
 	"strongroom.eab.id", "strongroom.eab.key",
 	"strongroom.leader.ca", "strongroom.license", CredentialLogsCA,
-	"strongroom.metrics.bcrypt", "strongroom.metrics.ca", CredentialOperatorCA, "strongroom.proxy",
+	"strongroom.metrics.bcrypt", "strongroom.metrics.ca", CredentialOperatorCA, CredentialTicket, "strongroom.proxy",
 	"strongroom.seal.ca", "strongroom.seal.client.crt", "strongroom.seal.client.key", "strongroom.seal.credentials",
 	"strongroom.seal.id", "strongroom.seal.key", "strongroom.seal.previous", "strongroom.seal.secret",
 	"strongroom.seal.session", "strongroom.seal.token",

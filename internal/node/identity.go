@@ -34,6 +34,10 @@ type Identity struct {
 	// Access is set by configure, and so is Zone: the server's redundancy zone, if it has one.
 	Access Access `json:"access,omitzero"`
 	Zone   string `json:"zone,omitempty"`
+	// IssuesCertificates says that the issuer in the tls block is the cluster, which the bootstrap prepares for that.
+	IssuesCertificates bool `json:"issues_certificates,omitempty"`
+	// IssuerNames are the names in the block of that issuer.
+	IssuerNames []string `json:"issuer_names,omitempty"`
 	// StopOnDrift makes the agent stop the server when a must control fails and the cluster keeps its quorum.
 	StopOnDrift bool `json:"stop_on_drift,omitempty"`
 }

@@ -90,6 +90,7 @@ var steps = []step{
 	{"audit", (*run).audit},
 	{"auth", (*run).auth},
 	{"policies", (*run).policies},
+	{"issuer", (*run).issuer},
 	{"provisioner", (*run).provisioner},
 	{"login", (*run).login},
 	{"autopilot", (*run).autopilot},

@@ -37,6 +37,7 @@ func ForNodes(ca string, names []string) []Wanted {
 func (w Wanted) Create(ctx context.Context, api API, mount string) error {
 	lifetimes := map[string][2]string{
 		policies.Agent: {"1h", "24h"}, policies.Snapshot: {"5h", "5h"}, policies.Rollout: {"8h", "24h"},
+		policies.Certificate: {"5m", "5m"}, policies.Authority: {"5m", "5m"},
 	}
 	life, ok := lifetimes[w.Policy]
 	if !ok {
@@ -52,6 +53,8 @@ func (w Wanted) Create(ctx context.Context, api API, mount string) error {
 type Setup struct {
 	Mount string // of the cert auth method
 	Roles []Wanted
+	// Issuer adds the PKI engine that issues the certificates of the nodes. Roles must then contain [ForIssuer].
+	Issuer bool
 }
 
 // Install plans to give a cluster what the bootstrap creates. It replaces policies of Strongroom that differ. To a role
@@ -64,6 +67,14 @@ func Install(ctx context.Context, api API, s Setup) (Plan, error) {
 		return p, err
 	}
 	if err := p.lock(ctx, api); err != nil {
+		return p, err
+	}
+	if s.Issuer {
+		if err := p.issuer(ctx, api); err != nil {
+			return p, err
+		}
+	}
+	if err := checkNewRoles(ctx, api, existing, s.Roles); err != nil {
 		return p, err
 	}
 	// The administrators' policy comes last. That of an earlier release allows all other changes, and today's does not.

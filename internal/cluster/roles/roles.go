@@ -41,7 +41,11 @@ type Role struct {
 
 // ForMachines reports whether the nodes log in with the role.
 func (r Role) ForMachines() bool {
-	return slices.Contains(r.Policies, policies.Agent) || slices.Contains(r.Policies, policies.Snapshot)
+	return slices.ContainsFunc(r.Policies, isForMachines)
+}
+
+func isForMachines(policy string) bool {
+	return policy == policies.Agent || policy == policies.Snapshot || policy == policies.Certificate
 }
 
 func (r Role) pinned() bool { return !r.CAs[0].IsCA }

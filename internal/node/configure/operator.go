@@ -91,7 +91,7 @@ func (o Options) startOperator(ctx context.Context, s node.OperatorSettings) err
 	if err := o.Firewall.Replace(operatorSets(s.Block.Clients)); err != nil {
 		return fmt.Errorf("operator: cannot update the firewall sets: %w", err)
 	}
-	identity, chain, err := o.operatorIdentity(nil)
+	identity, chain, err := o.operatorIdentity(o.ticket(ctx))
 	if err == nil {
 		err = o.writeOperator(ctx, node.OperatorIdentityFile, identity)
 	}

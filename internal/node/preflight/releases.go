@@ -48,8 +48,9 @@ var additions = []addition{
 		spellings: true,
 	},
 	{
-		parameter: "alias_series",
-		names:     []string{"firewall.hide_uninitialised", "audit.name", "audit.*.name", "tls.issuer.cluster"},
+		parameter:   "alias_series",
+		credentials: []string{"strongroom.operator.ticket"},
+		names:       []string{"firewall.hide_uninitialised", "audit.name", "audit.*.name", "tls.issuer.cluster"},
 	},
 }
 

@@ -56,6 +56,8 @@ var rules = []struct {
 	{EveryBoot, Node.checkAuditFormat, nil},
 	{FirstBoot, Node.checkRecovery, []parameter{dataEncryption}},
 	{Bootstrap, Node.checkPGPKeys, nil},
+	{Bootstrap, Node.checkNodesAreNotPeople, nil},
+	{Bootstrap, Node.checkFounderCanLogIn, nil},
 	{Attempt, Node.checkReferencesAreAllowed, nil},
 	{Attempt, Node.checkMetadataIsAllowed, []parameter{metadataEgress}},
 	{Attempt, Node.checkProxiesOnly, nil},

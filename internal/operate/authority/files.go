@@ -1,7 +1,7 @@
 package authority
 
 import (
-	"crypto/tls"
+	"crypto"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -9,7 +9,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/sign"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/certificates"
@@ -17,55 +20,134 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 )
 
-// The files in a CA's directory.
+// The files of the operators' CA.
 const (
 	CertificateFile = "operator-ca.crt"
 	// KeyFile contains the certificate too, so that an interruption never leaves a key without it.
 	KeyFile = "operator-ca.key"
 )
 
-// Create makes a CA in a directory. If the directory already has one, Create keeps it and reports false.
+// The files of a cluster's root CA, which may share a directory with the operators' CA.
+const (
+	RootCertificateFile = "ca.pem"
+	RootKeyFile         = "ca-key.pem"
+	ScopeFile           = "node-names.txt"
+)
+
+// Create makes a CA for operators in a directory. If the directory already has one, Create keeps it and reports false.
 func Create(dir, name string, notAfter time.Time) (cert *x509.Certificate, created bool, err error) {
-	ca, err := New(name, notAfter)
+	fresh, err := New(name, notAfter)
 	if err != nil {
 		return nil, false, err
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	created, err = store(fresh, filepath.Join(dir, CertificateFile), filepath.Join(dir, KeyFile))
+	if err != nil {
 		return nil, false, err
 	}
-	_, noCertificate := os.Lstat(filepath.Join(dir, CertificateFile))
-	if noCertificate != nil { // otherwise its key may be kept elsewhere
-		_, err = ca.Write(filepath.Join(dir, KeyFile), false)
-		if created = err == nil; !created && !errors.Is(err, fs.ErrExist) {
-			return nil, false, err
-		}
-	}
-	if ca, err = Load(dir); err != nil {
-		return nil, false, err
-	}
-	if noCertificate != nil {
-		err = atomicfile.WriteFile(filepath.Join(dir, CertificateFile), ca.Certificate, 0o644, atomicfile.Durable)
-	}
-	chain, parseErr := certificates.Parse(ca.Certificate)
-	if err := errors.Join(err, parseErr); err != nil {
-		return nil, false, err
-	}
-	return chain[0], created, nil
+	ca, err := OpenOperators(dir)
+	return ca.Certificate, created, err
 }
 
-// Load reads the CA that [Create] has made.
-func Load(dir string) (Pair, error) {
+// store writes a new CA unless one of its files exists. It completes what an interrupted call has left.
+func store(fresh Pair, certificatePath, keyPath string) (created bool, err error) {
+	if err := os.MkdirAll(filepath.Dir(keyPath), 0o700); err != nil {
+		return false, err
+	}
+	if _, err := os.Lstat(certificatePath); err == nil {
+		return false, nil // Its key may be kept elsewhere.
+	}
+	_, err = fresh.Write(keyPath, false)
+	created = err == nil
+	if !created && !errors.Is(err, fs.ErrExist) {
+		return false, err
+	}
+	ca, err := open(keyPath, keyPath)
+	if err != nil {
+		return false, err
+	}
+	content := certificates.Encode([]*x509.Certificate{ca.Certificate})
+	return created, atomicfile.WriteFile(certificatePath, content, 0o644, atomicfile.Durable)
+}
+
+// OpenOperators reads the CA that [Create] has made.
+func OpenOperators(dir string) (CA, error) {
 	path := filepath.Join(dir, KeyFile)
+	ca, err := open(path, path)
+	if err != nil {
+		return CA{}, hints.With(err, "name the directory that imagebuild node ca create has written")
+	}
+	return ca, nil
+}
+
+// Load is [OpenOperators] for [Issue].
+func Load(dir string) (Pair, error) {
+	ca, err := OpenOperators(dir)
+	if err != nil {
+		return Pair{}, err
+	}
+	return encodePair(ca.Certificate, ca.Key)
+}
+
+// open reads a CA. The file of its certificate may contain other CAs too, as it does while a cluster changes its CA.
+func open(certificatePath, keyPath string) (CA, error) {
+	key, err := readKey(keyPath)
+	if err != nil {
+		return CA{}, fmt.Errorf("cannot read the CA: %w", err)
+	}
+	all, _, err := readCertificates(certificatePath)
+	if err != nil {
+		return CA{}, fmt.Errorf("cannot read the CA: %w", err)
+	}
+	public := key.Public().(interface{ Equal(crypto.PublicKey) bool })
+	for _, cert := range all {
+		if cert.IsCA && public.Equal(cert.PublicKey) {
+			return CA{cert, key}, nil
+		}
+	}
+	return CA{}, fmt.Errorf("%s contains no CA certificate for the key in %s", certificatePath, keyPath)
+}
+
+// readKey is the only place where a private key is read.
+func readKey(path string) (crypto.Signer, error) {
 	content, err := text.ReadFile(path)
 	if err != nil {
-		return Pair{}, hints.With(fmt.Errorf("cannot read the CA: %w", err),
-			"name the directory that imagebuild node ca create has written")
+		return nil, err
 	}
-	pair, err := tls.X509KeyPair(content, content)
+	defer clear(content)
+	key, err := sign.ParseKey(content)
 	if err != nil {
-		return Pair{}, fmt.Errorf("%s: %w", path, err)
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	return Pair{Certificate: certificates.Encode([]*x509.Certificate{pair.Leaf}), Key: content}, nil
+	return key, nil
+}
+
+// readCertificates returns at least one certificate, and reports whether the file contains a private key too.
+func readCertificates(path string) (all []*x509.Certificate, hasKey bool, err error) {
+	content, err := text.ReadFile(path)
+	if err != nil {
+		return nil, false, err
+	}
+	blocks, err := certificates.Blocks(content)
+	if err != nil {
+		return nil, false, fmt.Errorf("%s: %w", path, err)
+	}
+	for _, block := range blocks {
+		if strings.HasSuffix(block.Type, "PRIVATE KEY") {
+			hasKey = true
+		}
+		if block.Type != "CERTIFICATE" {
+			continue
+		}
+		cert, err := x509.ParseCertificate(block.Bytes)
+		if err != nil {
+			return nil, false, fmt.Errorf("%s: line %d: %w", path, block.Line, err)
+		}
+		all = append(all, cert)
+	}
+	if len(all) == 0 {
+		return nil, false, fmt.Errorf("%s contains no certificate", path)
+	}
+	return all, hasKey, nil
 }
 
 // Write writes the certificate and the key into one file that only its owner can read, and returns the certificate.

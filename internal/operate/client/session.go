@@ -34,6 +34,9 @@ type Session struct {
 	context *Context
 	nodes   map[string]*Node // by address
 	noticed map[string]bool
+
+	expectedKeys []string          // the beginnings of fingerprints
+	tickets      map[string]string // fingerprints, by address
 }
 
 // Open reads a context. An empty path or name selects the default, as [Path] and [File.Select] describe.
@@ -46,7 +49,8 @@ func Open(path, name string) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Session{Notice: func(string) {}, path: path, nodes: map[string]*Node{}, noticed: map[string]bool{}}
+	s := &Session{Notice: func(string) {}, path: path, nodes: map[string]*Node{}, noticed: map[string]bool{},
+		tickets: map[string]string{}}
 	if s.name, s.context, err = f.Select(name); err != nil {
 		return nil, err
 	}

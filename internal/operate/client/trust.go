@@ -19,7 +19,7 @@ var errUnverified = errors.New("cannot verify the node")
 // the context knows. A known key counts at any address, because a node keeps its key when its address changes.
 func (s *Session) verify(address string, chain []*x509.Certificate) error {
 	onlyDates, why := s.certified(address, chain)
-	if why == nil {
+	if why == nil || s.expects(address, chain) {
 		return nil
 	}
 	key, known := nodekey.Fingerprint(chain[0]), s.entries()

@@ -10,12 +10,14 @@ import (
 
 // The names of the policies.
 const (
-	Prefix     = "strongroom-"
-	Admin      = Prefix + "admin"
-	Agent      = Prefix + "agent"
-	BreakGlass = Prefix + "break-glass"
-	Rollout    = Prefix + "rollout"
-	Snapshot   = Prefix + "snapshot"
+	Prefix      = "strongroom-"
+	Admin       = Prefix + "admin"
+	Agent       = Prefix + "agent"
+	Authority   = Prefix + "authority"
+	BreakGlass  = Prefix + "break-glass"
+	Certificate = Prefix + "certificate"
+	Rollout     = Prefix + "rollout"
+	Snapshot    = Prefix + "snapshot"
 )
 
 //go:embed *.hcl

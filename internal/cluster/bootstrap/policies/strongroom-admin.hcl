@@ -26,7 +26,7 @@ path "sys/plugins/pins/auth/cert" { capabilities = ["read"] }
 path "sys/remount" {
   capabilities = ["update", "sudo"]
   denied_parameters = {
-    "from" = ["auth/cert", "auth/cert/*", "strongroom", "strongroom/*", "/*"]
+    "from" = ["auth/cert", "auth/cert/*", "strongroom", "strongroom/*", "strongroom-pki", "strongroom-pki/*", "/*"]
   }
 }
 path "sys/quotas/rate-limit/*" {
@@ -65,6 +65,11 @@ path "sys/mounts/strongroom/*" { capabilities = ["read"] }
 path "strongroom/*" { capabilities = ["read", "list"] }
 path "strongroom/data/retire" { capabilities = ["create", "read", "update"] }
 path "strongroom/data/rollout" { capabilities = ["create", "read", "update"] }
+
+# The engine that issues the certificates of the nodes. Whoever can use it can log in as a node, and read snapshots.
+path "sys/mounts/strongroom-pki" { capabilities = ["read"] }
+path "sys/mounts/strongroom-pki/*" { capabilities = ["read"] }
+path "strongroom-pki/*" { capabilities = ["read", "list"] }
 
 # The server ignores a slash in front of the name of a mount.
 path "sys/auth//*" { capabilities = ["deny"] }

@@ -58,6 +58,11 @@ path "sys/mounts/strongroom" { capabilities = ["read"] }
 path "sys/mounts/strongroom/*" { capabilities = ["read"] }
 path "strongroom/*" { capabilities = ["deny"] }
 
+# The engine that issues the certificates of the nodes. Whoever can use it can log in as a node, and read snapshots.
+path "sys/mounts/strongroom-pki" { capabilities = ["read"] }
+path "sys/mounts/strongroom-pki/*" { capabilities = ["read"] }
+path "strongroom-pki/*" { capabilities = ["read", "list"] }
+
 # The server ignores a slash in front of the name of a mount.
 path "sys/auth//*" { capabilities = ["deny"] }
 path "sys/mounts//*" { capabilities = ["deny"] }

@@ -1,0 +1,78 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/operate/authority"
+)
+
+func newCertificateCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "certificate",
+		Short: "Make a cluster's CA, and sign the certificates of its nodes and people",
+		Long: `certificate keeps the root CA of a cluster in a directory. A node with the issuer "cluster" makes its own key, gets
+its first certificate from that CA, and then renews it in the cluster. See docs/certificates.md.`,
+		Example: `  imagebuild certificate create-ca ca --nodes vault.example.net
+  imagebuild certificate sign ca`,
+		Args: noArguments,
+		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
+	}
+	c.AddCommand(newCreateRootCommand(), newCertificateSignCommand(), newCertificateRenewCommand(),
+		newCertificateIssueCommand(), newCertificateRequestCommand())
+	return c
+}
+
+func oneCADirectory(c *cobra.Command, args []string) error {
+	if len(args) != 1 || args[0] == "" {
+		return &usageError{c.CommandPath(), errors.New("name the directory of the CA")}
+	}
+	return nil
+}
+
+func newCreateRootCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "create-ca DIR --nodes DOMAIN",
+		Short: "Make the root CA of a cluster",
+		Long: `create-ca writes the CA's certificate to DIR/ca.pem, its key to DIR/ca-key.pem, and the domains and networks that
+nodes may be certified for to DIR/node-names.txt. It keeps a CA that exists there, also one that OpenSSL has made.
+
+Keep the names of people outside the nodes' domains. Whoever has the key can log in as an administrator, so store it
+offline while you do not need it.`,
+		Example: `  imagebuild certificate create-ca ca --nodes vault.example.net --nodes 10.0.1.0/24`,
+		Args:    oneCADirectory,
+	}
+	nodes := c.Flags().StringArray("nodes", nil, "a `DOMAIN` or a network of the nodes and their load balancer; repeatable")
+	name := c.Flags().String("name", "Strongroom root CA", "the common `NAME` of the CA")
+	lifetime := c.Flags().String("lifetime", "3650d", "the `DURATION` for which the CA is valid")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		valid, err := parseLifetime(*lifetime)
+		var scope authority.Scope
+		for _, entry := range *nodes {
+			err = errors.Join(err, scope.Add(entry))
+		}
+		if err == nil && len(scope.Domains) == 0 {
+			err = errors.New("--nodes must name at least one domain, such as vault.example.net")
+		}
+		if err != nil {
+			return &usageError{c.CommandPath(), err}
+		}
+		root, created, err := authority.CreateRoot(args[0], *name, scope, time.Now().Add(valid))
+		if err != nil {
+			return err
+		}
+		verb := "Kept"
+		if created {
+			verb = "Created"
+		}
+		_, err = fmt.Fprintf(c.OutOrStdout(), "%s the CA %q for nodes in %s. It is valid until %s. Give %s to the nodes.\n",
+			verb, root.Certificate.Subject.CommonName, root.Nodes, root.Certificate.NotAfter.Format(time.DateOnly),
+			filepath.Join(args[0], authority.RootCertificateFile))
+		return err
+	}
+	return c
+}

@@ -1,0 +1,141 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/operate/certify"
+)
+
+type signFlags struct {
+	nodeTarget
+	signer      certify.Signer
+	keys, names []string
+	timeout     time.Duration
+}
+
+func newCertificateSignCommand() *cobra.Command {
+	var f signFlags
+	c := &cobra.Command{
+		Use:   "sign DIR",
+		Short: "Sign what the nodes and the cluster need from the root CA",
+		Long: `sign uses the root CA in DIR for each node whose certificate is missing, has expired or is about to expire. It also
+signs the intermediate CA at which the nodes renew, and replaces it in its last year. It refuses names that are not in
+DIR/node-names.txt. You can run it at any time, interrupt it, and run it again.
+
+It uses the context of "imagebuild node", requires the role operator, and needs no token. A node that has never had a
+certificate prints its key on its console. Pass at least the first 24 digits with --trust.`,
+		Example: `  imagebuild certificate sign ca
+  imagebuild certificate sign ca --node node-4.vault.example.net --trust 5f1c0d6b8e2a47c3915b7d04`,
+		Args: oneCADirectory,
+		RunE: f.run,
+	}
+	f.register(c)
+	c.Flags().StringSliceVar(&f.keys, "trust", nil, "accept the new node whose console shows this `KEY`; repeatable")
+	c.Flags().StringSliceVar(&f.names, "add-name", nil, "add a `NAME` or an address that node.hcl does not contain yet; repeatable")
+	c.Flags().StringVar(&f.signer.Mount, "mount", "cert", "`PATH` of the cert auth method, as in the auth block of node.hcl")
+	c.Flags().StringVar(&f.signer.Address, "address", "", "reach the server's API at this `URL`, and not at a node's host")
+	commandline.Timeout(c, &f.timeout, 5*time.Minute, "wait this `TIME` for the cluster to start with its new certificates")
+	return commandline.Changes(c, commandline.Change{
+		What:       "the certificates of nodes and the cluster's intermediate CA, where they are missing or expire",
+		Unattended: commandline.Refuses,
+	})
+}
+
+func (f *signFlags) run(c *cobra.Command, args []string) error {
+	if len(f.names) > 0 && len(f.named) == 0 && !f.all {
+		return &usageError{c.CommandPath(), errors.New("--add-name requires --node or --all")}
+	}
+	if address := f.signer.Address; address != "" && !strings.HasPrefix(address, "https://") {
+		return &usageError{c.CommandPath(), errors.New("--address must begin with https://")}
+	}
+	session, err := f.session(c)
+	if err != nil {
+		return err
+	}
+	for _, key := range f.keys {
+		if err := session.ExpectKey(key); err != nil {
+			return &usageError{c.CommandPath(), fmt.Errorf("--trust: %w", err)}
+		}
+	}
+	f.signer.Say = func(sentence string) { fmt.Fprintln(c.OutOrStdout(), sentence) }
+	f.signer.Root, err = authority.OpenRoot(args[0])
+	if err != nil {
+		return err
+	}
+	nodes, err := f.nodes(c, operator.RequestCertificate)
+	if err != nil {
+		return err
+	}
+	plan, err := f.signer.Plan(c.Context(), certify.Selection{Nodes: nodes, Whole: len(f.named) == 0, ExtraNames: f.names})
+	if err != nil {
+		return err
+	}
+	if len(plan.Steps) == 0 {
+		return reportNothingToSign(c, plan)
+	}
+	if err := confirmSigning(c, plan); err != nil {
+		return err
+	}
+	return f.signer.Apply(c.Context(), plan, f.timeout)
+}
+
+func reportNothingToSign(c *cobra.Command, plan certify.Plan) error {
+	for _, warning := range plan.Warnings {
+		printErrLine(c, "imagebuild: "+warning)
+	}
+	if len(plan.Failures) > 0 {
+		return errors.Join(plan.Failures...)
+	}
+	_, err := fmt.Fprintln(c.OutOrStdout(), "There is nothing to sign.")
+	return err
+}
+
+// confirmSigning fails a dry run if something could not be examined.
+func confirmSigning(c *cobra.Command, plan certify.Plan) error {
+	shown := commandline.Plan{Steps: plan.Steps, Warnings: plan.Warnings, Record: c.ErrOrStderr()}
+	for _, failure := range plan.Failures {
+		shown.Warn("Nothing is signed for %s", page.Printable(operator.ErrorOf(failure).Message))
+	}
+	err := commandline.ConfirmPlan(c, shown)
+	if errors.Is(err, commandline.ErrPreviewed) && len(plan.Failures) > 0 {
+		return errors.Join(plan.Failures...)
+	}
+	return err
+}
+
+func newCertificateRenewCommand() *cobra.Command {
+	var f changeFlags
+	c := &cobra.Command{
+		Use:   "renew",
+		Short: "Have nodes renew their certificates in the cluster now",
+		Long: `Nodes renew their certificates by themselves. renew has them do it now, which shows that it works. It stops at the
+first node that fails. It does not need the root CA, restarts no server, and requires the role operator.`,
+		Example: `  imagebuild certificate renew --all`,
+		Args:    noArguments,
+		RunE: func(c *cobra.Command, _ []string) error {
+			nodes, err := f.nodes(c, operator.RenewCertificate)
+			if err != nil {
+				return err
+			}
+			var plan commandline.Plan
+			for _, n := range nodes {
+				plan.Step("Have %s renew its certificate.", n.Address)
+			}
+			if err := commandline.ConfirmPlan(c, plan); err != nil {
+				return err
+			}
+			return f.print(c, certify.Renew(c.Context(), nodes))
+		},
+	}
+	f.register(c)
+	return commandline.Changes(c, commandline.Change{What: "the certificates of nodes: renews them", Unattended: commandline.Acts})
+}

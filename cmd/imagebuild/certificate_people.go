@@ -1,0 +1,130 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/operate/authority"
+)
+
+type issueFlags struct {
+	name, role, lifetime, request, output string
+	logins                                []string
+}
+
+func newCertificateIssueCommand() *cobra.Command {
+	var f issueFlags
+	c := &cobra.Command{
+		Use:   "issue DIR --output FILE",
+		Short: "Issue or renew the certificate of a person",
+		Long: `issue writes a new key and its certificate into one file. With --name and --role, the certificate is for the operator's
+API, and DIR contains the operators' CA. With --login, it is for logins to the server, and DIR contains the root CA.
+
+If the file exists, issue renews it with the same name, role and lifetime. With --request, the file gets only a
+certificate, and its renewals are for the same key.`,
+		Example: `  imagebuild certificate issue operators --name alice --role admin --output alice.pem
+  imagebuild certificate issue ca --login alice.admins.example.net --output alice-login.pem
+  imagebuild certificate issue operators --output alice.pem`,
+		Args: oneCADirectory,
+		RunE: f.run,
+	}
+	c.Flags().StringVar(&f.name, "name", "", "the `NAME` of the operator")
+	c.Flags().StringVar(&f.role, "role", "", "the operator's `ROLE`: reader, operator or admin")
+	commandline.Complete(c, "role", "reader", "operator", "admin")
+	c.Flags().StringArrayVar(&f.logins, "login", nil, "a DNS `NAME` that a login of the server accepts; repeatable")
+	c.Flags().StringVar(&f.lifetime, "lifetime", "", "the `DURATION` of validity; the default is 30d for an operator and 365d for a login")
+	c.Flags().StringVar(&f.request, "request", "", "certify the key of the signing request in `FILE`")
+	c.Flags().StringVarP(&f.output, "output", "o", "", "write or renew `FILE`")
+	return c
+}
+
+func (f *issueFlags) order() (o authority.Order, err error) {
+	o.Path = f.output
+	forOperator := f.name != "" || f.role != ""
+	switch {
+	case f.output == "":
+		err = errors.New("--output is required")
+	case forOperator && len(f.logins) > 0:
+		err = errors.New("--login excludes --name and --role, because the two certificates come from different CAs")
+	case forOperator && (f.name == "" || f.role == ""):
+		err = errors.New("--name and --role require each other")
+	case forOperator:
+		o.Person.Name = f.name
+		o.Person.Role, err = operator.ParseRole(f.role)
+	case len(f.logins) > 0:
+		o.Person = authority.Person{Name: f.logins[0], Logins: f.logins}
+	}
+	if err == nil && f.lifetime != "" {
+		o.Lifetime, err = parseLifetime(f.lifetime)
+	}
+	return o, err
+}
+
+func (f *issueFlags) run(c *cobra.Command, args []string) error {
+	order, err := f.order()
+	if err != nil {
+		return &usageError{c.CommandPath(), err}
+	}
+	if f.request != "" {
+		content, err := text.ReadFile(f.request)
+		if err != nil {
+			return err
+		}
+		order.Key, err = authority.ParseRequest(content)
+		if err != nil {
+			return fmt.Errorf("%s: %w", f.request, err)
+		}
+	}
+	cert, renewed, err := order.Fill(args[0])
+	if err != nil {
+		return err
+	}
+	verb := "Wrote"
+	if renewed {
+		verb = "Renewed"
+	}
+	_, err = fmt.Fprintf(c.OutOrStdout(), "%s %s for %s. It is valid until %s, and its serial number is %s.\n",
+		verb, f.output, authority.PersonOf(cert), cert.NotAfter.Format(time.RFC3339), cert.SerialNumber.Text(16))
+	return err
+}
+
+func newCertificateRequestCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "request --key FILE --output FILE",
+		Short: "Make a signing request for a key that you keep",
+		Long: `request writes a signing request, which is not secret. It makes the key unless its file exists. Send the request to
+the holder of the CA, who chooses the name and the role with "imagebuild certificate issue --request".`,
+		Example: `  imagebuild certificate request --key bob.key --output bob.csr`,
+		Args:    noArguments,
+	}
+	key := c.Flags().String("key", "", "the `FILE` with your private key")
+	output := c.Flags().StringP("output", "o", "", "write the request to `FILE`, which must not exist")
+	c.RunE = func(c *cobra.Command, _ []string) error {
+		if *key == "" || *output == "" {
+			return &usageError{c.CommandPath(), errors.New("--key and --output are required")}
+		}
+		request, err := authority.Request(*key)
+		if err != nil {
+			return err
+		}
+		err = atomicfile.WriteFile(*output, request, 0o644, atomicfile.Exclusive)
+		if errors.Is(err, fs.ErrExist) {
+			return hints.With(fmt.Errorf("%s exists already", *output), "name another file")
+		}
+		if err != nil {
+			return err
+		}
+		_, err = fmt.Fprintf(c.OutOrStdout(), "Wrote %s. Send it to the holder of the CA, and keep %s.\n", *output, *key)
+		return err
+	}
+	return c
+}

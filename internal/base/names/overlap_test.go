@@ -1,0 +1,16 @@
+package names
+
+import "testing"
+
+func TestInDomainsFindsEveryPatternThatANodeCouldMatch(t *testing.T) {
+	for pattern, want := range map[string]bool{
+		"vault.example.net": true, "A.b.Vault.example.net": true, "*.example.net": true, "*": true,
+		"admin-*.example.net": true, "alice.people.*": true, "*.admins.vault.example.net": true, "*t.example.net": true,
+		"myvault.example.net": false, "example.net": false, "*.admins.example.net": false,
+		"*-admin.example.net": false, "vault.example.net.example.org": false,
+	} {
+		if got := InDomains(pattern, []string{"vault.example.net"}); got != want {
+			t.Errorf("%s: got %v", pattern, got)
+		}
+	}
+}

@@ -1,0 +1,107 @@
+package authority
+
+import (
+	"crypto"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"errors"
+	"fmt"
+	"net"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+)
+
+// Root is the offline CA of a cluster.
+type Root struct {
+	CA
+	Nodes Scope
+}
+
+// Backdating is how long before its signature the certificate of a node or an intermediate CA begins. A new machine's
+// clock may be behind, and the server refuses to backdate a certificate to a time before its CA.
+const Backdating = time.Hour
+
+const intermediateLifetime = 5 * 365 * 24 * time.Hour
+
+// CreateRoot makes a cluster's CA in a directory. If the directory already has one, even one of another program,
+// CreateRoot keeps it and reports false.
+func CreateRoot(dir, name string, nodes Scope, notAfter time.Time) (root *Root, created bool, err error) {
+	if len(nodes.Domains) == 0 {
+		return nil, false, errNoDomain
+	}
+	fresh, err := newCA(name, notAfter, 1)
+	if err != nil {
+		return nil, false, err
+	}
+	created, err = store(fresh, filepath.Join(dir, RootCertificateFile), filepath.Join(dir, RootKeyFile))
+	if err != nil {
+		return nil, false, err
+	}
+	if err := nodes.write(dir); err != nil {
+		return nil, false, err
+	}
+	root, err = OpenRoot(dir)
+	return root, created, err
+}
+
+// OpenRoot reads what [CreateRoot] has written.
+func OpenRoot(dir string) (*Root, error) {
+	ca, err := open(filepath.Join(dir, RootCertificateFile), filepath.Join(dir, RootKeyFile))
+	if err != nil {
+		return nil, hints.With(err, "name the directory that imagebuild certificate create-ca has written, with its key")
+	}
+	if end := ca.Certificate.NotAfter; time.Now().After(end) {
+		return nil, hints.With(fmt.Errorf("the CA in %s expired on %s", dir, end.Format(time.DateOnly)),
+			"check this computer's clock, or replace the CA: docs/certificates.md#change-the-root-ca")
+	}
+	nodes, err := readScope(dir)
+	if err != nil {
+		return nil, err
+	}
+	return &Root{ca, nodes}, nil
+}
+
+// template returns a certificate for servers and clients that does not outlive the root.
+func (r *Root) template(name string, lifetime time.Duration) *x509.Certificate {
+	now := time.Now()
+	return &x509.Certificate{
+		Subject:     pkix.Name{CommonName: name},
+		NotBefore:   now.Add(-Backdating),
+		NotAfter:    now.Add(min(lifetime, r.Certificate.NotAfter.Sub(now))),
+		KeyUsage:    x509.KeyUsageDigitalSignature,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
+	}
+}
+
+// SignNode returns the certificate of a node, if all its DNS names and IP addresses are names of nodes.
+func (r *Root) SignNode(public crypto.PublicKey, names []string, lifetime time.Duration) (*x509.Certificate, error) {
+	if err := r.Nodes.Check(names); err != nil {
+		return nil, err
+	}
+	template := r.template(names[slices.IndexFunc(names, isDNSName)], lifetime)
+	for _, name := range names {
+		if address := net.ParseIP(name); address != nil {
+			template.IPAddresses = append(template.IPAddresses, address)
+		} else {
+			template.DNSNames = appendNew(template.DNSNames, name)
+		}
+	}
+	return r.sign(template, public)
+}
+
+// SignIntermediate returns a CA that can certify only the names of nodes.
+func (r *Root) SignIntermediate(public crypto.PublicKey, name string) (*x509.Certificate, error) {
+	if r.Certificate.MaxPathLenZero {
+		return nil, hints.With(errors.New("the CA's path length of 0 allows no intermediate CA"),
+			"replace the CA: docs/certificates.md#change-the-root-ca")
+	}
+	template := r.template(name, intermediateLifetime)
+	template.IsCA = true
+	template.MaxPathLenZero = true
+	template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
+	r.Nodes.constrain(template)
+	return r.sign(template, public)
+}

@@ -1,0 +1,136 @@
+// Package certify signs what a cluster needs from its offline root CA: the certificates of nodes that cannot renew by
+// themselves, and the intermediate CA at which they renew. It keeps no state, so it can be interrupted and run again.
+package certify
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/roles"
+	"github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/operate/client"
+)
+
+// pace is the pause between two attempts.
+const pace = 2 * time.Second
+
+// Signer uses a root CA for one cluster.
+type Signer struct {
+	Root    *authority.Root
+	Mount   string       // of the cert auth method
+	Address string       // of the server's API; empty: a node's host, with the port of its api_addr
+	Say     func(string) // gets printable sentences
+}
+
+// Selection names the nodes of a [Plan].
+type Selection struct {
+	Nodes      []*client.Node
+	Whole      bool     // Nodes are all members
+	ExtraNames []string // for their certificates, beside the names that node.hcl requires
+}
+
+// Plan is what [Signer.Apply] will do.
+type Plan struct {
+	Steps    []string // empty: nothing can or needs to be signed
+	Warnings []string
+	// Failures are what could not be examined, or was refused. They do not hold up the steps.
+	Failures []error
+
+	nodes        []*client.Node
+	requests     []Request
+	intermediate *terms // nil: it is left alone
+}
+
+// Plan examines the nodes and the cluster, and changes nothing.
+func (s Signer) Plan(ctx context.Context, selection Selection) (Plan, error) {
+	p := Plan{nodes: selection.Nodes}
+	for _, n := range p.nodes {
+		if err := n.CheckClusterCA(s.Root.Certificate); err != nil {
+			return p, err
+		}
+	}
+	examine := func(ctx context.Context, n *client.Node) (Request, error) {
+		return s.Examine(ctx, n, selection.ExtraNames...)
+	}
+	allTrustRoot := selection.Whole
+	for _, o := range client.Each(ctx, p.nodes, examine) {
+		p.addNode(o)
+		allTrustRoot = allTrustRoot && o.Err == nil
+	}
+	if end := s.Root.Certificate.NotAfter; time.Until(end) < caMargin {
+		p.Warnings = append(p.Warnings, "The root CA expires on "+end.Format(time.DateOnly)+
+			", and all certificates with it: docs/certificates.md#change-the-root-ca")
+	}
+
+	_, reason, err := s.examineIntermediate(ctx, p.nodes)
+	switch {
+	case errors.Is(err, roles.ErrNodeAsPerson):
+		return p, err
+	case err != nil && len(p.requests) > 0:
+		// A new cluster is sealed for a moment during its bootstrap. Any other sealed cluster waits for its key holders.
+		mayBeNew := slices.ContainsFunc(p.requests, func(r Request) bool { return r.Reason == noCertificate })
+		p.intermediate = &terms{awaitsUnseal: mayBeNew}
+		p.step("Wait for the cluster, and sign an intermediate CA for %s if it needs one.", s.Root.Nodes)
+	case err != nil:
+		p.Failures = append(p.Failures, fmt.Errorf("cannot check the intermediate CA: %w", err))
+	case reason != "":
+		p.intermediate = &terms{awaitsUnseal: true, changesRoot: reason == otherRoot && allTrustRoot}
+		p.step("Sign an intermediate CA for %s, because %s.", s.Root.Nodes, reason)
+	}
+	return p, ctx.Err()
+}
+
+func (p *Plan) step(format string, args ...any) {
+	p.Steps = append(p.Steps, fmt.Sprintf(format, args...))
+}
+
+func (p *Plan) addNode(o client.Outcome[Request]) {
+	address := o.Node.Address
+	switch {
+	case errors.Is(o.Err, errOtherSource):
+		p.Warnings = append(p.Warnings, address+" is left alone, because "+operator.ErrorOf(o.Err).Message)
+	case client.IsUnverified(o.Err):
+		p.Failures = append(p.Failures, hints.With(fmt.Errorf("%s: %w", address, o.Err),
+			"for a new node, pass the key from its console with --trust"))
+	case o.Err != nil:
+		p.Failures = append(p.Failures, fmt.Errorf("%s: %w", address, o.Err))
+	case o.Result.Reason != "":
+		p.requests = append(p.requests, o.Result)
+		p.step("Sign for %s as %s, because %s.", address, strings.Join(o.Result.Names, ", "), o.Result.Reason)
+	}
+}
+
+// Apply signs the keys and the names that the plan has shown. It waits for a cluster that starts with these certificates.
+// The error includes the plan's failures.
+func (s Signer) Apply(ctx context.Context, p Plan, patience time.Duration) error {
+	errs := slices.Clone(p.Failures)
+	granted := false
+	for _, r := range p.requests {
+		if err := s.Grant(ctx, r); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", r.Node.Address, err))
+			continue
+		}
+		granted = true
+	}
+	if p.intermediate == nil {
+		return errors.Join(errs...)
+	}
+	t := *p.intermediate
+	if granted {
+		t.patience = patience
+	}
+	switch err := s.keepIntermediate(ctx, p.nodes, t); {
+	case errors.Is(err, errSealed) && !t.awaitsUnseal:
+		s.Say("The cluster is sealed. When its key holders have run imagebuild unseal, run this command again to check " +
+			"the intermediate CA.")
+	case err != nil:
+		errs = append(errs, hints.With(err, "run the command again; it signs only what is still missing"))
+	}
+	return errors.Join(errs...)
+}

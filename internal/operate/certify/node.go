@@ -1,0 +1,138 @@
+package certify
+
+import (
+	"context"
+	"crypto"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/cluster/roles"
+	"github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/operate/client"
+)
+
+// Request is a node's signing request that has passed all checks.
+type Request struct {
+	Node   *client.Node
+	Names  []string
+	Reason string // why the node needs a certificate; empty if it needs none
+	key    crypto.PublicKey
+}
+
+// noCertificate is the Reason of a new node.
+const noCertificate = "it has no certificate"
+
+// errOtherSource is the error of a node that does not get its certificate from its cluster.
+var errOtherSource = errors.New("it does not get its certificate from the cluster")
+
+// Examine gets the signing request of a node, and changes nothing. The certificate is to contain the extra names too.
+func (s Signer) Examine(ctx context.Context, n *client.Node, extra ...string) (Request, error) {
+	if err := n.CheckClusterCA(s.Root.Certificate); err != nil {
+		return Request{}, err
+	}
+	offer, err := callWhenIdle[messages.SigningRequest](ctx, n, operator.RequestCertificate, nil)
+	switch {
+	case hasCode(err, operator.Unknown):
+		return Request{}, fmt.Errorf("%w: its image is of an earlier release", errOtherSource)
+	case hasCode(err, operator.Refused):
+		return Request{}, fmt.Errorf("%w: %w", errOtherSource, err)
+	case err != nil:
+		return Request{}, err
+	}
+	trusted := certificates.Pool([]byte(offer.CA))
+	if certificates.VerifyAtAnyDate([]*x509.Certificate{s.Root.Certificate}, trusted, "") != nil {
+		return Request{}, hints.With(fmt.Errorf("the node, of the cluster %.64q, does not trust this CA", offer.Cluster),
+			"give it "+authority.RootCertificateFile+" as tls.ca, or name the CA of its cluster")
+	}
+	r := Request{Node: n, Names: slices.Concat(offer.Names, extra)}
+	if err := s.Root.Nodes.Check(r.Names); err != nil {
+		return Request{}, err
+	}
+	r.key, err = authority.ParseRequest([]byte(offer.Request))
+	if err != nil {
+		return Request{}, err
+	}
+	current, _ := certificates.Parse([]byte(offer.Current)) // A certificate that cannot be read is missing.
+	r.Reason = s.whyNodeIsDue(current, trusted, r.Names)
+	return r, nil
+}
+
+func (s Signer) whyNodeIsDue(chain []*x509.Certificate, trusted *x509.CertPool, names []string) string {
+	if len(chain) == 0 {
+		return noCertificate
+	}
+	leaf := chain[0]
+	if time.Now().After(leaf.NotAfter) {
+		return "its certificate has expired"
+	}
+	for _, name := range names {
+		if certificates.VerifyAt(chain, trusted, name, time.Now()) != nil {
+			return "its certificate is not valid for " + name
+		}
+	}
+	// A node renews when a third of the time is left, so its own attempts have failed by now.
+	margin := min(leaf.NotAfter.Sub(leaf.NotBefore), roles.NodeLifetime) / 4
+	if s.endsWithin(leaf, margin) {
+		return "its certificate expires on " + leaf.NotAfter.Format(time.DateOnly)
+	}
+	return ""
+}
+
+// endsWithin reports whether a certificate expires soon, and the root CA could sign one that lasts longer.
+func (s Signer) endsWithin(cert *x509.Certificate, margin time.Duration) bool {
+	return time.Until(cert.NotAfter) < margin && cert.NotAfter.Before(s.Root.Certificate.NotAfter)
+}
+
+// Grant signs a request, and installs the certificate on its node.
+func (s Signer) Grant(ctx context.Context, r Request) error {
+	cert, err := s.Root.SignNode(r.key, r.Names, roles.NodeLifetime)
+	if err != nil {
+		return err
+	}
+	chain := messages.InstallParameters{Chain: string(certificates.Encode([]*x509.Certificate{cert}))}
+	if _, err := callWhenIdle[messages.Outcome](ctx, r.Node, operator.InstallCertificate, chain); err != nil {
+		return err
+	}
+	s.Say(fmt.Sprintf("%s has a certificate for %s until %s.", r.Node.Address, strings.Join(r.Names, ", "),
+		cert.NotAfter.Format(time.DateOnly)))
+	return nil
+}
+
+// Renew has the cluster issue a new certificate to one node after the other. It stops at the first failure.
+func Renew(ctx context.Context, nodes []*client.Node) []client.Outcome[messages.Outcome] {
+	var outcomes []client.Outcome[messages.Outcome]
+	failed := false
+	for _, n := range nodes {
+		o := client.Outcome[messages.Outcome]{Node: n, Err: client.ErrSkipped}
+		if !failed {
+			o.Result, o.Err = callWhenIdle[messages.Outcome](ctx, n, operator.RenewCertificate, nil)
+		}
+		failed = o.Err != nil
+		outcomes = append(outcomes, o)
+	}
+	return outcomes
+}
+
+// callWhenIdle repeats a request that a node turns down because it is still starting, or runs another operation.
+func callWhenIdle[R any](ctx context.Context, n *client.Node, operation string, parameters any) (result R, err error) {
+	for range wait.Every(pace).For(time.Minute).Attempts(ctx) {
+		result, err = client.Call[R](ctx, n, operation, parameters, client.Options{})
+		if !hasCode(err, operator.Busy) {
+			break
+		}
+	}
+	return result, err
+}
+
+func hasCode(err error, code operator.Code) bool {
+	return err != nil && operator.ErrorOf(err).Code == code
+}

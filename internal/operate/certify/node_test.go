@@ -1,0 +1,68 @@
+package certify
+
+import (
+	"crypto/x509"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/cluster/roles"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+func TestOnlyKnownNodesGetCertificatesAndOnlyForNamesOfNodes(t *testing.T) {
+	s := newSite(t)
+	stranger := s.add("b.vault.test")
+	refused := []*machine{stranger, s.add("c.vault.test", "alice.admins.test"), s.add("d.vault.test", "127.0.1.1"),
+		s.add("*.vault.test"), s.add("127.0.0.1")}
+	good := s.add("127.0.0.1", "a.vault.test")
+	_, err := s.sign(stranger)
+	wantError(t, err, "--trust", `"alice.admins.test" is outside`, `"127.0.1.1" is outside`, `"*.vault.test" is outside`, "no DNS name")
+	for _, m := range refused {
+		if m.offered().Current != "" {
+			t.Errorf("%q got a certificate", m.offered().Names)
+		}
+	}
+	cert := must.Get(certificates.Parse([]byte(good.offered().Current)))[0]
+	if got := fmt.Sprint(cert.Subject, cert.DNSNames, cert.IPAddresses, cert.IsCA); got != "CN=a.vault.test [a.vault.test] [127.0.0.1] false" {
+		t.Errorf("the certificate is for %s", got)
+	}
+}
+
+func TestNodeIsSignedForOnlyWhenItsOwnRenewalIsOverdue(t *testing.T) {
+	s := newSite(t)
+	m := s.add("a.vault.test")
+	for daysLeft, want := range map[int]string{-1: "has expired", 14: "expires on", 16: ""} {
+		end := time.Now().AddDate(0, 0, daysLeft)
+		template := &x509.Certificate{DNSNames: []string{"a.vault.test"}, NotBefore: end.Add(-roles.NodeLifetime), NotAfter: end}
+		before := string(certtest.PEM(certtest.Sign(t, template, s.Root.Certificate, m.key.Public(), s.Root.Key)))
+		m.install(before)
+		if want == "" {
+			_, err := s.sign()
+			wantError(t, err, "the cluster is sealed")
+		} else {
+			s.wantSteps(want)
+		}
+		if replaced := m.offered().Current != before; replaced != (want != "") {
+			t.Errorf("with %d days left, the certificate was replaced: %v", daysLeft, replaced)
+		}
+	}
+	r := must.Get(s.Examine(t.Context(), s.selection().Nodes[0], "new.vault.test"))
+	if !strings.Contains(r.Reason, "not valid for new.vault.test") {
+		t.Errorf("with another name, the reason is %q", r.Reason)
+	}
+}
+
+func TestCAOfAnotherClusterSignsNothing(t *testing.T) {
+	s := newSite(t)
+	s.add("a.vault.test")
+	s.Root = newRoot(t, "vault.test")
+	_, err := s.sign()
+	wantError(t, err, "a cluster with another CA")
+	s.ca = certtest.PEM(s.Root.Certificate)
+	_, err = s.sign()
+	wantError(t, err, "does not trust this CA")
+}
