@@ -210,6 +210,8 @@ controls:
               audit deny /run/credstore/** r,
               audit deny /{run/strongroom-,var/lib/hostcheck/}secrets/** rw,
               audit deny /{run,var/lib}/hostcheck/operator/identity.pem r,
+              audit deny /run/hostcheck/shares/{.partial-*,*.key} r,
+              audit deny /run/hostcheck/shares{,/,/**} w,
               audit deny /etc/{shadow,gshadow}- r,
               audit deny /proc/{kcore,kmem} r,
               audit deny /proc/[0-9]*/{,task/[0-9]*/}{mem,auxv,syscall,stack} r,

@@ -112,6 +112,11 @@ controls:
               /run/hostcheck/enrolment.json r,
               /run/hostcheck/certificate-order.json rw,
 
+              # Key holders: encrypted shares, the state of ceremonies, and attestations.
+              /var/lib/hostcheck/shares{,/,/*} rw,
+              /run/hostcheck/shares{,/,/*} rwk,
+              /run/hostcheck/attest rw,
+
               # With two slots: the trial of an upgrade.
               /efi/EFI/Linux/ r,
               /efi/EFI/Linux/* rw,

@@ -1,10 +1,14 @@
 package main
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,6 +20,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/secretstore"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -94,7 +100,7 @@ func firstStart(ctx context.Context) error {
 		first = func(ctx context.Context) error { return takeSnapshot(ctx, false) }
 	}
 	verify := verifier()
-	return bootstrap.Run(ctx, bootstrap.Options{
+	options := bootstrap.Options{
 		Identity: id, Server: server, Product: own.server.ID, Certificate: certificate, Token: token,
 		Others: func(ctx context.Context) (initialized []string, err error) {
 			return cluster.Others(ctx, id, nil, finder.Find, certificate, agent.ClientCertificate)
@@ -108,5 +114,31 @@ func firstStart(ctx context.Context) error {
 		References: references, Clouds: bootstrap.Clouds(metadata), Snapshot: first, Backups: backups, StateDir: cluster.DefaultStateDir,
 		Directory: node.BootstrapDirectory, KeyPath: bootstrap.KeyPath, LockPath: cluster.DefaultLockPath, LockStore: locks,
 		Print: func(line string) { fmt.Println(line) }, Now: time.Now, Limits: bootstrap.DefaultLimits,
-	})
+	}
+	if _, err := os.Stat(filepath.Join(node.OperatorDirectory, node.OperatorSettingsFile)); err == nil {
+		options.Kept = keyshares.Kept("/")
+		options.ReadKeys = readKeys
+	}
+	if bootedImage() {
+		options.IsVolume = isVolume
+	}
+	return bootstrap.Run(ctx, options)
+}
+
+// bootedImage reports whether the root file system is an image under dm-verity, which has no shell.
+func bootedImage() bool {
+	arguments, _ := os.ReadFile("/proc/cmdline")
+	return bytes.Contains(arguments, []byte("roothash="))
+}
+
+// isVolume reports whether a directory is on another file system than the node's state.
+func isVolume(directory string) bool {
+	var own, state syscall.Stat_t
+	err := errors.Join(syscall.Stat(directory, &own), syscall.Stat(cluster.DefaultStateDir, &state))
+	return err == nil && own.Dev != state.Dev
+}
+
+func readKeys(ctx context.Context) (raftdata.Keys, error) {
+	state, err := raftdata.Call(ctx, raftdata.Socket, raftdata.Request{Step: raftdata.ReadKeys})
+	return state.Keys, err
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"time"
 
 	"github.com/coreos/go-systemd/v22/activation"
@@ -20,7 +21,10 @@ import (
 // changeCommands are the hidden commands of the units that change a node.
 func changeCommands() []*cobra.Command {
 	control := workerCommand("control", func(_ context.Context, log *slog.Logger) worker.Handlers {
-		return nodeToChange(log).Handlers()
+		n := nodeToChange(log)
+		handlers := n.Handlers()
+		maps.Copy(handlers, nodeOfHolders(n).Handlers())
+		return handlers
 	})
 	return []*cobra.Command{control, stageCommand(), raftCommand(), returnCommand()}
 }

@@ -21,6 +21,7 @@ func TestCommandsFollowTheConventions(t *testing.T) {
 		"node context set", "node context trust", "node context use",
 		"rack", "rack check", "rack discover", "rack plan", "rack status", "roles", "roles list",
 		"snapshot", "snapshot list", "snapshot rehearse", "snapshot verify",
+		"shares", "shares list", "shares print", "rekey", "rekey status", "generate-root", "generate-root status",
 	})
 }
 

@@ -110,6 +110,8 @@ result takes --format, for example --format json.`,
 	commandline.Group(root, "Operate clusters",
 		newNodeCommand(), newCertificateCommand(), newAdoptCommand(), newFleetCommand(), newRolloutCommand(),
 		newRackCommand(), newCloudCommand(), newRolesCommand(), newSnapshotCommand(), newVerifyAttestCommand())
+	commandline.Group(root, "Act as a key holder",
+		newSharesCommand(), newUnsealCommand(), newRekeyCommand(), newRootTokenCommand())
 	root.AddCommand(newVersionCommand())
 	return root
 }

@@ -33,9 +33,17 @@ func contextFlag(c *cobra.Command, name *string) {
 }
 
 func (t *nodeTarget) register(c *cobra.Command) {
+	t.registerNodes(c)
+	t.registerContext(c)
+}
+
+func (t *nodeTarget) registerNodes(c *cobra.Command) {
 	c.Flags().StringSliceVarP(&t.named, "node", "n", nil, "select this `NODE`, given by its address or its id; repeatable")
 	completeFlag(c, "node", completeNodes)
 	c.Flags().BoolVar(&t.all, "all", false, "select all members of the cluster")
+}
+
+func (t *nodeTarget) registerContext(c *cobra.Command) {
 	c.Flags().BoolVar(&t.acceptExpired, "accept-expired", false,
 		"trust a node whose certificate is from the cluster's CA but has expired")
 	contextFlag(c, &t.context)

@@ -113,6 +113,9 @@ func New(o Options) *Joiner {
 	return &Joiner{Options: o, server: server, marks: marks{o.StateDir}, retry: make(chan struct{}, 1)}
 }
 
+// Server returns the client of the local server.
+func (j *Joiner) Server() *vault.Client { return j.server }
+
 // Wanted reports whether node.hcl has a join block.
 func Wanted(id node.Identity) bool {
 	return len(id.Join.Leaders) > 0 || id.Join.SRV != "" || id.Join.AutoJoin != ""

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/agekey"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/names"
 	"github.com/strongroom/strongroom/internal/node/hclfile"
 )
@@ -38,9 +40,9 @@ const maxShares = 20
 // public key of its holder.
 type BootstrapShare struct {
 	Name string        `json:"name" hcl:"name,label"`
-	Age  string        `json:"age,omitempty" hcl:"age,optional" format:"age key"`
+	Age  string        `json:"age,omitempty" hcl:"age,optional" format:"holder key"`
 	PGP  string        `json:"pgp,omitempty" hcl:"pgp,optional" format:"PGP key"`
-	Sink BootstrapSink `json:"sink" hcl:"sink,block" kinds:"bootstrap sink"`
+	Sink BootstrapSink `json:"sink" hcl:"sink,block" kinds:"bootstrap sink" absent:"empty"`
 }
 
 // BootstrapLogin is a role of the cert auth method, for people.
@@ -53,10 +55,10 @@ type BootstrapLogin struct {
 
 // Provisioner is the token for setting up engines, auth methods and policies.
 type Provisioner struct {
-	Age  string        `json:"age" hcl:"age" format:"age key"`
+	Age  string        `json:"age" hcl:"age" format:"holder key"`
 	TTL  time.Duration `json:"ttl" hcl:"ttl,optional" min:"5m" max:"32d" default:"24h"`   // of the token
 	Wrap time.Duration `json:"wrap" hcl:"wrap,optional" min:"5m" max:"32d" default:"24h"` // of the wrapping token
-	Sink BootstrapSink `json:"sink" hcl:"sink,block" kinds:"bootstrap sink"`
+	Sink BootstrapSink `json:"sink" hcl:"sink,block" kinds:"bootstrap sink" absent:"empty"`
 }
 
 // Autopilot is the configuration of Raft autopilot, with the server's names.
@@ -89,7 +91,7 @@ func (b *Bootstrap) check(at *hclfile.Block) {
 	var places []string
 	for sink, block := range b.sinks(at) {
 		sink.check(block)
-		if slices.Contains(places, sink.place()) && block.Valid() {
+		if sink.Type != SinkOnNode && slices.Contains(places, sink.place()) && block.Valid() {
 			block.Fail(block.Start(), "use another sink or path for each secret",
 				"two secrets have the same destination %s", sink.place())
 		}
@@ -103,13 +105,18 @@ func (b *Bootstrap) checkShares(blocks []*hclfile.Block) {
 	for i, share := range b.Shares {
 		at := blocks[i]
 		sameName := func(other BootstrapShare) bool { return other.Name == share.Name }
-		sameKey := slices.IndexFunc(valid, func(other BootstrapShare) bool { return other.Age == share.Age && other.PGP == share.PGP })
+		sameKey := slices.IndexFunc(valid, func(other BootstrapShare) bool {
+			return agekey.Bare(other.Age) == agekey.Bare(share.Age) && other.PGP == share.PGP
+		})
 		switch {
 		case !names.IsName(share.Name):
 			at.Fail(at.Start(), nameHint, "share: invalid name %q", share.Name)
 		case at.Has("age") == at.Has("pgp"):
 			at.Fail(at.Start(), `set the public key of the holder: age = "age1…" or pgp = "BASE64"`,
 				"share %q requires either age or pgp", share.Name)
+		case share.PGP != "" && share.Sink.Type == SinkOnNode:
+			at.Fail(at.Start(), "add a sink block, or set age to the holder's age key or SSH key",
+				"share %q: a share for an OpenPGP key cannot be fetched from the node", share.Name)
 		case slices.ContainsFunc(valid, sameName):
 			at.Fail(at.Start(), "use one name, one key and one sink for each holder", "duplicate share %q", share.Name)
 		case sameKey >= 0:
@@ -162,6 +169,15 @@ func clusterID(key, text string) (string, error) {
 	if !names.IsName(text) {
 		return invalid("copy the id from the bootstrap's message, or from cluster_id in the manifest of a backup",
 			"%s: invalid cluster id %q", key, text)
+	}
+	return text, nil
+}
+
+// holderKey is the public key of a person.
+func holderKey(_, text string) (string, error) {
+	if _, err := agekey.Parse(text); err != nil {
+		message, hint := hints.Split(err.Error())
+		return invalid(hint, "%s", message)
 	}
 	return text, nil
 }

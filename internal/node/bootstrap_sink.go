@@ -13,9 +13,36 @@ import (
 // BootstrapDirectory is for the results of initializing a cluster. Volumes for key shares are mounted below it.
 const BootstrapDirectory = "/var/lib/hostcheck/bootstrap"
 
+// SinkOnNode is the sink of a block that names none. The node keeps the secret until its owner has fetched it.
+const SinkOnNode = "node"
+
+// BootstrapSecret is a share, or the provisioner's token.
+type BootstrapSecret struct {
+	What string // "share alice", "provisioner"
+	Age  string // empty: it is encrypted with OpenPGP
+	Sink BootstrapSink
+}
+
+// Secrets returns the shares in their order, and then the provisioner's token.
+func (b *Bootstrap) Secrets() []BootstrapSecret {
+	var all []BootstrapSecret
+	for _, share := range b.Shares {
+		all = append(all, BootstrapSecret{"share " + share.Name, share.Age, share.Sink})
+	}
+	return append(all, b.Provisioner.Secret())
+}
+
+// Secret describes the provisioner's token.
+func (p Provisioner) Secret() BootstrapSecret { return BootstrapSecret{"provisioner", p.Age, p.Sink} }
+
+// CanBeFetched reports whether the operator's API returns the secret. It does not bypass a sink that decides who may read.
+func (s BootstrapSecret) CanBeFetched() bool {
+	return s.Age != "" && (s.Sink.Type == SinkOnNode || s.Sink.Type == "file")
+}
+
 // BootstrapSink is the destination of one secret.
 type BootstrapSink struct {
-	// Type is "file", "vault", "transit", or the label of a cloud's secret store.
+	// Type is [SinkOnNode], "file", "vault", "transit", or the label of a cloud's secret store.
 	Type    string            `json:"type" hcl:"type,label"`
 	Options map[string]string `json:"options" hcl:",remain"`
 	Token   Reference         `json:"token,omitempty"`
@@ -26,6 +53,8 @@ type BootstrapSink struct {
 func (s BootstrapSink) Name() string {
 	o := s.Options
 	switch s.Type {
+	case SinkOnNode:
+		return SinkOnNode
 	case "file":
 		return "file:" + o["path"]
 	case "vault":
@@ -39,10 +68,18 @@ func (s BootstrapSink) Name() string {
 	return ""
 }
 
+// File returns the path of the file that the sink writes on the node, or "".
+func (s BootstrapSink) File() string {
+	if s.Type == "file" || s.Type == "transit" {
+		return s.Options["path"]
+	}
+	return ""
+}
+
 // place identifies the destination, which must be unique.
 func (s BootstrapSink) place() string {
-	if s.Type == "transit" {
-		return "file:" + s.Options["path"]
+	if s.File() != "" {
+		return "file:" + s.File()
 	}
 	return s.Name()
 }
@@ -62,6 +99,7 @@ func bootstrapSinkKinds() []hclfile.Schema {
 		)...)
 	}
 	kinds := []hclfile.Schema{
+		kind(SinkOnNode), // The first kind is that of an absent block.
 		kind("file", file),
 		onServer("vault", "secret", hclfile.Key{Name: "path", Required: true, Format: apiPath}),
 		onServer("transit", "transit", file, hclfile.Key{Name: "key", Required: true, Format: apiName}),

@@ -22,6 +22,7 @@ func vocabulary(image Image) hclfile.Vocabulary {
 			"network":          network,
 			"any network":      anyNetwork,
 			"age key":          ageKey,
+			"holder key":       holderKey,
 			"reference":        referenceTo(CredentialNames),
 			"secret":           secretIn(CredentialNames),
 			"snapshot secret":  secretIn(SnapshotCredentialNames),

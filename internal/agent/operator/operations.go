@@ -29,6 +29,18 @@ const (
 	RenewCertificate   = "renew"   // has the cluster issue a certificate now, even if none is due
 )
 
+// The names of the operations for key holders.
+const (
+	Seal     = "seal"     // describes the seal, and which shares the server needs
+	Attest   = "attest"   // has the TPM sign the node's key
+	Shares   = "shares"   // returns the encrypted secrets that the node keeps
+	Receipt  = "receipt"  // deletes one of them, which its owner has decrypted
+	Unseal   = "unseal"   // passes a share to the sealed server
+	Ceremony = "ceremony" // describes a rekey, or the generation of a root token
+	Convene  = "convene"  // starts or cancels such a ceremony
+	Approve  = "approve"  // passes a share to it
+)
+
 // Effect is what an operation does to the node.
 type Effect int
 
@@ -61,6 +73,15 @@ func Operations() []Operation {
 		{Support, Reader, Reads, "support", 10 * time.Minute},
 		{Probe, Reader, Reads, "probe", 2 * time.Minute},
 
+		{Seal, Holder, Reads, "control", time.Minute},
+		{Attest, Holder, Reads, "control", time.Minute},
+		{Shares, Holder, Reads, "control", 3 * time.Minute},
+		{Receipt, Holder, Changes, "control", 3 * time.Minute},
+		{Unseal, Holder, Changes, "control", 5 * time.Minute},
+		{Ceremony, Holder, Reads, "control", 3 * time.Minute},
+		{Convene, Admin, Destroys, "control", 5 * time.Minute},
+		{Approve, Holder, Changes, "control", time.Hour},
+
 		{Snapshot, Operator, Changes, "control", 3 * time.Hour},
 		{Restart, Operator, Changes, "control", 15 * time.Minute},
 		{Reboot, Operator, Changes, "control", 15 * time.Minute},
@@ -82,6 +103,11 @@ func Operations() []Operation {
 
 // Uploads reports whether the operation's [Request] is one line, which is followed by bytes for the worker.
 func (o Operation) Uploads() bool { return o.Name == Stage }
+
+// CarriesSecrets reports whether the operation's parameters may contain a share or a token, and so must not be logged.
+func (o Operation) CarriesSecrets() bool {
+	return slices.Contains([]string{Unseal, Ceremony, Convene, Approve}, o.Name)
+}
 
 // Find returns the operation with a name.
 func Find(name string) (Operation, error) {

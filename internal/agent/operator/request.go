@@ -52,6 +52,7 @@ type Order struct {
 	Client    Client  `json:"client"`
 	Origin    Origin  `json:"origin,omitzero"`
 	Request   Request `json:"request"`
+	NodeKey   string  `json:"node_key,omitempty"` // as in [Hello]
 }
 
 // Origin is what a client needs in order to be admitted again.

@@ -27,7 +27,8 @@ func TestTableHasTheRolesOfTheManual(t *testing.T) {
 	for role, want := range map[operator.Role]string{
 		operator.Reader:   "status logs support probe ",
 		operator.Operator: "snapshot restart reboot reload connect confirm survey stage upgrade csr certify renew ",
-		operator.Admin:    "recover reset ",
+		operator.Admin:    "convene recover reset ",
+		operator.Holder:   "seal attest shares receipt unseal ceremony approve ",
 	} {
 		if got[role] != want {
 			t.Errorf("%s: got %q, want %q", role, got[role], want)

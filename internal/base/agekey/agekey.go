@@ -2,6 +2,7 @@
 package agekey
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"filippo.io/age/agessh"
 	"filippo.io/age/plugin"
 	"filippo.io/age/tag"
+	"golang.org/x/crypto/ssh"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 )
@@ -58,4 +60,15 @@ func invalid(hint string) error { return hints.With(errors.New("invalid age publ
 func Bare(text string) string {
 	fields := strings.Fields(text)
 	return strings.Join(fields[:min(2, len(fields))], " ")
+}
+
+// Short returns a key for people to compare: an SSH key as ssh-keygen -l shows it, and the digest of a very long one.
+func Short(text string) string {
+	if key, _, _, _, err := ssh.ParseAuthorizedKey([]byte(text)); err == nil {
+		return ssh.FingerprintSHA256(key)
+	}
+	if len(text) > 80 {
+		return fmt.Sprintf("%.10s… with the SHA-256 %.16x", text, sha256.Sum256([]byte(text)))
+	}
+	return text
 }

@@ -1,4 +1,5 @@
-// Package pgpkey checks whether one can encrypt to an OpenPGP public key.
+// Package pgpkey checks whether one can encrypt to an OpenPGP public key, and receives secrets that the server
+// encrypts with OpenPGP.
 //
 // Its parser (RFC 9580) reads only what that takes. It does not verify signatures, which is up to the holder of the key.
 // An OpenPGP library would cost every hostcheck command 1.1 MiB (docs/decisions.md); the tests compare this parser with one.

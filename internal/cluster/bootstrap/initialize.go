@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -55,6 +56,7 @@ func (r *run) initialize(ctx context.Context) error {
 	}
 	switch {
 	case r.state != nil && r.state.Answered:
+		r.identifyStorage(ctx)
 		return r.adopt(own)
 	case own.Initialized && r.state == nil:
 		return nothingToDo("the server is initialised already: nothing to do")
@@ -75,7 +77,8 @@ func (r *run) initialize(ctx context.Context) error {
 	if err := r.checkSinks(ctx); err != nil {
 		return err
 	}
-	subject := preflight.Node{Config: &node.Config{Identity: r.Identity}, Now: r.Now()}
+	subject := preflight.Node{Config: &node.Config{Identity: r.Identity}, Now: r.Now(),
+		ServesShares: r.Kept != "", HasNoShell: r.IsVolume != nil, IsVolume: r.IsVolume}
 	if err := subject.Refuses(preflight.Bootstrap); err != nil {
 		return err
 	}
@@ -104,7 +107,11 @@ func (r *run) initialize(ctx context.Context) error {
 	if err := r.reached("initialize: answered"); err != nil {
 		return err
 	}
-	return r.saveKeys(response, own.Seal)
+	if err := r.saveKeys(response, own.Seal); err != nil {
+		return err
+	}
+	r.identifyStorage(ctx)
+	return nil
 }
 
 // checkCertificate checks that this node will be able to log in with its certificate.
@@ -201,9 +208,9 @@ func (r *run) initServer(ctx context.Context, seal string) (initResponse, error)
 
 // saveKeys encrypts the keys and the root token of the response, and saves them.
 func (r *run) saveKeys(response initResponse, seal string) error {
-	keys, kind := response.Recovery, "recovery"
+	keys, kind := response.Recovery, keyshares.RecoveryKey
 	if shamir(seal) {
-		keys, kind = response.Keys, "unseal"
+		keys, kind = response.Keys, keyshares.UnsealKey
 	}
 	defer func() {
 		for _, k := range append(response.Keys, response.Recovery...) {
@@ -250,7 +257,7 @@ func (r *run) unseal(ctx context.Context) error {
 			}
 			return errors.New("the server is unsealed, but not active yet")
 		case own.Sealed && shamir(own.Seal):
-			return hints.With(errors.New("the server is sealed"), "unseal this node with the key shares; the bootstrap then continues")
+			return hints.With(errors.New("the server is sealed"), "unseal this node with the key shares (imagebuild unseal); the bootstrap then continues")
 		case own.Sealed:
 			return hints.With(fmt.Errorf("the server is sealed (%s)", own.Seal), "check that this node can reach the seal's KMS and may use its key; imagebuild node logs, or journalctl, shows the server's log")
 		case !own.Active:

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -41,7 +41,7 @@ func (r *run) provisioner(ctx context.Context) error {
 	if err := r.limitTokens(ctx, "system"); err != nil {
 		return err
 	}
-	return r.store(ctx, r.config.Provisioner.Sink, r.state.Wrapped.Envelope, true)
+	return r.send(ctx, r.config.Provisioner.Secret(), r.state.Wrapped.Envelope, true)
 }
 
 // limitTokens sets the longest life of tokens that the token store creates; "system" is max_lease_ttl of the server's configuration.
@@ -85,17 +85,13 @@ func (r *run) wrap(ctx context.Context) error {
 		return errors.New("the server's response has no wrapped token")
 	}
 	defer clear(response.Wrap.Token)
-	recipient, err := node.ParseRecipient(p.Age)
-	if err != nil {
-		return errors.New("provisioner: not an age recipient")
-	}
-	sealed, err := encrypt(recipient, response.Wrap.Token)
+	e, err := Envelope{
+		Cluster: r.Identity.ClusterName, Node: r.Identity.NodeID, What: "provisioner", Kind: keyshares.WrappingToken,
+		Expires: stamp(r.Now().Add(time.Duration(response.Wrap.Seconds) * time.Second)), Recipient: p.Age, Made: r.now(),
+	}.Encrypt(response.Wrap.Token)
 	if err != nil {
 		return err
 	}
-	r.state.Wrapped = &wrapped{response.Wrap.Accessor, Envelope{
-		Schema: EnvelopeSchema, Cluster: r.Identity.ClusterName, Node: r.Identity.NodeID, What: "provisioner", Kind: "wrapping-token",
-		Expires: stamp(r.Now().Add(time.Duration(response.Wrap.Seconds) * time.Second)), Encryption: "age", Recipient: p.Age, Ciphertext: string(sealed),
-	}}
+	r.state.Wrapped = &wrapped{response.Wrap.Accessor, e}
 	return nil
 }

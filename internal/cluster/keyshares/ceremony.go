@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 )
 
@@ -31,7 +33,8 @@ const (
 	Approving Stage = "approving" // the present holders give their shares
 	Proving   Stage = "proving"   // the new holders give their new shares, which are not valid yet
 	Finished  Stage = "finished"
-	// Foreign means that somebody has used the server's own API for it. It can only be cancelled.
+	// Foreign means that somebody has used the server's own API for it, or that the node has lost a response.
+	// It can only be cancelled.
 	Foreign Stage = "foreign"
 )
 
@@ -45,6 +48,17 @@ type Ceremony struct {
 	// For are the holders of the new shares, or the one person who gets the root token.
 	For   Roster `json:"for,omitzero"`
 	Tally Tally  `json:"tally"` // of this stage
+}
+
+// InTheWay is the error of a request that cannot be served while the ceremony exists.
+func (c *Ceremony) InTheWay() error {
+	cancel := "an admin runs imagebuild " + string(c.Purpose) + " cancel"
+	if c.Stage == Foreign {
+		return hints.With(fmt.Errorf("the %s %.8s was interrupted, or somebody has used the server's own API for it", c.Purpose, c.ID),
+			"the present shares stay valid; "+cancel+", and starts again")
+	}
+	return hints.With(fmt.Errorf("%s has already started the %s %.8s, for %s", c.By, c.Purpose, c.ID, strings.Join(c.For.Names(), ", ")),
+		"the holders finish it, or "+cancel)
 }
 
 // Tally counts the shares that a server has collected.

@@ -53,6 +53,8 @@ type Envelope struct {
 	Storage string `json:"storage,omitempty"`
 	// Check is the SHA-256 of the secret's [Receipt].
 	Check string `json:"check,omitempty"`
+
+	File string `json:"-"` // that it was read from
 }
 
 // ParseEnvelope reads an envelope, as any editor or shell may have saved it. Its error quotes nothing of the content,

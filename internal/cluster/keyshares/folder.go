@@ -59,6 +59,7 @@ func ReadEnvelope(path string) (Envelope, error) {
 	if err != nil {
 		return Envelope{}, fmt.Errorf("read %s: %w", path, err)
 	}
+	e.File = path
 	return e, nil
 }
 
@@ -69,7 +70,7 @@ func (f Folder) Put(e Envelope) error {
 	}
 	content, err := e.Bytes()
 	if err == nil {
-		err = makeDurably(string(f))
+		err = f.Make()
 	}
 	if err == nil {
 		err = atomicfile.WriteFile(f.Path(e), content, 0o600, atomicfile.Durable)
@@ -83,14 +84,15 @@ func (f Folder) Put(e Envelope) error {
 	return nil
 }
 
-// makeDurably is [os.MkdirAll] for directories that must survive a power cut.
-func makeDurably(directory string) error {
+// Make creates the directory and its parents, so that they survive a power cut.
+func (f Folder) Make() error {
+	directory := string(f)
 	_, err := os.Stat(directory)
 	parent := filepath.Dir(directory)
 	if !errors.Is(err, fs.ErrNotExist) || parent == directory {
 		return err
 	}
-	if err := makeDurably(parent); err != nil {
+	if err := Folder(parent).Make(); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(directory, 0o700); err != nil {

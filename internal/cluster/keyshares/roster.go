@@ -3,6 +3,7 @@ package keyshares
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -15,7 +16,7 @@ const maxHolders = 20
 // Holder is a person with a public key that [agekey.Parse] accepts.
 type Holder struct {
 	Name string `json:"name"`
-	Key  string `json:"key,omitempty"` // empty: the holder uses OpenPGP
+	Key  string `json:"key,omitempty"` // empty in a share that went to a sink
 }
 
 // Roster lists the holders of one set of shares.
@@ -31,6 +32,21 @@ func (r Roster) Names() []string {
 		all = append(all, h.Name)
 	}
 	return all
+}
+
+// KeyOf returns the key of a holder, or "".
+func (r Roster) KeyOf(name string) string {
+	for _, h := range r.Holders {
+		if h.Name == name {
+			return h.Key
+		}
+	}
+	return ""
+}
+
+// Equal reports whether two rosters are the same.
+func (r Roster) Equal(other Roster) bool {
+	return r.Threshold == other.Threshold && slices.Equal(r.Holders, other.Holders)
 }
 
 // Validate returns why no shares can be made for these holders.

@@ -31,7 +31,7 @@ func BootstrapWithPGP(t testing.TB, valid time.Duration) string {
   nodes     = ["node.example"]
   share "holder" {
     pgp = %q
-    sink "file" { path = "/var/lib/hostcheck/bootstrap/share" }
+    sink "file" { path = "/var/lib/hostcheck/bootstrap/volume/share" }
   }
   login "admins" {
     policy = "admin"
@@ -43,7 +43,7 @@ func BootstrapWithPGP(t testing.TB, valid time.Duration) string {
   }
   provisioner {
     age = %q
-    sink "file" { path = "/var/lib/hostcheck/bootstrap/provisioner" }
+    sink "file" { path = "/var/lib/hostcheck/bootstrap/volume/provisioner" }
   }
 }
 `, base64.StdEncoding.EncodeToString(key.Bytes()), provisioner)

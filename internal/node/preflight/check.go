@@ -116,6 +116,9 @@ func Check(name string, content []byte, image Image) (Result, error) {
 		r.Notices = append(r.Notices, f)
 	}
 	r.Notices = append(r.Notices, slices.Concat(Notices(config, baked), zoneNotice(config), n.sealNotices(), staticKeyNotice(config))...)
+	if !slices.Contains(image.Past, Bootstrap) {
+		r.Notices = append(r.Notices, n.volumeNotices()...)
+	}
 	if len(r.Mistakes) > 0 {
 		return r, nil
 	}
@@ -142,6 +145,8 @@ func (i Image) node(config *node.Config, baked render.Baked) Node {
 		Config: config, Baked: baked, Now: time.Now(),
 		OwnsNetwork: !i.Installed, Encrypts: i.Parameters["data_encryption"] == "tpm",
 	}
+	n.HasNoShell = !i.Installed
+	n.ServesShares = config != nil && config.Operator != nil && knowsHolders(i.Parameters)
 	if i.Server.ID == "openbao" {
 		n.IsOpenBao = true
 		n.OpenBao = i.Release

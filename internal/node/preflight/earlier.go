@@ -87,7 +87,21 @@ func (e *earlier) checkBlock(place []string, block *hclsyntax.Block, schema hclf
 		e.refuse(block.TypeRange, fmt.Sprintf("%s %q", block.Type, block.Labels[0]), "use another "+block.Type)
 		return
 	}
+	if age := block.Body.Attributes["age"]; age != nil && e.unknown.holders {
+		e.checkHolder(block, age)
+	}
 	e.checkBody(place, block.Body, schema)
+}
+
+// checkHolder checks the block of a share or of the provisioner.
+func (e *earlier) checkHolder(block *hclsyntax.Block, age *hclsyntax.Attribute) {
+	if len(block.Body.Blocks) == 0 {
+		e.refuse(block.TypeRange, "a "+block.Type+" without a sink", "add a sink block")
+	}
+	key, _ := quotedText(age.Expr)
+	if _, err := node.ParseRecipient(strings.TrimSpace(key)); err != nil && key != "" {
+		e.refuse(age.Expr.Range(), "SSH keys and hardware keys", "use a key that age-keygen has made")
+	}
 }
 
 func (e *earlier) checkKey(place []string, written *hclsyntax.Attribute, key hclfile.Key) {

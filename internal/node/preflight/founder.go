@@ -15,7 +15,7 @@ func CheckFounder(config *node.Config, files map[string][]byte, now time.Time) e
 	if !mayInitialise(config.Bootstrap) {
 		return nil
 	}
-	n := Node{Config: config, Now: now}
+	n := Node{Config: config, Now: now, HasNoShell: true, ServesShares: config.Operator != nil}
 	c := credentials{config, reference.Reader{Given: files}, now}
 	return errors.Join(n.Refuses(Bootstrap), c.checkLogin(context.Background()))
 }

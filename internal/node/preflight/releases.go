@@ -18,6 +18,7 @@ type addition struct {
 	credentials  []string // beginnings of their names
 	secretStores bool     // references to the secret stores of clouds
 	encodings    bool     // UTF-16, and the line breaks of old Macs
+	holders      bool     // SSH keys and hardware keys, and secrets without a sink
 	spellings    bool     // see earlier.checkSpelling
 }
 
@@ -50,7 +51,9 @@ var additions = []addition{
 	{
 		parameter:   "alias_series",
 		credentials: []string{"strongroom.operator.ticket"},
-		names:       []string{"firewall.hide_uninitialised", "audit.name", "audit.*.name", "tls.issuer.cluster"},
+		holders:     true,
+		names: []string{"firewall.hide_uninitialised", "audit.name", "audit.*.name",
+			"bootstrap.share.sink.node", "bootstrap.provisioner.sink.node", "tls.issuer.cluster"},
 	},
 }
 
@@ -67,9 +70,16 @@ func unknownTo(parameters map[string]string) (unknown *addition) {
 		unknown.credentials = append(unknown.credentials, a.credentials...)
 		unknown.secretStores = unknown.secretStores || a.secretStores
 		unknown.encodings = unknown.encodings || a.encodings
+		unknown.holders = unknown.holders || a.holders
 		unknown.spellings = unknown.spellings || a.spellings
 	}
 	return unknown
+}
+
+// knowsHolders reports whether the nodes of an image keep shares for their holders.
+func knowsHolders(parameters map[string]string) bool {
+	unknown := unknownTo(parameters)
+	return unknown == nil || !unknown.holders
 }
 
 // hasName reports whether a key or a block is one of the names.

@@ -36,6 +36,12 @@ type Node struct {
 	IsOpenBao bool
 	// OwnsNetwork means that the node sets up its network, which an installed host leaves to its distribution.
 	OwnsNetwork bool
+	// HasNoShell means that nobody can read the node's files.
+	HasNoShell bool
+	// ServesShares means that holders can fetch their shares through the operator's API.
+	ServesShares bool
+	// IsVolume reports whether a directory is on a file system of its own. It is nil on a workstation.
+	IsVolume func(directory string) bool
 	// Encrypts means that the node encrypts its data partitions.
 	Encrypts bool
 	Now      time.Time
@@ -58,6 +64,7 @@ var rules = []struct {
 	{Bootstrap, Node.checkPGPKeys, nil},
 	{Bootstrap, Node.checkNodesAreNotPeople, nil},
 	{Bootstrap, Node.checkFounderCanLogIn, nil},
+	{Bootstrap, Node.checkSecretsAreReachable, nil},
 	{Attempt, Node.checkReferencesAreAllowed, nil},
 	{Attempt, Node.checkMetadataIsAllowed, []parameter{metadataEgress}},
 	{Attempt, Node.checkProxiesOnly, nil},

@@ -62,19 +62,23 @@ func Verify(d *attest.Document, want Expectation) (*Result, error) {
 	r := &Result{Schema: Schema, Notes: []string{}}
 	signed := r.checkQuote(d, want.Key)
 	r.checkReport(d, want, signed)
-	values := map[int]measure.Digest{}
-	for _, p := range d.PCRs {
-		if len(p.SHA256) == len(measure.Digest{}) {
-			values[p.Index] = measure.Digest(p.SHA256)
-		}
-	}
-	r.checkPCRs(values, want)
+	r.checkPCRs(valuesOf(d), want)
 	r.readEventLog(d)
 	r.Pass = true
 	for _, c := range r.Checks {
 		r.Pass = r.Pass && c.Pass
 	}
 	return r, nil
+}
+
+func valuesOf(d *attest.Document) map[int]measure.Digest {
+	values := map[int]measure.Digest{}
+	for _, p := range d.PCRs {
+		if len(p.SHA256) == len(measure.Digest{}) {
+			values[p.Index] = measure.Digest(p.SHA256)
+		}
+	}
+	return values
 }
 
 func (r *Result) check(c Check) {

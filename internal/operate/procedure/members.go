@@ -146,7 +146,7 @@ func describe(s messages.Survey, err error) string {
 	case s.Slots != nil && s.Slots.OnTrial(s.Slots.Running):
 		return "the new image is on trial, and is not permanent yet"
 	case s.Condition == cluster.AwaitsKeys:
-		return "the server is sealed, and its key holders must unseal it"
+		return "the server is sealed, and its key holders must unseal it with imagebuild unseal"
 	}
 	return "the server is " + string(s.Condition)
 }

@@ -82,7 +82,7 @@ func Conventions(t *testing.T, root *cobra.Command, project string, exempt []str
 
 func checkFlag(t *testing.T, path string, f *pflag.Flag) {
 	switch entry := f.Name + " " + f.Value.Type(); {
-	case f.Hidden:
+	case f.Hidden, entry == "wait bool": // That is no time limit.
 	case synonyms[f.Name] != "":
 		t.Errorf("%s --%s: call it --%s", path, f.Name, synonyms[f.Name])
 	case !strings.Contains(f.Usage, meanings[f.Name]):

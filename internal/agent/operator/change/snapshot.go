@@ -55,6 +55,15 @@ func (n *Node) snapshot(ctx context.Context, call *worker.Call, _ struct{}) (sna
 	return *result, nil
 }
 
+// Backup takes a snapshot for another operation.
+func (n *Node) Backup(ctx context.Context, call *worker.Call) error {
+	result, err := n.snapshot(ctx, call, struct{}{})
+	if err == nil && anyFailed(result) {
+		return errors.New("at least one sink has failed")
+	}
+	return err
+}
+
 func anyFailed(r snapshot.Result) bool {
 	for _, s := range r.Sinks {
 		if s.Error != "" {

@@ -126,13 +126,16 @@ func (l *Listener) operate(x *exchange, op operator.Operation) error {
 	if err != nil {
 		return err
 	}
-	order := operator.Order{Operation: op.Name, Client: x.client, Origin: l.origin(x.request), Request: q}
+	order := operator.Order{Operation: op.Name, Client: x.client, Origin: l.origin(x.request), Request: q, NodeKey: l.fingerprint()}
 	if _, err := order.Check(here); err != nil {
 		return err
 	}
 	c := connectionOf(x.request.Context())
 	c.setRunning(true)
 	defer c.setRunning(false)
+	if op.CarriesSecrets() {
+		q.Parameters = nil // The order has its own copy.
+	}
 	// The entry at the end is missing if the operation reboots the node, and late if it follows the logs.
 	x.log.Info("request accepted", "parameters", short(longString.ReplaceAllString(string(q.Parameters), `"…"`)))
 	return l.relay(x, op, order)

@@ -47,6 +47,20 @@ path "sys/metrics" {
 path "auth/cert/certs/*" {
   capabilities = ["read", "list"]
 }
+# Key holders pass their shares through the node. The agent can neither start nor cancel a rekey or a root token.
+path "sys/rekey/init" { capabilities = ["read", "sudo"] }
+path "sys/rekey/update" { capabilities = ["update", "sudo"] }
+path "sys/rekey/verify" { capabilities = ["read", "update", "sudo"] }
+path "sys/rekey-recovery-key/init" { capabilities = ["read", "sudo"] }
+path "sys/rekey-recovery-key/update" { capabilities = ["update", "sudo"] }
+path "sys/rekey-recovery-key/verify" { capabilities = ["read", "update", "sudo"] }
+path "sys/rotate/+/init" { capabilities = ["read", "sudo"] }
+path "sys/rotate/+/update" { capabilities = ["update", "sudo"] }
+path "sys/rotate/+/verify" { capabilities = ["read", "update", "sudo"] }
+path "sys/generate-root/attempt" { capabilities = ["read", "sudo"] }
+path "sys/generate-root/update" { capabilities = ["update", "sudo"] }
+path "sys/generate-root-token/attempt" { capabilities = ["read", "sudo"] }
+path "sys/generate-root-token/update" { capabilities = ["update", "sudo"] }
 # Joining and leaving: who is a member, and this node's own steps. Vault's policies cannot say "only your own id":
 # whoever has this token can remove any member. Without what follows, hostcheck neither steps down nor retires a node.
 path "sys/storage/raft/configuration" {

@@ -1,0 +1,148 @@
+package main
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
+)
+
+func TestRekeyReplacesAHolder(t *testing.T) {
+	t.Parallel()
+	for _, variable := range slices.Compact([]string{servertest.Variable(), servertest.Latest()}) {
+		t.Run(variable+"/unseal keys", func(t *testing.T) {
+			t.Parallel()
+			s := newHolderSite(t, variable, "")
+			s.replaceCarol()
+			s.cutPower()
+			s.carol.cannot("unseal", "a rekey has replaced it")
+			s.alice.does("unseal", "1 more of bob, dave")
+			s.carol.cannot("unseal --unchecked --share "+s.carol.envelopes()[0].File, "at least one of the shares")
+			s.unsealWith(s.bob, s.dave)
+			s.generateRoot()
+		})
+		t.Run(variable+"/recovery keys", func(t *testing.T) {
+			t.Parallel()
+			seal := servertest.Dev(t, servertest.Binary(t, servertest.Vault), servertest.DevOptions{})
+			s := newHolderSite(t, variable, seal.TransitSeal(t, "unseal"))
+			s.replaceCarol()
+			s.generateRoot()
+			s.server.Write(t, "sys/seal", nil, nil)
+			s.unsealWith(s.bob, s.dave)
+		})
+	}
+}
+
+func (s *holderSite) replaceCarol() {
+	s.fetchAll()
+	s.alice.cannot("rekey approve", "no rekey is running")
+	s.alice.cannot(s.withoutCarol(), "requires the role admin")
+	s.alice.does("rekey start --holder alice --holder bob --dry-run", "the same key as before", "get no new share: carol", "cannot be repaired")
+	s.admin.does(s.withoutCarol(), "0 of 2 approvals")
+	s.admin.does("rekey cancel --login "+s.glass, "No rekey is running")
+	s.admin.does(s.withoutCarol(), "0 of 2 approvals")
+	s.admin.cannot(s.withoutCarol()+" --threshold 3", "has already started")
+	s.alice.cannot("rekey approve --id 00000000", "and not 00000000")
+	s.alice.does("rekey approve --dry-run", "a key that your share does not list", "Older backups")
+	s.alice.does("rekey approve", "1 of 2 approvals")
+	s.dave.cannot("rekey approve --share "+writeTemporary(s.t, "wrong", string(randomShare())), "at least one of the shares")
+	s.alice.does("rekey status", "needs 2 more of alice, bob, carol")
+	s.alice.does("rekey approve", "1 more of bob, carol")
+	s.alice.does("rekey approve", "1 more of bob, carol")
+	s.admin.does(s.withoutCarol(), "1 of 2 approvals")
+	s.carol.does("rekey approve", "0 of 2 proofs", "old shares are still the valid ones")
+	s.carol.cannot("rekey approve", "decrypts none of the new shares")
+	s.dave.does("rekey approve", "1 of 2 proofs")
+	s.dave.does("rekey approve", "1 more of alice, bob")
+	s.alice.does("rekey approve", "only the new shares are valid", "Older backups")
+	s.bob.does("rekey status", "The shares of the rekey")
+	s.requireKept(1)
+	s.bob.does("shares fetch", "Saved")
+}
+
+func (s *holderSite) generateRoot() {
+	s.admin.does("generate-root start --login "+s.glass+" --for "+s.admin.named(), "0 of 2")
+	s.carol.cannot("generate-root approve", "a rekey has replaced it")
+	s.bob.does("generate-root approve", "1 more of alice, dave")
+	s.bob.does("generate-root approve", "1 more of alice, dave")
+	s.dave.does("generate-root approve", "The root token is ready")
+	s.dave.does("shares fetch", "keep nothing for your key")
+	s.admin.does("shares fetch", "Saved the root token")
+	s.server.Token = strings.TrimSpace(s.admin.does("shares print root-token"))
+	s.server.Call(s.t, http.MethodGet, "sys/audit", nil, nil)
+}
+
+func TestAnInterruptedRekeyLeavesTheOldSharesValid(t *testing.T) {
+	t.Parallel()
+	s := newHolderSite(t, servertest.Variable(), "")
+	s.fetchAll()
+	steps := []struct {
+		who  *person
+		line string
+	}{{s.admin, s.withoutCarol()}, {s.alice, "rekey approve"}, {s.carol, "rekey approve"}, {s.dave, "rekey approve"}, {s.bob, "rekey approve"}}
+	runUntil := func(point int) {
+		crashed := s.crashAt(point)
+		for _, step := range steps {
+			code, _, stderr := cli(step.who.arguments(step.line)...)
+			if crashed() != (code != exitOK) {
+				t.Fatalf("point %d: %s: exit status %d: %s", point, step.line, code, stderr)
+			}
+			if crashed() {
+				return
+			}
+		}
+		t.Fatalf("the rekey has no point %d", point)
+	}
+	// The points are the start, two approvals, three new shares, one proof, and the moments around the last proof.
+	const beforeLastProof = 8
+	for point := 1; point <= beforeLastProof; point++ {
+		runUntil(point)
+		if point < beforeLastProof {
+			s.admin.does("rekey cancel --login "+s.glass, "shares of the bootstrap are valid")
+			s.requireKept(0)
+			runUntil(point)
+		}
+		s.cutPower()
+		s.unsealWith(s.bob, s.carol)
+		s.alice.does("rekey status", "No rekey is running")
+	}
+	s.requireKept(1) // The node cannot know whether the server has got the last proof, so alice's share stays.
+
+	runUntil(beforeLastProof + 1)
+	s.cutPower()
+	s.alice.does("shares fetch", "Saved")
+	s.unsealWith(s.alice, s.dave)
+}
+
+func TestALeavingHolderCannotTakeTheNewShares(t *testing.T) {
+	t.Parallel()
+	s := newHolderSite(t, servertest.Vault, "")
+	s.fetchAll()
+	s.admin.does(s.withoutCarol())
+	s.alice.does("rekey approve")
+	var got struct {
+		Shares []string `json:"keys_base64"`
+	}
+	running := must.Get(keyshares.ReadCeremony(s.custody.Root, keyshares.Rekey))
+	s.server.Write(t, "sys/rekey/update", map[string]string{"key": s.first[2], "nonce": running.ID}, &got)
+	if len(got.Shares) != 3 || keyshares.CheckForm([]byte(got.Shares[0])) == nil {
+		t.Errorf("the server has returned %q, want three encrypted shares", got.Shares)
+	}
+	s.bob.cannot("rekey approve", "server's own API", "present shares stay valid")
+}
+
+func TestTheAgentsTokenStartsNoCeremony(t *testing.T) {
+	t.Parallel()
+	variable := servertest.VaultRelease // Vault requires a login from 2.0 on.
+	if servertest.Product().ID == "openbao" {
+		variable = servertest.Variable()
+	}
+	s := newHolderSite(t, variable, "")
+	s.admin.cannot("rekey start --threshold 1 --holder "+s.admin.named(), "requires a login")
+	s.admin.does(s.withoutCarol())
+	s.admin.cannot("rekey cancel", "requires a login")
+}

@@ -1,0 +1,119 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/base/agekey"
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+)
+
+const olderBackups = "Older backups still need the older shares, and those shares still open them. Keep your older files."
+
+// describeRoster shows a holder what there is to approve.
+func describeRoster(m *holder.Meeting, roster keyshares.Roster) string {
+	var b strings.Builder
+	if m.Purpose == keyshares.Rekey {
+		fmt.Fprintf(&b, "The new shares are for these holders, of whom %d will be required:\n", roster.Threshold)
+	} else {
+		b.WriteString("The root token, which can read and change everything, is for:\n")
+	}
+	present := m.Present()
+	var rows [][]string
+	for _, h := range roster.Holders {
+		remark := "a key that your share does not list"
+		if agekey.Bare(present.KeyOf(h.Name)) == agekey.Bare(h.Key) {
+			remark = "the same key as before"
+		}
+		rows = append(rows, []string{"  " + h.Name, agekey.Short(h.Key), remark})
+	}
+	_ = printTable(&b, rows) // A builder does not fail.
+	leaving := slices.DeleteFunc(present.Names(), func(name string) bool { return slices.Contains(roster.Names(), name) })
+	if m.Purpose == keyshares.Rekey && len(leaving) > 0 {
+		fmt.Fprintf(&b, "These holders get no new share: %s.\n", page.Printable(strings.Join(leaving, ", ")))
+	}
+	return b.String()
+}
+
+func startedBy(c *keyshares.Ceremony) string {
+	return page.Printable(fmt.Sprintf("%s has started the %s %.8s at %s.", c.By, c.Purpose, c.ID, c.Started.Format(time.RFC3339))) + "\n"
+}
+
+func ceremonyPlan(m *holder.Meeting, roster keyshares.Roster) commandline.Plan {
+	plan := commandline.Plan{Text: describeRoster(m, roster)}
+	if m.Purpose != keyshares.Rekey {
+		return plan
+	}
+	plan.Warn(olderBackups)
+	if roster.Threshold == len(roster.Holders) {
+		plan.Warn("Every share will be required, so the loss of one cannot be repaired.")
+	}
+	if missed := missedBy(m); missed != "" {
+		plan.Warn("%s", missed)
+	}
+	return plan
+}
+
+func missedBy(m *holder.Meeting) string {
+	if len(m.Absent) == 0 || m.Seal.Type != "shamir" {
+		return ""
+	}
+	return "These members do not follow the active node, and will need the old shares once more, or a reset: " + strings.Join(m.Absent, ", ") + "."
+}
+
+func approvalPlan(m *holder.Meeting) commandline.Plan {
+	plan := ceremonyPlan(m, m.Running.For)
+	plan.Text = startedBy(m.Running) + plan.Text
+	if m.Running.Stage == keyshares.Proving {
+		plan.Step("Save your new share, and give it to %s as proof that you can decrypt it.", m.Active)
+		return plan
+	}
+	plan.Step("Approve this by giving your share to %s.", m.Active)
+	if m.Purpose == keyshares.Rekey {
+		plan.Step("If yours is the last approval and you get a new share, save and prove that share.")
+	}
+	return plan
+}
+
+func printCeremony(c *cobra.Command, format string, m *holder.Meeting) error {
+	valid := m.Seal.Data.Rekey
+	if r := m.Running; r != nil && r.Stage == keyshares.Finished && m.Purpose == keyshares.Rekey {
+		valid = r.ID
+	}
+	if format == commandline.JSON {
+		return commandline.WriteJSON(c.OutOrStdout(), map[string]any{"ceremony": m.Running, "valid_shares": valid})
+	}
+	_, err := fmt.Fprintln(c.OutOrStdout(), page.PrintableLines(strings.TrimSpace(nextStep(m))))
+	return err
+}
+
+// nextStep says how things stand, and who does what next.
+func nextStep(m *holder.Meeting) string {
+	r := m.Running
+	switch {
+	case r == nil && m.Seal.DataProblem != "":
+		return fmt.Sprintf("No %s is running. The node cannot say which shares are valid: %s.", m.Purpose, m.Seal.DataProblem)
+	case r == nil:
+		return fmt.Sprintf("No %s is running. The shares of %s are valid.", m.Purpose, keyshares.Origin(m.Seal.Data.Rekey))
+	case r.Stage == keyshares.Foreign:
+		return r.InTheWay().Error()
+	case r.Stage == keyshares.Approving:
+		return fmt.Sprintf("The %s %.8s has %d of %d approvals, and needs %s.\nEach of them runs: imagebuild %[1]s approve --id %.8[2]s",
+			m.Purpose, r.ID, r.Tally.Progress, r.Tally.Required, holder.Missing(r.Tally, m.Present()))
+	case r.Stage == keyshares.Proving:
+		return fmt.Sprintf("The rekey %.8s is approved, and the old shares are still the valid ones. It has %d of %d proofs, and needs %s.\n"+
+			"Each of them runs: imagebuild rekey approve --id %.8[1]s", r.ID, r.Tally.Progress, r.Tally.Required, holder.Missing(r.Tally, r.For))
+	case m.Purpose == keyshares.GenerateRoot:
+		return fmt.Sprintf("The root token is ready. %s runs imagebuild shares fetch, and then imagebuild shares print root-token.\n"+
+			"The token does not expire, so revoke it after use.", strings.Join(r.For.Names(), ", "))
+	}
+	return fmt.Sprintf("The rekey %.8s has finished, and only the new shares are valid. Back yours up.\n"+
+		"Holders who have not proven theirs run: imagebuild shares fetch\n%s\n%s", r.ID, olderBackups, missedBy(m))
+}

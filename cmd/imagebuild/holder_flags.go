@@ -1,0 +1,117 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"filippo.io/age/plugin"
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+)
+
+// holderFlags are the flags of the commands for key holders. Each command registers those that it has.
+type holderFlags struct {
+	nodeTarget
+	identity, directory, share string
+	images                     []string
+	unchecked, acceptChanged   bool
+}
+
+func (f *holderFlags) register(c *cobra.Command) {
+	f.nodeTarget.registerContext(c)
+	c.Flags().StringVar(&f.directory, "share-dir", "", "keep your encrypted shares in `DIR`; the default is beside the context file")
+}
+
+func (f *holderFlags) registerIdentity(c *cobra.Command) {
+	c.Flags().StringVarP(&f.identity, "identity", "i", "",
+		"decrypt with the age or SSH key in `FILE`; the default is $"+holder.IdentityVariable+", or your key in ~/.ssh")
+}
+
+func (f *holderFlags) registerTrust(c *cobra.Command) {
+	c.Flags().StringArrayVar(&f.images, "attest", nil,
+		"require a TPM's proof that a node has booted the image with this measurements.json (`FILE`); repeatable")
+	c.Flags().BoolVar(&f.acceptChanged, "accept-changed", false, "trust a machine whose attestation fails or has changed")
+}
+
+func (f *holderFlags) registerShare(c *cobra.Command) {
+	f.registerIdentity(c)
+	c.Flags().StringVar(&f.share, "share", "", "use the share in `FILE` instead of a fetched one; - reads standard input, or asks")
+	c.Flags().BoolVar(&f.unchecked, "unchecked", false, "use the share of --share although it does not seem to fit the node's data")
+}
+
+// holder opens the context. The caller closes the result.
+func (f *holderFlags) holder(c *cobra.Command) (*holder.Holder, error) {
+	for _, name := range []string{"identity", "share", "share-dir"} {
+		if c.Flags().Changed(name) && c.Flag(name).Value.String() == "" {
+			return nil, &usageError{c.CommandPath(), fmt.Errorf("--%s is empty", name)}
+		}
+	}
+	if f.unchecked && f.share == "" {
+		return nil, &usageError{c.CommandPath(), errors.New("--unchecked requires --share")}
+	}
+	session, err := f.session(c)
+	if err != nil {
+		return nil, err
+	}
+	say := func(sentence string) { printErrLine(c, page.PrintableLines(sentence)) }
+	sayf := func(format string, args ...any) { say(fmt.Sprintf(format, args...)) }
+	ui := plugin.NewTerminalUI(sayf, func(string, ...any) {}) // Its warnings repeat the errors that it returns.
+	h := holder.New(session, holder.NewIdentity(f.identity, ui), say)
+	h.Unchecked = f.unchecked
+	h.AcceptChanged = f.acceptChanged
+	if f.directory != "" {
+		h.Folder = keyshares.Folder(f.directory)
+	}
+	for _, name := range f.images {
+		image, err := readMeasurements(name)
+		if err != nil {
+			return nil, fmt.Errorf("--attest: %w", err)
+		}
+		h.Images = append(h.Images, *image)
+	}
+	if f.share == "" {
+		return h, nil
+	}
+	content, err := readShare(f.share, c.InOrStdin(), ui)
+	if err == nil {
+		h.Given, err = holder.ParseGiven(content)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("--share: %w", err)
+	}
+	return h, nil
+}
+
+var errShareAsArgument = hints.With(errors.New("the command line contains a key share, where other users and the shell's history can see it"),
+	"pass --share -, and type the share; consider imagebuild rekey")
+
+func readShare(name string, stdin io.Reader, ui *plugin.ClientUI) ([]byte, error) {
+	if name != "-" {
+		content, err := text.ReadFileUpTo(name, keyshares.MaxEnvelope)
+		if err != nil && keyshares.CheckForm([]byte(name)) == nil {
+			return nil, errShareAsArgument
+		}
+		return content, err
+	}
+	if file, ok := stdin.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
+		typed, err := ui.RequestValue("", "Key share:", true)
+		return []byte(typed), err
+	}
+	return text.ReadAll(stdin, keyshares.MaxEnvelope)
+}
+
+// noShareArguments does not quote an argument, because the server's own commands take the share there.
+func noShareArguments(c *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		return &usageError{c.CommandPath(), errors.New("this command takes no arguments; to type a share, pass --share -")}
+	}
+	return nil
+}

@@ -1,0 +1,229 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/agekey"
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+)
+
+func newSharesCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "shares",
+		Short: "Fetch your key share or token from the nodes",
+		Long: `A node keeps each new key share, the provisioner's token and a generated root token, encrypted to its owner, until the
+owner has fetched it. The commands require the role holder. See docs/key-holders.md.`,
+		Args: noArguments,
+		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
+	}
+	c.AddCommand(newSharesFetchCommand(), newSharesListCommand(), newSharesPrintCommand(), newSharesDiscardCommand())
+	return c
+}
+
+// outstanding returns what the nodes keep, also with an error.
+func (f *holderFlags) outstanding(c *cobra.Command) ([]holder.Kept, error) {
+	nodes, err := f.nodes(c, operator.Shares)
+	if err != nil {
+		return nil, err
+	}
+	return holder.Outstanding(c.Context(), nodes)
+}
+
+func newSharesFetchCommand() *cobra.Command {
+	var f holderFlags
+	c := &cobra.Command{
+		Use:   "fetch",
+		Short: "Save the secrets that the nodes keep for you",
+		Long: `fetch saves each secret that your key decrypts, still encrypted. It then shows the node that you can decrypt it, and the
+node deletes its copy. Back the file up together with your key. You can interrupt the command and run it again.`,
+		Example: `  imagebuild shares fetch
+  imagebuild shares fetch --identity key.txt`,
+		Args: noArguments,
+		RunE: func(c *cobra.Command, _ []string) error {
+			h, err := f.holder(c)
+			if err != nil {
+				return err
+			}
+			defer h.Close()
+			kept, silent := f.outstanding(c)
+			return errors.Join(fetchShares(c, h, kept, silent == nil), silent)
+		},
+	}
+	f.register(c)
+	f.registerNodes(c)
+	f.registerIdentity(c)
+	return commandline.Changes(c, commandline.Change{What: "the nodes: moves your secrets to this computer", Unattended: commandline.Acts})
+}
+
+func fetchShares(c *cobra.Command, h *holder.Holder, kept []holder.Kept, allAnswered bool) error {
+	own, others, err := h.Own(kept)
+	if len(own) == 0 {
+		if err == nil && (allAnswered || len(others) > 0) {
+			err = h.WhyNothing(others)
+		}
+		if err == nil && allAnswered {
+			fmt.Fprintf(c.OutOrStdout(), "The nodes keep nothing for your key. What you have fetched is in %s.\n", h.Folder)
+		}
+		return err
+	}
+	var plan commandline.Plan
+	for _, k := range own {
+		plan.Step("Save %s for the cluster %q, and have %s delete its copy.", k, k.Cluster, k.At.Address)
+	}
+	if err := commandline.ConfirmPlan(c, plan); err != nil {
+		return err
+	}
+	saved, err := h.Fetch(c.Context(), kept)
+	for _, k := range saved {
+		fmt.Fprintf(c.OutOrStdout(), "Saved %s as %s.\n", k, h.Folder.Path(k.Envelope))
+		if k.IsShare() {
+			fmt.Fprintln(c.OutOrStdout(), "Back this file up, and your private key too. The node no longer keeps the share.")
+		}
+	}
+	for _, k := range others {
+		fmt.Fprintf(c.OutOrStdout(), "%s still keeps %s.\n", k.At.Address, k)
+	}
+	return err
+}
+
+// listedSecret is one line of shares list.
+type listedSecret struct {
+	ID        string    `json:"id"`
+	Owner     string    `json:"owner"`
+	Kind      string    `json:"kind"`
+	Recipient string    `json:"recipient"`
+	Made      time.Time `json:"made,omitzero"`
+	Ceremony  string    `json:"ceremony,omitempty"`
+	Node      string    `json:"node,omitempty"` // that keeps it
+	File      string    `json:"file,omitempty"`
+}
+
+func newSharesListCommand() *cobra.Command {
+	var f holderFlags
+	var format *string
+	c := &cobra.Command{
+		Use:     "list",
+		Short:   "List your secrets, and those that wait on the nodes",
+		Long:    `list shows the encrypted secrets on this computer, and those that their owners have not fetched. It decrypts nothing.`,
+		Example: `  imagebuild shares list`,
+		Args:    noArguments,
+		RunE: func(c *cobra.Command, _ []string) error {
+			h, err := f.holder(c)
+			if err != nil {
+				return err
+			}
+			all := []listedSecret{}
+			add := func(e keyshares.Envelope, node, file string) {
+				all = append(all, listedSecret{e.ID(), e.Owner(), e.Kind, e.Recipient, e.Made, e.Ceremony, node, file})
+			}
+			saved, unreadable := h.Folder.List()
+			for _, e := range saved {
+				add(e, "", e.File)
+			}
+			kept, silent := f.outstanding(c)
+			for _, k := range kept {
+				add(k.Envelope, k.At.Address, "")
+			}
+			return errors.Join(printSecrets(c, *format, all), unreadable, silent)
+		},
+	}
+	f.register(c)
+	f.registerNodes(c)
+	format = formatFlag(c, textOrJSON)
+	return c
+}
+
+func printSecrets(c *cobra.Command, format string, all []listedSecret) error {
+	if format == commandline.JSON {
+		return commandline.WriteJSON(c.OutOrStdout(), map[string]any{"secrets": all})
+	}
+	rows := [][]string{{"ID", "OWNER", "KIND", "MADE", "CEREMONY", "KEY", "WHERE"}}
+	for _, s := range all {
+		made := ""
+		if !s.Made.IsZero() {
+			made = s.Made.Format(time.RFC3339)
+		}
+		rows = append(rows, []string{s.ID, s.Owner, s.Kind, made, fmt.Sprintf("%.8s", s.Ceremony), agekey.Short(s.Recipient), s.Node + s.File})
+	}
+	return printTable(c.OutOrStdout(), rows)
+}
+
+func newSharesPrintCommand() *cobra.Command {
+	var f holderFlags
+	c := &cobra.Command{
+		Use:   "print provisioner | root-token | ID",
+		Short: "Decrypt a secret that you have fetched to standard output",
+		Long: `print decrypts the provisioner's wrapping token, your newest root token, or the secret with an ID of "shares list".
+The commands unseal, rekey and generate-root decrypt your share by themselves, so print a share only for another program.`,
+		Example: `  VAULT_TOKEN=$(imagebuild shares print provisioner) vault unwrap
+  export VAULT_TOKEN=$(imagebuild shares print root-token)`,
+		Args:      cobra.ExactArgs(1),
+		ValidArgs: []string{"provisioner", keyshares.RootToken},
+		RunE: func(c *cobra.Command, args []string) error {
+			h, err := f.holder(c)
+			if err != nil {
+				return err
+			}
+			defer h.Close()
+			kinds := map[string]string{"provisioner": keyshares.WrappingToken, keyshares.RootToken: keyshares.RootToken}
+			e, secret, err := h.Newest(func(e keyshares.Envelope) bool { return e.ID() == args[0] || e.Kind == kinds[args[0]] })
+			if err != nil {
+				return err
+			}
+			if expires, err := time.Parse(time.RFC3339, e.Expires); err == nil && time.Now().After(expires) {
+				h.Say(fmt.Sprintf("%s has expired at %s: docs/policies.md", e, e.Expires))
+			}
+			_, err = fmt.Fprintln(c.OutOrStdout(), page.Printable(string(secret)))
+			return err
+		},
+	}
+	f.register(c)
+	f.registerIdentity(c)
+	return c
+}
+
+func newSharesDiscardCommand() *cobra.Command {
+	var f holderFlags
+	c := &cobra.Command{
+		Use:   "discard ID",
+		Short: "Have a node delete a secret that nobody will fetch",
+		Long: `discard is for the share of a holder who has left or has lost the key, and for an expired token. It first saves the
+encrypted secret on this computer. The share stays valid until the next rekey. The command requires the role admin.`,
+		Example: `  imagebuild shares discard 3f9c1a7be204`,
+		Args:    cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			h, err := f.holder(c)
+			if err != nil {
+				return err
+			}
+			kept, silent := f.outstanding(c)
+			i := slices.IndexFunc(kept, func(k holder.Kept) bool { return k.ID() == args[0] })
+			if i < 0 {
+				return errors.Join(hints.With(errors.New("no node keeps a secret with this id"), "imagebuild shares list shows the ids"), silent)
+			}
+			var plan commandline.Plan
+			plan.Step("Have %s delete %s, which its owner has not fetched.", kept[i].At.Address, kept[i])
+			if err := commandline.ConfirmPlan(c, plan); err != nil {
+				return err
+			}
+			spare, err := h.Discard(c.Context(), kept[i])
+			if err == nil {
+				fmt.Fprintf(c.OutOrStdout(), "The node has deleted %s. An encrypted copy is in %s.\n", kept[i], spare)
+			}
+			return err
+		},
+	}
+	f.register(c)
+	f.registerNodes(c)
+	return commandline.Changes(c, commandline.Change{What: "a node: deletes an encrypted secret", Unattended: commandline.Refuses})
+}

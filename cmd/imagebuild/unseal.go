@@ -1,0 +1,148 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+)
+
+// unsealPace is the pause between two looks at the cluster with --wait.
+const unsealPace = 2 * time.Second
+
+type unsealFlags struct {
+	holderFlags
+	unsealer holder.Unsealer
+	timeout  time.Duration
+	format   *string
+}
+
+func newUnsealCommand() *cobra.Command {
+	var f unsealFlags
+	c := &cobra.Command{
+		Use:   "unseal",
+		Short: "Give your key share to every sealed member",
+		Long: `unseal decrypts your share in memory, gives it to every sealed member, and shows who else is needed. A node gets the share
+only if the context knows it, its data requires this share, its gate has passed, and its TPM, if it has one, attests it.
+
+With --wait the command stays, and gives the share to each server that restarts. It does not unseal a server that
+somebody seals meanwhile. The exit status is 0 if every member is unsealed or has your share. The command requires the
+role holder. See docs/key-holders.md.`,
+		Example: `  imagebuild unseal
+  imagebuild unseal --identity key.txt --wait --timeout 3h`,
+		Args: noShareArguments,
+		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
+	}
+	f.register(c)
+	f.registerNodes(c)
+	f.registerShare(c)
+	f.registerTrust(c)
+	c.Flags().BoolVar(&f.unsealer.Stays, "wait", false, "stay, and give the share to servers that restart")
+	commandline.Timeout(c, &f.timeout, time.Hour, "with --wait, stay for this `TIME`")
+	c.Flags().BoolVar(&f.unsealer.NewNodes, "new-nodes", false,
+		"also trust new machines that the cluster's join block leads to, and that have a certificate of its CA")
+	c.Flags().BoolVar(&f.unsealer.Migrate, "migrate", false, "also give the share to servers that wait for a migration of their seal")
+	f.format = formatFlag(c, textOrJSON)
+	return commandline.Changes(c, commandline.Change{What: "the sealed members: gives them your key share", Unattended: commandline.Refuses})
+}
+
+func (f *unsealFlags) run(c *cobra.Command) error {
+	u := &f.unsealer
+	switch {
+	case f.acceptChanged && len(f.named) == 0:
+		return &usageError{c.CommandPath(), errors.New("--accept-changed requires --node")}
+	case c.Flags().Changed("timeout") && (!u.Stays || f.timeout <= 0):
+		return &usageError{c.CommandPath(), errors.New("--timeout requires --wait, and must be greater than zero")}
+	}
+	var err error
+	if u.Holder, err = f.holder(c); err != nil {
+		return err
+	}
+	defer u.Close()
+	if u.Only, err = u.Session.Nodes(f.named...); err != nil {
+		return err
+	}
+	targets, err := u.Plan(c.Context())
+	if err != nil {
+		return err
+	}
+	if !u.Stays && !slices.ContainsFunc(targets, (*holder.Target).Due) {
+		return f.print(c, targets)
+	}
+	if err := u.CheckStay(targets); err != nil {
+		return err
+	}
+	if err := commandline.ConfirmPlan(c, f.plan(targets)); err != nil {
+		return err
+	}
+	u.Give(c.Context(), targets)
+	if u.Stays {
+		u.Say(fmt.Sprintf("staying until %s; Ctrl-C ends the command", time.Now().Add(f.timeout).Format(time.DateTime)))
+		ctx, cancel := context.WithTimeout(c.Context(), f.timeout)
+		defer cancel()
+		targets = u.Wait(ctx, targets, unsealPace)
+	}
+	return f.print(c, targets)
+}
+
+func (f *unsealFlags) plan(targets []*holder.Target) commandline.Plan {
+	var plan commandline.Plan
+	for _, t := range targets {
+		switch {
+		case t.Err != nil:
+			plan.Warn("%s: %s", t.Node.Address, operator.ErrorOf(t.Err).Message)
+		case t.Due() && t.Seal.Migration:
+			plan.Step("Give %s to %s, to migrate its seal.", t.Shares, t.Recipient)
+		case t.Due():
+			plan.Step("Give %s to %s.", t.Shares, t.Recipient)
+		case t.Recipient != nil:
+			plan.Step("Give %s to %s if it restarts.", t.Shares, t.Recipient)
+		}
+		if t.Err == nil && t.Notice != "" {
+			plan.Warn("%s cannot say which shares it requires: %s.", t.Node.Address, t.Notice)
+		}
+	}
+	if f.unsealer.Stays {
+		plan.Step("For %s, give the share to each of the context's machines that starts its server.", f.timeout)
+	}
+	if f.unsealer.Stays && f.unsealer.NewNodes {
+		plan.Warn("With --new-nodes, new machines get the share without a further question.")
+	}
+	return plan
+}
+
+// unsealResult describes one member.
+type unsealResult struct {
+	NodeID  string          `json:"node_id"`
+	Sealed  bool            `json:"sealed"`
+	Shares  keyshares.Tally `json:"shares,omitzero"`
+	Missing string          `json:"missing,omitempty"`
+}
+
+func (f *unsealFlags) print(c *cobra.Command, targets []*holder.Target) error {
+	var outcomes []client.Outcome[unsealResult]
+	for _, t := range targets {
+		r := unsealResult{NodeID: t.Status.NodeID, Sealed: t.Seal.Sealed}
+		if r.Sealed {
+			r.Shares = t.Seal.Tally
+			r.Missing = holder.Missing(t.Seal.Tally, t.Shares.Roster)
+		}
+		outcomes = append(outcomes, client.Outcome[unsealResult]{Node: t.Node, Result: r, Err: t.Err})
+	}
+	return printOutcomes(c, *f.format, outcomes, []string{"SERVER", "SHARES", "GIVEN BY", "NEEDS"}, func(r unsealResult) []string {
+		if !r.Sealed {
+			return []string{"unsealed", "", "", ""}
+		}
+		return []string{"sealed", fmt.Sprintf("%d of %d", r.Shares.Progress, r.Shares.Required), strings.Join(r.Shares.Given, ", "), r.Missing}
+	})
+}

@@ -1,0 +1,70 @@
+package keyshares
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/vault"
+)
+
+// Unsealing is what a server reports about the shares that it has collected.
+type Unsealing struct {
+	Type      string `json:"type"`
+	Sealed    bool   `json:"sealed"`
+	Migration bool   `json:"migration"`
+	Required  int    `json:"t"`
+	Progress  int    `json:"progress"`
+	Nonce     string `json:"nonce"` // changes when the server begins to collect again
+}
+
+// ReadUnsealing asks a server.
+func ReadUnsealing(ctx context.Context, server *vault.Client) (Unsealing, error) {
+	var u Unsealing
+	if err := server.Read(ctx, "sys/seal-status", nil, &u); err != nil {
+		return u, fmt.Errorf("the server does not respond: %s", vault.Reason(err))
+	}
+	return u, nil
+}
+
+// Unseal gives a share to a server, which ignores one that it has already.
+func Unseal(ctx context.Context, server *vault.Client, share []byte, migrate bool) (Unsealing, error) {
+	var u Unsealing
+	err := server.Write(ctx, "sys/unseal", nil, map[string]any{"key": string(share), "migrate": migrate}, &u)
+	if hasEnough := err == nil && u.Sealed && u.Progress == 0; hasEnough {
+		return awaitUnsealed(ctx, server)
+	}
+	return u, ExplainRejection(err)
+}
+
+// joinTime is how long a joining server may stay sealed after its last share, while it receives the data.
+const joinTime = 45 * time.Second
+
+func awaitUnsealed(ctx context.Context, server *vault.Client) (Unsealing, error) {
+	for range wait.Every(100 * time.Millisecond).For(joinTime).Attempts(ctx) {
+		if u, err := ReadUnsealing(ctx, server); err == nil && !u.Sealed {
+			return u, nil
+		}
+	}
+	return Unsealing{}, hints.With(errors.New("the server has accepted enough shares, and is still sealed"),
+		"a new member first receives the cluster's data; watch imagebuild node status, and check that the members reach its cluster_addr")
+}
+
+// ExplainRejection rewords the server's error after a share. It returns nil for nil.
+func ExplainRejection(err error) error {
+	if err == nil {
+		return nil
+	}
+	reason := vault.Reason(err)
+	for _, sign := range []string{"message authentication failed", "invalid key", "verification failed", "does not match", "failed to compute"} {
+		if strings.Contains(reason, sign) {
+			return hints.With(fmt.Errorf("at least one of the shares that the server had collected is wrong (%s)", sign),
+				"the server has forgotten them, and nothing else has changed: the holders must give their shares again")
+		}
+	}
+	return fmt.Errorf("the server did not take the share: %s", reason)
+}

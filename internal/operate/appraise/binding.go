@@ -1,0 +1,74 @@
+package appraise
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+
+	tpm "github.com/google/go-attestation/attest"
+
+	"github.com/strongroom/strongroom/internal/agent/attest"
+	"github.com/strongroom/strongroom/internal/image/measure"
+)
+
+// Machine is what stays the same when a machine boots another signed image.
+type Machine struct {
+	TPM        string `json:"tpm,omitempty"`         // the fingerprint of the attestation key
+	SecureBoot string `json:"secure_boot,omitempty"` // PCR 7
+}
+
+// VerifyBinding checks that a TPM has just signed the key of a node's operator's API, and that the machine has booted one
+// of the images, if any are given. The caller decides whether it trusts the machine that is returned.
+func VerifyBinding(d *attest.Document, nonce attest.Hex, nodeKey string, images []measure.Statement) (Machine, error) {
+	key, err := tpm.ParseAKPublic(d.Key.Public)
+	if err != nil {
+		return Machine{}, fmt.Errorf("the attestation key is invalid: %w", err)
+	}
+	var quote Result
+	signed := quote.checkQuote(d, key.Public)
+	if err := quote.firstFailure(); err != nil {
+		return Machine{}, err
+	}
+	binding := sha256.Sum256(attest.Binding(nodeKey))
+	if !bytes.Equal(signed, attest.QualifyingData(nonce, binding[:])) {
+		return Machine{}, errors.New("the quote was made for another request or another machine")
+	}
+	values := valuesOf(d)
+	return Machine{fingerprint(key.Public), values[pcrSecureBoot].String()}, checkImages(values, images)
+}
+
+// checkImages also accepts one of the images behind the boot loader of another, as after an upgrade in place.
+func checkImages(values map[int]measure.Digest, images []measure.Statement) error {
+	candidates := slices.Clone(images)
+	for _, image := range images {
+		for _, first := range images {
+			if upgraded, err := image.UpgradedFrom(first); err == nil {
+				candidates = append(candidates, upgraded)
+			}
+		}
+	}
+	var err error
+	for _, image := range slices.Backward(candidates) {
+		var r Result
+		r.checkPCRs(values, Expectation{Measurements: &image})
+		err = r.firstFailure()
+		if err == nil {
+			break
+		}
+	}
+	return err
+}
+
+func (r *Result) firstFailure() error {
+	if len(r.Checks) == 0 {
+		return errors.New("the measurements describe no kernel")
+	}
+	for _, c := range r.Checks {
+		if !c.Pass {
+			return fmt.Errorf("%s: %s", c.Name, c.Reason)
+		}
+	}
+	return nil
+}

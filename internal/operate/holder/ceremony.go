@@ -1,0 +1,190 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/operate/client"
+)
+
+// Meeting is a cluster as one participant of a ceremony finds it.
+type Meeting struct {
+	*Holder
+	messages.CeremonyParameters
+	Active  *Recipient
+	Seal    messages.Seal
+	Running *keyshares.Ceremony // nil: none
+	// Absent are the addresses of the members that do not follow the active node, and so would miss a rekey.
+	Absent []string
+}
+
+// Meet finds and checks the active node. Call [Meeting.Read] next, after a login if there is one.
+func (h *Holder) Meet(ctx context.Context, purpose keyshares.Purpose) (*Meeting, error) {
+	members, err := h.Session.Members(ctx)
+	if err != nil {
+		return nil, err
+	}
+	m := &Meeting{Holder: h, CeremonyParameters: messages.CeremonyParameters{Purpose: purpose}}
+	var active []*client.Node
+	var silent []error
+	for _, member := range members {
+		if member.Err != nil {
+			silent = append(silent, fmt.Errorf("%s: %w", member.Node.Address, member.Err))
+		}
+		if isActive(member) {
+			active = append(active, member.Node)
+		} else if member.Result.Server.State != operator.ServerStandby {
+			m.Absent = append(m.Absent, member.Node.Address)
+		}
+	}
+	switch {
+	case len(active) == 0:
+		none := hints.With(errors.New("no member of the context is active"), "imagebuild node status shows why; imagebuild unseal unseals them")
+		return nil, errors.Join(none, errors.Join(silent...))
+	case len(active) > 1:
+		return nil, hints.With(fmt.Errorf("%s and %s are both active", active[0].Address, active[1].Address),
+			"try again; if they belong to two clusters, remove one from the context")
+	}
+	m.Active, err = h.admit(ctx, active[0])
+	if err == nil {
+		m.Seal, err = readSeal(ctx, m.Active.Node, messages.SealParameters{Data: true})
+	}
+	if isEarlierRelease(err) {
+		err = hints.With(errors.New("the active node's image is of an earlier release"),
+			"upgrade the nodes, or use the server's own command: docs/key-holders.md#an-existing-cluster")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", active[0].Address, err)
+	}
+	return m, nil
+}
+
+// Read sets Running.
+func (m *Meeting) Read(ctx context.Context) error {
+	return m.request(ctx, operator.Ceremony, m.CeremonyParameters)
+}
+
+// Start starts the ceremony.
+func (m *Meeting) Start(ctx context.Context, roster keyshares.Roster) error {
+	return m.request(ctx, operator.Convene, messages.ConveneParameters{CeremonyParameters: m.CeremonyParameters, For: roster})
+}
+
+// Cancel ends the running ceremony.
+func (m *Meeting) Cancel(ctx context.Context) error {
+	return m.request(ctx, operator.Convene, messages.ConveneParameters{CeremonyParameters: m.CeremonyParameters, Cancel: m.Running.ID})
+}
+
+func (m *Meeting) request(ctx context.Context, operation string, parameters any) error {
+	options := client.Options{Expect: m.Active.Status.Node, Progress: m.Say}
+	running, err := client.Call[*keyshares.Ceremony](ctx, m.Active.Node, operation, parameters, options)
+	if errors.Is(err, client.ErrOutcomeUnknown) {
+		return hints.With(errors.New(operator.ErrorOf(err).Message), "imagebuild "+string(m.Purpose)+" status shows how things stand")
+	}
+	if err != nil {
+		return err
+	}
+	m.Running = running
+	return nil
+}
+
+// Present returns the present holders, as a share in this person's folder lists them. It is zero if there is none.
+func (m *Meeting) Present() keyshares.Roster {
+	all, _ := m.envelopes()
+	fitting, _ := oneSet(all, m.Active.Status.Cluster, m.Seal.Data)
+	if len(fitting) == 0 {
+		return keyshares.Roster{}
+	}
+	return fitting[0].Roster()
+}
+
+// Prepare returns why this person cannot take part in the running stage, or nil. It changes nothing.
+func (m *Meeting) Prepare(ctx context.Context) error {
+	switch {
+	case m.Running == nil:
+		return hints.With(fmt.Errorf("no %s is running; the shares of %s are valid", m.Purpose, keyshares.Origin(m.Seal.Data.Rekey)),
+			"it has finished, or has ended because another node became active; an admin begins one with imagebuild "+
+				string(m.Purpose)+" start, and imagebuild shares fetch gets what waits for you")
+	case m.Running.Stage == keyshares.Foreign:
+		return m.Running.InTheWay()
+	case m.Running.Stage == keyshares.Approving:
+		_, err := m.choose(m.Active.Status.Cluster, m.Seal.Data)
+		return err
+	}
+	_, _, err := m.newShares(ctx)
+	return err
+}
+
+// Approve does all that this person can do now. Whoever gives the last old share goes on to prove the new one.
+func (m *Meeting) Approve(ctx context.Context) error {
+	m.remember(m.Active)
+	approves := m.Running.Stage == keyshares.Approving
+	if approves {
+		shares, err := m.choose(m.Active.Status.Cluster, m.Seal.Data)
+		if err != nil {
+			return err
+		}
+		if err := m.give(ctx, shares); err != nil || m.Running.Stage != keyshares.Proving {
+			return err
+		}
+	}
+	shares, kept, err := m.newShares(ctx)
+	if err != nil && approves { // This person may be leaving, or may have another key for the new share.
+		m.say("your approval counts, and you have proven no new share: %s", operator.ErrorOf(err).Message)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	// A share counts as proven only when it is safely on this computer.
+	saved, err := m.Fetch(ctx, kept)
+	for _, k := range saved {
+		m.say("saved the new share of %s as %s", k.Owner(), m.Folder.Path(k.Envelope))
+	}
+	if err != nil {
+		return err
+	}
+	return m.give(ctx, shares)
+}
+
+func (m *Meeting) give(ctx context.Context, shares Shares) error {
+	p := messages.ApproveParameters{CeremonyParameters: m.CeremonyParameters, ID: m.Running.ID, Stage: m.Running.Stage}
+	for _, p.Share = range shares.List {
+		if err := m.request(ctx, operator.Approve, p); err != nil {
+			return err
+		}
+		if m.Running == nil {
+			return errors.New("the node has not described the result")
+		}
+		if m.Running.Stage != p.Stage {
+			break
+		}
+	}
+	return nil
+}
+
+// newShares decrypts this person's shares of the running rekey, and also returns those that the active node still keeps.
+func (m *Meeting) newShares(ctx context.Context) (Shares, []Kept, error) {
+	kept, err := Outstanding(ctx, []*client.Node{m.Active.Node})
+	if err != nil && len(kept) == 0 {
+		return Shares{}, nil, err
+	}
+	kept = slices.DeleteFunc(kept, func(k Kept) bool { return k.Ceremony != m.Running.ID })
+	all, _ := m.Folder.List()
+	for _, k := range kept {
+		all = append(all, k.Envelope)
+	}
+	shares, err := m.openAll(slices.DeleteFunc(all, func(e keyshares.Envelope) bool {
+		return !e.IsShare() || e.Ceremony != m.Running.ID || e.Cluster != m.Active.Status.Cluster
+	}))
+	if err == nil && len(shares.List) == 0 {
+		err = hints.With(fmt.Errorf("the identity %s decrypts none of the new shares", m.Identity),
+			"only the new holders are needed now; if you are one, name your private key with --identity")
+	}
+	return shares, kept, err
+}

@@ -1,0 +1,157 @@
+package holder
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/operate/client"
+)
+
+// maxKept limits the files that one node can make the client write.
+const maxKept = 256
+
+// Kept is an envelope that waits on a node.
+type Kept struct {
+	keyshares.Envelope
+	At *client.Node
+}
+
+// Outstanding returns what the nodes keep. The error names the nodes that could not say, and the list is valid with it.
+func Outstanding(ctx context.Context, nodes []*client.Node) ([]Kept, error) {
+	var all []Kept
+	var errs []error
+	for _, o := range client.Each(ctx, nodes, keptBy) {
+		all = append(all, o.Result...)
+		if o.Err != nil && !isEarlierRelease(o.Err) { // Those keep nothing.
+			errs = append(errs, fmt.Errorf("%s: %w", o.Node.Address, o.Err))
+		}
+	}
+	return all, errors.Join(errs...)
+}
+
+func keptBy(ctx context.Context, n *client.Node) ([]Kept, error) {
+	var all []Kept
+	_, err := client.Call[struct{}](ctx, n, operator.Shares, nil, client.Options{Item: func(item json.RawMessage) error {
+		e, err := keyshares.ParseEnvelope(item)
+		if err != nil || e.Check == "" || len(all) == maxKept {
+			return errors.New("the node has sent something else than its encrypted shares")
+		}
+		all = append(all, Kept{e, n})
+		return nil
+	}})
+	return all, err
+}
+
+func isEarlierRelease(err error) bool {
+	return err != nil && operator.ErrorOf(err).Code == operator.Unknown
+}
+
+// Own returns the envelopes that this person can decrypt, and the others. It changes nothing.
+func (h *Holder) Own(all []Kept) (own, others []Kept, err error) {
+	var errs []error
+	for _, k := range all {
+		_, err := h.Open(k.Envelope)
+		switch {
+		case err == nil:
+			own = append(own, k)
+		case errors.Is(err, keyshares.ErrOtherIdentity):
+			others = append(others, k)
+		case !slices.Contains(errs, err):
+			errs = append(errs, err)
+		}
+	}
+	return own, others, errors.Join(errs...)
+}
+
+// Fetch saves this person's envelopes, and only then has the nodes delete them. It returns what it has saved, also with
+// an error.
+func (h *Holder) Fetch(ctx context.Context, all []Kept) ([]Kept, error) {
+	own, others, err := h.Own(all)
+	errs := []error{err}
+	var saved []Kept
+	for _, k := range own {
+		if err := h.save(k.Envelope); err != nil {
+			errs = append(errs, err)
+			continue
+		}
+		saved = append(saved, k)
+		secret, _ := h.Open(k.Envelope) // Own has opened it.
+		receipt := messages.ReceiptParameters{Envelope: k.ID(), Receipt: keyshares.Receipt(secret)}
+		if _, err := client.Call[struct{}](ctx, k.At, operator.Receipt, receipt, client.Options{}); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %s is saved, but the node may still keep it: %w", k.At.Address, k, err))
+		}
+	}
+	for _, k := range others {
+		if len(saved) > 0 && k.IsShare() {
+			errs = append(errs, h.spares().Put(k.Envelope))
+		}
+	}
+	return saved, errors.Join(errs...)
+}
+
+// save keeps the shares of two clusters out of one folder, from which each cluster's nodes could get the other's.
+func (h *Holder) save(e keyshares.Envelope) error {
+	present, _ := h.Folder.List() // A damaged file must not keep a new share out.
+	sameCluster := func(other keyshares.Envelope) bool { return other.Cluster == e.Cluster }
+	if len(present) > 0 && !slices.ContainsFunc(present, sameCluster) {
+		return hints.With(fmt.Errorf("%s belongs to the cluster %q, and %s contains those of %q", e, e.Cluster, h.Folder, present[0].Cluster),
+			"use a context of its own for each cluster")
+	}
+	return h.Folder.Put(e)
+}
+
+// WhyNothing is for a fetch that has found nothing for this person. It returns nil if an earlier one has.
+func (h *Holder) WhyNothing(outstanding []Kept) error {
+	_, _, err := h.Newest(func(keyshares.Envelope) bool { return true })
+	switch {
+	case err == nil:
+		return nil
+	case len(outstanding) == 0 && errors.Is(err, errNoSecret):
+		return hints.With(errors.New("the nodes keep no share, and you have fetched none with this context"),
+			"wait for the bootstrap (imagebuild node status); a share that went to a sink, or to another computer, is only there")
+	case len(outstanding) == 0:
+		return err
+	}
+	var waiting []string
+	for _, k := range outstanding {
+		waiting = append(waiting, k.String())
+	}
+	return hints.With(fmt.Errorf("the identity %s does not decrypt anything that the nodes keep: %s", h.Identity, strings.Join(waiting, ", ")),
+		"name your private key with --identity; imagebuild shares list shows the public keys")
+}
+
+var errNoSecret = errors.New("there is no such secret")
+
+// Newest decrypts the newest of this person's envelopes that is wanted.
+func (h *Holder) Newest(wanted func(keyshares.Envelope) bool) (keyshares.Envelope, []byte, error) {
+	all, unreadable := h.Folder.List()
+	failure := hints.With(fmt.Errorf("%w in %s", errNoSecret, h.Folder), "run imagebuild shares fetch")
+	for _, e := range slices.Backward(all) {
+		if !wanted(e) {
+			continue
+		}
+		secret, err := h.Open(e)
+		if !errors.Is(err, keyshares.ErrOtherIdentity) {
+			return e, secret, err
+		}
+		failure = h.wrongIdentity(e)
+	}
+	return keyshares.Envelope{}, nil, errors.Join(failure, unreadable)
+}
+
+// Discard has a node delete an envelope that its owner has not fetched, and returns the file with a spare copy.
+func (h *Holder) Discard(ctx context.Context, k Kept) (spare string, err error) {
+	if err := h.spares().Put(k.Envelope); err != nil {
+		return "", err
+	}
+	_, err = client.Call[struct{}](ctx, k.At, operator.Receipt, messages.ReceiptParameters{Envelope: k.ID(), Discard: true}, client.Options{})
+	return h.spares().Path(k.Envelope), err
+}

@@ -1,0 +1,168 @@
+package holder
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"filippo.io/age"
+	"filippo.io/age/agessh"
+	"filippo.io/age/armor"
+	"filippo.io/age/plugin"
+	"golang.org/x/crypto/ssh"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
+)
+
+// IdentityVariable names the file with the private key, if the command line does not.
+const IdentityVariable = "STRONGROOM_IDENTITY"
+
+const maxIdentity = 1 << 20
+
+// Identity is a person's private key. Its file is read, and its passphrase asked for, only when it is needed.
+type Identity struct {
+	files []string
+	ui    *plugin.ClientUI
+	// Keys returns the keys in the file.
+	Keys func() ([]age.Identity, error)
+}
+
+// NewIdentity uses a file, or else that of the environment, or else the user's SSH keys. ui asks for passphrases and PINs.
+func NewIdentity(file string, ui *plugin.ClientUI) *Identity {
+	i := &Identity{ui: ui, files: []string{cmp.Or(file, os.Getenv(IdentityVariable))}}
+	if i.files[0] == "" {
+		i.files = usualSSHKeys()
+	}
+	i.Keys = sync.OnceValues(i.read)
+	return i
+}
+
+func usualSSHKeys() (files []string) {
+	home, err := os.UserHomeDir()
+	if err != nil {
+		return nil
+	}
+	for _, name := range []string{"id_ed25519", "id_rsa"} {
+		file := filepath.Join(home, ".ssh", name)
+		if _, err := os.Stat(file); err == nil {
+			files = append(files, file)
+		}
+	}
+	return files
+}
+
+func (i *Identity) String() string { return strings.Join(i.files, " or ") }
+
+func (i *Identity) read() ([]age.Identity, error) {
+	if len(i.files) == 0 {
+		return nil, hints.With(errors.New("you have named no private key, and ~/.ssh contains neither id_ed25519 nor id_rsa"),
+			"pass --identity FILE, or set "+IdentityVariable)
+	}
+	var all []age.Identity
+	for _, file := range i.files {
+		if strings.Contains(file, "AGE-SECRET-KEY-") || strings.Contains(file, "PRIVATE KEY-----") {
+			return nil, hints.With(errors.New("the identity is a key, and not the name of a file"), "save it in a file that only you can read")
+		}
+		content, err := text.ReadFileUpTo(file, maxIdentity)
+		if err != nil {
+			return nil, fmt.Errorf("read the identity: %w", err)
+		}
+		keys, err := i.parse(file, content)
+		if err != nil {
+			return nil, fmt.Errorf("read the identity %s: %w", file, err)
+		}
+		all = append(all, keys...)
+	}
+	return all, nil
+}
+
+// errNoIdentity quotes nothing, unlike the errors of the libraries.
+var errNoIdentity = hints.With(errors.New("it contains no private key that can decrypt"),
+	"use the file of age-keygen or of an age plugin, or a private SSH key of the type ed25519 or rsa (without .pub)")
+
+func (i *Identity) parse(file string, content []byte) ([]age.Identity, error) {
+	if bytes.HasPrefix(content, []byte("age-encryption.org/")) {
+		return i.parseEncrypted(file, bytes.NewReader(content))
+	}
+	content, err := text.UTF8(content)
+	switch {
+	case err != nil:
+		return nil, errNoIdentity
+	case bytes.Contains(content, []byte(armor.Header)):
+		return i.parseEncrypted(file, armor.NewReader(bytes.NewReader(content)))
+	case bytes.Contains(content, []byte("PRIVATE KEY-----")):
+		key, err := i.parseSSH(file, content)
+		return []age.Identity{key}, err
+	}
+	return i.parseLines(content)
+}
+
+func (i *Identity) parseLines(content []byte) ([]age.Identity, error) {
+	var all []age.Identity
+	for line := range strings.Lines(string(content)) {
+		line = strings.TrimSpace(line)
+		if line == "" || strings.HasPrefix(line, "#") {
+			continue
+		}
+		if key, err := plugin.NewIdentity(line, i.ui); err == nil {
+			all = append(all, key)
+			continue
+		}
+		keys, err := age.ParseIdentities(strings.NewReader(line))
+		if err != nil {
+			return nil, errNoIdentity
+		}
+		all = append(all, keys...)
+	}
+	if len(all) == 0 {
+		return nil, errNoIdentity
+	}
+	return all, nil
+}
+
+func (i *Identity) parseEncrypted(file string, encrypted io.Reader) ([]age.Identity, error) {
+	passphrase, err := i.passphrase(file)
+	if err != nil {
+		return nil, err
+	}
+	key, err := age.NewScryptIdentity(string(passphrase))
+	if err != nil {
+		return nil, err
+	}
+	r, err := age.Decrypt(encrypted, key)
+	if err != nil {
+		return nil, errors.New("the passphrase is wrong, or the file is not an identity with a passphrase")
+	}
+	content, err := text.ReadAll(r, maxIdentity)
+	if err != nil {
+		return nil, err
+	}
+	defer clear(content)
+	return i.parseLines(content)
+}
+
+func (i *Identity) parseSSH(file string, content []byte) (age.Identity, error) {
+	key, err := agessh.ParseIdentity(content)
+	if locked, ok := errors.AsType[*ssh.PassphraseMissingError](err); ok {
+		if locked.PublicKey == nil {
+			return nil, hints.With(errors.New("it is in an old format"), "convert it with ssh-keygen -p -f "+file)
+		}
+		key, err = agessh.NewEncryptedSSHIdentity(locked.PublicKey, content, func() ([]byte, error) { return i.passphrase(file) })
+	}
+	if err != nil {
+		return nil, errNoIdentity
+	}
+	return key, nil
+}
+
+func (i *Identity) passphrase(file string) ([]byte, error) {
+	answer, err := i.ui.RequestValue("", "Passphrase of "+file+":", true)
+	return []byte(answer), err
+}

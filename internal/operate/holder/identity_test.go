@@ -1,0 +1,128 @@
+package holder
+
+import (
+	"bytes"
+	"crypto/ecdh"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/rsa"
+	"encoding/base64"
+	"encoding/pem"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"filippo.io/age"
+	"filippo.io/age/plugin"
+	"filippo.io/age/tag"
+	"filippo.io/hpke"
+	"filippo.io/nistec"
+	"golang.org/x/crypto/ssh"
+
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+// TestMain also makes the test's program a plugin of age, whose identity contains the key that a token would keep.
+func TestMain(m *testing.M) {
+	if filepath.Base(os.Args[0]) != "age-plugin-token" {
+		os.Exit(m.Run())
+	}
+	p := must.Get(plugin.New("token"))
+	p.HandleIdentity(func(data []byte) (age.Identity, error) { return token(data), nil })
+	os.Exit(p.Main())
+}
+
+type token []byte
+
+func (t token) Unwrap(stanzas []*age.Stanza) ([]byte, error) {
+	if stanzas[0].Type != "p256tag" {
+		return nil, age.ErrIncorrectIdentity
+	}
+	key := must.Get(hpke.DHKEM(ecdh.P256()).NewPrivateKey(t))
+	encapsulated := must.Get(base64.RawStdEncoding.DecodeString(stanzas[0].Args[1]))
+	recipient := must.Get(hpke.NewRecipient(encapsulated, key, hpke.HKDFSHA256(), hpke.ChaCha20Poly1305(), []byte("age-encryption.org/p256tag")))
+	return recipient.Open(nil, stanzas[0].Body)
+}
+
+func file(t *testing.T, content string) string {
+	path := filepath.Join(t.TempDir(), "key")
+	must.NoError(t, os.WriteFile(path, []byte(content), 0o600))
+	return path
+}
+
+func answering(passphrase string) *plugin.ClientUI {
+	return &plugin.ClientUI{RequestValue: func(string, string, bool) (string, error) { return passphrase, nil }}
+}
+
+func withPassphrase(content string) string {
+	recipient := must.Get(age.NewScryptRecipient("sesame"))
+	recipient.SetWorkFactor(2)
+	var out bytes.Buffer
+	w := must.Get(age.Encrypt(&out, recipient))
+	must.Get(io.WriteString(w, content))
+	must.Do(w.Close())
+	return out.String()
+}
+
+func TestEveryKindOfKeyOpensItsOwnShareOnly(t *testing.T) {
+	directory := t.TempDir()
+	must.NoError(t, os.Symlink(must.Get(os.Executable()), directory+"/age-plugin-token"))
+	t.Setenv("PATH", directory)
+	plain := must.Get(age.GenerateX25519Identity())
+	hybrid := must.Get(age.GenerateHybridIdentity())
+	edwards := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	large := must.Get(rsa.GenerateKey(rand.Reader, 2048))
+	hardware := must.Get(ecdh.P256().GenerateKey(rand.Reader))
+	point := must.Get(nistec.NewP256Point().SetBytes(hardware.PublicKey().Bytes())).BytesCompressed()
+	line := func(key any) string { return string(ssh.MarshalAuthorizedKey(must.Get(ssh.NewPublicKey(key)))) }
+	encoded := func(block *pem.Block, err error) string { return string(pem.EncodeToMemory(must.Get(block, err))) }
+	foreign := must.Get(keyshares.Envelope{Recipient: must.Get(age.GenerateX25519Identity()).Recipient().String()}.Encrypt([]byte("other")))
+
+	for name, pair := range map[string][2]string{
+		"age, saved on Windows": {"\ufeff" + plain.Recipient().String() + "\r\n", "\ufeff# a comment\r\n" + plain.String() + " \r\n"},
+		"age with a passphrase": {plain.Recipient().String(), withPassphrase(plain.String())},
+		"post-quantum":          {hybrid.Recipient().String(), hybrid.String()},
+		"RSA":                   {line(large.Public()), encoded(ssh.MarshalPrivateKey(large, ""))},
+		"SSH with a passphrase": {line(edwards.Public()), encoded(ssh.MarshalPrivateKeyWithPassphrase(edwards, "", []byte("sesame")))},
+		"hardware":              {must.Get(tag.NewClassicRecipient(point)).String(), plugin.EncodeIdentity("token", hardware.Bytes())},
+	} {
+		t.Run(name, func(t *testing.T) {
+			owner := must.Get(ParseHolder("alice=" + file(t, pair[0])))
+			e := must.Get(keyshares.Envelope{Recipient: owner.Key}.Encrypt([]byte("share")))
+			h := Holder{Identity: NewIdentity(file(t, pair[1]), answering("sesame")), opened: map[string]opening{}}
+			own, others, err := h.Own([]Kept{{Envelope: foreign}, {Envelope: e}})
+			if err != nil || len(own) != 1 || len(others) != 1 || string(must.Get(h.Open(e))) != "share" {
+				t.Errorf("got %d own and %d other shares, %v", len(own), len(others), err)
+			}
+		})
+	}
+}
+
+func TestAWrongIdentityOrHolderIsExplainedAndNeverQuoted(t *testing.T) {
+	key := must.Get(age.GenerateX25519Identity())
+	check := func(err error, want string) {
+		t.Helper()
+		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), key.String()[20:40]) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+	for name, want := range map[string]string{
+		file(t, key.Recipient().String()):     "no private key",
+		file(t, key.String()[:60]):            "no private key",
+		file(t, withPassphrase(key.String())): "passphrase is wrong",
+		key.String():                          "not the name of a file",
+	} {
+		_, err := NewIdentity(name, answering("wrong")).Keys()
+		check(err, want)
+	}
+	for argument, want := range map[string]string{
+		key.String(): "no valid name", "alice=" + key.String(): "this is the private key",
+		"alice=" + file(t, key.String()): "this is the private key", "alice=missing.pub": "no such file",
+	} {
+		_, err := ParseHolder(argument)
+		check(err, want)
+	}
+}

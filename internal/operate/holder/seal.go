@@ -1,0 +1,45 @@
+package holder
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/operate/client"
+)
+
+// A node of an earlier release has no operations for holders, so these functions turn to its server's own API.
+
+func readSeal(ctx context.Context, n *client.Node, p messages.SealParameters) (messages.Seal, error) {
+	return client.Call[messages.Seal](ctx, n, operator.Seal, p, client.Options{})
+}
+
+func (r *Recipient) readSeal(ctx context.Context) (messages.Seal, error) {
+	seal, err := readSeal(ctx, r.Node, messages.SealParameters{Data: true})
+	if !isEarlierRelease(err) {
+		return seal, err
+	}
+	r.direct, err = r.Server(r.Status.APIAddr, nil)
+	if err != nil {
+		return seal, err
+	}
+	u, err := keyshares.ReadUnsealing(ctx, r.direct)
+	if err != nil {
+		return seal, hints.With(fmt.Errorf("the node's image is of an earlier release, and %w", err),
+			"run the command on a machine that is among the node's firewall.api_clients")
+	}
+	seal = messages.SealOf(u)
+	seal.DataProblem = "its image is of an earlier release"
+	return seal, nil
+}
+
+func (r *Recipient) unseal(ctx context.Context, p messages.UnsealParameters) (messages.Seal, error) {
+	if r.direct == nil {
+		return client.Call[messages.Seal](ctx, r.Node, operator.Unseal, p, client.Options{Expect: r.Status.Node})
+	}
+	u, err := keyshares.Unseal(ctx, r.direct, p.Secret, p.Migrate)
+	return messages.SealOf(u), err
+}

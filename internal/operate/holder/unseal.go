@@ -1,0 +1,216 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/operate/client"
+)
+
+// Unsealer gives a holder's share to the sealed members of a cluster.
+type Unsealer struct {
+	*Holder
+	Only     []*client.Node // empty: all members
+	NewNodes bool           // also use the machines that the active node's join block leads to
+	Migrate  bool
+	// Stays prepares the members that are unsealed too, for [Unsealer.Wait].
+	Stays bool
+
+	active *client.Node // nil: none
+}
+
+type member = client.Outcome[operator.NodeStatus]
+
+// Target is one member of the cluster.
+type Target struct {
+	Node   *client.Node
+	Status operator.NodeStatus
+	Err    error
+	// Recipient is nil unless the machine may get Shares.
+	Recipient *Recipient
+	Shares    Shares
+	Seal      messages.Seal
+	Notice    string // why the share could not be compared with the node's data
+}
+
+// Due reports whether the server is to get the shares now.
+func (t *Target) Due() bool { return t.Err == nil && t.Recipient != nil && t.Seal.Sealed }
+
+// Missing says who else is needed, as in "1 more of bob, carol".
+func Missing(t keyshares.Tally, r keyshares.Roster) string {
+	count := fmt.Sprintf("%d more", t.Required-t.Progress)
+	others := slices.DeleteFunc(r.Names(), func(name string) bool { return slices.Contains(t.Given, name) })
+	if len(others) == 0 {
+		return count
+	}
+	return count + " of " + strings.Join(others, ", ")
+}
+
+// Plan checks the members, and decrypts the shares that they require. It changes nothing.
+func (u *Unsealer) Plan(ctx context.Context) ([]*Target, error) {
+	members, err := u.members(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, n := range u.Only {
+		if !slices.ContainsFunc(members, func(m member) bool { return m.Node == n }) {
+			return nil, hints.With(fmt.Errorf("the context does not know %s", n.Address),
+				"check the address; add a new machine with imagebuild node context set, or pass --new-nodes")
+		}
+	}
+	var targets []*Target
+	for _, m := range members {
+		targets = append(targets, u.target(ctx, m))
+	}
+	return targets, ctx.Err()
+}
+
+// members returns the selected members, and notes the active one.
+func (u *Unsealer) members(ctx context.Context) ([]member, error) {
+	all, err := u.Session.Members(ctx)
+	if err != nil {
+		return nil, err
+	}
+	u.active = nil
+	if i := slices.IndexFunc(all, isActive); i >= 0 {
+		u.active = all[i].Node
+	}
+	if u.NewNodes && u.active != nil {
+		all = append(all, u.newcomers(ctx, all)...)
+	}
+	return slices.DeleteFunc(all, func(m member) bool { return len(u.Only) > 0 && !slices.Contains(u.Only, m.Node) }), nil
+}
+
+func isActive(m member) bool { return m.Err == nil && m.Result.Server.State == operator.ServerActive }
+
+// maxNewcomers is the most that a search in a cloud returns.
+const maxNewcomers = 32
+
+// newcomers returns the further machines that answer with a certificate of the cluster's CA.
+func (u *Unsealer) newcomers(ctx context.Context, known []member) []member {
+	seal, _ := readSeal(ctx, u.active, messages.SealParameters{Candidates: true}) // A failure finds none.
+	nodes, _ := u.Session.Nodes(seal.Candidates[:min(len(seal.Candidates), maxNewcomers)]...)
+	nodes = slices.DeleteFunc(nodes, func(n *client.Node) bool {
+		return slices.ContainsFunc(known, func(m member) bool { return m.Node == n })
+	})
+	return slices.DeleteFunc(client.Each(ctx, nodes, client.Status), func(found member) bool {
+		sameNode := func(m member) bool { return m.Result.NodeID == found.Result.NodeID }
+		return found.Err != nil || slices.ContainsFunc(known, sameNode)
+	})
+}
+
+func isUnsealed(s operator.NodeStatus) bool {
+	return slices.Contains([]string{operator.ServerActive, operator.ServerStandby, operator.ServerLeaderless}, s.Server.State)
+}
+
+func (u *Unsealer) target(ctx context.Context, m member) *Target {
+	t := &Target{Node: m.Node, Status: m.Result, Err: m.Err}
+	switch state := t.Status.Server.State; {
+	case t.Err != nil, isUnsealed(t.Status) && !u.Stays:
+	case state == operator.ServerSealed, isUnsealed(t.Status):
+		t.Err = u.prepare(ctx, t)
+	case !t.Status.GateOpen:
+		t.Err = errGateClosed
+	case state == operator.ServerUninitialized:
+		t.Err = hints.With(errors.New("the server has not begun to join the cluster yet"),
+			"it does so when another member is active: run the command again then, or pass --wait")
+	default:
+		t.Err = hints.With(fmt.Errorf("the server cannot take a share in the state %q", state), "imagebuild node status shows why")
+	}
+	return t
+}
+
+func (u *Unsealer) prepare(ctx context.Context, t *Target) error {
+	r, err := u.admit(ctx, t.Node)
+	if err != nil {
+		return err
+	}
+	t.Status = r.Status
+	t.Seal, err = r.readSeal(ctx)
+	if err != nil {
+		return err
+	}
+	if err := u.checkSeal(t.Seal); err != nil {
+		return err
+	}
+	data, err := u.required(ctx, t)
+	if err != nil {
+		return err
+	}
+	t.Shares, err = u.choose(t.Status.Cluster, data)
+	if err != nil {
+		return err
+	}
+	t.Recipient = r
+	return nil
+}
+
+func (u *Unsealer) checkSeal(s messages.Seal) error {
+	switch {
+	case s.Sealed && s.Migration && !u.Migrate:
+		return hints.With(errors.New("the server waits for a migration of its seal"), "pass --migrate if that is intended: docs/seals.md")
+	case s.Type != "shamir" && !u.Migrate && !s.Sealed:
+		return fmt.Errorf("the server unseals itself after a restart, with the seal %s", s.Type)
+	}
+	return nil // Recovery keys also undo vault operator seal.
+}
+
+// required returns which shares a server needs. One that joins has no data yet, and needs those of the active node.
+func (u *Unsealer) required(ctx context.Context, t *Target) (raftdata.Keys, error) {
+	seal := t.Seal
+	if joins := seal.Data.Digest == "" && seal.DataProblem == ""; joins {
+		if u.active == nil {
+			return raftdata.Keys{}, hints.With(errors.New("the server has no data, and the context knows no active node that it could join"),
+				"unseal the other members first, and run the command again")
+		}
+		var err error
+		seal, err = readSeal(ctx, u.active, messages.SealParameters{Data: true})
+		if isEarlierRelease(err) {
+			seal.DataProblem = "the active node's image is of an earlier release"
+		} else if err != nil {
+			return raftdata.Keys{}, fmt.Errorf("ask the active node which shares it requires: %w", err)
+		}
+	}
+	t.Notice = seal.DataProblem
+	return seal.Data, nil
+}
+
+// Give gives the shares to all servers that are due, at once. It updates the targets.
+func (u *Unsealer) Give(ctx context.Context, targets []*Target) {
+	var all sync.WaitGroup
+	for _, t := range targets {
+		if t.Recipient != nil {
+			u.remember(t.Recipient)
+		}
+		if t.Due() {
+			all.Go(func() { t.Err = t.give(ctx) })
+		}
+	}
+	all.Wait()
+}
+
+func (t *Target) give(ctx context.Context) error {
+	for _, share := range t.Shares.List {
+		seal, err := t.Recipient.unseal(ctx, messages.UnsealParameters{Share: share, Migrate: t.Seal.Migration})
+		if err != nil {
+			return err
+		}
+		if share.Holder != "" && seal.Sealed && !slices.Contains(seal.Tally.Given, share.Holder) {
+			seal.Tally.Given = append(seal.Tally.Given, share.Holder) // The server's own API knows no names.
+		}
+		t.Seal = seal
+		if !seal.Sealed {
+			break
+		}
+	}
+	return nil
+}

@@ -1,0 +1,167 @@
+package holder
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+)
+
+// maxAttempts is how often one start of a server gets the share. A server forgets all shares after a wrong one, and if
+// that is this holder's, the others could never succeed.
+const maxAttempts = 3
+
+// start is one start of a server, which one run of the gate precedes.
+type start struct {
+	operator.Node
+	gate time.Time
+}
+
+func startOf(s operator.NodeStatus) start {
+	if s.Gate == nil {
+		return start{Node: s.Node}
+	}
+	return start{s.Node, s.Gate.Time.UTC()}
+}
+
+// history is what has happened since one start.
+type history struct {
+	unsealed bool
+	attempts int
+	last     *Target // the last attempt that has succeeded
+}
+
+// vigil is one run of [Unsealer.Wait].
+type vigil struct {
+	*Unsealer
+	starts map[start]*history
+	keys   []string          // of the machines that the context knew when the plan was confirmed
+	said   map[string]string // the last sentence about each address
+}
+
+var (
+	errSealedOnPurpose = hints.With(errors.New("the server was sealed without a restart, perhaps on purpose, so it gets no share"),
+		"run the command again to unseal it")
+	errNewMachine = hints.With(errors.New("the context did not know this machine when the command began, so it gets no share"),
+		"run the command again to confirm it, or pass --new-nodes")
+	errGivenUp = hints.With(fmt.Errorf("the server has got the share %d times without success", maxAttempts),
+		"find out whose share is wrong, and run the command again")
+)
+
+// CheckStay returns why waiting would be in vain. It decrypts the share while its holder is still there to allow that.
+func (u *Unsealer) CheckStay(targets []*Target) error {
+	var refusal error
+	for _, t := range targets {
+		if t.Recipient != nil {
+			return nil
+		}
+		if t.Err != nil && (isUnsealed(t.Status) || t.Status.Server.State == operator.ServerSealed) {
+			refusal = fmt.Errorf("%s: %w", t.Node.Address, t.Err)
+		}
+	}
+	if refusal != nil || u.Given != nil && u.Given.plain != nil {
+		return refusal
+	}
+	all, _ := u.envelopes() // No server runs, so any of them may be required.
+	shares, err := u.openAll(all)
+	if err == nil && len(shares.List) == 0 {
+		return u.whyNone(all, "", raftdata.Keys{})
+	}
+	return err
+}
+
+// Wait gives the share to each server that starts, until the context ends. first are the targets after [Unsealer.Give].
+// It returns the last state that it has seen.
+func (u *Unsealer) Wait(ctx context.Context, first []*Target, pace time.Duration) []*Target {
+	u.Stays = false
+	u.AcceptChanged = false // That was about the machines of the plan.
+	v := vigil{u, map[start]*history{}, u.Session.Keys(), map[string]string{}}
+	v.note(first)
+	last := first
+	for range wait.Every(pace).Delayed().Attempts(ctx) {
+		members, err := u.members(ctx)
+		var targets []*Target
+		for _, m := range members {
+			targets = append(targets, v.consider(ctx, m))
+		}
+		u.Give(ctx, targets)
+		if err == nil && ctx.Err() == nil {
+			v.note(targets)
+			last = targets
+		}
+	}
+	return last
+}
+
+func (v *vigil) historyOf(s operator.NodeStatus) *history {
+	if v.starts[startOf(s)] == nil {
+		v.starts[startOf(s)] = &history{}
+	}
+	return v.starts[startOf(s)]
+}
+
+func (v *vigil) consider(ctx context.Context, m member) *Target {
+	if m.Err != nil || m.Result.Server.State != operator.ServerSealed {
+		return v.target(ctx, m)
+	}
+	past := v.historyOf(m.Result)
+	t := &Target{Node: m.Node, Status: m.Result}
+	if past.last != nil && !past.unsealed {
+		t.Shares = past.last.Shares
+		seal, err := readSeal(ctx, m.Node, messages.SealParameters{})
+		t.Seal = seal
+		if err != nil {
+			t.Seal = past.last.Seal
+		}
+		if !t.Seal.Sealed || t.Seal.Nonce == past.last.Seal.Nonce { // The server still has the share.
+			return t
+		}
+	}
+	switch {
+	case past.unsealed:
+		t.Err = errSealedOnPurpose
+	case past.attempts >= maxAttempts:
+		t.Err = errGivenUp
+	default:
+		t = v.target(ctx, m)
+	}
+	if t.Recipient != nil && !v.NewNodes && !slices.Contains(v.keys, t.Recipient.Key) {
+		t.Recipient = nil
+		t.Err = errNewMachine
+	}
+	return t
+}
+
+// note records a round, and reports what has changed.
+func (v *vigil) note(targets []*Target) {
+	for _, t := range targets {
+		past := v.historyOf(t.Status)
+		if t.Recipient != nil {
+			past.attempts++
+		}
+		if t.Due() {
+			past.last = t
+		}
+		sentence := "unsealed"
+		switch {
+		case t.Err != nil:
+			sentence = t.Err.Error()
+		case t.Seal.Sealed:
+			sentence = fmt.Sprintf("has %s, and needs %s", t.Shares, Missing(t.Seal.Tally, t.Shares.Roster))
+		}
+		if isUnsealed(t.Status) || t.Err == nil && !t.Seal.Sealed {
+			past.unsealed = true
+		}
+		if v.said[t.Node.Address] != sentence {
+			v.said[t.Node.Address] = sentence
+			v.say("%s: %s", t.Node.Address, sentence)
+		}
+	}
+}
