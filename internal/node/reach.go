@@ -115,7 +115,7 @@ func (b *Bootstrap) checkReach(at *hclfile.Block, egress *allowed) {
 	for sink, block := range b.sinks(at) {
 		if address := sink.Options["address"]; address != "" {
 			egress.url(block.Key("address"), address)
-		} else if sink.Type != "file" {
+		} else if sink.Type != "file" && sink.Type != SinkOnNode {
 			egress.neededBy(block.Start(), sink.Name(), "the networks of the sink")
 		}
 	}
