@@ -147,6 +147,7 @@ const shipUnit = "strongroom-ship.service"
 func renewNode(ctx context.Context, o configure.Options) error {
 	units := &agent.Systemd{}
 	defer units.Close()
+	defer configure.RefreshExpiry(ctx, o)
 	done, err := configure.Renew(ctx, o, func(ctx context.Context) error { return units.Reload(ctx, o.Server.Unit) })
 	if done.Logs {
 		err = errors.Join(err, units.Restart(ctx, shipUnit))

@@ -26,6 +26,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/discover"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
@@ -79,6 +80,7 @@ func runAgent(ctx context.Context) error {
 	}
 	units := &agent.Systemd{}
 	exporter := telemetry.NewExporter(telemetry.Build{Version: programVersion, Revision: revision()})
+	exporter.ExportShares(keyshares.Kept("/").List)
 	informOperators(ctx, exporter, serverAddr, session, log)
 	err = agent.Run(ctx, agent.Options{
 		Verify: func(ctx context.Context, stage control.Stage) (*report.Document, error) {
@@ -96,6 +98,7 @@ func runAgent(ctx context.Context) error {
 			return d, err
 		},
 		Watch:         func(ctx context.Context, l watch.Listener) { watch.Run(ctx, ownUnit, paths, l, log) },
+		Root:          "/",
 		Member:        member,
 		Session:       session,
 		Identity:      node.IdentityPath,

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/secretstore"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/node/render"
 )
 
@@ -103,7 +104,13 @@ func runSnapshot(ctx context.Context, id node.Identity, now bool, log *slog.Logg
 	if taker.Sinks, err = snapshot.OpenSinks(c.Sinks, references, metadata); err != nil {
 		return snapshot.Result{}, err
 	}
-	return taker.Run(ctx, now)
+	result, err := taker.Run(ctx, now)
+	if id.Auth == nil {
+		if err := agent.RecordSnapshotToken(ctx, source, expiry.SnapshotPath); err != nil {
+			log.Warn("cannot record when the token expires", "error", err)
+		}
+	}
+	return result, err
 }
 
 func printSnapshot(out io.Writer, r snapshot.Result) {

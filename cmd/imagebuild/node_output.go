@@ -34,27 +34,37 @@ func progressOf(c *cobra.Command, n *client.Node) func(string) {
 // other columns. The error names each node that has failed.
 func printOutcomes[R any](c *cobra.Command, format string, outcomes []client.Outcome[R], header []string,
 	row func(R) []string) error {
+	rows := [][]string{append([]string{"NODE"}, header...)}
+	for _, o := range outcomes {
+		if o.Err == nil {
+			rows = append(rows, append([]string{o.Node.Address}, row(o.Result)...))
+		}
+	}
+	var err error
+	if format == commandline.JSON {
+		err = commandline.WriteJSON(c.OutOrStdout(), outcomesDocument(outcomes))
+	} else if len(rows) > 1 {
+		err = printTable(c.OutOrStdout(), rows)
+	}
+	return errors.Join(err, failedNodes(outcomes))
+}
+
+// outcomesDocument is the JSON of a command that has asked several nodes.
+func outcomesDocument[R any](outcomes []client.Outcome[R]) map[string]any {
 	type entry struct {
 		Address string          `json:"address"`
 		Result  *R              `json:"result,omitempty"`
 		Error   *operator.Error `json:"error,omitempty"`
 	}
-	entries, rows := []entry{}, [][]string{append([]string{"NODE"}, header...)}
+	entries := []entry{}
 	for _, o := range outcomes {
 		if o.Err != nil {
 			entries = append(entries, entry{Address: o.Node.Address, Error: operator.ErrorOf(o.Err)})
 			continue
 		}
 		entries = append(entries, entry{Address: o.Node.Address, Result: &o.Result})
-		rows = append(rows, append([]string{o.Node.Address}, row(o.Result)...))
 	}
-	var err error
-	if format == commandline.JSON {
-		err = commandline.WriteJSON(c.OutOrStdout(), map[string]any{"nodes": entries})
-	} else if len(rows) > 1 {
-		err = printTable(c.OutOrStdout(), rows)
-	}
-	return errors.Join(err, failedNodes(outcomes))
+	return map[string]any{"nodes": entries}
 }
 
 // failedNodes returns an error that names each node that has failed, or nil.

@@ -10,49 +10,70 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 func newNodeStatusCommand() *cobra.Command {
 	var target nodeTarget
+	var wholeList bool
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show the state of the nodes and their servers",
 		Long: `status shows one line for each member of the cluster, and below the table whatever needs attention. It requires
 the role reader. It also works while the gate is closed, the server is down, or the cluster has no leader.
 
---format json adds the boot id, the units, the certificate's names, all disks and the list of members.
+That includes key shares that have not been fetched, and the certificates, CAs, tokens and waivers that expire
+soon. docs/expiry.md describes that list.
+
+--format json adds the boot id, the units, the certificate's names, all disks, the members and all end dates.
 
 The exit status is 1 if a node did not answer, and otherwise 0 whatever the state of the nodes is.`,
 		Example: `  imagebuild node status
+  imagebuild node status --expiry
   imagebuild node status --node 10.0.1.12 --format json`,
 		Args: noArguments,
 	}
 	target.register(c)
+	c.Flags().BoolVar(&wholeList, "expiry", false, "list everything that has an end date, and not only what expires soon")
 	format := formatFlag(c, textOrJSON)
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		outcomes, err := target.statuses(c)
 		if err != nil {
 			return err
 		}
-		header := []string{"ID", "GATE", "VERDICT", "SERVER", "RAFT", "INDEX", "VERSION", "CERTIFICATE", "DATA", "IMAGE"}
-		failures := printOutcomes(c, *format, outcomes, header, statusRow)
+		now := time.Now()
+		own := expiry.Judge(target.opened.Expiring(), now)
+		for i, o := range outcomes {
+			outcomes[i].Result.Expiry = o.Result.Expiring(now)
+		}
 		if *format == commandline.JSON {
-			return failures
+			document := outcomesDocument(outcomes)
+			document["context_expiry"] = own
+			return errors.Join(commandline.WriteJSON(c.OutOrStdout(), document), failedNodes(outcomes))
 		}
-		for _, o := range outcomes {
-			if findings := o.Result.Findings(time.Now()); o.Err == nil && len(findings) > 0 {
-				text := "\n" + o.Node.Address + ":\n"
-				for _, finding := range findings {
-					text += "  " + page.Printable(finding) + "\n"
-				}
-				_, err = fmt.Fprint(c.OutOrStdout(), text)
-			}
-		}
-		return errors.Join(err, failures)
+		return printNodeStatus(c, outcomes, newExpiryList(outcomes, own, now), wholeList)
 	}
 	return c
+}
+
+func printNodeStatus(c *cobra.Command, outcomes []client.Outcome[operator.NodeStatus], list expiryList, wholeList bool) error {
+	w := c.OutOrStdout()
+	header := []string{"ID", "GATE", "VERDICT", "SERVER", "RAFT", "INDEX", "VERSION", "CERTIFICATE", "DATA", "IMAGE"}
+	errs := []error{printOutcomes(c, commandline.Text, outcomes, header, statusRow)}
+	for _, o := range outcomes {
+		if o.Err == nil {
+			errs = append(errs, printStatusSection(w, o.Node.Address, o.Result.Findings(list.now)))
+		}
+	}
+	lines := list.due()
+	if wholeList {
+		errs = append(errs, list.printAll(w))
+	} else {
+		lines = append(lines, list.unknown()...)
+	}
+	errs = append(errs, printStatusSection(w, "Expiry", lines))
+	return errors.Join(errs...)
 }
 
 // statuses asks each selected node once.

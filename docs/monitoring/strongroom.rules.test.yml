@@ -632,3 +632,96 @@ tests:
             exp_annotations: {summary: "The server on n3 may get no more fixes (support: ended)", description: "Vulnerabilities of this release may stay open. The server keeps working. Upgrade it, or hostcheck if the state is unknown: docs/monitoring.md#old-images."}
           - exp_labels: {severity: warning, instance: n4, hostcheck_server_support: unknown}
             exp_annotations: {summary: "The server on n4 may get no more fixes (support: unknown)", description: "Vulnerabilities of this release may stay open. The server keeps working. Upgrade it, or hostcheck if the state is unknown: docs/monitoring.md#old-images."}
+
+  # A cluster gets one alert for each name, of the highest severity, which continues when the date passes.
+  - interval: 1m
+    input_series:
+      - {series: 'hostcheck_node_info{instance="n1", cluster="prod"}', values: '1x60'}
+      - {series: 'hostcheck_node_info{instance="n2", cluster="prod"}', values: '1x60'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="ca", name="tls.ca", state="warning"}', values: '9x19 stale'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="ca", name="tls.ca", state="critical"}', values: '_x20 9x19 stale'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="ca", name="tls.ca", state="expired"}', values: '_x40 9x20'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n2", kind="ca", name="tls.ca", state="warning"}', values: '9x60'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="certificate", name="tls.cert", state="ok"}', values: '9x60'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="software", name="image.packages", state="expired"}', values: '9x60'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="token", name="shares/provisioner", state="expired"}', values: '9x60'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n3", kind="certificate", name="tls.cert", state="expired"}', values: '9x60'}
+    promql_expr_test:
+      - expr: sum(cluster:hostcheck_expiry_due:count)
+        eval_time: 1m
+        exp_samples: [{labels: '{}', value: 3}]
+    alert_rule_test:
+      - {alertname: StrongroomExpiresSoon, eval_time: 14m}
+      - alertname: StrongroomExpiresSoon
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: prod, kind: ca, name: tls.ca}
+            exp_annotations: {summary: "tls.ca of prod expires soon, or its renewal is overdue", description: "imagebuild node status shows the nodes, the date and the remedy: docs/runbooks.md#something-expires."}
+      - {alertname: StrongroomExpiresSoon, eval_time: 30m}
+      - alertname: StrongroomExpiryCritical
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: n3, kind: certificate, name: tls.cert}
+            exp_annotations: {summary: "tls.cert of n3 is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: docs/runbooks.md#something-expires."}
+      - alertname: StrongroomExpiryCritical
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: n3, kind: certificate, name: tls.cert}
+            exp_annotations: {summary: "tls.cert of n3 is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: docs/runbooks.md#something-expires."}
+          - exp_labels: {severity: critical, cluster: prod, kind: ca, name: tls.ca}
+            exp_annotations: {summary: "tls.ca of prod is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: docs/runbooks.md#something-expires."}
+      - alertname: StrongroomExpiryCritical
+        eval_time: 41m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: n3, kind: certificate, name: tls.cert}
+            exp_annotations: {summary: "tls.cert of n3 is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: docs/runbooks.md#something-expires."}
+          - exp_labels: {severity: critical, cluster: prod, kind: ca, name: tls.ca}
+            exp_annotations: {summary: "tls.ca of prod is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: docs/runbooks.md#something-expires."}
+
+  # The older alerts yield on a node whose list knows the date.
+  - interval: 1m
+    input_series:
+      - {series: 'hostcheck_waiver_expiry_timestamp_seconds{instance="n1", check="ssh-absent"}', values: '9000x20'}
+      - {series: 'hostcheck_tls_expiry_timestamp_seconds{instance="n1"}', values: '9000x20'}
+      - {series: 'hostcheck_role_ca_expiry_timestamp_seconds{instance="n1"}', values: '9000x20'}
+      - {series: 'hostcheck_operator_ca_expiry_timestamp_seconds{instance="n1"}', values: '9000x20'}
+      - {series: 'vault_core_license_expiration_time_epoch{instance="n1"}', values: '9000x20'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="waiver", name="waiver/ssh-absent", state="critical"}', values: '9000x20'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="certificate", name="tls.cert", state="critical"}', values: '9000x20'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="ca", name="role/admins", state="critical"}', values: '9000x20'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="ca", name="operator.ca", state="critical"}', values: '9000x20'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="license", name="license.key", state="critical"}', values: '9000x20'}
+      - {series: 'vault_core_license_expiration_time_epoch{instance="n2"}', values: '9000x20'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n2", kind="license", name="license.key", state="unknown"}', values: '0x20'}
+    alert_rule_test:
+      - {alertname: StrongroomWaiverEnds, eval_time: 15m}
+      - {alertname: StrongroomCertificateEnds, eval_time: 15m}
+      - {alertname: StrongroomRoleCAEnds, eval_time: 15m}
+      - {alertname: StrongroomOperatorCAEnds, eval_time: 15m}
+      - alertname: StrongroomLicenseEnds
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n2}
+            exp_annotations: {summary: "The licence of Vault Enterprise on n2 expires within a month, or has expired", description: "Releases that were built after the expiry date do not start. After the termination date, no server can be unsealed."}
+
+  # An unreadable fallback, a secret whose date no node can know, and two shares of which one is fetched.
+  - interval: 1m
+    input_series:
+      - {series: 'hostcheck_gate_open{instance="n1"}', values: '1x200'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="certificate", name="tls.fallback.cert", state="unknown"}', values: '0x200'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="secret", name="seal.client_secret", state="unknown"}', values: '0x200'}
+      - {series: 'hostcheck_shares_outstanding{instance="n1", owner="alice", kind="unseal"}', values: '1x30 stale'}
+      - {series: 'hostcheck_shares_outstanding{instance="n1", owner="bob", kind="unseal"}', values: '1x200'}
+    alert_rule_test:
+      - {alertname: StrongroomExpiryUnknown, eval_time: 2h}
+      - alertname: StrongroomExpiryUnknown
+        eval_time: 181m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1, name: tls.fallback.cert}
+            exp_annotations: {summary: "The date of tls.fallback.cert on n1 is unknown", description: "The node cannot read it. A fallback like that would fail when it is needed. imagebuild node status --expiry shows the reason."}
+      - {alertname: StrongroomSharesOutstanding, eval_time: 59m}
+      - alertname: StrongroomSharesOutstanding
+        eval_time: 61m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1, owner: bob, kind: unseal}
+            exp_annotations: {summary: "bob has not fetched a secret (unseal) from n1", description: "This node may have the only copy, so do not replace it. The owner runs imagebuild shares fetch: docs/key-holders.md."}

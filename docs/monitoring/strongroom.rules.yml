@@ -78,13 +78,17 @@ groups:
           summary: "The agent of {{ $labels.instance }} is not reporting"
           description: "The agent is unreachable, or has not verified its node for five minutes."
       - alert: StrongroomWaiverEnds
-        expr: hostcheck_waiver_expiry_timestamp_seconds - time() < 14 * 86400
+        expr: >-
+          hostcheck_waiver_expiry_timestamp_seconds - time() < 14 * 86400
+          unless on (instance, check) label_replace(hostcheck_expiry_timestamp_seconds{kind="waiver"}, "check", "$1", "name", "waiver/(.+)")
         labels: {severity: warning}
         annotations:
           summary: "The waiver for {{ $labels.check }} expires within two weeks, or has expired"
           description: "After that date the control fails and no new node can join. Members keep serving. A waiver is part of the image, so bake a new image."
       - alert: StrongroomCertificateEnds
-        expr: hostcheck_tls_expiry_timestamp_seconds - time() < 14 * 86400
+        expr: >-
+          hostcheck_tls_expiry_timestamp_seconds - time() < 14 * 86400
+          unless on (instance) hostcheck_expiry_timestamp_seconds{name="tls.cert", state!="unknown"}
         labels: {severity: warning}
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within two weeks"
@@ -96,7 +100,9 @@ groups:
           summary: "The login role {{ $labels.role }} lacks a CA that {{ $labels.instance }} uses"
           description: "Certificates of that CA cannot log in with this role. Add the CA with imagebuild roles trust before you use it: docs/runbooks.md#new-ca."
       - alert: StrongroomRoleCAEnds
-        expr: hostcheck_role_ca_expiry_timestamp_seconds - time() < 30 * 86400
+        expr: >-
+          hostcheck_role_ca_expiry_timestamp_seconds - time() < 30 * 86400
+          unless on (instance) hostcheck_expiry_timestamp_seconds{name=~"role/.+", state!="unknown"}
         labels: {severity: warning}
         annotations:
           summary: "A CA of the login role {{ $labels.role }} expires within 30 days, or has expired"
@@ -129,11 +135,59 @@ groups:
           description: "Vulnerabilities of this release may stay open. The server keeps working. Upgrade it, or hostcheck if the state is unknown: docs/monitoring.md#old-images."
       - alert: StrongroomLicenseEnds
         # Vault Enterprise alone has this figure, among the server's own metrics.
-        expr: vault_core_license_expiration_time_epoch - time() < 30 * 86400
+        expr: >-
+          vault_core_license_expiration_time_epoch - time() < 30 * 86400
+          unless on (instance) hostcheck_expiry_timestamp_seconds{kind="license", state!="unknown"}
         labels: {severity: warning}
         annotations:
           summary: "The licence of Vault Enterprise on {{ $labels.instance }} expires within a month, or has expired"
           description: "Releases that were built after the expiry date do not start. After the termination date, no server can be unsealed."
+
+  # The nodes decide what is due, because that depends on each lifetime: docs/expiry.md. The older alerts for single dates
+  # yield to these. Software and unfetched tokens have alerts of their own.
+  - name: strongroom-expiry
+    rules:
+      - record: cluster:hostcheck_expiry_due:count
+        # A node without a cluster counts for itself.
+        expr: >-
+          count by (cluster, kind, name, state) (
+            hostcheck_expiry_timestamp_seconds{state=~"warning|critical|expired", kind!="software", name!~"shares/.+"}
+            * on (instance) group_left (cluster) hostcheck_node_info)
+          or count by (instance, kind, name, state) (
+            hostcheck_expiry_timestamp_seconds{state=~"warning|critical|expired", kind!="software", name!~"shares/.+"}
+            unless on (instance) hostcheck_node_info)
+      - alert: StrongroomExpiresSoon
+        expr: >-
+          sum without (state) (cluster:hostcheck_expiry_due:count{state="warning"})
+          unless ignoring (state) cluster:hostcheck_expiry_due:count{state!="warning"}
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.name }} of {{ or $labels.cluster $labels.instance }} expires soon, or its renewal is overdue"
+          description: "imagebuild node status shows the nodes, the date and the remedy: docs/runbooks.md#something-expires."
+      - alert: StrongroomExpiryCritical
+        expr: sum without (state) (cluster:hostcheck_expiry_due:count{state!="warning"})
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.name }} of {{ or $labels.cluster $labels.instance }} is about to expire, or has expired"
+          description: "imagebuild node status shows the nodes, the date and the remedy: docs/runbooks.md#something-expires."
+      - alert: StrongroomExpiryUnknown
+        expr: >-
+          count by (instance, name) (hostcheck_expiry_timestamp_seconds{kind="certificate", state="unknown"})
+          and on (instance) hostcheck_gate_open == 1
+        for: 3h
+        labels: {severity: warning}
+        annotations:
+          summary: "The date of {{ $labels.name }} on {{ $labels.instance }} is unknown"
+          description: "The node cannot read it. A fallback like that would fail when it is needed. imagebuild node status --expiry shows the reason."
+      - alert: StrongroomSharesOutstanding
+        expr: hostcheck_shares_outstanding > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.owner }} has not fetched a secret ({{ $labels.kind }}) from {{ $labels.instance }}"
+          description: "This node may have the only copy, so do not replace it. The owner runs imagebuild shares fetch: docs/key-holders.md."
 
   # The audit partition has its alert in the next group. It and /var have no forecast, because rotation frees them again and again.
   - name: strongroom-disks
@@ -226,7 +280,9 @@ groups:
           summary: "The operator's API of {{ $labels.instance }} has refused a request: {{ $labels.result }}"
           description: "imagebuild node logs hostcheck-operator shows the client and its address. If nobody expected this, revoke the certificate or narrow operator.clients."
       - alert: StrongroomOperatorCAEnds
-        expr: hostcheck_operator_ca_expiry_timestamp_seconds - time() < 30 * 86400
+        expr: >-
+          hostcheck_operator_ca_expiry_timestamp_seconds - time() < 30 * 86400
+          unless on (instance) hostcheck_expiry_timestamp_seconds{name="operator.ca", state!="unknown"}
         for: 10m
         labels: {severity: warning}
         annotations:

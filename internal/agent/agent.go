@@ -70,6 +70,7 @@ type Options struct {
 	ShipsLogs   bool   // the image ships the journal
 	RootTokens  string // counters file of hostcheck audit-watch; empty: not exported
 	ServerAddr  string // URL of the local server's API
+	Root        string // of the files with end dates, "/" on a node; empty: there is no list of what expires
 	Interval    time.Duration
 	// Refused reads the firewall's counter of refused outbound packets; nil: not exported.
 	Refused func() (packets uint64, known bool)
@@ -114,6 +115,7 @@ type Agent struct {
 	access         telemetry.Access
 	verifyRequests chan chan *report.Document // requests of the joiner to verify the host now
 	driftStop      driftStop
+	dates          dates
 	announcements
 	tasks    sync.WaitGroup
 	lastTick atomic.Int64
@@ -127,6 +129,9 @@ func Run(ctx context.Context, o Options) error {
 	}
 	a.material = newRenewable(o.TLS, o.Credentials, o.Log, o.Exporter.SetTLSExpiry)
 	o.Exporter.SetStorage(newStorage(o.Server, o.Log).read)
+	if o.Root != "" {
+		o.Exporter.SetExpiring(a.expiring)
+	}
 	listener, err := net.Listen("tcp", o.Listen)
 	if err != nil {
 		return fmt.Errorf("cannot serve telemetry: %w", err)
@@ -147,6 +152,7 @@ func Run(ctx context.Context, o Options) error {
 	a.listen(working)
 	a.tasks.Go(func() { a.watchRelease(working, probe) })
 	a.tasks.Go(func() { a.watchRoles(working) })
+	a.tasks.Go(func() { a.watchToken(working) })
 	a.tasks.Go(func() { a.revealServer(working, probe) })
 	err = a.loop(working, served)
 	stop()

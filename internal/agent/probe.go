@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -28,6 +29,7 @@ type serverProbe struct {
 	checked time.Time
 	health  telemetry.Health
 	version string // of the server; empty: unknown
+	license string // when it expires; empty: unknown
 	err     error
 	trouble once
 }
@@ -53,6 +55,7 @@ func (p *serverProbe) check(ctx context.Context) (telemetry.Health, error) {
 	}
 	p.checked, p.health, p.err = time.Now(), serverHealth(response), nil
 	p.version = response.Version
+	p.license = cmp.Or(response.License.ExpiryTime, p.license)
 	reason := ""
 	if err != nil {
 		reason = err.Error()
@@ -70,6 +73,14 @@ func (p *serverProbe) release(ctx context.Context) string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.version
+}
+
+// licenseEnd returns the last date that the server has reported for its licence, or zero.
+func (p *serverProbe) licenseEnd() time.Time {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	end, _ := time.Parse(time.RFC3339, p.license)
+	return end
 }
 
 func serverHealth(h vault.Health) telemetry.Health {

@@ -15,7 +15,9 @@ func (a *Agent) watchRelease(ctx context.Context, probe *serverProbe) {
 	tick := time.NewTicker(a.Interval)
 	defer tick.Stop()
 	for {
-		a.Exporter.SetPackagesDate(packagedate.Read("/"))
+		packages := packagedate.Read("/")
+		a.Exporter.SetPackagesDate(packages)
+		a.dates.update(func() { a.dates.packages = packages })
 		a.exportRelease(ctx, probe)
 		select {
 		case <-ctx.Done():
@@ -28,12 +30,15 @@ func (a *Agent) watchRelease(ctx context.Context, probe *serverProbe) {
 // exportRelease exports the server's release, and warns about one that is newer than this hostcheck: it may have changed what a node relies on.
 func (a *Agent) exportRelease(ctx context.Context, probe *serverProbe) {
 	version := probe.release(ctx)
+	license := probe.licenseEnd()
+	a.dates.update(func() { a.dates.license = license })
 	v, ok := release.Parse(version)
 	if !ok {
 		return // redacted, or the server does not respond
 	}
 	known, until := release.Covered(a.Server.ID, v)
 	support, ends := supportOf(a.Server.ID, version, time.Now())
+	a.dates.update(func() { a.dates.support = ends })
 	a.Exporter.SetServer(telemetry.Server{Version: version, Known: known, Support: support, SupportEnds: ends})
 	if a.newServer.changed(version) && !known {
 		a.Log.WarnContext(ctx, a.Server.Name+" is newer than this hostcheck knows: check its release notes", "version", version, "known_until", until)

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
-	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
+	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -59,8 +59,18 @@ func (a *Agent) readRoles(ctx context.Context) (_ []roles.State, read int, _ err
 	if err != nil {
 		return nil, 0, err
 	}
-	// Both were checked when the material was read.
-	cas, _ := certificates.Parse(m.ca)
-	chain, _ := x509.ParseCertificates(slices.Concat(m.cert.Certificate...))
+	chain, cas := m.certificates()
+	a.dates.update(func() { a.dates.roles = roleDates(all.Ours, chain) })
 	return all.States(cas, chain, time.Now()), len(all.Ours) + len(all.Others), nil
+}
+
+// roleDates lists the CAs of the login roles. It never returns nil. People usually have certificates from the node's CA
+// if a role contains it, so that CA counts until the nodes have left it.
+func roleDates(all []roles.Role, chain []*x509.Certificate) []expiry.Entry {
+	entries := []expiry.Entry{}
+	for _, r := range all {
+		e := expiry.Entry{Name: "role/" + r.Name, Remedy: "add the new CA with `imagebuild roles trust`: docs/runbooks.md#new-ca"}
+		entries = append(entries, e.Bundle(r.CAs, chain)...)
+	}
+	return entries
 }

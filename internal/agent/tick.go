@@ -25,6 +25,9 @@ func (a *Agent) tick(ctx context.Context) time.Duration {
 			a.Log.ErrorContext(ctx, "cannot query systemd", "error", err)
 		}
 	}
+	if serverErr == nil {
+		a.noteServerStart(server)
+	}
 	last, fresh, err := a.gate.read()
 	if err != nil {
 		a.Log.ErrorContext(ctx, "cannot read the gate's report", "error", err)

@@ -20,6 +20,7 @@ type Unit struct {
 	Active   string // active, reloading, inactive, failed, activating, deactivating
 	Requires []string
 	After    []string
+	Started  uint64 // differs for each start
 }
 
 func (u Unit) runnable() bool { return u.Load == "loaded" }
@@ -43,7 +44,7 @@ type Systemd struct {
 
 // State reads a unit's properties.
 func (s *Systemd) State(ctx context.Context, name string) (Unit, error) {
-	properties, err := s.properties(ctx, name, "LoadState", "ActiveState", "Requires", "After")
+	properties, err := s.properties(ctx, name, "LoadState", "ActiveState", "Requires", "After", "InactiveExitTimestampMonotonic")
 	if err != nil {
 		return Unit{}, err
 	}
@@ -52,6 +53,7 @@ func (s *Systemd) State(ctx context.Context, name string) (Unit, error) {
 	u.Active, _ = properties["ActiveState"].(string)
 	u.Requires, _ = properties["Requires"].([]string)
 	u.After, _ = properties["After"].([]string)
+	u.Started, _ = properties["InactiveExitTimestampMonotonic"].(uint64)
 	return u, nil
 }
 

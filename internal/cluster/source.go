@@ -49,6 +49,11 @@ func (s *Source) Standing(ctx context.Context) (Standing, error) {
 	return out, nil
 }
 
+// Read sends a GET request with the token for snapshots.
+func (s *Source) Read(ctx context.Context, path string, out any) error {
+	return s.server.Read(ctx, path, s.session.Reveal(), out)
+}
+
 // Open starts a snapshot. Only its content shows whether the archive is complete: a server that fails half-way has sent status 200 before.
 func (s *Source) Open(ctx context.Context) (io.ReadCloser, error) {
 	const path = "sys/storage/raft/snapshot"

@@ -34,11 +34,16 @@ func parseErrors(body []byte) string {
 	return strings.Join(strings.Fields(strings.Join(response.Errors, "; ")), " ")
 }
 
+const invalidToken = "permission denied: the token has expired, was revoked or belongs to another cluster"
+
+// InvalidToken reports whether the server has said that it does not know the request's token. OpenBao never says so.
+func InvalidToken(err error) bool { return err != nil && Reason(err) == invalidToken }
+
 // explainDenied names the cause of a request that was denied with its token. Only Vault tells an invalid token from one without the policy.
 func explainDenied(text string) string {
 	switch {
 	case strings.Contains(text, "invalid token"):
-		return "permission denied: the token has expired, was revoked or belongs to another cluster"
+		return invalidToken
 	case strings.HasSuffix(text, "permission denied"):
 		return "permission denied: the token's policies do not allow this, or it has expired"
 	}

@@ -22,6 +22,10 @@ type Health struct {
 	ClusterID           string `json:"cluster_id"`
 	RemovedFromCluster  bool   `json:"removed_from_cluster"`  // see [Removed]
 	HAConnectionHealthy *bool  `json:"ha_connection_healthy"` // of a standby to the active node; nil: not reported
+	// License is reported only by Vault Enterprise.
+	License struct {
+		ExpiryTime string `json:"expiry_time"`
+	} `json:"license,omitzero"`
 }
 
 // UnmarshalJSON refuses an object without initialized, sealed and standby: it would look like an active node.
@@ -68,6 +72,8 @@ type SealStatus struct {
 	Sealed             bool   `json:"sealed"`
 	RemovedFromCluster bool   `json:"removed_from_cluster"`
 	Migration          bool   `json:"migration"` // the seal is being changed, and the active node has not done so yet
+	Progress           int    `json:"progress"`  // the number of shares that a sealed server has
+	Threshold          int    `json:"t"`
 }
 
 // SealStatus requests sys/seal-status, which needs no token.

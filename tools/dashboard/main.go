@@ -121,6 +121,11 @@ func build() (dashboard.Dashboard, error) {
 			query(`topk(5, `+here(`hostcheck_database_size_bytes{job="$job"}`)+`)`, "{{instance}}")))
 
 	d = d.WithRow(dashboard.NewRowBuilder("Expiry")).
+		WithPanel(days("Needs attention", "Time left for whatever expires soon, or is overdue for its renewal.",
+			`min by (name) (`+here(`hostcheck_expiry_timestamp_seconds{job="$job", state=~"warning|critical|expired"}`)+`) - time()`, "{{name}}").
+			NoValue("Nothing")).
+		WithPanel(days("CAs", "Days until they expire, for the next ten.",
+			`bottomk(10, min by (name) (`+here(`hostcheck_expiry_timestamp_seconds{job="$job", kind="ca", state!="unknown"}`)+`) - time())`, "{{name}}")).
 		WithPanel(days("Certificates", "Days until they expire, for the next ten.",
 			`bottomk(10, (`+here(`hostcheck_tls_expiry_timestamp_seconds{job="$job"}`)+`) - time())`, "{{instance}} {{certificate}}")).
 		WithPanel(days("Waivers", "Days until the waiver of a control expires, for the next ten.",

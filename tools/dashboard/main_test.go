@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/testkit/promtest"
 )
 
@@ -105,6 +106,9 @@ func TestPanelsHaveData(t *testing.T) {
 	e := telemetry.NewExporter(telemetry.Build{Version: "v1", Revision: "c0ffee"})
 	e.SetGate(true)
 	e.SetNode(telemetry.Node{ID: "i-1", Cluster: "prod", Seal: "transit"})
+	e.SetExpiring(func() []expiry.Entry {
+		return []expiry.Entry{{Kind: expiry.CA, Name: "tls.ca", State: expiry.Warning, Expires: time.Now().Add(expiry.Day)}}
+	})
 	e.SetTLSExpiry("node", time.Now().Add(time.Hour))
 	e.SetJoin(telemetry.Join{State: "ready", States: []string{"prove", "ready"}})
 	e.SetSnapshots(telemetry.Snapshots{At: time.Now(), Active: true, Sinks: []telemetry.SnapshotsOf{{Sink: "file:/backup", Archive: "a", Taken: time.Now()}}})

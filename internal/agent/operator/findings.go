@@ -26,6 +26,10 @@ func (s NodeStatus) Findings(now time.Time) []string {
 	} else if s.Verdict != nil && len(s.Verdict.Failing) > 0 {
 		add("these must controls do not pass: %s", firstOf(s.Verdict.Failing))
 	}
+	if s.Server.Unseal != nil {
+		out = append(out, s.Server.Unseal.finding())
+	}
+	out = append(out, s.Shares.findings()...)
 	if s.Slots != nil {
 		out = append(out, s.Slots.findings()...)
 	}
@@ -58,6 +62,28 @@ func (s NodeStatus) Findings(now time.Time) []string {
 	}
 	for _, p := range s.Problems {
 		add("a part of the status is missing: %s", p)
+	}
+	return out
+}
+
+func (u UnsealStatus) finding() string {
+	remedy := "key holders give theirs with `imagebuild unseal`"
+	if u.Migration {
+		remedy = "its seal is being changed, see docs/seals.md"
+	}
+	return fmt.Sprintf("the server is sealed, and has %d of %d shares: %s", u.Progress, u.Required, remedy)
+}
+
+func (s SharesStatus) findings() (out []string) {
+	for _, o := range s.Outstanding {
+		out = append(out, fmt.Sprintf("%s (%s) has not been fetched", o.Description, o.ID))
+	}
+	if len(out) > 0 {
+		out = append(out, "keep this node until each owner has run `imagebuild shares fetch`: docs/key-holders.md")
+	}
+	for _, c := range s.Ceremonies {
+		out = append(out, fmt.Sprintf("a %s is in the stage %s, with %d of %d shares: see `imagebuild %[1]s status`",
+			c.Purpose, c.Stage, c.Progress, c.Required))
 	}
 	return out
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
+	"github.com/strongroom/strongroom/internal/node/expiry"
 )
 
 // NodeStatus is the result of the operation [Status]. A part that could not be read is absent, and Problems says why.
@@ -31,6 +32,9 @@ type NodeStatus struct {
 	Join        *JoinStatus  `json:"join,omitempty"`
 	Members     *Members     `json:"members,omitempty"`
 	Slots       *Slots       `json:"slots,omitempty"`
+	// Expiry lists everything with an end date. Nodes of earlier releases report neither it nor Shares.
+	Expiry []expiry.Entry `json:"expiry,omitempty"`
+	Shares SharesStatus   `json:"shares,omitzero"`
 
 	// Notices describe what an operation has left in effect, such as a mode for one start of the server.
 	Notices  []string `json:"notices,omitempty"`
@@ -95,6 +99,53 @@ type ServerStatus struct {
 	Leader         string `json:"leader,omitempty"` // the URL of its API
 	CommittedIndex uint64 `json:"committed_index,omitempty"`
 	AppliedIndex   uint64 `json:"applied_index,omitempty"`
+	// Unseal is set while the server waits for key holders.
+	Unseal *UnsealStatus `json:"unseal,omitempty"`
+}
+
+// UnsealStatus counts the shares that a sealed server has been given.
+type UnsealStatus struct {
+	Progress int `json:"progress"`
+	Required int `json:"required"`
+	// Migration means that the shares are for a change of the seal.
+	Migration bool `json:"migration,omitempty"`
+}
+
+// SharesStatus is what waits for key holders on a node.
+type SharesStatus struct {
+	Outstanding []OutstandingShare `json:"outstanding,omitempty"`
+	Ceremonies  []CeremonyStatus   `json:"ceremonies,omitempty"`
+}
+
+// OutstandingShare is an encrypted share or token that its owner has not fetched.
+type OutstandingShare struct {
+	ID          string    `json:"id"`
+	Owner       string    `json:"owner"`
+	Kind        string    `json:"kind"`
+	Description string    `json:"description"`
+	Made        time.Time `json:"made,omitzero"`
+}
+
+// CeremonyStatus is a rekey, or the generation of a root token, that has not finished.
+type CeremonyStatus struct {
+	Purpose  string    `json:"purpose"` // the name of its command
+	Stage    string    `json:"stage"`
+	By       string    `json:"started_by,omitempty"`
+	Started  time.Time `json:"started,omitzero"`
+	Progress int       `json:"progress"`
+	Required int       `json:"required"`
+}
+
+// Expiring returns the node's list as of the caller's clock. If the node has sent none, an entry says so.
+func (s NodeStatus) Expiring(now time.Time) []expiry.Entry {
+	if len(s.Expiry) > 0 {
+		return expiry.Judge(s.Expiry, now)
+	}
+	return []expiry.Entry{{
+		Kind: expiry.Other, Name: "node", State: expiry.Unknown,
+		Unknown: "the node has sent no list: its image is from an earlier release, or its agent is not running",
+		Remedy:  "roll out a current image, or read `imagebuild node logs hostcheck`",
+	}}
 }
 
 // Validity describes the node's certificate.

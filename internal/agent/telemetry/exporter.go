@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/boottime"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/node/expiry"
 )
 
 // Build identifies the running hostcheck.
@@ -39,7 +40,8 @@ type Exporter struct {
 	duration  prometheus.Histogram
 	drift     *drift
 	watched   watched
-	expiry    expiry
+	expiry    tlsDates
+	expiring  atomic.Pointer[func() []expiry.Entry]
 	runs      atomic.Uint64 // verifications by this agent
 	changed   chan struct{} // wakes Push
 	build     Build
@@ -128,7 +130,7 @@ func (e *Exporter) Describe(ch chan<- *prometheus.Desc) {
 	report.Metrics{}.Describe(ch)
 	for _, d := range []*prometheus.Desc{
 		gateOpen, buildInfo, retireState, nodeInfo, serverInfo, serverSupport, supportEnd, packagesDate, tlsExpiry,
-		bootPhase, bootWait,
+		bootPhase, bootWait, expiryDate,
 	} {
 		ch <- d
 	}
@@ -150,6 +152,7 @@ func (e *Exporter) Collect(ch chan<- prometheus.Metric) {
 		s.collect(ch)
 	}
 	e.collectPackages(ch)
+	e.collectExpiring(ch)
 	if b := e.boot.Load(); b != nil {
 		collectBoot(b, ch)
 	}

@@ -39,13 +39,13 @@ func (e *Exporter) withNode(d *report.Document) *report.Document {
 // SetTLSExpiry sets when a certificate expires: "node" is the node's own, "ca" the CA certificate that expires first.
 func (e *Exporter) SetTLSExpiry(name string, notAfter time.Time) { e.expiry.set(name, notAfter) }
 
-// expiry is when each certificate expires.
-type expiry struct {
+// tlsDates is when each certificate expires.
+type tlsDates struct {
 	mu    sync.Mutex
 	times map[string]time.Time
 }
 
-func (e *expiry) set(name string, t time.Time) {
+func (e *tlsDates) set(name string, t time.Time) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.times == nil {
@@ -54,7 +54,7 @@ func (e *expiry) set(name string, t time.Time) {
 	e.times[name] = t
 }
 
-func (e *expiry) all() map[string]time.Time {
+func (e *tlsDates) all() map[string]time.Time {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return maps.Clone(e.times)

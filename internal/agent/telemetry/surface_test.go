@@ -31,6 +31,8 @@ func everything() *telemetry.Exporter {
 	e.SetRootTokens(&telemetry.RootTokens{Watched: time.Now(), Last: time.Now()})
 	e.SetShipping(&telemetry.Shipping{Newest: time.Now(), Shipped: time.Now()})
 	e.SetStorage(everyDisk)
+	e.SetExpiring(someDates)
+	e.ExportShares(someShares)
 	e.SetRefused(3, true)
 	e.ExportOperator("testdata/operator-counters.json")
 	e.SetRoles(telemetry.Roles{Readable: true, States: []roles.State{{Role: "admins", Expires: time.Now()}}})

@@ -8,6 +8,7 @@ package pgpkey
 import (
 	"encoding/binary"
 	"errors"
+	"slices"
 	"time"
 )
 
@@ -32,30 +33,67 @@ const (
 
 var errNotPGP = errors.New("not an OpenPGP public key in binary form")
 
-// CheckEncrypts returns an error if one cannot encrypt to an OpenPGP key.
-func CheckEncrypts(key []byte, now time.Time) error {
+// parse returns the primary key, followed by its subkeys.
+func parse(key []byte) ([]pgpKey, error) {
 	var keys []pgpKey
 	for len(key) > 0 {
 		tag, body, rest, ok := pgpPacket(key)
 		if !ok {
-			return errNotPGP
+			return nil, errNotPGP
 		}
 		key = rest
 		switch tag {
 		case pgpPublicKey, pgpPublicSubkey:
 			if len(body) < 6 || (tag == pgpPublicKey) != (len(keys) == 0) {
-				return errNotPGP // or more than one key
+				return nil, errNotPGP // or more than one key
 			}
 			keys = append(keys, pgpKey{algorithm: body[5], created: time.Unix(int64(binary.BigEndian.Uint32(body[1:])), 0)})
 		case pgpSignature:
 			if len(keys) == 0 || !keys[len(keys)-1].signed(&keys[0], body) {
-				return errNotPGP
+				return nil, errNotPGP
 			}
 		}
 	}
 	if len(keys) == 0 {
-		return errNotPGP
+		return nil, errNotPGP
 	}
+	return keys, nil
+}
+
+// Expires returns when one can no longer encrypt to a key. It is zero for a key without an end, and for an unusable one.
+func Expires(key []byte) time.Time {
+	keys, err := parse(key)
+	if err != nil {
+		return time.Time{}
+	}
+	var ends []time.Time
+	for _, k := range keys {
+		if k.life != 0 {
+			ends = append(ends, k.created.Add(time.Duration(k.life)*time.Second))
+		}
+	}
+	slices.SortFunc(ends, time.Time.Compare)
+	for _, end := range slices.Backward(ends) {
+		if checkAt(keys, end.Add(time.Second)) == nil {
+			break
+		}
+		if checkAt(keys, end) == nil {
+			return end
+		}
+	}
+	return time.Time{}
+}
+
+// CheckEncrypts returns an error if one cannot encrypt to an OpenPGP key.
+func CheckEncrypts(key []byte, now time.Time) error {
+	keys, err := parse(key)
+	if err != nil {
+		return err
+	}
+	return checkAt(keys, now)
+}
+
+func checkAt(keys []pgpKey, now time.Time) error {
 	if keys[0].revoked || keys[0].expired(now) {
 		return errors.New("the key has expired or was revoked")
 	}

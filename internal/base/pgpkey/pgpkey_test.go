@@ -79,3 +79,17 @@ func FuzzMayEncrypt(f *testing.F) {
 	f.Add([]byte{0x99, 0, 6, 4, 0, 0, 0, 0, 1})
 	f.Fuzz(func(_ *testing.T, b []byte) { _ = CheckEncrypts(b, time.Unix(1800000000, 0)) })
 }
+
+func TestExpiresWhenTheLibraryStopsEncrypting(t *testing.T) {
+	entity, key := pgpEntity(t, &packet.Config{Algorithm: packet.PubKeyAlgoEdDSA, KeyLifetimeSecs: 3600}, nil)
+	end := Expires(key)
+	_, before := entity.EncryptionKey(end.Add(-time.Second))
+	_, after := entity.EncryptionKey(end.Add(time.Second))
+	if !before || after {
+		t.Errorf("the library encrypts before %s: %t, and after it: %t", end, before, after)
+	}
+	_, endless := pgpEntity(t, &packet.Config{Algorithm: packet.PubKeyAlgoEdDSA}, nil)
+	if !Expires(endless).IsZero() || !Expires(nil).IsZero() {
+		t.Error("a key without an end has a date")
+	}
+}

@@ -80,6 +80,7 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 		o.showPorts(ctx, document)
 		return nil, errors.Join(err, o.rescueOperator(ctx, document.Content))
 	}
+	defer o.recordExpiry(ctx, document)
 	// The outbound rules depend on the network's DNS and time servers. A failure here is reported after the steps that
 	// let monitoring and operators in.
 	setupErr := errors.Join(o.applyNetwork(ctx, config.Network, document), o.applyInbound(config),

@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/expiry"
 )
 
 const (
@@ -26,7 +27,7 @@ const (
 	agentSocket = "/run/hostcheck/agent"
 	// membersPath keeps the last list of the members, for a cluster that has lost its leader.
 	membersPath = "/var/lib/hostcheck/members.json"
-	maxAnswer   = 256 << 10
+	maxAnswer   = 768 << 10
 
 	// Each request for the members is in the audit log, so the agent repeats it rarely unless a client asks.
 	membersInterval = 30 * time.Minute
@@ -40,6 +41,9 @@ type answer struct {
 	Verdict *operator.Verification `json:"verdict"`
 	Join    *operator.JoinStatus   `json:"join"`
 	Members *operator.Members      `json:"members"` // nil unless they are current
+	Expiry  []expiry.Entry         `json:"expiry"`
+	Shares  operator.SharesStatus  `json:"shares"`
+	Problem string                 `json:"problem"` // why a part is missing
 }
 
 // Informant is the agent's part of the status.
@@ -80,7 +84,11 @@ func (in *Informant) Run(ctx context.Context) {
 
 func (in *Informant) answer(ctx context.Context, conn net.Conn) {
 	defer conn.Close()
-	var a answer
+	shares, err := readShares(in.Root)
+	a := answer{Expiry: in.Exporter.Expiring(), Shares: shares}
+	if err != nil {
+		a.Problem = fmt.Sprintf("%.1000s", err)
+	}
 	if d := in.Exporter.Report(); d != nil {
 		a.Verdict = summarize(d, d.Verdict, d.Blocking())
 	}
@@ -146,6 +154,11 @@ func (r Reader) agent(ctx context.Context, s *operator.NodeStatus) error {
 		return fmt.Errorf("it does not answer: %w", err)
 	}
 	s.Verdict, s.Join, s.Members = a.Verdict, a.Join, a.Members
+	s.Expiry = a.Expiry
+	s.Shares = a.Shares
+	if a.Problem != "" {
+		return errors.New(a.Problem)
+	}
 	return nil
 }
 

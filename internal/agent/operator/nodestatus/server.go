@@ -61,7 +61,23 @@ func (r Reader) server(ctx context.Context, s *operator.NodeStatus) error {
 	default: // a standby keeps naming the last leader that it has had
 		s.Server.State, s.Server.Role, s.Server.Leader = operator.ServerLeaderless, "follower", ""
 	}
-	return nil
+	if s.Server.State == operator.ServerSealed || s.Server.State == operator.ServerUninitialized {
+		s.Server.Unseal, err = awaitedShares(ctx, client)
+	}
+	return err
+}
+
+// awaitedShares returns nil unless the server waits for key holders. A server that is joining does so too.
+func awaitedShares(ctx context.Context, client *vault.Client) (*operator.UnsealStatus, error) {
+	seal, err := client.SealStatus(ctx)
+	if err != nil {
+		return nil, errors.New(vault.Reason(err))
+	}
+	needsHolders := seal.Type == "shamir" || seal.Migration
+	if !seal.Sealed || !needsHolders || seal.Threshold == 0 {
+		return nil, nil
+	}
+	return &operator.UnsealStatus{Progress: seal.Progress, Required: seal.Threshold, Migration: seal.Migration}, nil
 }
 
 // connected reports whether a standby has a connection to an active node.

@@ -69,6 +69,9 @@ func (r Reader) Handle(ctx context.Context, call *worker.Call, _ struct{}) (oper
 	wg.Wait()
 	s.Problems = slices.DeleteFunc(problems, func(p string) bool { return p == "" })
 	r.completeMembers(&s)
+	if s.Server.State != operator.ServerActive { // The server has forgotten them.
+		s.Shares.Ceremonies = nil
+	}
 	return s, nil
 }
 
