@@ -99,7 +99,7 @@ func (f *rackFlags) open(c *cobra.Command, lenient []preflight.Moment) (*rack.Ra
 	if err != nil {
 		return nil, hints.With(err, "rack asks the nodes through the operator's API; docs/rack.md shows the context")
 	}
-	r.Ask = rack.Through(session)
+	r.Use(session)
 	r.Say = func(name, sentence string) {
 		if name != "" {
 			sentence = name + ": " + sentence
@@ -234,6 +234,7 @@ func newRackUpCommand() *cobra.Command {
 		Short: "Install the machines, and wait until they are verified members",
 		Long: `up serves the image, boots each machine that is off into the installer, and gives it its node.hcl and its secrets.
 It shows each machine's progress until it is a verified member. A machine that fails does not stop the others.
+With cluster_ca in the inventory, it also signs the first certificates of the nodes, and their intermediate CA.
 
 Run again, up does only what is missing. It never restarts a node, and never writes to a disk that is not empty. The
 nodes do not need it for later boots.`,
@@ -275,7 +276,11 @@ func confirmRackUp(c *cobra.Command, r *rack.Rack, selection rack.Selection) err
 		if allBlocked && !commandline.DryRun(c) {
 			return commandline.Plan{}, errors.Join(blocked...)
 		}
-		return planRack(steps, selection), nil
+		plan := planRack(steps, selection)
+		if ca := r.Inventory.ClusterCA; ca != "" {
+			plan.Step("With the CA in %s, sign for each node that has no valid certificate, and sign the intermediate CA if it is due.", ca)
+		}
+		return plan, nil
 	})
 	if errors.Is(err, commandline.ErrPreviewed) && len(blocked) > 0 {
 		return errors.Join(blocked...)

@@ -84,7 +84,7 @@ func (f *rackFlags) candidate(c *cobra.Command) (rack.Candidate, error) {
 		return rack.Candidate{}, loadErr
 	}
 	session, sessionErr := f.session(c)
-	r.Ask = rack.Through(session)
+	r.Use(session)
 	r.Say = func(string, string) {}
 	return rack.Candidate{Rack: r, ImageErr: loadErr, NodesErr: sessionErr}, nil
 }

@@ -2,19 +2,24 @@ package lab
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"filippo.io/age"
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/lab/emptyrack"
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/operate/authority"
 )
 
 // RackInstallURL is the install_url of an image for the lab's rack.
@@ -31,6 +36,8 @@ type RackSiteOptions struct {
 	Boot         []string // the methods by which the first machines boot; default: the best
 	// Networks are the network blocks with which machines are installed and run, by their names; default: DHCP.
 	Networks map[string]string
+	// OwnIssuer gives the machines no certificates. imagebuild rack signs the first ones, and the cluster renews them.
+	OwnIssuer bool
 }
 
 // RackSite is what the owner of an empty rack has prepared: a CA, another Vault for the seal, and these files.
@@ -76,17 +83,26 @@ func NewRackSite(ctx context.Context, r *emptyrack.Rack, o RackSiteOptions) (_ *
 	if files[r.Machines[0].Name+"/"+rackSinkToken], err = seal.sinkToken(ctx); err != nil {
 		return nil, err
 	}
+	if o.OwnIssuer {
+		root, err := newRackRoot(r, o.Dir)
+		if err != nil {
+			return nil, err
+		}
+		files["ca.pem"] = append(root, authority.CA()...)
+	}
 	access := Access{Operators: operators}
 	for _, m := range r.Machines {
 		token, err := seal.Token(ctx)
 		if err != nil {
 			return nil, err
 		}
-		certificate, key, err := authority.IssueFor(m.Name+"."+network.Domain, m.Address)
-		if err != nil {
-			return nil, err
+		if !o.OwnIssuer {
+			certificate, key, err := authority.IssueFor(m.Name+"."+network.Domain, m.Address)
+			if err != nil {
+				return nil, err
+			}
+			files[m.Name+"/"+node.CredentialCert], files[m.Name+"/"+node.CredentialKey] = certificate, key
 		}
-		files[m.Name+"/"+node.CredentialCert], files[m.Name+"/"+node.CredentialKey] = certificate, key
 		files[m.Name+"/"+SealToken], files[m.Name+"/bmc-password"] = token.Reveal(), []byte(m.Password+"\n")
 		access.Hosts = append(access.Hosts, m.Address.String())
 	}
@@ -100,6 +116,19 @@ func NewRackSite(ctx context.Context, r *emptyrack.Rack, o RackSiteOptions) (_ *
 		}
 	}
 	return &RackSite{seal}, access.WriteContext(filepath.Join(o.Dir, "contexts.yaml"))
+}
+
+// newRackRoot makes a root CA for the machines in a directory, and returns its certificate in PEM.
+func newRackRoot(r *emptyrack.Rack, dir string) ([]byte, error) {
+	nodes := authority.Scope{Networks: []netip.Prefix{network.Machines}}
+	for _, m := range r.Machines {
+		nodes.Domains = append(nodes.Domains, m.Name+"."+network.Domain)
+	}
+	root, _, err := authority.CreateRoot(dir, "Strongroom lab root CA", nodes, time.Now().AddDate(10, 0, 0))
+	if err != nil {
+		return nil, err
+	}
+	return certificates.Encode([]*x509.Certificate{root.Certificate}), nil
 }
 
 // rackSinkToken is the credential with which the first machine stores the secrets of its bootstrap.
@@ -144,7 +173,14 @@ func rackInventory(r *emptyrack.Rack, o RackSiteOptions, seal *Transit) ([]byte,
 	indented := "  " + strings.ReplaceAll(strings.TrimSpace(shared), "\n", "\n  ")
 	text := fmt.Appendf(nil, sharedInventory, o.Image, o.SeedKey, emptyrack.DiskSerial, r.Address, emptyrack.Interface,
 		network.Machines, network.Host, indented)
+	if o.OwnIssuer {
+		text = append(text, "\ncluster_ca = \".\"\n"...)
+	}
 	for i, m := range r.Machines {
+		blocks := o.Networks[m.Name]
+		if o.OwnIssuer {
+			blocks += fmt.Sprintf("    tls {\n      issuer \"cluster\" { names = [%s] }\n    }\n", names[i])
+		}
 		boot, bootstrap := "", ""
 		if i < len(o.Boot) {
 			boot = fmt.Sprintf("    boot        = %q\n", o.Boot[i])
@@ -160,7 +196,7 @@ func rackInventory(r *emptyrack.Rack, o RackSiteOptions, seal *Transit) ([]byte,
 			settings += "\n  disk = \"id:nvme-QEMU_NVMe_Ctrl_" + m.Disk.Serial + "\"\n"
 		}
 		text = fmt.Appendf(text, machineInventory, m.Name, m.MAC, m.BMC.Address, m.BMC.Username, m.BMC.Fingerprint, boot,
-			m.Address, ports.API, ports.Raft, o.Networks[m.Name]+bootstrap, settings)
+			m.Address, ports.API, ports.Raft, blocks+bootstrap, settings)
 	}
 	return text, nil
 }

@@ -16,10 +16,16 @@ import (
 )
 
 func TestInventoryOfTheLabFitsAnImageWithEncryptedData(t *testing.T) {
+	for _, ownIssuer := range []bool{false, true} {
+		checkRackInventory(t, RackSiteOptions{Image: "/image", SeedKey: "/seed.key", OwnIssuer: ownIssuer})
+	}
+}
+
+func checkRackInventory(t *testing.T, o RackSiteOptions) {
 	m := &emptyrack.Machine{Name: "vault-1", MAC: net.HardwareAddr{2, 0, 0, 0, 0, 1}, Address: network.Machines.Addr().Next(), Disk: &vm.Disk{}}
 	m.BMC.Address, m.BMC.Username, m.BMC.Fingerprint = "https://192.0.2.1", "admin", strings.Repeat("ab", 32)
 	rack := &emptyrack.Rack{Address: netip.MustParseAddr("192.0.2.2"), Machines: []*emptyrack.Machine{m}}
-	text, err := rackInventory(rack, RackSiteOptions{Image: "/image", SeedKey: "/seed.key"}, &Transit{})
+	text, err := rackInventory(rack, o, &Transit{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -64,7 +64,10 @@ func (m *machine) erase(ctx context.Context, e Erasure) error {
 	if err != nil || !e.Replace {
 		return err
 	}
-	return m.follow(ctx, s, v, m.nodeID())
+	if err := m.follow(ctx, s, v, m.nodeID()); err != nil {
+		return err
+	}
+	return m.rack.keepIntermediate(ctx, []*machine{m})
 }
 
 // checkErasure returns why the machine must not or cannot be taken through the installer.

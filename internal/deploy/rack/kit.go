@@ -28,6 +28,7 @@ type kit struct {
 	certificate *x509.Certificate // for Secure Boot; nil: the image is not signed
 	key         crypto.Signer
 	seeds       map[string]reference.Secret // by the name of the machine
+	tickets     map[string]string           // likewise: the fingerprints of the tickets in the seeds
 	networks    map[string][]byte           // likewise; see [install.NetworkFile]
 }
 
@@ -55,6 +56,10 @@ func (r *Rack) prepare(ctx context.Context, machines []*machine) (*kit, error) {
 			errs = append(errs, fmt.Errorf("%s: %w", m.Name, err))
 			continue
 		}
+		if err := k.addTicket(m, files); err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", m.Name, err))
+			continue
+		}
 		image, err := seed.Image(files, k.key)
 		if err != nil {
 			errs = append(errs, err)
@@ -66,7 +71,8 @@ func (r *Rack) prepare(ctx context.Context, machines []*machine) (*kit, error) {
 		k.close()
 		return nil, err
 	}
-	if r.Image.Parameters["data_encryption"] == "tpm" {
+	_, clearsSeed := r.Image.Parameters["alias_series"] // The same release has added both.
+	if r.Image.Parameters["data_encryption"] == "tpm" && !clearsSeed {
 		r.Say("", "notice: the data partitions are encrypted, but the partition with each machine's credentials is not")
 	}
 	return k, nil
@@ -74,7 +80,7 @@ func (r *Rack) prepare(ctx context.Context, machines []*machine) (*kit, error) {
 
 // openKit returns a kit without seeds.
 func (r *Rack) openKit(ctx context.Context, machines ...*machine) (_ *kit, err error) {
-	k := &kit{seeds: map[string]reference.Secret{}, networks: map[string][]byte{}}
+	k := &kit{seeds: map[string]reference.Secret{}, tickets: map[string]string{}, networks: map[string][]byte{}}
 	dir := r.Inventory.Image
 	if k.bundle, err = os.OpenRoot(filepath.Join(dir, "netboot")); err != nil {
 		return nil, hints.With(fmt.Errorf("the image has no netboot bundle: %w", err), bakeHint)

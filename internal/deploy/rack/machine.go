@@ -59,6 +59,7 @@ type machine struct {
 	node      *operator.NodeStatus // nil with nodeErr
 	nodeErr   error
 
+	verified  bool // this run has seen it as a verified member
 	trial     trial
 	recording sync.Mutex
 	said      sync.Map
@@ -256,6 +257,9 @@ func distinct(uuid string) bool {
 }
 
 func (m *machine) ask(ctx context.Context) (*operator.NodeStatus, error) {
+	if err := m.expectTicket(); err != nil {
+		return nil, err
+	}
 	status, err := m.rack.Ask(ctx, m.Address)
 	if err != nil {
 		return nil, err

@@ -32,8 +32,10 @@ type Rack struct {
 	Inventory *inventory.Inventory // that has been checked against Image
 	Image     preflight.Image
 	RootHash  string // of the image
-	// Ask requests the status of the node at an address. See [Through].
+	// Ask requests the status of the node at an address. See [Rack.Use].
 	Ask func(ctx context.Context, address string) (operator.NodeStatus, error)
+	// Node returns the client of that node. Only machines whose issuer is their cluster depend on it.
+	Node func(address string) (*client.Node, error)
 	// Cluster connects to the cluster with a token. Only the removal of a member depends on it. It may be nil.
 	Cluster func() (quorum.API, error)
 	// Say shows a printable sentence about a machine, or about the rack if the name is empty. Calls may overlap.
@@ -52,7 +54,7 @@ type Limits struct {
 	Parallel int           // installations at the same time
 	Wait     time.Duration // for a machine that makes no progress
 	Grace    time.Duration // for the installer of an interrupted run to call again
-	Quorum   time.Duration // until the cluster can lose a member
+	Quorum   time.Duration // until the cluster can lose a member, or accepts a login
 	Pace     time.Duration // between two looks at a node
 }
 
@@ -62,14 +64,21 @@ func DefaultLimits() Limits {
 	return Limits{Parallel: 10, Wait: 30 * time.Minute, Grace: 2 * time.Minute, Quorum: time.Minute, Pace: 5 * time.Second}
 }
 
-// Through returns a [Rack.Ask] that uses the operator's API.
-func Through(s *client.Session) func(context.Context, string) (operator.NodeStatus, error) {
-	return func(ctx context.Context, address string) (operator.NodeStatus, error) {
+// Use makes the rack reach its nodes through the operator's API.
+func (r *Rack) Use(s *client.Session) {
+	r.Node = func(address string) (*client.Node, error) {
 		nodes, err := s.Nodes(address)
+		if err != nil {
+			return nil, err
+		}
+		return nodes[0], nil
+	}
+	r.Ask = func(ctx context.Context, address string) (operator.NodeStatus, error) {
+		n, err := r.Node(address)
 		if err != nil {
 			return operator.NodeStatus{}, err
 		}
-		return client.Status(ctx, nodes[0])
+		return client.Status(ctx, n)
 	}
 }
 

@@ -37,6 +37,8 @@ type record struct {
 	Installer string    `json:"installer,omitempty"` // the fingerprint of the key that has received the secrets
 	NodeID    string    `json:"node_id,omitempty"`
 	Disk      string    `json:"disk,omitempty"` // the [install.Finding.ID] of its disk
+	// Ticket is the fingerprint of the ticket in its seed, until the node has a certificate.
+	Ticket string `json:"ticket,omitempty"`
 	// Confirmed says that the machine's own node or disk was seen on this hardware.
 	Confirmed bool `json:"confirmed,omitempty"`
 	// Booted is the mac of a machine that was told to boot the installer after the secrets were sent, until it has been

@@ -81,8 +81,10 @@ type site struct {
 	order    install.Order
 	ca       *certtest.CA
 	httpPort int
-	machines []*box
-	said     proctest.Log
+	// top and shared are further lines at the top of the inventory, and in its node block.
+	top, shared string
+	machines    []*box
+	said        proctest.Log
 }
 
 // box is a simulated machine.
@@ -196,8 +198,10 @@ node {
   cluster { name = "test" }
   operator { clients = ["10.0.0.1"] }
   firewall { api_clients = ["10.0.0.1"] }
+  %s
 }
-`, diskSize, s.httpPort, strings.Join(server, "\n"))
+%s
+`, diskSize, s.httpPort, strings.Join(server, "\n"), s.shared, s.top)
 	for _, b := range s.machines {
 		keys := b.keys
 		if !b.manual {

@@ -94,6 +94,8 @@ func (m *machine) lacks(n *operator.NodeStatus) string {
 		return "the node cannot apply its node.hcl: " + n.ConfigureError
 	case n.Cluster != "" && n.Cluster != m.Config.ClusterName:
 		return fmt.Sprintf("the node at %s belongs to the cluster %q", m.Address, n.Cluster)
+	case m.lacksCertificate(n):
+		return "the node has no valid certificate yet; imagebuild certificate sign gives it one"
 	case !n.GateOpen && n.Gate != nil && !passed(n.Gate):
 		return "the gate is closed: " + strings.Join(n.Gate.Failing, ", ")
 	case n.Join != nil && n.Join.Reason != "" && (n.Join.State == "failed" || n.Join.State == "refused" ||
@@ -105,7 +107,7 @@ func (m *machine) lacks(n *operator.NodeStatus) string {
 	case state == operator.ServerUninitialized:
 		return "the server runs, and waits for its cluster to be initialised, or to join it"
 	case state == operator.ServerSealed && m.Config.Seal.Type == "shamir":
-		return "the server is sealed, and its key holders must unseal it"
+		return sealedAdvice
 	case state != operator.ServerActive && state != operator.ServerStandby:
 		return "the node has started, and its server is " + state
 	case n.Join != nil && n.Join.State != "ready" && n.Join.State != "off":

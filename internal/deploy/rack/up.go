@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -41,6 +42,7 @@ func (r *Rack) Up(ctx context.Context, selection Selection) error {
 	turns := make(chan struct{}, r.Limits.Parallel)
 	err = each(machines, func(m *machine) error {
 		err := m.up(ctx, s, turns, decisions[m])
+		m.verified = err == nil
 		if err != nil && ctx.Err() == nil && len(machines) > 1 {
 			reason, _ := hints.Split(err.Error())
 			m.say("failed: " + reason)
@@ -52,7 +54,13 @@ func (r *Rack) Up(ctx context.Context, selection Selection) error {
 	}
 	if err != nil && len(machines) > 1 {
 		failed := len(err.(interface{ Unwrap() []error }).Unwrap())
-		return fmt.Errorf("%d of %d machines failed:\n%w", failed, len(machines), err)
+		err = fmt.Errorf("%d of %d machines failed:\n%w", failed, len(machines), err)
+	}
+	members := slices.DeleteFunc(slices.Clone(machines), func(m *machine) bool { return !m.verified })
+	err = errors.Join(err, r.keepIntermediate(ctx, members))
+	isNewFounder := func(m *machine) bool { return m.Config.Bootstrap != nil && decisions[m].action != Nothing }
+	if i := slices.IndexFunc(members, isNewFounder); i >= 0 {
+		members[i].adviseHolders()
 	}
 	return err
 }
@@ -72,7 +80,7 @@ func (m *machine) up(ctx context.Context, s *server, turns chan struct{}, d deci
 	switch d.action {
 	case Nothing:
 		m.say(d.detail)
-		return m.noteInstalled(m.node.NodeID)
+		return m.noteNode(m.node)
 	case Wait:
 		m.say(d.detail)
 	case PowerOn:
@@ -267,10 +275,14 @@ func (m *machine) follow(ctx context.Context, s *server, v *visit, former string
 		case m.checkNode(n) != nil:
 			return m.checkNode(n)
 		default:
-			if err := m.noteInstalled(n.NodeID); err != nil {
+			if err := m.noteNode(n); err != nil {
 				return err
 			}
 			lacks := m.lacks(n)
+			// After the call of a second installer, the ticket may be in the wrong hands.
+			if m.signedHere() && m.lacksCertificate(n) && len(alarm) == 0 {
+				lacks = m.tryToCertify(ctx, n)
+			}
 			if lacks == "" && len(alarm) == 0 {
 				m.say("it is a verified member")
 				return nil

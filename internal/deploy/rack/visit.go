@@ -162,6 +162,9 @@ func (s *server) answer(m install.Message, from netip.Addr, key string) (install
 		v.say(fmt.Sprintf("its installer has called from %s", from))
 	case v.installer != key || v.disputed:
 		v.disputed = true
+		if err := v.forgetTicket(); err != nil {
+			v.say(err.Error())
+		}
 		notify(v.alarm, hints.With(fmt.Errorf("a second installer, at %s, claims to be this machine", from),
 			"unless the machine has restarted, somebody imitates it; if its secrets were sent, revoke them"))
 		return install.Reply{}, errUnexpected
@@ -169,7 +172,7 @@ func (s *server) answer(m install.Message, from netip.Addr, key string) (install
 	if v.held && v.hold(m) {
 		return install.Reply{}, errHeld
 	}
-	reply, err := v.step(m, s.seeds[v.Name].Reveal())
+	reply, err := v.step(m, s.kit)
 	if err != nil {
 		notify(v.ended, err)
 		return reply, err
@@ -266,7 +269,7 @@ func sameUUID(a, b string) bool {
 }
 
 // step handles a message of the machine's installer. An error ends the visit.
-func (v *visit) step(m install.Message, seed []byte) (reply install.Reply, err error) {
+func (v *visit) step(m install.Message, k *kit) (reply install.Reply, err error) {
 	switch m.Step {
 	case install.StepHello:
 		reply.Assignment = v.firstAssignment(m)
@@ -297,8 +300,9 @@ func (v *visit) step(m install.Message, seed []byte) (reply install.Reply, err e
 			return nil
 		})
 	case install.StepSeed:
-		if err = v.change(v.deliver); err == nil {
-			reply.Seed = seed
+		err = v.change(func(r *record) error { return v.deliver(r, k.tickets[v.Name]) })
+		if err == nil {
+			reply.Seed = k.seeds[v.Name].Reveal()
 			v.say("its node.hcl and its secrets were sent")
 		}
 	case install.StepInstalled, install.StepPresent:
@@ -347,12 +351,13 @@ func (v *visit) firstAssignment(m install.Message) install.Assignment {
 
 // deliver records that the installer gets the secrets, before it does. The same installer may ask again, because the
 // reply may have been lost.
-func (v *visit) deliver(r *record) error {
+func (v *visit) deliver(r *record, ticket string) error {
 	if !v.Install || r.hasSecrets() && (r.Installer != v.installer || r.Stage != delivered) {
 		return hints.With(errors.New("its disk is empty, but its secrets were sent before"),
 			"if its disk was exchanged, or its installation was cut short, run imagebuild rack replace "+v.Name)
 	}
 	r.Stage, r.MAC, r.UUID, r.Installer = delivered, v.MAC, v.hardware.UUID, v.installer
+	r.Ticket = ticket
 	return nil
 }
 

@@ -26,6 +26,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/operate/certify"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -73,9 +74,10 @@ func openRack(t *testing.T, site, imageDir string) *rack.Rack {
 	session, err := client.Open(filepath.Join(site, "contexts.yaml"), "")
 	must.NoError(t, err)
 	start := time.Now()
-	r := &rack.Rack{Inventory: inv, RootHash: manifest.RootHash, Ask: rack.Through(session), Limits: rack.DefaultLimits(),
+	r := &rack.Rack{Inventory: inv, RootHash: manifest.RootHash, Limits: rack.DefaultLimits(),
 		Image: preflight.Image{Server: vaultProduct(t), Parameters: profile.Parameters},
 		Say:   func(name, sentence string) { t.Logf("%4.0f s %s: %s", time.Since(start).Seconds(), name, sentence) }}
+	r.Use(session)
 	r.Limits.Pace = 15 * time.Second // Each request starts a process, which takes an emulated node seconds.
 	_, err = inv.Check(r.Image)
 	must.NoError(t, err)
@@ -129,7 +131,8 @@ func TestRackUpTakesEmptyMachinesToACluster(t *testing.T) {
 		m.NetworkFirst = true
 	}
 	seal, err := lab.NewRackSite(ctx, hardware, lab.RackSiteOptions{Dir: site, Image: imageDir, SeedKey: imageDir + ".key",
-		OperatorPort: operator.DefaultPort, VaultBinary: program, Boot: []string{"medium", "http", "pxe"}, Networks: networks})
+		OperatorPort: operator.DefaultPort, VaultBinary: program, Boot: []string{"medium", "http", "pxe"}, Networks: networks,
+		OwnIssuer: true})
 	must.NoError(t, err)
 	defer seal.Close()
 	r := openRack(t, site, imageDir)
@@ -161,6 +164,10 @@ func TestRackUpTakesEmptyMachinesToACluster(t *testing.T) {
 		requireOwnEntryFirst(t, reboot)
 	}
 
+	// The third node has its next certificate from the intermediate CA, and starts with it after the power cut.
+	third := must.Get(r.Node(hardware.Machines[2].Address.String()))
+	must.NoError(t, certify.Renew(ctx, []*client.Node{third})[0].Err)
+
 	running := hardware.Machines[2].VM()
 	members()
 	if hardware.Machines[2].VM() != running {
@@ -188,6 +195,7 @@ func TestRackUpTakesEmptyMachinesToACluster(t *testing.T) {
 		m.Stop()
 	}
 	r.Inventory.SeedKey = "" // No server can start without it.
+	r.Inventory.ClusterCA = ""
 	if after := members(); strings.Join(after, " ") != strings.Join(replaced, " ") {
 		t.Errorf("the node ids were %q, and are %q after a power cut", replaced, after)
 	}

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
@@ -62,6 +63,11 @@ func OpenRoot(dir string) (*Root, error) {
 		return nil, err
 	}
 	return &Root{ca, nodes}, nil
+}
+
+// IsTrustedBy reports whether some CA certificates in PEM contain the root, or its issuer.
+func (r *Root) IsTrustedBy(cas []byte) bool {
+	return certificates.VerifyAtAnyDate([]*x509.Certificate{r.Certificate}, certificates.Pool(cas), "") == nil
 }
 
 // template returns a certificate for servers and clients that does not outlive the root.

@@ -30,7 +30,7 @@ func (s *site) startServer() {
 	key := certtest.NewKey(s.t)
 	cert := must.Get(s.Root.SignNode(key.Public(), []string{"vault.test", "127.0.0.1"}, time.Hour))
 	s.server = servertest.Start(s.t, servertest.Program(s.t),
-		&servertest.Config{Cert: certtest.PEM(cert), Key: certtest.KeyPEM(s.t, key), CA: s.ca})
+		&servertest.Config{Cert: certtest.PEM(cert), Key: certtest.KeyPEM(s.t, key), CA: s.ca, Storage: "performance_multiplier = 1"})
 	s.server.Activate(s.t)
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/operate/authority"
@@ -31,6 +32,9 @@ type Request struct {
 // noCertificate is the Reason of a new node.
 const noCertificate = "it has no certificate"
 
+// withoutIssuer tells the refusal of a node that needs nothing from the refusal of a node that cannot store a key.
+const withoutIssuer = `has no issuer "cluster"`
+
 // errOtherSource is the error of a node that does not get its certificate from its cluster.
 var errOtherSource = errors.New("it does not get its certificate from the cluster")
 
@@ -43,13 +47,12 @@ func (s Signer) Examine(ctx context.Context, n *client.Node, extra ...string) (R
 	switch {
 	case hasCode(err, operator.Unknown):
 		return Request{}, fmt.Errorf("%w: its image is of an earlier release", errOtherSource)
-	case hasCode(err, operator.Refused):
-		return Request{}, fmt.Errorf("%w: %w", errOtherSource, err)
+	case hasCode(err, operator.Refused) && strings.Contains(err.Error(), withoutIssuer):
+		return Request{}, fmt.Errorf("%w: its node.hcl %s", errOtherSource, withoutIssuer)
 	case err != nil:
 		return Request{}, err
 	}
-	trusted := certificates.Pool([]byte(offer.CA))
-	if certificates.VerifyAtAnyDate([]*x509.Certificate{s.Root.Certificate}, trusted, "") != nil {
+	if !s.Root.IsTrustedBy([]byte(offer.CA)) {
 		return Request{}, hints.With(fmt.Errorf("the node, of the cluster %.64q, does not trust this CA", offer.Cluster),
 			"give it "+authority.RootCertificateFile+" as tls.ca, or name the CA of its cluster")
 	}
@@ -62,7 +65,7 @@ func (s Signer) Examine(ctx context.Context, n *client.Node, extra ...string) (R
 		return Request{}, err
 	}
 	current, _ := certificates.Parse([]byte(offer.Current)) // A certificate that cannot be read is missing.
-	r.Reason = s.whyNodeIsDue(current, trusted, r.Names)
+	r.Reason = s.whyNodeIsDue(current, certificates.Pool([]byte(offer.CA)), r.Names)
 	return r, nil
 }
 
@@ -99,11 +102,11 @@ func (s Signer) Grant(ctx context.Context, r Request) error {
 		return err
 	}
 	chain := messages.InstallParameters{Chain: string(certificates.Encode([]*x509.Certificate{cert}))}
-	if _, err := callWhenIdle[messages.Outcome](ctx, r.Node, operator.InstallCertificate, chain); err != nil {
+	outcome, err := callWhenIdle[messages.Outcome](ctx, r.Node, operator.InstallCertificate, chain)
+	if err != nil {
 		return err
 	}
-	s.Say(fmt.Sprintf("%s has a certificate for %s until %s.", r.Node.Address, strings.Join(r.Names, ", "),
-		cert.NotAfter.Format(time.DateOnly)))
+	s.Say(fmt.Sprintf("%s: %s.", r.Node.Address, page.Printable(outcome.Summary)))
 	return nil
 }
 

@@ -1,12 +1,16 @@
 package certify
 
 import (
+	"context"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -65,4 +69,20 @@ func TestCAOfAnotherClusterSignsNothing(t *testing.T) {
 	s.ca = certtest.PEM(s.Root.Certificate)
 	_, err = s.sign()
 	wantError(t, err, "does not trust this CA")
+}
+
+func TestOnlyNodesWithAnotherSourceAreSkipped(t *testing.T) {
+	for refusal, skipped := range map[*operator.Error]bool{
+		{Code: operator.Unknown, Message: `this node has no operation "csr"`}:     true,
+		{Code: operator.Refused, Message: `its node.hcl has no issuer "cluster"`}: true,
+		{Code: operator.Refused, Message: "no space left on device"}:              false,
+	} {
+		s := newSite(t)
+		refuse := func(context.Context, *worker.Call) (any, error) { return nil, refusal }
+		s.machines = []*machine{{Node: s.api.Start("old", worker.Handlers{operator.RequestCertificate: refuse})}}
+		_, err := s.Examine(t.Context(), s.selection().Nodes[0])
+		if err == nil || errors.Is(err, errOtherSource) != skipped {
+			t.Errorf("%v: got %v", refusal, err)
+		}
+	}
 }

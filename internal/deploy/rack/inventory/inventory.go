@@ -23,6 +23,7 @@ const MaxSize = 1 << 20
 type Inventory struct {
 	Image          string     `hcl:"image" format:"path"` // the output directory of a bake
 	SeedKey        string     `hcl:"seed_key" format:"key"`
+	ClusterCA      string     `hcl:"cluster_ca,optional" format:"path"` // the directory of the root CA
 	Disk           string     `hcl:"disk,optional" format:"disk"`
 	Credentials    []string   `hcl:"credentials,optional" format:"credential"`
 	InstallNetwork string     `hcl:"install_network,optional" oneof:"dhcp node"`
