@@ -23,12 +23,13 @@ const (
 
 // Enrolment is what the last run or renewal has found on a node with issuer "cluster".
 type Enrolment struct {
-	Cluster string   `json:"cluster"`
-	Names   []string `json:"names"`
-	CA      []byte   `json:"ca"`      // in PEM
-	Current []byte   `json:"current"` // the chain in PEM; nil: the node waits for one
-	Request []byte   `json:"request"` // in DER; nil: the node cannot keep a key
-	Problem string   `json:"problem"` // why there is no new certificate, or no request
+	Cluster  string   `json:"cluster"`
+	Names    []string `json:"names"`
+	Unlisted []string `json:"unlisted"` // see [keyring.Pair.Unlisted]
+	CA       []byte   `json:"ca"`       // in PEM
+	Current  []byte   `json:"current"`  // the chain in PEM; nil: the node waits for one
+	Request  []byte   `json:"request"`  // in DER; nil: the node cannot keep a key
+	Problem  string   `json:"problem"`  // why there is no new certificate, or no request
 }
 
 // ReadEnrolment returns nil if the node has another issuer, or if configure has not got far enough.
@@ -52,34 +53,34 @@ func (o Options) publishEnrolment(ctx context.Context, config *node.Config, own 
 
 func (o Options) enrolment(ctx context.Context, config *node.Config, own addresses, in inputs) Enrolment {
 	e := Enrolment{Cluster: config.Cluster.Name, Names: certificateNames(config, own), CA: in.material.CA, Current: in.material.Cert}
-	var err error
-	e.Request, err = o.signingRequest(ctx, e.Names)
+	ring, err := o.keyringWithNextKey(ctx)
+	if err == nil {
+		e.Request, err = issue.Request(ring.Next, e.Names)
+	}
+	if current, err := certificates.Parse(e.Current); err == nil {
+		e.Unlisted = ring.Unlisted(current, e.Names)
+	}
 	if problem := errors.Join(err, in.materialErr, in.notRenewed); problem != nil {
 		e.Problem = problem.Error()
 	}
 	return e
 }
 
-// signingRequest stores a new key before it returns a request for it.
-func (o Options) signingRequest(ctx context.Context, names []string) ([]byte, error) {
+// keyringWithNextKey makes and stores the key for a request, unless there is one.
+func (o Options) keyringWithNextKey(ctx context.Context) (keyring.Keyring, error) {
 	lock, err := o.lockKeyring(ctx)
 	if err != nil {
-		return nil, err
+		return keyring.Keyring{}, err
 	}
 	defer lock.Close()
 	ring, err := o.readKeyring(ctx)
-	if err != nil {
-		return nil, err
+	if err != nil || ring.Next != nil {
+		return ring, err
 	}
-	if ring.Next == nil {
-		if ring.Next, err = nodekey.New(); err != nil {
-			return nil, err
-		}
-		if err := o.writeKeyring(ring); err != nil {
-			return nil, err
-		}
+	if ring.Next, err = nodekey.New(); err != nil {
+		return ring, err
 	}
-	return issue.Request(ring.Next, names)
+	return ring, o.writeKeyring(ring)
 }
 
 // Check returns why the node would refuse to install a chain.

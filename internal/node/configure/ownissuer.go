@@ -63,7 +63,7 @@ func (o Options) clusterMaterial(ctx context.Context, reader reference.Reader, c
 		m.From.Cert, m.From.Key = config.TLS.Fallback.Cert, config.TLS.Fallback.Key
 	}
 	notRenewed = c.describe(pair, kind, problem)
-	if o.trying() && notRenewed != nil {
+	if o.trying() {
 		return m, notRenewed, c.judgeTrial(pair, notRenewed)
 	}
 	return m, notRenewed, nil
@@ -220,14 +220,21 @@ func (c *ownIssuer) describe(pair keyring.Pair, kind pairKind, problem error) er
 	return fmt.Errorf("the node's certificate is not renewed, the old one stays in use until %s: %w", expires, problem)
 }
 
-// judgeTrial refuses a reload that asks for a name and does not get it. Any other reload only gets a warning, because it
+// judgeTrial refuses a reload that asks for a name and does not get it. Any other reload at most gets a warning, because it
 // may be what repairs the cluster.
 func (c *ownIssuer) judgeTrial(pair keyring.Pair, notRenewed error) error {
 	if missing := keyring.Missing(pair.Chain[0], c.addedNames()); len(missing) > 0 {
 		refusal := fmt.Errorf("the node has no certificate for %s", strings.Join(missing, ", "))
 		return errors.Join(hints.With(refusal, beforeReloadHint), notRenewed)
 	}
-	c.trial.Noted.IfAccepted = append(c.trial.Noted.IfAccepted, reasonOf(notRenewed))
+	warn := func(warning string) { c.trial.Noted.IfAccepted = append(c.trial.Noted.IfAccepted, warning) }
+	if notRenewed != nil {
+		warn(reasonOf(notRenewed))
+	}
+	if unlisted := pair.Unlisted(c.needs.Names); len(unlisted) > 0 {
+		warn(fmt.Sprintf("node.hcl does not list %s, which this node's certificate contains, and a new node's would lack",
+			strings.Join(unlisted, ", ")))
+	}
 	return writeJSON(c.Root, trialPath, c.trial)
 }
 

@@ -263,6 +263,9 @@ func TestFallbackGivesWayWithoutLosingItsNames(t *testing.T) {
 	must.NoError(t, e.boot())
 	e.fails(e.renew(), "uses its fallback certificate")
 	for _, e.day = range []int{0, 21} {
+		if got := e.enrolment().Unlisted; !slices.Equal(got, []string{"unlisted.example"}) {
+			t.Errorf("day %d: the request has the unlisted names %q", e.day, got)
+		}
 		e.member.Set(e.working())
 		must.NoError(t, e.renew())
 		if missing := keyring.Missing(e.leaf(), []string{"vault.example", "unlisted.example"}); len(missing) > 0 {

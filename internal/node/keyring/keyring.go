@@ -137,3 +137,13 @@ func (k Keyring) Match(chain []byte, required []string) (Pair, error) {
 	}
 	return Pair{}, ErrOtherKey
 }
+
+// Unlisted is [Pair.Unlisted] for a chain, which may also be that of a fallback.
+func (k Keyring) Unlisted(chain []*x509.Certificate, required []string) []string {
+	for _, p := range k.Pairs {
+		if p.Chain[0].Equal(chain[0]) {
+			return p.Unlisted(required)
+		}
+	}
+	return Pair{Chain: chain}.Unlisted(required)
+}

@@ -55,13 +55,13 @@ func (p Pair) endsWithCA() bool {
 // NextNames returns the names for the certificate that replaces this one. Clients may depend on a name that node.hcl has
 // never listed, so a name is dropped only if it was removed from node.hcl.
 func (p Pair) NextNames(required []string) []string {
-	next := slices.Clone(required)
-	for _, name := range Names(p.Chain[0]) {
-		if !containsName(p.required, name) && !containsName(next, name) {
-			next = append(next, name)
-		}
-	}
-	return next
+	return slices.Concat(required, p.Unlisted(required))
+}
+
+// Unlisted returns the certificate's names that node.hcl neither requires, nor required when the node got it.
+func (p Pair) Unlisted(required []string) []string {
+	listed := slices.Concat(required, p.required)
+	return slices.DeleteFunc(Names(p.Chain[0]), func(name string) bool { return containsName(listed, name) })
 }
 
 func containsName(names []string, name string) bool {

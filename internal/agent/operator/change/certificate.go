@@ -61,7 +61,8 @@ func (n *Node) requestCertificate(context.Context, *worker.Call, struct{}) (mess
 	}
 	request := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: e.Request})
 	return messages.SigningRequest{
-		Cluster: e.Cluster, Request: string(request), Names: e.Names, CA: string(e.CA), Current: string(e.Current),
+		Cluster: e.Cluster, Request: string(request), Names: e.Names, Unlisted: e.Unlisted,
+		CA: string(e.CA), Current: string(e.Current),
 	}, nil
 }
 

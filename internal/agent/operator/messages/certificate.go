@@ -14,6 +14,9 @@ type SigningRequest struct {
 	Request string `json:"request"`
 	// Names are the DNS names and IP addresses that node.hcl requires. The request contains them too.
 	Names []string `json:"names"`
+	// Unlisted are the names in the current certificate that node.hcl has never listed. Clients may depend on them, so the
+	// signer keeps those that a node may have.
+	Unlisted []string `json:"unlisted,omitempty"`
 	// CA contains the certificates of tls.ca, in PEM. The chain must lead to one of them.
 	CA string `json:"ca"`
 	// Current is the node's certificate with its intermediates, in PEM. It may have expired, or be the fallback. It is
