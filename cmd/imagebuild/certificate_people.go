@@ -38,8 +38,8 @@ certificate, and its renewals are for the same key.`,
 		RunE: f.run,
 	}
 	c.Flags().StringVar(&f.name, "name", "", "the `NAME` of the operator")
-	c.Flags().StringVar(&f.role, "role", "", "the operator's `ROLE`: reader, operator or admin")
-	commandline.Complete(c, "role", "reader", "operator", "admin")
+	c.Flags().StringVar(&f.role, "role", "", "the operator's `ROLE`: reader, holder, operator or admin")
+	commandline.Complete(c, "role", "reader", "holder", "operator", "admin")
 	c.Flags().StringArrayVar(&f.logins, "login", nil, "a DNS `NAME` that a login of the server accepts; repeatable")
 	c.Flags().StringVar(&f.lifetime, "lifetime", "", "the `DURATION` of validity; the default is 30d for an operator and 365d for a login")
 	c.Flags().StringVar(&f.request, "request", "", "certify the key of the signing request in `FILE`")

@@ -50,7 +50,7 @@ func TestRenewalKeepsNameRoleAndLifetime(t *testing.T) {
 	for _, c := range []struct{ command, file, key, holder string }{
 		{"node ca issue ca --name alice --role admin", "a.pem", "a.pem", `"alice" with the role admin`},
 		{"certificate issue ca --login a.admins.test --login a.glass.test", "l.pem", "l.pem", "a.admins.test, a.glass.test"},
-		{"certificate issue ca --name bob --role reader --request bob.csr", "bob.crt", "bob.key", `"bob" with the role reader`},
+		{"certificate issue ca --name bob --role holder --request bob.csr", "bob.crt", "bob.key", `"bob" with the role holder`},
 	} {
 		succeeds(c.command+" --lifetime 12h -o "+c.file, c.holder)
 		before := must.Get(tls.LoadX509KeyPair(c.file, c.key)).Leaf

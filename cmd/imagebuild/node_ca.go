@@ -82,6 +82,7 @@ func newCAIssueCommand() *cobra.Command {
 each request. The role is one of these:
 
   reader     status, logs, support and probe
+  holder     also fetch a key share, unseal, and approve a rekey
   operator   also snapshot, restart, reboot and reload
   admin      also recover and reset
 
@@ -90,8 +91,8 @@ To revoke the certificate, add the serial number that this command prints to ope
 	}
 	f := c.Flags()
 	name := f.String("name", "", "the `NAME` of the person or the program")
-	roleName := f.String("role", "", "the `ROLE`: reader, operator or admin")
-	commandline.Complete(c, "role", "reader", "operator", "admin")
+	roleName := f.String("role", "", "the `ROLE`: reader, holder, operator or admin")
+	commandline.Complete(c, "role", "reader", "holder", "operator", "admin")
 	lifetime := f.String("lifetime", "30d", "the `DURATION` for which the certificate is valid")
 	from := f.String("from", "", "begin the lifetime at this `TIME` in RFC 3339, for a node whose clock is wrong")
 	output := f.StringP("output", "o", "", "write the certificate and the key to `FILE`")

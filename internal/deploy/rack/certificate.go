@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -137,6 +138,10 @@ func (m *machine) certify(ctx context.Context) (signed bool, err error) {
 	request, err := s.Examine(ctx, n)
 	if err != nil || request.Reason == "" {
 		return false, err
+	}
+	if len(request.Dropped) > 0 {
+		return false, hints.With(fmt.Errorf("it would lose the names %s", strings.Join(request.Dropped, ", ")),
+			"run imagebuild certificate sign, which asks first")
 	}
 	stated, complete := m.Config.FixedNames()
 	for _, name := range request.Names {

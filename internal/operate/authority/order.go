@@ -96,7 +96,7 @@ func (p Person) openCA(dir string) (CA, error) {
 	if err != nil {
 		return CA{}, err
 	}
-	if i := slices.IndexFunc(p.Logins, root.Nodes.contains); i >= 0 {
+	if i := slices.IndexFunc(p.Logins, root.Nodes.Contains); i >= 0 {
 		return CA{}, hints.With(fmt.Errorf("%s is among the names of nodes, so any node could get this login", p.Logins[i]),
 			"give people names outside of "+root.Nodes.String())
 	}

@@ -81,7 +81,7 @@ func (ca CA) signPerson(p Person, public crypto.PublicKey, from time.Time, lifet
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	}
 	if len(p.Logins) == 0 {
-		template.Subject.OrganizationalUnit = []string{p.Role.Unit()}
+		template.Subject.OrganizationalUnit = p.Role.Units()
 	}
 	return ca.sign(template, public)
 }

@@ -65,7 +65,8 @@ func (s Scope) Entries() []string {
 
 func (s Scope) String() string { return strings.Join(s.Entries(), ", ") }
 
-func (s Scope) contains(name string) bool {
+// Contains reports whether a node may have a DNS name or an IP address.
+func (s Scope) Contains(name string) bool {
 	if address, err := netip.ParseAddr(name); err == nil {
 		return slices.ContainsFunc(s.Networks, func(network netip.Prefix) bool { return network.Contains(address) })
 	}
@@ -75,7 +76,7 @@ func (s Scope) contains(name string) bool {
 // Check returns why a node must not get a certificate for these DNS names and IP addresses.
 func (s Scope) Check(wanted []string) error {
 	for _, name := range wanted {
-		if !s.contains(name) {
+		if !s.Contains(name) {
 			return hints.With(fmt.Errorf("the name %.255q is outside the names of nodes, which are %s", name, s),
 				"correct node.hcl; if the name is right, add it to "+ScopeFile+" in the CA's directory")
 		}

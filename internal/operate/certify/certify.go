@@ -104,6 +104,10 @@ func (p *Plan) addNode(o client.Outcome[Request]) {
 		p.requests = append(p.requests, o.Result)
 		p.step("Sign for %s as %s, because %s.", address, strings.Join(o.Result.Names, ", "), o.Result.Reason)
 	}
+	if dropped := o.Result.Dropped; len(dropped) > 0 {
+		p.Warnings = append(p.Warnings, fmt.Sprintf("%s loses the names %s. If clients or logins use them, add them to %s first.",
+			address, strings.Join(dropped, ", "), authority.ScopeFile))
+	}
 }
 
 // Apply signs the keys and the names that the plan has shown. It waits for a cluster that starts with these certificates.

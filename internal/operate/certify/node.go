@@ -23,10 +23,12 @@ import (
 
 // Request is a node's signing request that has passed all checks.
 type Request struct {
-	Node   *client.Node
-	Names  []string
-	Reason string // why the node needs a certificate; empty if it needs none
-	key    crypto.PublicKey
+	Node  *client.Node
+	Names []string
+	// Dropped are the names in its present certificate that no node may have.
+	Dropped []string
+	Reason  string // why the node needs a certificate; empty if it needs none
+	key     crypto.PublicKey
 }
 
 // noCertificate is the Reason of a new node.
@@ -57,6 +59,14 @@ func (s Signer) Examine(ctx context.Context, n *client.Node, extra ...string) (R
 			"give it "+authority.RootCertificateFile+" as tls.ca, or name the CA of its cluster")
 	}
 	r := Request{Node: n, Names: slices.Concat(offer.Names, extra)}
+	for _, name := range offer.Unlisted {
+		switch {
+		case !s.Root.Nodes.Contains(name):
+			r.Dropped = append(r.Dropped, page.Printable(name))
+		case !slices.Contains(r.Names, name):
+			r.Names = append(r.Names, name)
+		}
+	}
 	if err := s.Root.Nodes.Check(r.Names); err != nil {
 		return Request{}, err
 	}
@@ -66,6 +76,9 @@ func (s Signer) Examine(ctx context.Context, n *client.Node, extra ...string) (R
 	}
 	current, _ := certificates.Parse([]byte(offer.Current)) // A certificate that cannot be read is missing.
 	r.Reason = s.whyNodeIsDue(current, certificates.Pool([]byte(offer.CA)), r.Names)
+	if r.Reason == "" && len(r.Dropped) > 0 {
+		r.Reason = "its certificate contains names that the cluster cannot renew"
+	}
 	return r, nil
 }
 

@@ -5,6 +5,8 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -84,5 +86,22 @@ func TestOnlyNodesWithAnotherSourceAreSkipped(t *testing.T) {
 		if err == nil || errors.Is(err, errOtherSource) != skipped {
 			t.Errorf("%v: got %v", refusal, err)
 		}
+	}
+}
+
+func TestUnlistedNamesAreKeptOrDroppedWithAWarning(t *testing.T) {
+	s := newSite(t)
+	m := s.add("127.0.0.1")
+	m.offer.Unlisted = []string{"vault.test", "localhost"}
+	template := &x509.Certificate{DNSNames: m.offer.Unlisted, IPAddresses: []net.IP{net.ParseIP("127.0.0.1")},
+		NotAfter: time.Now().AddDate(1, 0, 0)}
+	m.install(string(certtest.PEM(certtest.Sign(t, template, s.Root.Certificate, m.key.Public(), s.Root.Key))))
+	plan := must.Get(s.Plan(t.Context(), s.selection()))
+	if !strings.Contains(fmt.Sprint(plan.Warnings), "loses the names localhost") {
+		t.Errorf("the warnings are %q", plan.Warnings)
+	}
+	s.wantSteps("the cluster cannot renew")
+	if got := must.Get(certificates.Parse([]byte(m.offered().Current)))[0].DNSNames; !slices.Equal(got, []string{"vault.test"}) {
+		t.Errorf("the certificate is for %q", got)
 	}
 }
