@@ -140,7 +140,7 @@ func (f *ceremonyFlags) start(c *cobra.Command, p keyshares.Purpose, threshold i
 			return m.Running.InTheWay()
 		}
 		plan := ceremonyPlan(m, roster)
-		plan.Step("Start the %s on %s.", p, m.Active)
+		plan.Step("Start the %s on %s.", p.Noun(), m.Active)
 		if err := commandline.ConfirmPlan(c, plan); err != nil {
 			return err
 		}
@@ -201,7 +201,7 @@ func newApproveCommand(p keyshares.Purpose) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "approve",
 		Short: "Take part with your key share",
-		Long: `approve shows who has started the ` + string(p) + ` and who gets its result, and gives the active node the share that it
+		Long: `approve shows who has started the ` + p.Noun() + ` and who gets its result, and gives the active node the share that it
 waits for. It checks the node as unseal does. You can run it twice. The command requires the role holder.`,
 		Example: "  imagebuild " + string(p) + " approve --identity key.txt",
 		Args:    noShareArguments,
@@ -211,7 +211,10 @@ waits for. It checks the node as unseal does. You can run it twice. The command 
 			}
 			return f.meet(c, p, func(m *holder.Meeting) error {
 				if m.Running != nil && !strings.HasPrefix(m.Running.ID, id) {
-					return fmt.Errorf("the running %s is %.8s, and not %.8s", p, m.Running.ID, id)
+					return fmt.Errorf("the running %s is %.8s, and not %.8s", p.Noun(), m.Running.ID, id)
+				}
+				if m.HasFinished(id) {
+					return nil
 				}
 				if err := m.Prepare(c.Context()); err != nil {
 					return err
@@ -225,8 +228,8 @@ waits for. It checks the node as unseal does. You can run it twice. The command 
 	}
 	f.register(c)
 	f.registerShare(c)
-	c.Flags().StringVar(&id, "id", "", "refuse unless the running "+string(p)+" has this `ID`")
-	return commandline.Changes(c, commandline.Change{What: "the cluster: gives your key share for the " + string(p), Unattended: commandline.Refuses})
+	c.Flags().StringVar(&id, "id", "", "refuse unless the running "+p.Noun()+" has this `ID`")
+	return commandline.Changes(c, commandline.Change{What: "the cluster: gives your key share for the " + p.Noun(), Unattended: commandline.Refuses})
 }
 
 func newCeremonyStatusCommand(p keyshares.Purpose) *cobra.Command {
@@ -234,7 +237,7 @@ func newCeremonyStatusCommand(p keyshares.Purpose) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "status",
 		Short:   "Show who has taken part, and who is still needed",
-		Long:    "status describes the running " + string(p) + ", and says which shares are valid. It requires the role holder.",
+		Long:    "status describes the running " + p.Noun() + ", and says which shares are valid. It requires the role holder.",
 		Example: "  imagebuild " + string(p) + " status",
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -254,7 +257,7 @@ func newCeremonyCancelCommand(p keyshares.Purpose) *cobra.Command {
 	var f ceremonyFlags
 	c := &cobra.Command{
 		Use:     "cancel",
-		Short:   "End the " + string(p) + " without a result",
+		Short:   "End the " + p.Noun() + " without a result",
 		Long:    "cancel has the server forget the shares that it has collected. The present shares stay valid. It requires what start does.",
 		Example: "  imagebuild " + string(p) + " cancel",
 		Args:    noArguments,
@@ -264,7 +267,7 @@ func newCeremonyCancelCommand(p keyshares.Purpose) *cobra.Command {
 					return nil
 				}
 				var plan commandline.Plan
-				plan.Step("Cancel the %s %.8s on %s.", p, m.Running.ID, m.Active)
+				plan.Step("Cancel the %s %.8s on %s.", p.Noun(), m.Running.ID, m.Active)
 				if err := commandline.ConfirmPlan(c, plan); err != nil {
 					return err
 				}
@@ -273,5 +276,5 @@ func newCeremonyCancelCommand(p keyshares.Purpose) *cobra.Command {
 		},
 	}
 	f.register(c)
-	return commandline.Changes(c, commandline.Change{What: "the cluster: cancels the " + string(p), Unattended: commandline.Refuses})
+	return commandline.Changes(c, commandline.Change{What: "the cluster: cancels the " + p.Noun(), Unattended: commandline.Refuses})
 }

@@ -1,12 +1,16 @@
 package main
 
 import (
+	"context"
 	"net/http"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
@@ -145,4 +149,46 @@ func TestTheAgentsTokenStartsNoCeremony(t *testing.T) {
 	s.admin.cannot("rekey start --threshold 1 --holder "+s.admin.named(), "requires a login")
 	s.admin.does(s.withoutCarol())
 	s.admin.cannot("rekey cancel", "requires a login")
+}
+
+func TestAHolderWhoChangesKeysIsToldWhichOneIsNeeded(t *testing.T) {
+	t.Parallel()
+	s := newHolderSite(t, servertest.Variable(), "")
+	s.fetchAll()
+	s.admin.does("rekey start --threshold 1 --login " + s.glass + " --holder alice=" + s.dave.key.Recipient().String())
+	id := must.Get(keyshares.ReadCeremony(s.custody.Root, keyshares.Rekey)).ID
+	s.bob.does("rekey approve")
+	s.alice.does("rekey approve", "0 of 1 proofs")
+	s.alice.cannot("shares fetch", "does not decrypt the share of alice")
+	s.alice.does("rekey approve --identity "+s.dave.keyFile, "has finished")
+	s.alice.does("rekey approve --id "+id, "The shares of the rekey")
+	s.cutPower()
+	s.alice.cannot("unseal", "does not decrypt the share of alice")
+
+	newest := s.alice.envelopes()[1]
+	_, share, _ := cli("shares", "print", newest.ID(), "-i", s.dave.keyFile, "--share-dir", filepath.Dir(newest.File), "--context", "lost")
+	s.server.Unseal(t, strings.TrimSpace(share))
+	s.server.AwaitServing(t)
+	s.change(func() {
+		s.custody.Data = func(context.Context, raftdata.Request) (raftdata.State, error) {
+			return raftdata.State{}, os.ErrPermission
+		}
+	})
+	s.alice.does("rekey status --format json", `"valid_shares": null`, "cannot say which shares")
+}
+
+func TestNoRootTokenIsMadeThatTheNodeCannotKeep(t *testing.T) {
+	t.Parallel()
+	s := newHolderSite(t, servertest.Variable(), "")
+	s.fetchAll()
+	s.admin.does("generate-root start --login " + s.glass + " --for " + s.admin.named())
+	s.alice.does("generate-root approve")
+	folder := string(keyshares.Kept(s.custody.Root))
+	must.NoError(t, os.Remove(folder))
+	must.NoError(t, os.WriteFile(folder, nil, 0o600))
+	s.bob.cannot("generate-root approve", "could not keep the result")
+	s.bob.does("generate-root status", "1 of 2")
+	must.NoError(t, os.Remove(folder))
+	s.crashAt(2)
+	s.bob.cannot("generate-root approve", "was revoked")
 }

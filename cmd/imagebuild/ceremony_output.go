@@ -43,7 +43,7 @@ func describeRoster(m *holder.Meeting, roster keyshares.Roster) string {
 }
 
 func startedBy(c *keyshares.Ceremony) string {
-	return page.Printable(fmt.Sprintf("%s has started the %s %.8s at %s.", c.By, c.Purpose, c.ID, c.Started.Format(time.RFC3339))) + "\n"
+	return page.Printable(fmt.Sprintf("%s has started the %s %.8s at %s.", c.By, c.Purpose.Noun(), c.ID, c.Started.Format(time.RFC3339))) + "\n"
 }
 
 func ceremonyPlan(m *holder.Meeting, roster keyshares.Roster) commandline.Plan {
@@ -83,12 +83,8 @@ func approvalPlan(m *holder.Meeting) commandline.Plan {
 }
 
 func printCeremony(c *cobra.Command, format string, m *holder.Meeting) error {
-	valid := m.Seal.Data.Rekey
-	if r := m.Running; r != nil && r.Stage == keyshares.Finished && m.Purpose == keyshares.Rekey {
-		valid = r.ID
-	}
 	if format == commandline.JSON {
-		return commandline.WriteJSON(c.OutOrStdout(), map[string]any{"ceremony": m.Running, "valid_shares": valid})
+		return commandline.WriteJSON(c.OutOrStdout(), map[string]any{"ceremony": m.Running, "valid_shares": m.Valid()})
 	}
 	_, err := fmt.Fprintln(c.OutOrStdout(), page.PrintableLines(strings.TrimSpace(nextStep(m))))
 	return err
@@ -98,18 +94,18 @@ func printCeremony(c *cobra.Command, format string, m *holder.Meeting) error {
 func nextStep(m *holder.Meeting) string {
 	r := m.Running
 	switch {
-	case r == nil && m.Seal.DataProblem != "":
-		return fmt.Sprintf("No %s is running. The node cannot say which shares are valid: %s.", m.Purpose, m.Seal.DataProblem)
+	case r == nil && m.Valid() == nil:
+		return fmt.Sprintf("No %s is running. The node cannot say which shares are valid.", m.Purpose.Noun())
 	case r == nil:
-		return fmt.Sprintf("No %s is running. The shares of %s are valid.", m.Purpose, keyshares.Origin(m.Seal.Data.Rekey))
+		return fmt.Sprintf("No %s is running. The shares of %s are valid.", m.Purpose.Noun(), keyshares.Origin(m.Seal.Data.Rekey))
 	case r.Stage == keyshares.Foreign:
 		return r.InTheWay().Error()
 	case r.Stage == keyshares.Approving:
-		return fmt.Sprintf("The %s %.8s has %d of %d approvals, and needs %s.\nEach of them runs: imagebuild %[1]s approve --id %.8[2]s",
-			m.Purpose, r.ID, r.Tally.Progress, r.Tally.Required, holder.Missing(r.Tally, m.Present()))
+		return fmt.Sprintf("The %s %.8s has %d of %d approvals, and needs %s.\nThe next holder runs: imagebuild %s approve --id %.8[2]s",
+			m.Purpose.Noun(), r.ID, r.Tally.Progress, r.Tally.Required, holder.Missing(r.Tally, m.Present()), m.Purpose)
 	case r.Stage == keyshares.Proving:
 		return fmt.Sprintf("The rekey %.8s is approved, and the old shares are still the valid ones. It has %d of %d proofs, and needs %s.\n"+
-			"Each of them runs: imagebuild rekey approve --id %.8[1]s", r.ID, r.Tally.Progress, r.Tally.Required, holder.Missing(r.Tally, r.For))
+			"The next holder runs: imagebuild rekey approve --id %.8[1]s", r.ID, r.Tally.Progress, r.Tally.Required, holder.Missing(r.Tally, r.For))
 	case m.Purpose == keyshares.GenerateRoot:
 		return fmt.Sprintf("The root token is ready. %s runs imagebuild shares fetch, and then imagebuild shares print root-token.\n"+
 			"The token does not expire, so revoke it after use.", strings.Join(r.For.Names(), ", "))

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
@@ -23,6 +22,7 @@ type holderFlags struct {
 	identity, directory, share string
 	images                     []string
 	unchecked, acceptChanged   bool
+	offline                    bool // With --share-dir, the command works without a context.
 }
 
 func (f *holderFlags) register(c *cobra.Command) {
@@ -57,14 +57,20 @@ func (f *holderFlags) holder(c *cobra.Command) (*holder.Holder, error) {
 	if f.unchecked && f.share == "" {
 		return nil, &usageError{c.CommandPath(), errors.New("--unchecked requires --share")}
 	}
+	if f.acceptChanged && len(f.images) > 0 {
+		return nil, &usageError{c.CommandPath(), errors.New("--accept-changed and --attest are mutually exclusive")}
+	}
+	say := func(sentence string) { printErrLine(c, page.PrintableLines(sentence)) }
+	ui := terminalUI(c.Context(), say)
+	identity := holder.NewIdentity(f.identity, ui)
+	if f.offline && f.directory != "" {
+		return holder.Offline(keyshares.Folder(f.directory), identity, say), nil
+	}
 	session, err := f.session(c)
 	if err != nil {
 		return nil, err
 	}
-	say := func(sentence string) { printErrLine(c, page.PrintableLines(sentence)) }
-	sayf := func(format string, args ...any) { say(fmt.Sprintf(format, args...)) }
-	ui := plugin.NewTerminalUI(sayf, func(string, ...any) {}) // Its warnings repeat the errors that it returns.
-	h := holder.New(session, holder.NewIdentity(f.identity, ui), say)
+	h := holder.New(session, identity, say)
 	h.Unchecked = f.unchecked
 	h.AcceptChanged = f.acceptChanged
 	if f.directory != "" {
@@ -90,16 +96,9 @@ func (f *holderFlags) holder(c *cobra.Command) (*holder.Holder, error) {
 	return h, nil
 }
 
-var errShareAsArgument = hints.With(errors.New("the command line contains a key share, where other users and the shell's history can see it"),
-	"pass --share -, and type the share; consider imagebuild rekey")
-
 func readShare(name string, stdin io.Reader, ui *plugin.ClientUI) ([]byte, error) {
 	if name != "-" {
-		content, err := text.ReadFileUpTo(name, keyshares.MaxEnvelope)
-		if err != nil && keyshares.CheckForm([]byte(name)) == nil {
-			return nil, errShareAsArgument
-		}
-		return content, err
+		return holder.ReadFile(name)
 	}
 	if file, ok := stdin.(*os.File); ok && term.IsTerminal(int(file.Fd())) {
 		typed, err := ui.RequestValue("", "Key share:", true)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -87,7 +88,10 @@ func fetchShares(c *cobra.Command, h *holder.Holder, kept []holder.Kept, allAnsw
 	for _, k := range saved {
 		fmt.Fprintf(c.OutOrStdout(), "Saved %s as %s.\n", k, h.Folder.Path(k.Envelope))
 		if k.IsShare() {
-			fmt.Fprintln(c.OutOrStdout(), "Back this file up, and your private key too. The node no longer keeps the share.")
+			fmt.Fprintln(c.OutOrStdout(), "Back this file up, and your private key too.")
+		}
+		if k.IsShare() && k.Ceremony != "" {
+			fmt.Fprintln(c.OutOrStdout(), "If imagebuild rekey status shows that the rekey still waits for proofs, run imagebuild rekey approve.")
 		}
 	}
 	for _, k := range others {
@@ -109,12 +113,13 @@ type listedSecret struct {
 }
 
 func newSharesListCommand() *cobra.Command {
-	var f holderFlags
+	f := holderFlags{offline: true}
 	var format *string
 	c := &cobra.Command{
-		Use:     "list",
-		Short:   "List your secrets, and those that wait on the nodes",
-		Long:    `list shows the encrypted secrets on this computer, and those that their owners have not fetched. It decrypts nothing.`,
+		Use:   "list",
+		Short: "List your secrets, and those that wait on the nodes",
+		Long: `list shows the encrypted secrets on this computer, and those that their owners have not fetched. It decrypts nothing.
+The column FROM contains the id of a rekey, and "imagebuild rekey status" shows which one is valid.`,
 		Example: `  imagebuild shares list`,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -147,19 +152,19 @@ func printSecrets(c *cobra.Command, format string, all []listedSecret) error {
 	if format == commandline.JSON {
 		return commandline.WriteJSON(c.OutOrStdout(), map[string]any{"secrets": all})
 	}
-	rows := [][]string{{"ID", "OWNER", "KIND", "MADE", "CEREMONY", "KEY", "WHERE"}}
+	rows := [][]string{{"ID", "OWNER", "KIND", "MADE", "FROM", "KEY", "WHERE"}}
 	for _, s := range all {
 		made := ""
 		if !s.Made.IsZero() {
 			made = s.Made.Format(time.RFC3339)
 		}
-		rows = append(rows, []string{s.ID, s.Owner, s.Kind, made, fmt.Sprintf("%.8s", s.Ceremony), agekey.Short(s.Recipient), s.Node + s.File})
+		rows = append(rows, []string{s.ID, s.Owner, s.Kind, made, cmp.Or(fmt.Sprintf("%.8s", s.Ceremony), "bootstrap"), agekey.Short(s.Recipient), s.Node + s.File})
 	}
 	return printTable(c.OutOrStdout(), rows)
 }
 
 func newSharesPrintCommand() *cobra.Command {
-	var f holderFlags
+	f := holderFlags{offline: true}
 	c := &cobra.Command{
 		Use:   "print provisioner | root-token | ID",
 		Short: "Decrypt a secret that you have fetched to standard output",

@@ -108,12 +108,9 @@ func (f *unsealFlags) plan(targets []*holder.Target) commandline.Plan {
 		case t.Recipient != nil:
 			plan.Step("Give %s to %s if it restarts.", t.Shares, t.Recipient)
 		}
-		if t.Err == nil && t.Notice != "" {
-			plan.Warn("%s cannot say which shares it requires: %s.", t.Node.Address, t.Notice)
-		}
 	}
 	if f.unsealer.Stays {
-		plan.Step("For %s, give the share to each of the context's machines that starts its server.", f.timeout)
+		plan.Step("For %s, give the share to each machine that you have confirmed, when its server starts.", f.timeout)
 	}
 	if f.unsealer.Stays && f.unsealer.NewNodes {
 		plan.Warn("With --new-nodes, new machines get the share without a further question.")

@@ -83,7 +83,11 @@ func TestUnsealRefusesWhatIsWrongAndKeepsTheOthersShares(t *testing.T) {
 	s.bob.cannot(option(swapped), "is damaged")
 	s.bob.cannot("unseal --identity "+s.dave.keyFile, "does not decrypt the share of bob")
 	s.bob.cannot("unseal --share "+writeTemporary(t, "short", s.first[1][:40]), "not a key share")
-	s.bob.cannot("unseal --share "+s.first[1], "command line contains a key share")
+	s.bob.cannot("unseal --share "+s.first[1][:43], "looks like a key or a share")
+	s.bob.cannot("unseal --identity "+s.first[1], "looks like a key or a share")
+	s.change(func() { s.status.Cluster = "staging" })
+	s.bob.cannot("unseal --share "+writeTemporary(t, "typed", s.first[1]), `you have used this context for "prod"`)
+	s.change(func() { s.status.Cluster = "prod" })
 	s.bob.expect(exitUsage, "unseal "+s.first[1], "takes no arguments")
 	s.bob.cannot("unseal --node 127.0.0.1:1", "the context does not know")
 	s.bob.does("unseal --dry-run", "Give the share of bob", "new to you")
@@ -142,6 +146,17 @@ func TestUnsealRequiresTheSameTPMAndSecureBoot(t *testing.T) {
 	}
 	s.alice.does("unseal --accept-changed --node first", "1 of 2")
 	s.alice.does("unseal", "1 of 2")
+
+	install(own, "which fails")
+	s.alice.does("unseal --accept-changed --node first")
+	install(attesttest.New(t), "")
+	s.alice.cannot("unseal", "another TPM than before")
+	s.api.Key = must.Get(nodekey.New())
+	s.api.Endorse(s.config.Cert, s.config.Key)
+	s.api.Restart()
+	s.alice.cannot("unseal", "another TPM than before")
+	s.change(func() { s.custody.Quote = nil })
+	s.alice.cannot("unseal", "shows no TPM")
 }
 
 func TestWaitUnsealsOnlyKnownMachinesThatRestart(t *testing.T) {
@@ -182,7 +197,7 @@ func TestWaitUnsealsOnlyKnownMachinesThatRestart(t *testing.T) {
 	s.api.Endorse(s.config.Cert, s.config.Key)
 	s.api.Restart()
 	s.cutPower()
-	hears("did not know this machine")
+	hears("have not confirmed this machine")
 	if s.unsealing().Progress != 0 {
 		t.Error("the new machine has got a share")
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
-const kindsHint = `use the public key that age-keygen prints ("age1…"), or the line in ~/.ssh/id_ed25519.pub or id_rsa.pub`
+const kindsHint = `use the public key that age-keygen prints ("age1…"), or the line in ~/.ssh/id_ed25519.pub or id_rsa.pub (from 2048 bits)`
 
 // Parse parses an age key, an SSH key, or the key of a hardware token. Its error never quotes the text, which may be the
 // private key.
@@ -26,6 +26,9 @@ func Parse(text string) (age.Recipient, error) {
 		if strings.Contains(upper, mark) {
 			return nil, invalid("this is the private key: generate a new key pair if others have seen it, and use the public key")
 		}
+	}
+	if strings.Contains(text, "BEGIN SSH2 PUBLIC KEY") {
+		return nil, invalid("convert it with ssh-keygen -i -f FILE")
 	}
 	if strings.ContainsAny(text, "\r\n") {
 		return nil, invalid("use exactly one key, on one line")

@@ -22,6 +22,14 @@ const (
 	GenerateRoot Purpose = "generate-root"
 )
 
+// Noun names the ceremony within a sentence.
+func (p Purpose) Noun() string {
+	if p == GenerateRoot {
+		return "root token request"
+	}
+	return string(p)
+}
+
 // Purposes lists the purposes. One ceremony of each can run at a time.
 func Purposes() []Purpose { return []Purpose{Rekey, GenerateRoot} }
 
@@ -54,10 +62,10 @@ type Ceremony struct {
 func (c *Ceremony) InTheWay() error {
 	cancel := "an admin runs imagebuild " + string(c.Purpose) + " cancel"
 	if c.Stage == Foreign {
-		return hints.With(fmt.Errorf("the %s %.8s was interrupted, or somebody has used the server's own API for it", c.Purpose, c.ID),
+		return hints.With(fmt.Errorf("the %s %.8s was interrupted, or somebody has used the server's own API for it", c.Purpose.Noun(), c.ID),
 			"the present shares stay valid; "+cancel+", and starts again")
 	}
-	return hints.With(fmt.Errorf("%s has already started the %s %.8s, for %s", c.By, c.Purpose, c.ID, strings.Join(c.For.Names(), ", ")),
+	return hints.With(fmt.Errorf("%s has already started the %s %.8s, for %s", c.By, c.Purpose.Noun(), c.ID, strings.Join(c.For.Names(), ", ")),
 		"the holders finish it, or "+cancel)
 }
 

@@ -22,18 +22,23 @@ func (e Envelope) Fits(cluster string, data raftdata.Keys) error {
 	case data.Digest == "": // The node cannot say what it requires.
 		return nil
 	case e.Ceremony == data.Rekey && comparable && e.Storage != data.Digest:
-		return hints.With(fmt.Errorf("%s belongs to another cluster that is also called %q", e, cluster),
-			"use the share of the cluster whose data this node has; if only its root key was rotated, pass --share FILE --unchecked")
+		return hints.With(fmt.Errorf("%s seems to belong to another cluster that is also called %q", e, cluster),
+			"use the share of the cluster whose data this node has; if that is this share, and the root key was rotated or "+
+				"the seal was changed and changed back, pass --share FILE --unchecked")
 	case e.Ceremony == data.Rekey:
 		return nil
 	case e.Ceremony != "" && (e.Replaces == data.Rekey || data.Rekey == ""):
 		return hints.With(fmt.Errorf("%s is from %s, and this node's data requires the older shares of %s", e, Origin(e.Ceremony), Origin(data.Rekey)),
 			"that rekey was not finished, this node has missed it, or an older backup was restored: ask the earlier holders")
+	case e.Ceremony != "":
+		return hints.With(fmt.Errorf("%s is from %s, and this node's data requires the shares of %s", e, Origin(e.Ceremony), Origin(data.Rekey)),
+			"a later rekey has replaced it, unless an older backup was restored; "+fetchHint)
 	}
 	return hints.With(fmt.Errorf("%s is from %s, and a rekey has replaced it: this node's data requires the shares of %s",
-		e, Origin(e.Ceremony), Origin(data.Rekey)),
-		"if you are still a holder, get your new share with imagebuild shares fetch")
+		e, Origin(e.Ceremony), Origin(data.Rekey)), fetchHint)
 }
+
+const fetchHint = "if you are still a holder, get your new share with imagebuild shares fetch"
 
 // Origin names where a set of shares comes from, within a sentence.
 func Origin(ceremony string) string {

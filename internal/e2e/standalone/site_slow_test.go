@@ -6,6 +6,7 @@ import (
 	"crypto/ed25519"
 	"encoding/pem"
 	"fmt"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -210,6 +211,13 @@ func (s *site) enrol(indexes ...int) string {
 	}
 	for _, i := range indexes {
 		line += " --node " + host(i) + " --trust " + s.machines[i].AwaitRequest()
+		eventually.Succeeds(s.t, "the operator's API listens", world.Patience, func() error {
+			conn, err := net.Dial("tcp", host(i)+":9811")
+			if err != nil {
+				return err
+			}
+			return conn.Close()
+		})
 	}
 	return line
 }

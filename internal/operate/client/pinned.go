@@ -79,12 +79,3 @@ func (p *Pinned) Server(apiAddr string, login *tls.Certificate) (*vault.Client, 
 func (s *Session) Directory(purpose string) string {
 	return filepath.Join(filepath.Dir(s.path), purpose, url.QueryEscape(s.name))
 }
-
-// Keys returns the fingerprints of the nodes that the context knows.
-func (s *Session) Keys() []string {
-	var keys []string
-	for _, e := range s.entries() {
-		keys = append(keys, e.Key)
-	}
-	return keys
-}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
@@ -62,7 +63,25 @@ func (h *Holder) Meet(ctx context.Context, purpose keyshares.Purpose) (*Meeting,
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", active[0].Address, err)
 	}
+	h.warnOfUnknownData(m.Active.Address, m.Seal)
 	return m, nil
+}
+
+// Valid returns the id of the rekey whose shares are valid, which is empty for the bootstrap's. It is nil if the node
+// cannot say.
+func (m *Meeting) Valid() *string {
+	switch {
+	case m.Purpose == keyshares.Rekey && m.Running != nil && m.Running.Stage == keyshares.Finished:
+		return &m.Running.ID
+	case m.Seal.Data.Digest == "":
+		return nil
+	}
+	return &m.Seal.Data.Rekey
+}
+
+// HasFinished reports whether the valid shares are those of the rekey whose id begins like this.
+func (m *Meeting) HasFinished(id string) bool {
+	return m.Purpose == keyshares.Rekey && m.Running == nil && id != "" && strings.HasPrefix(m.Seal.Data.Rekey, id)
 }
 
 // Read sets Running.
@@ -107,12 +126,16 @@ func (m *Meeting) Present() keyshares.Roster {
 func (m *Meeting) Prepare(ctx context.Context) error {
 	switch {
 	case m.Running == nil:
-		return hints.With(fmt.Errorf("no %s is running; the shares of %s are valid", m.Purpose, keyshares.Origin(m.Seal.Data.Rekey)),
-			"it has finished, or has ended because another node became active; an admin begins one with imagebuild "+
-				string(m.Purpose)+" start, and imagebuild shares fetch gets what waits for you")
+		return hints.With(fmt.Errorf("no %s is running", m.Purpose.Noun()),
+			"it has finished, or has ended when another node became active; imagebuild "+string(m.Purpose)+
+				" status shows which shares are valid, and imagebuild shares fetch gets what waits for you")
 	case m.Running.Stage == keyshares.Foreign:
 		return m.Running.InTheWay()
-	case m.Running.Stage == keyshares.Approving:
+	}
+	if err := m.checkFolder(m.Active.Status.Cluster); err != nil && m.Purpose == keyshares.Rekey {
+		return err
+	}
+	if m.Running.Stage == keyshares.Approving {
 		_, err := m.choose(m.Active.Status.Cluster, m.Seal.Data)
 		return err
 	}
@@ -154,7 +177,8 @@ func (m *Meeting) Approve(ctx context.Context) error {
 
 func (m *Meeting) give(ctx context.Context, shares Shares) error {
 	p := messages.ApproveParameters{CeremonyParameters: m.CeremonyParameters, ID: m.Running.ID, Stage: m.Running.Stage}
-	for _, p.Share = range shares.List {
+	for _, share := range shares.List {
+		p.Share = share
 		if err := m.request(ctx, operator.Approve, p); err != nil {
 			return err
 		}

@@ -2,9 +2,11 @@ package holder
 
 import (
 	"bytes"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -70,13 +72,19 @@ func (h *Holder) Open(e keyshares.Envelope) ([]byte, error) {
 		return nil, err
 	}
 	o.secret, o.err = e.Decrypt(keys)
+	if o.err != nil && strings.Contains(o.err.Error(), x509.IncorrectPasswordError.Error()) { // age does not wrap it.
+		o.err = fmt.Errorf("the passphrase of %s is wrong", h.Identity)
+	}
 	h.opened[string(whole)] = o
 	return o.secret, o.err
 }
 
 // choose returns this person's shares among those that a server's data requires.
 func (h *Holder) choose(cluster string, data raftdata.Keys) (Shares, error) {
-	if h.Given != nil && h.Given.plain != nil {
+	if h.hasPlainShare() {
+		if err := h.checkName(cluster); err != nil {
+			return Shares{}, err
+		}
 		return Shares{List: []messages.Share{{Secret: h.Given.plain}}}, nil
 	}
 	all, unreadable := h.envelopes()
@@ -95,6 +103,26 @@ func (h *Holder) choose(cluster string, data raftdata.Keys) (Shares, error) {
 		return Shares{}, err
 	}
 	return Shares{}, h.whyNone(all, cluster, data)
+}
+
+func (h *Holder) hasPlainShare() bool { return h.Given != nil && h.Given.plain != nil }
+
+// checkName compares a cluster's name with those that this person has used in this context, for a share that names none.
+func (h *Holder) checkName(cluster string) error {
+	var names []string
+	saved, _ := h.Folder.List()
+	for _, e := range saved {
+		names = append(names, e.Cluster)
+	}
+	known, _ := h.knownMachines() // admit has reported a failure.
+	for _, machine := range known {
+		names = append(names, machine.Cluster)
+	}
+	if len(names) == 0 || slices.Contains(names, cluster) || h.Unchecked {
+		return nil
+	}
+	return hints.With(fmt.Errorf("this node belongs to the cluster %q, and you have used this context for %q", cluster, names[0]),
+		"select another context; if the cluster has a new name, pass --unchecked")
 }
 
 // openAll decrypts those shares of one set that are this person's. It reports a damaged one only if there is no other.
@@ -161,13 +189,23 @@ func (h *Holder) whyNone(all []keyshares.Envelope, cluster string, data raftdata
 	for _, e := range slices.Backward(all) {
 		_, err := h.Open(e)
 		if err == nil {
-			return e.Fits(cluster, data)
+			return h.whyNot(e, all, cluster, data)
 		}
 		if !errors.Is(err, keyshares.ErrOtherIdentity) {
 			return err
 		}
 	}
 	return h.wrongIdentity(all[len(all)-1])
+}
+
+// whyNot explains a share that does not fit. Its holder may have got the fitting one for another key.
+func (h *Holder) whyNot(e keyshares.Envelope, all []keyshares.Envelope, cluster string, data raftdata.Keys) error {
+	for _, other := range all {
+		if other.Owner() == e.Owner() && other.Fits(cluster, data) == nil {
+			return h.wrongIdentity(other)
+		}
+	}
+	return e.Fits(cluster, data)
 }
 
 func (h *Holder) wrongIdentity(e keyshares.Envelope) error {

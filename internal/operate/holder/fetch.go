@@ -97,21 +97,31 @@ func (h *Holder) Fetch(ctx context.Context, all []Kept) ([]Kept, error) {
 	return saved, errors.Join(errs...)
 }
 
-// save keeps the shares of two clusters out of one folder, from which each cluster's nodes could get the other's.
 func (h *Holder) save(e keyshares.Envelope) error {
-	present, _ := h.Folder.List() // A damaged file must not keep a new share out.
-	sameCluster := func(other keyshares.Envelope) bool { return other.Cluster == e.Cluster }
-	if len(present) > 0 && !slices.ContainsFunc(present, sameCluster) {
-		return hints.With(fmt.Errorf("%s belongs to the cluster %q, and %s contains those of %q", e, e.Cluster, h.Folder, present[0].Cluster),
-			"use a context of its own for each cluster")
+	if err := h.checkFolder(e.Cluster); err != nil {
+		return fmt.Errorf("save %s: %w", e, err)
 	}
 	return h.Folder.Put(e)
 }
 
+// checkFolder keeps the shares of two clusters out of one folder, from which each cluster's nodes could get the other's.
+func (h *Holder) checkFolder(cluster string) error {
+	present, _ := h.Folder.List() // A damaged file must not keep a new share out.
+	sameCluster := func(e keyshares.Envelope) bool { return e.Cluster == cluster }
+	if len(present) == 0 || slices.ContainsFunc(present, sameCluster) {
+		return nil
+	}
+	return hints.With(fmt.Errorf("%s contains the shares of the cluster %q, and this one is called %q", h.Folder, present[0].Cluster, cluster),
+		"add a context of its own for each cluster, also for one that was restored under another name")
+}
+
 // WhyNothing is for a fetch that has found nothing for this person. It returns nil if an earlier one has.
 func (h *Holder) WhyNothing(outstanding []Kept) error {
-	_, _, err := h.Newest(func(keyshares.Envelope) bool { return true })
+	last, _, err := h.Newest(func(keyshares.Envelope) bool { return true })
+	forOtherKey := slices.IndexFunc(outstanding, func(k Kept) bool { return k.What == last.What })
 	switch {
+	case err == nil && forOtherKey >= 0:
+		return h.wrongIdentity(outstanding[forOtherKey].Envelope)
 	case err == nil:
 		return nil
 	case len(outstanding) == 0 && errors.Is(err, errNoSecret):

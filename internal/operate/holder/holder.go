@@ -30,13 +30,20 @@ type Holder struct {
 	// Say gets sentences for the user, which may contain a node's text.
 	Say func(string)
 
-	opened map[string]opening // by the whole envelope
+	accepted []string           // the keys of the nodes that AcceptChanged has applied to
+	opened   map[string]opening // by the whole envelope
 }
 
 // New returns a holder whose folder belongs to the session's context, so that no other context's nodes get its shares.
 func New(session *client.Session, identity *Identity, say func(string)) *Holder {
-	return &Holder{Session: session, Folder: keyshares.Folder(session.Directory("shares")), Identity: identity, Say: say,
-		opened: map[string]opening{}}
+	h := Offline(keyshares.Folder(session.Directory("shares")), identity, say)
+	h.Session = session
+	return h
+}
+
+// Offline returns a holder who only reads a folder.
+func Offline(folder keyshares.Folder, identity *Identity, say func(string)) *Holder {
+	return &Holder{Folder: folder, Identity: identity, Say: say, opened: map[string]opening{}}
 }
 
 // Close overwrites the decrypted secrets, except for copies that libraries have made.

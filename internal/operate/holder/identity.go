@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 
@@ -66,21 +67,44 @@ func (i *Identity) read() ([]age.Identity, error) {
 			"pass --identity FILE, or set "+IdentityVariable)
 	}
 	var all []age.Identity
+	var errs []error
 	for _, file := range i.files {
-		if strings.Contains(file, "AGE-SECRET-KEY-") || strings.Contains(file, "PRIVATE KEY-----") {
-			return nil, hints.With(errors.New("the identity is a key, and not the name of a file"), "save it in a file that only you can read")
-		}
-		content, err := text.ReadFileUpTo(file, maxIdentity)
+		keys, err := i.readFile(file)
 		if err != nil {
-			return nil, fmt.Errorf("read the identity: %w", err)
-		}
-		keys, err := i.parse(file, content)
-		if err != nil {
-			return nil, fmt.Errorf("read the identity %s: %w", file, err)
+			errs = append(errs, fmt.Errorf("read the identity: %w", err))
+			continue
 		}
 		all = append(all, keys...)
 	}
-	return all, nil
+	if len(all) > 0 { // The other one of the usual SSH keys may have nothing to do with shares.
+		return all, nil
+	}
+	return nil, errors.Join(errs...)
+}
+
+func (i *Identity) readFile(file string) ([]age.Identity, error) {
+	content, err := ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := i.parse(file, content)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return keys, nil
+}
+
+// looksSecret matches a private key, and a share with some characters too few or too many.
+var looksSecret = regexp.MustCompile(`AGE-SECRET-KEY-|PRIVATE KEY-----|^\s*[A-Za-z0-9+/=]{38,}\s*$`)
+
+// ReadFile reads a file with a share or a key. Its error does not repeat a secret that was given in place of the name.
+func ReadFile(name string) ([]byte, error) {
+	content, err := text.ReadFileUpTo(name, maxIdentity)
+	if err != nil && looksSecret.MatchString(name) {
+		return nil, hints.With(errors.New("the value looks like a key or a share, and is not the name of a file that can be read"),
+			"other users and the shell's history can see a command line: keep a key in a file, and type a share after --share -")
+	}
+	return content, err
 }
 
 // errNoIdentity quotes nothing, unlike the errors of the libraries.

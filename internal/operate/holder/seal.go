@@ -43,3 +43,18 @@ func (r *Recipient) unseal(ctx context.Context, p messages.UnsealParameters) (me
 	u, err := keyshares.Unseal(ctx, r.direct, p.Secret, p.Migrate)
 	return messages.SealOf(u), err
 }
+
+func (h *Holder) warnOfUnknownData(address string, seal messages.Seal) {
+	if seal.DataProblem != "" {
+		h.say("%s cannot say which shares it requires, so a wrong one would not be noticed at once: %s", address, seal.DataProblem)
+	}
+}
+
+// recount returns the shares that the server has collected now.
+func (r *Recipient) recount(ctx context.Context) (messages.Seal, error) {
+	if r.direct == nil {
+		return readSeal(ctx, r.Node, messages.SealParameters{})
+	}
+	u, err := keyshares.ReadUnsealing(ctx, r.direct)
+	return messages.SealOf(u), err
+}

@@ -3,19 +3,15 @@ package holder
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
-	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
-	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/vault"
@@ -62,18 +58,21 @@ func (h *Holder) admit(ctx context.Context, n *client.Node) (*Recipient, error) 
 	if err != nil {
 		return nil, err
 	}
-	before, seen := known[r.Key]
+	_, seen := known[r.Key]
 	r.First = !seen
 	r.Machine, err = h.attest(ctx, r)
 	if err != nil && operator.ErrorOf(err).Code == operator.Forbidden {
 		return nil, err
 	}
 	if err == nil {
-		err = compare(before, r.Machine)
+		err = known.check(r)
 	}
-	if err != nil && !h.AcceptChanged {
+	if h.AcceptChanged {
+		h.accepted = append(h.accepted, r.Key)
+	}
+	if err != nil && !slices.Contains(h.accepted, r.Key) {
 		return nil, hints.With(fmt.Errorf("the node gets no share, because its attestation has failed: %w", err),
-			"if you know why, and trust the machine, pass --accept-changed")
+			"if you know why, and trust the machine, pass --accept-changed; unseal also requires --node "+r.Address)
 	}
 	if err != nil {
 		h.say("%s is trusted although its attestation has failed: %s", r.Address, operator.ErrorOf(err).Message)
@@ -99,61 +98,4 @@ func (h *Holder) attest(ctx context.Context, r *Recipient) (appraise.Machine, er
 		return appraise.Machine{}, err
 	}
 	return appraise.VerifyBinding(document, nonce, r.Key, h.Images)
-}
-
-// compare detects a copy of a node's disk in another machine, since the node's own key is on that disk.
-func compare(before, now appraise.Machine) error {
-	switch {
-	case before.TPM == "" || before == now:
-		return nil
-	case now.TPM == "":
-		return errors.New("it had a TPM before, and now shows none")
-	case now.TPM != before.TPM:
-		return errors.New("it has another TPM than before, so its disk may be in another machine")
-	}
-	return errors.New("its Secure Boot has other settings or keys than before (PCR 7)")
-}
-
-func (h *Holder) knownPath() string { return filepath.Join(string(h.Folder), "known-machines") }
-
-// knownMachines returns the machines that this person has trusted, by the fingerprints of their keys.
-func (h *Holder) knownMachines() (map[string]appraise.Machine, error) {
-	var known map[string]appraise.Machine
-	content, err := text.ReadFile(h.knownPath())
-	if err == nil {
-		err = json.Unmarshal(content, &known)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, hints.With(fmt.Errorf("read %s: %w", h.knownPath(), err), "restore the file, or delete it to trust the machines anew")
-	}
-	if known == nil {
-		known = map[string]appraise.Machine{}
-	}
-	return known, nil
-}
-
-// remember records a machine. A folder on a read-only medium must not keep a cluster sealed.
-func (h *Holder) remember(r *Recipient) {
-	if err := h.record(r); err != nil {
-		h.say("cannot remember %s for the next time: %v", r.Address, err)
-	}
-}
-
-func (h *Holder) record(r *Recipient) error {
-	known, err := h.knownMachines()
-	if err != nil {
-		return err
-	}
-	if before, seen := known[r.Key]; seen && before == r.Machine {
-		return nil
-	}
-	known[r.Key] = r.Machine
-	content, err := json.MarshalIndent(known, "", "  ")
-	if err != nil {
-		return err
-	}
-	if err := h.Folder.Make(); err != nil {
-		return err
-	}
-	return atomicfile.WriteFile(h.knownPath(), append(content, '\n'), 0o600, atomicfile.Durable)
 }

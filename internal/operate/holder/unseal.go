@@ -39,7 +39,6 @@ type Target struct {
 	Recipient *Recipient
 	Shares    Shares
 	Seal      messages.Seal
-	Notice    string // why the share could not be compared with the node's data
 }
 
 // Due reports whether the server is to get the shares now.
@@ -67,11 +66,25 @@ func (u *Unsealer) Plan(ctx context.Context) ([]*Target, error) {
 				"check the address; add a new machine with imagebuild node context set, or pass --new-nodes")
 		}
 	}
+	if names := clusterNames(members); u.hasPlainShare() && len(names) > 1 {
+		return nil, hints.With(fmt.Errorf("the context contains nodes of the clusters %q, and your share does not name its own", names),
+			"remove the foreign nodes from the context, or select yours with --node")
+	}
 	var targets []*Target
 	for _, m := range members {
 		targets = append(targets, u.target(ctx, m))
 	}
 	return targets, ctx.Err()
+}
+
+func clusterNames(members []member) []string {
+	var names []string
+	for _, m := range members {
+		if name := m.Result.Cluster; name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // members returns the selected members, and notes the active one.
@@ -180,7 +193,7 @@ func (u *Unsealer) required(ctx context.Context, t *Target) (raftdata.Keys, erro
 			return raftdata.Keys{}, fmt.Errorf("ask the active node which shares it requires: %w", err)
 		}
 	}
-	t.Notice = seal.DataProblem
+	u.warnOfUnknownData(t.Node.Address, seal)
 	return seal.Data, nil
 }
 

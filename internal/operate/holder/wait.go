@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -38,18 +37,18 @@ type history struct {
 	last     *Target // the last attempt that has succeeded
 }
 
-// vigil is one run of [Unsealer.Wait].
-type vigil struct {
+// waiter is one run of [Unsealer.Wait].
+type waiter struct {
 	*Unsealer
 	starts map[start]*history
-	keys   []string          // of the machines that the context knew when the plan was confirmed
+	keys   []string          // of the machines in the plan, in case they could not be recorded
 	said   map[string]string // the last sentence about each address
 }
 
 var (
 	errSealedOnPurpose = hints.With(errors.New("the server was sealed without a restart, perhaps on purpose, so it gets no share"),
 		"run the command again to unseal it")
-	errNewMachine = hints.With(errors.New("the context did not know this machine when the command began, so it gets no share"),
+	errNewMachine = hints.With(errors.New("you have not confirmed this machine, so it gets no share"),
 		"run the command again to confirm it, or pass --new-nodes")
 	errGivenUp = hints.With(fmt.Errorf("the server has got the share %d times without success", maxAttempts),
 		"find out whose share is wrong, and run the command again")
@@ -66,7 +65,7 @@ func (u *Unsealer) CheckStay(targets []*Target) error {
 			refusal = fmt.Errorf("%s: %w", t.Node.Address, t.Err)
 		}
 	}
-	if refusal != nil || u.Given != nil && u.Given.plain != nil {
+	if refusal != nil || u.hasPlainShare() {
 		return refusal
 	}
 	all, _ := u.envelopes() // No server runs, so any of them may be required.
@@ -82,45 +81,47 @@ func (u *Unsealer) CheckStay(targets []*Target) error {
 func (u *Unsealer) Wait(ctx context.Context, first []*Target, pace time.Duration) []*Target {
 	u.Stays = false
 	u.AcceptChanged = false // That was about the machines of the plan.
-	v := vigil{u, map[start]*history{}, u.Session.Keys(), map[string]string{}}
-	v.note(first)
+	w := waiter{u, map[start]*history{}, nil, map[string]string{}}
+	for _, t := range first {
+		if t.Recipient != nil {
+			w.keys = append(w.keys, t.Recipient.Key)
+		}
+	}
+	w.note(first)
 	last := first
 	for range wait.Every(pace).Delayed().Attempts(ctx) {
 		members, err := u.members(ctx)
 		var targets []*Target
 		for _, m := range members {
-			targets = append(targets, v.consider(ctx, m))
+			targets = append(targets, w.consider(ctx, m))
 		}
 		u.Give(ctx, targets)
 		if err == nil && ctx.Err() == nil {
-			v.note(targets)
+			w.note(targets)
 			last = targets
 		}
 	}
 	return last
 }
 
-func (v *vigil) historyOf(s operator.NodeStatus) *history {
-	if v.starts[startOf(s)] == nil {
-		v.starts[startOf(s)] = &history{}
+func (w *waiter) historyOf(s operator.NodeStatus) *history {
+	if w.starts[startOf(s)] == nil {
+		w.starts[startOf(s)] = &history{}
 	}
-	return v.starts[startOf(s)]
+	return w.starts[startOf(s)]
 }
 
-func (v *vigil) consider(ctx context.Context, m member) *Target {
+func (w *waiter) consider(ctx context.Context, m member) *Target {
 	if m.Err != nil || m.Result.Server.State != operator.ServerSealed {
-		return v.target(ctx, m)
+		return w.target(ctx, m)
 	}
-	past := v.historyOf(m.Result)
+	past := w.historyOf(m.Result)
 	t := &Target{Node: m.Node, Status: m.Result}
 	if past.last != nil && !past.unsealed {
 		t.Shares = past.last.Shares
-		seal, err := readSeal(ctx, m.Node, messages.SealParameters{})
-		t.Seal = seal
-		if err != nil {
-			t.Seal = past.last.Seal
-		}
-		if !t.Seal.Sealed || t.Seal.Nonce == past.last.Seal.Nonce { // The server still has the share.
+		t.Seal, t.Err = past.last.Recipient.recount(ctx)
+		hasForgotten := t.Err == nil && t.Seal.Sealed && t.Seal.Nonce != past.last.Seal.Nonce
+		if !hasForgotten {
 			return t
 		}
 	}
@@ -130,9 +131,10 @@ func (v *vigil) consider(ctx context.Context, m member) *Target {
 	case past.attempts >= maxAttempts:
 		t.Err = errGivenUp
 	default:
-		t = v.target(ctx, m)
+		t = w.target(ctx, m)
 	}
-	if t.Recipient != nil && !v.NewNodes && !slices.Contains(v.keys, t.Recipient.Key) {
+	unconfirmed := t.Recipient != nil && t.Recipient.First && !slices.Contains(w.keys, t.Recipient.Key)
+	if unconfirmed && !w.NewNodes {
 		t.Recipient = nil
 		t.Err = errNewMachine
 	}
@@ -140,9 +142,9 @@ func (v *vigil) consider(ctx context.Context, m member) *Target {
 }
 
 // note records a round, and reports what has changed.
-func (v *vigil) note(targets []*Target) {
+func (w *waiter) note(targets []*Target) {
 	for _, t := range targets {
-		past := v.historyOf(t.Status)
+		past := w.historyOf(t.Status)
 		if t.Recipient != nil {
 			past.attempts++
 		}
@@ -159,9 +161,9 @@ func (v *vigil) note(targets []*Target) {
 		if isUnsealed(t.Status) || t.Err == nil && !t.Seal.Sealed {
 			past.unsealed = true
 		}
-		if v.said[t.Node.Address] != sentence {
-			v.said[t.Node.Address] = sentence
-			v.say("%s: %s", t.Node.Address, sentence)
+		if w.said[t.Node.Address] != sentence {
+			w.said[t.Node.Address] = sentence
+			w.say("%s: %s", t.Node.Address, sentence)
 		}
 	}
 }

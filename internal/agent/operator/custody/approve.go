@@ -2,9 +2,6 @@ package custody
 
 import (
 	"context"
-	"encoding/base64"
-	"encoding/hex"
-	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -16,8 +13,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/pgpkey"
-	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -28,26 +23,28 @@ const backupTime = 20 * time.Minute
 // approve passes a share to the server, and returns the ceremony as it is afterwards.
 func (n *Node) approve(ctx context.Context, call *worker.Call, p messages.ApproveParameters) (*keyshares.Ceremony, error) {
 	defer clear(p.Secret)
-	s, err := n.sit(ctx, call, p.CeremonyParameters)
+	s, err := n.newStep(ctx, call, p.CeremonyParameters)
 	if err != nil {
 		return nil, refused(err)
 	}
 	switch c := s.running; {
 	case c == nil || c.ID != p.ID:
 		return nil, operator.Errorf(operator.Refused, "imagebuild "+string(p.Purpose)+" status shows how things stand",
-			"the %s that you have confirmed has ended, so your share was not used", p.Purpose)
+			"the %s that you have confirmed has ended, so your share was not used", p.Purpose.Noun())
 	case c.Stage == keyshares.Foreign:
 		return nil, refused(c.InTheWay())
 	case c.Stage != p.Stage: // Other holders have completed that stage in the meantime.
 		return c, nil
 	case c.Stage == keyshares.Proving:
-		return c, s.prove(ctx, p.Share)
+		err = s.prove(ctx, p.Share)
+	default:
+		err = s.authorise(ctx, p.Share)
 	}
-	return s.running, s.authorise(ctx, p.Share)
+	return s.running, err
 }
 
 // give sends a share, and records its holder unless the stage is complete.
-func (s *sitting) give(ctx context.Context, segment string, share messages.Share) (reply, error) {
+func (s *step) give(ctx context.Context, segment string, share messages.Share) (reply, error) {
 	tally := &s.running.Tally
 	r, err := s.send(ctx, http.MethodPut, segment, map[string]string{"key": string(share.Secret), "nonce": s.nonce})
 	switch {
@@ -68,15 +65,17 @@ func (s *sitting) give(ctx context.Context, segment string, share messages.Share
 }
 
 // authorise gives one of the present shares.
-func (s *sitting) authorise(ctx context.Context, share messages.Share) error {
+func (s *step) authorise(ctx context.Context, share messages.Share) error {
+	if err := s.checkRoom(); err != nil {
+		return err
+	}
 	r, err := s.give(ctx, "update", share)
 	if err != nil || !r.Complete {
 		return err
 	}
 	if s.purpose == keyshares.GenerateRoot {
-		if err := s.keepToken(r.Token); err != nil {
-			return hints.With(fmt.Errorf("the server has made a root token, which is lost: %w", err),
-				"generate another one, and revoke the lost one by its accessor")
+		if err := s.keepToken(ctx, r.Token); err != nil {
+			return err
 		}
 		return s.finish(ctx)
 	}
@@ -86,11 +85,14 @@ func (s *sitting) authorise(ctx context.Context, share messages.Share) error {
 	}
 	s.running.Stage = keyshares.Proving
 	s.running.Tally = keyshares.Tally{Required: s.running.For.Threshold}
-	return errors.Join(s.save(), os.Remove(s.path(keyPath(s.purpose))))
+	if err := s.save(); err != nil {
+		return err
+	}
+	return os.Remove(s.path(keyPath(s.purpose)))
 }
 
 // prove gives one of the new shares. The last one makes them valid.
-func (s *sitting) prove(ctx context.Context, share messages.Share) error {
+func (s *step) prove(ctx context.Context, share messages.Share) error {
 	tally := s.running.Tally
 	isLast := tally.Progress+1 >= tally.Required && !slices.Contains(tally.Given, share.Holder)
 	if isLast {
@@ -114,14 +116,14 @@ func (s *sitting) prove(ctx context.Context, share messages.Share) error {
 	return nil
 }
 
-func (s *sitting) finish(ctx context.Context) error {
+func (s *step) finish(ctx context.Context) error {
 	s.running.Stage = keyshares.Finished
 	s.running.Tally = keyshares.Tally{}
 	return s.forget(ctx)
 }
 
 // backUp only reports a failure, because a holder who must be removed cannot wait for a sink.
-func (s *sitting) backUp(ctx context.Context, which string) {
+func (s *step) backUp(ctx context.Context, which string) {
 	if s.identity.Snapshot == nil {
 		return
 	}
@@ -132,73 +134,4 @@ func (s *sitting) backUp(ctx context.Context, which string) {
 		return
 	}
 	s.call.Progress("took a backup %s", which)
-}
-
-func (s *sitting) keepShares(ctx context.Context, encrypted [][]byte) error {
-	roster := s.running.For
-	if len(encrypted) != len(roster.Holders) {
-		return fmt.Errorf("the server has returned %d shares for %d holders", len(encrypted), len(roster.Holders))
-	}
-	present, err := s.readKeys(ctx)
-	if err != nil {
-		return err
-	}
-	if err := s.markUnproven(s.running.ID); err != nil {
-		return err
-	}
-	for i, holder := range roster.Holders {
-		e := keyshares.Envelope{What: "share " + holder.Name, Kind: keyshares.RecoveryKey, Recipient: holder.Key,
-			Threshold: roster.Threshold, Shares: len(roster.Holders), Holders: roster.Holders, Replaces: present.Rekey}
-		if s.shamir {
-			e.Kind = keyshares.UnsealKey
-		}
-		if err := s.keep(e, encrypted[i]); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (s *sitting) keepToken(encoded string) error {
-	encrypted, err := base64.StdEncoding.DecodeString(encoded)
-	if err != nil {
-		return err
-	}
-	owner := s.running.For.Holders[0]
-	return s.keep(keyshares.Envelope{What: "root-token " + owner.Name, Kind: keyshares.RootToken, Recipient: owner.Key}, encrypted)
-}
-
-// keep decrypts what the server has returned, and keeps it encrypted to its owner.
-func (s *sitting) keep(e keyshares.Envelope, encrypted []byte) error {
-	private, err := text.ReadFile(s.path(keyPath(s.purpose)))
-	if err != nil {
-		return err
-	}
-	defer clear(private)
-	secret, err := pgpkey.Decrypt(private, encrypted)
-	if err != nil {
-		return err
-	}
-	defer clear(secret)
-	if e.IsShare() { // It gets the form of the bootstrap's shares.
-		raw, err := hex.AppendDecode(nil, secret)
-		if err != nil {
-			return errors.New("the server has returned a share that is not hexadecimal")
-		}
-		defer clear(raw)
-		secret = base64.StdEncoding.AppendEncode(nil, raw)
-		defer clear(secret)
-	}
-	e.Cluster = s.identity.ClusterName
-	e.Node = s.identity.NodeID
-	e.Ceremony = s.running.ID
-	e.Made = now()
-	e, err = e.Encrypt(secret)
-	if err != nil {
-		return err
-	}
-	if err := keyshares.Kept(s.Root).Put(e); err != nil {
-		return err
-	}
-	return s.reached("kept a secret")
 }

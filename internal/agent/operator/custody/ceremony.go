@@ -18,8 +18,8 @@ import (
 // shares to whoever sends the last old one, and that may be a leaving holder who uses the server's own API.
 func keyPath(p keyshares.Purpose) string { return keyshares.RunDirectory + "/" + string(p) + ".key" }
 
-// sitting is one request's view of a ceremony. The server's state counts, and the node's files only add to it.
-type sitting struct {
+// step is one request's view of a ceremony. The server's state counts, and the node's files only add to it.
+type step struct {
 	*Node
 	endpoint
 	call     *worker.Call
@@ -35,7 +35,7 @@ var errNotActive = operator.Errorf(operator.Refused, "run the command again", "t
 
 // ceremony returns nil if none is running on this node.
 func (n *Node) ceremony(ctx context.Context, call *worker.Call, p messages.CeremonyParameters) (*keyshares.Ceremony, error) {
-	s, err := n.sit(ctx, call, p)
+	s, err := n.newStep(ctx, call, p)
 	if errors.Is(err, errNotActive) {
 		return nil, nil
 	}
@@ -45,19 +45,22 @@ func (n *Node) ceremony(ctx context.Context, call *worker.Call, p messages.Cerem
 	return s.running, nil
 }
 
-// sit reads the state of a ceremony, and removes the remains of one that the server has forgotten.
-func (n *Node) sit(ctx context.Context, call *worker.Call, p messages.CeremonyParameters) (*sitting, error) {
+// newStep reads the state of a ceremony, and removes the remains of one that the server has forgotten.
+func (n *Node) newStep(ctx context.Context, call *worker.Call, p messages.CeremonyParameters) (*step, error) {
 	j, err := n.Joiner()
 	if err != nil {
 		return nil, err
 	}
 	own := j.Look(ctx)
-	s := &sitting{Node: n, call: call, identity: j.Identity, purpose: p.Purpose, shamir: own.Seal == "shamir"}
+	s := &step{Node: n, call: call, identity: j.Identity, purpose: p.Purpose, shamir: own.Seal == "shamir"}
 	if own.Condition == cluster.Down { // It may only be slow, and still know the ceremony.
 		return nil, errors.New("the server does not respond")
 	}
 	if own.Condition != cluster.Active {
-		return nil, errors.Join(errNotActive, s.forget(ctx))
+		if err := s.forget(ctx); err != nil {
+			return nil, err
+		}
+		return nil, errNotActive
 	}
 	s.endpoint = endpoint{server: j.Server(), token: p.Token, begin: "init"}
 	if p.Purpose == keyshares.GenerateRoot {
@@ -67,10 +70,11 @@ func (n *Node) sit(ctx context.Context, call *worker.Call, p messages.CeremonyPa
 	if len(s.token) == 0 && j.Session.Possible() && j.Session.Keep(ctx, s.server) == nil {
 		s.token = j.Session.Reveal()
 	}
-	return s, s.read(ctx)
+	err = s.read(ctx)
+	return s, err
 }
 
-func (s *sitting) read(ctx context.Context) error {
+func (s *step) read(ctx context.Context) error {
 	state, err := s.locate(ctx, prefixes(s.Product, s.purpose, s.shamir))
 	if err != nil {
 		return err
@@ -81,8 +85,11 @@ func (s *sitting) read(ctx context.Context) error {
 		return err
 	}
 	if c == nil || c.ID != state.Nonce {
-		if err := s.forget(ctx); err != nil || !state.Started {
+		if err := s.forget(ctx); err != nil {
 			return err
+		}
+		if !state.Started {
+			return nil
 		}
 		c = &keyshares.Ceremony{Purpose: s.purpose, ID: state.Nonce, Stage: keyshares.Foreign}
 	}
@@ -109,10 +116,10 @@ func (s *sitting) read(ctx context.Context) error {
 	return nil
 }
 
-func (s *sitting) save() error { return s.writeJSON(keyshares.CeremonyPath(s.purpose), s.running) }
+func (s *step) save() error { return s.writeJSON(keyshares.CeremonyPath(s.purpose), s.running) }
 
 // forget removes the files of a ceremony that has ended.
-func (s *sitting) forget(ctx context.Context) error {
+func (s *step) forget(ctx context.Context) error {
 	err := errors.Join(os.RemoveAll(s.path(keyPath(s.purpose))), os.RemoveAll(s.path(keyshares.CeremonyPath(s.purpose))))
 	if err != nil || s.purpose != keyshares.Rekey {
 		return err

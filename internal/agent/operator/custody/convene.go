@@ -16,7 +16,7 @@ import (
 
 // convene starts or cancels a ceremony, and returns the one that runs afterwards. Both can be repeated.
 func (n *Node) convene(ctx context.Context, call *worker.Call, p messages.ConveneParameters) (*keyshares.Ceremony, error) {
-	s, err := n.sit(ctx, call, p.CeremonyParameters)
+	s, err := n.newStep(ctx, call, p.CeremonyParameters)
 	if err != nil {
 		return nil, refused(err)
 	}
@@ -37,9 +37,12 @@ func (n *Node) convene(ctx context.Context, call *worker.Call, p messages.Conven
 	return nil, refused(s.running.InTheWay())
 }
 
-func (s *sitting) start(ctx context.Context, roster keyshares.Roster) (*keyshares.Ceremony, error) {
+func (s *step) start(ctx context.Context, roster keyshares.Roster) (*keyshares.Ceremony, error) {
 	if s.required == 0 { // OpenBao would make the first ones at once, without anybody's approval.
 		return nil, operator.Errorf(operator.Refused, "make the first ones with the server's own program", "the cluster has no key shares")
+	}
+	if err := s.checkRoom(); err != nil {
+		return nil, err
 	}
 	public, private, err := pgpkey.NewEphemeral()
 	if err != nil {
@@ -68,7 +71,8 @@ func (s *sitting) start(ctx context.Context, roster keyshares.Roster) (*keyshare
 		Started: now(), Tally: keyshares.Tally{Required: s.required},
 	}
 	s.call.Log.Info("started a ceremony", "purpose", s.purpose, "id", state.Nonce, "for", roster.Names(), "threshold", roster.Threshold)
-	return s.running, s.save()
+	err = s.save()
+	return s.running, err
 }
 
 func now() time.Time { return time.Now().UTC().Truncate(time.Second) }

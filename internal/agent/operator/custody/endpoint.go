@@ -52,7 +52,8 @@ func prefixes(product string, purpose keyshares.Purpose, shamir bool) []string {
 func (e *endpoint) locate(ctx context.Context, prefixes []string) (reply, error) {
 	failure := hints.With(errors.New("this release of the server has that endpoint turned off"),
 		"for a root token, an admin runs imagebuild node recover generate-root first")
-	for _, e.prefix = range prefixes {
+	for _, prefix := range prefixes {
+		e.prefix = prefix
 		state, err := e.send(ctx, http.MethodGet, e.begin, nil)
 		switch vault.StatusCode(err) {
 		case http.StatusNotFound, http.StatusMethodNotAllowed:
