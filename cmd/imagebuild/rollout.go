@@ -160,7 +160,7 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
 	c.Flags().StringVar(&f.add, "add", "", "shell `COMMAND` that starts a spare machine, so that each new node joins before an old one is removed")
 	c.Flags().BoolVar(&f.adopt, "adopt", false, "also replace members that have no agent; requires --add")
 	c.Flags().StringVar(&f.test, "smoke-test", "", "with --adopt: shell `COMMAND` that must succeed while a new node is active")
-	c.Flags().StringSliceVar(&f.tolerate, "tolerate", nil, "go on in spite of obstacles of this `KIND`: audit, plugins or leases")
+	c.Flags().StringSliceVar(&f.tolerate, "tolerate", nil, "go on in spite of obstacles of this `KIND`: audit, plugins, leases or shares")
 	commandline.Timeout(c, &f.patience, 20*time.Minute,
 		"wait this `TIME` for each new node, and for the cluster to become healthy", "patience")
 	c.Flags().IntVar(&f.apiPort, "api-port", 8200, "`PORT` of the servers' API")
@@ -230,8 +230,8 @@ func (f *rolloutFlags) check(c *cobra.Command, args []string) (command []string,
 		mistakes = append(mistakes, errors.New("--smoke-test requires --adopt"))
 	}
 	for _, kind := range f.tolerate {
-		if !slices.Contains(takeover.Kinds, takeover.Kind(kind)) {
-			mistakes = append(mistakes, fmt.Errorf("--tolerate: %q is not audit, plugins or leases", kind))
+		if !slices.Contains(takeover.Kinds, takeover.Kind(kind)) && kind != rollout.LostShares {
+			mistakes = append(mistakes, fmt.Errorf("--tolerate: %q is not audit, plugins, leases or shares", kind))
 		}
 	}
 	if f.size < 0 {

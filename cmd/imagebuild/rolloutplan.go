@@ -164,6 +164,9 @@ func planRollout(ctx context.Context, source *rollout.Source, slots rollout.Slot
 	plan := planOf(c, target)
 	if plan.Refusal == "" && len(c.Order(target)) > 0 {
 		err := target.Fits(ctx, source, c)
+		if err == nil && slots == nil {
+			err = target.SparesShares(ctx, source, c)
+		}
 		if err == nil && slots != nil {
 			err = rollout.AdmitsInPlace(ctx, slots, c, c.Order(target))
 		}

@@ -9,12 +9,14 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // await waits for a new member that runs the target, is a healthy voter and passes. A node that does not pass does not join; if it has the address
 // of the machine that it replaces, its agent is queried there for the reason.
 func (r *run) await(ctx context.Context, before Cluster, replaces *removed) error {
 	var failingSince time.Time
+	holders := r.holdersPart(ctx)
 	atOldAddress, stop := r.watchNode(ctx, replaces)
 	defer stop()
 	return r.until(ctx, func(_ context.Context, c Cluster) (string, error) {
@@ -23,7 +25,7 @@ func (r *run) await(ctx context.Context, before Cluster, replaces *removed) erro
 			stop() // Look has its report
 		} else {
 			if m.Node = atOldAddress(); m.Root != r.Target.Root || m.NodeID == replaces.ID {
-				return "no new node has joined", nil
+				return "no new node has joined" + holders, nil
 			}
 			m.ID = "the node at " + replaces.Host
 		}
@@ -47,7 +49,7 @@ func (r *run) await(ctx context.Context, before Cluster, replaces *removed) erro
 		case len(m.Join.Obstacles) > 0 && r.Target.unfitness(m) != "":
 			return "", errors.New(r.Target.unfitness(m))
 		case !joined && m.Join.Reason != "":
-			return m.ID + " passes verification, but has not joined yet: " + m.Join.Reason, nil
+			return m.ID + " passes verification, but has not joined yet: " + m.Join.Reason + holders, nil
 		case !joined:
 			return m.ID + " passes verification, but has not joined yet", nil
 		case !m.serves():
@@ -56,6 +58,16 @@ func (r *run) await(ctx context.Context, before Cluster, replaces *removed) erro
 		r.Print(fmt.Sprintf("%s (%s) has joined and passes verification", m.ID, describe(m)))
 		return "", nil
 	})
+}
+
+// holdersPart says what the key holders must do for a new node, whose own report is often out of reach until it has joined.
+// It is empty unless the seal is known to be shamir.
+func (r *run) holdersPart(ctx context.Context) string {
+	var seal vault.SealStatus
+	if err := r.Cluster.Read(ctx, "sys/seal-status", &seal); err != nil || seal.Type != "shamir" {
+		return ""
+	}
+	return " (the key holders unseal new nodes with imagebuild unseal --wait --new-nodes)"
 }
 
 // watchNode queries the agent at a machine's address until stop is called; latest returns the last result. It does so in the background, because

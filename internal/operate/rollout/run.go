@@ -145,6 +145,9 @@ func (r *run) decide(ctx context.Context, c Cluster) (next step, waitsFor string
 		} else {
 			err = r.Target.Fits(ctx, r.Cluster, c)
 		}
+		if err == nil && r.InPlace == nil {
+			err = r.Target.SparesShares(ctx, r.Cluster, c)
+		}
 		r.fits = err == nil
 		if !r.fits {
 			waitsFor, err = waitIfUnanswered(err)

@@ -71,15 +71,20 @@ func (s *Source) Node(ctx context.Context, host string) Node {
 func (s *Source) report(ctx context.Context, host string) (*report.Document, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+net.JoinHostPort(host, strconv.Itoa(s.AgentPort))+"/report", nil)
+	request, err := s.agentRequest(ctx, host, "/report")
 	if err != nil {
 		return nil, err
 	}
-	if s.User != "" {
-		request.SetBasicAuth(s.User, s.Password)
-	}
 	document, _, err := s.reports.Fetch(s.Agents, request)
 	return document, err
+}
+
+func (s *Source) agentRequest(ctx context.Context, host, path string) (*http.Request, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+net.JoinHostPort(host, strconv.Itoa(s.AgentPort))+path, nil)
+	if err == nil && s.User != "" {
+		request.SetBasicAuth(s.User, s.Password)
+	}
+	return request, err
 }
 
 func (s *Source) cluster() *remote.Client {

@@ -1,0 +1,98 @@
+package rollout
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/prometheus/common/expfmt"
+	"github.com/prometheus/common/model"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+)
+
+// LostShares in [Target.Tolerate] allows the destruction of a machine that keeps key shares.
+const LostShares = "shares"
+
+// maxMetrics is far more than the size of an agent's metrics.
+const maxMetrics = 4 << 20
+
+// shareReader is an [API] that can ask an agent whose key shares wait on its node.
+type shareReader interface {
+	shareOwners(ctx context.Context, host string) ([]string, error)
+}
+
+// SparesShares returns an error if a machine that is to be replaced may keep the only copy of a key share. A member whose
+// agent is silent cannot be asked, and must remain replaceable.
+func (t Target) SparesShares(ctx context.Context, api API, c Cluster) error {
+	agents, ok := api.(shareReader)
+	if !ok || t.tolerates(LostShares) {
+		return nil
+	}
+	for _, m := range c.Order(t) {
+		if m.NodeID == "" {
+			continue
+		}
+		owners, err := agents.shareOwners(ctx, m.Host)
+		if err != nil {
+			return unanswered{fmt.Errorf("cannot tell whether %s keeps key shares (--tolerate shares skips this): %w", m.ID, err)}
+		}
+		if len(owners) > 0 {
+			return hints.With(fmt.Errorf("%s keeps key shares that would be lost with its machine, for %s", m.ID, strings.Join(owners, ", ")),
+				"have their owners run imagebuild shares fetch, or move them to your computer with imagebuild shares discard")
+		}
+	}
+	return nil
+}
+
+func (s *Source) shareOwners(ctx context.Context, host string) ([]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	request, err := s.agentRequest(ctx, host, "/metrics")
+	if err != nil {
+		return nil, err
+	}
+	response, err := s.Agents.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	if response.StatusCode == http.StatusNotFound {
+		return nil, nil
+	}
+	if response.StatusCode != http.StatusOK {
+		return nil, fmt.Errorf("%s: HTTP status %d", request.URL, response.StatusCode)
+	}
+	metrics, err := text.ReadAll(response.Body, maxMetrics)
+	if err != nil {
+		return nil, err
+	}
+	return parseShareOwners(metrics)
+}
+
+// parseShareOwners leaves tokens out, because the holders can generate another one.
+func parseShareOwners(metrics []byte) ([]string, error) {
+	parser := expfmt.NewTextParser(model.UTF8Validation)
+	families, err := parser.TextToMetricFamilies(bytes.NewReader(metrics))
+	if err != nil {
+		return nil, err
+	}
+	var owners []string
+	for _, series := range families["hostcheck_shares_outstanding"].GetMetric() {
+		labels := map[string]string{}
+		for _, label := range series.GetLabel() {
+			labels[label.GetName()] = label.GetValue()
+		}
+		if kind := labels["kind"]; kind != keyshares.WrappingToken && kind != keyshares.RootToken {
+			owners = append(owners, page.Printable(labels["owner"]))
+		}
+	}
+	slices.Sort(owners)
+	return slices.Compact(owners), nil
+}
