@@ -38,8 +38,8 @@ func newGenerateRootCommand() *cobra.Command {
 		Use:   "generate-root",
 		Short: "Let the key holders generate a root token when all logins are lost",
 		Long: `generate-root restarts the servers of all members, or of those of --node, one at a time. Each then accepts
-"vault operator generate-root" without a token, which still needs the key holders. This applies to one start of the
-server, and "imagebuild node restart" ends it.`,
+"imagebuild generate-root" and "vault operator generate-root" without a login. The key holders are still needed. This
+applies to one start of the server, and "imagebuild node restart" ends it.`,
 		Example: `  imagebuild node recover generate-root`,
 	}
 	f := recoverFlags{generateRoot: true}

@@ -97,7 +97,7 @@ func (f *restoreFlags) check(args []string) error {
 	return errors.Join(wrong...)
 }
 
-const unsealNow = "restart the machine, and unseal it with the unseal keys of the archive's cluster"
+const unsealNow = "restart the machine, and unseal it with the unseal keys of the archive's cluster (imagebuild unseal)"
 
 func (f *restoreFlags) run(c *cobra.Command, archive string) error {
 	o, err := f.options(archive)
