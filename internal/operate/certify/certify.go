@@ -73,17 +73,23 @@ func (s Signer) Plan(ctx context.Context, selection Selection) (Plan, error) {
 	case errors.Is(err, roles.ErrNodeAsPerson):
 		return p, err
 	case err != nil && len(p.requests) > 0:
-		// A new cluster is sealed for a moment during its bootstrap. Any other sealed cluster waits for its key holders.
-		mayBeNew := slices.ContainsFunc(p.requests, func(r Request) bool { return r.Reason == noCertificate })
-		p.intermediate = &terms{awaitsUnseal: mayBeNew}
-		p.step("Wait for the cluster, and sign an intermediate CA for %s if it needs one.", s.Root.Nodes)
+		p.intermediate = &terms{awaitsStart: p.startsCluster()}
+		p.step("If the cluster then serves, sign an intermediate CA for %s if it needs one.", s.Root.Nodes)
 	case err != nil:
 		p.Failures = append(p.Failures, fmt.Errorf("cannot check the intermediate CA: %w", err))
 	case reason != "":
-		p.intermediate = &terms{awaitsUnseal: true, changesRoot: reason == otherRoot && allTrustRoot}
+		p.intermediate = &terms{awaitsStart: true, changesRoot: reason == otherRoot && allTrustRoot}
 		p.step("Sign an intermediate CA for %s, because %s.", s.Root.Nodes, reason)
 	}
 	return p, ctx.Err()
+}
+
+// startsCluster reports whether a bootstrap is to be expected. Otherwise a server that is sealed or not initialised waits
+// for people, as does the single node with which a restore begins.
+func (p *Plan) startsCluster() bool {
+	hadCertificate := func(r Request) bool { return r.Reason != noCertificate }
+	allAreNew := len(p.requests) == len(p.nodes) && !slices.ContainsFunc(p.requests, hadCertificate)
+	return allAreNew && len(p.nodes) > 1
 }
 
 func (p *Plan) step(format string, args ...any) {
@@ -114,25 +120,22 @@ func (p *Plan) addNode(o client.Outcome[Request]) {
 // The error includes the plan's failures.
 func (s Signer) Apply(ctx context.Context, p Plan, patience time.Duration) error {
 	errs := slices.Clone(p.Failures)
-	granted := false
 	for _, r := range p.requests {
 		if err := s.Grant(ctx, r); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", r.Node.Address, err))
-			continue
 		}
-		granted = true
 	}
 	if p.intermediate == nil {
 		return errors.Join(errs...)
 	}
 	t := *p.intermediate
-	if granted {
+	if allSigned := len(p.requests) > 0 && len(errs) == 0; allSigned {
 		t.patience = patience
 	}
 	switch err := s.keepIntermediate(ctx, p.nodes, t); {
-	case errors.Is(err, errSealed) && !t.awaitsUnseal:
-		s.Say("The cluster is sealed. When its key holders have run imagebuild unseal, run this command again to check " +
-			"the intermediate CA.")
+	case errors.Is(err, errDormant) && !t.awaitsStart:
+		s.Say("The intermediate CA was not checked, because the servers are sealed or not initialised. Run this command " +
+			"again when the cluster serves.")
 	case err != nil:
 		errs = append(errs, hints.With(err, "run the command again; it signs only what is still missing"))
 	}

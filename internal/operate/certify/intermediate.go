@@ -131,14 +131,14 @@ func (s Signer) replaceIntermediate(ctx context.Context, api roles.API) error {
 // KeepIntermediate signs the intermediate CA of the nodes' cluster if one is due. It waits for a cluster that is still
 // starting. It does not move a cluster to another root CA.
 func (s Signer) KeepIntermediate(ctx context.Context, nodes []*client.Node, patience time.Duration) error {
-	return s.keepIntermediate(ctx, nodes, terms{patience: patience, awaitsUnseal: true})
+	return s.keepIntermediate(ctx, nodes, terms{patience: patience, awaitsStart: true})
 }
 
 // terms say how far keepIntermediate goes.
 type terms struct {
-	patience     time.Duration
-	awaitsUnseal bool
-	changesRoot  bool
+	patience    time.Duration
+	awaitsStart bool // also wait for servers that are sealed or not initialised
+	changesRoot bool
 }
 
 func (s Signer) keepIntermediate(ctx context.Context, nodes []*client.Node, t terms) error {
@@ -162,8 +162,8 @@ func (s Signer) awaitCluster(ctx context.Context, nodes []*client.Node, t terms)
 	said := ""
 	for attempt := range wait.Every(pace).For(t.patience).Attempts(ctx) {
 		api, reason, err = s.examineIntermediate(ctx, nodes)
-		needsHolders := errors.Is(err, errSealed) && !t.awaitsUnseal
-		if err == nil || needsHolders || errors.Is(err, roles.ErrNodeAsPerson) || attempt.Last() {
+		needsPeople := errors.Is(err, errDormant) && !t.awaitsStart
+		if err == nil || needsPeople || errors.Is(err, roles.ErrNodeAsPerson) || attempt.Last() {
 			break
 		}
 		if obstacle, _ := hints.Split(err.Error()); obstacle != said {

@@ -21,7 +21,7 @@ import (
 )
 
 var (
-	errSealed   = errors.New("the cluster is sealed")
+	errDormant  = errors.New("the cluster is sealed or not initialised")
 	errNoServer = errors.New("no node has a server that is active or a standby")
 )
 
@@ -31,8 +31,8 @@ func (s Signer) login(ctx context.Context, nodes []*client.Node) (roles.API, err
 	idle := errNoServer
 	for _, o := range client.Each(ctx, nodes, client.Status) {
 		switch o.Result.Server.State {
-		case operator.ServerSealed:
-			idle = errSealed
+		case operator.ServerSealed, operator.ServerUninitialized:
+			idle = errDormant
 		case operator.ServerActive, operator.ServerStandby:
 			api, err := s.loginAt(ctx, o.Node, o.Result.APIAddr)
 			if err == nil {

@@ -45,6 +45,9 @@ func (s Signer) Examine(ctx context.Context, n *client.Node, extra ...string) (R
 	if err := n.CheckClusterCA(s.Root.Certificate); err != nil {
 		return Request{}, err
 	}
+	if err := awaitListener(ctx, n); err != nil {
+		return Request{}, err
+	}
 	offer, err := callWhenIdle[messages.SigningRequest](ctx, n, operator.RequestCertificate, nil)
 	switch {
 	case hasCode(err, operator.Unknown):
@@ -136,6 +139,17 @@ func Renew(ctx context.Context, nodes []*client.Node) []client.Outcome[messages.
 		outcomes = append(outcomes, o)
 	}
 	return outcomes
+}
+
+// awaitListener allows for a node whose console shows its key shortly before its API accepts connections.
+func awaitListener(ctx context.Context, n *client.Node) (err error) {
+	for range wait.Every(time.Second).For(15 * time.Second).Attempts(ctx) {
+		_, err = n.Hello(ctx)
+		if err == nil || client.MayBeAlive(err) {
+			break
+		}
+	}
+	return err
 }
 
 // callWhenIdle repeats a request that a node turns down because it is still starting, or runs another operation.

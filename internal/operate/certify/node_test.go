@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http/httptrace"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -104,4 +106,41 @@ func TestUnlistedNamesAreKeptOrDroppedWithAWarning(t *testing.T) {
 	if got := must.Get(certificates.Parse([]byte(m.offered().Current)))[0].DNSNames; !slices.Equal(got, []string{"vault.test"}) {
 		t.Errorf("the certificate is for %q", got)
 	}
+}
+
+func TestOnlyAWholeNewClusterIsWaitedFor(t *testing.T) {
+	for name, c := range map[string]struct {
+		nodes        []string
+		waits, fails bool
+	}{
+		"one node for a restore": {nodes: []string{"a.vault.test"}},
+		"a new cluster":          {nodes: []string{"a.vault.test", "b.vault.test"}, waits: true, fails: true},
+		"a node has failed":      {nodes: []string{"a.vault.test", "b.vault.test", "other.test"}, fails: true},
+	} {
+		s := newSite(t)
+		for _, name := range c.nodes {
+			s.add(name).status.Server.State = operator.ServerUninitialized
+		}
+		ctx, cancel := context.WithCancel(t.Context())
+		s.Say = func(sentence string) {
+			if strings.HasPrefix(sentence, "Waiting") {
+				cancel()
+			}
+		}
+		err := s.Apply(ctx, must.Get(s.Plan(ctx, s.selection())), time.Hour)
+		if waited := ctx.Err() != nil; waited != c.waits || (err != nil) != c.fails {
+			t.Errorf("%s: waited %v, got %v", name, waited, err)
+		}
+		cancel()
+	}
+}
+
+func TestNodeThatIsNotListeningYetIsAskedAgain(t *testing.T) {
+	s := newSite(t)
+	m := s.add("a.vault.test")
+	m.Stop()
+	start := sync.OnceFunc(m.Restart)
+	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{ConnectDone: func(string, string, error) { start() }})
+	_, err := s.Examine(ctx, s.selection().Nodes[0])
+	must.NoError(t, err)
 }
