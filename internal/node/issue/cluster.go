@@ -91,20 +91,32 @@ func (m member) login(ctx context.Context, p keyring.Pair, role string) ([]byte,
 	return response.token()
 }
 
-// setUpHint is for a cluster that has never issued certificates, or was restored to a time when it did not.
-const setUpHint = "set up the cluster's intermediate CA for this node's names, and sign it: docs/certificates.md"
+const (
+	// setUpHint is for a cluster that has never issued certificates, or was restored to a time when it did not.
+	setUpHint = "set up the cluster's intermediate CA for this node's names, and sign it: docs/certificates.md"
+	nameHint  = "correct the name, or allow it for the nodes; then run " + node.SignCommand + ": docs/certificates.md"
+)
 
-var clusterRefusals = []refusal{
-	{"not allowed by this role", "allow the name in the cluster's CA, as docs/certificates.md describes; " +
-		"to drop a name that node.hcl does not list, run " + node.SignCommand},
-	{"", setUpHint},
+// explainOwn adds the fix to an error of the cluster. The engine reports some lasting faults as internal errors.
+func explainOwn(err error) error {
+	reason := vault.Reason(err)
+	says := func(text string) bool { return strings.Contains(reason, text) }
+	switch {
+	case says("no default issuer"):
+		return hints.With(errors.New("the intermediate CA is not signed yet"), setUpHint)
+	case says("not allowed by this role"), says("not authorized to sign for this name"):
+		return hints.With(errors.New(reason), nameHint)
+	case isRefusal(err):
+		return hints.With(errors.New(reason), setUpHint)
+	}
+	return errors.New(reason)
 }
 
 func (m member) sign(ctx context.Context, old keyring.Pair, required []string) (keyring.Pair, error) {
 	token, err := m.login(ctx, old, node.CertificateLoginRole)
 	if err != nil {
 		return keyring.Pair{}, fmt.Errorf("cannot log in at auth/%s as %s: %w", m.AuthMount, node.CertificateLoginRole,
-			explain(err, clusterRefusals))
+			explainOwn(err))
 	}
 	key, csr, err := newRequest(old.NextNames(required))
 	if err != nil {
@@ -112,12 +124,8 @@ func (m member) sign(ctx context.Context, old keyring.Pair, required []string) (
 	}
 	var response signed
 	path := m.Mount + "/sign/" + url.PathEscape(m.Role)
-	err = m.as(old).Write(ctx, path, token, signBody(csr, m.TTL), &response)
-	if err != nil && strings.Contains(err.Error(), "no default issuer") { // The status is that of an internal error.
-		return keyring.Pair{}, hints.With(fmt.Errorf("the intermediate CA at %s is not signed yet", m.Mount), setUpHint)
-	}
-	if err != nil {
-		return keyring.Pair{}, fmt.Errorf("cannot sign at %s: %w", path, explain(err, clusterRefusals))
+	if err := m.as(old).Write(ctx, path, token, signBody(csr, m.TTL), &response); err != nil {
+		return keyring.Pair{}, fmt.Errorf("cannot sign at %s: %w", path, explainOwn(err))
 	}
 	chain, err := response.chain()
 	if err != nil {

@@ -15,9 +15,6 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 )
 
-// membersPath lists the members that the agent has last seen.
-const membersPath = "/var/lib/hostcheck/members.json"
-
 // keepCopyWish is the content of [node.ResetPath] during a reset that keeps a copy, so that a request which only finishes
 // that reset keeps it too.
 const keepCopyWish = "keep a copy\n"
@@ -57,7 +54,7 @@ func (o *operation) reset(ctx context.Context, p messages.ResetParameters) (stri
 			return err
 		}},
 		step{"delete the node id", func() error {
-			return o.remove(node.BootstrapDirectory, membersPath, configure.NodeIDPath, configure.MachinePath, node.HeldPath)
+			return o.remove(node.BootstrapDirectory, node.MembersPath, configure.NodeIDPath, configure.MachinePath, node.HeldPath)
 		}},
 		step{"configure the node", func() error { return o.configure(ctx) }},
 		step{"open the gate", func() error { return o.remove(node.ResetPath) }},
