@@ -42,7 +42,7 @@ func TestProgramsLinkNoCodeForTests(t *testing.T) {
 // acceptedImporters are the only packages in hostcheck that may import these parts of Go's library. The manual repeats
 // the list in docs/development.md.
 var acceptedImporters = map[string][]string{
-	"os/exec":       {"filippo.io/age/plugin", "github.com/godbus/dbus/v5", "github.com/hashicorp/go-sockaddr"},
+	"os/exec":       {"github.com/godbus/dbus/v5", "github.com/hashicorp/go-sockaddr", "golang.org/x/sys/execabs"},
 	"text/template": {"github.com/spf13/cobra", "github.com/xeipuuv/gojsonschema"},
 	"html/template": nil,
 	"plugin":        nil,
@@ -71,7 +71,8 @@ var budgets = []struct {
 	// unused are functions that nothing calls. Each shows that the linker keeps many others too.
 	unused []string
 }{
-	{"hostcheck", 32, []string{
+	{"hostcheck", 33, []string{
+		"filippo.io/age/plugin.openClientConnection", // the only user of execabs
 		"text/template.(*state).evalField",
 		"github.com/aws/aws-sdk-go-v2/service/s3.(*Client).PutBucketWebsite",
 	}},
