@@ -181,7 +181,8 @@ func (s *holderSite) addLogins() {
 		s.session = cluster.NewSession(reference.NewSecret([]byte("agent")), func() *node.Auth { return nil }, nil)
 	})
 	s.server.Write(s.t, "sys/auth/cert", map[string]string{"type": "cert"}, nil)
-	s.server.Write(s.t, "auth/cert/certs/glass", map[string]string{"certificate": string(s.config.CA), "token_policies": policies.BreakGlass}, nil)
+	s.server.Write(s.t, "auth/cert/certs/admins", map[string]string{"certificate": string(s.config.CA), "token_policies": policies.Admin}, nil)
+	s.server.Write(s.t, "auth/cert/certs/break-glass", map[string]string{"certificate": string(s.config.CA), "token_policies": policies.BreakGlass}, nil)
 	certificate, key := s.operators.Cluster.Issue(certtest.Today(), "admin.glass.example.net")
 	s.glass = writeTemporary(s.t, "glass.pem", string(certificate)+string(key))
 }

@@ -399,6 +399,8 @@ func survivesEachKill(t *testing.T, w *world) {
 		}
 		return errors.Join(err, archive.Close())
 	}
+	m.options.Identity.IssuesCertificates = true
+	m.options.Identity.IssuerNames = []string{"n1.nodes.example.net"}
 	points := m.runs("initialize: answered")
 	if len(points) < 20 {
 		t.Errorf("killed at %d points only: %q", len(points), points)

@@ -66,7 +66,7 @@ func (s *site) bootstrap() {
 	s.carol.does("shares fetch", "Saved the share of carol")
 }
 
-// generateRoot restarts all servers, for which each holder is needed once.
+// generateRoot restarts all servers twice, for which each holder is needed once.
 func (s *site) generateRoot() (token string) {
 	for _, p := range []*person{s.bob, s.carol} {
 		waiting := proctest.Start(s.t, p.command("unseal --wait --yes"))
@@ -74,11 +74,15 @@ func (s *site) generateRoot() (token string) {
 		defer waiting.Stop(os.Interrupt)
 	}
 	s.alice.does("node recover generate-root --yes")
+	s.await(0, "sealed")
 	s.await(3, "ready")
 	s.alice.does("generate-root start --for alice --yes")
 	s.bob.does("generate-root approve --yes", "1 of 2")
 	s.carol.does("generate-root approve --yes", "is ready")
 	s.alice.does("shares fetch", "Saved the root token")
+	s.alice.does("node restart --all --yes")
+	s.await(0, "sealed")
+	s.await(3, "ready")
 	return s.alice.does("shares print root-token")
 }
 

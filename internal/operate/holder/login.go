@@ -23,7 +23,14 @@ func (m *Meeting) Login(ctx context.Context, certificate tls.Certificate) (logou
 			Token string `json:"client_token"`
 		} `json:"auth"`
 	}
-	if err := server.Write(ctx, path.Join("auth", cmp.Or(m.Seal.LoginMount, "cert"), "login"), nil, struct{}{}, &response); err != nil {
+	// A certificate may match the administrators' role too, which the server would choose without a name.
+	for _, role := range []string{"break-glass", ""} {
+		err = server.Write(ctx, path.Join("auth", cmp.Or(m.Seal.LoginMount, "cert"), "login"), nil, map[string]string{"name": role}, &response)
+		if vault.StatusCode(err) == 0 {
+			break
+		}
+	}
+	if err != nil {
 		return nil, hints.With(fmt.Errorf("log in to the server of %s: %s", m.Active.Address, vault.Reason(err)),
 			"use a certificate that matches the break-glass login, on a machine that is among firewall.api_clients; "+
 				"or log in another way, and pass --with-token")

@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 )
 
-// convene starts or cancels a ceremony, and returns the one that runs afterwards. Both can be repeated.
+// convene starts or cancels a ceremony, and returns the one that runs afterwards. A start can be repeated.
 func (n *Node) convene(ctx context.Context, call *worker.Call, p messages.ConveneParameters) (*keyshares.Ceremony, error) {
 	s, err := n.newStep(ctx, call, p.CeremonyParameters)
 	if err != nil {
@@ -23,7 +23,8 @@ func (n *Node) convene(ctx context.Context, call *worker.Call, p messages.Conven
 	cancels := p.Cancel != ""
 	switch c := s.running; {
 	case c == nil && cancels:
-		return nil, nil
+		return nil, operator.Errorf(operator.Refused, "imagebuild rekey status and imagebuild shares list show whether it had a result",
+			"the %s has finished or ended in the meantime, and was not cancelled", p.Purpose.Noun())
 	case c == nil:
 		return s.start(ctx, p.For)
 	case c.ID == p.Cancel:
@@ -44,7 +45,11 @@ func (s *step) start(ctx context.Context, roster keyshares.Roster) (*keyshares.C
 	if err := s.checkRoom(); err != nil {
 		return nil, err
 	}
-	public, private, err := pgpkey.NewEphemeral()
+	newKey := pgpkey.NewEphemeral
+	if s.NewKey != nil {
+		newKey = s.NewKey
+	}
+	public, private, err := newKey()
 	if err != nil {
 		return nil, err
 	}

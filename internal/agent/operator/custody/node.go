@@ -35,6 +35,8 @@ type Node struct {
 	Backup func(context.Context, *worker.Call) error
 	// Quote returns an attestation. It is nil if the machine has no TPM.
 	Quote func(ctx context.Context, nonce attest.Hex, statement []byte) ([]byte, error)
+	// NewKey replaces [pgpkey.NewEphemeral], which is slow. It is nil outside tests.
+	NewKey func() (public, private []byte, err error)
 	// Reached is called between two changes. An error ends the operation there, like a crash. It is nil outside tests.
 	Reached func(point string) error
 }
