@@ -208,6 +208,7 @@ controls:
               audit deny ${server.run}/{,.partial-}previous.json* r,
               audit deny /run/strongroom-recovery/** r,
               audit deny /run/credstore/** r,
+              audit deny /run/strongroom-credentials/{configure,trial}/** r,
               audit deny /{run/strongroom-,var/lib/hostcheck/}secrets/** rw,
               audit deny /{run,var/lib}/hostcheck/operator/identity.pem r,
               audit deny /run/hostcheck/shares/{.partial-*,*.key} r,
@@ -320,7 +321,8 @@ controls:
               /var/lib/hostcheck/ rw,
               # A link, because it makes the node's id for good and never over another.
               /var/lib/hostcheck/** rwl,
-              # The key of the node's own secrets.
+              # The credentials that an admin has changed, and the key of the node's own secrets.
+              /run/strongroom-credentials/** rw,
               /run/strongroom-secrets/{,first-}key r,
 
               # The network block of node.hcl.

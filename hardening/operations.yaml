@@ -104,6 +104,13 @@ controls:
               ${server.config} rw,
               ${server.run}/.partial-* rw,
 
+              # Changed credentials, and their trial.
+              /run/strongroom-credentials/agent/* r,
+              /run/strongroom-credentials/trial/{,*} rw,
+              /run/hostcheck/credentials.json r,
+              /run/hostcheck/snapshot-check{,ed} rw,
+              /var/lib/hostcheck/changed-credentials.json rw,
+
               # The node's own secrets.
               /var/lib/hostcheck/secrets/{,*} rw,
               /run/strongroom-secrets/{,first-}key r,

@@ -55,7 +55,7 @@ controls:
       - apparmor_profile:
           name: hostcheck-seed
           source: |
-            # hostcheck seed, which alone reads volumes. Its unit asks for this profile by name.
+            # hostcheck seed and seed-move, which alone read volumes. Their units ask for this profile by name.
             profile hostcheck-seed flags=(attach_disconnected) {
               network unix stream,
               network unix dgram,
@@ -66,9 +66,9 @@ controls:
 
               /usr/bin/hostcheck mr,
               /usr/lib/strongroom/seed-{keys.pem,wait} r,
-              # The unit allows only block devices. The opened data partitions are not among its candidates.
-              /dev/* r,
-              audit deny /dev/dm-* r,
+              # The unit of seed may only read block devices, and the unit of seed-move may only open the seed's partition.
+              /dev/* rw,
+              audit deny /dev/dm-* rw,
               /sys/class/block/ r,
               /sys/devices/virtual/dmi/id/{product_name,sys_vendor} r,
               /sys/firmware/efi/ r,
@@ -79,6 +79,16 @@ controls:
               /run/credstore/{,*} rw,
               /run/hostcheck/ r,
               /run/hostcheck/{,.partial-}seed.json* rw,
+
+              # The seed's secrets in the node's store, which only the unit of seed-move may write.
+              /run/strongroom-secrets/{,first-}key r,
+              /var/lib/hostcheck/{,secrets/} r,
+              /var/lib/hostcheck/secrets/{,.partial-}seed{,@*} rw,
+              /var/lib/hostcheck/{,.partial-}seed-digests.json* rw,
+              # Whether another image can still start.
+              /var/lib/hostcheck/slots/state.json r,
+              /efi/EFI/Linux/ r,
+              /proc/cmdline r,
 
               /etc/localtime r,
               /usr/share/zoneinfo/** r,

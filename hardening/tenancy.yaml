@@ -68,11 +68,14 @@ controls:
             - strongroom-grow.service
             - strongroom-kernel-lock.service
             - strongroom-network-kernel.service
+            - strongroom-open-early.service
             - strongroom-open@.service
             - strongroom-partitions.service
             - strongroom-recovery.service
             - strongroom-rotate.service
             - strongroom-rotate.timer
+            - strongroom-secrets@.service
+            - strongroom-seed-move.service
             - strongroom-ship.service
             # Base services.
             - acpid.path

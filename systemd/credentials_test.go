@@ -13,7 +13,9 @@ import (
 // What node.hcl may refer to is what the units load, in those that read it.
 func TestUnitsLoadTheCredentials(t *testing.T) {
 	tls := []string{node.CredentialCert, node.CredentialKey, node.CredentialCA}
-	for unit, names := range map[string][]string{"hostcheck-configure.service": node.CredentialNames, "hostcheck-renew.service": node.CredentialNames,
+	for unit, names := range map[string][]string{
+		"hostcheck-configure.service": slices.Concat(node.CredentialNames, node.BootstrapCredentialNames, node.SnapshotCredentialNames, []string{node.CredentialToken}),
+		"hostcheck-renew.service":     node.CredentialNames,
 		"hostcheck-bootstrap.service": slices.Concat(tls, node.BootstrapCredentialNames, node.SnapshotCredentialNames),
 		"hostcheck-snapshot.service":  slices.Concat(tls, node.SnapshotCredentialNames)} {
 		content, err := fs.ReadFile(systemd.Files, "usr/lib/systemd/system/"+unit)

@@ -110,6 +110,18 @@ var ofSlots = map[string]string{
 	"UMask=":                           "everybody can read the record of upgrades; it contains no secrets",
 }
 
+// ofSeeds applies to the reader of seeds, and to the units that have the same sandbox.
+var ofSeeds = map[string]string{
+	"User=/DynamicUser=":               "disks belong to root; it has no capabilities",
+	"PrivateUsers=":                    ofHostcheck["PrivateUsers="],
+	"ProcSubset=":                      everyService["ProcSubset="],
+	"PrivateTmp=":                      withoutTmp,
+	"RootDirectory=/RootImage=":        everyService["RootDirectory=/RootImage="],
+	"PrivateDevices=":                  "volumes are devices",
+	"DeviceAllow=":                     "volumes, read-only",
+	"RestrictAddressFamilies=~AF_UNIX": "the journal",
+}
+
 var exposures = []remaining{
 	{"vault.service", "off", serverBar, 1.1, with(everyService, ofTheServer)},
 	{"vault.service", "on", serverBar, 1.4, with(everyService, ofTheServer, ofLockedMemory)},
@@ -260,16 +272,7 @@ var exposures = []remaining{
 		"DeviceAllow=":                     "disks, read-only",
 		"RestrictAddressFamilies=~AF_UNIX": "the journal",
 	}},
-	{"strongroom-seed.service", "off", hostcheckBar, 1.1, map[string]string{
-		"User=/DynamicUser=":               "disks belong to root; it has no capabilities",
-		"PrivateUsers=":                    ofHostcheck["PrivateUsers="],
-		"ProcSubset=":                      everyService["ProcSubset="],
-		"PrivateTmp=":                      withoutTmp,
-		"RootDirectory=/RootImage=":        everyService["RootDirectory=/RootImage="],
-		"PrivateDevices=":                  "volumes are devices",
-		"DeviceAllow=":                     "volumes, read-only",
-		"RestrictAddressFamilies=~AF_UNIX": "the journal",
-	}},
+	{"strongroom-seed.service", "off", hostcheckBar, 1.1, ofSeeds},
 	{"strongroom-partitions.service", "off", hostcheckBar, 0.9, map[string]string{
 		"User=/DynamicUser=":               "only root may define partitions; it has no capabilities",
 		"PrivateDevices=":                  "starts before /tmp is writable, which it needs on Debian 12; DevicePolicy=closed denies the devices",
@@ -331,6 +334,18 @@ var exposures = []remaining{
 	{"strongroom-open@vault.service", "off", systemdBar, 2.8, with(ofDiskTools, map[string]string{
 		"KeyringMode=": "dm-crypt reads the volume key from the keyring of the process",
 	})},
+	{"strongroom-open-early.service", "off", systemdBar, 2.8, with(ofDiskTools, map[string]string{
+		"KeyringMode=": "dm-crypt reads the volume key from the keyring of the process",
+	})},
+	{"strongroom-secrets@early.service", "off", systemdBar, 1.8, with(ofSeeds, map[string]string{
+		"User=/DynamicUser=":                                  "only root can mount a partition",
+		"DeviceAllow=":                                        "the unlocked partition",
+		"CapabilityBoundingSet=~CAP_SYS_ADMIN":                "mounts the partition with the key, in its own namespace",
+		"SystemCallFilter=~@mount":                            "mounts the partition with the key, in its own namespace",
+		"CapabilityBoundingSet=~CAP_LINUX_IMMUTABLE":          "keeps the server's account from deleting the key",
+		"CapabilityBoundingSet=~CAP_(DAC_*|FOWNER|IPC_OWNER)": "CAP_DAC_OVERRIDE: the partition belongs to the server's account",
+	})},
+	{"strongroom-seed-move.service", "off", systemdBar, 1.1, with(ofSeeds, map[string]string{"DeviceAllow=": "the seed's partition"})},
 	{"strongroom-directories.service", "off", systemdBar, 1.3, map[string]string{
 		"RootDirectory=/RootImage=":        everyService["RootDirectory=/RootImage="],
 		"User=/DynamicUser=":               "changes the owner of directories to the server's account",

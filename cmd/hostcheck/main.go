@@ -98,7 +98,7 @@ Exit codes:
 		configureCommand(), runCommand(), operatorCommand(), bootstrapCommand(), recoveryCommand())
 	// These serve one unit each, and are hidden from the help.
 	cmd.AddCommand(attestServiceCommand(), clockCommand(), auditCommand(), dataDiskCommand(), installCommand())
-	cmd.AddCommand(seedCommand(), slotCommand())
+	cmd.AddCommand(secretsKeyCommand(), seedCommand(), seedMoveCommand(), slotCommand())
 	cmd.AddCommand(diagnoseCommands()...)
 	cmd.AddCommand(statusWorkerCommand(), outboundCommand())
 	cmd.AddCommand(changeCommands()...)

@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/change"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/cloud/secretstore"
+	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/expiry"
@@ -41,6 +42,9 @@ docs/backup.md documents the block, the permissions that it needs, and how to re
 			steps := func(p *commandline.Plan, id node.Identity) { planSnapshot(p, id, now) }
 			if err := confirm(cmd, steps); err != nil {
 				return err
+			}
+			if os.Remove(change.SnapshotCheckPath) == nil {
+				return answerSnapshotCheck(cmd.Context())
 			}
 			requested := os.Remove(change.SnapshotRequestPath) == nil
 			if err := takeSnapshot(cmd.Context(), now || requested); err != nil {
@@ -79,13 +83,47 @@ func takeSnapshot(ctx context.Context, now bool) error {
 	return errors.Join(err, snapshot.WriteResult(snapshot.ResultPath, result))
 }
 
-func runSnapshot(ctx context.Context, id node.Identity, now bool, log *slog.Logger) (snapshot.Result, error) {
+// answerSnapshotCheck tells a reload whether the credentials for backups work.
+func answerSnapshotCheck(ctx context.Context) error {
+	var reason string
+	if err := checkSnapshotAccess(ctx); err != nil {
+		reason = err.Error()
+	}
+	if err := os.WriteFile(change.SnapshotCheckedPath, []byte(reason), 0o600); err != nil {
+		return &exit{exitFail, err}
+	}
+	return nil
+}
+
+func checkSnapshotAccess(ctx context.Context) error {
+	id, err := agent.ReadIdentity(node.IdentityPath)
+	if err != nil || id.Snapshot == nil {
+		return err
+	}
+	source, sinks, err := openSnapshots(ctx, id, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return err
+	}
+	return errors.Join(source.TryToken(ctx), snapshot.TrySinks(ctx, sinks))
+}
+
+func openSnapshots(ctx context.Context, id node.Identity, log *slog.Logger) (*cluster.Source, []snapshot.Sink, error) {
 	own := thisNode(log)
 	credentials := os.Getenv("CREDENTIALS_DIRECTORY")
 	metadata := own.metadata(log)
 	references := agent.ReferenceReader(id, credentials)
 	references.Secret = secretstore.New(metadata).Read
 	source, err := agent.SnapshotSource(ctx, id, own.serverAddr(), credentials, references, log)
+	if err != nil {
+		return nil, nil, err
+	}
+	sinks, err := snapshot.OpenSinks(id.Snapshot.Sinks, references, metadata)
+	return source, sinks, err
+}
+
+func runSnapshot(ctx context.Context, id node.Identity, now bool, log *slog.Logger) (snapshot.Result, error) {
+	own := thisNode(log)
+	source, sinks, err := openSnapshots(ctx, id, log)
 	if err != nil {
 		return snapshot.Result{}, err
 	}
@@ -101,9 +139,7 @@ func runSnapshot(ctx context.Context, id node.Identity, now bool, log *slog.Logg
 			log.Warn("cannot write the result so far", "error", err)
 		}
 	}
-	if taker.Sinks, err = snapshot.OpenSinks(c.Sinks, references, metadata); err != nil {
-		return snapshot.Result{}, err
-	}
+	taker.Sinks = sinks
 	result, err := taker.Run(ctx, now)
 	if id.Auth == nil {
 		if err := agent.RecordSnapshotToken(ctx, source, expiry.SnapshotPath); err != nil {

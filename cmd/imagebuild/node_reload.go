@@ -11,6 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/credential"
+	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
@@ -18,10 +20,11 @@ import (
 func newNodeReloadCommand() *cobra.Command {
 	var f changeFlags
 	var file string
+	var credentials, removed []string
 	var p procedure.Reload
 	c := &cobra.Command{
 		Use:   "reload",
-		Short: "Apply a changed node.hcl, and return to the old one if the node fails",
+		Short: "Apply a changed node.hcl or credential, and take it back if the node fails",
 		Long: `reload has a node read node.hcl from its source again, with all certificates and secrets that it refers to. The node
 restarts its server only if the server's configuration has changed, and then as "imagebuild node restart" does.
 
@@ -31,10 +34,14 @@ again, the node returns to the previous node.hcl and certificates, and the comma
 command is interrupted. A certificate that the new file revokes stays revoked.
 
 A systemd credential cannot change while the machine runs, and on some clouds user data cannot either. For these an
-admin can send the file with --node-config. The node then uses it at every boot, until the content of the source changes.`,
+admin can send the file with --node-config. The node then uses it at every boot, until the content of the source changes.
+
+An admin changes credentials in the same trial. The node keeps them on its disk until their source changes. The result
+names each value that the node could not try.`,
 		Example: `  imagebuild node reload --all
   imagebuild node reload --all --node-config node.hcl
-  imagebuild node reload --all --from-source`,
+  imagebuild node reload --all --from-source
+  imagebuild node reload --all --credential strongroom.seal.token=token.txt`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if c.Flags().Changed("node-config") {
@@ -44,6 +51,9 @@ admin can send the file with --node-config. The node then uses it at every boot,
 				if p.Content, err = readNodeConfig(file); err != nil {
 					return err
 				}
+			}
+			if err := readCredentialChanges(&p.Credentials, credentials, removed); err != nil {
+				return err
 			}
 			nodes, err := f.nodes(c, operator.Reload)
 			if err != nil {
@@ -66,6 +76,12 @@ admin can send the file with --node-config. The node then uses it at every boot,
 	c.Flags().StringVar(&file, "node-config", "", "send the node.hcl in `FILE`; requires the role admin")
 	c.Flags().BoolVar(&p.Forget, "from-source", false, "discard a node.hcl that was sent, and read the source again; requires the role admin")
 	c.Flags().BoolVar(&p.NoProof, "no-proof", false, "keep a change that breaks new connections; requires the role admin")
+	c.Flags().StringArrayVar(&credentials, "credential", nil,
+		"change or add the credential `NAME=FILE`, or those in a directory; can be repeated; requires the role admin")
+	c.Flags().StringArrayVar(&removed, "remove-credential", nil, "remove the credential `NAME`; can be repeated; requires the role admin")
+	c.Flags().StringArrayVar(&p.Credentials.Restore, "restore-credential", nil,
+		"use the source's value of the credential `NAME` again; can be repeated; requires the role admin")
+	c.Flags().BoolVar(&p.Credentials.AllowUnencrypted, "allow-unencrypted", false, "let a node without encrypted data keep a secret on its disk")
 	commandline.Renamed(c, "file", "node-config")
 	commandline.Renamed(c, "forget", "from-source")
 	return commandline.Changes(c, commandline.Change{
@@ -83,6 +99,16 @@ func (f *changeFlags) confirmReload(c *cobra.Command, nodes []*client.Node, file
 		action = "Discard the node.hcl that was sent, and read the source again, on"
 	}
 	warnings := []string{"A server restarts if its configuration has changed."}
+	for _, name := range p.Credentials.Values.Names() {
+		if len(p.Credentials.Values[name]) == 0 {
+			warnings = append(warnings, "The credential "+name+" is removed.")
+		} else {
+			warnings = append(warnings, "The credential "+name+" gets a new value.")
+		}
+	}
+	for _, name := range p.Credentials.Restore {
+		warnings = append(warnings, "The credential "+name+" gets the source's value again.")
+	}
 	if p.NoProof {
 		warnings = append(warnings, "With --no-proof a node keeps the change even if nobody can connect to it afterwards.")
 	}
@@ -101,4 +127,20 @@ func readNodeConfig(file string) ([]byte, error) {
 		return nil, fmt.Errorf("read %s: %w", file, err)
 	}
 	return content, nil
+}
+
+// readCredentialChanges fills in the values of a request, and checks it.
+func readCredentialChanges(request *credential.Request, arguments, removed []string) error {
+	values, _, err := seed.ReadCredentials(arguments)
+	if err != nil {
+		return err
+	}
+	for _, name := range removed {
+		if values[name] != nil {
+			return fmt.Errorf("the credential %s is given twice", name)
+		}
+		values[name] = nil
+	}
+	request.Values = values
+	return request.Check(seed.Credentials())
 }

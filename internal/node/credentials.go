@@ -43,7 +43,7 @@ var CredentialNames = []string{
 }
 
 // SnapshotCredentialNames are the credentials of hostcheck-snapshot.service beside those of TLS. The only other unit
-// that loads them is hostcheck-bootstrap.service, for the first snapshot. The agent listens on the network, so it can
+// that uses them is hostcheck-bootstrap.service, for the first snapshot. The agent listens on the network, so it can
 // neither read nor delete snapshots.
 var SnapshotCredentialNames = []string{
 	CredentialSnapshotToken, "strongroom.snapshot.access", "strongroom.snapshot.secret", "strongroom.snapshot.session",

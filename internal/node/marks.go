@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/strongroom/strongroom/internal/node/credential"
 )
 
 // Operations leave these files. The marks are empty, so that they can be created on a full disk. The controls in
@@ -51,5 +53,5 @@ func Notices(root string) []string {
 	if slices.Contains(out, IgnoredNotice) {
 		out = slices.DeleteFunc(out, func(notice string) bool { return notice == KeptNotice })
 	}
-	return out
+	return append(out, credential.ReadState(root).Notices()...)
 }

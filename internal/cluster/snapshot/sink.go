@@ -2,6 +2,8 @@ package snapshot
 
 import (
 	"context"
+	"fmt"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 )
@@ -21,6 +23,18 @@ var (
 	ErrExists   = objectstore.ErrExists
 	ErrRetained = objectstore.ErrRetained
 )
+
+// TrySinks returns an error unless every sink can be listed. It writes nothing, because a sink may keep it for years.
+func TrySinks(ctx context.Context, sinks []Sink) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	for _, s := range sinks {
+		if _, err := s.List(ctx); err != nil {
+			return fmt.Errorf("cannot list %s: %w", s.Name(), err)
+		}
+	}
+	return nil
+}
 
 // put writes a small object.
 func put(ctx context.Context, s Sink, name string, content []byte) error {

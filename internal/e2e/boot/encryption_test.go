@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -31,6 +32,7 @@ import (
 
 // TestEncryptedData follows the data partitions of one machine. They are not created without a recovery recipient; once created, they open at the next boot and
 // with the next image, and with the recovery key. They do not open with an image of another key, or with further kernel arguments.
+// The secrets of the seed, and credentials that an admin has changed, can be read exactly when the partitions open.
 func TestEncryptedData(t *testing.T) {
 	key := secureboottest.Key(t, 2048)
 	identity, err := secureboot.New(key, secureboottest.Certificate(t, key), secureboottest.Epoch)
@@ -39,28 +41,22 @@ func TestEncryptedData(t *testing.T) {
 	}
 	ours, foreign := policyKey(t), policyKey(t)
 	encrypted := func(name string, policies *measure.PolicyKey) (disk string) {
-		if err := bake(t.Context(), recipe{name: name, parameters: map[string]string{"data_encryption": "tpm"}, secureBoot: &identity, policyKey: policies}); err != nil {
+		if err := bake(t.Context(), recipe{name: name, parameters: map[string]string{"data_encryption": "tpm", "seed_keys": seedKeys}, secureBoot: &identity, policyKey: policies}); err != nil {
 			t.Fatal(err)
 		}
 		return filepath.Join(workDir, name, "disk.raw")
 	}
-	tpm, err := vm.NewTPM(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
-	recipient, err := age.GenerateX25519Identity()
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := newSlotMachine(t, filepath.Dir(encrypted("encrypted", &ours)))
+	config := &m.config
 	list := identity.SignatureList()
-	config := lab.NodeConfig{Config: vm.Config{
-		Disk: newDisk(t, encrypted("encrypted", &ours)), UUID: vm.NewUUID(), TPM: tpm, SecureBoot: &vm.SecureBoot{PK: list, KEK: list, DB: list},
-	}}
+	config.SecureBoot = &vm.SecureBoot{PK: list, KEK: list, DB: list}
+	blocks := config.Blocks
 
 	// 1: no recovery recipient, and further kernel arguments.
 	longer := []string{"io.systemd.stub.kernel-cmdline-extra=strongroom.test=longer"}
 	config.OEMStrings = longer
-	node := startConfigured(t, config)
+	config.Blocks = nil
+	node := m.boot()
 	document := verdictOf(t, node)
 	refused(t, node, document, "node.hcl has no recovery block", "PCR 12 is not zero: kernel arguments, addons or credentials were added to the signed image")
 	turnOff(t, node)
@@ -70,26 +66,33 @@ func TestEncryptedData(t *testing.T) {
 
 	// 2 and 3: created, and opened again on a disk that was enlarged.
 	config.OEMStrings = nil
-	config.Blocks = []string{fmt.Sprintf("recovery {\n  recipients = [%q]\n  deliver_to = [\"node\"]\n}\n", recipient.Recipient())}
-	node = startConfigured(t, config)
+	config.Blocks = blocks
+	node = m.boot()
 	opened(t, "the first boot", verdictOf(t, node))
 	sizes := filesystemSizes(t, node)
+	awaitShown(t, node, bootTimeout, seedMoved)
+	m.changeCredentials()
+	requireUndisturbed(t, node, "vault")
 	turnOff(t, node)
 	enlarge(t, config.Disk)
-	node = startConfigured(t, config)
+	node = m.boot()
 	opened(t, "the second boot", verdictOf(t, node))
 	requireDataGrown(t, node, sizes)
 	sizes = filesystemSizes(t, node)
+	m.requireChangedCredentials()
+	requireUndisturbed(t, node, "vault")
 	turnOff(t, node)
 	kept := raw(t, config.Disk)
-	recovered(t, kept, recipient)
+	recovered(t, kept, m.recipient)
+	requireNoSecrets(t, kept)
 
 	// 4: the next image, signed with the same keys, and the partitions in the order of earlier releases.
 	next := transplant(t, kept, encrypted("encrypted-next", &ours))
 	config.Disk = newDisk(t, next)
-	node = startConfigured(t, config)
+	node = m.boot()
 	document = verdictOf(t, node)
 	opened(t, "the next image", document)
+	m.requireChangedCredentials()
 	if now := filesystemSizes(t, node); !maps.Equal(now, sizes) {
 		t.Errorf("the file systems had %v, and have %v", sizes, now)
 	}
@@ -99,9 +102,12 @@ func TestEncryptedData(t *testing.T) {
 	other := transplant(t, raw(t, config.Disk), encrypted("encrypted-foreign", &foreign))
 	before := fingerprint(t, other, "strongroom-vault")
 	config.Disk = newDisk(t, other)
-	node = startConfigured(t, config)
+	node = m.boot()
 	document = verdictOf(t, node)
-	refused(t, node, document, "Failed to unseal secret using TPM2")
+	refused(t, node, document, "Failed to unseal secret using TPM2", "seed found", "cannot read or verify these credentials")
+	if state := m.survey().Credentials; !slices.Equal(state.Ignored, sentNames) {
+		t.Errorf("the operator's API of the locked node reports the credentials %+v", state)
+	}
 	turnOff(t, node)
 	left := raw(t, config.Disk)
 	if fingerprint(t, left, "strongroom-vault") != before {
@@ -110,14 +116,14 @@ func TestEncryptedData(t *testing.T) {
 
 	// 6: the same image, with a kernel argument from SMBIOS.
 	config.Disk, config.OEMStrings = newDisk(t, next), longer
-	node = startConfigured(t, config)
+	node = m.boot()
 	document = verdictOf(t, node)
 	refused(t, node, document, "Failed to unseal secret using TPM2")
 	turnOff(t, node)
 
 	// 7: the same image, without Secure Boot.
 	config.Disk, config.OEMStrings, config.SecureBoot = newDisk(t, next), nil, nil
-	node = startConfigured(t, config)
+	node = m.boot()
 	document = verdictOf(t, node)
 	refused(t, node, document, "Failed to unseal secret using TPM2")
 	turnOff(t, node)
@@ -290,11 +296,14 @@ func transplant(t *testing.T, disk, image string) string {
 	}
 	output(t, "sfdisk", "--quiet", "--relocate", "gpt-bak-std", path)
 	at := int64(3 << 30)
-	for _, label := range []string{"strongroom-var", "strongroom-vault", "strongroom-audit"} {
+	for _, label := range []string{"strongroom-seed", "strongroom-var", "strongroom-vault", "strongroom-audit"} {
 		start, size := extent(t, disk, label)
 		kind := "0FC63DAF-8483-4772-8E79-3D69D8477DE4"
 		if label == "strongroom-var" {
 			kind = "4D21B016-B534-45C2-A9FB-5C16E091FD2D"
+		}
+		if label == "strongroom-seed" {
+			kind = seedType
 		}
 		add := exec.Command("sfdisk", "--quiet", "--append", "--no-reread", "--no-tell-kernel", path)
 		add.Stdin = strings.NewReader(fmt.Sprintf("start=%d, size=%d, type=%s, name=%q\n", at/512, size/512, kind, label))

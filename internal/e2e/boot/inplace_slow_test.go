@@ -24,8 +24,6 @@ import (
 	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
-	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/reference"
 	nodeslot "github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
@@ -53,6 +51,7 @@ func TestUpgradeInPlace(t *testing.T) {
 	t.Log("the first boot, and a power cut while an image is staged")
 	opened(t, "the first boot", verdictOf(t, m.boot()))
 	requireAttested(t, m.node, first)
+	awaitShown(t, m.node, bootTimeout, seedMoved)
 	id, unseal := m.survey().NodeID, m.initialise()
 	cutting := m.runner
 	cutting.Progress = func(_ *client.Node, sentence string) {
@@ -155,7 +154,7 @@ func TestImageWithoutTheNetworkDriverFallsBack(t *testing.T) {
 func slotRecipe(version, timeout string) recipe {
 	return recipe{
 		name: "slots-" + version, version: version, slotSize: testSlotSize,
-		parameters: map[string]string{"data_encryption": "tpm", "trial_timeout": timeout},
+		parameters: map[string]string{"data_encryption": "tpm", "trial_timeout": timeout, "seed_keys": seedKeys},
 	}
 }
 
@@ -196,7 +195,8 @@ type slotMachine struct {
 	t         *testing.T
 	config    lab.NodeConfig
 	authority *lab.Authority
-	node      *lab.Node // of the latest boot
+	recipient *age.X25519Identity // of the recovery key
+	node      *lab.Node           // of the latest boot
 	api       []*client.Node
 	runner    procedure.Runner
 }
@@ -219,10 +219,10 @@ func newSlotMachine(t *testing.T, dir string) *slotMachine {
 	must.NoError(t, err)
 	a := adminWith(t, access)
 	a.Wait = 4 * bootTimeout
-	return &slotMachine{t: t, authority: access.Authority, api: a.nodes, runner: a.Runner, config: lab.NodeConfig{
+	return &slotMachine{t: t, authority: access.Authority, recipient: recipient, api: a.nodes, runner: a.Runner, config: lab.NodeConfig{
 		Config: vm.Config{
-			Disk: newDisk(t, filepath.Join(dir, "disk.raw")), Network: cable, UUID: vm.NewUUID(), TPM: tpm, SecureBoot: enrolled(t, dir),
-			Credentials: []vm.Credential{{Name: node.CredentialOperatorCA, Value: reference.NewSecret(access.Operators.CA)}},
+			Disk:    newDisk(t, withSeed(t, filepath.Join(dir, "disk.raw"), access.Operators.CA)),
+			Network: cable, UUID: vm.NewUUID(), TPM: tpm, SecureBoot: enrolled(t, dir),
 		},
 		Blocks: []string{lab.OperatorBlock(), fmt.Sprintf("recovery {\n  recipients = [%q]\n  deliver_to = [\"node\"]\n}\n", recipient.Recipient())},
 	}}

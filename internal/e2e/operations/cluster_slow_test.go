@@ -65,6 +65,7 @@ type site struct {
 	ca              *certtest.CA
 	operators       authority.Pair
 	sessions        map[operator.Role]*client.Session
+	contextFiles    map[operator.Role]string
 }
 
 func host(i int) string { return fmt.Sprint(world.Subnet, 11+i) }
@@ -83,7 +84,7 @@ func newSiteWith(t testing.TB, variable string, parameters map[string]string, pr
 	if !world.Enter(t) {
 		return nil
 	}
-	s := &site{World: world.New(t), t: t, sessions: map[operator.Role]*client.Session{}}
+	s := &site{World: world.New(t), t: t, sessions: map[operator.Role]*client.Session{}, contextFiles: map[operator.Role]string{}}
 	s.Runner = procedure.Runner{Wait: world.Patience, Pace: 250 * time.Millisecond,
 		Progress: func(n *client.Node, sentence string) { t.Log(time.Now().Format(time.TimeOnly), n.Address, sentence) }}
 	// A server may be linked dynamically.
@@ -132,6 +133,7 @@ func (s *site) nodesAs(role operator.Role, operators authority.Pair, ca *certtes
 	session, err := client.Open(path, "")
 	must.NoError(s.t, err)
 	s.sessions[role] = session
+	s.contextFiles[role] = path
 	nodes, err := session.Nodes(host(0), host(1), host(2))
 	must.NoError(s.t, err)
 	return nodes

@@ -71,8 +71,12 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 	sources := o.sources()
 	zone := sync.OnceValue(func() string { return o.cloudZone(ctx, sources.Zone) })
 	document, err := o.choose(ctx, sources, zone)
+	if err != nil && o.trial != nil {
+		return nil, errors.Join(err, o.rescueOperator(ctx, nil)) // Nothing of a refused file takes effect.
+	}
 	if err != nil {
-		return nil, errors.Join(err, o.rescueOperator(ctx, nil))
+		// The source's operator block comes before the last good one, which is on the unencrypted partition.
+		return nil, errors.Join(err, o.rescueOperator(ctx, document.Content))
 	}
 	o.Log.InfoContext(ctx, "node.hcl found", "source", document.Source)
 	config, err := o.parse(document)
@@ -88,7 +92,7 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 	o.writeDestinations(ctx, config, zone, nil)
 	version := o.serverVersion(ctx)
 	subject := preflight.Node{Config: config, Baked: o.Baked, OpenBao: version, OwnsNetwork: o.Interfaces != nil}
-	setupErr = errors.Join(setupErr, subject.Refuses(preflight.EveryBoot))
+	setupErr = errors.Join(setupErr, subject.Refuses(preflight.EveryBoot), o.checkCredentials(config))
 	if len(config.VirtualIPs) > 0 {
 		if err := o.Accept(config.VirtualIPs.Prefixes()); err != nil {
 			return nil, errors.Join(setupErr, err)

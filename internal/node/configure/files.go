@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/seed"
 )
 
 // owner is root with the group of a service account: the account can read its configuration and key, and cannot change them.
@@ -75,12 +76,13 @@ func (o owner) file(path string, content []byte) error {
 // writeMeasurements copies the credential with the expected measurements to a file that everybody can read: systemd shows a service only its
 // own credentials, and this one is not secret.
 func (o Options) writeMeasurements() error {
-	content, err := text.ReadFile(filepath.Join(o.Credentials, node.CredentialMeasurements))
-	if o.Credentials == "" || errors.Is(err, fs.ErrNotExist) {
-		return nil
+	content, err := o.reader().Credential(node.CredentialMeasurements, seed.MaxCredentials)
+	path := o.path("/run/hostcheck/" + node.CredentialMeasurements)
+	if errors.Is(err, fs.ErrNotExist) {
+		return os.RemoveAll(path)
 	}
 	if err == nil {
-		err = atomicfile.WriteFile(o.path("/run/hostcheck/"+node.CredentialMeasurements), content, 0o644)
+		err = atomicfile.WriteFile(path, content, 0o644)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot copy credential %s: %w", node.CredentialMeasurements, err)

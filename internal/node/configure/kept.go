@@ -153,14 +153,19 @@ const (
 // tags returns an HMAC of the file for each secret credential that the node has. One tag is enough, so that the file
 // outlasts the replacement of the other credentials.
 func (o Options) tags(k kept) []string {
+	return o.tagsUnder(tagKeys, fmt.Appendf(nil, "Strongroom keeps a node.hcl\n%s\n%s\n%s", k.purpose(), k.Instead, k.Content))
+}
+
+// tagsUnder uses the source's values of the keys. A changed value may lie on the same partition as the tag.
+func (o Options) tagsUnder(keys []reference.Reference, message []byte) []string {
 	var tags []string
-	for _, from := range tagKeys {
-		key, err := o.reader().Read(context.Background(), from, maxTagKey)
+	for _, from := range keys {
+		key, err := o.sourceReader().Read(context.Background(), from, maxTagKey)
 		if err != nil || len(key) < minTagKey {
 			continue
 		}
 		mac := hmac.New(sha256.New, key)
-		fmt.Fprintf(mac, "Strongroom keeps a node.hcl\n%s\n%s\n%s", k.purpose(), k.Instead, k.Content)
+		mac.Write(message)
 		tags = append(tags, hex.EncodeToString(mac.Sum(nil)))
 	}
 	return tags

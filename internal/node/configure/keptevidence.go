@@ -96,14 +96,19 @@ func (e examiner) checkCluster(signed []byte) error {
 	if invalid != nil {
 		return errors.New("it is not valid for this image")
 	}
-	name := e.recordedCluster()
-	if e.config != nil {
-		name = e.config.Cluster.Name
-	}
+	name := e.clusterName()
 	if name != "" && config.Cluster.Name != name {
 		return fmt.Errorf("it is for the cluster %q, and the source is for %q", config.Cluster.Name, name)
 	}
 	return nil
+}
+
+// clusterName returns the cluster that the source is for, or "".
+func (e examiner) clusterName() string {
+	if e.config != nil {
+		return e.config.Cluster.Name
+	}
+	return e.recordedCluster()
 }
 
 // readOperators reads the operators' CA certificates that the source's node.hcl refers to. If its operator block has a
@@ -111,7 +116,7 @@ func (e examiner) checkCluster(signed []byte) error {
 func (e examiner) readOperators(ctx context.Context, zone func() string) ([]byte, error) {
 	block, clusterCA := node.ParseOperator(e.found.Content, e.image())
 	if block == nil {
-		cas, err := e.reader().Certificates(ctx, "credential:"+node.CredentialOperatorCA)
+		cas, err := e.sourceReader().Certificates(ctx, "credential:"+node.CredentialOperatorCA)
 		if err != nil {
 			return nil, errors.New("that file is invalid")
 		}
@@ -127,7 +132,7 @@ func (e examiner) readOperators(ctx context.Context, zone func() string) ([]byte
 	}
 	ctx, cancel := context.WithTimeout(ctx, operatorTimeout)
 	defer cancel()
-	reader := e.reader()
+	reader := e.sourceReader()
 	reader.Fetcher.Allow = e.Firewall.Allow
 	cluster, _ := reader.Certificates(ctx, clusterCA) // The image's CAs may be enough.
 	return reader.WithCAs(cluster).Certificates(ctx, block.CA)

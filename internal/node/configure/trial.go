@@ -46,6 +46,10 @@ type Trial struct {
 	FromSource bool     `json:"from_source"`
 	Tags       []string `json:"tags"`
 	Noted      Warnings `json:"warnings"`
+	// Credentials says that some were sent. Run records the names for [Trial.NewCredentials].
+	Credentials bool     `json:"credentials,omitempty"`
+	Differing   []string `json:"differing,omitempty"`
+	Used        []string `json:"used,omitempty"`
 
 	root string
 }
@@ -95,24 +99,29 @@ func (t *Trial) Require(terms Terms) error {
 	return writeJSON(t.root, trialPath, t)
 }
 
-// Accept makes the node.hcl of the trial that of later boots, and ends the trial.
+// Accept makes the node.hcl and the credentials of the trial those of later boots, and ends the trial.
 func (t *Trial) Accept() error {
 	recorded, err := readJSON[Trial](t.root, trialPath)
 	if err != nil {
 		return err
 	}
-	switch {
-	case recorded == nil || recorded.Source == "":
+	if recorded == nil || recorded.Source == "" {
 		return errors.New("hostcheck configure has not used it")
-	case t.Sent != nil && node.Digest(t.Sent) != recorded.Source:
-		err = writeJSON(t.root, node.KeptConfigPath, recorded.keptSent())
-	case t.Sent != nil || recorded.FromSource:
-		err = removeDurably(t.root, node.KeptConfigPath)
 	}
-	if err != nil {
+	if err := t.acceptCredentials(func() error { return t.acceptConfig(recorded) }); err != nil {
 		return err
 	}
 	return t.End()
+}
+
+func (t *Trial) acceptConfig(recorded *Trial) error {
+	switch {
+	case t.Sent != nil && node.Digest(t.Sent) != recorded.Source:
+		return writeJSON(t.root, node.KeptConfigPath, recorded.keptSent())
+	case t.Sent != nil || recorded.FromSource:
+		return removeDurably(t.root, node.KeptConfigPath)
+	}
+	return nil
 }
 
 // keptSent returns the sent file as the node keeps it.
@@ -146,23 +155,29 @@ func (t *Trial) Revert() error {
 }
 
 // End ends the trial.
-func (t *Trial) End() error { return removeDurably(t.root, trialPath) }
+func (t *Trial) End() error {
+	if err := removeDurably(t.root, trialPath); err != nil {
+		return err
+	}
+	t.forgetCredentials()
+	return nil
+}
 
 // trying reports whether this run tries what a reload has brought, and returning whether it takes that back.
 func (o Options) trying() bool    { return o.trial != nil && !o.trial.Reverted }
 func (o Options) returning() bool { return o.trial != nil && o.trial.Reverted }
 
-// choose returns the node.hcl to use. zone returns the cloud's zone.
+// choose returns the node.hcl to use, and publishes the changed credentials. zone returns the cloud's zone.
 func (o Options) choose(ctx context.Context, sources *source.Sources, zone func() string) (source.Document, error) {
 	if o.returning() {
 		o.markIgnored(ctx, o.keepsOtherThan(o.trial.Previous))
-		return source.Document{Source: "the previous node.hcl", Content: o.trial.Previous}, nil
+		return source.Document{Source: "the previous node.hcl", Content: o.trial.Previous}, o.restoreCredentials()
 	}
 	found, err := o.find(ctx, sources)
 	if err != nil {
 		return found, err
 	}
-	e := o.examinerOf(ctx, found, zone)
+	e, credentialsErr := o.chooseCredentials(ctx, o.examinerOf(ctx, found, zone))
 	k, unverified := o.keptInsteadOf(ctx, e)
 	ignores := unverified != nil
 	if o.trying() && o.trial.replacesKept(found) {
@@ -175,7 +190,9 @@ func (o Options) choose(ctx context.Context, sources *source.Sources, zone func(
 		}
 	}
 	if o.trying() {
-		tried, err := o.try(ctx, e, k, ignores)
+		tried, err := o.try(ctx, e, k, ignores) // Its revocations count even if the credentials are refused.
+		err = errors.Join(credentialsErr, err)
+		o.noteUsed(tried)
 		if err != nil {
 			o.trial.Source = "" // Accept refuses such a trial.
 		}
@@ -185,7 +202,7 @@ func (o Options) choose(ctx context.Context, sources *source.Sources, zone func(
 		found = source.Document{Source: node.KeptConfigPath, Content: k.Content}
 	}
 	o.releaseRevocations(ctx, found.Content)
-	return found, nil
+	return found, credentialsErr
 }
 
 // try returns the node.hcl of the trial, and notes in the trial what it has found. k is in use instead of the source's
@@ -280,8 +297,10 @@ func (o Options) writeFingerprint() error {
 const maxJSON = 8 * node.MaxConfigSize
 
 // readJSON returns the first value in a file, or nil if the file does not exist.
-func readJSON[T any](root, path string) (*T, error) {
-	content, err := text.ReadFileUpTo(filepath.Join(root, path), maxJSON)
+func readJSON[T any](root, path string) (*T, error) { return readJSONUpTo[T](root, path, maxJSON) }
+
+func readJSONUpTo[T any](root, path string, limit int64) (*T, error) {
+	content, err := text.ReadFileUpTo(filepath.Join(root, path), limit)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

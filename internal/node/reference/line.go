@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"path/filepath"
 	"unicode"
 	"unicode/utf8"
 
@@ -31,10 +30,7 @@ func (r Reader) Line(ctx context.Context, ref Reference) (Secret, error) {
 
 // ReadToken reads a token from a credentials directory. Without the credential, or if it is empty, so is the secret.
 func ReadToken(dir, name string) (Secret, error) {
-	if dir == "" {
-		return Secret{}, nil
-	}
-	b, err := text.ReadFileUpTo(filepath.Join(dir, name), maxLineSize)
+	b, err := Reader{Credentials: dir}.Credential(name, maxLineSize)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(bytes.TrimSpace(b)) == 0 {
 		return Secret{}, nil
 	}

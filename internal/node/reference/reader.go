@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/fetch"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/node/credential"
 )
 
 // referenceTimeout is for one https reference; the unit has a minute for all of them.
@@ -25,6 +26,7 @@ const referenceTimeout = 15 * time.Second
 type Reader struct {
 	Credentials string            // $CREDENTIALS_DIRECTORY
 	Given       map[string][]byte // the credentials by name, in place of that directory; nil on a node
+	Unchanged   bool              // read credentials as their source provides them, whatever an admin has changed
 	Root        string            // root of files; empty: /
 	RootCAs     *x509.CertPool    // trusted for https; nil: those of the image
 	Certificate []tls.Certificate // client certificate for https: the node's, if it has one
@@ -90,11 +92,29 @@ func (r Reader) credential(name string, limit int64) ([]byte, error) {
 	if r.Credentials == "" {
 		return nil, hints.With(errors.New("$CREDENTIALS_DIRECTORY is not set"), "run it as hostcheck-configure.service, and pass the credential to the node: "+CredentialHint(name))
 	}
-	b, err := text.ReadFileUpTo(filepath.Join(r.Credentials, name), limit)
+	b, err := r.Credential(name, limit)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, hints.With(errors.New("not found"), "pass the credential to the node: "+CredentialHint(name))
 	}
 	return b, err
+}
+
+// Credential returns a credential of the unit, or the value that an admin has put in its place. The error is
+// [os.ErrNotExist] if there is none.
+func (r Reader) Credential(name string, limit int64) ([]byte, error) {
+	if r.Credentials == "" {
+		return nil, os.ErrNotExist
+	}
+	value, changed, err := credential.Lookup(r.Root, name)
+	switch {
+	case err != nil:
+		return nil, err
+	case !changed || r.Unchanged:
+		return text.ReadFileUpTo(filepath.Join(r.Credentials, name), limit)
+	case len(value) == 0:
+		return nil, os.ErrNotExist
+	}
+	return text.ReadAll(bytes.NewReader(value), limit)
 }
 
 func (r Reader) secret(ctx context.Context, ref Reference, limit int64) ([]byte, error) {

@@ -119,5 +119,6 @@ func writeKey(path string, raw []byte) error {
 	if err != nil {
 		return fmt.Errorf("cannot write the key of the node's secrets: %w", err)
 	}
+	uncache(path)
 	return nil
 }

@@ -27,7 +27,7 @@ const (
 	// MaxSize is the limit of one secret.
 	MaxSize = 4 << 20
 	// UnitPath is the unit that provides the key. Only images with encrypted data contain it.
-	UnitPath = "/usr/lib/systemd/system/strongroom-secrets.service"
+	UnitPath = "/usr/lib/systemd/system/strongroom-secrets@.service"
 )
 
 // ErrLocked means that the node cannot tell whether it has a secret. The caller must not make a new one in its place.
@@ -86,6 +86,7 @@ func (s Store) Write(name string, content []byte) error {
 	if err != nil {
 		return fmt.Errorf("cannot write the node's secret %s: %w", name, err)
 	}
+	uncache(path)
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"crypto"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/credential"
 )
 
 // ReadCredentials reads credentials, and also returns the paths of their files. Each argument is NAME=FILE, a file with
@@ -54,6 +56,9 @@ func ReadCredentials(arguments []string) (files map[string][]byte, paths []strin
 			return nil, nil, fmt.Errorf("the credential %s is given twice", name)
 		}
 		if files[name], err = text.ReadFileUpTo(paths[i], MaxCredentials); err != nil {
+			if pathErr := new(fs.PathError); errors.As(err, &pathErr) && credential.IsSecret(name) {
+				err = pathErr.Err // Somebody may have written the value in place of the path.
+			}
 			return nil, nil, fmt.Errorf("cannot read the credential %s: %w", name, err)
 		}
 		if len(files[name]) == 0 {

@@ -4,6 +4,7 @@ package seed
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"crypto"
 	"encoding/base64"
@@ -32,7 +33,7 @@ const messageType = "application/vnd.strongroom.seed.v1"
 // Image returns a volume with the files, which can be attached as a CD or as a disk. It is signed unless key is nil.
 func Image(files map[string][]byte, key crypto.Signer) ([]byte, error) {
 	if key != nil {
-		made, err := signature.Sign(key, messageType, manifest(files))
+		made, err := signature.Sign(key, messageType, manifest(files, nil))
 		if err != nil {
 			return nil, fmt.Errorf("cannot sign the seed: %w", err)
 		}
@@ -57,12 +58,17 @@ func Text(image []byte) []byte {
 
 // Verify checks that one of the keys has signed exactly these files.
 func Verify(files map[string][]byte, keys []crypto.PublicKey) error {
+	return VerifyWith(files, nil, keys)
+}
+
+// VerifyWith is [Verify] for a seed in which some files were overwritten. Their digests count instead of their content.
+func VerifyWith(files map[string][]byte, digests map[string]string, keys []crypto.PublicKey) error {
 	encoded, signed := files[Signature]
 	if !signed {
 		return errors.New("it is not signed")
 	}
 	made, err := base64.StdEncoding.DecodeString(string(encoded))
-	message := manifest(files)
+	message := manifest(files, digests)
 	for _, key := range keys {
 		if err == nil && signature.Verify(key, messageType, message, made) == nil {
 			return nil
@@ -72,10 +78,10 @@ func Verify(files map[string][]byte, keys []crypto.PublicKey) error {
 }
 
 // manifest lists every file but the signature, as sha256sum does. Names contain no line breaks.
-func manifest(files map[string][]byte) (list []byte) {
+func manifest(files map[string][]byte, digests map[string]string) (list []byte) {
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if name != Signature {
-			list = fmt.Appendf(list, "%s  %s\n", digest.Bytes(files[name]), name)
+			list = fmt.Appendf(list, "%s  %s\n", cmp.Or(digests[name], digest.Bytes(files[name])), name)
 		}
 	}
 	return list

@@ -18,8 +18,10 @@ import (
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
+	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
+	"github.com/strongroom/strongroom/internal/node/source"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -109,6 +111,14 @@ func TestNodeRefusesUnsuitableImagesAndChangesNothing(t *testing.T) {
 			secureBoot(m, i, "aa")
 			i.Measured["authenticode"] = i.RootHash
 			m.Put(variables+"dbx-d719b2cb-3d3a-4596-a3bc-dad00e67656f", "header"+string(must.Get(hex.DecodeString(i.RootHash))))
+		}},
+		"an earlier release, and a moved seed": {want: "moved out of its seed",
+			change: func(m *machine, _ *baked) { m.Put(source.MovedPath, "{}") }},
+		"an earlier release, and changed credentials": {want: "would ignore the credentials",
+			change: func(m *machine, _ *baked) { m.Put(credential.NamesPath, "[]") }},
+		"this release, and a moved seed": {change: func(m *machine, i *baked) {
+			m.Put(source.MovedPath, "{}")
+			i.Parameters["alias_series"] = "off"
 		}},
 		"the same policy key": {change: func(m *machine, i *baked) { encrypted(m, i, digest.Bytes(x509.MarshalPKCS1PublicKey(policy))) }},
 		"another policy key":  {change: func(m *machine, i *baked) { encrypted(m, i, "cc") }, want: "TPM would not unlock"},

@@ -105,15 +105,17 @@ func (s *Sources) SeedKeys() ([]crypto.PublicKey, error) {
 
 // trust returns the reason why a seed must not be used. With Secure Boot, a medium must not change what the node does
 // with its data, just as the kernel's command line cannot. Encrypted data open only with Secure Boot.
-func (s *Sources) trust(f found, keys []crypto.PublicKey) error {
+//
+// Otherwise it returns the results of [Sources.complete].
+func (s *Sources) trust(f found, keys []crypto.PublicKey) (files map[string][]byte, withheld []string, _ error) {
 	if len(keys) > 0 {
-		return seed.Verify(f.Files, keys)
+		return s.complete(f.Files, keys)
 	}
 	if state := s.secureBoot(); f.medium && state != secureBootOff {
-		return fmt.Errorf("a volume must be signed unless Secure Boot is off (it is: %s), "+
+		return nil, nil, fmt.Errorf("a volume must be signed unless Secure Boot is off (it is: %s), "+
 			"so bake the image with the parameter seed_keys", state)
 	}
-	return nil
+	return f.Files, nil, nil
 }
 
 // combine reads all seeds. They complement each other, as when a platform's own drive has the network data and a second
@@ -130,10 +132,19 @@ func (s *Sources) combine(keys []crypto.PublicKey) (c collected, credentials map
 		return collected{Conflict: fmt.Sprintf("%s and %s differ in %s, so neither is used", a, b, name)}, nil
 	}
 	for _, f := range seeds {
-		if err := s.trust(f, keys); err != nil {
+		trusted, withheld, err := s.trust(f, keys)
+		if err != nil {
 			c.Ignored = append(c.Ignored, fmt.Sprintf("%s is ignored: %v", f.Source, err))
 			continue
 		}
+		c.Secrets.Withheld = append(c.Secrets.Withheld, withheld...)
+		if f.medium && len(keys) > 0 {
+			c.Secrets.OnVolumes = append(c.Secrets.OnVolumes, readableSecrets(f.Files)...)
+		}
+		if s.isOnOwnDisk(f) {
+			c.Secrets.Exposed = readableSecrets(f.Files)
+		}
+		f.Files = trusted
 		d, skipped, configErr := f.config()
 		files, unknown, filesErr := f.credentials()
 		if err := cmp.Or(configErr, filesErr); err != nil {

@@ -19,8 +19,9 @@ const seedPath = "/run/hostcheck/seed.json"
 
 // collected is the content of seedPath.
 type collected struct {
-	Config      Document `json:"config"`
-	Credentials []string `json:"credentials"` // names
+	Config      Document    `json:"config"`
+	Credentials []string    `json:"credentials"` // names
+	Secrets     SeedSecrets `json:"secrets,omitzero"`
 	// Network is set only together with Config. NetworkError is the reason why the data, or a part of them, could
 	// not be converted.
 	Network       *cloud.Network `json:"network"`

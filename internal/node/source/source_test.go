@@ -109,10 +109,10 @@ func TestSources(t *testing.T) {
 	}{
 		"nothing":          {wantErr: "node.hcl not found"},
 		"no credentials":   {prepare: func(m *machine) { m.Credentials = "" }, wantErr: "node.hcl not found"},
-		"credential":       {prepare: func(m *machine) { credential(m, nodeHCL) }, source: "strongroom.node.hcl"},
-		"credential first": {prepare: func(m *machine) { credential(m, nodeHCL); m.on("aws"); m.net.Silent(metadataAddress) }, source: "strongroom.node.hcl"},
-		"empty credential": {prepare: func(m *machine) { credential(m, "\n"); onDisk(m, nodeHCL) }, wantErr: "credential strongroom.node.hcl is empty"},
-		"huge credential": {prepare: func(m *machine) { credential(m, strings.Repeat("#", 64<<10+1)) },
+		"credential":       {prepare: func(m *machine) { credentialDirectory(m, nodeHCL) }, source: "strongroom.node.hcl"},
+		"credential first": {prepare: func(m *machine) { credentialDirectory(m, nodeHCL); m.on("aws"); m.net.Silent(metadataAddress) }, source: "strongroom.node.hcl"},
+		"empty credential": {prepare: func(m *machine) { credentialDirectory(m, "\n"); onDisk(m, nodeHCL) }, wantErr: "credential strongroom.node.hcl is empty"},
+		"huge credential": {prepare: func(m *machine) { credentialDirectory(m, strings.Repeat("#", 64<<10+1)) },
 			wantErr: "strongroom.node.hcl: larger than 65536 bytes"},
 
 		"aws":                   {prepare: func(m *machine) { aws(m, &cloudtest.AWSUserData{UserData: nodeHCL}); onDisk(m, "other") }, source: "aws-user-data", network: true},
@@ -252,7 +252,7 @@ func TestSources(t *testing.T) {
 	}
 }
 
-func credential(m *machine, content string) {
+func credentialDirectory(m *machine, content string) {
 	m.t.Helper()
 	must.NoError(m.t, os.WriteFile(filepath.Join(m.Credentials, node.CredentialConfig), []byte(content), 0o400))
 }

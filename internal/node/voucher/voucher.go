@@ -24,12 +24,15 @@ type Purpose string
 const (
 	Sent     Purpose = "sent"     // an admin has sent it
 	Previous Purpose = "previous" // it was in use when a reload began
+	// Credential is not about a node.hcl: an admin has sent a credential.
+	Credential Purpose = "credential"
 )
 
 // signers are the organizational units of the roles that may sign for each purpose.
 var signers = map[Purpose][]string{
-	Sent:     {"strongroom:admin"},
-	Previous: {"strongroom:admin", "strongroom:operator"},
+	Sent:       {"strongroom:admin"},
+	Credential: {"strongroom:admin"},
+	Previous:   {"strongroom:admin", "strongroom:operator"},
 }
 
 // Voucher is an operator's signature of a node.hcl.

@@ -11,16 +11,18 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/voucher"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 // Reload is what the user asks of a reload. [ReloadParameters] describes the fields.
 type Reload struct {
-	Content    []byte
-	Forget     bool
-	NoProof    bool
-	RiskQuorum bool
+	Content     []byte
+	Forget      bool
+	NoProof     bool
+	RiskQuorum  bool
+	Credentials credential.Request // without vouchers
 }
 
 // Reload reloads one node after the other. A node keeps its change only if new connections from this client, from the
@@ -34,10 +36,13 @@ func (r Runner) Reload(ctx context.Context, nodes []*client.Node, wish Reload) (
 
 func (r Runner) reload(ctx context.Context, v Visit, wish Reload, members []*client.Node) Change {
 	p := messages.ReloadParameters{StopParameters: v.Stop, Content: wish.Content, Forget: wish.Forget}
+	var err error
+	if p.Credentials, err = signCredentials(v.Member, wish.Credentials); err != nil {
+		return Change{Node: v.Node, Err: err}
+	}
 	if !v.Result.AwaitsVerdicts {
 		return r.reloadEarlierRelease(ctx, v, p, wish.NoProof, members)
 	}
-	var err error
 	if p.Vouchers, err = vouchers(v.Member, wish.Content); err != nil {
 		return Change{Node: v.Node, Err: err}
 	}
@@ -71,6 +76,26 @@ func vouchers(m Member, sent []byte) (map[voucher.Purpose]*voucher.Voucher, erro
 		signed[purpose] = v
 	}
 	return signed, nil
+}
+
+// signCredentials returns the request with the vouchers for one node.
+func signCredentials(m Member, request credential.Request) (credential.Request, error) {
+	if request.IsZero() {
+		return request, nil
+	}
+	if m.Result.Credentials == nil {
+		return request, operator.Errorf(operator.Refused, "upgrade the node first, or change the credential at its source",
+			"the node is of an earlier release, whose credentials cannot be changed")
+	}
+	request.Vouchers = map[string]*voucher.Voucher{}
+	for name, value := range request.Values {
+		v, err := m.Node.Vouch(voucher.Credential, credential.Digest(m.Result.Credentials.Cluster, name, value))
+		if err != nil {
+			return request, err
+		}
+		request.Vouchers[name] = v
+	}
+	return request, nil
 }
 
 // signedForUpgrade attaches the voucher to a file for a node of an earlier release, if that node can be upgraded in

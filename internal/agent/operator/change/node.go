@@ -24,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/credential"
 )
 
 // Units is the service manager.
@@ -159,6 +160,7 @@ func (n *Node) survey(ctx context.Context, call *worker.Call, p messages.SurveyP
 		s.ConfigDigest = j.Identity.ConfigDigest
 	}
 	s.AwaitsVerdicts = true
+	s.Credentials = new(credential.ReadState(n.Root))
 	var err error
 	if s.Slots, err = worker.SlotsAt(n.Root); err != nil {
 		s.SlotsProblem = err.Error()

@@ -28,6 +28,9 @@ type reloading struct {
 	summary  string
 	warnings []string // for a reload that is kept
 	started  bool     // the server was stopped or started for the new node.hcl
+
+	newCredentials, usedCredentials []string // see [configure.Trial.NewCredentials]
+	triedFamilies                   []string // of the credentials that tryCredentials has used
 }
 
 // reload tries a node.hcl, and keeps it if new connections prove it.
@@ -45,9 +48,10 @@ func (o *operation) reload(ctx context.Context, p messages.ReloadParameters) (st
 	}
 	r := &reloading{operation: o, ReloadParameters: p, before: before, trial: trial}
 	err = o.steps(
-		step{"record the trial", func() error { return trial.Require(o.terms(p, before)) }},
+		step{"record the trial", func() error { return errors.Join(trial.Require(o.terms(p, before)), trial.Send(p.Credentials)) }},
 		step{"configure the node", func() error { return o.configure(ctx) }},
 		step{"check the node's address", func() error { return o.keepsOwnAddress(before) }},
+		step{"try the credentials", func() error { return r.tryCredentials(ctx) }},
 		step{"check the audit devices", func() error { return r.checkAudit(ctx) }},
 		step{"apply the change", func() error { return r.apply(ctx) }},
 		step{"prove the change", func() error { return o.prove(ctx, p, trial, before) }},
@@ -62,6 +66,7 @@ func (o *operation) reload(ctx context.Context, p messages.ReloadParameters) (st
 		failure.Message = withWarnings(failure.Message, warnings.IfFailed)
 		return "", failure
 	}
+	r.describeCredentials(ctx)
 	r.summary = withWarnings(r.summary, slices.Concat(warnings.IfAccepted, r.warnings))
 	return r.result(ctx)
 }
@@ -80,6 +85,9 @@ func (o *operation) permitReload(p messages.ReloadParameters) error {
 	if p.Content != nil || p.Forget {
 		// node.hcl names the operators' CA, the seal, and the recipients of backups and logs.
 		return o.adminOnly("replace the node.hcl of the node's source")
+	}
+	if !p.Credentials.IsZero() {
+		return o.adminOnly("change credentials")
 	}
 	if p.NoProof {
 		return o.adminOnly("keep a change without its proof")
@@ -119,7 +127,7 @@ func (r *reloading) apply(ctx context.Context) error {
 		return err
 	}
 	_, fingerprint := configure.Current(r.Root)
-	needsRestart := fingerprint != r.trial.Fingerprint || r.has(node.GenerateRootPath)
+	needsRestart := fingerprint != r.trial.Fingerprint || r.has(node.GenerateRootPath) || r.credentialsNeedRestart()
 	switch {
 	case r.notHeld() != nil:
 		r.summary += "; the server is held down"
@@ -152,7 +160,7 @@ func (n *Node) signal(ctx context.Context) error {
 // updateHelpers restarts the other services if they have something new to read.
 func (r *reloading) updateHelpers(ctx context.Context) error {
 	newCertificate := !bytes.Equal(r.certificate(), r.before.certificate)
-	if !r.changed() && !newCertificate {
+	if !r.changed() && !newCertificate && len(r.newCredentials) == 0 {
 		return nil
 	}
 	return r.restartHelpers(ctx)
@@ -182,7 +190,11 @@ func (r *reloading) result(ctx context.Context) (string, error) {
 // fail returns to the previous node.hcl, and describes the outcome of a reload that has failed with cause.
 func (r *reloading) fail(ctx context.Context, cause error) error {
 	if r.trial.Previous == nil {
-		return errors.Join(cause, r.trial.End())
+		err := errors.Join(cause, r.trial.End())
+		if !r.Credentials.IsZero() {
+			_ = r.configure(ctx) // It withdraws the values, and then fails as it did before the reload.
+		}
+		return err
 	}
 	r.call.Progress("returning to the previous node.hcl")
 	if failure := r.revert(ctx); failure != nil {
@@ -190,7 +202,11 @@ func (r *reloading) fail(ctx context.Context, cause error) error {
 			"reload the node again, or reboot it")
 	}
 	e := operator.ErrorOf(cause)
-	e.Message = "the node has returned to the previous node.hcl: " + e.Message
+	previous := "node.hcl"
+	if !r.Credentials.IsZero() {
+		previous += " and credentials"
+	}
+	e.Message = "the node has returned to the previous " + previous + ": " + e.Message
 	return e
 }
 

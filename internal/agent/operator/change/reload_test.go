@@ -23,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
+	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/voucher"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
@@ -87,6 +88,9 @@ func (m *reloadable) handlers(earlier bool) worker.Handlers {
 		survey, err := m.node.survey(ctx, c, p)
 		survey.Condition, survey.AwaitsVerdicts = cluster.Standby, !earlier
 		survey.Slots = m.slots
+		if earlier {
+			survey.Credentials = nil
+		}
 		return survey, err
 	})
 	handlers[operator.Probe] = worker.Handle(func(context.Context, *worker.Call, struct{}) (diagnose.ProbeResult, error) {
@@ -267,5 +271,29 @@ func TestFileForAnEarlierReleaseWithSlotsContainsItsVoucher(t *testing.T) {
 	// A wrong signature would be reported before the missing CA.
 	if err := attached.Verify(voucher.Sent, node.Digest(document), nil, nil); !strings.Contains(fmt.Sprint(err), "not an operator") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestCredentialsNeedAnAdminAKnownNameAndThisRelease(t *testing.T) {
+	token := credential.Request{Values: credential.Values{node.CredentialToken: []byte("hush")}}
+	for want, c := range map[string]struct {
+		role    operator.Role
+		earlier bool
+		request credential.Request
+	}{
+		"only an admin may change credentials": {operator.Operator, false, token},
+		"only an admin":                        {operator.Operator, false, credential.Request{Restore: []string{node.CredentialOperatorCA}}},
+		"of an earlier release":                {operator.Admin, true, token},
+		"no credential has the name":           {operator.Admin, false, credential.Request{Restore: []string{node.CredentialToken + "=hush"}}},
+		"given twice":                          {operator.Admin, false, credential.Request{Values: token.Values, Restore: token.Values.Names()}},
+	} {
+		s := newReloadableSite(t, c.role, c.earlier)
+		changes, err := s.Reload(t.Context(), s.nodes, procedure.Reload{Credentials: c.request})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(changes[0].Err); !strings.Contains(got, want) || strings.Contains(got, "hush") {
+			t.Errorf("got %s, want %q", got, want)
+		}
 	}
 }

@@ -137,6 +137,6 @@ func (l *Listener) operate(x *exchange, op operator.Operation) error {
 		q.Parameters = nil // The order has its own copy.
 	}
 	// The entry at the end is missing if the operation reboots the node, and late if it follows the logs.
-	x.log.Info("request accepted", "parameters", short(longString.ReplaceAllString(string(q.Parameters), `"…"`)))
+	x.log.Info("request accepted", "parameters", short(longString.ReplaceAllString(withoutCredentials(q.Parameters), `"…"`)))
 	return l.relay(x, op, order)
 }

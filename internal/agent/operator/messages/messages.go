@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 )
 
@@ -36,6 +37,8 @@ type Survey struct {
 	// AwaitsVerdicts is false on a node of an earlier release, which refuses the newer [ReloadParameters].
 	AwaitsVerdicts bool `json:"awaits_verdicts,omitempty"`
 	Joins          bool `json:"joins,omitempty"` // its node.hcl has a join block
+	// Credentials is nil on a node of an earlier release, whose credentials cannot be changed.
+	Credentials *credential.State `json:"credentials,omitempty"`
 	// KeepsCopies says that the node knows [ResetParameters.KeepCopy], which an older hostcheck refuses.
 	KeepsCopies bool `json:"keeps_copies,omitempty"`
 	// Slots is nil on a node with one slot, and if SlotsProblem says why they cannot be read.

@@ -6,16 +6,19 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/credential"
+	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/node/voucher"
 )
 
 // ReloadParameters are those of [operator.Reload].
 type ReloadParameters struct {
 	StopParameters
-	// Only an admin may set these three.
-	Content []byte `json:"content,omitempty"`  // a node.hcl to use instead of the source's
-	Forget  bool   `json:"forget,omitempty"`   // return to the source's node.hcl
-	NoProof bool   `json:"no_proof,omitempty"` // keep the change even if it shuts somebody out
+	// Only an admin may set these four.
+	Content     []byte             `json:"content,omitempty"`  // a node.hcl to use instead of the source's
+	Forget      bool               `json:"forget,omitempty"`   // return to the source's node.hcl
+	NoProof     bool               `json:"no_proof,omitempty"` // keep the change even if it shuts somebody out
+	Credentials credential.Request `json:"credentials,omitzero"`
 
 	// Confirm has the node send a [Challenge], and return to the previous node.hcl unless a [Verdict] accepts the change.
 	Confirm bool `json:"confirm,omitempty"`
@@ -35,7 +38,7 @@ func (p ReloadParameters) Validate() error {
 	case p.Confirm && p.NoProof:
 		return errors.New("a reload cannot both wait for a proof and do without one")
 	}
-	return nil
+	return p.Credentials.Check(seed.Credentials())
 }
 
 // Challenge is the item that [operator.Reload] sends when the change is in effect, and the node waits for the verdict.

@@ -14,6 +14,7 @@ import (
 var secretPaths = []string{
 	"/run/credentials/*", "/run/credentials/*/*", "/proc/*/environ", "/etc/ssl/private/*", "/run/vault/tls/*.key",
 	"/sys/firmware/dmi/entries/11-*/*", "/sys/firmware/dmi/tables/*", "/sys/firmware/qemu_fw_cfg/by_name/*/*/*/raw",
+	"/run/strongroom-credentials/*/*",
 	"/run/credstore/*", "/run/strongroom-secrets/*", "/var/lib/hostcheck/secrets/*", "/run/hostcheck/seed.json",
 }
 

@@ -1,0 +1,164 @@
+package configure
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/credential"
+	"github.com/strongroom/strongroom/internal/node/secrets"
+	"github.com/strongroom/strongroom/internal/node/seed"
+)
+
+// selection are the changed credentials of one run.
+type selection struct {
+	changes
+	// doubts says for each change that is not in use why that is so. Such a change stays in the store, because it may
+	// be genuine.
+	doubts map[string]error
+}
+
+// chooseCredentials publishes the changed credentials. It returns an examiner that knows the changed operators' CA.
+func (o Options) chooseCredentials(ctx context.Context, e examiner) (examiner, error) {
+	s := o.selectStored(ctx, e)
+	if o.trying() {
+		if err := o.tryCredentials(e, &s); err != nil {
+			return e, err
+		}
+	}
+	state := credential.State{Cluster: e.clusterName()}
+	values := credential.Values{}
+	for _, name := range seed.Credentials() {
+		c, isChanged := s.ByName[name]
+		switch doubt := s.doubts[name]; {
+		case doubt != nil:
+			o.Log.ErrorContext(ctx, "a changed credential is not in use", "name", name, "reason", reasonOf(doubt))
+			state.Ignored = append(state.Ignored, name)
+			if o.waitsFor(doubt) {
+				values[name] = nil
+			}
+		case isChanged && len(c.Value) == 0:
+			state.Removed = append(state.Removed, name)
+			values[name] = nil
+		case isChanged:
+			state.Changed = append(state.Changed, name)
+			values[name] = c.Value
+		}
+	}
+	if o.trying() {
+		if err := o.noteDifferences(values); err != nil {
+			return e, err
+		}
+	}
+	// Without its CA, the API would use the last one. That is on the clear partition, so it must not come into use while
+	// a reload could succeed.
+	if doubt := s.doubts[node.CredentialOperatorCA]; doubt != nil && !errors.Is(doubt, secrets.ErrLocked) {
+		delete(values, node.CredentialOperatorCA)
+	}
+	return e.following(s.Operators), o.publish(values, state)
+}
+
+// waitsFor reports whether a doubt keeps the server down, instead of letting it use the source's value. That is so if
+// the doubt may pass, or if the previous image may not have it.
+func (o Options) waitsFor(doubt error) bool {
+	return errors.Is(doubt, secrets.ErrLocked) || errors.Is(doubt, errNoOperatorsCA) || o.imageIsOnTrial()
+}
+
+// selectStored verifies the stored changes, and leaves out those that the source has superseded. Outside a trial it
+// also brings the store up to date.
+func (o Options) selectStored(ctx context.Context, e examiner) selection {
+	stored, unreadable := readChanges(o.Root)
+	s := selection{changes: stored.with(o.digestOfNextBoot(e)), doubts: map[string]error{}}
+	if len(stored.Current.ByName) == 0 && stored.NextWith == "" {
+		for _, name := range listedChanges(o.Root) {
+			s.doubts[name] = cmp.Or(unreadable, errors.New("the node's store has lost it"))
+		}
+		return s
+	}
+	e = e.following(s.Operators)
+	for name, c := range s.ByName {
+		if o.isSuperseded(name, c) {
+			o.Log.InfoContext(ctx, "the source has a new value, which replaces the changed credential", "name", name)
+			delete(s.ByName, name)
+			continue
+		}
+		if err := e.checkChange(name, c); err != nil {
+			s.doubts[name] = err
+			continue
+		}
+		if tags := o.tagsOfChange(name, c); tags != nil && e.found.Source != node.ConfigPath {
+			c.Tags = tags
+			s.ByName[name] = c
+		}
+	}
+	if !o.trying() && !reflect.DeepEqual(stored, storedChanges{Current: s.changes}) {
+		if err := s.save(o.Root); err != nil { // A full disk must not keep the node down.
+			o.Log.WarnContext(ctx, "cannot update the record of changed credentials", "error", err)
+		}
+	}
+	return s
+}
+
+// digestOfNextBoot names the node.hcl that the last reload has left in force.
+func (o Options) digestOfNextBoot(e examiner) string {
+	found := node.Digest(e.found.Content)
+	if k, _ := readJSON[kept](o.Root, node.KeptConfigPath); k != nil && k.Instead == found {
+		return node.Digest(k.Content)
+	}
+	return found
+}
+
+func (o Options) publish(values credential.Values, state credential.State) error {
+	if err := credential.Publish(o.Root, values); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(o.path(credential.StatePath)), 0o755); err != nil {
+		return err
+	}
+	if err := writeJSON(o.Root, credential.StatePath, state); err != nil {
+		return err
+	}
+	return o.writeMeasurements()
+}
+
+// checkCredentials returns an error if the node lacks a credential that it should have.
+func (o Options) checkCredentials(config *node.Config) error {
+	state := credential.ReadState(o.Root)
+	for _, name := range state.Removed {
+		if refersTo(config, name) {
+			return hints.With(fmt.Errorf("node.hcl needs the credential %s, which an admin has removed", name),
+				"send a node.hcl without it, or send a value")
+		}
+	}
+	values, err := credential.Published(o.Root)
+	if err != nil {
+		return err
+	}
+	withheld := o.sources().SeedSecrets().Withheld
+	var missing []string
+	for _, name := range seed.Credentials() {
+		_, isReplaced := values[name]
+		isAwaited := isReplaced && slices.Contains(state.Ignored, name)
+		isLost := !isReplaced && slices.Contains(withheld, name) && o.sourceValue(name) == nil
+		if isAwaited || isLost {
+			missing = append(missing, name)
+		}
+	}
+	if missing == nil {
+		return nil
+	}
+	return hints.With(fmt.Errorf("cannot read or verify these credentials in the node's store: %s", strings.Join(missing, ", ")),
+		"if the encrypted partitions are locked, see docs/secure-boot.md; otherwise send the values with imagebuild node reload --credential")
+}
+
+func refersTo(config *node.Config, name string) bool {
+	return slices.Contains(config.References(), node.Reference("credential:"+name))
+}

@@ -1,0 +1,104 @@
+package configure
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"maps"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/node/credential"
+	"github.com/strongroom/strongroom/internal/node/secrets"
+	"github.com/strongroom/strongroom/internal/node/seed"
+	"github.com/strongroom/strongroom/internal/node/voucher"
+)
+
+// credentialsSecret is the name of [storedChanges] in the node's store.
+const credentialsSecret = "credentials"
+
+// change is a value that replaces a credential of the source. Like a [kept] node.hcl, it counts only with a tag or a
+// voucher. That also applies to an encrypted store, because anybody can seal a partition of their own to the TPM.
+type change struct {
+	Value []byte `json:"value"` // empty: the credential is removed
+	// Instead contains the digests of the source's values, for this credential and those that it works together with.
+	Instead map[string]string `json:"instead_of"`
+	Tags    []string          `json:"tags,omitempty"`
+	Voucher *voucher.Voucher  `json:"voucher,omitempty"`
+}
+
+// changes are all changes of a node's credentials.
+type changes struct {
+	ByName map[string]change `json:"changes"`
+	// Operators are the values that the operators' CA was given, the oldest first. They lead from the source's CA to
+	// the admins who have signed later changes.
+	Operators []change `json:"operators,omitempty"`
+}
+
+func (c changes) names() []string { return slices.Sorted(maps.Keys(c.ByName)) }
+
+func (c changes) clone() changes {
+	byName := map[string]change{}
+	maps.Copy(byName, c.ByName)
+	return changes{ByName: byName, Operators: slices.Clone(c.Operators)}
+}
+
+// storedChanges lets credentials and node.hcl change in one step, although they are in two files: Next counts as soon
+// as the node boots with the node.hcl whose digest is NextWith.
+type storedChanges struct {
+	Current  changes `json:"current"`
+	Next     changes `json:"next,omitzero"`
+	NextWith string  `json:"next_with,omitempty"`
+}
+
+func (s storedChanges) with(configDigest string) changes {
+	if s.NextWith == configDigest {
+		return s.Next.clone()
+	}
+	return s.Current.clone()
+}
+
+func readChanges(root string) (storedChanges, error) {
+	var s storedChanges
+	content, err := secrets.Store{Root: root}.Read(credentialsSecret)
+	if errors.Is(err, fs.ErrNotExist) {
+		return s, nil
+	}
+	if err != nil {
+		return s, err
+	}
+	if json.Unmarshal(content, &s) != nil { // Its error could quote a value.
+		return storedChanges{}, errors.New("the record of changed credentials is damaged")
+	}
+	return s, nil
+}
+
+func (s storedChanges) write(root string) error {
+	content, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	return secrets.Store{Root: root}.Write(credentialsSecret, content)
+}
+
+// save makes these the only changes that the node keeps.
+func (c changes) save(root string) error {
+	if len(c.ByName) == 0 {
+		if err := removeDurably(root, credential.NamesPath); err != nil {
+			return err
+		}
+		return secrets.Store{Root: root}.Remove(credentialsSecret)
+	}
+	if err := writeJSON(root, credential.NamesPath, c.names()); err != nil {
+		return err
+	}
+	return storedChanges{Current: c}.write(root)
+}
+
+// listedChanges returns the names that the store should contain.
+func listedChanges(root string) []string {
+	names, _ := readJSON[[]string](root, credential.NamesPath)
+	if names == nil {
+		return nil
+	}
+	return slices.DeleteFunc(*names, func(name string) bool { return !slices.Contains(seed.Credentials(), name) })
+}

@@ -1,0 +1,193 @@
+package configure
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/credential"
+	"github.com/strongroom/strongroom/internal/node/secrets"
+	"github.com/strongroom/strongroom/internal/node/seed"
+	"github.com/strongroom/strongroom/internal/node/source"
+)
+
+// The values of a trial are not in [trialPath], which the agent can read. They reach the disk only when it is accepted.
+const (
+	trialDirectory = credential.Directory + "/trial"
+	requestPath    = trialDirectory + "/request.json" // a [credential.Request]
+	outcomePath    = trialDirectory + "/outcome.json" // the [storedChanges] if the trial is accepted
+	beforePath     = trialDirectory + "/before.json"  // [publishedBefore]
+)
+
+// publishedBefore is what the return from a trial restores.
+type publishedBefore struct {
+	ID     string            `json:"id"` // see [Trial]
+	Values credential.Values `json:"values"`
+	State  credential.State  `json:"state"`
+}
+
+// Send adds changes of credentials to the trial.
+func (t *Trial) Send(request credential.Request) error {
+	if request.IsZero() {
+		return nil
+	}
+	t.Credentials = true
+	if err := writeTrialFile(t.root, requestPath, request); err != nil {
+		return err
+	}
+	return writeJSON(t.root, trialPath, t)
+}
+
+// NewCredentials returns the names of the credentials that the trial has given another value, and those among them that
+// node.hcl uses outside its snapshot and bootstrap blocks.
+func (t *Trial) NewCredentials() (all, used []string) {
+	recorded, _ := readJSON[Trial](t.root, trialPath)
+	if recorded == nil {
+		return nil, nil
+	}
+	return recorded.Differing, recorded.Used
+}
+
+// tryCredentials applies the admin's request to s.
+func (o Options) tryCredentials(e examiner, s *selection) error {
+	if !o.trial.Credentials {
+		return nil
+	}
+	request, err := readJSON[credential.Request](o.Root, requestPath)
+	if request == nil {
+		return errors.Join(errors.New("the credentials that were sent are gone"), err)
+	}
+	if _, err := readChanges(o.Root); errors.Is(err, secrets.ErrLocked) {
+		return hints.With(err, "see docs/secure-boot.md")
+	}
+	current := s.clone()
+	for _, name := range slices.Concat(request.Restore, request.Values.Names()) {
+		delete(s.ByName, name)
+		delete(s.doubts, name)
+	}
+	for _, name := range request.Values.Names() {
+		value := request.Values[name]
+		isSourceValue := len(value) > 0 && bytes.Equal(value, o.sourceValue(name))
+		if isSourceValue {
+			continue
+		}
+		if len(value) > 0 && o.wouldExpose(name, current) && !request.AllowUnencrypted {
+			return hints.With(fmt.Errorf("this node does not encrypt its data, so %s would be readable on its disk", name),
+				"pass --allow-unencrypted if you accept that, for example because the platform encrypts the disk")
+		}
+		c := change{Value: value, Instead: o.sourceDigests(name), Voucher: request.Vouchers[name]}
+		c.Tags = o.tagsOfChange(name, c)
+		if why := e.following(current.Operators).checkChange(name, c); why != nil {
+			return hints.With(fmt.Errorf("the next boot would not use %s: %s", name, reasonOf(why)),
+				"put the value into the node's source, or send it with a certificate that the source's node.hcl accepts")
+		}
+		s.ByName[name] = c
+		if name == node.CredentialOperatorCA && !bytes.Equal(value, current.ByName[name].Value) {
+			s.Operators = append(s.Operators, c)
+		}
+	}
+	return writeTrialFile(o.Root, outcomePath, storedChanges{Current: current, Next: s.changes})
+}
+
+// wouldExpose reports whether keeping a credential puts a secret on a clear disk that has no earlier value of it.
+func (o Options) wouldExpose(name string, current changes) bool {
+	store := secrets.Store{Root: o.Root}
+	layThere := len(current.ByName[name].Value) > 0 || slices.Contains(o.sources().SeedSecrets().Exposed, name)
+	return credential.IsSecret(name) && !store.Encrypted() && !layThere
+}
+
+// noteDifferences records what was published before the trial, and which credentials differ with these values.
+func (o Options) noteDifferences(values credential.Values) error {
+	before := o.publishedBefore()
+	if before == nil {
+		published, err := credential.Published(o.Root)
+		if err != nil {
+			return err
+		}
+		if len(published) == 0 && len(values) == 0 && !o.trial.Credentials {
+			return nil
+		}
+		before = &publishedBefore{ID: o.trial.PreviousID, Values: published, State: credential.ReadState(o.Root)}
+		if err := writeTrialFile(o.Root, beforePath, before); err != nil {
+			return err
+		}
+	}
+	inEffect := func(v credential.Values, name string) []byte {
+		if value, isChanged := v[name]; isChanged {
+			return value
+		}
+		return o.sourceValue(name)
+	}
+	o.trial.Differing = slices.DeleteFunc(seed.Credentials(), func(name string) bool {
+		return bytes.Equal(inEffect(before.Values, name), inEffect(values, name))
+	})
+	return nil
+}
+
+// noteUsed records which of the differing credentials the node.hcl of the trial refers to.
+func (o Options) noteUsed(tried source.Document) {
+	config, invalid := o.parse(tried)
+	if invalid != nil {
+		return // Run reports what is wrong.
+	}
+	isUnused := func(name string) bool { return !refersTo(config, name) }
+	o.trial.Used = slices.DeleteFunc(slices.Clone(o.trial.Differing), isUnused)
+}
+
+// publishedBefore returns nil if this trial has not published anything.
+func (o Options) publishedBefore() *publishedBefore {
+	before, _ := readJSONUpTo[publishedBefore](o.Root, beforePath, secrets.MaxSize)
+	if before == nil || before.ID != o.trial.PreviousID {
+		return nil
+	}
+	return before
+}
+
+func (o Options) restoreCredentials() error {
+	before := o.publishedBefore()
+	if before == nil {
+		return nil
+	}
+	return o.publish(before.Values, before.State)
+}
+
+// acceptCredentials keeps the credentials of the trial exactly if keepConfig keeps its node.hcl.
+func (t *Trial) acceptCredentials(keepConfig func() error) error {
+	if !t.Credentials {
+		return keepConfig()
+	}
+	outcome, err := readJSONUpTo[storedChanges](t.root, outcomePath, secrets.MaxSize)
+	if outcome == nil {
+		return errors.Join(errors.New("hostcheck configure has not used the credentials"), err)
+	}
+	document, _ := Current(t.root)
+	outcome.NextWith = node.Digest(document)
+	if err := outcome.write(t.root); err != nil {
+		return err
+	}
+	if err := keepConfig(); err != nil {
+		return errors.Join(err, outcome.Current.save(t.root))
+	}
+	_ = outcome.Next.save(t.root) // The change is already kept, and the next boot tidies up.
+	return nil
+}
+
+// forgetCredentials deletes the trial's copies of values. One that is left does no harm, because a trial uses only
+// those that it has written.
+func (t *Trial) forgetCredentials() {
+	for _, path := range []string{requestPath, outcomePath, beforePath} {
+		_ = os.Remove(filepath.Join(t.root, path))
+	}
+}
+
+func writeTrialFile(root, path string, value any) error {
+	if err := os.MkdirAll(filepath.Join(root, trialDirectory), 0o700); err != nil {
+		return err
+	}
+	return writeJSON(root, path, value)
+}
