@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/strongroom/strongroom/internal/node/secrets"
+	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/source"
 )
 
@@ -17,7 +17,7 @@ func secretsKeyCommand() *cobra.Command {
 		Args:   cobra.NoArgs,
 		Hidden: true,
 		RunE: func(*cobra.Command, []string) error {
-			store := secrets.Store{Root: "/"}
+			store := keystore.Store{Root: "/"}
 			if err := store.ProvideKey(); err != nil {
 				return &exit{exitFail, err}
 			}

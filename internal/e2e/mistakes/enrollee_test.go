@@ -24,9 +24,9 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/keyring"
+	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/render"
-	"github.com/strongroom/strongroom/internal/node/secrets"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/world"
@@ -93,7 +93,7 @@ func (n *enrollee) boot() {
 }
 
 func (n *enrollee) stored() []byte {
-	return must.Get(secrets.Store{Root: n.options.Root}.Read(keyring.Secret))
+	return must.Get(keystore.Store{Root: n.options.Root}.Read(keyring.Secret))
 }
 
 // call requests an operation of the node's worker.

@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/credential"
-	"github.com/strongroom/strongroom/internal/node/secrets"
+	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/seed"
 )
 
@@ -60,7 +60,7 @@ func (o Options) chooseCredentials(ctx context.Context, e examiner) (examiner, e
 	}
 	// Without its CA, the API would use the last one. That is on the clear partition, so it must not come into use while
 	// a reload could succeed.
-	if doubt := s.doubts[node.CredentialOperatorCA]; doubt != nil && !errors.Is(doubt, secrets.ErrLocked) {
+	if doubt := s.doubts[node.CredentialOperatorCA]; doubt != nil && !errors.Is(doubt, keystore.ErrLocked) {
 		delete(values, node.CredentialOperatorCA)
 	}
 	return e.following(s.Operators), o.publish(values, state)
@@ -69,7 +69,7 @@ func (o Options) chooseCredentials(ctx context.Context, e examiner) (examiner, e
 // waitsFor reports whether a doubt keeps the server down, instead of letting it use the source's value. That is so if
 // the doubt may pass, or if the previous image may not have it.
 func (o Options) waitsFor(doubt error) bool {
-	return errors.Is(doubt, secrets.ErrLocked) || errors.Is(doubt, errNoOperatorsCA) || o.imageIsOnTrial()
+	return errors.Is(doubt, keystore.ErrLocked) || errors.Is(doubt, errNoOperatorsCA) || o.imageIsOnTrial()
 }
 
 // selectStored verifies the stored changes, and leaves out those that the source has superseded. Outside a trial it

@@ -11,14 +11,14 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/credential"
+	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/reference"
-	"github.com/strongroom/strongroom/internal/node/secrets"
 	"github.com/strongroom/strongroom/internal/node/voucher"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-const storedCredentials = secrets.Directory + "/credentials"
+const storedCredentials = keystore.Directory + "/credentials"
 
 func setting(name, value string) credential.Request {
 	return credential.Request{Values: credential.Values{name: []byte(value)}, AllowUnencrypted: true}
@@ -225,9 +225,9 @@ func TestKeylessNodeFollowsSignaturesToANewOperatorsCA(t *testing.T) {
 
 func TestLockedStoreKeepsTheServerDownAndTheAPIUp(t *testing.T) {
 	m := newWithToken(t)
-	store := secrets.Store{Root: m.Root}
+	store := keystore.Store{Root: m.Root}
 	partition := t.TempDir()
-	must.NoError(t, os.MkdirAll(m.Root+secrets.UnitPath, 0o755))
+	must.NoError(t, os.MkdirAll(m.Root+keystore.UnitPath, 0o755))
 	must.NoError(t, store.Unlock(partition))
 	next := certtest.NewCA(t, certtest.Today()).PEM
 	m.change(credential.Request{Values: credential.Values{node.CredentialToken: []byte("new"), node.CredentialOperatorCA: next}})
@@ -261,7 +261,7 @@ func FuzzStoredCredentialsNeedEvidence(f *testing.F) {
 	f.Add(`{"next_with":"a","current":{"changes":{"../a":{}}}}`)
 	f.Fuzz(func(t *testing.T, record string) {
 		m := newOperated(t)
-		must.NoError(t, secrets.Store{Root: m.Root}.Write("credentials", []byte(record)))
+		must.NoError(t, keystore.Store{Root: m.Root}.Write("credentials", []byte(record)))
 		must.NoError(t, m.boot())
 		if values := must.Get(credential.Published(m.Root)); len(values) > 0 {
 			t.Errorf("the node uses %v", values)

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/node/credential"
-	"github.com/strongroom/strongroom/internal/node/secrets"
+	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/node/voucher"
 )
@@ -59,7 +59,7 @@ func (s storedChanges) with(configDigest string) changes {
 
 func readChanges(root string) (storedChanges, error) {
 	var s storedChanges
-	content, err := secrets.Store{Root: root}.Read(credentialsSecret)
+	content, err := keystore.Store{Root: root}.Read(credentialsSecret)
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil
 	}
@@ -77,7 +77,7 @@ func (s storedChanges) write(root string) error {
 	if err != nil {
 		return err
 	}
-	return secrets.Store{Root: root}.Write(credentialsSecret, content)
+	return keystore.Store{Root: root}.Write(credentialsSecret, content)
 }
 
 // save makes these the only changes that the node keeps.
@@ -86,7 +86,7 @@ func (c changes) save(root string) error {
 		if err := removeDurably(root, credential.NamesPath); err != nil {
 			return err
 		}
-		return secrets.Store{Root: root}.Remove(credentialsSecret)
+		return keystore.Store{Root: root}.Remove(credentialsSecret)
 	}
 	if err := writeJSON(root, credential.NamesPath, c.names()); err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/credential"
-	"github.com/strongroom/strongroom/internal/node/secrets"
+	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/node/source"
 )
@@ -62,7 +62,7 @@ func (o Options) tryCredentials(e examiner, s *selection) error {
 	if request == nil {
 		return errors.Join(errors.New("the credentials that were sent are gone"), err)
 	}
-	if _, err := readChanges(o.Root); errors.Is(err, secrets.ErrLocked) {
+	if _, err := readChanges(o.Root); errors.Is(err, keystore.ErrLocked) {
 		return hints.With(err, "see docs/secure-boot.md")
 	}
 	current := s.clone()
@@ -96,7 +96,7 @@ func (o Options) tryCredentials(e examiner, s *selection) error {
 
 // wouldExpose reports whether keeping a credential puts a secret on a clear disk that has no earlier value of it.
 func (o Options) wouldExpose(name string, current changes) bool {
-	store := secrets.Store{Root: o.Root}
+	store := keystore.Store{Root: o.Root}
 	layThere := len(current.ByName[name].Value) > 0 || slices.Contains(o.sources().SeedSecrets().Exposed, name)
 	return credential.IsSecret(name) && !store.Encrypted() && !layThere
 }
@@ -141,7 +141,7 @@ func (o Options) noteUsed(tried source.Document) {
 
 // publishedBefore returns nil if this trial has not published anything.
 func (o Options) publishedBefore() *publishedBefore {
-	before, _ := readJSONUpTo[publishedBefore](o.Root, beforePath, secrets.MaxSize)
+	before, _ := readJSONUpTo[publishedBefore](o.Root, beforePath, keystore.MaxSize)
 	if before == nil || before.ID != o.trial.PreviousID {
 		return nil
 	}
@@ -161,7 +161,7 @@ func (t *Trial) acceptCredentials(keepConfig func() error) error {
 	if !t.Credentials {
 		return keepConfig()
 	}
-	outcome, err := readJSONUpTo[storedChanges](t.root, outcomePath, secrets.MaxSize)
+	outcome, err := readJSONUpTo[storedChanges](t.root, outcomePath, keystore.MaxSize)
 	if outcome == nil {
 		return errors.Join(errors.New("hostcheck configure has not used the credentials"), err)
 	}

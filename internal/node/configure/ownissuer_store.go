@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/filelock"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/node/keyring"
-	"github.com/strongroom/strongroom/internal/node/secrets"
+	"github.com/strongroom/strongroom/internal/node/keystore"
 )
 
 // keyringLockPath keeps a run and a renewal from overwriting each other's keys.
@@ -38,11 +38,11 @@ func (o Options) lockKeyring(ctx context.Context) (*os.File, error) {
 
 // readKeyring begins anew if the keyring is damaged, so that an operator can give the node another certificate.
 func (o Options) readKeyring(ctx context.Context) (keyring.Keyring, error) {
-	content, err := secrets.Store{Root: o.Root}.Read(keyring.Secret)
+	content, err := keystore.Store{Root: o.Root}.Read(keyring.Secret)
 	if errors.Is(err, fs.ErrNotExist) {
 		return keyring.Keyring{}, nil
 	}
-	if _, cannotOpen := errors.AsType[*fs.PathError](err); cannotOpen || errors.Is(err, secrets.ErrLocked) {
+	if _, cannotOpen := errors.AsType[*fs.PathError](err); cannotOpen || errors.Is(err, keystore.ErrLocked) {
 		return keyring.Keyring{}, fmt.Errorf("cannot read the node's key: %w", err)
 	}
 	var ring keyring.Keyring
@@ -59,7 +59,7 @@ func (o Options) readKeyring(ctx context.Context) (keyring.Keyring, error) {
 func (o Options) writeKeyring(ring keyring.Keyring) error {
 	content, err := ring.Encode()
 	if err == nil {
-		err = secrets.Store{Root: o.Root}.Write(keyring.Secret, content.Reveal())
+		err = keystore.Store{Root: o.Root}.Write(keyring.Secret, content.Reveal())
 	}
 	if err != nil {
 		return fmt.Errorf("cannot keep the node's key: %w", err)

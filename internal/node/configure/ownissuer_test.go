@@ -16,9 +16,9 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/keyring"
+	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
-	"github.com/strongroom/strongroom/internal/node/secrets"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -251,7 +251,7 @@ func TestReturnFromAReloadFindsThePreviousCertificate(t *testing.T) {
 		}
 		must.NoError(t, e.renew())
 		e.uses(first)
-		if ring := must.Get(keyring.Decode(must.Get(secrets.Store{Root: e.Root}.Read(keyring.Secret)))); len(ring.Pairs) != 1 {
+		if ring := must.Get(keyring.Decode(must.Get(keystore.Store{Root: e.Root}.Read(keyring.Secret)))); len(ring.Pairs) != 1 {
 			t.Errorf("the node keeps %d pairs", len(ring.Pairs))
 		}
 	}
@@ -289,12 +289,12 @@ func TestOldCertificateLogsInForOneOfANewCA(t *testing.T) {
 
 func TestLockedStoreKeepsItsKeyAndADamagedOneBeginsAnew(t *testing.T) {
 	e := newEnrollee(t)
-	must.NoError(t, os.MkdirAll(filepath.Dir(e.Root+secrets.UnitPath), 0o755))
-	put(t, e.Root, secrets.UnitPath, "")
-	store, partition := secrets.Store{Root: e.Root}, t.TempDir()
+	must.NoError(t, os.MkdirAll(filepath.Dir(e.Root+keystore.UnitPath), 0o755))
+	put(t, e.Root, keystore.UnitPath, "")
+	store, partition := keystore.Store{Root: e.Root}, t.TempDir()
 	must.NoError(t, store.Unlock(partition))
 	e.fails(e.run(), "waits for a certificate")
-	file := must.Get(filepath.Glob(e.Root + secrets.Directory + "/tls*"))[0]
+	file := must.Get(filepath.Glob(e.Root + keystore.Directory + "/tls*"))[0]
 	before := must.Get(os.ReadFile(file))
 
 	e.fails(e.boot(), "locked")

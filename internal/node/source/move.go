@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/disk/volume"
 	"github.com/strongroom/strongroom/internal/node/credential"
-	"github.com/strongroom/strongroom/internal/node/secrets"
+	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/slot"
 )
 
@@ -26,7 +26,7 @@ func (s *Sources) MoveSecrets(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	store := secrets.Store{Root: s.Root}
+	store := keystore.Store{Root: s.Root}
 	if len(keys) == 0 || !store.Encrypted() || len(s.SeedSecrets().Exposed) == 0 {
 		return nil
 	}
@@ -60,7 +60,7 @@ func (s *Sources) MoveSecrets(ctx context.Context) error {
 }
 
 // reasonToWait returns why a later boot could still need the whole seed, or nil.
-func (s *Sources) reasonToWait(store secrets.Store) error {
+func (s *Sources) reasonToWait(store keystore.Store) error {
 	if !store.Persistent() {
 		return errors.New("the encrypted partitions are not open")
 	}
@@ -81,7 +81,7 @@ func (s *Sources) readSeedPartition() (map[string][]byte, error) {
 }
 
 // keepSecrets stores the secrets among files and their digests, and reads them back as the next boot will.
-func (s *Sources) keepSecrets(store secrets.Store, files map[string][]byte) error {
+func (s *Sources) keepSecrets(store keystore.Store, files map[string][]byte) error {
 	values := credential.Values{}
 	digests := map[string]string{}
 	for _, name := range readableSecrets(files) {

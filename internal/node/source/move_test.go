@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/secrets"
+	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -33,7 +33,7 @@ func newRacked(t *testing.T) *racked {
 	m := &racked{seeded: newSeeded(t), partition: t.TempDir()}
 	m.original = m.image(rackSeed, testKey(1))
 	m.trustKeys(testKey(1))
-	m.put(secrets.UnitPath, nil)
+	m.put(keystore.UnitPath, nil)
 	m.attach("vda4", m.original)
 	must.NoError(t, os.MkdirAll(m.path("/dev/disk/by-partlabel"), 0o755))
 	must.NoError(t, os.Symlink("../../vda4", m.path(seedPartition)))
@@ -50,7 +50,7 @@ func (m *racked) cutPower() {
 func (m *racked) boot() {
 	m.t.Helper()
 	m.cutPower()
-	must.NoError(m.t, secrets.Store{Root: m.Root}.Unlock(m.partition))
+	must.NoError(m.t, keystore.Store{Root: m.Root}.Unlock(m.partition))
 	m.finds("cidata@vda4:node.hcl")
 	for _, name := range []string{node.CredentialOperatorCA, node.CredentialKey, sealToken} {
 		if got, err := os.ReadFile(m.path(credentialStore + "/" + name)); string(got) != rackSeed[name] {
@@ -97,7 +97,7 @@ func TestMoveSurvivesAPowerCutAtEveryByte(t *testing.T) {
 }
 
 func TestSeedStaysWholeIfAnEarlierStepFails(t *testing.T) {
-	for obstacle, file := range map[string]string{secrets.Directory: secrets.Directory, MovedPath: MovedPath + "/file"} {
+	for obstacle, file := range map[string]string{keystore.Directory: keystore.Directory, MovedPath: MovedPath + "/file"} {
 		m := newRacked(t)
 		m.put(file, nil)
 		if err := m.MoveSecrets(t.Context()); err == nil || !bytes.Equal(m.disk(), m.original) {
@@ -125,10 +125,10 @@ func TestSeedStaysWholeWhileALaterBootMayNeedIt(t *testing.T) {
 		"a staged image":     func(m *racked) { m.put(slotstate.Path, []byte(`{"staged":{"root_hash":"cd"}}`)) },
 		"a damaged record":   func(m *racked) { m.put(slotstate.Path, []byte("{")) },
 		"the previous entry": func(m *racked) { m.put(slot.EntriesDir+"/1-cdcdcdcdcdcd.efi", nil) },
-		"no encryption":      func(m *racked) { must.NoError(m.t, os.Remove(m.path(secrets.UnitPath))) },
+		"no encryption":      func(m *racked) { must.NoError(m.t, os.Remove(m.path(keystore.UnitPath))) },
 		"no partition yet": func(m *racked) {
 			m.cutPower()
-			must.NoError(m.t, secrets.Store{Root: m.Root}.Begin())
+			must.NoError(m.t, keystore.Store{Root: m.Root}.Begin())
 			m.finds("cidata@vda4:node.hcl")
 		},
 		"another machine's disk": func(m *racked) {
@@ -153,7 +153,7 @@ func TestSeedWithoutItsStoreStillGivesWhatIsPublic(t *testing.T) {
 	for _, replaced := range []bool{false, true} {
 		m.cutPower()
 		if replaced {
-			store := secrets.Store{Root: m.Root}
+			store := keystore.Store{Root: m.Root}
 			must.NoError(t, store.Unlock(t.TempDir()))
 			must.NoError(t, store.Write(seedSecret, []byte(`{"`+sealToken+`":"b3RoZXI="}`)))
 		}

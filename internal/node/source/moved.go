@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node/credential"
-	"github.com/strongroom/strongroom/internal/node/secrets"
+	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/seed"
 )
 
@@ -104,7 +104,7 @@ func (s *Sources) movedDigests() map[string]string {
 // storedSecrets returns nil if the store does not give them.
 func (s *Sources) storedSecrets() credential.Values {
 	var stored credential.Values
-	content, err := secrets.Store{Root: s.Root}.Read(seedSecret)
+	content, err := keystore.Store{Root: s.Root}.Read(seedSecret)
 	if err != nil || json.Unmarshal(content, &stored) != nil {
 		return nil
 	}

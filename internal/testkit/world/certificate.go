@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/node/keyring"
-	"github.com/strongroom/strongroom/internal/node/secrets"
+	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -57,9 +57,9 @@ func (n *Node) redate(root *certtest.CA, until time.Time) {
 	for i, pair := range ring.Pairs {
 		ring.Pairs[i].Chain = []*x509.Certificate{root.Redate(pair.Chain[0], valid)}
 	}
-	must.Do(secrets.Store{Root: n.directory}.Write(keyring.Secret, must.Get(ring.Encode()).Reveal()))
+	must.Do(keystore.Store{Root: n.directory}.Write(keyring.Secret, must.Get(ring.Encode()).Reveal()))
 }
 
 func (n *Node) keyring() keyring.Keyring {
-	return must.Get(keyring.Decode(must.Get(secrets.Store{Root: n.directory}.Read(keyring.Secret))))
+	return must.Get(keyring.Decode(must.Get(keystore.Store{Root: n.directory}.Read(keyring.Secret))))
 }

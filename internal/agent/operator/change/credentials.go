@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/credential"
-	"github.com/strongroom/strongroom/internal/node/secrets"
+	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/slot"
 )
 
@@ -97,7 +97,7 @@ func (r *reloading) describeCredentials(ctx context.Context) {
 	if len(untried) > 0 {
 		r.warnings = append(r.warnings, "nothing has tried "+strings.Join(untried, ", ")+", so a wrong value shows only when it is needed")
 	}
-	if store := (secrets.Store{Root: r.Root}); !store.Persistent() {
+	if store := (keystore.Store{Root: r.Root}); !store.Persistent() {
 		r.warnings = append(r.warnings, "a reboot loses the change until the node has created its encrypted partitions")
 	}
 	if slots := (slot.Node{Root: r.Root}); slots.CheckAlone() != nil {

@@ -1,5 +1,5 @@
 //go:build !linux
 
-package secrets
+package keystore
 
 func uncache(string) {}

@@ -1,4 +1,4 @@
-// Package secrets is the one place where a node keeps its own secrets from one boot to the next.
+// Package keystore is the one place where a node keeps its own secrets from one boot to the next.
 //
 // The files are in [Directory], which only root can enter. In an image with encrypted data, they are encrypted with a
 // key that is kept on an encrypted partition, so they are readable exactly when that partition is. The files themselves
@@ -7,7 +7,7 @@
 //
 // Somebody who can write to the disk can delete a file, bring back an earlier one, or replace the whole store. A caller
 // must therefore verify what it reads before it lets that override a signed source.
-package secrets
+package keystore
 
 import (
 	"errors"
