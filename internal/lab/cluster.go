@@ -36,6 +36,8 @@ type ClusterOptions struct {
 	PerformanceMultiplier int
 	// Operator turns the operator's API on, and boots a machine again when its guest reboots. See [Cluster.Access].
 	Operator bool
+	// TPM gives each machine a TPM.
+	TPM bool `json:"-"`
 	// Prepare may change the credentials of a node, for tests of failures.
 	Prepare func(name string, credentials []vm.Credential) ([]vm.Credential, error) `json:"-"`
 	// Disks has the disk images of nodes that boot another one than Image, by name.

@@ -28,7 +28,8 @@ type Member struct {
 
 	mu       sync.Mutex
 	uuid     string
-	image    string // see [Cluster.UseImage]
+	tpm      *vm.TPM // nil: none
+	image    string  // see [Cluster.UseImage]
 	disk     *vm.Disk
 	node     *Node // nil: down
 	report   *report.Document
@@ -127,9 +128,14 @@ func (m *Member) start(ctx context.Context) error {
 		c.network.SetBoot(m.Lease(), boot)
 		disk, extra = nil, []*vm.Disk{m.disk}
 	}
+	if c.options.TPM && m.tpm == nil {
+		if m.tpm, err = vm.NewTPM(m.dir); err != nil {
+			return err
+		}
+	}
 	node, err := StartMachine(c.ctx, c.authority, NodeConfig{Services: c.services, Config: vm.Config{
 		Name: m.Lease().Name, Architecture: c.manifest.Architecture, Network: c.network, Disk: disk, Extra: extra, UUID: m.uuid, Credentials: credentials,
-		MemoryMiB: c.options.MemoryMiB, CPUs: c.options.CPUs,
+		MemoryMiB: c.options.MemoryMiB, CPUs: c.options.CPUs, TPM: m.tpm,
 		Dir: filepath.Join(m.dir, "machine"), ConsoleLog: m.ConsoleLog(), Log: c.options.Log,
 	}})
 	if err != nil {

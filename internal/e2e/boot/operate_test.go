@@ -26,7 +26,8 @@ import (
 // admin operates the nodes of a cluster with [ClusterOptions.Operator].
 type admin struct {
 	procedure.Runner
-	nodes []*client.Node
+	nodes   []*client.Node
+	session *client.Session
 }
 
 func adminOf(t *testing.T, c *lab.Cluster) admin {
@@ -51,7 +52,7 @@ func adminWith(t *testing.T, access lab.Access) admin {
 		t.Fatal(err)
 	}
 	progress := func(n *client.Node, sentence string) { t.Log(time.Now().Format(time.TimeOnly), n.Address, sentence) }
-	return admin{procedure.Runner{Progress: progress, Wait: 5 * time.Minute, Pace: 3 * time.Second}, nodes}
+	return admin{procedure.Runner{Progress: progress, Wait: 5 * time.Minute, Pace: 3 * time.Second}, nodes, session}
 }
 
 func requireChanged(t *testing.T, changes ...procedure.Change) {
