@@ -133,6 +133,10 @@ func newLogins(t *testing.T, v *server, mount string) *logins {
 	r.clients["provisioner"] = client{v: v, token: wrapping.may(t, "POST sys/wrapping/unwrap").Auth.Token}
 	r.clients["rollout"] = client{v: v, token: r.clients["admin"].may(t,
 		`POST auth/token/create {"policies":["strongroom-rollout"],"no_default_policy":true,"no_parent":true,"ttl":"8h"}`).Auth.Token}
+	for _, policy := range []string{"certificate", "authority"} {
+		r.clients[policy] = client{v: v, token: r.root.may(t,
+			`POST auth/token/create {"policies":["strongroom-`+policy+`"],"no_default_policy":true,"no_parent":true,"ttl":"1h"}`).Auth.Token}
+	}
 	return r
 }
 
@@ -182,7 +186,7 @@ func (r *logins) sudoPaths(t *testing.T) {
 		"agent":       regexp.MustCompile(`^(sys/audit|sys/step-down|sys/plugins/catalog/.*|auth/token/accessors/?)$`),
 		"rollout":     regexp.MustCompile(`^sys/(audit|step-down|plugins/catalog/.*)$`),
 		"provisioner": regexp.MustCompile(`^sys/auth/`), "break-glass": regexp.MustCompile(`^sys/(generate-root|rekey|rotate/(root|recovery)/)`),
-		"snapshot": regexp.MustCompile(`^$`),
+		"snapshot": regexp.MustCompile(`^$`), "certificate": regexp.MustCompile(`^$`), "authority": regexp.MustCompile(`^$`),
 	}
 	found := 0
 	for pattern, about := range r.root.may(t, "GET sys/internal/specs/openapi").Paths {
@@ -289,7 +293,7 @@ func (r *logins) narrowRoles(t *testing.T) {
 	r.clients["break-glass"].mayNot(t, append(members, "GET sys/storage/raft/snapshot")...)
 	r.clients["snapshot"].mayNot(t, append(members, "GET sys/mounts")...)
 	r.clients["break-glass"].mayNot(t, "GET sys/mounts")
-	for _, policy := range []string{"agent", "snapshot", "rollout", "break-glass"} {
+	for _, policy := range []string{"agent", "snapshot", "rollout", "break-glass", "certificate", "authority"} {
 		r.clients[policy].mayNot(t, "GET kv/data/config", writePolicy("app", "# none"), "POST auth/token/create {}", "POST sys/rotate",
 			"POST sys/storage/raft/snapshot-force {}", `POST sys/mounts/more {"type":"kv"}`, `POST sys/mounts/kv/tune {}`,
 			"PUT sys/plugins/catalog/secret/more {}", "DELETE sys/plugins/catalog/secret/more", "DELETE sys/audit/file")
