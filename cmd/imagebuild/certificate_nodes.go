@@ -75,7 +75,11 @@ func (f *signFlags) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	plan, err := f.signer.Plan(c.Context(), certify.Selection{Nodes: nodes, Whole: len(f.named) == 0, ExtraNames: f.names})
+	members, err := f.withAllKnown(c, nodes)
+	if err != nil {
+		return err
+	}
+	plan, err := f.signer.Plan(c.Context(), certify.Selection{Nodes: nodes, Members: members, ExtraNames: f.names})
 	if err != nil {
 		return err
 	}

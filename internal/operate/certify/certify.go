@@ -31,8 +31,8 @@ type Signer struct {
 // Selection names the nodes of a [Plan].
 type Selection struct {
 	Nodes      []*client.Node
-	Whole      bool     // Nodes are all members
-	ExtraNames []string // for their certificates, beside the names that node.hcl requires
+	Members    []*client.Node // all that are known, including Nodes; any of them may lead to the server
+	ExtraNames []string       // for their certificates, beside the names that node.hcl requires
 }
 
 // Plan is what [Signer.Apply] will do.
@@ -42,15 +42,15 @@ type Plan struct {
 	// Failures are what could not be examined, or was refused. They do not hold up the steps.
 	Failures []error
 
-	nodes        []*client.Node
+	members      []*client.Node
 	requests     []Request
 	intermediate *terms // nil: it is left alone
 }
 
 // Plan examines the nodes and the cluster, and changes nothing.
 func (s Signer) Plan(ctx context.Context, selection Selection) (Plan, error) {
-	p := Plan{nodes: selection.Nodes}
-	for _, n := range p.nodes {
+	p := Plan{members: selection.Members}
+	for _, n := range p.members {
 		if err := n.CheckClusterCA(s.Root.Certificate); err != nil {
 			return p, err
 		}
@@ -58,8 +58,8 @@ func (s Signer) Plan(ctx context.Context, selection Selection) (Plan, error) {
 	examine := func(ctx context.Context, n *client.Node) (Request, error) {
 		return s.Examine(ctx, n, selection.ExtraNames...)
 	}
-	allTrustRoot := selection.Whole
-	for _, o := range client.Each(ctx, p.nodes, examine) {
+	allTrustRoot := len(selection.Nodes) == len(selection.Members)
+	for _, o := range client.Each(ctx, selection.Nodes, examine) {
 		p.addNode(o)
 		allTrustRoot = allTrustRoot && o.Err == nil
 	}
@@ -68,7 +68,7 @@ func (s Signer) Plan(ctx context.Context, selection Selection) (Plan, error) {
 			", and all certificates with it: docs/certificates.md#change-the-root-ca")
 	}
 
-	_, reason, err := s.examineIntermediate(ctx, p.nodes)
+	_, reason, err := s.examineIntermediate(ctx, p.members)
 	switch {
 	case errors.Is(err, roles.ErrNodeAsPerson):
 		return p, err
@@ -88,8 +88,8 @@ func (s Signer) Plan(ctx context.Context, selection Selection) (Plan, error) {
 // for people, as does the single node with which a restore begins.
 func (p *Plan) startsCluster() bool {
 	hadCertificate := func(r Request) bool { return r.Reason != noCertificate }
-	allAreNew := len(p.requests) == len(p.nodes) && !slices.ContainsFunc(p.requests, hadCertificate)
-	return allAreNew && len(p.nodes) > 1
+	allAreNew := len(p.requests) == len(p.members) && !slices.ContainsFunc(p.requests, hadCertificate)
+	return allAreNew && len(p.members) > 1
 }
 
 func (p *Plan) step(format string, args ...any) {
@@ -132,7 +132,7 @@ func (s Signer) Apply(ctx context.Context, p Plan, patience time.Duration) error
 	if allSigned := len(p.requests) > 0 && len(errs) == 0; allSigned {
 		t.patience = patience
 	}
-	switch err := s.keepIntermediate(ctx, p.nodes, t); {
+	switch err := s.keepIntermediate(ctx, p.members, t); {
 	case errors.Is(err, errDormant) && !t.awaitsStart:
 		s.Say("The intermediate CA was not checked, because the servers are sealed or not initialised. Run this command " +
 			"again when the cluster serves.")

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
@@ -130,6 +131,7 @@ func TestIntermediateInARealServer(t *testing.T) {
 	run("logins must not overlap", testOverlapIsRefused)
 	run("an interruption does no harm", testInterruptions)
 	run("it is replaced before it expires", testExpiry)
+	run("it is checked through a member that was not selected", testNewNodesJoin)
 	run("the root changes only for all nodes", testNewRoot)
 }
 
@@ -211,6 +213,19 @@ func testExpiry(s *site, m *machine) {
 	s.Root.Certificate.NotAfter = end
 	s.wantSteps("valid only until")
 	s.wantRenewal(m)
+}
+
+func testNewNodesJoin(s *site, _ *machine) {
+	for _, name := range []string{"b.vault.test", "c.vault.test"} {
+		s.add(name).status.Server.State = operator.ServerSealed
+	}
+	selection := s.selection()
+	selection.Nodes = selection.Members[1:]
+	s.machines = s.machines[:1]
+	plan := must.Get(s.Plan(s.t.Context(), selection))
+	if err := s.Apply(s.t.Context(), plan, 0); err != nil || len(plan.Steps) != 2 {
+		s.t.Errorf("got the steps %q and %v", plan.Steps, err)
+	}
 }
 
 func testNewRoot(s *site, m *machine) {

@@ -120,7 +120,8 @@ func (s *site) selection(strangers ...*machine) Selection {
 			must.NoError(s.t, session.ExpectKey(fmt.Sprintf("%X", sum[:12])))
 		}
 	}
-	return Selection{Nodes: must.Get(session.Nodes(addresses...)), Whole: true}
+	nodes := must.Get(session.Nodes(addresses...))
+	return Selection{Nodes: nodes, Members: nodes}
 }
 
 // sign returns the steps that it has carried out.
