@@ -43,16 +43,21 @@ func VerifyBinding(d *attest.Document, nonce attest.Hex, nodeKey string, images 
 func checkImages(values map[int]measure.Digest, images []measure.Statement) error {
 	candidates := slices.Clone(images)
 	for _, image := range images {
+		if len(image.Kernels) == 0 {
+			return errors.New("the measurements describe no kernel")
+		}
 		for _, first := range images {
 			if upgraded, err := image.UpgradedFrom(first); err == nil {
 				candidates = append(candidates, upgraded)
 			}
 		}
 	}
+	// That register depends on the firmware, so it is compared with the machine's past and not with the image.
+	ofFirmware := map[int]measure.Digest{pcrSecureBoot: values[pcrSecureBoot]}
 	var err error
 	for _, image := range slices.Backward(candidates) {
 		var r Result
-		r.checkPCRs(values, Expectation{Measurements: &image})
+		r.checkPCRs(values, Expectation{Measurements: &image, PCRs: ofFirmware})
 		err = r.firstFailure()
 		if err == nil {
 			break
@@ -62,9 +67,6 @@ func checkImages(values map[int]measure.Digest, images []measure.Statement) erro
 }
 
 func (r *Result) firstFailure() error {
-	if len(r.Checks) == 0 {
-		return errors.New("the measurements describe no kernel")
-	}
 	for _, c := range r.Checks {
 		if !c.Pass {
 			return fmt.Errorf("%s: %s", c.Name, c.Reason)
