@@ -7,6 +7,8 @@ import (
 	"cmp"
 	"errors"
 	"io"
+	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -46,11 +48,16 @@ func TestNewClusterLooksAfterItsCertificates(t *testing.T) {
 		return
 	}
 	own := config + world.IssuerBlock(balancer)
-	s.image.RenewOften()
 	s.write("node.hcl", own+bootstrapBlock)
 	if out := s.must("node check node.hcl"); strings.Contains(out, node.CredentialKey) {
 		t.Error("node check asks for a key")
 	}
+	s.write("seal.pem", string(s.SealCA))
+	s.write("seal.token", world.SealToken)
+	s.must("node seed node.hcl --output seed.iso --credential strongroom.tls.ca=ca/ca.pem" +
+		" --credential strongroom.operator.ca=operators/operator-ca.crt" +
+		" --credential strongroom.seal.ca=seal.pem --credential strongroom.seal.token=seal.token")
+	s.image.RenewOften()
 	s.startAndSign(own+bootstrapBlock, own, own)
 	s.renew()
 	s.renewUnattended()
@@ -120,6 +127,16 @@ func (s *site) startColdAfterExpiry() {
 	s.requireStarts(starts)
 }
 
+const caFile = "/var/lib/hostcheck/ca.pem"
+
+// adoptingBlock lacks the name of the load balancer, which the nodes must keep all the same.
+const adoptingBlock = `tls {
+  ca = "file:` + caFile + `"
+  issuer "cluster" { names = ["eu.vault.example.net"] }
+  fallback {}
+}
+`
+
 func TestExistingClusterAdoptsTheIssuerByAReload(t *testing.T) {
 	s := newSite(t)
 	if s == nil {
@@ -134,8 +151,8 @@ func TestExistingClusterAdoptsTheIssuerByAReload(t *testing.T) {
 	s.addContext()
 	s.fails(renew, `no issuer "cluster"`)
 
-	// The file lacks the name of the load balancer, which the nodes must keep all the same.
-	s.write("node.hcl", config+"tls {\n  issuer \"cluster\" { names = [\"eu.vault.example.net\"] }\n  fallback {}\n}\n")
+	s.trust(s.root.PEM)
+	s.write("node.hcl", config+adoptingBlock)
 	out := s.must("node reload --all --yes --node-config node.hcl")
 	for _, warning := range []string{"uses its fallback", "node.hcl does not list " + balancer} {
 		if !strings.Contains(out, warning) {
@@ -154,6 +171,8 @@ func TestExistingClusterAdoptsTheIssuerByAReload(t *testing.T) {
 	s.must("certificate sign ca --yes")
 	s.renew()
 
+	s.changeCA(asRoot)
+
 	// A node whose own server is sealed renews at another member.
 	sealed := s.active()
 	must.NoError(t, s.server(sealed).Write(t.Context(), "sys/seal", token, nil, nil))
@@ -162,6 +181,30 @@ func TestExistingClusterAdoptsTheIssuerByAReload(t *testing.T) {
 		return err
 	})
 	s.requireStarts(len(s.machines))
+}
+
+// trust replaces the CA certificates of the operator, and those at the nodes' source.
+func (s *site) trust(cas []byte) {
+	s.write("trusted.pem", string(cas))
+	s.must("node context set prod --cluster-ca trusted.pem")
+	for _, m := range s.machines {
+		must.NoError(s.t, os.WriteFile(m.Path(caFile), cas, 0o644))
+	}
+}
+
+func (s *site) changeCA(asRoot []string) {
+	s.must("certificate create-ca new-ca --nodes " + balancer + " --nodes 10.99.0.0/24")
+	next := certtest.LoadCA(s.t, s.read("new-ca/ca.pem"), s.read("new-ca/ca-key.pem"))
+	s.must("roles trust new-ca/ca.pem --yes", asRoot...)
+	s.trust(slices.Concat(s.root.PEM, next.PEM))
+	s.must("node reload --all --yes")
+	s.must("certificate sign new-ca --yes")
+	s.must("certificate renew --all --yes")
+	s.root = next
+	s.trust(next.PEM)
+	s.must("node reload --all --yes")
+	s.renew()
+	s.awaitHealth()
 }
 
 // startWithCredentials starts a cluster whose certificates were issued by hand, and returns its root token.
