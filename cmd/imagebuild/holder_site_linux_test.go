@@ -71,8 +71,9 @@ func newHolderSite(t *testing.T, variable, seal string) *holderSite {
 		s.config.Listener = "disable_unauthed_generate_root_endpoints = false"
 	}
 	s.start()
+	data := s.config.Data
 	s.custody.Data = func(_ context.Context, q raftdata.Request) (raftdata.State, error) {
-		return raftdata.Directory{Path: s.config.Data, Now: time.Now}.Do(q)
+		return raftdata.Directory{Path: data, Now: time.Now}.Do(q)
 	}
 	handlers := worker.Handlers{operator.Status: s.report}
 	for name := range s.custody.Handlers() {

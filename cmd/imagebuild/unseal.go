@@ -99,6 +99,8 @@ func (f *unsealFlags) plan(targets []*holder.Target) commandline.Plan {
 	var plan commandline.Plan
 	for _, t := range targets {
 		switch {
+		case t.Err != nil && t.Recipient != nil:
+			plan.Step("Give your share to %s when it joins.", t.Recipient)
 		case t.Err != nil:
 			plan.Warn("%s: %s", t.Node.Address, operator.ErrorOf(t.Err).Message)
 		case t.Due() && t.Seal.Migration:

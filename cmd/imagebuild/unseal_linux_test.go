@@ -201,4 +201,8 @@ func TestWaitUnsealsOnlyKnownMachinesThatRestart(t *testing.T) {
 	if s.unsealing().Progress != 0 {
 		t.Error("the new machine has got a share")
 	}
+	s.server.Stop(os.Kill)
+	s.config.Data = t.TempDir()
+	s.start()
+	s.bob.does("unseal --wait --dry-run", "new to you) when it joins")
 }

@@ -72,7 +72,7 @@ func (m *machine) erase(ctx context.Context, e Erasure) error {
 
 // checkErasure returns why the machine must not or cannot be taken through the installer.
 func (m *machine) checkErasure(e Erasure) error {
-	if err := cmp.Or(m.recordErr, m.bmcErr, m.checkIdentity(), m.checkOwnRecord(), m.checkPowerCut()); err != nil {
+	if err := cmp.Or(m.recordErr, m.bmcErr, m.checkIdentity(), m.checkOwnRecord(), m.checkPowerCut(), m.checkSharesFetched()); err != nil {
 		return err
 	}
 	// A node that refuses the connection can be replaced. An address that cannot be tried would fail the new node too.

@@ -1,6 +1,12 @@
 package rack
 
-import "strings"
+import (
+	"fmt"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+)
 
 // sealedAdvice says what a sealed server waits for.
 const sealedAdvice = "the server is sealed, and its key holders must unseal it: each runs imagebuild unseal --wait, " +
@@ -17,4 +23,22 @@ func (m *machine) adviseHolders() {
 	if m.Config.Seal.Type == "shamir" {
 		m.rack.Say("", "after each restart of a node, the key holders run imagebuild unseal")
 	}
+}
+
+// checkSharesFetched returns an error if the machine may have the only copy of a key share.
+func (m *machine) checkSharesFetched() error {
+	if m.node == nil {
+		return nil
+	}
+	var owners []string
+	for _, kept := range m.node.Shares.Outstanding {
+		if kept.Kind == keyshares.UnsealKey || kept.Kind == keyshares.RecoveryKey {
+			owners = append(owners, kept.Owner)
+		}
+	}
+	if len(owners) == 0 {
+		return nil
+	}
+	return hints.With(fmt.Errorf("it keeps the key shares of %s, which the cluster and its backups need", strings.Join(owners, ", ")),
+		"have their owners run imagebuild shares fetch, or move them to your computer with imagebuild shares discard")
 }

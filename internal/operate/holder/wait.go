@@ -58,7 +58,7 @@ var (
 func (u *Unsealer) CheckStay(targets []*Target) error {
 	var refusal error
 	for _, t := range targets {
-		if t.Recipient != nil {
+		if t.Recipient != nil && t.Err == nil {
 			return nil
 		}
 		if t.Err != nil && (isUnsealed(t.Status) || t.Status.Server.State == operator.ServerSealed) {
@@ -145,7 +145,7 @@ func (w *waiter) consider(ctx context.Context, m member) *Target {
 func (w *waiter) note(targets []*Target) {
 	for _, t := range targets {
 		past := w.historyOf(t.Status)
-		if t.Recipient != nil {
+		if t.Recipient != nil && t.Status.Server.State == operator.ServerSealed {
 			past.attempts++
 		}
 		if t.Due() {
