@@ -124,6 +124,9 @@ func (b *boot) serverAPI(r *http.Request) (*http.Response, error) {
 		return nil, &net.OpError{Op: "dial", Err: errors.New("connection refused")}
 	}
 	path := strings.TrimPrefix(r.URL.Path, "/v1/")
+	if s.keys != nil && concernsKeys.MatchString(path) {
+		return to.keyAPI(path, r)
+	}
 	if response := to.public(path); response != nil {
 		return respond(http.StatusOK, response)
 	}

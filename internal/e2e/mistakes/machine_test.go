@@ -132,6 +132,9 @@ func (m *machine) begin(attempt int) *boot {
 	b.handlers = b.node.Handlers()
 	b.handlers[operator.Status] = worker.Handle(b.status)
 	b.handlers[operator.Probe] = func(context.Context, *worker.Call) (any, error) { return diagnose.ProbeResult{}, nil }
+	if m.site.keys != nil {
+		b.addCustody()
+	}
 	m.boot = b
 	m.load()
 	if err := errors.Join(os.RemoveAll(m.path("/run")), m.configure()); err != nil {

@@ -37,6 +37,7 @@ type model struct {
 	validCerts    bool
 	loginsExpired bool
 	lapses        []string
+	keys          *ledger // nil: the story has no key holders, and the model unseals in their place
 }
 
 func newModel(t *testing.T, told story, seed uint64, directory string, admin authority.Pair) *model {

@@ -60,6 +60,7 @@ type process struct {
 	joined      time.Time
 	connections map[*process]bool // that it has established
 	validCert   bool
+	keyState
 }
 
 func (m *machine) raftAddress() string { return m.host + ":8201" }
@@ -78,7 +79,7 @@ func (m *machine) condition() cluster.Condition {
 		return cluster.Down
 	case m.data.removed:
 		return cluster.Removed
-	case len(m.data.log) == 0:
+	case len(m.data.log) == 0 && m.server.joins == nil:
 		return cluster.Uninitialized
 	case !m.server.unsealed && m.site.Shamir:
 		return cluster.AwaitsKeys
@@ -156,7 +157,7 @@ func (m *machine) unseal() {
 	}
 	awaitsHolders := m.site.Shamir && time.Since(m.server.started) < holdersTime
 	rejectsPeers := slices.ContainsFunc(m.data.peers, func(p raftdata.Peer) bool { return p.NonVoter })
-	if awaitsHolders || rejectsPeers {
+	if awaitsHolders || m.lacksShares() || rejectsPeers {
 		return
 	}
 	if m.data.peers != nil {
@@ -231,6 +232,10 @@ func (m *machine) join() {
 		taken := slices.ContainsFunc(leader.data.members, func(p raftdata.Peer) bool { return p.Address == m.raftAddress() })
 		if !leader.isLeader() || !m.reaches(leader) || taken {
 			continue
+		}
+		if m.lacksShares() {
+			m.server.joins = leader.requires()
+			return
 		}
 		leader.data.members = append(slices.Clip(leader.data.members), raftdata.Peer{ID: m.id, Address: m.raftAddress(), NonVoter: true})
 		m.data.cluster = leader.data.cluster
