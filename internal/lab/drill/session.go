@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/holder"
 )
 
 const (
@@ -93,7 +93,7 @@ func (s *Session) Stage(ctx context.Context, name string) (string, error) {
 func (s *Session) briefing() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n\nFollow %s in a new shell, after this command:\n\n    cd %s && . ./env\n\n", s.story, s.drill.Procedure(), quote(s.dir))
-	fmt.Fprintf(&b, "The nodes are %s. You hold me.pem with me-key.pem, and the only key share, share.txt.\n", list(s.site.Access().Hosts))
+	fmt.Fprintf(&b, "The nodes are %s. You hold me.pem with me-key.pem, and the only key share, which is encrypted to me.pub.\n", list(s.site.Access().Hosts))
 	for _, step := range s.drill.Steps {
 		fmt.Fprintf(&b, "`imagebuild lab drill --do %s` %s.\n", step.Name, step.Does)
 	}
@@ -110,7 +110,6 @@ func (s *Session) prepare(ctx context.Context, access lab.Access) error {
 	setup := roles.Setup{Mount: "cert", Roles: append(roles.ForNodes(ca, []string{access.Pattern}),
 		roles.Wanted{Name: "admins", Policy: policies.Admin, CA: ca, Names: people},
 		roles.Wanted{Name: "break-glass", Policy: policies.BreakGlass, CA: ca, Names: people})}
-	share := slices.Concat(access.Keys.UnsealKey.Reveal(), access.Keys.RecoveryKey.Reveal())
 	// The directory itself stays, because the trainee's shell may be in it.
 	earlier, _ := os.ReadDir(s.dir)
 	for _, entry := range earlier {
@@ -118,7 +117,7 @@ func (s *Session) prepare(ctx context.Context, access lab.Access) error {
 			return err
 		}
 	}
-	if err := errors.Join(s.writeFiles(map[string][]byte{"ca.pem": s.trusted, "share.txt": share}), s.issueOwn(),
+	if err := errors.Join(s.writeFiles(map[string][]byte{"ca.pem": s.trusted}), s.issueOwn(),
 		access.WriteContext(filepath.Join(s.dir, contextName))); err != nil {
 		return err
 	}
@@ -134,7 +133,7 @@ func (s *Session) prepare(ctx context.Context, access lab.Access) error {
 			err = s.requireWhole(ctx)
 		}
 		if err == nil {
-			_, err = s.statuses(ctx) // the context learns the keys of the nodes, as it does in daily work
+			err = s.handOverShare(ctx, access.Keys)
 		}
 		return err
 	})
@@ -172,7 +171,7 @@ func (s *Session) writeEnvironment() error {
 		{"VAULT_CACERT", filepath.Join(s.dir, "ca.pem")},
 		{"VAULT_CLIENT_CERT", filepath.Join(s.dir, "me.pem")}, {"VAULT_CLIENT_KEY", filepath.Join(s.dir, "me-key.pem")},
 		{client.FileVariable, filepath.Join(s.dir, contextName)}, {client.ContextVariable, "lab"},
-		{StateVariable, filepath.Dir(s.dir)},
+		{holder.IdentityVariable, filepath.Join(s.dir, identityName)}, {StateVariable, filepath.Dir(s.dir)},
 	} {
 		script += "export " + v[0] + "=" + quote(v[1]) + "\n"
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/lab"
@@ -31,6 +32,7 @@ type site struct {
 	world   *world.World
 	nodes   []*world.Node
 	dataMiB int
+	shamir  bool
 
 	mu       sync.Mutex
 	access   lab.Access
@@ -70,14 +72,18 @@ firewall {
   monitoring    = ["10.99.0.1"]
   egress        = ["10.99.0.1"]
 }
-` + world.SealBlock
+`
 
 // provide sets the credentials of all nodes.
 func (s *site) provide() {
 	hosts := s.access.Hosts
+	config := nodeConfig
+	if !s.shamir {
+		config += world.SealBlock
+	}
 	for i, n := range s.nodes {
 		n.Provide(map[string][]byte{
-			node.CredentialConfig: fmt.Appendf(nil, nodeConfig, hosts[i], hosts[0], hosts[1], hosts[2]),
+			node.CredentialConfig: fmt.Appendf(nil, config, hosts[i], hosts[0], hosts[1], hosts[2]),
 			node.CredentialCert:   s.material[i].Cert, node.CredentialKey: s.material[i].Key, node.CredentialCA: s.material[i].CA,
 			node.CredentialOperatorCA: s.access.Operators.CA,
 		})
@@ -87,15 +93,26 @@ func (s *site) provide() {
 // Up initialises the first node, and starts the others. A drill waits until they have joined.
 func (s *site) Up(ctx context.Context) error {
 	s.nodes[0].Start()
-	first := vault.New(vault.Options{Address: "https://" + s.access.Hosts[0] + ":8200", CAs: certificates.Pool(s.CA()), Timeout: time.Minute})
+	first := s.server(s.access.Hosts[0])
 	var keys struct {
 		Token    string   `json:"root_token"`
 		Recovery []string `json:"recovery_keys_base64"`
+		Unseal   []string `json:"keys_base64"`
+	}
+	request := map[string]any{"recovery_shares": 1, "recovery_threshold": 1}
+	if s.shamir {
+		request = map[string]any{"secret_shares": 1, "secret_threshold": 1}
 	}
 	eventually.Succeeds(s.t, "the first node is initialised", world.Patience, func() error {
-		return first.Write(ctx, "sys/init", nil, map[string]any{"recovery_shares": 1, "recovery_threshold": 1}, &keys)
+		return first.Write(ctx, "sys/init", nil, request, &keys)
 	})
-	s.access.Keys = lab.Keys{RootToken: reference.NewSecret([]byte(keys.Token)), RecoveryKey: reference.NewSecret([]byte(keys.Recovery[0]))}
+	s.access.Keys = lab.Keys{RootToken: reference.NewSecret([]byte(keys.Token))}
+	if s.shamir {
+		s.access.Keys.UnsealKey = reference.NewSecret([]byte(keys.Unseal[0]))
+	} else {
+		s.access.Keys.RecoveryKey = reference.NewSecret([]byte(keys.Recovery[0]))
+	}
+	s.unseal(ctx, s.access.Hosts[:1])
 	api := roles.Of(first, []byte(keys.Token))
 	eventually.Succeeds(s.t, "the agents have their roles", world.Patience, func() error {
 		plan, err := roles.Install(ctx, api, roles.Setup{Mount: "cert", Roles: roles.ForNodes(string(s.CA()), []string{s.access.Pattern})})
@@ -107,7 +124,24 @@ func (s *site) Up(ctx context.Context) error {
 	for _, n := range s.nodes {
 		n.Start()
 	}
+	s.unseal(ctx, s.access.Hosts[1:])
 	return api(ctx, http.MethodPost, "sys/storage/raft/autopilot/configuration", map[string]any{"server_stabilization_time": "1s"}, nil)
+}
+
+func (s *site) server(host string) *vault.Client {
+	return vault.New(vault.Options{Address: "https://" + host + ":8200", CAs: certificates.Pool(s.CA()), Timeout: time.Minute})
+}
+
+func (s *site) unseal(ctx context.Context, hosts []string) {
+	if !s.shamir {
+		return
+	}
+	for _, host := range hosts {
+		eventually.Succeeds(s.t, host+" is unsealed", world.Patience, func() error {
+			_, err := keyshares.Unseal(ctx, s.server(host), s.access.Keys.UnsealKey.Reveal(), false)
+			return err
+		})
+	}
 }
 
 func (s *site) Names() []string                   { return []string{"vault-1", "vault-2", "vault-3"} }

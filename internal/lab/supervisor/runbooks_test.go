@@ -72,7 +72,7 @@ func TestEveryProcedureHasADrill(t *testing.T) {
 		delete(page, d.Name)
 	}
 	for name, steps := range page {
-		if len(steps) > 0 && name != "practise" {
+		if len(steps) > 0 && !slices.Contains([]string{"practise", holderLeaves, powerCut}, name) {
 			t.Errorf("the section %s has commands, but no drill", name)
 		}
 	}
@@ -105,6 +105,9 @@ func TestRunbooks(t *testing.T) {
 		})
 	}
 	t.Run("the agent reports a CA that the roles lack", func(t *testing.T) { agentReportsMissingCA(t, programs) })
+	if testsuite.Slow {
+		t.Run("key-holders", func(t *testing.T) { practiseAsHolders(t, page, programs) })
+	}
 	drills.Wait()
 }
 
@@ -114,13 +117,7 @@ func practise(t *testing.T, d drill.Drill, steps []step, programs, server string
 		dataMiB = 96
 	}
 	s := newSite(t, programs+"/hostcheck", server, dataMiB)
-	const home, state = world.Directory + "/home", world.Directory + "/lab"
-	s.world.Shell(`mkdir $1 && ln -s "$2/imagebuild" $1 && ln -s "$3" $1/vault && touch $1/state`, home, programs, server)
-	s.supervise(state)
-	sh := &shell{t: t, home: home}
-
-	briefing := sh.follow(step{commands: "imagebuild lab --state " + state + " drill " + d.Name, prints: []string{d.Procedure()}})
-	sh.follow(step{commands: regexp.MustCompile(`cd .* && .*`).FindString(briefing)})
+	sh := s.stage(d.Name, programs, server)
 	if out, err := sh.run("imagebuild lab drill --finish"); err == nil {
 		t.Fatalf("the drill has broken nothing:\n%s", out)
 	}
@@ -134,6 +131,19 @@ func practise(t *testing.T, d drill.Drill, steps []step, programs, server string
 	took := time.Since(began).Round(time.Second)
 	result := sh.follow(step{commands: "imagebuild lab drill --finish", prints: []string{"The drill is over."}})
 	s.world.Summary(fmt.Sprintf("the procedure took %s. %s", took, result))
+}
+
+// stage starts the lab and a drill, and returns the shell that the drill describes.
+func (s *site) stage(name, programs, server string) *shell {
+	d := must.Get(drill.Find(name))
+	const home, state = world.Directory + "/home", world.Directory + "/lab"
+	s.world.Shell(`mkdir $1 && ln -s "$2/imagebuild" $1 && ln -s "$3" $1/vault && touch $1/state`, home, programs, server)
+	s.supervise(state)
+	sh := &shell{t: s.t, home: home}
+
+	briefing := sh.follow(step{commands: "imagebuild lab --state " + state + " drill " + d.Name, prints: []string{d.Procedure()}})
+	sh.follow(step{commands: regexp.MustCompile(`cd .* && .*`).FindString(briefing)})
+	return sh
 }
 
 // agentReportsMissingCA tests the metric behind the alert that calls for the procedure of a new CA.
@@ -179,11 +189,8 @@ var (
 	looks = regexp.MustCompile(`imagebuild (node (status|logs)|lab drill --finish)|autopilot state|^\s*vault login`)
 	// copied are the words in capitals, and where the operator finds their values.
 	copied = map[string]*regexp.Regexp{
-		"ARCHIVE":       regexp.MustCompile(`backup is (\S+),`),
-		"ROOT-TOKEN":    regexp.MustCompile(`Initial Root Token: (\S+)`),
-		"NONCE":         regexp.MustCompile(`(?m)^Nonce +(\S+)`),
-		"OTP":           regexp.MustCompile(`(?m)^OTP  +(\S+)`),
-		"ENCODED-TOKEN": regexp.MustCompile(`(?m)^Encoded Token +(\S+)`),
+		"ARCHIVE":    regexp.MustCompile(`backup is (\S+),`),
+		"ROOT-TOKEN": regexp.MustCompile(`Initial Root Token: (\S+)`),
 	}
 )
 
@@ -194,7 +201,7 @@ func (sh *shell) run(commands string) (string, error) {
 			commands = strings.ReplaceAll(commands, word, found[1])
 		}
 	}
-	script := `. ~/state; trap '{ export -p; printf "cd %q\n" "$PWD"; } > ~/state' EXIT; set -e; ` + commands
+	script := `. ~/state; trap '{ export -p; printf "cd %q\n" "$PWD"; } > ~/state' EXIT; set -e; ` + onOwnComputers(commands)
 	bash := exec.CommandContext(sh.t.Context(), "bash", "-c", script)
 	bash.Env, bash.Stdin = []string{"HOME=" + sh.home, "PATH=" + sh.home + ":/usr/bin:/bin"}, strings.NewReader("yes\n")
 	out, err := bash.CombinedOutput()
