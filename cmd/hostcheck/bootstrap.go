@@ -115,7 +115,7 @@ func firstStart(ctx context.Context) error {
 		Directory: node.BootstrapDirectory, KeyPath: bootstrap.KeyPath, LockPath: cluster.DefaultLockPath, LockStore: locks,
 		Print: func(line string) { fmt.Println(line) }, Now: time.Now, Limits: bootstrap.DefaultLimits,
 	}
-	if _, err := os.Stat(filepath.Join(node.OperatorDirectory, node.OperatorSettingsFile)); err == nil {
+	if _, err := os.Stat(filepath.Join(node.OperatorDirectory, node.OperatorSettingsFile)); err == nil && own.servesHolders {
 		options.Kept = keyshares.Kept("/")
 		options.ReadKeys = readKeys
 	}
@@ -139,6 +139,10 @@ func isVolume(directory string) bool {
 }
 
 func readKeys(ctx context.Context) (raftdata.Keys, error) {
+	// The unit does not depend on the socket, because the baselines of earlier releases forbid that.
+	if err := (&agent.Systemd{}).Run(ctx, "hostcheck-raft.socket"); err != nil {
+		return raftdata.Keys{}, err
+	}
 	state, err := raftdata.Call(ctx, raftdata.Socket, raftdata.Request{Step: raftdata.ReadKeys})
 	return state.Keys, err
 }

@@ -23,7 +23,9 @@ func changeCommands() []*cobra.Command {
 	control := workerCommand("control", func(_ context.Context, log *slog.Logger) worker.Handlers {
 		n := nodeToChange(log)
 		handlers := n.Handlers()
-		maps.Copy(handlers, nodeOfHolders(n).Handlers())
+		if thisNode(log).servesHolders {
+			maps.Copy(handlers, nodeOfHolders(n).Handlers())
+		}
 		return handlers
 	})
 	return []*cobra.Command{control, stageCommand(), raftCommand(), returnCommand()}

@@ -31,6 +31,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/outbound"
+	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/render"
 )
 
@@ -150,6 +151,8 @@ type baked struct {
 	shipsLogs          bool
 	serverDigest       bool           // the digest of the server's program is checked
 	metadataEgress     []netip.Prefix // addresses of the cloud's metadata service that the firewall allows
+	// servesHolders is false on a host of an earlier release, whose AppArmor profiles forbid the files for key holders.
+	servesHolders bool
 }
 
 // discover finds the members of the cluster through the API of the cloud that this machine runs in.
@@ -177,6 +180,7 @@ func thisNode(log *slog.Logger) baked {
 	if err == nil {
 		own.apiPort = cmp.Or(b.Profile.Parameters["api_port"], own.apiPort)
 		own.agentPort = cmp.Or(b.Profile.Parameters["agent_port"], own.agentPort)
+		own.servesHolders = preflight.KnowsHolders(b.Profile.Parameters)
 		own.serverDigest = b.Profile.Parameters["server_sha256"] != ""
 		var product server.Product
 		if product, err = server.Find(b.Profile.Server); err == nil {

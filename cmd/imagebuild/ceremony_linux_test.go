@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/base64"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -168,7 +169,7 @@ func TestAHolderWhoChangesKeysIsToldWhichOneIsNeeded(t *testing.T) {
 	newest := s.alice.envelopes()[1]
 	_, share, _ := cli("shares", "print", newest.ID(), "-i", s.dave.keyFile, "--share-dir", filepath.Dir(newest.File), "--context", "lost")
 	s.server.Unseal(t, strings.TrimSpace(share))
-	s.server.AwaitServing(t)
+	s.server.AwaitHealth(t, http.StatusOK)
 	s.change(func() {
 		s.custody.Data = func(context.Context, raftdata.Request) (raftdata.State, error) {
 			return raftdata.State{}, os.ErrPermission
@@ -191,4 +192,17 @@ func TestNoRootTokenIsMadeThatTheNodeCannotKeep(t *testing.T) {
 	must.NoError(t, os.Remove(folder))
 	s.crashAt(2)
 	s.bob.cannot("generate-root approve", "was revoked")
+}
+
+func TestARekeyDoesNotWaitInVainAfterSharesThatCannotBeCombined(t *testing.T) {
+	t.Parallel()
+	s := newHolderSite(t, servertest.Variable(), "")
+	s.fetchAll()
+	s.admin.does(s.withoutCarol())
+	s.alice.does("rekey approve")
+	alices := must.Get(base64.StdEncoding.DecodeString(s.first[0]))
+	s.dave.cannot("rekey approve --share "+writeTemporary(t, "wrong", string(shareNumber(alices[32]))), "at least one of the shares")
+	if status := s.alice.does("rekey status"); !strings.Contains(status, "0 of 2") && !strings.Contains(status, "rekey cancel") {
+		t.Error("the status names no way to go on")
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -169,7 +170,7 @@ func (s *holderSite) initialise(shamir bool) {
 	for _, key := range made.Keys {
 		s.server.Unseal(s.t, key)
 	}
-	s.server.AwaitServing(s.t)
+	s.server.AwaitHealth(s.t, http.StatusOK)
 }
 
 // addLogins gives the agent and the admin exactly the policies of a bootstrap.
@@ -255,7 +256,7 @@ func (s *holderSite) unsealWith(one, other *person) {
 	s.t.Helper()
 	one.does("unseal", "1 of 2")
 	other.does("unseal", "unsealed")
-	s.server.AwaitServing(s.t)
+	s.server.AwaitHealth(s.t, http.StatusOK)
 }
 
 func (s *holderSite) unsealing() keyshares.Unsealing {

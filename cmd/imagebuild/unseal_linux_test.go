@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"io"
+	"net/http"
 	"os"
 	"strings"
 	"sync"
@@ -50,8 +51,11 @@ func TestNodeKeepsASecretUntilItsOwnerHasIt(t *testing.T) {
 	s.carol.does("unseal --share "+strings.TrimSuffix(s.alice.context, "contexts.yaml")+"shares/test/others/"+carols.FileName(), "unsealed")
 }
 
-func randomShare() []byte {
-	return base64.StdEncoding.AppendEncode(nil, []byte(rand.Text() + rand.Text())[:33])
+// randomShare ends with a number that no real share has.
+func randomShare() []byte { return shareNumber(0) }
+
+func shareNumber(number byte) []byte {
+	return base64.StdEncoding.AppendEncode(nil, append([]byte(rand.Text() + rand.Text())[:32], number))
 }
 
 func TestUnsealRefusesWhatIsWrongAndKeepsTheOthersShares(t *testing.T) {
@@ -189,7 +193,7 @@ func TestWaitUnsealsOnlyKnownMachinesThatRestart(t *testing.T) {
 	eventually.True(t, "the server has the share again", time.Minute, func() bool { return s.unsealing().Progress == 1 })
 	s.bob.does("unseal", "unsealed")
 	hears("unsealed")
-	s.server.AwaitServing(t)
+	s.server.AwaitHealth(t, http.StatusOK)
 	s.server.Write(t, "sys/seal", nil, nil)
 	hears("perhaps on purpose")
 

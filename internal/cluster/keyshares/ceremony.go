@@ -41,8 +41,8 @@ const (
 	Approving Stage = "approving" // the present holders give their shares
 	Proving   Stage = "proving"   // the new holders give their new shares, which are not valid yet
 	Finished  Stage = "finished"
-	// Foreign means that somebody has used the server's own API for it, or that the node has lost a response.
-	// It can only be cancelled.
+	// Foreign means that somebody has used the server's own API for it, that the node has lost a response, or that
+	// the server is stuck with a wrong share. It can only be cancelled.
 	Foreign Stage = "foreign"
 )
 
@@ -62,7 +62,8 @@ type Ceremony struct {
 func (c *Ceremony) InTheWay() error {
 	cancel := "an admin runs imagebuild " + string(c.Purpose) + " cancel"
 	if c.Stage == Foreign {
-		return hints.With(fmt.Errorf("the %s %.8s was interrupted, or somebody has used the server's own API for it", c.Purpose.Noun(), c.ID),
+		return hints.With(fmt.Errorf("the %s %.8s cannot go on: it was interrupted, has got a wrong share, "+
+			"or somebody has used the server's own API for it", c.Purpose.Noun(), c.ID),
 			"the present shares stay valid; "+cancel+", and starts again")
 	}
 	return hints.With(fmt.Errorf("%s has already started the %s %.8s, for %s", c.By, c.Purpose.Noun(), c.ID, strings.Join(c.For.Names(), ", ")),

@@ -146,7 +146,7 @@ func (i Image) node(config *node.Config, baked render.Baked) Node {
 		OwnsNetwork: !i.Installed, Encrypts: i.Parameters["data_encryption"] == "tpm",
 	}
 	n.HasNoShell = !i.Installed
-	n.ServesShares = config != nil && config.Operator != nil && knowsHolders(i.Parameters)
+	n.ServesShares = config != nil && config.Operator != nil && KnowsHolders(i.Parameters)
 	if i.Server.ID == "openbao" {
 		n.IsOpenBao = true
 		n.OpenBao = i.Release

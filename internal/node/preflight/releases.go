@@ -76,8 +76,8 @@ func unknownTo(parameters map[string]string) (unknown *addition) {
 	return unknown
 }
 
-// knowsHolders reports whether the nodes of an image keep shares for their holders.
-func knowsHolders(parameters map[string]string) bool {
+// KnowsHolders reports whether the nodes of an image keep shares for their holders.
+func KnowsHolders(parameters map[string]string) bool {
 	unknown := unknownTo(parameters)
 	return unknown == nil || !unknown.holders
 }

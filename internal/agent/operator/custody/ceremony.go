@@ -106,6 +106,9 @@ func (s *step) read(ctx context.Context) error {
 			state = reply{Nonce: proofs.Nonce, Progress: proofs.Progress, Required: c.For.Threshold}
 		}
 	}
+	if state.Progress >= state.Required { // OpenBao keeps shares that it cannot combine, and then never succeeds.
+		c.Stage = keyshares.Foreign
+	}
 	c.Tally.Progress = state.Progress
 	c.Tally.Required = state.Required
 	if len(c.Tally.Given) > state.Progress { // The server has forgotten the shares after a wrong one.
