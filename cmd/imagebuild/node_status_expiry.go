@@ -103,11 +103,11 @@ func timeLeft(d time.Duration) string {
 	return fmt.Sprintf("%d min", d/time.Minute)
 }
 
-// unknown names the entries without a date in one line, if there are any.
+// unknown names in one line the entries that a fault leaves without a date.
 func (l expiryList) unknown() []string {
 	var names []string
 	for _, e := range l.entries {
-		if e.State == expiry.Unknown && !slices.Contains(names, e.Name) {
+		if e.State == expiry.Unknown && !e.Expected && !slices.Contains(names, e.Name) {
 			names = append(names, e.Name)
 		}
 	}

@@ -28,7 +28,8 @@ func TestStatusShowsWhatExpiresOnceForTheCluster(t *testing.T) {
 		}}).Address
 	}
 	a := start("node-a", ca, cert.Until(time.Time{}, in(3)))
-	b := start("node-b", ca, cert.Until(time.Time{}, in(300)))
+	opaque := expiry.Entry{Name: "seal.credentials", Unknown: "only its provider knows", Expected: true}
+	b := start("node-b", ca, cert.Until(time.Time{}, in(300)), opaque, expiry.Entry{Name: "logs.ca"}.Undetermined("not found"))
 	earlier := start("node-c")
 	for arguments, counts := range map[string]map[string]int{
 		"": {
@@ -36,7 +37,8 @@ func TestStatusShowsWhatExpiresOnceForTheCluster(t *testing.T) {
 			"tls.cert on " + a + " is overdue for its renewal, and expires in 3 days": 1, "context.certificate": 0,
 			"a rekey is in the stage proving, with 1 of 2 shares: see `imagebuild rekey status`\n": 2,
 		},
-		"--expiry":               {"\ntls.ca": 1, "\ntls.cert": 2, "\ncontext.certificate": 1},
+		"-n " + earlier:          {"no date is known for logs.ca;": 1},
+		"--expiry":               {"\nseal.credentials": 1, "\ntls.ca": 1, "\ntls.cert": 2, "\ncontext.certificate": 1},
 		"--format json":          {`"state": "warning"`: 2, `"renews_itself": true`: 2, `"context_expiry"`: 1},
 		"--expiry -n " + earlier: {"all 3 nodes": 0, "from an earlier release": 1},
 	} {

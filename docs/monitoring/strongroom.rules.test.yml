@@ -678,31 +678,41 @@ tests:
           - exp_labels: {severity: critical, cluster: prod, kind: ca, name: tls.ca}
             exp_annotations: {summary: "tls.ca of prod is about to expire, or has expired", description: "imagebuild node status shows the nodes, the date and the remedy: docs/runbooks.md#something-expires."}
 
-  # The older alerts yield on a node whose list knows the date.
+  # The alerts for single dates always fire. The warning yields to them for the same node and entry, and the critical alert does not.
   - interval: 1m
     input_series:
       - {series: 'hostcheck_waiver_expiry_timestamp_seconds{instance="n1", check="ssh-absent"}', values: '9000x20'}
-      - {series: 'hostcheck_tls_expiry_timestamp_seconds{instance="n1"}', values: '9000x20'}
-      - {series: 'hostcheck_role_ca_expiry_timestamp_seconds{instance="n1"}', values: '9000x20'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="waiver", name="waiver/ssh-absent", state="warning"}', values: '9000x20'}
+      - {series: 'hostcheck_tls_expiry_timestamp_seconds{instance="n1", certificate="node"}', values: '9000x20'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="certificate", name="tls.cert", state="warning"}', values: '9000x20'}
+      - {series: 'hostcheck_tls_expiry_timestamp_seconds{instance="n1", certificate="ca"}', values: '9000x20'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="ca", name="tls.ca", state="warning"}', values: '9000x20'}
+      - {series: 'hostcheck_role_ca_expiry_timestamp_seconds{instance="n1", role="admins"}', values: '9000x20'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="ca", name="role/admins", state="warning"}', values: '9000x20'}
       - {series: 'hostcheck_operator_ca_expiry_timestamp_seconds{instance="n1"}', values: '9000x20'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="ca", name="operator.ca", state="warning"}', values: '9000x20'}
       - {series: 'vault_core_license_expiration_time_epoch{instance="n1"}', values: '9000x20'}
-      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="waiver", name="waiver/ssh-absent", state="critical"}', values: '9000x20'}
-      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="certificate", name="tls.cert", state="critical"}', values: '9000x20'}
-      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="ca", name="role/admins", state="critical"}', values: '9000x20'}
-      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="ca", name="operator.ca", state="critical"}', values: '9000x20'}
-      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="license", name="license.key", state="critical"}', values: '9000x20'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="license", name="license.key", state="warning"}', values: '9000x20'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n1", kind="ca", name="role/other", state="warning"}', values: '9000x20'}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n2", kind="ca", name="tls.ca", state="warning"}', values: '9000x20'}
       - {series: 'vault_core_license_expiration_time_epoch{instance="n2"}', values: '9000x20'}
-      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n2", kind="license", name="license.key", state="unknown"}', values: '0x20'}
-    alert_rule_test:
-      - {alertname: StrongroomWaiverEnds, eval_time: 15m}
-      - {alertname: StrongroomCertificateEnds, eval_time: 15m}
-      - {alertname: StrongroomRoleCAEnds, eval_time: 15m}
-      - {alertname: StrongroomOperatorCAEnds, eval_time: 15m}
-      - alertname: StrongroomLicenseEnds
-        eval_time: 15m
-        exp_alerts:
-          - exp_labels: {severity: warning, instance: n2}
-            exp_annotations: {summary: "The licence of Vault Enterprise on n2 expires within a month, or has expired", description: "Releases that were built after the expiry date do not start. After the termination date, no server can be unsealed."}
+      - {series: 'hostcheck_expiry_timestamp_seconds{instance="n2", kind="license", name="license.key", state="critical"}', values: '9000x20'}
+    promql_expr_test:
+      - expr: count(instance:hostcheck_expiry_due:timestamp_seconds)
+        eval_time: 20m
+        exp_samples: [{labels: '{}', value: 3}]
+      - expr: count by (alertname, instance, name) (ALERTS{alertname=~"Strongroom(Expir.+|.+Ends)", alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="StrongroomWaiverEnds", instance="n1"}', value: 1}
+          - {labels: '{alertname="StrongroomCertificateEnds", instance="n1"}', value: 2}
+          - {labels: '{alertname="StrongroomRoleCAEnds", instance="n1"}', value: 1}
+          - {labels: '{alertname="StrongroomOperatorCAEnds", instance="n1"}', value: 1}
+          - {labels: '{alertname="StrongroomLicenseEnds", instance="n1"}', value: 1}
+          - {labels: '{alertname="StrongroomLicenseEnds", instance="n2"}', value: 1}
+          - {labels: '{alertname="StrongroomExpiresSoon", instance="n1", name="role/other"}', value: 1}
+          - {labels: '{alertname="StrongroomExpiresSoon", instance="n2", name="tls.ca"}', value: 1}
+          - {labels: '{alertname="StrongroomExpiryCritical", instance="n2", name="license.key"}', value: 1}
 
   # An unreadable fallback, a secret whose date no node can know, and two shares of which one is fetched.
   - interval: 1m

@@ -78,17 +78,13 @@ groups:
           summary: "The agent of {{ $labels.instance }} is not reporting"
           description: "The agent is unreachable, or has not verified its node for five minutes."
       - alert: StrongroomWaiverEnds
-        expr: >-
-          hostcheck_waiver_expiry_timestamp_seconds - time() < 14 * 86400
-          unless on (instance, check) label_replace(hostcheck_expiry_timestamp_seconds{kind="waiver"}, "check", "$1", "name", "waiver/(.+)")
+        expr: hostcheck_waiver_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
           summary: "The waiver for {{ $labels.check }} expires within two weeks, or has expired"
           description: "After that date the control fails and no new node can join. Members keep serving. A waiver is part of the image, so bake a new image."
       - alert: StrongroomCertificateEnds
-        expr: >-
-          hostcheck_tls_expiry_timestamp_seconds - time() < 14 * 86400
-          unless on (instance) hostcheck_expiry_timestamp_seconds{name="tls.cert", state!="unknown"}
+        expr: hostcheck_tls_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires within two weeks"
@@ -100,9 +96,7 @@ groups:
           summary: "The login role {{ $labels.role }} lacks a CA that {{ $labels.instance }} uses"
           description: "Certificates of that CA cannot log in with this role. Add the CA with imagebuild roles trust before you use it: docs/runbooks.md#new-ca."
       - alert: StrongroomRoleCAEnds
-        expr: >-
-          hostcheck_role_ca_expiry_timestamp_seconds - time() < 30 * 86400
-          unless on (instance) hostcheck_expiry_timestamp_seconds{name=~"role/.+", state!="unknown"}
+        expr: hostcheck_role_ca_expiry_timestamp_seconds - time() < 30 * 86400
         labels: {severity: warning}
         annotations:
           summary: "A CA of the login role {{ $labels.role }} expires within 30 days, or has expired"
@@ -135,27 +129,35 @@ groups:
           description: "Vulnerabilities of this release may stay open. The server keeps working. Upgrade it, or hostcheck if the state is unknown: docs/monitoring.md#old-images."
       - alert: StrongroomLicenseEnds
         # Vault Enterprise alone has this figure, among the server's own metrics.
-        expr: >-
-          vault_core_license_expiration_time_epoch - time() < 30 * 86400
-          unless on (instance) hostcheck_expiry_timestamp_seconds{kind="license", state!="unknown"}
+        expr: vault_core_license_expiration_time_epoch - time() < 30 * 86400
         labels: {severity: warning}
         annotations:
           summary: "The licence of Vault Enterprise on {{ $labels.instance }} expires within a month, or has expired"
           description: "Releases that were built after the expiry date do not start. After the termination date, no server can be unsealed."
 
-  # The nodes decide what is due, because that depends on each lifetime: docs/expiry.md. The older alerts for single dates
-  # yield to these. Software and unfetched tokens have alerts of their own.
+  # The nodes decide what is due, because that depends on each lifetime: docs/expiry.md.
+  # Software and unfetched tokens have alerts of their own.
   - name: strongroom-expiry
     rules:
+      - record: instance:hostcheck_expiry_due:timestamp_seconds
+        # A warning yields while the alert for that single date fires. Those alerts are never critical.
+        expr: >-
+          hostcheck_expiry_timestamp_seconds{state=~"critical|expired", kind!="software", name!~"shares/.+"}
+          or (hostcheck_expiry_timestamp_seconds{state="warning", kind!="software", name!~"shares/.+"}
+            unless on (instance, name) (
+              label_replace(ALERTS{alertname="StrongroomCertificateEnds"}, "name", "tls.cert", "certificate", "node")
+              or label_replace(ALERTS{alertname="StrongroomCertificateEnds"}, "name", "tls.ca", "certificate", "ca")
+              or label_replace(ALERTS{alertname="StrongroomRoleCAEnds"}, "name", "role/$1", "role", "(.+)")
+              or label_replace(ALERTS{alertname="StrongroomWaiverEnds"}, "name", "waiver/$1", "check", "(.+)")
+              or label_replace(ALERTS{alertname="StrongroomOperatorCAEnds", alertstate="firing"}, "name", "operator.ca", "", "")
+              or label_replace(ALERTS{alertname="StrongroomLicenseEnds"}, "name", "license.key", "", "")))
       - record: cluster:hostcheck_expiry_due:count
         # A node without a cluster counts for itself.
         expr: >-
           count by (cluster, kind, name, state) (
-            hostcheck_expiry_timestamp_seconds{state=~"warning|critical|expired", kind!="software", name!~"shares/.+"}
-            * on (instance) group_left (cluster) hostcheck_node_info)
+            instance:hostcheck_expiry_due:timestamp_seconds * on (instance) group_left (cluster) hostcheck_node_info)
           or count by (instance, kind, name, state) (
-            hostcheck_expiry_timestamp_seconds{state=~"warning|critical|expired", kind!="software", name!~"shares/.+"}
-            unless on (instance) hostcheck_node_info)
+            instance:hostcheck_expiry_due:timestamp_seconds unless on (instance) hostcheck_node_info)
       - alert: StrongroomExpiresSoon
         expr: >-
           sum without (state) (cluster:hostcheck_expiry_due:count{state="warning"})
@@ -280,9 +282,7 @@ groups:
           summary: "The operator's API of {{ $labels.instance }} has refused a request: {{ $labels.result }}"
           description: "imagebuild node logs hostcheck-operator shows the client and its address. If nobody expected this, revoke the certificate or narrow operator.clients."
       - alert: StrongroomOperatorCAEnds
-        expr: >-
-          hostcheck_operator_ca_expiry_timestamp_seconds - time() < 30 * 86400
-          unless on (instance) hostcheck_expiry_timestamp_seconds{name="operator.ca", state!="unknown"}
+        expr: hostcheck_operator_ca_expiry_timestamp_seconds - time() < 30 * 86400
         for: 10m
         labels: {severity: warning}
         annotations:

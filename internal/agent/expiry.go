@@ -119,13 +119,13 @@ func (a *Agent) loginDates() []expiry.Entry {
 	switch {
 	case logsIn && a.dates.roles == nil:
 		return []expiry.Entry{{
-			Kind: expiry.CA, Name: "role", Unknown: "the agent has not been able to read the login roles",
+			Kind: expiry.CA, Name: "role", Unknown: "the agent has not read the login roles yet", Expected: true,
 			Remedy: "if the server is unsealed, `imagebuild node logs hostcheck` shows the reason",
 		}}
 	case logsIn:
 		return a.dates.roles
 	case a.Session.Possible() && a.dates.token == nil:
-		return []expiry.Entry{givenToken(agentTokenName).Undetermined("the agent asks the server when it is unsealed")}
+		return []expiry.Entry{givenToken(agentTokenName).Undated("the agent asks the server when it is unsealed")}
 	}
 	return a.dates.token
 }
@@ -137,7 +137,7 @@ func (a *Agent) waiverDates() []expiry.Entry {
 		Remedy: "bake an image that passes the control or extends the waiver, and roll it out",
 	}
 	if d == nil {
-		return []expiry.Entry{e.Undetermined("the host has not been verified")}
+		return []expiry.Entry{e.Undated("the host has not been verified")}
 	}
 	var entries []expiry.Entry
 	for _, c := range d.Controls {
@@ -162,7 +162,7 @@ func (a *Agent) softwareDates() []expiry.Entry {
 		Remedy: "bake an image from a current lock file, and roll it out: docs/monitoring.md#old-images",
 	}
 	if a.dates.packages.IsZero() {
-		packages.Unknown = "the image does not state their date"
+		packages = packages.Undated("the image does not state their date")
 	} else {
 		packages.Expires = a.dates.packages.Add(packagesLast).UTC()
 		packages.WarningAt = packages.Expires

@@ -93,3 +93,16 @@ func TestExpiryOfTheLoginRoles(t *testing.T) {
 	m.requireDate("role/admins", expiry.OK)
 	m.requireDate("role/break-glass", expiry.Expired)
 }
+
+func TestExpiryOfAFreshAgentReportsNoFault(t *testing.T) {
+	for _, auth := range []*node.Auth{nil, {}} {
+		m, _ := newDatedMachine(t)
+		m.agent.Session = cluster.NewSession(reference.NewSecret([]byte("given")), func() *node.Auth { return auth }, nil)
+		must.NoError(t, expiry.Write(m.agent.Root+expiry.ConfigurePath, []expiry.Entry{{Name: "tls.ca"}}))
+		for _, e := range m.agent.expiring() {
+			if e.State == expiry.Unknown && !e.Expected {
+				t.Errorf("%s: %s", e.Name, e.Unknown)
+			}
+		}
+	}
+}

@@ -60,6 +60,7 @@ func TestNewClusterLooksAfterItsCertificates(t *testing.T) {
 	s.image.RenewOften()
 	s.startAndSign(own+bootstrapBlock, own, own)
 	s.renew()
+	s.awaitNothingDue()
 	s.renewUnattended()
 	s.addNames(own)
 	s.must("node reset --yes --node " + host(2))
@@ -86,6 +87,14 @@ func (s *site) startAndSign(configs ...string) {
 	s.shows("node status", node.SignCommand)
 	s.must("certificate sign ca --yes --timeout 3m")
 	s.awaitHealth()
+}
+
+func (s *site) awaitNothingDue() {
+	s.shows("node status --format json", `"tls.cert/issuer-1"`)
+	s.must("node status --expiry")
+	if out := s.must("node status"); strings.Contains(out, "Expiry:") {
+		s.t.Errorf("a healthy cluster asks for attention:\n%s", out)
+	}
 }
 
 func (s *site) renewUnattended() {

@@ -8,6 +8,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"time"
 
@@ -23,6 +24,8 @@ import (
 // expiryTimeout is for each request that the list needs.
 const expiryTimeout = 5 * time.Second
 
+var errNotAskedYet = errors.New(notAskedYet)
+
 // lister makes the entries for what node.hcl and the image bring.
 type lister struct {
 	Options
@@ -37,6 +40,7 @@ type lister struct {
 // recordExpiry leaves the list for the agent at the end of [Run], whether or not that has failed. It uses no network and
 // returns no error, because it must neither delay nor fail a boot.
 func (o Options) recordExpiry(ctx context.Context, document source.Document) {
+	_ = os.Remove(o.path(expiry.SnapshotPath)) // A reload may have changed that token, and a boot finds no file.
 	l := lister{Options: o}
 	o.writeExpiry(ctx, l.list(ctx, document))
 }
@@ -104,16 +108,18 @@ func (l *lister) entries(ctx context.Context, name string, u node.Use) []expiry.
 		return lookUp(l, ctx, e, u)
 	}
 	if key.unknown != "" {
-		return []expiry.Entry{e.Undetermined(key.unknown)}
+		return []expiry.Entry{e.Undated(key.unknown)}
 	}
 	if u.Key == "tls.cert" && l.config.TLS.Issuer != nil {
 		return l.issuedEntries(ctx, e)
 	}
 	certs, err := l.certificates(ctx, u)
 	switch {
+	case errors.Is(err, errNotAskedYet):
+		return []expiry.Entry{e.Undated(notAskedYet)}
 	case err != nil:
 		reason, _ := hints.Split(err.Error())
-		return []expiry.Entry{e.Undetermined(reason)}
+		return e.Unreadable(l.last, reason, l.Now())
 	case key.kind == expiry.Certificate:
 		return e.Chain(certs, l.clusterCAs, l.chain)
 	case u.Key == "tls.ca":
@@ -135,7 +141,7 @@ func (l *lister) certificates(ctx context.Context, u node.Use) ([]*x509.Certific
 	reader := l.reader()
 	if _, remote := node.DestinationOf(u.From); remote {
 		if !l.online {
-			return nil, errors.New(notAskedYet)
+			return nil, errNotAskedYet
 		}
 		reader = reader.WithCAs(certificates.Encode(l.clusterCAs))
 		reader.Timeout = expiryTimeout

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -42,6 +43,15 @@ func (r *renewing) requireStates(want map[string]expiry.State) {
 	for name, e := range got {
 		if want[name] == "" {
 			r.t.Errorf("unexpected: %+v", e)
+		}
+	}
+}
+
+func (r *renewing) requireNoFault() {
+	r.t.Helper()
+	for _, e := range r.dates() {
+		if e.State == expiry.Unknown && !e.Expected {
+			r.t.Errorf("a healthy node reports %s: %s", e.Name, e.Unknown)
 		}
 	}
 }
@@ -123,6 +133,7 @@ license { key = "file:/etc/token" }
 		"license.key": expiry.Unknown, "disabled-seal.client_secret": expiry.Unknown,
 	}
 	r.requireStates(want)
+	r.requireNoFault()
 	if asked.Load() > 0 {
 		t.Error("the boot has waited for another server")
 	}
@@ -143,6 +154,55 @@ license { key = "file:/etc/token" }
 	r.requireStates(want)
 	if strings.Contains(read(t, r.o.Root, expiry.ConfigurePath), "s3cret") {
 		t.Error("the list contains a token")
+	}
+
+	// The last date says nothing about a token that was written since.
+	later := r.o.Now().Add(time.Minute)
+	for _, path := range must.Get(filepath.Glob(r.o.Root + "/run/vault/se*/*token*")) {
+		must.NoError(t, os.Chtimes(path, later, later))
+	}
+	configure.RefreshExpiry(t.Context(), r.o)
+	want["seal.token"] = expiry.Unknown
+	want[consul+"token"] = expiry.Unknown
+	r.requireStates(want)
+}
+
+func TestExpiryOfTheSnapshotTokenIsForgottenByAReload(t *testing.T) {
+	r := newRenewing(t, "")
+	r.configure()
+	must.NoError(t, expiry.Write(r.o.Root+expiry.SnapshotPath, []expiry.Entry{{Name: expiry.SnapshotTokenName}}))
+	r.configure()
+	if old, err := expiry.Read(r.o.Root + expiry.SnapshotPath); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("got %+v, %v", old, err)
+	}
+}
+
+func TestExpiryOfAFallbackInACloudsStore(t *testing.T) {
+	r := newConnected(t, `
+tls {
+  issuer "acme" { directory = "https://127.0.0.1/directory" }
+  fallback {
+    cert = "projects/example/secrets/fallback"
+    key  = "projects/example/secrets/fallback"
+  }
+}`)
+	r.o.Issue = func(_ context.Context, _ node.Issuer, _ reference.Reader, names []string) ([]byte, reference.Secret, error) {
+		cert, key := r.ca.Issue(certtest.Today(), names...)
+		return cert, reference.NewSecret(key), nil
+	}
+	var outage error
+	r.o.Secret = func(context.Context, string) ([]byte, error) {
+		cert, key := r.ca.Issue(lastMonth(), "node.example")
+		return append(key, cert...), outage
+	}
+	r.configure()
+	want := map[string]expiry.State{"tls.cert": expiry.OK, "tls.ca": expiry.OK, "tls.fallback.cert": expiry.Unknown}
+	r.requireStates(want)
+	r.requireNoFault()
+	want["tls.fallback.cert"] = expiry.Expired
+	for _, outage = range []error{nil, errors.New("the store is away")} {
+		configure.RefreshExpiry(t.Context(), r.o)
+		r.requireStates(want)
 	}
 }
 

@@ -32,9 +32,10 @@ const (
 
 // datedKeys and undatedKeys together contain every key of node.hcl that is a reference.
 var datedKeys = map[string]datedKey{
-	"tls.cert":          {kind: expiry.Certificate, copy: copyAt(node.AgentTLS + "/tls.crt")},
-	"tls.client_cert":   {kind: expiry.Certificate, copy: copyAt(node.AgentTLS + "/client.crt")},
-	"tls.fallback.cert": {kind: expiry.Certificate},
+	"tls.cert":        {kind: expiry.Certificate, copy: copyAt(node.AgentTLS + "/tls.crt")},
+	"tls.client_cert": {kind: expiry.Certificate, copy: copyAt(node.AgentTLS + "/client.crt")},
+	"tls.fallback.cert": {kind: expiry.Certificate,
+		remedy: "remove the fallback block if no node needs it to start, or else " + replaceRemedy},
 	"tls.ca": {kind: expiry.CA, copy: copyAt(node.AgentTLS + "/ca.crt"),
 		remedy: "change the cluster's CA: docs/runbooks.md#new-ca"},
 	"operator.ca": {kind: expiry.CA, copy: (*lister).operatorCA,
@@ -88,15 +89,21 @@ func copyAt(path string) func(*lister, node.Use) []byte {
 	return func(l *lister, _ node.Use) []byte { return l.file(path) }
 }
 
-func (l *lister) sealFile(u node.Use) []byte {
-	return l.file(sealDirectory(l.Server) + "/" + u.Seal.FileName(u.Option))
+func (l *lister) sealPath(u node.Use) string {
+	return sealDirectory(l.Server) + "/" + u.Seal.FileName(u.Option)
 }
+
+func (l *lister) settingPath(u node.Use) string {
+	return render.SettingsDirectory(l.Server) + "/" + render.SettingFile(u.Setting)
+}
+
+func (l *lister) sealFile(u node.Use) []byte { return l.file(l.sealPath(u)) }
 
 func (l *lister) settingFile(u node.Use) []byte {
 	if u.Setting == nil {
 		return nil
 	}
-	return l.file(render.SettingsDirectory(l.Server) + "/" + render.SettingFile(u.Setting))
+	return l.file(l.settingPath(u))
 }
 
 func (l *lister) scrapersCA(node.Use) []byte  { return []byte(l.identity.Telemetry.ClientCA) }

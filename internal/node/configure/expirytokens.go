@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/tls"
 	"net/http"
+	"os"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
@@ -30,15 +31,15 @@ func (l *lister) transitToken(ctx context.Context, e expiry.Entry, u node.Use) [
 		request := vault.Request{Path: path, Token: file("token"), Namespace: u.Seal.Options["namespace"]}
 		return vault.New(options).Do(ctx, request, out)
 	}
-	return e.VaultToken(ask, l.last, l.Now())
+	return e.VaultToken(ask, l.lastOfToken(e.Name, l.sealPath(u)), l.Now())
 }
 
-func (l *lister) consulToken(ctx context.Context, e expiry.Entry, _ node.Use) []expiry.Entry {
+func (l *lister) consulToken(ctx context.Context, e expiry.Entry, u node.Use) []expiry.Entry {
 	consul := l.config.Server.Top().Block(settings.Consul)
 	file := func(key string) []byte { return l.settingFile(node.Use{Setting: consul.Get(key)}) }
 	address := consul.Text("address")
 	if address == "" {
-		return []expiry.Entry{e.Undetermined("node.hcl does not contain Consul's address")}
+		return []expiry.Entry{e.Undated("node.hcl does not contain Consul's address")}
 	}
 	options := l.foreignServer(file("tls_ca_file"), file("tls_cert_file"), file("tls_key_file"))
 	options.Address = address
@@ -50,7 +51,17 @@ func (l *lister) consulToken(ctx context.Context, e expiry.Entry, _ node.Use) []
 		request := vault.Request{Path: path, Header: http.Header{"X-Consul-Token": {string(file("token"))}}}
 		return vault.New(options).Do(ctx, request, out)
 	}
-	return e.ConsulToken(ask, l.last, l.Now())
+	return e.ConsulToken(ask, l.lastOfToken(e.Name, l.settingPath(u)), l.Now())
+}
+
+// lastOfToken returns a token's last entries, unless a renewal has replaced its file since.
+func (l *lister) lastOfToken(name, path string) []expiry.Entry {
+	last := expiry.Named(l.last, name)
+	file, err := os.Stat(l.path(path))
+	if err != nil || len(last) == 0 || file.ModTime().After(last[0].Checked) {
+		return nil
+	}
+	return last
 }
 
 // foreignServer returns a client's options for TLS files, each of which may be empty.

@@ -60,6 +60,10 @@ type Entry struct {
 	CriticalAt time.Time `json:"critical_at,omitzero"`
 	Checked    time.Time `json:"checked,omitzero"`  // when a token's server was asked
 	Unknown    string    `json:"unknown,omitempty"` // why the date is not known
+	// Expected means that a healthy node lacks the date too, for a while or for good.
+	Expected bool `json:"unknown_expected,omitempty"`
+	// LimitedUses marks a token that each lookup brings closer to its end.
+	LimitedUses bool `json:"limited_uses,omitempty"`
 
 	Renews bool `json:"renews_itself"`
 	Spare  bool `json:"spare,omitempty"`
@@ -83,6 +87,7 @@ func (e Entry) Until(start, end time.Time) Entry {
 	end = storable(end)
 	life := max(end.Sub(start), 0)
 	e.Unknown = ""
+	e.Expected = false
 	e.Expires = end
 	e.WarningAt = e.Expires.Add(-min(warning, life/4))
 	e.CriticalAt = e.Expires.Add(-min(critical, life/12))
@@ -105,10 +110,16 @@ func shorten(text string) string {
 	return text
 }
 
-// Undetermined returns the entry with the reason why it has no date.
+// Undetermined returns the entry with the fault that leaves it without a date.
 func (e Entry) Undetermined(reason string) Entry {
 	e.Unknown = shorten(reason)
 	return e
+}
+
+// Undated is [Entry.Undetermined] for a reason that is no fault.
+func (e Entry) Undated(reason string) Entry {
+	e.Expected = true
+	return e.Undetermined(reason)
 }
 
 // StateAt returns the entry's state at a time.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/text"
@@ -65,6 +66,16 @@ func (e Entry) orLast(last []Entry, reason string) []Entry {
 	}
 	known[0].Note = "this is the last known date: " + shorten(reason)
 	return known
+}
+
+// Unreadable returns the entries for a certificate that cannot be read. That needs attention by itself, so the last dates
+// stay only if they are due.
+func (e Entry) Unreadable(last []Entry, reason string, now time.Time) []Entry {
+	due := func(known Entry) bool { return known.StateAt(now).Due() }
+	if slices.ContainsFunc(Named(last, e.Name), due) {
+		return e.orLast(last, reason)
+	}
+	return []Entry{e.Undetermined(reason)}
 }
 
 // Limit shortens the result of [Judge] to [MaxEntries], and says so in the last entry.

@@ -24,19 +24,26 @@ func LookupDue(last []Entry, now time.Time) bool {
 
 // VaultToken returns the entries for a token of Vault or OpenBao. e.Renews says whether its user tries to renew it.
 func (e Entry) VaultToken(ask Ask, last []Entry, now time.Time) []Entry {
+	known := Named(last, e.Name)
+	if len(known) > 0 && known[0].LimitedUses {
+		return known
+	}
 	var response struct {
 		Data struct {
 			Created   int64     `json:"creation_time"`
 			TTL       uint32    `json:"creation_ttl"`
 			Period    uint32    `json:"period"`
 			MaxTTL    uint32    `json:"explicit_max_ttl"`
+			Uses      int       `json:"num_uses"`
 			Expires   time.Time `json:"expire_time"`
 			Renewable bool      `json:"renewable"`
 		} `json:"data"`
 	}
 	e.Checked = now.UTC()
 	err := ask("auth/token/lookup-self", &response)
-	if vault.InvalidToken(err) {
+	// OpenBao refuses a revoked token in the same words as one that lacks the policy.
+	wasAllowed := len(known) > 0 && known[0].Unknown == ""
+	if vault.InvalidToken(err) || wasAllowed && vault.StatusCode(err) == http.StatusForbidden {
 		return e.gone(last)
 	}
 	if err != nil {
@@ -45,6 +52,10 @@ func (e Entry) VaultToken(ask Ask, last []Entry, now time.Time) []Entry {
 	token := response.Data
 	if token.Created == 0 {
 		return e.orLast(last, "the server's response describes no token")
+	}
+	if token.Uses != 0 {
+		e.LimitedUses = true
+		return []Entry{e.Undetermined("the token ends after a number of uses, so replace it with one without that limit")}
 	}
 	created := time.Unix(token.Created, 0)
 	fixed := e
@@ -96,12 +107,12 @@ func (e Entry) ConsulToken(ask Ask, last []Entry, now time.Time) []Entry {
 	return []Entry{e.Until(token.CreateTime, token.ExpirationTime)}
 }
 
-// gone dates a token that its server does not know.
+// gone dates a token that its server refuses.
 func (e Entry) gone(last []Entry) []Entry {
 	end := e.Checked
 	if known := Named(last, e.Name); len(known) > 0 && known[0].StateAt(end) == Expired {
 		end = known[0].Expires
 	}
-	e.Note = "its server no longer knows the token, which had expired or was revoked by then"
+	e.Note = "its server refuses the token, which had expired, was revoked or had lost its policy by then"
 	return []Entry{e.Until(time.Time{}, end)}
 }

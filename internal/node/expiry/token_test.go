@@ -3,6 +3,7 @@ package expiry
 import (
 	"encoding/json"
 	"errors"
+	"net/http"
 	"slices"
 	"testing"
 	"time"
@@ -58,6 +59,29 @@ func TestTokensOfARealServer(t *testing.T) {
 	want := map[string]State{"vault": Expired, "openbao": Unknown}[servertest.Product().ID]
 	if got := e.VaultToken(with("daily"), nil, now)[0]; got.StateAt(now) != want {
 		t.Errorf("a revoked token: want %s, got %+v", want, got)
+	}
+
+	server.Write(t, "auth/token/create", options{"id": "counted", "num_uses": 3}, nil)
+	var counted []Entry
+	for range 5 {
+		counted = e.VaultToken(with("counted"), counted, now)
+	}
+	if err := with("counted")("auth/token/lookup-self", nil); err != nil || counted[0].StateAt(now) != Unknown {
+		t.Errorf("a token with limited uses: got %+v, and then %v", counted, err)
+	}
+}
+
+// OpenBao answers a revoked token like one that lacks the policy.
+func TestTokenThatIsNoLongerAcceptedHasExpired(t *testing.T) {
+	e := Entry{Name: "token"}
+	denied := func(string, any) error { return &vault.ResponseError{StatusCode: http.StatusForbidden} }
+	for want, last := range map[State][]Entry{Expired: {e}, Unknown: nil} {
+		for range 2 {
+			last = e.VaultToken(denied, last, now)
+			if last[0].StateAt(now) != want {
+				t.Errorf("want %s, got %+v", want, last)
+			}
+		}
 	}
 }
 

@@ -92,7 +92,8 @@ func TestStatusShowsDatesAndShares(t *testing.T) {
 	must.NoError(t, kept.Put(keyshares.Envelope{Schema: keyshares.EnvelopeSchema, Cluster: "prod", What: "provisioner",
 		Kind: keyshares.WrappingToken, Ciphertext: "CIPHERTEXT 2", Expires: "2020-01-01T00:00:00Z"}))
 	await("--format=text", "has 1 of 2 shares: .*imagebuild unseal", "the share of alice .* has not been fetched",
-		"tls.cert/issuer-1 .* on all 2 nodes expires in 40 days", "shares/provisioner on .* expired", "no date is known for agent.token")
+		"tls.cert/issuer-1 .* on all 2 nodes expires in 40 days", "shares/provisioner on .* expired")
+	await("--expiry", `agent.token +token +unknown`)
 	if out := await("--format=json", `"owner": "alice"`); bytes.Contains(out, []byte("CIPHERTEXT")) {
 		t.Errorf("the status contains a share:\n%s", out)
 	}
