@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -42,7 +43,7 @@ func rackParameters(t *testing.T, keyFile string) map[string]string {
 	must.NoError(t, err)
 	public, err := signature.PublicPEM(key.Public())
 	must.NoError(t, err)
-	return map[string]string{"seed_keys": string(public), "secure_boot": "on"}
+	return map[string]string{"seed_keys": string(public), "secure_boot": "on", "data_encryption": "tpm"}
 }
 
 // rackImage returns the directory of a signed image for the lab's rack. Its seed key lies beside the directory.
@@ -113,7 +114,7 @@ func TestRackUpTakesEmptyMachinesToACluster(t *testing.T) {
 		return
 	}
 	ctx, site := t.Context(), t.TempDir()
-	hardware, err := emptyrack.Start(ctx, emptyrack.Options{Machines: 3, Dir: t.TempDir(), Log: testLog()})
+	hardware, err := emptyrack.Start(ctx, emptyrack.Options{Machines: 3, TPM: true, Dir: t.TempDir(), Log: testLog()})
 	must.NoError(t, err)
 	defer hardware.Close()
 	defer func() {
@@ -193,10 +194,25 @@ func TestRackUpTakesEmptyMachinesToACluster(t *testing.T) {
 
 	for _, m := range hardware.Machines {
 		m.Stop()
+		requireSeedWithoutSecrets(t, site, m)
 	}
 	r.Inventory.SeedKey = "" // No server can start without it.
 	r.Inventory.ClusterCA = ""
 	if after := members(); strings.Join(after, " ") != strings.Join(replaced, " ") {
 		t.Errorf("the node ids were %q, and are %q after a power cut", replaced, after)
+	}
+}
+
+// requireSeedWithoutSecrets searches the whole disk of a machine that is off.
+func requireSeedWithoutSecrets(t *testing.T, site string, m *emptyrack.Machine) {
+	disk := raw(t, m.Disk)
+	defer os.Remove(disk)
+	contains := func(text string) bool { return exec.Command("grep", "-qF", "--", text, disk).Run() == nil }
+	token := must.Get(os.ReadFile(filepath.Join(site, m.Name, lab.SealToken)))
+	if !contains(`names = ["` + m.Name) {
+		t.Errorf("%s: the search does not even find the seed's node.hcl", m.Name)
+	}
+	if contains(string(token)) {
+		t.Errorf("%s: the seal's token can be read from the disk", m.Name)
 	}
 }
