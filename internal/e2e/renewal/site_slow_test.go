@@ -1,6 +1,6 @@
 //go:build slow
 
-package certificates
+package renewal
 
 import (
 	"crypto/tls"
@@ -74,9 +74,9 @@ func newSite(t *testing.T) *site {
 		return nil
 	}
 	s := &site{World: world.New(t), t: t, programs: programs, directory: t.TempDir()}
-	s.must("certificate create-ca ca --nodes " + balancer + " --nodes 10.99.0.0/24")
-	s.must("node ca create operators")
-	s.must("node ca issue operators --name alice --role admin --output alice.pem")
+	s.succeeds("certificate create-ca ca --nodes " + balancer + " --nodes 10.99.0.0/24")
+	s.succeeds("node ca create operators")
+	s.succeeds("node ca issue operators --name alice --role admin --output alice.pem")
 	s.root = certtest.LoadCA(t, s.read("ca/ca.pem"), s.read("ca/ca-key.pem"))
 	profile := world.Profile(map[string]string{"server_linking": "dynamic"})
 	s.image = s.NewImageOf(profile, regexp.MustCompile(`^tls-certificate-`), programs+"/hostcheck", server)
@@ -111,7 +111,7 @@ func (s *site) run(line string, variables ...string) (string, error) {
 	return string(out), err
 }
 
-func (s *site) must(line string, variables ...string) string {
+func (s *site) succeeds(line string, variables ...string) string {
 	s.t.Helper()
 	out, err := s.run(line, variables...)
 	must.NoError(s.t, err)
@@ -143,7 +143,7 @@ func (s *site) shows(line, want string) {
 }
 
 func (s *site) addContext() {
-	s.must("node context add prod --cluster-ca ca/ca.pem --certificate alice.pem" +
+	s.succeeds("node context add prod --cluster-ca ca/ca.pem --certificate alice.pem" +
 		fmt.Sprintf(" --node %s --node %s --node %s", host(0), host(1), host(2)))
 }
 
@@ -180,7 +180,7 @@ func (s *site) renewedSince(before []*x509.Certificate) error {
 func (s *site) renew() {
 	s.t.Helper()
 	before, starts := s.presented(), s.starts()
-	s.must("certificate renew --all --yes")
+	s.succeeds("certificate renew --all --yes")
 	must.NoError(s.t, s.renewedSince(before))
 	s.requireStarts(starts)
 }

@@ -1,6 +1,6 @@
 //go:build slow
 
-package certificates
+package renewal
 
 import (
 	"bytes"
@@ -49,12 +49,12 @@ func TestNewClusterLooksAfterItsCertificates(t *testing.T) {
 	}
 	own := config + world.IssuerBlock(balancer)
 	s.write("node.hcl", own+bootstrapBlock)
-	if out := s.must("node check node.hcl"); strings.Contains(out, node.CredentialKey) {
+	if out := s.succeeds("node check node.hcl"); strings.Contains(out, node.CredentialKey) {
 		t.Error("node check asks for a key")
 	}
 	s.write("seal.pem", string(s.SealCA))
 	s.write("seal.token", world.SealToken)
-	s.must("node seed node.hcl --output seed.iso --credential strongroom.tls.ca=ca/ca.pem" +
+	s.succeeds("node seed node.hcl --output seed.iso --credential strongroom.tls.ca=ca/ca.pem" +
 		" --credential strongroom.operator.ca=operators/operator-ca.crt" +
 		" --credential strongroom.seal.ca=seal.pem --credential strongroom.seal.token=seal.token")
 	s.image.RenewOften()
@@ -63,11 +63,11 @@ func TestNewClusterLooksAfterItsCertificates(t *testing.T) {
 	s.awaitNothingDue()
 	s.renewUnattended()
 	s.addNames(own)
-	s.must("node reset --yes --node " + host(2))
+	s.succeeds("node reset --yes --node " + host(2))
 	s.awaitHealth()
 	s.startColdAfterExpiry()
 	s.renew()
-	s.must("node snapshot --all --yes")
+	s.succeeds("node snapshot --all --yes")
 	for i, m := range s.machines {
 		if strings.Contains(m.Journal(), "PRIVATE KEY") {
 			t.Errorf("the journal of %s contains a key", host(i))
@@ -82,17 +82,17 @@ func (s *site) startAndSign(configs ...string) {
 	}
 	s.addContext()
 	for i, m := range s.machines {
-		s.must("node context trust " + host(i) + " " + m.AwaitRequest())
+		s.succeeds("node context trust " + host(i) + " " + m.AwaitRequest())
 	}
 	s.shows("node status", node.SignCommand)
-	s.must("certificate sign ca --yes --timeout 3m")
+	s.succeeds("certificate sign ca --yes --timeout 3m")
 	s.awaitHealth()
 }
 
 func (s *site) awaitNothingDue() {
 	s.shows("node status --format json", `"tls.cert/issuer-1"`)
-	s.must("node status --expiry")
-	if out := s.must("node status"); strings.Contains(out, "Expiry:") {
+	s.succeeds("node status --expiry")
+	if out := s.succeeds("node status"); strings.Contains(out, "Expiry:") {
 		s.t.Errorf("a healthy cluster asks for attention:\n%s", out)
 	}
 }
@@ -113,7 +113,7 @@ func (s *site) addNames(own string) {
 	}
 	s.fails(reloadWith("alice.admins.example.net"), "not allowed by this role")
 	s.fails(reloadWith("10.98.0.1"), "has no certificate for 10.98.0.1")
-	s.must(reloadWith("eu." + balancer))
+	s.succeeds(reloadWith("eu." + balancer))
 	must.NoError(s.t, s.presented()[1].VerifyHostname("eu."+balancer))
 }
 
@@ -131,7 +131,7 @@ func (s *site) startColdAfterExpiry() {
 	if out, err := s.run("certificate renew --all --yes"); err == nil || !strings.Contains(out, node.SignCommand) {
 		s.t.Errorf("got %v, want a failure that names the remedy", err)
 	}
-	s.must("certificate sign ca --yes")
+	s.succeeds("certificate sign ca --yes")
 	s.awaitHealth()
 	s.requireStarts(starts)
 }
@@ -155,29 +155,29 @@ func TestExistingClusterAdoptsTheIssuerByAReload(t *testing.T) {
 	asRoot := []string{"VAULT_ADDR=https://" + host(0) + ":8200", "VAULT_CACERT=ca/ca.pem", "VAULT_TOKEN=" + string(token)}
 	const install = "roles install --yes --ca ca/ca.pem --nodes " + balancer
 	const renew = "certificate renew --all --yes"
-	s.must(install, asRoot...)
+	s.succeeds(install, asRoot...)
 	s.awaitHealth()
 	s.addContext()
 	s.fails(renew, `no issuer "cluster"`)
 
 	s.trust(s.root.PEM)
 	s.write("node.hcl", config+adoptingBlock)
-	out := s.must("node reload --all --yes --node-config node.hcl")
+	out := s.succeeds("node reload --all --yes --node-config node.hcl")
 	for _, warning := range []string{"uses its fallback", "node.hcl does not list " + balancer} {
 		if !strings.Contains(out, warning) {
 			t.Errorf("the reload lacks the warning %q", warning)
 		}
 	}
 	s.fails(renew, "cannot log in")
-	s.must(install+" --issuer", asRoot...)
+	s.succeeds(install+" --issuer", asRoot...)
 	s.fails(renew, "set up the cluster's intermediate CA")
 	backup := s.backUp(token)
-	s.must("certificate sign ca --yes")
+	s.succeeds("certificate sign ca --yes")
 	s.renew()
 
 	s.restore(token, backup)
 	s.fails(renew, "set up the cluster's intermediate CA")
-	s.must("certificate sign ca --yes")
+	s.succeeds("certificate sign ca --yes")
 	s.renew()
 
 	s.changeCA(asRoot)
@@ -195,23 +195,23 @@ func TestExistingClusterAdoptsTheIssuerByAReload(t *testing.T) {
 // trust replaces the CA certificates of the operator, and those at the nodes' source.
 func (s *site) trust(cas []byte) {
 	s.write("trusted.pem", string(cas))
-	s.must("node context set prod --cluster-ca trusted.pem")
+	s.succeeds("node context set prod --cluster-ca trusted.pem")
 	for _, m := range s.machines {
 		must.NoError(s.t, os.WriteFile(m.Path(caFile), cas, 0o644))
 	}
 }
 
 func (s *site) changeCA(asRoot []string) {
-	s.must("certificate create-ca new-ca --nodes " + balancer + " --nodes 10.99.0.0/24")
+	s.succeeds("certificate create-ca new-ca --nodes " + balancer + " --nodes 10.99.0.0/24")
 	next := certtest.LoadCA(s.t, s.read("new-ca/ca.pem"), s.read("new-ca/ca-key.pem"))
-	s.must("roles trust new-ca/ca.pem --yes", asRoot...)
+	s.succeeds("roles trust new-ca/ca.pem --yes", asRoot...)
 	s.trust(slices.Concat(s.root.PEM, next.PEM))
-	s.must("node reload --all --yes")
-	s.must("certificate sign new-ca --yes")
-	s.must("certificate renew --all --yes")
+	s.succeeds("node reload --all --yes")
+	s.succeeds("certificate sign new-ca --yes")
+	s.succeeds("certificate renew --all --yes")
 	s.root = next
 	s.trust(next.PEM)
-	s.must("node reload --all --yes")
+	s.succeeds("node reload --all --yes")
 	s.renew()
 	s.awaitHealth()
 }
