@@ -27,6 +27,7 @@ func liveNode(t *testing.T) (port string) {
 		switch {
 		case r.URL.Path == "/report" && user == "ops" && password == "swordfish":
 			_, _ = w.Write(page)
+		case r.URL.Path == "/metrics" && user == "ops" && password == "swordfish": // The node keeps no shares.
 		case r.URL.Path == "/report":
 			w.WriteHeader(http.StatusUnauthorized)
 		case r.Header.Get("X-Vault-Token") != "s.rollout":
