@@ -107,7 +107,7 @@ func reportNothingToSign(c *cobra.Command, plan certify.Plan) error {
 func confirmSigning(c *cobra.Command, plan certify.Plan) error {
 	shown := commandline.Plan{Steps: plan.Steps, Warnings: plan.Warnings, Record: c.ErrOrStderr()}
 	for _, failure := range plan.Failures {
-		shown.Warn("Nothing is signed for %s", page.Printable(operator.ErrorOf(failure).Message))
+		shown.Warn("Left out: %s", page.Printable(operator.ErrorOf(failure).Message))
 	}
 	err := commandline.ConfirmPlan(c, shown)
 	if errors.Is(err, commandline.ErrPreviewed) && len(plan.Failures) > 0 {

@@ -104,3 +104,12 @@ func TestMistakesWithCertificatesChangeNoFile(t *testing.T) {
 		}
 	}
 }
+
+func TestDistrustReadsALoginThatContainsItsKey(t *testing.T) {
+	succeeds := withCAs(t)
+	succeeds("certificate issue ca --login a.admins.test -o login.pem", "Wrote")
+	_, _, stderr := cli("roles", "distrust", "other/ca.pem", "--keep", "login.pem", "--keep", "missing.pem")
+	if !strings.Contains(stderr, "missing.pem") {
+		t.Errorf("want an error only for the second file, got %q", stderr)
+	}
+}

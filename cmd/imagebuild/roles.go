@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/operate/authority"
 	"github.com/strongroom/strongroom/internal/operate/remote"
 )
 
@@ -235,7 +236,7 @@ certificate in VAULT_CLIENT_CERT is always checked.`,
 			}
 			var kept []roles.Holder
 			for _, file := range keep {
-				chain, err := readCertificateFile(file)
+				chain, _, err := authority.ReadCertificates(file)
 				if err != nil {
 					return fmt.Errorf("--keep: %w", err)
 				}

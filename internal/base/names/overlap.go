@@ -31,9 +31,11 @@ func aroundStars(pattern string) (start, end string) {
 	return pattern[:strings.Index(pattern, "*")], pattern[strings.LastIndex(pattern, "*")+1:]
 }
 
-// InDomains reports whether a name or a pattern matches one of the domains, or a name below one.
+// InDomains reports whether a name or a pattern matches one of the domains, or a name below one. A domain with a *
+// includes only what it matches.
 func InDomains(pattern string, domains []string) bool {
 	return slices.ContainsFunc(domains, func(domain string) bool {
-		return Overlap(pattern, domain) || Overlap(pattern, "*."+domain)
+		isBelow := !strings.Contains(domain, "*") && Overlap(pattern, "*."+domain)
+		return isBelow || Overlap(pattern, domain)
 	})
 }

@@ -14,3 +14,11 @@ func TestInDomainsFindsEveryPatternThatANodeCouldMatch(t *testing.T) {
 		}
 	}
 }
+
+func TestPatternAsADomainIncludesOnlyWhatItMatches(t *testing.T) {
+	for name, want := range map[string]bool{"vault-1.example.net": true, "*.example.net": true, "alice.example.net": false} {
+		if got := InDomains(name, []string{"vault-*.example.net"}); got != want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}

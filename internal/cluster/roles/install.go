@@ -70,6 +70,9 @@ func Install(ctx context.Context, api API, s Setup) (Plan, error) {
 		return p, err
 	}
 	if s.Issuer {
+		if err := checkNewIssuer(existing, s.Roles); err != nil {
+			return p, err
+		}
 		if err := p.issuer(ctx, api); err != nil {
 			return p, err
 		}

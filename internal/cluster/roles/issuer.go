@@ -156,3 +156,24 @@ func checkNewRoles(ctx context.Context, api API, existing Roles, wanted []Wanted
 	}
 	return errors.Join(errs...)
 }
+
+// checkNewIssuer applies [CheckApart] to the names with which the nodes are to log in for their certificates. The domains
+// are not known before the intermediate CA is signed, and by then the root token that can repair a role is gone.
+func checkNewIssuer(existing Roles, wanted []Wanted) error {
+	all := Roles{Ours: slices.Clone(existing.Ours)}
+	var ofNodes Role
+	for _, w := range wanted {
+		cas, _ := certificates.Parse([]byte(w.CA)) // The plan for the role reports the error.
+		r := Role{Name: w.Name, Policies: []string{w.Policy}, Names: w.Names, CAs: cas}
+		all.Ours = append(all.Ours, r)
+		if w.Name == node.CertificateLoginRole {
+			ofNodes = r
+		}
+	}
+	for _, ca := range ofNodes.CAs {
+		if err := all.CheckApart(ca, ofNodes.Names); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -12,12 +12,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/sign"
-
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/node/keyring"
 )
 
 // The files of the operators' CA.
@@ -94,13 +94,12 @@ func open(certificatePath, keyPath string) (CA, error) {
 	if err != nil {
 		return CA{}, fmt.Errorf("cannot read the CA: %w", err)
 	}
-	all, _, err := readCertificates(certificatePath)
+	all, _, err := ReadCertificates(certificatePath)
 	if err != nil {
 		return CA{}, fmt.Errorf("cannot read the CA: %w", err)
 	}
-	public := key.Public().(interface{ Equal(crypto.PublicKey) bool })
 	for _, cert := range all {
-		if cert.IsCA && public.Equal(cert.PublicKey) {
+		if cert.IsCA && keyring.Certifies(cert, key.Public()) {
 			return CA{cert, key}, nil
 		}
 	}
@@ -121,8 +120,8 @@ func readKey(path string) (crypto.Signer, error) {
 	return key, nil
 }
 
-// readCertificates returns at least one certificate, and reports whether the file contains a private key too.
-func readCertificates(path string) (all []*x509.Certificate, hasKey bool, err error) {
+// ReadCertificates returns at least one certificate, and reports whether the file contains a private key too.
+func ReadCertificates(path string) (all []*x509.Certificate, hasKey bool, err error) {
 	content, err := text.ReadFile(path)
 	if err != nil {
 		return nil, false, err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/node/keyring"
 )
 
 // The default lifetimes of people's certificates. A login lasts longer, because its CA is offline.
@@ -20,6 +21,8 @@ const (
 	operatorLifetime = 30 * 24 * time.Hour
 	loginLifetime    = 365 * 24 * time.Hour
 )
+
+const anotherFile = "write the new certificate to another file"
 
 // Order asks for a person's certificate in a file. If the file exists, its certificate is renewed.
 type Order struct {
@@ -58,9 +61,8 @@ func (o Order) Fill(dir string) (cert *x509.Certificate, renewed bool, err error
 
 // takeOver completes the order from the certificate in its file, which it returns. It returns nil for a new file.
 func (o *Order) takeOver() (*x509.Certificate, error) {
-	const anotherFile = "write the new certificate to another file"
 	named := o.Person.Name != ""
-	all, hasKey, err := readCertificates(o.Path)
+	all, hasKey, err := ReadCertificates(o.Path)
 	switch missing := errors.Is(err, fs.ErrNotExist); {
 	case missing && named:
 		return nil, nil
@@ -80,12 +82,34 @@ func (o *Order) takeOver() (*x509.Certificate, error) {
 	case hasKey && o.Key != nil:
 		return nil, hints.With(fmt.Errorf("%s contains a private key, which would be lost", o.Path), anotherFile)
 	}
+	if err := o.checkOwner(previous, hasKey); err != nil {
+		return nil, err
+	}
 	o.Person = holder
 	o.Lifetime = cmp.Or(o.Lifetime, previous.NotAfter.Sub(previous.NotBefore)-skew)
 	if !hasKey && o.Key == nil {
 		o.Key = previous.PublicKey
 	}
 	return previous, nil
+}
+
+// checkOwner keeps the name and the role in a certificate, which anybody can copy, from passing to a stranger's key.
+func (o Order) checkOwner(previous *x509.Certificate, hasKey bool) error {
+	if o.Key != nil && o.Person.Name == "" && !keyring.Certifies(previous, o.Key) {
+		return hints.With(fmt.Errorf("the request is for another key than %s", o.Path),
+			"say whose key it is with --name and --role, or --login")
+	}
+	if !hasKey {
+		return nil
+	}
+	key, err := readKey(o.Path)
+	if err != nil {
+		return err
+	}
+	if !keyring.Certifies(previous, key.Public()) {
+		return hints.With(fmt.Errorf("the key in %s does not belong to its certificate", o.Path), anotherFile)
+	}
+	return nil
 }
 
 func (p Person) openCA(dir string) (CA, error) {

@@ -1,12 +1,14 @@
 package authority
 
 import (
+	"bytes"
 	"crypto"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -33,6 +35,14 @@ func CreateRoot(dir, name string, nodes Scope, notAfter time.Time) (root *Root, 
 	if len(nodes.Domains) == 0 {
 		return nil, false, errNoDomain
 	}
+	has := func(file string) bool {
+		_, err := os.Lstat(filepath.Join(dir, file))
+		return err == nil
+	}
+	if has(ScopeFile) && !has(RootCertificateFile) && !has(RootKeyFile) {
+		return nil, false, hints.With(fmt.Errorf("%s contains the %s of a CA whose other files are missing", dir, ScopeFile),
+			"bring "+RootCertificateFile+" and "+RootKeyFile+" back, or use an empty directory for a new CA")
+	}
 	fresh, err := newCA(name, notAfter, 1)
 	if err != nil {
 		return nil, false, err
@@ -50,13 +60,22 @@ func CreateRoot(dir, name string, nodes Scope, notAfter time.Time) (root *Root, 
 
 // OpenRoot reads what [CreateRoot] has written.
 func OpenRoot(dir string) (*Root, error) {
-	ca, err := open(filepath.Join(dir, RootCertificateFile), filepath.Join(dir, RootKeyFile))
+	public := filepath.Join(dir, RootCertificateFile)
+	ca, err := open(public, filepath.Join(dir, RootKeyFile))
 	if err != nil {
 		return nil, hints.With(err, "name the directory that imagebuild certificate create-ca has written, with its key")
 	}
 	if end := ca.Certificate.NotAfter; time.Now().After(end) {
 		return nil, hints.With(fmt.Errorf("the CA in %s expired on %s", dir, end.Format(time.DateOnly)),
 			"check this computer's clock, or replace the CA: docs/certificates.md#change-the-root-ca")
+	}
+	if _, hasKey, _ := ReadCertificates(public); hasKey {
+		return nil, hints.With(fmt.Errorf("%s contains a private key, but the file is for all nodes and clients", public),
+			"keep the key only in "+RootKeyFile)
+	}
+	if err := checkRoot(ca.Certificate); err != nil {
+		return nil, hints.With(fmt.Errorf("cannot use the CA in %s: %w", dir, err),
+			"give the cluster a root CA of its own: docs/certificates.md#change-the-root-ca")
 	}
 	nodes, err := readScope(dir)
 	if err != nil {
@@ -65,7 +84,25 @@ func OpenRoot(dir string) (*Root, error) {
 	return &Root{ca, nodes}, nil
 }
 
-// IsTrustedBy reports whether some CA certificates in PEM contain the root, or its issuer.
+// checkRoot refuses a CA of another program whose limits would show only after nodes depend on it.
+func checkRoot(ca *x509.Certificate) error {
+	allows := func(usage x509.ExtKeyUsage) bool {
+		return len(ca.ExtKeyUsage) == 0 || slices.Contains(ca.ExtKeyUsage, usage) || slices.Contains(ca.ExtKeyUsage, x509.ExtKeyUsageAny)
+	}
+	switch {
+	case !bytes.Equal(ca.RawIssuer, ca.RawSubject):
+		return fmt.Errorf("it is not a root CA, and clients that trust only %q would refuse the nodes", ca.Issuer)
+	case ca.MaxPathLenZero:
+		return errors.New("its path length of 0 allows no intermediate CA")
+	case len(ca.PermittedDNSDomains) > 0:
+		return errors.New("it has name constraints, so it cannot log in to sign the intermediate CA")
+	case !allows(x509.ExtKeyUsageServerAuth) || !allows(x509.ExtKeyUsageClientAuth):
+		return errors.New("it lacks one of the usages serverAuth and clientAuth, and nodes need both")
+	}
+	return nil
+}
+
+// IsTrustedBy reports whether some CA certificates in PEM contain the root.
 func (r *Root) IsTrustedBy(cas []byte) bool {
 	return certificates.VerifyAtAnyDate([]*x509.Certificate{r.Certificate}, certificates.Pool(cas), "") == nil
 }
@@ -100,10 +137,6 @@ func (r *Root) SignNode(public crypto.PublicKey, names []string, lifetime time.D
 
 // SignIntermediate returns a CA that can certify only the names of nodes.
 func (r *Root) SignIntermediate(public crypto.PublicKey, name string) (*x509.Certificate, error) {
-	if r.Certificate.MaxPathLenZero {
-		return nil, hints.With(errors.New("the CA's path length of 0 allows no intermediate CA"),
-			"replace the CA: docs/certificates.md#change-the-root-ca")
-	}
 	template := r.template(name, intermediateLifetime)
 	template.IsCA = true
 	template.MaxPathLenZero = true

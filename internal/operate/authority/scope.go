@@ -97,6 +97,23 @@ func (s Scope) Constrains(ca *x509.Certificate) bool {
 	return slices.Equal(permitted, s.Entries())
 }
 
+// Covers reports whether the scope contains all that the name constraints of an intermediate CA permit.
+func (s Scope) Covers(ca *x509.Certificate) bool {
+	for _, domain := range ca.PermittedDNSDomains {
+		if !s.Contains(domain) {
+			return false
+		}
+	}
+	for _, network := range ca.PermittedIPRanges {
+		permitted, _ := netip.ParsePrefix(network.String()) // An invalid prefix overlaps nothing.
+		covers := func(own netip.Prefix) bool { return own.Overlaps(permitted) && own.Bits() <= permitted.Bits() }
+		if !slices.ContainsFunc(s.Networks, covers) {
+			return false
+		}
+	}
+	return true
+}
+
 // constrain limits a CA to the scope. A type of name without a constraint would be unlimited.
 func (s Scope) constrain(ca *x509.Certificate) {
 	ca.PermittedDNSDomainsCritical = true

@@ -59,9 +59,11 @@ func (s Signer) Plan(ctx context.Context, selection Selection) (Plan, error) {
 		return s.Examine(ctx, n, selection.ExtraNames...)
 	}
 	allTrustRoot := len(selection.Nodes) == len(selection.Members)
+	allNamesFit := allTrustRoot
 	for _, o := range client.Each(ctx, selection.Nodes, examine) {
 		p.addNode(o)
 		allTrustRoot = allTrustRoot && o.Err == nil
+		allNamesFit = allNamesFit && (o.Err == nil || errors.Is(o.Err, errOtherSource))
 	}
 	if end := s.Root.Certificate.NotAfter; time.Until(end) < caMargin {
 		p.Warnings = append(p.Warnings, "The root CA expires on "+end.Format(time.DateOnly)+
@@ -77,9 +79,15 @@ func (s Signer) Plan(ctx context.Context, selection Selection) (Plan, error) {
 		p.step("If the cluster then serves, sign an intermediate CA for %s if it needs one.", s.Root.Nodes)
 	case err != nil:
 		p.Failures = append(p.Failures, fmt.Errorf("cannot check the intermediate CA: %w", err))
+	case reason == otherRoot && !allTrustRoot, reason == fewerNames && !allNamesFit:
+		p.Failures = append(p.Failures, refusal(reason))
 	case reason != "":
-		p.intermediate = &terms{awaitsStart: true, changesRoot: reason == otherRoot && allTrustRoot}
+		p.intermediate = &terms{awaitsStart: true, planned: reason}
 		p.step("Sign an intermediate CA for %s, because %s.", s.Root.Nodes, reason)
+		if reason == otherRoot {
+			p.Warnings = append(p.Warnings, "Each node changes to the root CA "+roles.Describe(s.Root.Certificate)+
+				" at its next renewal. All clients must trust that CA already.")
+		}
 	}
 	return p, ctx.Err()
 }

@@ -29,9 +29,23 @@ const (
 	truncate = "truncate"
 	// otherRoot is the reason to replace an intermediate CA while a cluster changes its root CA.
 	otherRoot = "the present one is from another root CA"
+	// fewerNames is the reason to replace it with one at which some node may be unable to renew.
+	fewerNames = "the present one permits names that are not in " + authority.ScopeFile
 )
 
 var errOtherRoot = errors.New("the intermediate CA is from another root CA")
+
+// refusal returns an error for the reasons that count only after every member has been examined.
+func refusal(reason string) error {
+	switch reason {
+	case otherRoot:
+		return hints.With(errOtherRoot, "to change the root CA, run imagebuild certificate sign while all nodes answer and trust it")
+	case fewerNames:
+		return hints.With(errors.New("the intermediate CA permits names that are not in "+authority.ScopeFile),
+			"correct the file; to remove names, run imagebuild certificate sign while all nodes answer and none needs them")
+	}
+	return nil
+}
 
 // examineIntermediate logs in, and returns why the cluster needs a new intermediate CA, or "". It changes nothing.
 func (s Signer) examineIntermediate(ctx context.Context, nodes []*client.Node) (api roles.API, reason string, err error) {
@@ -73,6 +87,8 @@ func (s Signer) whyIntermediateIsDue(ctx context.Context, api roles.API) (string
 	switch present := chain[0]; {
 	case present.CheckSignatureFrom(s.Root.Certificate) != nil:
 		return otherRoot, nil
+	case !s.Root.Nodes.Covers(present):
+		return fewerNames, nil
 	case !s.Root.Nodes.Constrains(present):
 		return "the present one is for other names", nil
 	case !slices.Equal(domains, s.Root.Nodes.Domains):
@@ -129,7 +145,7 @@ func (s Signer) replaceIntermediate(ctx context.Context, api roles.API) error {
 }
 
 // KeepIntermediate signs the intermediate CA of the nodes' cluster if one is due. It waits for a cluster that is still
-// starting. It does not move a cluster to another root CA.
+// starting. It neither moves a cluster to another root CA, nor takes names away.
 func (s Signer) KeepIntermediate(ctx context.Context, nodes []*client.Node, patience time.Duration) error {
 	return s.keepIntermediate(ctx, nodes, terms{patience: patience, awaitsStart: true})
 }
@@ -137,8 +153,8 @@ func (s Signer) KeepIntermediate(ctx context.Context, nodes []*client.Node, pati
 // terms say how far keepIntermediate goes.
 type terms struct {
 	patience    time.Duration
-	awaitsStart bool // also wait for servers that are sealed or not initialised
-	changesRoot bool
+	awaitsStart bool   // also wait for servers that are sealed or not initialised
+	planned     string // the reason that a plan has checked against the members
 }
 
 func (s Signer) keepIntermediate(ctx context.Context, nodes []*client.Node, t terms) error {
@@ -148,8 +164,8 @@ func (s Signer) keepIntermediate(ctx context.Context, nodes []*client.Node, t te
 		return fmt.Errorf("cannot check the intermediate CA: %w", err)
 	case reason == "":
 		return nil
-	case reason == otherRoot && !t.changesRoot:
-		return hints.With(errOtherRoot, "to change the root CA, run imagebuild certificate sign while all nodes answer and trust it")
+	case reason != t.planned && refusal(reason) != nil:
+		return refusal(reason)
 	}
 	if err := s.replaceIntermediate(ctx, api); err != nil {
 		return fmt.Errorf("cannot sign the intermediate CA: %w", err)

@@ -115,6 +115,7 @@ func TestIntermediateInARealServer(t *testing.T) {
 	m := s.add("a.vault.test", "127.0.0.1")
 	_, err := s.sign()
 	wantError(t, err, "roles install --issuer")
+	wantError(t, s.installRoles("*.admins.vault.test"), roles.ErrNodeAsPerson.Error())
 	must.NoError(t, s.installRoles("*.admins.test"))
 	s.wantSteps("the cluster has none")
 	s.wantRenewal(m)
@@ -129,6 +130,7 @@ func TestIntermediateInARealServer(t *testing.T) {
 	run("nodes get only names of nodes", testNamesAreLimited)
 	run("people cannot use or change the engine", testEngineIsProtected)
 	run("logins must not overlap", testOverlapIsRefused)
+	run("it loses no name that a node needs", testFewerNames)
 	run("an interruption does no harm", testInterruptions)
 	run("it is replaced before it expires", testExpiry)
 	run("it is checked through a member that was not selected", testNewNodesJoin)
@@ -177,11 +179,31 @@ func testEngineIsProtected(s *site, _ *machine) {
 
 func testOverlapIsRefused(s *site, _ *machine) {
 	wantError(s.t, s.installRoles("*.admins.vault.test"), roles.ErrNodeAsPerson.Error())
+	wantError(s.t, s.installRoles("vault.test"), roles.ErrNodeAsPerson.Error())
 	before := s.Root.Nodes
 	must.NoError(s.t, s.Root.Nodes.Add("test"))
 	_, err := s.sign()
 	wantError(s.t, err, `the login "admins"`)
 	s.Root.Nodes = before
+}
+
+func testFewerNames(s *site, m *machine) {
+	right := s.Root.Nodes
+	for _, entries := range [][]string{{"valut.test", "127.0.0.0/24"}, {"vault.test", "127.0.0.0/32"}} {
+		s.Root.Nodes = newRoot(s.t, entries...).Nodes
+		steps, err := s.sign()
+		wantError(s.t, err, "is outside the names", "permits names")
+		if steps != "" {
+			s.t.Errorf("the plan is %q", steps)
+		}
+		wantError(s.t, s.KeepIntermediate(s.t.Context(), s.selection().Nodes, 0), "permits names")
+		s.wantRenewal(m)
+	}
+	s.Root.Nodes = newRoot(s.t, "vault.test", "unused.test", "127.0.0.0/16").Nodes
+	must.NoError(s.t, s.KeepIntermediate(s.t.Context(), s.selection().Nodes, 0))
+	s.Root.Nodes = right
+	s.wantSteps("permits names")
+	s.wantRenewal(m)
 }
 
 func testInterruptions(s *site, m *machine) {
@@ -232,8 +254,11 @@ func testNewRoot(s *site, m *machine) {
 	s.Root = newRoot(s.t, "vault.test", "127.0.0.1")
 	s.ca = slices.Concat(s.ca, certtest.PEM(s.Root.Certificate))
 	must.NoError(s.t, s.installRoles("*.admins.test"))
-	_, err := s.sign()
+	steps, err := s.sign()
 	wantError(s.t, err, "does not trust this CA", errOtherRoot.Error())
+	if steps != "" {
+		s.t.Errorf("the plan announces what is then refused: %q", steps)
+	}
 	m.mu.Lock()
 	m.offer.CA = string(s.ca)
 	m.mu.Unlock()

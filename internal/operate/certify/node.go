@@ -59,7 +59,7 @@ func (s Signer) Examine(ctx context.Context, n *client.Node, extra ...string) (R
 	}
 	if !s.Root.IsTrustedBy([]byte(offer.CA)) {
 		return Request{}, hints.With(fmt.Errorf("the node, of the cluster %.64q, does not trust this CA", offer.Cluster),
-			"give it "+authority.RootCertificateFile+" as tls.ca, or name the CA of its cluster")
+			"name the CA of its cluster, or add this CA to its tls.ca beside the present one")
 	}
 	r := Request{Node: n, Names: slices.Concat(offer.Names, extra)}
 	for _, name := range offer.Unlisted {
@@ -78,11 +78,27 @@ func (s Signer) Examine(ctx context.Context, n *client.Node, extra ...string) (R
 		return Request{}, err
 	}
 	current, _ := certificates.Parse([]byte(offer.Current)) // A certificate that cannot be read is missing.
+	if err := checkClock(ctx, n, current); err != nil {
+		return Request{}, err
+	}
 	r.Reason = s.whyNodeIsDue(current, certificates.Pool([]byte(offer.CA)), r.Names)
 	if r.Reason == "" && len(r.Dropped) > 0 {
 		r.Reason = "its certificate contains names that the cluster cannot renew"
 	}
 	return r, nil
+}
+
+// checkClock keeps a computer whose clock is behind from replacing good certificates with ones that are about to expire.
+func checkClock(ctx context.Context, n *client.Node, chain []*x509.Certificate) error {
+	if len(chain) == 0 || time.Now().After(chain[0].NotBefore) {
+		return nil
+	}
+	status, err := client.Status(ctx, n)
+	if err != nil || status.Time.Before(chain[0].NotBefore) {
+		return err
+	}
+	return hints.With(fmt.Errorf("the node's clock is at %s, and this computer's clock at %s",
+		status.Time.UTC().Format(time.RFC3339), time.Now().UTC().Format(time.RFC3339)), "correct the one that is wrong")
 }
 
 func (s Signer) whyNodeIsDue(chain []*x509.Certificate, trusted *x509.CertPool, names []string) string {
@@ -92,6 +108,9 @@ func (s Signer) whyNodeIsDue(chain []*x509.Certificate, trusted *x509.CertPool, 
 	leaf := chain[0]
 	if time.Now().After(leaf.NotAfter) {
 		return "its certificate has expired"
+	}
+	if time.Now().Before(leaf.NotBefore) {
+		return "its certificate is not valid yet"
 	}
 	for _, name := range names {
 		if certificates.VerifyAt(chain, trusted, name, time.Now()) != nil {

@@ -72,7 +72,7 @@ func TestCAOfAnotherClusterSignsNothing(t *testing.T) {
 	wantError(t, err, "a cluster with another CA")
 	s.ca = certtest.PEM(s.Root.Certificate)
 	_, err = s.sign()
-	wantError(t, err, "does not trust this CA")
+	wantError(t, err, "does not trust this CA", "beside the present one")
 }
 
 func TestOnlyNodesWithAnotherSourceAreSkipped(t *testing.T) {
@@ -143,4 +143,22 @@ func TestNodeThatIsNotListeningYetIsAskedAgain(t *testing.T) {
 	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{ConnectDone: func(string, string, error) { start() }})
 	_, err := s.Examine(ctx, s.selection().Nodes[0])
 	must.NoError(t, err)
+}
+
+func TestComputerWhoseClockIsBehindReplacesNoGoodCertificate(t *testing.T) {
+	s := newSite(t)
+	start := time.Now().AddDate(0, 0, 58)
+	for _, clock := range []time.Time{start.Add(time.Hour), time.Now()} {
+		m := s.add("a.vault.test")
+		m.status.Time = clock
+		template := &x509.Certificate{DNSNames: m.offer.Names, NotBefore: start, NotAfter: start.Add(roles.NodeLifetime)}
+		m.install(string(certtest.PEM(certtest.Sign(t, template, s.Root.Certificate, m.key.Public(), s.Root.Key))))
+	}
+	nodes := s.selection().Nodes
+	_, err := s.Examine(t.Context(), nodes[0])
+	wantError(t, err, "this computer's clock")
+	// The second node has renewed while the cluster's clocks were ahead.
+	if r := must.Get(s.Examine(t.Context(), nodes[1])); !strings.Contains(r.Reason, "not valid yet") {
+		t.Errorf("the reason is %q", r.Reason)
+	}
 }
