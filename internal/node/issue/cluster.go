@@ -106,6 +106,8 @@ func explainOwn(err error) error {
 		return hints.With(errors.New("the intermediate CA is not signed yet"), setUpHint)
 	case says("not allowed by this role"), says("not authorized to sign for this name"):
 		return hints.With(errors.New(reason), nameHint)
+	case says("not yet valid"):
+		return hints.With(errors.New(reason), "check the clocks of the members; if they are right, run "+node.SignCommand)
 	case isRefusal(err):
 		return hints.With(errors.New(reason), setUpHint)
 	}
