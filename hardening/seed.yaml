@@ -85,6 +85,7 @@ controls:
               /var/lib/hostcheck/{,secrets/} r,
               /var/lib/hostcheck/secrets/{,.partial-}seed{,@*} rw,
               /var/lib/hostcheck/{,.partial-}seed-digests.json* rw,
+              /run/hostcheck/seed-exposed rw,
               # Whether another image can still start.
               /var/lib/hostcheck/slots/state.json r,
               /efi/EFI/Linux/ r,

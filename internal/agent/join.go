@@ -62,10 +62,15 @@ func AwaitIdentity(ctx context.Context, path string, waits func()) (node.Identit
 
 // NewSession returns the agent's token: from the credential, or by a login with the node's certificate if node.hcl has an auth block.
 func NewSession(credentials, identity string, log *slog.Logger) *cluster.Session {
-	token, err := reference.ReadToken(credentials, node.CredentialToken)
-	if err != nil {
-		log.Warn("cannot read the agent's token: controls of stage member stay pending", "error", err)
+	readToken := func() reference.Secret {
+		token, err := reference.ReadToken(credentials, node.CredentialToken)
+		if err != nil {
+			log.Warn("cannot read the agent's token: controls of stage member stay pending", "error", err)
+		}
+		return token
 	}
+	_, unconfigured := ReadIdentity(identity)
+	token := readToken()
 	// The identity is read once, when configure has written it; until then there is no login.
 	var mu sync.Mutex
 	var known *node.Identity
@@ -78,10 +83,19 @@ func NewSession(credentials, identity string, log *slog.Logger) *cluster.Session
 				return nil
 			}
 			known = &id
+			if unconfigured != nil {
+				token = readToken() // Only configure provides a token that an admin has changed.
+			}
 		}
 		return known.Auth
 	}
-	return cluster.NewSession(token, login, certificateOf(credentials))
+	session := cluster.NewSession(token, login, certificateOf(credentials))
+	session.Given = func() reference.Secret {
+		mu.Lock()
+		defer mu.Unlock()
+		return token
+	}
+	return session
 }
 
 // certificateOf returns a function that reads the node's current certificate.

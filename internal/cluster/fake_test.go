@@ -363,7 +363,7 @@ func TestSession(t *testing.T) {
 	if f.count("auth/cert/login") != before {
 		t.Error("a login that failed is repeated at once")
 	}
-	if text := fmt.Sprintf("%v %+v", s, s.given); strings.Contains(text, "hvs.") {
+	if text := fmt.Sprintf("%v %+v", s, s.Given()); strings.Contains(text, "hvs.") {
 		t.Errorf("a token is printed: %s", text)
 	}
 	var none *Session

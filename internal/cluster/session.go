@@ -24,8 +24,9 @@ var ErrNoToken = errors.New("there is no agent token: neither the credential " +
 type Session struct {
 	// Now is the clock, which may be replaced before the first use.
 	Now func() time.Time
+	// Given returns the token of a node without a login. It may be replaced before the first use too.
+	Given func() reference.Secret
 
-	given       reference.Secret
 	auth        func() *node.Auth
 	certificate func() (*tls.Certificate, error)
 
@@ -59,12 +60,12 @@ func NewSession(given reference.Secret, login func() *node.Auth, certificate fun
 	if login == nil {
 		login = func() *node.Auth { return nil }
 	}
-	return &Session{Now: time.Now, given: given, auth: login, certificate: certificate}
+	return &Session{Now: time.Now, Given: func() reference.Secret { return given }, auth: login, certificate: certificate}
 }
 
 // Possible reports whether there is a token or a login.
 func (s *Session) Possible() bool {
-	return s != nil && (s.auth() != nil || len(s.given.Reveal()) > 0)
+	return s != nil && (s.auth() != nil || len(s.Given().Reveal()) > 0)
 }
 
 // LogsIn reports whether the token comes from a login, which needs a connection with the node's certificate.
@@ -86,7 +87,7 @@ func (s *Session) Reveal() []byte {
 // current is the token of the login, or the one that was given where there is no login.
 func (s *Session) current() reference.Secret {
 	if s.auth() == nil {
-		return s.given
+		return s.Given()
 	}
 	return s.token
 }

@@ -24,6 +24,8 @@ const (
 	KeptConfigPath = "/var/lib/hostcheck/kept-config.json"
 	// IgnoredConfigPath exists while the node cannot tell the file at KeptConfigPath from a planted one.
 	IgnoredConfigPath = "/run/hostcheck/kept-config-ignored"
+	// SeedExposedPath exists while the move of the seed's secrets to the encrypted store waits, or after it has failed.
+	SeedExposedPath = "/run/hostcheck/seed-exposed"
 )
 
 const (
@@ -45,6 +47,8 @@ func Notices(root string) []string {
 		{RecoveryModePath, "the server runs in recovery mode until it restarts"},
 		{KeptConfigPath, KeptNotice},
 		{IgnoredConfigPath, IgnoredNotice},
+		{SeedExposedPath, "secrets are still readable on the seed's partition: imagebuild node logs --unit " +
+			"strongroom-seed-move.service shows why, and the next start of the server tries to move them again"},
 	} {
 		if _, err := os.Lstat(filepath.Join(root, mark.path)); err == nil {
 			out = append(out, mark.notice)

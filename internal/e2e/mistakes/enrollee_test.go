@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/keyring"
@@ -98,7 +99,13 @@ func (n *enrollee) stored() []byte {
 
 // call requests an operation of the node's worker.
 func (n *enrollee) call(operation string, parameters, result any) error {
-	changer := &change.Node{Root: n.options.Root, Server: n.options.Server, Units: n, Limits: change.DefaultLimits, Joiner: n.joiner,
+	return n.callAs(operator.Operator, n, n.joiner, operation, parameters, result)
+}
+
+func (n *enrollee) callAs(role operator.Role, units change.Units, joiner func() (*cluster.Joiner, error),
+	operation string, parameters, result any) error {
+	changer := &change.Node{Root: n.options.Root, Server: n.options.Server, Units: units, Limits: change.DefaultLimits, Joiner: joiner,
+		Data:    func(context.Context, raftdata.Request) (raftdata.State, error) { return raftdata.State{}, nil },
 		Connect: func(context.Context, link.Endpoint) link.Link { return link.Link{} }}
 	w := worker.Worker{Name: "control", Handlers: changer.Handlers(), Log: n.options.Log,
 		Node: func() (operator.Node, error) { return operator.Node{}, nil }}
@@ -106,7 +113,7 @@ func (n *enrollee) call(operation string, parameters, result any) error {
 	defer ours.Close()
 	go w.Serve(n.t.Context(), theirs)
 	request := operator.Request{ID: "request", Parameters: must.Get(json.Marshal(parameters))}
-	order := operator.Order{Operation: operation, Client: operator.Client{Name: "test", Role: operator.Operator}, Request: request}
+	order := operator.Order{Operation: operation, Client: operator.Client{Name: "test", Role: role}, Request: request}
 	must.NoError(n.t, json.NewEncoder(ours).Encode(order))
 	events := json.NewDecoder(ours)
 	var event operator.Event

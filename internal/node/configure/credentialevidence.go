@@ -78,12 +78,7 @@ func (e examiner) checkChange(name string, c change) error {
 	if c.Voucher == nil {
 		return errors.New("it has neither an admin's signature nor an HMAC of this node")
 	}
-	cas, err := e.operators()
-	if err != nil {
-		return fmt.Errorf("%w: %w", errNoOperatorsCA, err)
-	}
-	signed := credential.Digest(e.clusterName(), name, c.Value)
-	return c.Voucher.Verify(voucher.Credential, signed, cas, e.revokedIn(e.found.Content))
+	return e.checkSigner(c.Voucher, voucher.Credential, credential.Digest(e.clusterName(), name, c.Value))
 }
 
 // following returns an examiner that also accepts the admins of the CAs that have succeeded the source's.

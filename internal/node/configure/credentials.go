@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -26,11 +27,32 @@ type selection struct {
 	doubts map[string]error
 }
 
+// doubtAbout returns why a change is not in use, or nil. The changes of a set are used together or not at all.
+func (s selection) doubtAbout(name string) error {
+	if _, isChanged := s.ByName[name]; !isChanged || s.doubts[name] != nil {
+		return s.doubts[name]
+	}
+	for _, other := range s.names() {
+		if doubt := s.doubts[other]; doubt != nil && credential.Together(name, other) {
+			return fmt.Errorf("it belongs with %s: %w", other, doubt)
+		}
+	}
+	return nil
+}
+
+// lost returns the names of the changes that the store has not returned.
+func (s selection) lost() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(s.doubts)), func(name string) bool {
+		_, isStored := s.ByName[name]
+		return isStored
+	})
+}
+
 // chooseCredentials publishes the changed credentials. It returns an examiner that knows the changed operators' CA.
 func (o Options) chooseCredentials(ctx context.Context, e examiner) (examiner, error) {
 	s := o.selectStored(ctx, e)
 	if o.trying() {
-		if err := o.tryCredentials(e, &s); err != nil {
+		if err := errors.Join(o.settleStored(e), o.tryCredentials(e, &s)); err != nil {
 			return e, err
 		}
 	}
@@ -38,10 +60,11 @@ func (o Options) chooseCredentials(ctx context.Context, e examiner) (examiner, e
 	values := credential.Values{}
 	for _, name := range seed.Credentials() {
 		c, isChanged := s.ByName[name]
-		switch doubt := s.doubts[name]; {
+		switch doubt := s.doubtAbout(name); {
 		case doubt != nil:
 			o.Log.ErrorContext(ctx, "a changed credential is not in use", "name", name, "reason", reasonOf(doubt))
 			state.Ignored = append(state.Ignored, name)
+			o.warnOfDoubt(name, doubt)
 			if o.waitsFor(doubt) {
 				values[name] = nil
 			}
@@ -156,7 +179,8 @@ func (o Options) checkCredentials(config *node.Config) error {
 		return nil
 	}
 	return hints.With(fmt.Errorf("cannot read or verify these credentials in the node's store: %s", strings.Join(missing, ", ")),
-		"if the encrypted partitions are locked, see docs/secure-boot.md; otherwise send the values with imagebuild node reload --credential")
+		"if the encrypted partitions are locked, see docs/secure-boot.md; otherwise send the values with imagebuild node reload "+
+			"--credential, and name those that the node no longer needs with --remove-credential")
 }
 
 func refersTo(config *node.Config, name string) bool {

@@ -268,3 +268,80 @@ func FuzzStoredCredentialsNeedEvidence(f *testing.F) {
 		}
 	})
 }
+
+func TestOutageOfTheOperatorsCALeavesAKeylessNodeItsCredentials(t *testing.T) {
+	m, admin := newKeyless(t)
+	m.change(signedBy(admin, "test", token("new")))
+	must.NoError(t, os.Remove(m.Root+"/etc/operators.crt"))
+	m.expectTokenAtBoot("new")
+
+	// A node does not become keyless by losing the store with its seed's keys.
+	put(t, m.Root, "run/hostcheck/seed.json", `{"secrets":{"withheld":["`+node.CredentialToken+`"]}}`)
+	if _, err := configure.Run(t.Context(), m.Options); err == nil {
+		t.Error("the CA on the unencrypted partition has vouched for a secret of the seed")
+	}
+	m.expectToken("")
+}
+
+func TestSentFileOutlastsTheReturnToTheSourcesOperators(t *testing.T) {
+	m, first := newKeyless(t)
+	second := m.newAdmin("etc/next.crt")
+	source := edit(keyless, `ca = "file:/etc/operators.crt"`, "")
+	m.provide(node.CredentialOperatorCA, read(t, m.Root, "etc/operators.crt"))
+	m.provide(node.CredentialConfig, source)
+	must.NoError(t, m.boot())
+	both := read(t, m.Root, "etc/operators.crt") + read(t, m.Root, "etc/next.crt")
+	m.change(signedBy(first, "test", setting(node.CredentialOperatorCA, both)))
+	sent := edit(source, "192.0.2.9", "198.51.100.66")
+	m.reload(sent, m.vouch(second, voucher.Sent, sent))
+	m.change(credential.Request{Restore: []string{node.CredentialOperatorCA}})
+	m.expectBootWith(sent)
+	m.expectBootWith(sent)
+}
+
+func TestReloadThatRevokesTheSignerOfACredentialSaysSo(t *testing.T) {
+	m, admin := newKeyless(t)
+	m.change(signedBy(admin, "test", token("new")))
+	m.provide(node.CredentialConfig, edit(keyless, "00:AB:cd", admin.Leaf.SerialNumber.Text(16)))
+	warnings := must.Get(m.send(nil, credential.Request{})).Warnings()
+	for _, said := range [][]string{warnings.IfAccepted, warnings.IfFailed} {
+		if !strings.Contains(fmt.Sprint(said), node.CredentialToken+": its signer's certificate is revoked") {
+			t.Errorf("got the warnings %q", said)
+		}
+	}
+}
+
+func TestCertificateIsNotUsedWithoutItsUnverifiedKey(t *testing.T) {
+	m := newWithToken(t)
+	cert, key := m.cluster.Issue(certtest.Today(), "node.example")
+	request := setting(node.CredentialKey, string(key))
+	request.Values[node.CredentialCert] = cert
+	m.change(request)
+	put(t, m.Root, storedCredentials, edit(read(t, m.Root, storedCredentials), base64.StdEncoding.EncodeToString(key), "YQ=="))
+	must.NoError(t, m.boot())
+	m.expectNotice(node.CredentialCert + ", " + node.CredentialKey)
+	m.expectRefusal(setting(node.CredentialCert, string(cert)), "belongs with "+node.CredentialKey)
+	m.change(request)
+}
+
+func TestChangeDoesNotHideTheLossOfAnother(t *testing.T) {
+	m := newWithToken(t)
+	m.change(token("new"))
+	put(t, m.Root, storedCredentials, "{")
+	must.NoError(t, m.boot())
+	other := setting(node.CredentialSnapshotToken, "other")
+	m.expectRefusal(other, "cannot read its changes of "+node.CredentialToken)
+	other.Restore = []string{node.CredentialToken}
+	m.change(other)
+	m.expectTokenAtBoot("source")
+}
+
+func TestCredentialOfAnUntidyRecordOutlastsTheNextReload(t *testing.T) {
+	m := newWithToken(t)
+	trial := must.Get(m.send(nil, token("new")))
+	must.NoError(t, os.MkdirAll(m.Root+credential.NamesPath, 0o700)) // It stands for a disk that has just become full.
+	must.NoError(t, trial.Accept())
+	must.NoError(t, os.Remove(m.Root+credential.NamesPath))
+	m.reload(widened, configure.Terms{})
+	m.expectTokenAtBoot("new")
+}

@@ -82,16 +82,20 @@ func (s storedChanges) write(root string) error {
 
 // save makes these the only changes that the node keeps.
 func (c changes) save(root string) error {
-	if len(c.ByName) == 0 {
-		if err := removeDurably(root, credential.NamesPath); err != nil {
-			return err
-		}
-		return keystore.Store{Root: root}.Remove(credentialsSecret)
-	}
-	if err := writeJSON(root, credential.NamesPath, c.names()); err != nil {
+	if err := c.saveNames(root); err != nil {
 		return err
 	}
+	if len(c.ByName) == 0 && len(c.Operators) == 0 { // A kept node.hcl may depend on the operators.
+		return keystore.Store{Root: root}.Remove(credentialsSecret)
+	}
 	return storedChanges{Current: c}.write(root)
+}
+
+func (c changes) saveNames(root string) error {
+	if len(c.ByName) == 0 {
+		return removeDurably(root, credential.NamesPath)
+	}
+	return writeJSON(root, credential.NamesPath, c.names())
 }
 
 // listedChanges returns the names that the store should contain.

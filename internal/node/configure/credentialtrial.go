@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
@@ -23,6 +24,8 @@ const (
 	outcomePath    = trialDirectory + "/outcome.json" // the [storedChanges] if the trial is accepted
 	beforePath     = trialDirectory + "/before.json"  // [publishedBefore]
 )
+
+const resendHint = "name each of them in the same command, with --credential or --restore-credential"
 
 // publishedBefore is what the return from a trial restores.
 type publishedBefore struct {
@@ -53,6 +56,25 @@ func (t *Trial) NewCredentials() (all, used []string) {
 	return recorded.Differing, recorded.Used
 }
 
+// settleStored completes the record of an earlier trial, whose credentials would otherwise end with its node.hcl.
+func (o Options) settleStored(e examiner) error {
+	stored, _ := readChanges(o.Root) // selectStored reports a record that cannot be read.
+	if stored.NextWith == "" {
+		return nil
+	}
+	return stored.with(o.digestOfNextBoot(e)).save(o.Root)
+}
+
+// warnOfDoubt tells the operator of a reload about a change that is not in use. The reload may be the cause.
+func (o Options) warnOfDoubt(name string, doubt error) {
+	if !o.trying() {
+		return
+	}
+	warning := fmt.Sprintf("the next boot would not use the changed %s: %s; send it again", name, reasonOf(doubt))
+	o.trial.Noted.IfAccepted = append(o.trial.Noted.IfAccepted, warning)
+	o.trial.Noted.IfFailed = append(o.trial.Noted.IfFailed, warning)
+}
+
 // tryCredentials applies the admin's request to s.
 func (o Options) tryCredentials(e examiner, s *selection) error {
 	if !o.trial.Credentials {
@@ -69,6 +91,9 @@ func (o Options) tryCredentials(e examiner, s *selection) error {
 	for _, name := range slices.Concat(request.Restore, request.Values.Names()) {
 		delete(s.ByName, name)
 		delete(s.doubts, name)
+	}
+	if lost := s.lost(); len(lost) > 0 { // A new record would end the notice about them.
+		return hints.With(fmt.Errorf("the node cannot read its changes of %s", strings.Join(lost, ", ")), resendHint)
 	}
 	for _, name := range request.Values.Names() {
 		value := request.Values[name]
@@ -87,6 +112,9 @@ func (o Options) tryCredentials(e examiner, s *selection) error {
 				"put the value into the node's source, or send it with a certificate that the source's node.hcl accepts")
 		}
 		s.ByName[name] = c
+		if why := s.doubtAbout(name); why != nil {
+			return hints.With(fmt.Errorf("the node would not use %s: %s", name, reasonOf(why)), resendHint)
+		}
 		if name == node.CredentialOperatorCA && !bytes.Equal(value, current.ByName[name].Value) {
 			s.Operators = append(s.Operators, c)
 		}

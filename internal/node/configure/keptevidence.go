@@ -73,18 +73,21 @@ func (e examiner) checkVoucher(k kept) error {
 	if err := e.checkCluster(signed); err != nil {
 		return err
 	}
-	verify := func(cas []byte) error {
-		return v.Verify(purpose, node.Digest(signed), cas, e.revokedIn(e.found.Content))
-	}
+	return e.checkSigner(v, purpose, node.Digest(signed))
+}
+
+// checkSigner verifies a voucher with the operators' CA.
+func (e examiner) checkSigner(v *voucher.Voucher, purpose voucher.Purpose, digest string) error {
+	verify := func(cas []byte) error { return v.Verify(purpose, digest, cas, e.revokedIn(e.found.Content)) }
 	cas, unreadable := e.operators()
 	if unreadable == nil {
 		return verify(cas)
 	}
-	// The operator's API now runs with the last good CA certificates, so their admins could send the file anyway. They
-	// are on the same partition, so a node that can make tags does not rely on them.
+	// The operator's API now runs with the last good CA certificates, so their admins could send a node.hcl anyway. They
+	// are on the same partition, so a node that has keys for tags, or should have, does not rely on them.
 	last, hasLast := e.lastOperator()
-	canTag := len(e.tags(k)) > 0
-	if hasLast && !canTag && verify([]byte(last.CA)) == nil {
+	hasKeys := len(e.tagsUnder(tagKeys, nil)) > 0 || len(e.sources().SeedSecrets().Withheld) > 0
+	if hasLast && !hasKeys && verify([]byte(last.CA)) == nil {
 		return nil
 	}
 	return fmt.Errorf("%w: %w", errNoOperatorsCA, unreadable)

@@ -177,6 +177,9 @@ func (o Options) choose(ctx context.Context, sources *source.Sources, zone func(
 	if err != nil {
 		return found, err
 	}
+	if o.trying() {
+		o.trial.Noted = Warnings{}
+	}
 	e, credentialsErr := o.chooseCredentials(ctx, o.examinerOf(ctx, found, zone))
 	k, unverified := o.keptInsteadOf(ctx, e)
 	ignores := unverified != nil
@@ -210,7 +213,6 @@ func (o Options) choose(ctx context.Context, sources *source.Sources, zone func(
 func (o Options) try(ctx context.Context, e examiner, k *kept, ignores bool) (source.Document, error) {
 	t, tried := o.trial, e.found
 	t.Source = node.Digest(e.found.Content)
-	t.Noted = Warnings{}
 	var sent *kept // what the node keeps if the trial is accepted
 	switch {
 	case t.Sent != nil:

@@ -5,13 +5,16 @@
 package credential
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node/voucher"
 )
 
@@ -55,6 +58,9 @@ func (r Request) Check(known []string) error {
 		if slices.Contains(r.Restore, name) {
 			return errors.New("the credential " + name + " is given twice")
 		}
+		if err := checkValue(name, value); err != nil {
+			return fmt.Errorf("invalid credential %s: %w", name, err)
+		}
 		size += len(value)
 	}
 	if size > MaxRequest {
@@ -63,15 +69,31 @@ func (r Request) Check(known []string) error {
 	return nil
 }
 
+// checkValue refuses the wrong file, which no trial notices if nothing uses the credential yet. A key in the place of a
+// certificate would also be kept on an unencrypted disk without consent.
+func checkValue(name string, value []byte) error {
+	if len(value) == 0 {
+		return nil
+	}
+	if decoded, err := text.UTF8(value); err == nil && len(bytes.TrimSpace(decoded)) == 0 {
+		return errors.New("the file is blank")
+	}
+	if !isCertificates(name) {
+		return nil
+	}
+	_, err := certificates.Parse(value)
+	return err
+}
+
 // Digest is what an admin signs. It names the cluster, because clusters may share their operators.
 func Digest(cluster, name string, value []byte) string {
 	return digest.Bytes(fmt.Appendf(nil, "%q %q %s", cluster, name, value))
 }
 
 // IsSecret reports whether a credential is anything but certificates or measurements.
-func IsSecret(name string) bool {
-	return !slices.Contains([]string{"crt", "ca", "measurements"}, lastPart(name))
-}
+func IsSecret(name string) bool { return !isCertificates(name) && lastPart(name) != "measurements" }
+
+func isCertificates(name string) bool { return lastPart(name) == "crt" || lastPart(name) == "ca" }
 
 // Together reports whether two credentials are the same, or only work as a set, like a certificate and its key.
 func Together(a, b string) bool { return setOf(a) == setOf(b) }

@@ -10,8 +10,8 @@ import (
 	"os"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/disk/volume"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/slot"
@@ -30,16 +30,19 @@ func (s *Sources) MoveSecrets(ctx context.Context) error {
 	if len(keys) == 0 || !store.Encrypted() || len(s.SeedSecrets().Exposed) == 0 {
 		return nil
 	}
-	if reason := s.reasonToWait(store); reason != nil {
-		s.Log.WarnContext(ctx, "the seed's secrets stay on its partition for now", "reason", reason)
-		return nil
-	}
 	files, err := s.readSeedPartition()
 	if err != nil {
 		return err
 	}
 	names := readableSecrets(files)
 	if len(names) == 0 {
+		return os.RemoveAll(s.path(node.SeedExposedPath))
+	}
+	if err := os.WriteFile(s.path(node.SeedExposedPath), nil, 0o644); err != nil {
+		s.Log.WarnContext(ctx, "cannot tell the node's status about the seed's secrets", "error", err)
+	}
+	if reason := s.reasonToWait(store); reason != nil {
+		s.Log.WarnContext(ctx, "the seed's secrets stay on its partition for now", "reason", reason)
 		return nil
 	}
 	signed, withheld, err := s.complete(files, keys)
@@ -56,7 +59,7 @@ func (s *Sources) MoveSecrets(ctx context.Context) error {
 		return fmt.Errorf("cannot overwrite the seed's secrets: %w", err)
 	}
 	s.Log.InfoContext(ctx, "the seed's secrets have moved to the encrypted store", "credentials", names)
-	return nil
+	return os.RemoveAll(s.path(node.SeedExposedPath))
 }
 
 // reasonToWait returns why a later boot could still need the whole seed, or nil.
@@ -83,10 +86,9 @@ func (s *Sources) readSeedPartition() (map[string][]byte, error) {
 // keepSecrets stores the secrets among files and their digests, and reads them back as the next boot will.
 func (s *Sources) keepSecrets(store keystore.Store, files map[string][]byte) error {
 	values := credential.Values{}
-	digests := map[string]string{}
-	for _, name := range readableSecrets(files) {
+	digests := digestsOf(files)
+	for name := range digests {
 		values[name] = files[name]
-		digests[name] = digest.Bytes(files[name])
 	}
 	content, err := json.Marshal(values)
 	if err != nil {

@@ -191,3 +191,31 @@ func FuzzDigestsNeverAdmitOtherContent(f *testing.F) {
 		}
 	})
 }
+
+func TestStoreVerifiesTheSeedWithoutTheDigests(t *testing.T) {
+	m := newRacked(t)
+	m.move()
+	for _, damaged := range []string{"", fmt.Sprintf(`{%q:%q}`, sealToken, digest.Bytes(nil))} {
+		m.put(MovedPath, []byte(damaged))
+		m.boot()
+	}
+}
+
+func TestStatusShowsSecretsThatHaveNotMoved(t *testing.T) {
+	for name, obstacle := range map[string]string{"it fails": keystore.Directory, "it waits": slotstate.ServerPath} {
+		m := newRacked(t)
+		expectNotice := func(want bool) {
+			t.Helper()
+			_ = m.MoveSecrets(t.Context()) // Other tests judge the error.
+			if got := node.Notices(m.Root); strings.Contains(fmt.Sprint(got), "still readable") != want {
+				t.Errorf("%s: got the notices %q", name, got)
+			}
+		}
+		m.put(obstacle, nil)
+		expectNotice(true)
+		must.NoError(t, os.Remove(m.path(obstacle)))
+		expectNotice(false)
+		m.put(slotstate.ServerPath, nil) // A later reason to wait does not matter.
+		expectNotice(false)
+	}
+}

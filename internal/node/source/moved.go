@@ -68,10 +68,13 @@ func (s *Sources) complete(files map[string][]byte, keys []crypto.PublicKey) (_ 
 		return files, nil, nil
 	}
 	moved := s.movedDigests()
+	stored := s.storedSecrets()
+	if seed.VerifyWith(files, moved, keys) != nil {
+		moved = digestsOf(stored) // One damaged file must not cost the node its network.
+	}
 	if err := seed.VerifyWith(files, moved, keys); err != nil {
 		return nil, nil, err
 	}
-	stored := s.storedSecrets()
 	signed := maps.Clone(files)
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		want, isMoved := moved[name]
@@ -85,6 +88,15 @@ func (s *Sources) complete(files map[string][]byte, keys []crypto.PublicKey) (_ 
 		}
 	}
 	return signed, withheld, nil
+}
+
+// digestsOf returns the digests of the secrets among files.
+func digestsOf(files map[string][]byte) map[string]string {
+	digests := map[string]string{}
+	for _, name := range readableSecrets(files) {
+		digests[name] = digest.Bytes(files[name])
+	}
+	return digests
 }
 
 // movedDigests accepts only digests of secrets, so that the file cannot hide node.hcl or a CA.

@@ -61,6 +61,9 @@ func (r Runner) offer(ctx context.Context, m Member, u Upgrade, write bool) Chan
 		c.Result.Summary = "already runs " + u.Image.Version
 	case slices.Contains(s.Notices, node.IgnoredNotice):
 		c.Err = operator.Errorf(operator.Refused, node.KeptRemedy, "the image's trial would fail, because the node cannot verify its kept node.hcl")
+	case s.Credentials != nil && len(s.Credentials.Ignored) > 0:
+		c.Err = operator.Errorf(operator.Refused, "send them again with imagebuild node reload --credential, or discard them with --restore-credential",
+			"the image's trial would fail, because the node cannot verify the changed credentials %q", s.Credentials.Ignored)
 	default:
 		var staged bool
 		if staged, c.Err = r.send(ctx, m, u, true); c.Err == nil && write && !staged {

@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
@@ -166,5 +167,22 @@ func TestCheckOfAnUpgradeLooksAtTheKeptNodeConfig(t *testing.T) {
 		if refuses != c.refuses || (err != nil) != c.refuses || strings.Contains(said, "reload --node-config") != c.warns {
 			t.Errorf("%s: got %v after %q", name, err, said)
 		}
+	}
+}
+
+func TestUpgradeRefusesANodeThatIgnoresACredential(t *testing.T) {
+	site := operatortest.NewSite(t)
+	n := site.Start("n", worker.Handlers{
+		operator.Stage: func(context.Context, *worker.Call) (any, error) { return messages.Staging{}, nil },
+	})
+	var u procedure.Upgrade
+	part := io.NewSectionReader(strings.NewReader("part"), 0, 4)
+	u.Image.Statement, u.Image.Manifest = []byte("statement"), []byte("manifest")
+	u.Image.Kernel, u.Image.Tree, u.Image.Root = part, part, part
+	survey := messages.Survey{Slots: &operator.Slots{Running: "old"}, Credentials: &credential.State{Ignored: []string{node.CredentialToken}}}
+	r := procedure.Runner{Progress: func(*client.Node, string) {}}
+	err := r.Check(t.Context(), procedure.Member{Node: site.Client(n, operator.Operator), Result: survey}, u).Err
+	if !strings.Contains(fmt.Sprint(err), node.CredentialToken) {
+		t.Errorf("got %v", err)
 	}
 }

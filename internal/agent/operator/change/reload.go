@@ -25,9 +25,10 @@ type reloading struct {
 	before baseline
 	trial  *configure.Trial
 
-	summary  string
-	warnings []string // for a reload that is kept
-	started  bool     // the server was stopped or started for the new node.hcl
+	summary          string
+	warnings         []string // for a reload that is kept
+	started          bool     // the server was stopped or started for the new node.hcl
+	helpersRestarted bool
 
 	newCredentials, usedCredentials []string // see [configure.Trial.NewCredentials]
 	triedFamilies                   []string // of the credentials that tryCredentials has used
@@ -163,6 +164,15 @@ func (r *reloading) updateHelpers(ctx context.Context) error {
 	if !r.changed() && !newCertificate && len(r.newCredentials) == 0 {
 		return nil
 	}
+	r.helpersRestarted = true
+	return r.restartHelpers(ctx)
+}
+
+// restoreHelpers restarts the other services if they have read the node.hcl or the credentials of the trial.
+func (r *reloading) restoreHelpers(ctx context.Context) error {
+	if !r.helpersRestarted {
+		return nil
+	}
 	return r.restartHelpers(ctx)
 }
 
@@ -210,7 +220,8 @@ func (r *reloading) fail(ctx context.Context, cause error) error {
 	return e
 }
 
-// revert ends the trial last. If a step fails, the next reload finds the trial, and restarts the server.
+// revert ends the trial once the server is as before. If an earlier step fails, the next reload finds the trial,
+// and restarts the server.
 func (r *reloading) revert(ctx context.Context) error {
 	return r.steps(
 		step{"record the return", r.trial.Revert},
@@ -218,6 +229,7 @@ func (r *reloading) revert(ctx context.Context) error {
 		step{"restore the server's certificate", func() error { return r.signal(ctx) }},
 		step{"restore the server's configuration", func() error { return r.restartAgain(ctx) }},
 		step{"end the trial", r.trial.End},
+		step{"restart the agent as before", func() error { return r.restoreHelpers(ctx) }},
 	)
 }
 
