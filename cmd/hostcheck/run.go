@@ -169,7 +169,7 @@ func (b baked) metadata(log *slog.Logger) *cloud.Machine {
 // thisNode reads the parameters from the host's baseline. If that fails, the gate keeps the server down anyway; the agent logs it and
 // serves on the default port, so that the reason can be read from outside.
 func thisNode(log *slog.Logger) baked {
-	own := baked{server: server.Products[0], apiPort: agent.DefaultAPIPort, agentPort: agent.DefaultPort}
+	own := baked{server: server.Products[0], apiPort: agent.DefaultAPIPort, agentPort: agent.DefaultPort, servesHolders: true}
 	h, err := host.Tree("/")
 	if err != nil {
 		log.Error("cannot open the host's files: using default ports", "error", err)

@@ -101,7 +101,7 @@ func (f *nodeSeedFlags) run(c *cobra.Command, name string) error {
 	if err := preflight.CheckCredentials(checked.Config, files, time.Now()); err != nil {
 		return fmt.Errorf("a node would refuse the credentials, so no seed was written: %w", err)
 	}
-	if err := checkFounder(c, checked, files); err != nil {
+	if err := checkFounder(c, image, checked, files); err != nil {
 		return err
 	}
 	for _, input := range append(inputs, name, f.key) {
@@ -142,8 +142,8 @@ func (f *nodeSeedFlags) run(c *cobra.Command, name string) error {
 
 // checkFounder applies the rules of the bootstrap. They stop only the seed of a node that cannot join, because any
 // other seed may be for a cluster that exists.
-func checkFounder(c *cobra.Command, checked preflight.Result, files map[string][]byte) error {
-	err := preflight.CheckFounder(checked.Config, files, time.Now())
+func checkFounder(c *cobra.Command, image preflight.Image, checked preflight.Result, files map[string][]byte) error {
+	err := preflight.CheckFounder(image, checked.Config, files, time.Now())
 	if err == nil {
 		return nil
 	}

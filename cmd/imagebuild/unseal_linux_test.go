@@ -151,6 +151,16 @@ func TestUnsealRequiresTheSameTPMAndSecureBoot(t *testing.T) {
 	s.alice.does("unseal --accept-changed --node first", "1 of 2")
 	s.alice.does("unseal", "1 of 2")
 
+	session := must.Get(client.Open(s.alice.context, ""))
+	u := holder.Unsealer{Holder: holder.New(session, holder.NewIdentity(s.alice.keyFile, nil), func(string) {})}
+	u.AcceptChanged = true
+	must.NoError(t, must.Get(u.Plan(t.Context()))[0].Err)
+	u.AcceptChanged = false // as during --wait
+	install(attesttest.New(t), "")
+	if must.Get(u.Plan(t.Context()))[0].Err == nil {
+		t.Error("accepting one change also accepts the next one")
+	}
+
 	install(own, "which fails")
 	s.alice.does("unseal --accept-changed --node first")
 	install(attesttest.New(t), "")
@@ -209,4 +219,8 @@ func TestWaitUnsealsOnlyKnownMachinesThatRestart(t *testing.T) {
 	s.config.Data = t.TempDir()
 	s.start()
 	s.bob.does("unseal --wait --dry-run", "new to you) when it joins")
+	s.change(func() { s.status.Cluster = "staging" })
+	if plan := s.bob.does("unseal --wait --dry-run"); strings.Contains(plan, "when it joins") {
+		t.Error("the plan confirms a machine of another cluster")
+	}
 }

@@ -208,9 +208,11 @@ func (r *run) initServer(ctx context.Context, seal string) (initResponse, error)
 
 // saveKeys encrypts the keys and the root token of the response, and saves them.
 func (r *run) saveKeys(response initResponse, seal string) error {
-	keys, kind := response.Recovery, keyshares.RecoveryKey
+	keys := response.Recovery
+	kind := keyshares.RecoveryKey
 	if shamir(seal) {
-		keys, kind = response.Keys, keyshares.UnsealKey
+		keys = response.Keys
+		kind = keyshares.UnsealKey
 	}
 	defer func() {
 		for _, k := range append(response.Keys, response.Recovery...) {

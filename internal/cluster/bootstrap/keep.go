@@ -3,6 +3,7 @@ package bootstrap
 import (
 	"context"
 	"errors"
+	"path/filepath"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -14,7 +15,7 @@ var errNoOperator = hints.With(errors.New("nobody could fetch the secret, becaus
 
 // send brings an envelope to its sink, and keeps it on the node if its owner is to fetch it there.
 func (r *run) send(ctx context.Context, secret node.BootstrapSecret, e Envelope, replace bool) error {
-	if r.Kept != "" && secret.CanBeFetched() {
+	if r.Kept != "" && secret.CanBeFetched() && !r.canReadFile(secret.Sink) {
 		if err := r.Kept.Put(e); err != nil {
 			return err
 		}
@@ -30,6 +31,11 @@ func (r *run) send(ctx context.Context, secret node.BootstrapSecret, e Envelope,
 	r.state.Delivered = slices.DeleteFunc(r.state.Delivered, func(d Delivery) bool { return d.What == e.What })
 	r.state.Delivered = append(r.state.Delivered, Delivery{e.What, secret.Sink.Name(), e.Recipient, r.now()})
 	return r.save()
+}
+
+// canReadFile reports whether a sink writes a file that people can get at without the operator's API.
+func (r *run) canReadFile(sink node.BootstrapSink) bool {
+	return sink.File() != "" && (r.IsVolume == nil || r.IsVolume(filepath.Dir(sink.File())))
 }
 
 // identifyStorage adds to the shares what tells them from those of another cluster with this name. They are usable

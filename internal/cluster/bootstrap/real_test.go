@@ -403,6 +403,7 @@ func survivesEachKill(t *testing.T, w *world) {
 	m.options.Identity.IssuesCertificates = true
 	m.options.Identity.IssuerNames = []string{"n1.nodes.example.net"}
 	m.options.Kept = keyshares.Kept(t.TempDir())
+	m.options.IsVolume = func(directory string) bool { return filepath.Base(directory) == "bob" }
 	points := m.runs("initialize: answered")
 	if len(points) < 20 {
 		t.Errorf("killed at %d points only: %q", len(points), points)
@@ -411,8 +412,8 @@ func survivesEachKill(t *testing.T, w *world) {
 
 	// The shares are those of this cluster: with two of them the key holders, and nobody with less, make a root token.
 	shares := []string{m.open(m.volume("alice"), 0), m.open(m.volume("bob"), 1), m.open(m.carol(), 2)}
-	if kept, err := m.options.Kept.List(); fmt.Sprint(kept) != "[the share of alice the share of bob the provisioner's token]" {
-		t.Errorf("the node keeps %v, %v; want each secret of a file sink once", kept, err)
+	if kept, err := m.options.Kept.List(); fmt.Sprint(kept) != "[the share of alice the provisioner's token]" {
+		t.Errorf("the node keeps %v, %v; want once each secret whose file is not on a volume", kept, err)
 	}
 	secret.add(shares...)
 	glassCert, glassKey := w.ca.Issue(certtest.Today(), "x.glass.example.net")

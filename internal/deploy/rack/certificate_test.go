@@ -76,7 +76,8 @@ func (s *issuingSite) newContext() {
 	}))
 	session := must.Get(client.Open(path, ""))
 	s.Use(session)
-	find, ask := s.Node, s.Ask
+	find := s.Node
+	ask := s.Ask
 	s.Node = func(string) (*client.Node, error) { return find(s.listener.Address) }
 	s.Ask = func(ctx context.Context, address string) (operator.NodeStatus, error) {
 		session.Close() // Each request needs a handshake, as after a reboot.

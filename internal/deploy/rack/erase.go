@@ -37,6 +37,9 @@ func (m *machine) erase(ctx context.Context, e Erasure) error {
 	if err := m.checkErasure(e); err != nil {
 		return err
 	}
+	if err := m.checkSharesWithoutAgent(ctx); err != nil {
+		return err
+	}
 	k, err := m.kitFor(ctx, e)
 	if err != nil {
 		return err

@@ -15,5 +15,5 @@ func (m *machine) checkFirstStart(files map[string][]byte) error {
 	if findsCluster {
 		return err
 	}
-	return errors.Join(err, preflight.CheckFounder(m.Config, files, time.Now()))
+	return errors.Join(err, preflight.CheckFounder(m.rack.Image, m.Config, files, time.Now()))
 }

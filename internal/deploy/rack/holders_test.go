@@ -1,11 +1,15 @@
 package rack
 
 import (
+	"context"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
 func TestEraseSparesAMachineWithUnfetchedShares(t *testing.T) {
@@ -15,5 +19,15 @@ func TestEraseSparesAMachineWithUnfetchedShares(t *testing.T) {
 	status.Shares.Outstanding = []operator.OutstandingShare{{Owner: "carol", Kind: keyshares.RecoveryKey}}
 	wantError(t, s.Erase(t.Context(), Erasure{Name: "m3", Confirm: yes}), "key shares of carol", "shares fetch")
 	status.Shares.Outstanding[0].Kind = keyshares.WrappingToken
+
+	status.Problems = []string{"agent: it does not answer"}
+	operators := operatortest.NewSite(t)
+	api := operators.Start("m3", worker.Handlers{operator.Shares: func(_ context.Context, call *worker.Call) (any, error) {
+		return struct{}{}, call.Item(keyshares.Envelope{Schema: keyshares.EnvelopeSchema, Cluster: "test", What: "share bob",
+			Kind: keyshares.UnsealKey, Ciphertext: "encrypted", Check: "digest"})
+	}})
+	s.Node = func(string) (*client.Node, error) { return operators.Client(api, operator.Admin), nil }
+	wantError(t, s.Erase(t.Context(), Erasure{Name: "m3", Confirm: yes}), "key shares of bob")
+	api.Stop()
 	must.NoError(t, s.Erase(t.Context(), Erasure{Name: "m3", Confirm: yes}))
 }

@@ -34,7 +34,7 @@ type Rack struct {
 	RootHash  string // of the image
 	// Ask requests the status of the node at an address. See [Rack.Use].
 	Ask func(ctx context.Context, address string) (operator.NodeStatus, error)
-	// Node returns the client of that node. Only machines whose issuer is their cluster depend on it.
+	// Node returns the client of that node. It serves for certificates and key shares.
 	Node func(address string) (*client.Node, error)
 	// Cluster connects to the cluster with a token. Only the removal of a member depends on it. It may be nil.
 	Cluster func() (quorum.API, error)

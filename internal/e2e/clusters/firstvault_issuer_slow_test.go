@@ -25,7 +25,8 @@ func TestFirstVaultNeedsNoKeyForItsNodes(t *testing.T) {
 	if !world.Enter(t) {
 		return
 	}
-	c, directory := newCluster(t, programs, "8200"), t.TempDir()
+	c := newCluster(t, programs, "8200")
+	directory := t.TempDir()
 	code := func(containing string) string {
 		return strings.ReplaceAll(docstest.Code(t, "../../../docs/first-vault.md", containing), "10.0.1.", world.Subnet)
 	}

@@ -83,7 +83,8 @@ func (n *enrollee) cutPower(random *rand.Rand, operation func() error) {
 }
 
 func (n *enrollee) installWrong(random *rand.Rand) {
-	request, today := n.request(), certtest.Today()
+	request := n.request()
+	today := certtest.Today()
 	with := func(change func(*x509.Certificate)) []byte { return n.root.SignRequest(request, today, change) }
 	type wrong struct {
 		chain []byte
@@ -102,7 +103,8 @@ func (n *enrollee) installWrong(random *rand.Rand) {
 		wrong{request, "chain: "},
 		wrong{bytes.Repeat(n.root.PEM, 100), "the maximum is"},
 	)
-	presented, stored := n.presented, n.stored()
+	presented := n.presented
+	stored := n.stored()
 	err := n.install(w.chain)
 	if err == nil || operator.ErrorOf(err).Code == operator.Failed || !strings.Contains(err.Error(), w.says) {
 		n.t.Fatalf("got %v, want a refusal with %q", err, w.says)

@@ -179,7 +179,8 @@ func (s *site) renewedSince(before []*x509.Certificate) error {
 // renew requires that all nodes renew without a restart.
 func (s *site) renew() {
 	s.t.Helper()
-	before, starts := s.presented(), s.starts()
+	before := s.presented()
+	starts := s.starts()
 	s.succeeds("certificate renew --all --yes")
 	must.NoError(s.t, s.renewedSince(before))
 	s.requireStarts(starts)

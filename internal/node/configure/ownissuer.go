@@ -58,9 +58,11 @@ func (o Options) clusterMaterial(ctx context.Context, reader reference.Reader, c
 	if kind == none {
 		return m, nil, c.waiting(errors.Join(problem, noFallback))
 	}
-	m.Cert, m.Key = pair.PEM(), pair.Key
+	m.Cert = pair.PEM()
+	m.Key = pair.Key
 	if kind == ofFallback {
-		m.From.Cert, m.From.Key = config.TLS.Fallback.Cert, config.TLS.Fallback.Key
+		m.From.Cert = config.TLS.Fallback.Cert
+		m.From.Key = config.TLS.Fallback.Key
 	}
 	notRenewed = c.describe(pair, kind, problem)
 	if o.trying() {

@@ -54,7 +54,8 @@ func newEnrollee(t *testing.T) *enrollee {
 	e.member = nodetest.NewIssuer(t, e.root)
 	credentials := nodetest.Credentials(e.root, ownIssuerConfig, "node.example", "unlisted.example")
 	e.Options, _, _ = machine(t, credentials)
-	e.Baked.APIPort, e.Baked.OperatorPort = e.member.Port, 9811
+	e.Baked.APIPort = e.member.Port
+	e.Baked.OperatorPort = 9811
 	e.Now = func() time.Time { return time.Now().AddDate(0, 0, e.day) }
 	must.NoError(t, os.MkdirAll(filepath.Dir(e.Root+node.MembersPath), 0o755))
 	put(t, e.Root, node.MembersPath, nodetest.IssuerAsMember)
@@ -122,7 +123,8 @@ func (e *enrollee) fails(err error, want string) {
 
 func TestClusterRenewsADueCertificateWithANewKey(t *testing.T) {
 	e := enrolled(t)
-	first, request := e.leaf(), e.enrolment().Request
+	first := e.leaf()
+	request := e.enrolment().Request
 	e.day = 19
 	e.member.Set(e.working())
 	must.NoError(t, e.renew())
@@ -291,7 +293,8 @@ func TestLockedStoreKeepsItsKeyAndADamagedOneBeginsAnew(t *testing.T) {
 	e := newEnrollee(t)
 	must.NoError(t, os.MkdirAll(filepath.Dir(e.Root+keystore.UnitPath), 0o755))
 	put(t, e.Root, keystore.UnitPath, "")
-	store, partition := keystore.Store{Root: e.Root}, t.TempDir()
+	store := keystore.Store{Root: e.Root}
+	partition := t.TempDir()
 	must.NoError(t, store.Unlock(partition))
 	e.fails(e.run(), "waits for a certificate")
 	file := must.Get(filepath.Glob(e.Root + keystore.Directory + "/tls*"))[0]

@@ -37,8 +37,10 @@ func summary(entries []Entry) string {
 }
 
 func TestTheCAThatIsNeededCounts(t *testing.T) {
-	old, next := certtest.NewCA(t, ending(20)), certtest.NewCA(t, ending(900))
-	middle, lapsed := next.Intermediate(ending(5)), next.Intermediate(ending(-3))
+	old := certtest.NewCA(t, ending(20))
+	next := certtest.NewCA(t, ending(900))
+	middle := next.Intermediate(ending(5))
+	lapsed := next.Intermediate(ending(-3))
 	leafOf := func(ca *certtest.CA) []byte {
 		cert, _ := ca.Issue(ending(100), "node.example")
 		return cert

@@ -80,9 +80,11 @@ const Day = 24 * time.Hour
 //
 // A short life shortens the notice. Whatever replaces such a thing usually does so when a third of its life is left.
 func (e Entry) Until(start, end time.Time) Entry {
-	warning, critical := 30*Day, 7*Day
+	warning := 30 * Day
+	critical := 7 * Day
 	if e.Kind == CA { // Its successor has to reach every client.
-		warning, critical = 90*Day, 14*Day
+		warning = 90 * Day
+		critical = 14 * Day
 	}
 	end = storable(end)
 	life := max(end.Sub(start), 0)

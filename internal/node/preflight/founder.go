@@ -7,15 +7,17 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/node/render"
 )
 
 // CheckFounder returns why a node with these credentials would refuse to initialise a new cluster. None of that matters
 // to a node that finds a cluster. It returns nil for a node that never initialises one.
-func CheckFounder(config *node.Config, files map[string][]byte, now time.Time) error {
+func CheckFounder(image Image, config *node.Config, files map[string][]byte, now time.Time) error {
 	if !mayInitialise(config.Bootstrap) {
 		return nil
 	}
-	n := Node{Config: config, Now: now, HasNoShell: true, ServesShares: config.Operator != nil}
+	n := image.node(config, render.Baked{}) // No rule of the bootstrap reads that.
+	n.Now = now
 	c := credentials{config, reference.Reader{Given: files}, now}
 	return errors.Join(n.Refuses(Bootstrap), c.checkLogin(context.Background()))
 }

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
@@ -81,6 +82,9 @@ func TestSharesThatNobodyCouldReachAreRefused(t *testing.T) {
 		if said := fmt.Sprint(c.got.Mistakes, c.got.Notices); c.got.Valid != c.valid || !strings.Contains(said, c.says) {
 			t.Errorf("case %d: valid is %v, with %s", i, c.got.Valid, said)
 		}
+	}
+	if err := preflight.CheckFounder(earlier, check(current, operator, ownDisk).Config, nil, time.Now()); !strings.Contains(fmt.Sprint(err), "own disk") {
+		t.Errorf("the seed of an earlier image: got %v", err)
 	}
 	for _, mounted := range []bool{false, true} {
 		n := preflight.Node{Config: check(current, "", volume).Config, HasNoShell: true, IsVolume: func(string) bool { return mounted }}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/image/measure"
+	"github.com/strongroom/strongroom/internal/operate/appraise"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
@@ -30,8 +31,8 @@ type Holder struct {
 	// Say gets sentences for the user, which may contain a node's text.
 	Say func(string)
 
-	accepted []string           // the keys of the nodes that AcceptChanged has applied to
-	opened   map[string]opening // by the whole envelope
+	accepted map[string]appraise.Machine // what AcceptChanged has applied to, by the key of the node
+	opened   map[string]opening          // by the whole envelope
 }
 
 // New returns a holder whose folder belongs to the session's context, so that no other context's nodes get its shares.
@@ -43,7 +44,8 @@ func New(session *client.Session, identity *Identity, say func(string)) *Holder 
 
 // Offline returns a holder who only reads a folder.
 func Offline(folder keyshares.Folder, identity *Identity, say func(string)) *Holder {
-	return &Holder{Folder: folder, Identity: identity, Say: say, opened: map[string]opening{}}
+	return &Holder{Folder: folder, Identity: identity, Say: say, opened: map[string]opening{},
+		accepted: map[string]appraise.Machine{}}
 }
 
 // Close overwrites the decrypted secrets, except for copies that libraries have made.

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
@@ -68,11 +67,13 @@ func (h *Holder) admit(ctx context.Context, n *client.Node) (*Recipient, error) 
 		err = known.check(r)
 	}
 	if h.AcceptChanged {
-		h.accepted = append(h.accepted, r.Key)
+		h.accepted[r.Key] = r.Machine
 	}
-	if err != nil && !slices.Contains(h.accepted, r.Key) {
+	accepted, wasAccepted := h.accepted[r.Key]
+	isAsAccepted := wasAccepted && accepted == r.Machine
+	if err != nil && !isAsAccepted {
 		return nil, hints.With(fmt.Errorf("the node gets no share, because its attestation has failed: %w", err),
-			"if you know why, and trust the machine, pass --accept-changed; unseal also requires --node "+r.Address)
+			"if you know why, and trust the machine, pass --accept-changed and no --attest; unseal also requires --node "+r.Address)
 	}
 	if err != nil {
 		h.say("%s is trusted although its attestation has failed: %s", r.Address, operator.ErrorOf(err).Message)

@@ -137,7 +137,9 @@ func (u *Unsealer) target(ctx context.Context, m member) *Target {
 		t.Err = hints.With(errors.New("the server has not begun to join the cluster yet"),
 			"it does so when another member is active: run the command again then, or pass --wait")
 		if u.Stays { // Its holder can confirm it now. A failure is reported when it asks for the share.
-			t.Recipient, _ = u.admit(ctx, t.Node)
+			if r, err := u.admit(ctx, t.Node); err == nil && u.checkName(r.Status.Cluster) == nil {
+				t.Recipient = r
+			}
 		}
 	default:
 		t.Err = hints.With(fmt.Errorf("the server cannot take a share in the state %q", state), "imagebuild node status shows why")

@@ -148,8 +148,11 @@ func TestCheckOfAnUpgradeLooksAtTheKeptNodeConfig(t *testing.T) {
 	})
 	var u procedure.Upgrade
 	part := io.NewSectionReader(strings.NewReader("part"), 0, 4)
-	u.Image.Statement, u.Image.Manifest = []byte("statement"), []byte("manifest")
-	u.Image.Kernel, u.Image.Tree, u.Image.Root = part, part, part
+	u.Image.Statement = []byte("statement")
+	u.Image.Manifest = []byte("manifest")
+	u.Image.Kernel = part
+	u.Image.Tree = part
+	u.Image.Root = part
 	for name, c := range map[string]struct {
 		survey         messages.Survey
 		refuses, warns bool

@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/node/preflight"
 )
 
 // LostShares in [Target.Tolerate] allows the destruction of a machine that keeps key shares.
@@ -35,8 +36,13 @@ func (t Target) SparesShares(ctx context.Context, api API, c Cluster) error {
 	if !ok || t.tolerates(LostShares) {
 		return nil
 	}
-	for _, m := range c.Order(t) {
-		if m.NodeID == "" {
+	order := c.Order(t)
+	if len(order) > 0 && !order[0].serves() { // The shares on other machines are no reason to keep a dead member.
+		order = order[:1]
+	}
+	for _, m := range order {
+		isEarlierRelease := len(m.Profile.Parameters) > 0 && !preflight.KnowsHolders(m.Profile.Parameters)
+		if m.NodeID == "" || isEarlierRelease {
 			continue
 		}
 		owners, err := agents.shareOwners(ctx, m.Host)

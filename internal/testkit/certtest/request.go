@@ -56,6 +56,7 @@ func (ca *CA) Redate(cert *x509.Certificate, valid Validity) *x509.Certificate {
 	template := *cert
 	template.SerialNumber = nil
 	template.SignatureAlgorithm = x509.UnknownSignatureAlgorithm // that of the CA's key
-	template.NotBefore, template.NotAfter = valid.From, valid.Until
+	template.NotBefore = valid.From
+	template.NotAfter = valid.Until
 	return Sign(ca.t, &template, ca.cert, cert.PublicKey, ca.key)
 }

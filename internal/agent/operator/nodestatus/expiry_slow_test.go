@@ -33,7 +33,8 @@ func TestStatusShowsDatesAndShares(t *testing.T) {
 	if !world.Enter(t) {
 		return
 	}
-	w, site := world.New(t), operatortest.NewSite(t)
+	w := world.New(t)
+	site := operatortest.NewSite(t)
 	image := w.NewImage(programs+"/hostcheck", os.Getenv(servertest.Variable()), map[string]string{"server_linking": "dynamic"})
 	// The timers' first runs are too late for a test.
 	for _, unit := range []string{"hostcheck-renew", "hostcheck-snapshot"} {
