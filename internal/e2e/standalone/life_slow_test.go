@@ -11,12 +11,15 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/proctest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
@@ -125,6 +128,12 @@ func (s *site) replaceCarol() {
 	s.alice.does("shares fetch", "Saved the share of alice")
 	s.dave.cannot("unseal --yes", "requires the older shares")
 	s.unseal(1, s.alice, s.bob)
+	// A member is ready some seconds before the active node sends it what it has missed.
+	data := raftdata.Directory{Path: absent.Path(servertest.Product().Data)}
+	eventually.True(s.t, "the member has caught up with the rekey", time.Minute, func() bool {
+		state, err := data.Do(raftdata.Request{Step: raftdata.ReadKeys})
+		return err == nil && state.Keys.Rekey != ""
+	})
 }
 
 func (s *site) startAfterExpiry() {
