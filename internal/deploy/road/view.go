@@ -1,0 +1,113 @@
+package road
+
+import (
+	"cmp"
+	"context"
+	"net"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/operate/client"
+)
+
+// View is the cluster at one moment.
+type View struct {
+	Location Location
+	// Session is nil if the location has no nodes.
+	Session *client.Session
+	// Nodes are those of the location, and the members that they name.
+	Nodes []Node
+}
+
+// Node is a machine that is a member, or is to become one.
+type Node struct {
+	*client.Node
+	Name string // of its machine, or else its host
+	// Status is nil if Err says why the node could not be asked.
+	Status *operator.NodeStatus
+	Err    error
+}
+
+// Observe asks all nodes for their status.
+func (r *Run) Observe(ctx context.Context) (View, error) {
+	location, err := r.Site.Locate(ctx, r)
+	if err != nil {
+		return View{}, err
+	}
+	v := View{Location: location}
+	if len(location.Nodes) == 0 {
+		return v, nil
+	}
+	v.Session, err = r.Access.Connect(r.Site.Cluster(), location)
+	if err != nil {
+		return View{}, err
+	}
+	defer v.Session.Close()
+	outcomes, err := v.Session.Members(ctx)
+	if err != nil {
+		return View{}, err
+	}
+	for _, o := range outcomes {
+		n := Node{Node: o.Node, Err: o.Err}
+		n.Name = cmp.Or(location.Names[n.Address], location.Names[n.Host()], n.Host())
+		if o.Err == nil {
+			n.Status = &o.Result
+		}
+		v.Nodes = append(v.Nodes, n)
+	}
+	return v, ctx.Err()
+}
+
+// Host returns the node's address without its port.
+func (n Node) Host() string {
+	host, _, _ := net.SplitHostPort(n.Address)
+	return host
+}
+
+// Answers reports whether the node has sent its status.
+func (n Node) Answers() bool { return n.Status != nil }
+
+// Serves reports whether the node's server is unsealed and knows an active node.
+func (n Node) Serves() bool { return n.Is(operator.ServerActive) || n.Is(operator.ServerStandby) }
+
+// Is reports whether the node's server is in a state, such as [operator.ServerActive].
+func (n Node) Is(state string) bool { return n.Answers() && n.Status.Server.State == state }
+
+// AwaitsHolders reports whether the node's server waits for key shares.
+func (n Node) AwaitsHolders() bool { return n.Answers() && n.Status.Server.Unseal != nil }
+
+// Serves reports whether any node serves.
+func (v View) Serves() bool { return slices.ContainsFunc(v.Nodes, Node.Serves) }
+
+// Select returns the nodes that match.
+func (v View) Select(matches func(Node) bool) []Node {
+	return slices.DeleteFunc(slices.Clone(v.Nodes), func(n Node) bool { return !matches(n) })
+}
+
+// Members returns the members as a leader has just confirmed them, or nil.
+func (v View) Members() []operator.Member {
+	for _, n := range v.Select(Node.Answers) {
+		if members := n.Status.Members; members != nil && members.Current {
+			return members.List
+		}
+	}
+	return nil
+}
+
+// Names returns the names of nodes.
+func Names(nodes []Node) []string {
+	var names []string
+	for _, n := range nodes {
+		names = append(names, n.Name)
+	}
+	return names
+}
+
+// Clients returns the clients of nodes.
+func Clients(nodes []Node) []*client.Node {
+	var clients []*client.Node
+	for _, n := range nodes {
+		clients = append(clients, n.Node)
+	}
+	return clients
+}
