@@ -10,12 +10,12 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "rewrite the table of docs/security-model.md")
+var update = flag.Bool("update", false, "rewrite the table of docs/concepts/security-model.md")
 
 // sandboxDocument shows the remaining points to who audits a node. The table between the marks is written
 // from the reasons that TestEveryRemainingExposureHasItsReason holds against systemd's own review.
 const (
-	sandboxDocument = "../docs/security-model.md"
+	sandboxDocument = "../docs/concepts/security-model.md"
 	tableBegins     = "<!-- begin: go test ./systemd -run TestSandboxDocument -update -->\n"
 	tableEnds       = "<!-- end -->\n"
 )

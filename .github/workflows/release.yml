@@ -1,4 +1,4 @@
-# Turns a tag vX.Y.Z into a draft release, if `make check` passes. "Publish a release" in docs/development.md lists the
+# Turns a tag vX.Y.Z into a draft release, if `make check` passes. "Publish a release" in docs/development/code.md lists the
 # repository and the secrets that this workflow needs.
 name: release
 

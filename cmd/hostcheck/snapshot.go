@@ -34,7 +34,7 @@ aborts a snapshot for which a step-down or a seal is waiting.
 
 systemd runs it about every 15 minutes, by hostcheck-snapshot.timer, and for imagebuild snapshot take.
 
-docs/backup.md documents the block, the permissions that it needs, and how to restore.`,
+docs/guides/backup.md documents the block, the permissions that it needs, and how to restore.`,
 		Example: `  hostcheck snapshot               # what hostcheck-snapshot.timer runs
   hostcheck snapshot --now         # take one now, for example before an upgrade`,
 		Args: cobra.NoArgs,

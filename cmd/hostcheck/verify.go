@@ -225,7 +225,7 @@ func loadBaseline(h host.Host, path string) (*baseline.Baseline, string, error) 
 	content, err := h.ReadFile(baseline.Path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, "", hints.With(fmt.Errorf("cannot read baseline: %w", errNoBaseline),
-			"this is not a Strongroom image; install a baseline at that path (docs/hosts.md), or name one with --baseline "+
+			"this is not a Strongroom image; install a baseline at that path (docs/guides/harden-host.md), or name one with --baseline "+
 				"if the command has that flag")
 	}
 	if err != nil {

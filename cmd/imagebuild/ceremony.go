@@ -23,7 +23,7 @@ func newRekeyCommand() *cobra.Command {
 present holders approve it, one after the other. Enough of the new holders then run approve too, which proves that they
 can decrypt their new shares. The old shares stay valid until then, whatever interrupts the rekey.
 
-Older backups still need the older shares. See docs/key-holders.md.`,
+Older backups still need the older shares. See docs/guides/key-holders.md.`,
 		Example: `  imagebuild rekey start --holder alice --holder bob --holder dave=dave.pub --login glass.pem
   imagebuild rekey approve`,
 	}
@@ -35,7 +35,7 @@ func newRootTokenCommand() *cobra.Command {
 		Use:   "generate-root",
 		Short: "Have the key holders generate a root token",
 		Long: `generate-root makes a root token for one person. An admin starts it, and enough key holders approve it, one after the
-other. The token then waits on the node, encrypted to that person. See docs/key-holders.md.`,
+other. The token then waits on the node, encrypted to that person. See docs/guides/key-holders.md.`,
 		Example: `  imagebuild generate-root start --for alice=alice.pub --login glass.pem
   imagebuild generate-root approve`,
 	}

@@ -16,7 +16,7 @@ func newCertificateCommand() *cobra.Command {
 		Use:   "certificate",
 		Short: "Make a cluster's CA, and sign the certificates of its nodes and people",
 		Long: `certificate keeps the root CA of a cluster in a directory. A node with the issuer "cluster" makes its own key, gets
-its first certificate from that CA, and then renews it in the cluster. See docs/certificates.md.`,
+its first certificate from that CA, and then renews it in the cluster. See docs/guides/certificates.md.`,
 		Example: `  imagebuild certificate create-ca ca --nodes vault.example.net
   imagebuild certificate sign ca`,
 		Args: noArguments,

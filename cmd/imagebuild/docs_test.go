@@ -15,7 +15,7 @@ import (
 
 // What the documentation shows works, and what it lists is whole.
 func TestExamplesOfTheCatalogue(t *testing.T) {
-	text, err := os.ReadFile("../../docs/controls.md")
+	text, err := os.ReadFile("../../docs/guides/controls.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,11 +29,11 @@ func TestExamplesOfTheCatalogue(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, example := range controls[1:] {
-		if _, err := catalogue.With(baseline.File{Name: "docs/controls.md", Content: []byte(example[1])}); err != nil {
+		if _, err := catalogue.With(baseline.File{Name: "docs/guides/controls.md", Content: []byte(example[1])}); err != nil {
 			t.Error(err)
 		}
 	}
-	if catalogue, err = catalogue.With(baseline.File{Name: "docs/controls.md", Content: []byte(controls[0][1])}); err != nil {
+	if catalogue, err = catalogue.With(baseline.File{Name: "docs/guides/controls.md", Content: []byte(controls[0][1])}); err != nil {
 		t.Fatal(err)
 	}
 	b, err := catalogue.Compile(control.Profile{
@@ -45,7 +45,7 @@ func TestExamplesOfTheCatalogue(t *testing.T) {
 	if _, ok := b.Find("acme-banner-shown"); !ok {
 		t.Error("the example of a site control is not in the baseline")
 	}
-	waivers, err := baseline.ParseWaivers("docs/controls.md", []byte(waived[1]))
+	waivers, err := baseline.ParseWaivers("docs/guides/controls.md", []byte(waived[1]))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,12 +54,12 @@ func TestExamplesOfTheCatalogue(t *testing.T) {
 	}
 	for _, kind := range baseline.ParameterTypes {
 		if !strings.Contains(string(text), "`"+kind.Name+"`") {
-			t.Errorf("docs/controls.md does not say what type %s is", kind.Name)
+			t.Errorf("docs/guides/controls.md does not say what type %s is", kind.Name)
 		}
 	}
 	for word := range server.Products[0].Variables() {
 		if !strings.Contains(string(text), "`"+word+"`") {
-			t.Errorf("docs/controls.md does not say ${%s}", word)
+			t.Errorf("docs/guides/controls.md does not say ${%s}", word)
 		}
 	}
 }

@@ -20,7 +20,7 @@ func newLabDrillCommand(where func() (string, error)) *cobra.Command {
 		Use:   "drill [NAME]",
 		Short: "Stage an emergency in the lab, to practise its runbook",
 		Long: `drill breaks the lab's cluster as the emergency NAME would, says what has happened, and names the procedure in
-docs/runbooks.md. Without NAME, it lists the drills. A drill needs a lab of at least three nodes.
+docs/guides/emergencies.md. Without NAME, it lists the drills. A drill needs a lab of at least three nodes.
 
 You get a directory with what an operator holds: certificates, a key share, and a context for "imagebuild node". Where
 the procedure needs your cloud or your CA, --do has the lab carry that step out.

@@ -22,7 +22,7 @@ func newNodeCACommand() *cobra.Command {
 		Use:   "ca",
 		Short: "Make the operators' CA, and issue certificates with it",
 		Long: `Nodes accept the certificates of a CA that is only for operators, and is not the cluster's CA. These commands are a
-minimal CA in a directory. docs/operating.md shows how to use another CA instead.`,
+minimal CA in a directory. docs/guides/operator-access.md shows how to use another CA instead.`,
 		Example: `  imagebuild node ca create operators`,
 		Args:    noArguments,
 		RunE:    func(c *cobra.Command, _ []string) error { return c.Help() },

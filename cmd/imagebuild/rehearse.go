@@ -53,7 +53,7 @@ metric. --format json prints the same document. The exit status is 1 if the arch
 rehearsal fails for any other reason, no result is saved.
 
 A restored server acts like the real one, and revokes leases in your real databases. Run this command where the network
-reaches only the seal's key; docs/restore.md has a systemd unit that does so. The temporary server and its storage are
+reaches only the seal's key; docs/guides/restore.md has a systemd unit that does so. The temporary server and its storage are
 removed at the end.`,
 		Example: `  imagebuild snapshot rehearse /srv/backup --identity key.txt --server /usr/bin/vault --config seal.hcl
   imagebuild snapshot rehearse prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt --server /usr/bin/vault \

@@ -41,7 +41,7 @@ the cluster's seal cannot decrypt it, or if a node reports too little free space
 
 The command connects with Vault's environment variables. Set VAULT_ADDR to a node or the load balancer, VAULT_TOKEN to a
 root token, and VAULT_CACERT if needed. It uses the same certificates to ask the agents for their free space.
-docs/restore.md describes the whole procedure.`,
+docs/guides/restore.md describes the whole procedure.`,
 		Example: `  imagebuild snapshot restore prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt
   imagebuild snapshot restore prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt \
       --replace-cluster 6f1c2a9e-5b7d-4c38-9e02-7d41a8c3b6f5`,
@@ -163,7 +163,7 @@ func (f *restoreFlags) options(archive string) (o restore.Options, err error) {
 			o.Agents.Password = reference.NewSecret(password)
 		}
 	}
-	const hint = "set VAULT_ADDR to the target, and VAULT_TOKEN to its root token: docs/restore.md"
+	const hint = "set VAULT_ADDR to the target, and VAULT_TOKEN to its root token: docs/guides/restore.md"
 	target, err := remote.ReadEnvironment(remote.Needs{Hint: hint})
 	if err != nil {
 		return o, err

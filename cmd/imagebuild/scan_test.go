@@ -49,7 +49,7 @@ func TestScanExitCodes(t *testing.T) {
 const releasedSBOMs = "../../internal/image/sbom/testdata/released/"
 
 func TestNightlyJobOfTheManualFailsOnlyIfItsUserCanAct(t *testing.T) {
-	page := string(must.Get(os.ReadFile("../../docs/vulnerabilities.md")))
+	page := string(must.Get(os.ReadFile("../../docs/guides/vulnerabilities.md")))
 	_, section, _ := strings.Cut(page, "## Scan every night")
 	_, command, _ := strings.Cut(section, "    imagebuild ")
 	command, _, _ = strings.Cut(command, "\n")

@@ -18,7 +18,7 @@ func newSnapshotCommand() *cobra.Command {
 		Short: "Take, list, verify and restore the backups of a cluster",
 		Long: `snapshot takes, lists, verifies and restores the backups of a cluster, and rehearses a restore. The backups are
 encrypted and the nodes do not have the private key, so verify and restore them where the key is, such as on an
-operator's machine. docs/backup.md and docs/restore.md describe the procedures.`,
+operator's machine. docs/guides/backup.md and docs/guides/restore.md describe the procedures.`,
 		Args:       cobra.NoArgs,
 		SuggestFor: []string{"backup"},
 		RunE:       func(c *cobra.Command, _ []string) error { return c.Help() },

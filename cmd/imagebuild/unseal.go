@@ -37,7 +37,7 @@ only if the context knows it, its data requires this share, its gate has passed,
 
 With --wait the command stays, and gives the share to each server that restarts. It does not unseal a server that
 somebody seals meanwhile. The exit status is 0 if every member is unsealed or has your share. The command requires the
-role holder. See docs/key-holders.md.`,
+role holder. See docs/guides/key-holders.md.`,
 		Example: `  imagebuild unseal
   imagebuild unseal --identity key.txt --wait --timeout 3h`,
 		Args: noShareArguments,

@@ -26,7 +26,7 @@ type material struct {
 
 // readMaterial reads the TLS material that configure writes and renews for the agent, or else that in the unit's credentials, which is
 // there even if configure has failed. Without a valid certificate the agent serves plain HTTP: the report contains no secret, and is
-// needed most on a node that is down. docs/node-config.md gives the reasons in full.
+// needed most on a node that is down. docs/reference/node-config.md gives the reasons in full.
 func readMaterial(credentials string, log *slog.Logger) material {
 	return readMaterialFrom(node.AgentTLS, credentials, log)
 }

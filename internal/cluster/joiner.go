@@ -135,7 +135,7 @@ type pass struct {
 // step does the work of a state and returns the next one.
 type step func(*Joiner, context.Context, *pass) (State, error)
 
-// steps is the state machine. docs/cluster.md draws it.
+// steps is the state machine. docs/concepts/membership.md draws it.
 var steps = map[State]step{
 	Gate:    (*Joiner).gate,
 	API:     (*Joiner).api,

@@ -174,7 +174,7 @@ func (s *Session) tryLogin(ctx context.Context, client *vault.Client, auth node.
 	if err != nil {
 		s.wait = s.retryAt(err, loginInterval)
 		return hints.With(fmt.Errorf("cannot log in by certificate at auth/%s as %s: %s", mount, auth.Role, vault.Reason(err)),
-			"the role has to exist, with the CA and the names of this node's certificate: docs/cluster.md")
+			"the role has to exist, with the CA and the names of this node's certificate: docs/guides/members.md")
 	}
 	if response.Auth.Token == "" {
 		return fmt.Errorf("cannot log in by certificate at auth/%s: the response has no token", mount)

@@ -79,7 +79,7 @@ func TestLinks(t *testing.T) {
 func TestSnippets(t *testing.T) {
 	parsed := map[string]int{}
 	for _, p := range docstest.Pages(t, "../..") {
-		if strings.HasPrefix(p.Name, "docs/reference/") {
+		if p.IsHelp() {
 			continue // calls of the program's own examples, which its help is held to
 		}
 		for _, b := range p.Blocks() {

@@ -20,7 +20,7 @@ import (
 const module = "github.com/strongroom/strongroom/"
 
 // layers are the folders below internal/, from the top down. A package may import its own layer and those
-// below it, so that whoever changes one only has to think of those above. docs/development.md has the picture.
+// below it, so that whoever changes one only has to think of those above. docs/development/code.md has the picture.
 var layers = []string{"e2e", "testkit", "plugin", "lab", "deploy", "operate", "image", "agent", "cluster", "node", "cloud", "catalogue", "vault", "base"}
 
 // layer is the place of a package in that list. Programs and tools stand above all (-1); the catalogue's own data,

@@ -40,7 +40,7 @@ func TestProgramsLinkNoCodeForTests(t *testing.T) {
 }
 
 // acceptedImporters are the only packages in hostcheck that may import these parts of Go's library. The manual repeats
-// the list in docs/development.md.
+// the list in docs/development/code.md.
 var acceptedImporters = map[string][]string{
 	"os/exec":       {"github.com/godbus/dbus/v5", "github.com/hashicorp/go-sockaddr", "golang.org/x/sys/execabs"},
 	"text/template": {"github.com/spf13/cobra", "github.com/xeipuuv/gojsonschema"},
@@ -64,7 +64,7 @@ func TestOnlyAcceptedLibrariesBringExecAndTemplatesIntoHostcheck(t *testing.T) {
 	}
 }
 
-// budgets limit the size of the programs. "The size of imagebuild" in docs/decisions.md explains what makes them jump.
+// budgets limit the size of the programs. "The size of imagebuild" in docs/development/decisions.md explains what makes them jump.
 var budgets = []struct {
 	program   string
 	megabytes int64

@@ -26,14 +26,14 @@ func namesIn(s hclfile.Schema) []string {
 
 // The manual names every key, label and credential, and its complete examples are valid.
 func TestManualCoversTheSchema(t *testing.T) {
-	content, err := os.ReadFile("../../docs/node-config.md")
+	content, err := os.ReadFile("../../docs/reference/node-config.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	text := string(content)
 	for _, name := range slices.Concat(namesIn(wholeSchema()), CredentialNames, SnapshotCredentialNames) {
 		if !strings.Contains(text, "`"+name+"`") && !strings.Contains(text, `"`+name+`"`) {
-			t.Errorf("docs/node-config.md does not name `%s`", name)
+			t.Errorf("docs/reference/node-config.md does not name `%s`", name)
 		}
 	}
 	examples := strings.Split(text, "```hcl\ncluster {")[1:]

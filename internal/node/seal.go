@@ -52,7 +52,7 @@ func ChooseSeal(seals []Seal, blocks []*hclfile.Block) Seal {
 		case s.Disabled:
 			disabled = s
 		case enabled != nil:
-			at.Fail(at.Start(), "to change the seal, set disabled = true in the old block (docs/seals.md)",
+			at.Fail(at.Start(), "to change the seal, set disabled = true in the old block (docs/guides/seals.md)",
 				"duplicate seal block")
 		default:
 			enabled = s

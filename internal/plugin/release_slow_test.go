@@ -66,12 +66,12 @@ func TestRelease(t *testing.T) {
 	shell("test -s node/manifest.json")
 }
 
-// docs/packer.md, without this project's files: install the plugin from its zip, copy the first template of the page, bake.
+// docs/guides/packer.md, without this project's files: install the plugin from its zip, copy the first template of the page, bake.
 func TestBakeFromRelease(t *testing.T) {
 	dist, dir := makeRelease(t), t.TempDir()
 	var template string
 	for _, p := range docstest.Pages(t, "../..") {
-		if p.Name != "docs/packer.md" {
+		if p.Name != "docs/guides/packer.md" {
 			continue
 		}
 		for _, b := range p.Blocks() {

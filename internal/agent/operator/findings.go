@@ -69,7 +69,7 @@ func (s NodeStatus) Findings(now time.Time) []string {
 func (u UnsealStatus) finding() string {
 	remedy := "key holders give theirs with `imagebuild unseal`"
 	if u.Migration {
-		remedy = "its seal is being changed, see docs/seals.md"
+		remedy = "its seal is being changed, see docs/guides/seals.md"
 	}
 	return fmt.Sprintf("the server is sealed, and has %d of %d shares: %s", u.Progress, u.Required, remedy)
 }
@@ -79,7 +79,7 @@ func (s SharesStatus) findings() (out []string) {
 		out = append(out, fmt.Sprintf("%s (%s) has not been fetched", o.Description, o.ID))
 	}
 	if len(out) > 0 {
-		out = append(out, "keep this node until each owner has run `imagebuild shares fetch`: docs/key-holders.md")
+		out = append(out, "keep this node until each owner has run `imagebuild shares fetch`: docs/guides/key-holders.md")
 	}
 	for _, c := range s.Ceremonies {
 		out = append(out, fmt.Sprintf("a %s is in the stage %s, with %d of %d shares: see `imagebuild %[1]s status`",

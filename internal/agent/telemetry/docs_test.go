@@ -22,7 +22,7 @@ func documentation(t *testing.T, page string) string {
 
 // Every family on the page is in the documentation, and every one that is documented is on the page.
 func TestMetricsAreDocumented(t *testing.T) {
-	page, text := get(everything().Handler(says(anActive), nil, quiet), "GET", "/metrics").Body.String(), documentation(t, "monitoring.md")
+	page, text := get(everything().Handler(says(anActive), nil, quiet), "GET", "/metrics").Body.String(), documentation(t, "guides/monitoring.md")
 	shown := map[string]bool{}
 	for line := range strings.Lines(page) {
 		if name, ok := strings.CutPrefix(line, "# TYPE hostcheck_"); ok {
@@ -40,7 +40,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 			}
 		}
 	}
-	logs := documentation(t, "logs.md")
+	logs := documentation(t, "guides/logs.md")
 	for _, id := range []string{telemetry.MessageControl, telemetry.MessageVerdict, telemetry.MessageJoin, telemetry.MessageRoot, telemetry.MessageRetire} {
 		if !strings.Contains(logs, id) {
 			t.Errorf("message id %s is not documented", id)
@@ -55,7 +55,7 @@ func TestPrometheusExamples(t *testing.T) {
 		t.Skip("needs Debian's package prometheus (make deps)")
 	}
 	checked := 0
-	for i, block := range strings.Split(documentation(t, "monitoring.md"), "```") {
+	for i, block := range strings.Split(documentation(t, "guides/monitoring.md"), "```") {
 		block, ok := strings.CutPrefix(block, "yaml\n")
 		if i%2 == 0 || !ok {
 			continue
@@ -88,7 +88,7 @@ func TestPrometheusRules(t *testing.T) {
 		}
 		return string(text)
 	}
-	rules, tests, text := read("strongroom.rules.yml"), read("strongroom.rules.test.yml"), documentation(t, "monitoring.md")
+	rules, tests, text := read("strongroom.rules.yml"), read("strongroom.rules.test.yml"), documentation(t, "guides/monitoring.md")
 	for _, match := range regexp.MustCompile(`(?m)- (?:alert|record): (\S+)$`).FindAllStringSubmatch(rules, -1) {
 		if !strings.Contains(tests, match[1]) {
 			t.Errorf("%s has no test", match[1])

@@ -149,14 +149,14 @@ func expectFailures(t *testing.T, r *check.Report, ids ...string) {
 // agentPolicy is the policy that the documentation tells operators to write.
 func agentPolicy(t *testing.T) string {
 	t.Helper()
-	doc, err := os.ReadFile("../../../docs/node-config.md")
+	doc, err := os.ReadFile("../../../docs/reference/node-config.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, rest, found := strings.Cut(string(doc), "```hcl\n# strongroom-agent:")
 	policy, _, closed := strings.Cut(rest, "```")
 	if !found || !closed {
-		t.Fatal("docs/node-config.md has no policy for the agent")
+		t.Fatal("docs/reference/node-config.md has no policy for the agent")
 	}
 	return "# " + policy
 }
@@ -279,7 +279,7 @@ func TestRealServerAsAMember(t *testing.T) {
 		t.Errorf("a token that is refused:\n%s", said)
 	}
 
-	// The policy is enough to keep the token alive, and not for more than what docs/node-config.md says.
+	// The policy is enough to keep the token alive, and not for more than what docs/reference/node-config.md says.
 	s.client.SetToken(agent)
 	renewed, err := s.client.Auth().Token().RenewSelf(0)
 	if err != nil || renewed.Auth.LeaseDuration != 3600 {

@@ -18,7 +18,7 @@ const maxMetrics = 16 << 20
 // fault. The page is read as it comes; more than 16 MiB of it, or more than 5 s, is an error.
 func (a *API) Metrics(ctx context.Context) (io.ReadCloser, error) {
 	if !a.HasToken() {
-		return nil, errors.New("there is no agent token: see docs/monitoring.md")
+		return nil, errors.New("there is no agent token: see docs/guides/monitoring.md")
 	}
 	ctx, cancel := context.WithTimeout(ctx, apiTimeout)
 	page, err := a.client.Open(ctx, vault.Request{Path: "sys/metrics?format=prometheus", Token: a.secret(),

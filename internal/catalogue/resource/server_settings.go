@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/vault/config"
 )
 
-// ServerSettings checks one topic of the server's configuration against the table of docs/server-settings.md, in every
+// ServerSettings checks one topic of the server's configuration against the table of docs/reference/server-settings.md, in every
 // listener. It fails for a setting that is unsafe, unknown or out of bounds, and reports each setting that differs from
 // the node's defaults. The configuration is written at boot, so nothing is rendered, and images are not checked.
 type ServerSettings struct {

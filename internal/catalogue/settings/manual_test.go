@@ -11,10 +11,10 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 )
 
-var update = flag.Bool("update", false, "write the tables of docs/server-settings.md")
+var update = flag.Bool("update", false, "write the tables of docs/reference/server-settings.md")
 
 const (
-	page   = "../../../docs/server-settings.md"
+	page   = "../../../docs/reference/server-settings.md"
 	marker = "<!-- The rest is generated from internal/catalogue/settings/table.go by `make generate`. -->\n"
 )
 
@@ -28,7 +28,7 @@ func TestManualListsTheTable(t *testing.T) {
 	if *update {
 		err = os.WriteFile(page, []byte(guide+marker+want), 0o644)
 	} else if tables != want {
-		t.Error("docs/server-settings.md differs from the table: run make generate")
+		t.Error("docs/reference/server-settings.md differs from the table: run make generate")
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -43,7 +43,7 @@ func (s *Bucket) Name() string { return s.SinkName }
 
 // storeError describes an error of the SDK.
 func storeError(err error) error {
-	denied := "grant the role or the access key the permissions in docs/backup.md"
+	denied := "grant the role or the access key the permissions in docs/guides/backup.md"
 	var response smithy.APIError
 	if errors.As(err, &response) {
 		switch response.ErrorCode() {

@@ -141,7 +141,7 @@ func (c *checker) locally(r *firstcontact.Report, check func(*firstcontact.Repor
 
 func (c *checker) checkComputer(r *firstcontact.Report, machines []*machine) {
 	if err := c.site.NodesErr; err != nil {
-		r.Fails("context", err, "add a context, as docs/rack.md shows")
+		r.Fails("context", err, "add a context, as docs/guides/rack-commands.md shows")
 	}
 	if err := c.site.ImageErr; err != nil {
 		r.Fails("image and node.hcl", err, bakeHint)

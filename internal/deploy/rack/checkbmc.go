@@ -155,7 +155,7 @@ func (c *checker) checkSecureBoot(ctx context.Context, r *firstcontact.Report, m
 		r.Works(check, "it is off, so the firmware starts any installer")
 		return
 	case !signed:
-		r.Fails(check, errors.New("it is on, and there is no signed image"), "sign the image, as docs/secure-boot.md describes")
+		r.Fails(check, errors.New("it is on, and there is no signed image"), "sign the image, as docs/guides/secure-boot.md describes")
 		return
 	}
 	switch admission, err := bmc.Admits(ctx, c.certificate); {

@@ -280,7 +280,7 @@ func (d *departure) retry(ctx context.Context, rule func(quorum.State) error, at
 			return nil
 		}
 		if quorum.NoAccess(err) {
-			return hints.With(err, "use a token with the policy of a rollout, which docs/upgrades.md shows")
+			return hints.With(err, "use a token with the policy of a rollout, which docs/guides/upgrades.md shows")
 		}
 	}
 	return err

@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/vm"
 )
 
-// softHSMControls tell the library where its configuration is, as docs/hsm.md does.
+// softHSMControls tell the library where its configuration is, as docs/guides/hsm.md does.
 const softHSMControls = `family: site
 controls:
   - id: site-hsm-environment

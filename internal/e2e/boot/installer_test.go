@@ -140,7 +140,7 @@ func serveMirror(t *testing.T, segment *network.Network) *mirror {
 //go:embed testdata/installer.sh
 var installerScript string
 
-// netbootInstaller has the kernel of the Debian installer, and its initrd with the preseed added as in docs/metal.md.
+// netbootInstaller has the kernel of the Debian installer, and its initrd with the preseed added as in docs/reference/metal.md.
 func netbootInstaller(t *testing.T, preseed string) vm.Kernel {
 	t.Helper()
 	work := t.TempDir()

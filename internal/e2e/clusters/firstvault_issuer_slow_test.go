@@ -28,7 +28,7 @@ func TestFirstVaultNeedsNoKeyForItsNodes(t *testing.T) {
 	c := newCluster(t, programs, "8200")
 	directory := t.TempDir()
 	code := func(containing string) string {
-		return strings.ReplaceAll(docstest.Code(t, "../../../docs/first-vault.md", containing), "10.0.1.", world.Subnet)
+		return strings.ReplaceAll(docstest.Code(t, "../../../docs/guides/first-vault.md", containing), "10.0.1.", world.Subnet)
 	}
 	follow := func(commands string) {
 		const prelude = `set -e; cd "$1"; export HOME="$1" STRONGROOM_CONTEXT_FILE="$1/contexts.yaml"; programs=$2 server=$3

@@ -24,7 +24,9 @@ func TestFirstVaultBecomesItsOwnIssuer(t *testing.T) {
 		return
 	}
 	c, directory := newCluster(t, programs, "8200"), t.TempDir()
-	code := func(containing string) string { return docstest.Code(t, "../../../docs/first-vault.md", containing) }
+	code := func(containing string) string {
+		return docstest.Code(t, "../../../docs/guides/first-vault.md", containing)
+	}
 	token := ""
 	follow := func(blocks ...string) {
 		script := `set -e; cd "$1"; export HOME="$1" VAULT_TOKEN="$2" VAULT_ADDR="$3" VAULT_CACERT=ca.pem

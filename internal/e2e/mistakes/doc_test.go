@@ -2,5 +2,5 @@
 //
 // A seed draws a story: the state of a cluster, a command of imagebuild node, and one mistake. The same stories run on
 // two kinds of site. In the model, only the servers, systemd and the network are simulated, so that thousands of seeds
-// take seconds. The containers have real servers. docs/testing.md describes what is checked.
+// take seconds. The containers have real servers. docs/development/testing.md describes what is checked.
 package mistakes

@@ -196,7 +196,7 @@ func TestAWSClusterSurvivesChangesUntilItIsTornDown(t *testing.T) {
 	a.set(append(changes, `iam_path = "/vault/"`)...)
 	a.expectRefusal("plan")
 
-	// The steps of "Tear a cluster down" in docs/cloud.md, with what a cluster leaves behind.
+	// The steps of "Tear a cluster down" in docs/guides/terraform.md, with what a cluster leaves behind.
 	a.backUp()
 	// The tags come last, because moto reports those of a launch template wrongly, and no later plan would be empty.
 	a.set(append(changes, `force_destroy = true`, `tags = { state = "retired" }`)...)

@@ -84,7 +84,7 @@ func TestManualUsesOnlyWhatTheExamplesDeclare(t *testing.T) {
 			}
 		}
 	}
-	check("docs/cloud.md", clouds...)
+	check("docs/guides/terraform.md", clouds...)
 	for _, cloud := range clouds {
 		check("modules/"+cloud+"/README.md", cloud)
 	}

@@ -51,7 +51,7 @@ join {
 }
 `
 
-// migration follows docs/seals.md on three nodes.
+// migration follows docs/guides/seals.md on three nodes.
 type migration struct {
 	*cluster
 	nodes   map[string]*world.Node

@@ -1,4 +1,4 @@
-// Package drill stages the emergencies of docs/runbooks.md in a cluster that exists for practice, and checks that the
+// Package drill stages the emergencies of docs/guides/emergencies.md in a cluster that exists for practice, and checks that the
 // cluster is whole afterwards. The same drills run in the lab's virtual machines and in the tests of that page.
 package drill
 
@@ -105,7 +105,7 @@ func Find(name string) (Drill, error) {
 }
 
 // Procedure names the section of the manual.
-func (d Drill) Procedure() string { return "docs/runbooks.md#" + d.Name }
+func (d Drill) Procedure() string { return "docs/guides/emergencies.md#" + d.Name }
 
 // each calls do for some nodes, with their number from 0.
 func each(names []string, do func(i int, name string) error) error {

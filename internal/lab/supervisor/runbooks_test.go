@@ -36,7 +36,7 @@ var labStep = regexp.MustCompile("`(imagebuild lab drill --do [a-z-]+)`")
 // procedures reads the sections of the page, by their anchors.
 func procedures(t *testing.T) map[string][]step {
 	all := map[string][]step{}
-	for _, section := range strings.Split(string(must.Get(os.ReadFile("../../../docs/runbooks.md"))), "\n## ")[1:] {
+	for _, section := range strings.Split(string(must.Get(os.ReadFile("../../../docs/guides/emergencies.md"))), "\n## ")[1:] {
 		var steps []step
 		for _, b := range (docstest.Page{Text: section}).Blocks() {
 			switch b.Language {

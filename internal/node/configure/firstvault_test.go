@@ -24,7 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
-const firstVault = "../../../docs/first-vault.md"
+const firstVault = "../../../docs/guides/first-vault.md"
 
 // cloudTools stand in for the clouds' command line tools: each copies the file that it is given to the file "stored".
 const cloudTools = `

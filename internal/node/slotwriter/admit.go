@@ -52,7 +52,7 @@ const (
 	forbiddenPath = "/sys/firmware/efi/efivars/dbx-d719b2cb-3d3a-4596-a3bc-dad00e67656f"
 )
 
-const replaceHint = "replace the node instead (docs/upgrades.md)"
+const replaceHint = "replace the node instead (docs/guides/upgrades.md)"
 
 // ErrOneSlot is the answer of a node whose image was baked without slots.
 var ErrOneSlot = hints.With(errors.New("this node has one slot, so it cannot be upgraded in place"),

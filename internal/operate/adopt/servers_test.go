@@ -154,10 +154,10 @@ func (r readOnly) RoundTrip(request *http.Request) (*http.Response, error) {
 	return r.transport.RoundTrip(request)
 }
 
-// pageBlock returns the code in a section of docs/move.md that contains a text, from its first line.
+// pageBlock returns the code in a section of docs/guides/move.md that contains a text, from its first line.
 func pageBlock(t *testing.T, section, containing string) string {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/move.md")
+	page, err := os.ReadFile("../../../docs/guides/move.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -168,6 +168,6 @@ func pageBlock(t *testing.T, section, containing string) string {
 			return code
 		}
 	}
-	t.Fatalf("the section %q of docs/move.md has no code with %q", section, containing)
+	t.Fatalf("the section %q of docs/guides/move.md has no code with %q", section, containing)
 	return ""
 }

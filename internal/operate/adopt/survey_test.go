@@ -249,7 +249,7 @@ func TestOnlyConfigurationIsRead(t *testing.T) {
 			}
 			atAnyPath := strings.HasPrefix(kind, "auth/") && strings.Contains(policy, policyRule("auth/+/"+rule))
 			if rule != "" && !atAnyPath && !strings.Contains(policy, policyRule(kind+"/"+rule)) {
-				t.Errorf("the policy in docs/move.md lacks %s", policyRule(kind+"/"+rule))
+				t.Errorf("the policy in docs/guides/move.md lacks %s", policyRule(kind+"/"+rule))
 			}
 		}
 	}

@@ -113,7 +113,7 @@ func (p *planner) renderNode() {
 		p.node.key("seal").ask("Replace this line by the block of a seal that nodes support.", "transit")
 	}
 	var r rendering
-	r.line(p.node, "# Written by imagebuild adopt. docs/node-config.md describes the keys, and docs/move.md the next steps.")
+	r.line(p.node, "# Written by imagebuild adopt. docs/reference/node-config.md describes the keys, and docs/guides/move.md the next steps.")
 	open := slices.DeleteFunc(p.node.keys(), func(k *item) bool { return k.question == "" })
 	if len(open) > 0 {
 		r.line(p.node, "# A node refuses this file until you have replaced the word in capitals below each comment.")

@@ -11,7 +11,7 @@ import (
 func (s *Session) Expiring() []expiry.Entry {
 	e := expiry.Entry{
 		Kind: expiry.Certificate, Name: "context.certificate",
-		Remedy: "renew it with `imagebuild certificate issue`: docs/certificates.md#people",
+		Remedy: "renew it with `imagebuild certificate issue`: docs/guides/certificates.md#people",
 	}
 	chain, err := x509.ParseCertificates(slices.Concat(s.certificate.Certificate...))
 	if err != nil {

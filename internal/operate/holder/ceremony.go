@@ -58,7 +58,7 @@ func (h *Holder) Meet(ctx context.Context, purpose keyshares.Purpose) (*Meeting,
 	}
 	if isEarlierRelease(err) {
 		err = hints.With(errors.New("the active node's image is of an earlier release"),
-			"upgrade the nodes, or use the server's own command: docs/key-holders.md#an-existing-cluster")
+			"upgrade the nodes, or use the server's own command: docs/guides/key-holders.md#an-existing-cluster")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", active[0].Address, err)

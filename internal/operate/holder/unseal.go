@@ -175,7 +175,7 @@ func (u *Unsealer) prepare(ctx context.Context, t *Target) error {
 func (u *Unsealer) checkSeal(s messages.Seal) error {
 	switch {
 	case s.Sealed && s.Migration && !u.Migrate:
-		return hints.With(errors.New("the server waits for a migration of its seal"), "pass --migrate if that is intended: docs/seals.md")
+		return hints.With(errors.New("the server waits for a migration of its seal"), "pass --migrate if that is intended: docs/guides/seals.md")
 	case s.Type != "shamir" && !u.Migrate && !s.Sealed:
 		return fmt.Errorf("the server unseals itself after a restart, with the seal %s", s.Type)
 	}

@@ -32,7 +32,7 @@ type Cluster struct {
 
 // FromEnvironment returns the cluster for the commands of package roles. It does not connect yet.
 func FromEnvironment() (*Cluster, error) {
-	c, err := ReadEnvironment(Needs{Hint: "set VAULT_ADDR to the cluster, and VAULT_TOKEN to a token: docs/policies.md"})
+	c, err := ReadEnvironment(Needs{Hint: "set VAULT_ADDR to the cluster, and VAULT_TOKEN to a token: docs/guides/roles.md"})
 	if err != nil {
 		return nil, err
 	}

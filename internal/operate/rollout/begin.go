@@ -36,7 +36,7 @@ func (r *run) begin(ctx context.Context) error {
 			return "", hints.With(fmt.Errorf("members without an agent cannot be replaced without a record: %w", err),
 				"create the engine strongroom/ and the policy strongroom-rollout with imagebuild roles install")
 		}
-		r.Print(fmt.Sprintf("warning: %v; another run will not know the intended size unless it has --size (docs/upgrades.md)", err))
+		r.Print(fmt.Sprintf("warning: %v; another run will not know the intended size unless it has --size (docs/guides/upgrades.md)", err))
 		if r.Size == 0 && len(c.Members)%2 == 0 {
 			// Without a record this is the only trace of a run that has lost a member.
 			return "", hints.With(errors.New(members(len(c.Members))+", an even number: an earlier rollout may have removed one"), "pass the intended number with --size")

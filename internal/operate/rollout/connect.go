@@ -9,7 +9,7 @@ import (
 // FromEnvironment returns a source whose clients are configured by Vault's environment variables. The agents are
 // reached with the same certificates as the servers.
 func FromEnvironment(apiPort, agentPort int) (*Source, error) {
-	c, err := remote.ReadEnvironment(remote.Needs{DefaultAddress: true, Hint: "docs/upgrades.md has the policy for its token"})
+	c, err := remote.ReadEnvironment(remote.Needs{DefaultAddress: true, Hint: "docs/guides/upgrades.md has the policy for its token"})
 	if err != nil {
 		return nil, err
 	}

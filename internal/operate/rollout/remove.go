@@ -75,7 +75,7 @@ func (r *run) depart(ctx context.Context, c Cluster, old Member, attempt departu
 	err = attempt(ctx, underLock)
 	if quorum.NoAccess(err) && !locked && !d.Unlocked {
 		// Tokens with the policy of earlier releases keep working.
-		r.Print(fmt.Sprintf("warning: %v; let no node retire during this rollout (docs/upgrades.md)", err))
+		r.Print(fmt.Sprintf("warning: %v; let no node retire during this rollout (docs/guides/upgrades.md)", err))
 		d.Unlocked = true
 		err = attempt(ctx, underLock)
 	}

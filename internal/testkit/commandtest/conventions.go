@@ -1,4 +1,4 @@
-// Package commandtest holds the commands of both programs to docs/command-line.md, and runs them on a terminal.
+// Package commandtest holds the commands of both programs to docs/reference/command-line.md, and runs them on a terminal.
 package commandtest
 
 import (
@@ -50,7 +50,7 @@ func Walk(root *cobra.Command, visit func(path string, c *cobra.Command)) {
 
 // Conventions checks all commands of a program. exempt lists those that are not declared with [commandline.Changes].
 func Conventions(t *testing.T, root *cobra.Command, project string, exempt []string) {
-	manual := string(must.Get(os.ReadFile(filepath.Join(project, "docs/command-line.md"))))
+	manual := string(must.Get(os.ReadFile(filepath.Join(project, "docs/reference/command-line.md"))))
 	var paths []string
 	Walk(root, func(path string, c *cobra.Command) {
 		paths = append(paths, path)
@@ -65,7 +65,7 @@ func Conventions(t *testing.T, root *cobra.Command, project string, exempt []str
 		for old, instead := range commandline.OldSpellings(c) {
 			row := fmt.Sprintf("`%s`.*\\| `%s` \\| `%s` \\|", path, cmp.Or(old, path), instead)
 			if !regexp.MustCompile(row).MatchString(manual) {
-				t.Errorf("%s %s is missing from the old spellings in docs/command-line.md", path, old)
+				t.Errorf("%s %s is missing from the old spellings in docs/reference/command-line.md", path, old)
 			}
 			if old != "" && regexp.MustCompile(old+`([^-a-z]|$)`).MatchString(c.Long+c.UsageString()) {
 				t.Errorf("the help of %s shows the old spelling %s", path, old)

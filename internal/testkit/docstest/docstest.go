@@ -15,8 +15,13 @@ import (
 
 // Page is one Markdown file.
 type Page struct {
-	Name string // from the root of the project: "docs/quickstart.md"
+	Name string // from the root of the project: "docs/guides/lab-commands.md"
 	Text string
+}
+
+// IsHelp reports whether the page is generated from the help of a program.
+func (p Page) IsHelp() bool {
+	return p.Name == "docs/reference/hostcheck.md" || p.Name == "docs/reference/imagebuild.md"
 }
 
 // Pages gives the pages that people read: README.md and everything below docs.
@@ -117,7 +122,7 @@ var (
 // Calls gives the command lines of a program: in code, wherever the shell would run it, and in the text between backquotes.
 func (p Page) Calls(t testing.TB, program string) []Call {
 	t.Helper()
-	if strings.HasPrefix(p.Name, "docs/reference/") {
+	if p.IsHelp() {
 		return nil // made from the commands themselves
 	}
 	var calls []Call

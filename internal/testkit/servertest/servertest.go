@@ -27,7 +27,7 @@ func Binary(t testing.TB, variable string) string {
 	t.Helper()
 	binary := os.Getenv(variable)
 	if binary == "" {
-		t.Skipf("SKIPPED, NOTHING WAS PROVEN: %s is not set; see docs/testing.md", variable)
+		t.Skipf("SKIPPED, NOTHING WAS PROVEN: %s is not set; see docs/development/testing.md", variable)
 	}
 	return binary
 }

@@ -12,7 +12,7 @@ import (
 )
 
 func TestCertificateFromTheManualsOpenSSLCommandsIsAccepted(t *testing.T) {
-	_, commands, _ := strings.Cut(string(must.Get(os.ReadFile("../../../../docs/operating.md"))), "    openssl req")
+	_, commands, _ := strings.Cut(string(must.Get(os.ReadFile("../../../../docs/guides/operator-access.md"))), "    openssl req")
 	commands, _, _ = strings.Cut(commands, "    imagebuild")
 	site, n, _ := counting(t)
 	t.Chdir(t.TempDir())

@@ -32,7 +32,7 @@ const (
 	ready = "READY" // of an image
 	done  = "DONE"  // of an operation
 
-	metadataKey = "strongroom-node-hcl" // read by the nodes: docs/node-config.md
+	metadataKey = "strongroom-node-hcl" // read by the nodes: docs/reference/node-config.md
 )
 
 // publication is one call of Publish.

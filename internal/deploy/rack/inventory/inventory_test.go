@@ -124,7 +124,7 @@ func TestPasswordsAreReadFromTheirReferences(t *testing.T) {
 }
 
 func TestTheInventoryOfTheManualIsValid(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/rack.md")
+	page, err := os.ReadFile("../../../../docs/guides/rack-commands.md")
 	if err != nil {
 		t.Fatal(err)
 	}
