@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -17,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/authority"
 	"github.com/strongroom/strongroom/internal/operate/certify"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/readiness"
 )
 
 // A machine whose issuer is its cluster gets no certificate in its seed, but a ticket. The ticket's fingerprint is recorded
@@ -74,7 +74,7 @@ func (m *machine) signedHere() bool {
 }
 
 func (m *machine) lacksCertificate(n *operator.NodeStatus) bool {
-	return m.Config.IssuesCertificates && (n.Certificate == nil || time.Now().After(n.Certificate.NotAfter))
+	return m.Config.IssuesCertificates && !readiness.HasCertificate(n)
 }
 
 // signer opens the root CA, and returns it with the machine's node.
@@ -156,6 +156,9 @@ func (m *machine) certify(ctx context.Context) (signed bool, err error) {
 
 // keepIntermediate signs the CA at which some verified members renew their certificates, if their cluster needs one.
 func (r *Rack) keepIntermediate(ctx context.Context, members []*machine) error {
+	if r.HandsOver {
+		return nil
+	}
 	done := map[string]bool{} // by the name of the cluster
 	for _, m := range members {
 		if !m.signedHere() || done[m.Config.ClusterName] {

@@ -54,6 +54,20 @@ func (r *Rack) Plan(ctx context.Context, s Selection) ([]Step, error) {
 		return nil, err
 	}
 	defer kit.close()
+	return stepsOf(machines, decisions, kit), nil
+}
+
+// Foresee is [Rack.Plan] for an image that has not been baked yet, so it checks neither the image nor the credentials.
+func (r *Rack) Foresee(ctx context.Context, s Selection) ([]Step, error) {
+	machines, done, err := r.observe(ctx, s.Names)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	return stepsOf(machines, decideAll(ctx, machines, s.Restart), &kit{}), nil
+}
+
+func stepsOf(machines []*machine, decisions map[*machine]decision, kit *kit) []Step {
 	var steps []Step
 	for _, m := range machines {
 		d := decisions[m]
@@ -66,7 +80,7 @@ func (r *Rack) Plan(ctx context.Context, s Selection) ([]Step, error) {
 		}
 		steps = append(steps, step)
 	}
-	return steps, nil
+	return steps
 }
 
 // decision is an action with its reason: an error for Blocked, and a sentence for any other action.

@@ -41,6 +41,8 @@ type Rack struct {
 	// Say shows a printable sentence about a machine, or about the rack if the name is empty. Calls may overlap.
 	Say    func(name, sentence string)
 	Limits Limits
+	// HandsOver ends the work on a machine when its node answers and has a certificate. The caller waits for the cluster.
+	HandsOver bool
 
 	// A model of a rack sets these in place of Redfish and of the servers' ports.
 	connect func(context.Context, *inventory.Machine) (controller, error)

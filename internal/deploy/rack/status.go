@@ -2,12 +2,10 @@ package rack
 
 import (
 	"context"
-	"fmt"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/catalogue/check"
-	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/operate/readiness"
 )
 
 // Status is the state of one machine. What could not be read is empty, and Problems says why.
@@ -88,38 +86,11 @@ func (m *machine) notices() (notices []string) {
 
 // lacks says what keeps a node from being a verified member, or returns "".
 func (m *machine) lacks(n *operator.NodeStatus) string {
-	passed := func(v *operator.Verification) bool { return v.Verdict == string(check.Pass) }
-	switch state := n.Server.State; {
-	case n.ConfigureError != "":
-		return "the node cannot apply its node.hcl: " + n.ConfigureError
-	case n.Cluster != "" && n.Cluster != m.Config.ClusterName:
-		return fmt.Sprintf("the node at %s belongs to the cluster %q", m.Address, n.Cluster)
-	case m.lacksCertificate(n):
-		return "the node has no valid certificate yet; imagebuild certificate sign gives it one"
-	case !n.GateOpen && n.Gate != nil && !passed(n.Gate):
-		return "the gate is closed: " + strings.Join(n.Gate.Failing, ", ")
-	case n.Join != nil && n.Join.Reason != "" && (n.Join.State == "failed" || n.Join.State == "refused" ||
-		n.Join.State == "unfit"):
-		return "the node cannot join yet: " + n.Join.Reason
-	case state == operator.ServerUninitialized && m.Config.Bootstrap != nil:
-		return "the server runs, and is not initialised yet; imagebuild node logs --node " + m.Address +
-			" hostcheck-bootstrap.service shows the bootstrap"
-	case state == operator.ServerUninitialized:
-		return "the server runs, and waits for its cluster to be initialised, or to join it"
-	case state == operator.ServerSealed && m.Config.Seal.Type == "shamir":
-		return sealedAdvice
-	case state != operator.ServerActive && state != operator.ServerStandby:
-		return "the node has started, and its server is " + state
-	case n.Join != nil && n.Join.State != "ready" && n.Join.State != "off":
-		return "the node is joining its cluster"
-	case n.Server.Role == "non-voter" && m.Config.License == nil: // Vault Enterprise keeps spares without a vote.
-		return "the node has joined, and has no vote yet"
-	case n.Verdict == nil || n.Verdict.Stage == control.StageBoot.String() && passed(n.Verdict):
-		return "the node has not verified its running server yet"
-	case !passed(n.Verdict):
-		return "the node does not pass verification: " + strings.Join(n.Verdict.Failing, ", ")
-	case m.Config.Auth != nil && n.Verdict.Stage != control.StageMember.String():
-		return "the node's agent has not logged in to verify the cluster yet"
+	c := m.Config
+	expected := readiness.Expectation{Address: m.Address, Cluster: c.ClusterName, NeedsSignature: c.IssuesCertificates,
+		Bootstraps: c.Bootstrap != nil, LogsIn: c.Auth != nil, MayBeSpare: c.License != nil}
+	if c.Seal.Type == "shamir" {
+		expected.SealedAdvice = sealedAdvice
 	}
-	return ""
+	return expected.Lacks(n)
 }

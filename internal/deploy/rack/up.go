@@ -59,7 +59,7 @@ func (r *Rack) Up(ctx context.Context, selection Selection) error {
 	members := slices.DeleteFunc(slices.Clone(machines), func(m *machine) bool { return !m.verified })
 	err = errors.Join(err, r.keepIntermediate(ctx, members))
 	isNewFounder := func(m *machine) bool { return m.Config.Bootstrap != nil && decisions[m].action != Nothing }
-	if i := slices.IndexFunc(members, isNewFounder); i >= 0 {
+	if i := slices.IndexFunc(members, isNewFounder); i >= 0 && !r.HandsOver {
 		members[i].adviseHolders()
 	}
 	return err
@@ -277,6 +277,10 @@ func (m *machine) follow(ctx context.Context, s *server, v *visit, former string
 		default:
 			if err := m.noteNode(n); err != nil {
 				return err
+			}
+			if m.rack.HandsOver && !m.lacksCertificate(n) && len(alarm) == 0 {
+				m.say("the node has started")
+				return nil
 			}
 			lacks := m.lacks(n)
 			// After the call of a second installer, the ticket may be in the wrong hands.

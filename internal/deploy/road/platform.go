@@ -67,7 +67,9 @@ type Work struct {
 	Rollout func(context.Context) ([]string, error)
 	// ConfigMayChange means that Prepare may change what [Site.NodeConfig] returns.
 	ConfigMayChange bool
-	Warnings        []string
+	// Blocked says why the directory cannot be applied. up still revives and unseals what it can, and then fails with it.
+	Blocked  error
+	Warnings []string
 }
 
 // Step is one line of a plan.

@@ -122,7 +122,8 @@ func (r Reader) units(ctx context.Context, s *operator.NodeStatus) error {
 	all, err := r.Units(ctx)
 	always := []string{"hostcheck-configure.service", "hostcheck-gate.service", "hostcheck.service", r.Server.Unit}
 	for _, u := range all {
-		if u.ActiveState == "failed" || slices.Contains(always, u.Name) {
+		bootstraps := u.Name == "hostcheck-bootstrap.service" && u.ActiveState != "inactive"
+		if u.ActiveState == "failed" || bootstraps || slices.Contains(always, u.Name) {
 			s.Units = append(s.Units, operator.UnitStatus{Name: u.Name, State: u.ActiveState})
 		}
 	}

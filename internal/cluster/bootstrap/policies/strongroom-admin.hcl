@@ -65,6 +65,7 @@ path "sys/mounts/strongroom/*" { capabilities = ["read"] }
 path "strongroom/*" { capabilities = ["read", "list"] }
 path "strongroom/data/retire" { capabilities = ["create", "read", "update"] }
 path "strongroom/data/rollout" { capabilities = ["create", "read", "update"] }
+path "strongroom/data/up" { capabilities = ["create", "read", "update"] }
 
 # The engine that issues the certificates of the nodes. Whoever can use it can log in as a node, and read snapshots.
 path "sys/mounts/strongroom-pki" { capabilities = ["read"] }

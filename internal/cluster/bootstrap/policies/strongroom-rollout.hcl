@@ -13,6 +13,7 @@ path "sys/plugins/catalog/*" { capabilities = ["read", "sudo"] }
 # The lock for removals, and the intended size of the cluster.
 path "strongroom/data/retire" { capabilities = ["create", "read", "update"] }
 path "strongroom/data/rollout" { capabilities = ["create", "read", "update"] }
+path "strongroom/data/up" { capabilities = ["create", "read", "update"] }
 path "auth/token/lookup-self" { capabilities = ["read"] }
 path "auth/token/renew-self" { capabilities = ["update"] }
 path "auth/token/revoke-self" { capabilities = ["update"] }

@@ -32,6 +32,9 @@ type Inventory struct {
 	Node           *Part      `hcl:"node,block" syntax:"foreign"`
 	Machines       []Machine  `hcl:"machine,block" min:"1"`
 
+	// Adjust changes each node.hcl before [Inventory.Check] checks it. It may be nil.
+	Adjust func(nodeHCL []byte) []byte
+
 	Path string // of the file
 	file *hclfile.Block
 }

@@ -63,6 +63,9 @@ func (inv *Inventory) checkNode(m *Machine, image preflight.Image) (preflight.Re
 	for _, b := range parts {
 		m.NodeHCL = append(append(m.NodeHCL, bytes.TrimSpace(b.Text())...), '\n')
 	}
+	if inv.Adjust != nil {
+		m.NodeHCL = inv.Adjust(m.NodeHCL)
+	}
 	result, err := preflight.Check(inv.Path, m.NodeHCL, image)
 	if err != nil {
 		return result, err

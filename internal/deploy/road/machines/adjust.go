@@ -1,0 +1,30 @@
+package machines
+
+import (
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclwrite"
+)
+
+// withoutBootstrap returns the node.hcl of a machine that must never initialise a cluster.
+func withoutBootstrap(nodeHCL []byte) []byte {
+	return edit(nodeHCL, func(body *hclwrite.Body) bool {
+		return body.RemoveBlock(body.FirstMatchingBlock("bootstrap", nil))
+	})
+}
+
+// forRestore also admits clients to the uninitialised server, because a restore initialises it from outside.
+func forRestore(nodeHCL []byte) []byte {
+	return edit(withoutBootstrap(nodeHCL), func(body *hclwrite.Body) bool {
+		firewall := body.FirstMatchingBlock("firewall", nil)
+		return firewall != nil && firewall.Body().RemoveAttribute("hide_uninitialised") != nil
+	})
+}
+
+// edit keeps the text, and with it the digest, unless change reports that it has changed something.
+func edit(content []byte, change func(*hclwrite.Body) bool) []byte {
+	file, diagnostics := hclwrite.ParseConfig(content, "node.hcl", hcl.InitialPos)
+	if diagnostics.HasErrors() || !change(file.Body()) {
+		return content
+	}
+	return file.Bytes()
+}

@@ -1,0 +1,137 @@
+package machines
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/preflight"
+)
+
+// Site is all of a [road.Site] except Plan.
+type Site struct {
+	// Written is the inventory as it is in the file. New machines are started from [Site.ForNewMachines].
+	Written *inventory.Inventory
+	Content []byte // of the file
+
+	image   preflight.Image
+	joining *inventory.Inventory // without the bootstrap block
+}
+
+// Open reads an inventory, and checks it against the image that the directory describes.
+func Open(dir road.Directory, file string, image preflight.Image) (*Site, error) {
+	path := dir.Path(file)
+	content, err := text.ReadFileUpTo(path, inventory.MaxSize)
+	if err != nil {
+		return nil, err
+	}
+	if err := checkFilledIn(path, content); err != nil {
+		return nil, err
+	}
+	s := &Site{Content: content, image: image}
+	s.Written, err = s.Parse(path, content, nil)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.check(dir); err != nil {
+		return nil, err
+	}
+	s.joining, err = s.Parse(path, content, withoutBootstrap)
+	return s, err
+}
+
+func checkFilledIn(path string, content []byte) error {
+	var lines []string
+	for i, line := range bytes.Split(content, []byte("\n")) {
+		setting, _, _ := bytes.Cut(line, []byte("#"))
+		if bytes.Contains(setting, []byte(Placeholder)) {
+			lines = append(lines, strconv.Itoa(i+1))
+		}
+	}
+	if lines == nil {
+		return nil
+	}
+	return hints.With(fmt.Errorf("%s is not complete yet", path),
+		fmt.Sprintf("replace %s in these lines: %s", Placeholder, strings.Join(lines, ", ")))
+}
+
+// Parse reads and checks the content of an inventory. adjust may be nil.
+func (s *Site) Parse(path string, content []byte, adjust func([]byte) []byte) (*inventory.Inventory, error) {
+	inv, err := inventory.Parse(path, content)
+	if err != nil {
+		return nil, err
+	}
+	inv.Adjust = adjust
+	_, err = inv.Check(s.image)
+	return inv, err
+}
+
+// ForNewMachines returns the inventory from which this run starts machines. Once the cluster has existed, none of them can
+// initialise another one.
+func (s *Site) ForNewMachines(r *road.Run) (*inventory.Inventory, error) {
+	record, err := r.Dir.Record()
+	switch {
+	case err != nil:
+		return nil, err
+	case r.Wishes.Restore != "":
+		return s.Parse(s.Written.Path, s.Content, forRestore)
+	case record.ClusterID != "":
+		return s.joining, nil
+	}
+	return s.Written, nil
+}
+
+// Cluster implements [road.Site].
+func (s *Site) Cluster() road.Cluster {
+	first := s.Written.Machines[0].Config
+	bootstraps := func(m inventory.Machine) bool { return m.Config.Bootstrap != nil }
+	return road.Cluster{
+		Name:         first.ClusterName,
+		Hostname:     first.IssuerNames[0],
+		Size:         len(s.Written.Machines),
+		NeedsHolders: first.Seal.Type == "shamir",
+		Adopted:      !slices.ContainsFunc(s.Written.Machines, bootstraps),
+	}
+}
+
+// Locate implements [road.Site].
+func (s *Site) Locate(context.Context, *road.Run) (road.Location, error) {
+	location := road.Location{Names: map[string]string{}}
+	for _, m := range s.Written.Machines {
+		location.Nodes = append(location.Nodes, m.Address)
+		location.Names[m.Address] = m.Name
+	}
+	return location, nil
+}
+
+// NodeConfig implements [road.Site]. The first node keeps its bootstrap block until its file changes for another reason.
+func (s *Site) NodeConfig(_ context.Context, r *road.Run, n road.Node) ([]byte, error) {
+	i := s.indexOf(n)
+	if i < 0 {
+		return nil, nil
+	}
+	written := s.Written.Machines[i].NodeHCL
+	if n.Answers() && n.Status.ConfigDigest == node.Digest(written) {
+		return written, nil
+	}
+	inv, err := s.ForNewMachines(r)
+	if err != nil {
+		return nil, err
+	}
+	return inv.Machines[i].NodeHCL, nil
+}
+
+// Describes reports whether the inventory has a machine with a node's address.
+func (s *Site) Describes(n road.Node) bool { return s.indexOf(n) >= 0 }
+
+func (s *Site) indexOf(n road.Node) int {
+	return slices.IndexFunc(s.Written.Machines, func(m inventory.Machine) bool { return m.Address == n.Host() })
+}

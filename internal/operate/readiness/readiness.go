@@ -1,0 +1,70 @@
+// Package readiness decides from a node's status whether the node is a verified member of its cluster.
+package readiness
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/catalogue/check"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+)
+
+// Expectation is what the caller knows about a node, mostly from its node.hcl.
+type Expectation struct {
+	Address string
+	Cluster string
+	// SealedAdvice says what a sealed server waits for. It is empty if the server unseals itself.
+	SealedAdvice string
+
+	NeedsSignature bool // an operator signs its first certificate
+	Bootstraps     bool
+	LogsIn         bool
+	MayBeSpare     bool // Vault Enterprise keeps spares without a vote
+}
+
+// HasCertificate reports whether a node has a certificate that has not expired.
+func HasCertificate(n *operator.NodeStatus) bool {
+	return n.Certificate != nil && !time.Now().After(n.Certificate.NotAfter)
+}
+
+func passed(v *operator.Verification) bool { return v.Verdict == string(check.Pass) }
+
+// Lacks says what keeps a node from being a verified member, or returns "".
+func (e Expectation) Lacks(n *operator.NodeStatus) string {
+	cannotJoin := n.Join != nil && n.Join.Reason != "" && slices.Contains([]string{"failed", "refused", "unfit"}, n.Join.State)
+	switch state := n.Server.State; {
+	case n.ConfigureError != "":
+		return "the node cannot apply its node.hcl: " + n.ConfigureError
+	case n.Cluster != "" && n.Cluster != e.Cluster:
+		return fmt.Sprintf("the node at %s belongs to the cluster %q", e.Address, n.Cluster)
+	case e.NeedsSignature && !HasCertificate(n):
+		return "the node has no valid certificate yet; imagebuild certificate sign gives it one"
+	case !n.GateOpen && n.Gate != nil && !passed(n.Gate):
+		return "the gate is closed: " + strings.Join(n.Gate.Failing, ", ")
+	case cannotJoin:
+		return "the node cannot join yet: " + n.Join.Reason
+	case state == operator.ServerUninitialized && e.Bootstraps:
+		return "the server runs, and is not initialised yet; imagebuild node logs --node " + e.Address +
+			" hostcheck-bootstrap.service shows the bootstrap"
+	case state == operator.ServerUninitialized:
+		return "the server runs, and waits for its cluster to be initialised, or to join it"
+	case state == operator.ServerSealed && e.SealedAdvice != "":
+		return e.SealedAdvice
+	case state != operator.ServerActive && state != operator.ServerStandby:
+		return "the node has started, and its server is " + state
+	case n.Join != nil && n.Join.State != "ready" && n.Join.State != "off":
+		return "the node is joining its cluster"
+	case n.Server.Role == "non-voter" && !e.MayBeSpare:
+		return "the node has joined, and has no vote yet"
+	case n.Verdict == nil, n.Verdict.Stage == control.StageBoot.String() && passed(n.Verdict):
+		return "the node has not verified its running server yet"
+	case !passed(n.Verdict):
+		return "the node does not pass verification: " + strings.Join(n.Verdict.Failing, ", ")
+	case e.LogsIn && n.Verdict.Stage != control.StageMember.String():
+		return "the node's agent has not logged in to verify the cluster yet"
+	}
+	return ""
+}
