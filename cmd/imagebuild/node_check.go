@@ -17,7 +17,6 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
-	"github.com/strongroom/strongroom/internal/vault/release"
 )
 
 type nodeCheckFlags struct {
@@ -111,15 +110,8 @@ func bakedImage(name string) (image preflight.Image, rootHash string, err error)
 		return image, "", hints.With(fmt.Errorf("the manifest of %s does not list the parameters of its bake", name),
 			"describe the image with --profile and --set instead")
 	}
-	image, err = describeImage(t.Target)
+	image, err = t.Image()
 	return image, t.Root, err
-}
-
-func describeImage(t rollout.Target) (image preflight.Image, err error) {
-	image.Parameters = t.Parameters
-	image.Release, _ = release.Parse(t.Release)
-	image.Server, err = server.Find(t.Server)
-	return image, err
 }
 
 // checkNodeFile treats a file that cannot be read as one with a mistake, so that the others are still checked.

@@ -55,7 +55,7 @@ func checkNodeConfigs(c *cobra.Command, target *rollout.Baked, f *rolloutFlags) 
 		c.PrintErrln("warning: the image's manifest lists no parameters, so --node-config is not checked against the image")
 		return nil
 	}
-	image, err := describeImage(target.Target)
+	image, err := target.Image()
 	if err != nil {
 		return err
 	}

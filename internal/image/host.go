@@ -2,7 +2,11 @@ package image
 
 import (
 	"bufio"
+	"context"
+	"errors"
 	"fmt"
+	"io/fs"
+	"log/slog"
 	"os"
 	"os/exec"
 	"os/user"
@@ -59,6 +63,46 @@ func requireTools(s Spec) error {
 	}
 	return hints.With(fmt.Errorf("cannot bake: tools not found on this host: %s", strings.Join(tools, ", ")),
 		"sudo apt-get install --yes "+strings.Join(pkgs, " "))
+}
+
+// CheckHost reports everything that this host lacks for a bake: tools, namespaces, and space for the output and the cache.
+func CheckHost(ctx context.Context, s Spec) error {
+	if runtime.GOOS != "linux" {
+		return hints.NeedsLinux("a bake")
+	}
+	return errors.Join(requireTools(s), requireSandbox(ctx, s),
+		requireSpace(s.OutputDir, artifactRoom(s)), requireSpace(s.CacheDir, cacheRoom))
+}
+
+func requireSandbox(ctx context.Context, s Spec) error {
+	if os.Geteuid() != 0 && !inToolPath("newuidmap") {
+		return requireSubordinateIDs() // requireTools reports the program.
+	}
+	if err := os.MkdirAll(s.CacheDir, 0o755); err != nil {
+		return fmt.Errorf("cannot create the cache directory: %w", err)
+	}
+	box, err := openSandbox(s.CacheDir, resolveRoom, slog.New(slog.DiscardHandler))
+	if err != nil {
+		return err
+	}
+	a := &Assembly{spec: s, box: box, log: box.log}
+	return errors.Join(a.requireEmulation(ctx), box.close())
+}
+
+// requireSpace checks the file system on which a directory is, or will be.
+func requireSpace(dir string, need int64) error {
+	free, err := freeSpace(dir)
+	if parent := filepath.Dir(dir); errors.Is(err, fs.ErrNotExist) && parent != dir {
+		return requireSpace(parent, need)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot determine the free space in %s: %w", dir, err)
+	}
+	if free < need {
+		return hints.With(fmt.Errorf("cannot bake: %s has %d MiB free", dir, free>>20),
+			fmt.Sprintf("make room for %d MiB there", need>>20))
+	}
+	return nil
 }
 
 // objcopy returns the name of the objcopy(1) that writes EFI programs for an architecture. Debian's own writes none for others.

@@ -35,6 +35,11 @@ func isForHardware(f lock.File) bool {
 	return slices.Contains(f.Requested.Builder, hardwareKernel(f.Architecture))
 }
 
+// RequestedBy returns the packages that the lock of a spec must have been resolved for.
+func RequestedBy(s Spec) lock.Requested {
+	return lock.Requested{Builder: builderPackages(s), Template: sortedNames(slices.Clone(s.Packages))}
+}
+
 // ValidateForLock reports all mistakes in the fields that Resolve needs.
 func ValidateForLock(s Spec) error {
 	var errs []error

@@ -1,4 +1,4 @@
-// Package download downloads a version of Vault or OpenBao and verifies it: the signature of the checksums with a pinned key, then the checksum of the
+// Package download downloads a version of Vault, OpenBao, Packer or Terraform and verifies it: the signature of the checksums with a pinned key, then the checksum of the
 // archive. Verified releases are cached, and can be used offline.
 package download
 
@@ -23,7 +23,8 @@ import (
 
 // Request selects a release, its source and the keys that must have signed it.
 type Request struct {
-	Product string // one of Products
+	Product string // one of Products, unless Tool is set
+	Tool    bool   // Product is "packer" or "terraform", for this operating system
 	Version string // "2.0.4", or a constraint such as "~> 2.0"
 	// Architecture is that of the nodes: "amd64", which is the default, or "arm64".
 	Architecture string
@@ -40,6 +41,8 @@ type Request struct {
 	Offline      bool          // use only the cache
 	Timeout      time.Duration // for the whole operation; zero means 10 minutes
 }
+
+const defaultTimeout = 10 * time.Minute
 
 // Release is a verified program.
 type Release struct {
@@ -72,6 +75,9 @@ func (r Request) Check() error {
 func (r Request) resolver() (resolver, error) {
 	var wrong []error
 	v, known := vendors[r.Product]
+	if r.Tool {
+		v, known = tools[r.Product]
+	}
 	if !known {
 		wrong = append(wrong, fmt.Errorf("product: unsupported value %q, want one of %s", r.Product, strings.Join(Products(), ", ")))
 	}
@@ -130,11 +136,7 @@ func Resolve(ctx context.Context, r Request) (Release, error) {
 	if err != nil {
 		return Release{}, err
 	}
-	timeout := r.Timeout
-	if timeout == 0 {
-		timeout = 10 * time.Minute
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.Timeout, defaultTimeout))
 	defer cancel()
 	name, err := s.choose(ctx)
 	if err != nil {
@@ -169,19 +171,55 @@ func (s resolver) choose(ctx context.Context) (string, error) {
 		}
 		return "", fmt.Errorf("no version of %s in the cache %s matches %q, and offline is set", s.vendor.product, s.cache.dir, s.wanted.constraint)
 	}
-	text, err := s.client.get(ctx, s.index, maxIndex)
+	list, err := s.published(ctx)
 	if err != nil {
 		return "", hints.With(err, "set an exact version, or set offline = true to use the cached versions")
-	}
-	list, err := s.vendor.versions(text)
-	if err != nil {
-		return "", fmt.Errorf("cannot read %s: %w", s.index, err)
 	}
 	name, ok := s.wanted.newest(list)
 	if !ok {
 		return "", fmt.Errorf("no version in %s matches %q", s.index, s.wanted.constraint)
 	}
 	return name, nil
+}
+
+// published lists the versions in the vendor's index.
+func (s resolver) published(ctx context.Context) ([]string, error) {
+	text, err := s.client.get(ctx, s.index, maxIndex)
+	if err != nil {
+		return nil, err
+	}
+	list, err := s.vendor.versions(text)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read %s: %w", s.index, err)
+	}
+	return list, nil
+}
+
+// Newest returns the newest version that matches a constraint. For an exact version, it returns the newest patch release of
+// the same line and edition, which may be that version. It downloads only the index.
+func Newest(ctx context.Context, r Request) (string, error) {
+	s, err := r.resolver()
+	if err != nil {
+		return "", err
+	}
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.Timeout, defaultTimeout))
+	defer cancel()
+	if s.wanted.exact == "" {
+		return s.choose(ctx)
+	}
+	var list []string
+	if s.offline {
+		list, err = s.cache.versions(s.vendor.product)
+	} else {
+		list, err = s.published(ctx)
+	}
+	if err != nil {
+		return "", err
+	}
+	current := version.Must(version.NewVersion(s.wanted.exact))
+	line := version.MustConstraints(version.NewConstraint("~> " + current.Core().String()))
+	name, _ := wanted{constraint: line, edition: current.Metadata()}.newest(list)
+	return cmp.Or(name, s.wanted.exact), nil
 }
 
 // layout returns the vendor's file names of a version.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"runtime"
 	"strings"
 
 	"github.com/hashicorp/go-version"
@@ -42,25 +43,7 @@ var (
 
 // vendors by product.
 var vendors = map[string]vendor{
-	// https://releases.hashicorp.com/vault/2.0.4/: vault_2.0.4_SHA256SUMS, and its signature with the end of the key's
-	// fingerprint in the name.
-	"vault": {
-		product: "vault", program: "vault",
-		base: "https://releases.hashicorp.com/vault", index: "https://releases.hashicorp.com/vault/index.json", versions: hashicorpIndex,
-		key: keyHashiCorp, fingerprints: []string{"C874011F0AB405110D02105534365D9472D7468F"},
-		files: func(_ *version.Version, s, architecture string) layout {
-			sums := "vault_" + s + "_SHA256SUMS"
-			return layout{
-				directory: s, sums: sums, archives: []string{"vault_" + s + "_linux_" + architecture + ".zip"},
-				signatures: func(fingerprints []string) (names []string) {
-					for _, f := range fingerprints {
-						names = append(names, sums+"."+f[len(f)-8:]+".sig")
-					}
-					return append(names, sums+".sig")
-				},
-			}
-		},
-	},
+	"vault": hashicorp("vault", "linux"),
 	// https://github.com/openbao/openbao/releases/download/v2.6.2/: a single checksums.txt since 2.6.0, before that one for each operating system, with the
 	// signature in .gpgsig. Old archives are called bao_…_Linux_x86_64.
 	"openbao": {
@@ -79,6 +62,36 @@ var vendors = map[string]vendor{
 		},
 	},
 }
+
+// hashicorp describes a directory such as https://releases.hashicorp.com/vault/2.0.4/. It contains vault_2.0.4_SHA256SUMS,
+// and its signature with the end of the key's fingerprint in the name.
+func hashicorp(product, system string) vendor {
+	base := "https://releases.hashicorp.com/" + product
+	program := product
+	if system == "windows" {
+		program += ".exe"
+	}
+	return vendor{
+		product: product, program: program, base: base, index: base + "/index.json", versions: hashicorpIndex,
+		key: keyHashiCorp, fingerprints: []string{"C874011F0AB405110D02105534365D9472D7468F"},
+		files: func(_ *version.Version, s, architecture string) layout {
+			prefix := product + "_" + s + "_"
+			sums := prefix + "SHA256SUMS"
+			return layout{
+				directory: s, sums: sums, archives: []string{prefix + system + "_" + architecture + ".zip"},
+				signatures: func(fingerprints []string) (names []string) {
+					for _, f := range fingerprints {
+						names = append(names, sums+"."+f[len(f)-8:]+".sig")
+					}
+					return append(names, sums+".sig")
+				},
+			}
+		},
+	}
+}
+
+// tools run on this computer.
+var tools = map[string]vendor{"packer": hashicorp("packer", runtime.GOOS), "terraform": hashicorp("terraform", runtime.GOOS)}
 
 var oneChecksumsFile = version.Must(version.NewVersion("2.6.0"))
 
@@ -130,6 +143,13 @@ var exactVersion = regexp.MustCompile(`^[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.-]+)?
 type wanted struct {
 	exact      string
 	constraint version.Constraints
+	edition    string // such as "ent"; empty for the community's
+}
+
+// IsExact reports whether a text names one version, and is no constraint.
+func IsExact(text string) bool {
+	w, err := parseWanted(text)
+	return err == nil && w.exact != ""
 }
 
 func parseWanted(text string) (wanted, error) {
@@ -158,7 +178,7 @@ func (w wanted) newest(list []string) (string, bool) {
 			continue
 		}
 		v, err := version.NewVersion(s)
-		if err != nil || v.Prerelease() != "" || v.Metadata() != "" || !w.constraint.Check(v) {
+		if err != nil || v.Prerelease() != "" || v.Metadata() != w.edition || !w.constraint.Check(v) {
 			continue
 		}
 		if best == nil || v.GreaterThan(best) {

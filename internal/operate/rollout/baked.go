@@ -23,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/sbom"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/vault/release"
 )
 
@@ -80,6 +81,13 @@ func ReadBaked(name string, configs []string) (Baked, error) {
 	dir := filepath.Dir(name)
 	t.Release = releaseInSBOM(filepath.Join(dir, sbom.CycloneDXName), t.Server, m.Binaries)
 	return t, addProof(&t.Target, filepath.Join(dir, proofName))
+}
+
+// Image describes the image for the checks of node.hcl.
+func (b Baked) Image() (preflight.Image, error) {
+	product, err := server.Find(b.Server)
+	version, _ := release.Parse(b.Release)
+	return preflight.Image{Server: product, Parameters: b.Parameters, Release: version}, err
 }
 
 // readNodeConfig reads a node.hcl. A wrong file would make every node look outdated. Package preflight checks its content.

@@ -1,0 +1,147 @@
+package bake
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+	"strconv"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
+)
+
+var leadingNumber = regexp.MustCompile(`^v?(\d{1,18})`)
+
+// Serial returns the number with which the version of an image begins, or 0.
+func Serial(version string) int64 {
+	match := leadingNumber.FindStringSubmatch(version)
+	if match == nil {
+		return 0
+	}
+	serial, _ := strconv.ParseInt(match[1], 10, 64)
+	return serial
+}
+
+func versionOf(serial int64, inputs string) string { return fmt.Sprintf("%d-%s", serial, inputs) }
+
+func isBakedFrom(i road.Image, inputs string) bool {
+	return i.RootHash != "" && i.Version == versionOf(Serial(i.Version), inputs)
+}
+
+// history is what the record and the nodes know of a cluster's images.
+type history struct {
+	dir      road.Directory
+	recorded road.Image
+	running  []road.Image
+}
+
+func readHistory(dir road.Directory, views ...road.View) (history, error) {
+	record, err := dir.Record()
+	h := history{dir: dir, recorded: record.Image}
+	for _, v := range views {
+		for _, n := range v.Select(road.Node.Answers) {
+			h.running = append(h.running, road.Image{Version: n.Status.Image.Version, RootHash: n.Status.Image.RootHash})
+		}
+	}
+	return h, err
+}
+
+// newest returns the newest image that a node runs. Of several bakes of one version, it prefers the recorded one.
+func (h history) newest() (newest road.Image) {
+	for _, i := range h.running {
+		order := cmp.Compare(Serial(i.Version), Serial(newest.Version))
+		if order > 0 || (order == 0 && i.RootHash == h.recorded.RootHash) {
+			newest = i
+		}
+	}
+	return newest
+}
+
+// next returns an image that has yet to be baked, and that every node takes for newer than its own.
+func (h history) next(inputs string) road.Image {
+	serial := max(Serial(h.recorded.Version), Serial(h.newest().Version)) + 1
+	return road.Image{Version: versionOf(serial, inputs), Inputs: inputs}
+}
+
+// ErrBehind means that the nodes have moved on from the image that an unchanged directory describes.
+var ErrBehind = errors.New("this copy of the directory is older than the cluster")
+
+// imageFor returns the image that the nodes should run. It has no root hash if it is a new one.
+func (h history) imageFor(inputs string) (road.Image, error) {
+	newest := h.newest()
+	isRecorded := isBakedFrom(h.recorded, inputs)
+	switch {
+	case isRecorded && Serial(h.recorded.Version) > Serial(newest.Version):
+		return h.recorded, nil
+	case isBakedFrom(newest, inputs):
+		newest.Inputs = inputs
+		return newest, nil
+	case isRecorded:
+		return road.Image{}, hints.With(
+			fmt.Errorf("%w: it describes the image %s, and a node runs %q", ErrBehind, h.recorded.Version, newest.Version),
+			`get the latest files from version control; to go back to these files instead, remove the entry "image" from `+
+				h.dir.Path(road.RecordFile))
+	}
+	return h.next(inputs), nil
+}
+
+// Described returns the image that a directory describes. It has no root hash if the directory has changed since the last
+// bake. Described needs no tool, key or network.
+func Described(dir road.Directory, v road.View) (road.Image, error) {
+	s, err := readState(dir, v)
+	if err != nil {
+		return road.Image{}, err
+	}
+	return s.image, nil
+}
+
+// state is a directory at one moment.
+type state struct {
+	*recipe
+	history history
+	image   road.Image
+}
+
+func readState(dir road.Directory, views ...road.View) (*state, error) {
+	c, err := readRecipe(dir)
+	if err != nil {
+		return nil, err
+	}
+	inputs, err := c.inputs()
+	if err != nil {
+		return nil, err
+	}
+	h, err := readHistory(dir, views...)
+	if err != nil {
+		return nil, err
+	}
+	described, err := h.imageFor(inputs)
+	return &state{c, h, described}, err
+}
+
+// manifestAt returns the image in a directory of a bake. It is zero if there is none.
+func manifestAt(path string) road.Image {
+	baked, _ := rollout.ReadBaked(path, nil)
+	return road.Image{Version: baked.Version, RootHash: baked.Root}
+}
+
+// IsHere reports whether [road.ImageDir] contains an image, with all its disks.
+func IsHere(dir road.Directory, i road.Image) bool {
+	var manifest image.Result
+	content, err := text.ReadFile(dir.Path(road.ImageDir + "/" + image.ManifestName))
+	if err != nil || json.Unmarshal(content, &manifest) != nil {
+		return false
+	}
+	for _, f := range manifest.Files {
+		if info, err := os.Stat(dir.Path(road.ImageDir + "/" + f.Name)); err != nil || info.Size() != f.Size {
+			return false
+		}
+	}
+	return i.RootHash != "" && manifest.RootHash == i.RootHash
+}

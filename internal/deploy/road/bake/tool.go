@@ -1,0 +1,141 @@
+package bake
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/image/download"
+	"github.com/strongroom/strongroom/internal/vault/release"
+)
+
+type tool struct {
+	programs []string // in PATH, the preferred one first
+	oldest   release.Version
+	download string // the version that the tests use
+}
+
+var tools = map[string]tool{
+	"packer":    {[]string{"packer"}, release.Version{Major: 1, Minor: 12}, "1.15.1"},
+	"terraform": {[]string{"terraform", "tofu"}, release.Version{Major: 1, Minor: 5}, "1.15.5"},
+}
+
+// noCheckpoint keeps HashiCorp's tools from asking their vendor for news.
+const noCheckpoint = "CHECKPOINT_DISABLE=1"
+
+// Tool returns the absolute path of "packer" or "terraform", for which OpenTofu may stand in. If PATH has no program that
+// is recent enough, it downloads a release into the user's cache, and verifies its signature.
+func Tool(ctx context.Context, r *road.Run, name string) (path string, err error) {
+	t := tools[name]
+	for _, program := range t.programs {
+		if path, err := exec.LookPath(program); err == nil && !t.isTooOld(ctx, path) {
+			return path, nil
+		}
+	}
+	request, err := toolSource(r.Dir, name)
+	if err != nil {
+		return "", err
+	}
+	request.Product = name
+	request.Tool = true
+	request.Version = t.download
+	request.Architecture = runtime.GOARCH
+	found, err := download.Resolve(ctx, request)
+	if err != nil {
+		return "", hints.With(fmt.Errorf("PATH contains no %s %s or later, and the download has failed: %w", name, t.oldest, err),
+			"install "+strings.Join(t.programs, " or ")+", or set HASHICORP_RELEASES to a mirror of https://releases.hashicorp.com")
+	}
+	return filepath.Abs(found.Path)
+}
+
+var printedVersion = regexp.MustCompile(`\d+\.\d+\.\d+`)
+
+// isTooOld is false for a program that does not say, because its own errors explain more.
+func (t tool) isTooOld(ctx context.Context, path string) bool {
+	command := exec.CommandContext(ctx, path, "version")
+	command.Env = append(os.Environ(), noCheckpoint)
+	printed, _ := command.Output()
+	version, known := release.Parse(string(printedVersion.Find(printed)))
+	return known && version.Before(t.oldest)
+}
+
+// toolSource says where a tool comes from. A mirror of Vault is expected to have HashiCorp's other products beside it.
+func toolSource(dir road.Directory, name string) (download.Request, error) {
+	request := download.Request{Cache: cacheDir(dir, "release")}
+	if mirror := os.Getenv("HASHICORP_RELEASES"); mirror != "" {
+		request.Mirror = strings.TrimRight(mirror, "/") + "/" + name
+		return request, nil
+	}
+	c, err := readRecipe(dir)
+	if err != nil {
+		return request, err
+	}
+	if parent, found := strings.CutSuffix(strings.TrimRight(c.server.release.Mirror, "/"), "/vault"); found {
+		request, err = c.request("", "")
+		request.Mirror = parent + "/" + name
+	}
+	return request, err
+}
+
+const (
+	packerDir     = road.OutDir + "/packer"
+	pluginAddress = "github.com/strongroom/strongroom"
+)
+
+// Packer runs Packer in the directory, with this program as its plugin and with the private keys. It neither uses nor
+// changes the user's own plugins.
+func Packer(ctx context.Context, r *road.Run, arguments ...string) error {
+	program, err := Tool(ctx, r, "packer")
+	if err != nil {
+		return err
+	}
+	home, err := filepath.Abs(r.Dir.Path(packerDir))
+	if err != nil {
+		return err
+	}
+	packer := road.Command{Program: program, Environment: []string{
+		"PACKER_PLUGIN_PATH=" + home, "PACKER_CONFIG_DIR=" + home, "PACKER_NO_COLOR=1", noCheckpoint,
+		"STRONGROOM_CACHE=" + cacheDir(r.Dir, ""),
+	}}
+	if err := installPlugin(ctx, r, packer, filepath.Join(home, pluginAddress)); err != nil {
+		return fmt.Errorf("install imagebuild as Packer's plugin: %w", err)
+	}
+	packer.Arguments = arguments
+	packer.Keys = true
+	return r.Execute(ctx, packer)
+}
+
+// installPlugin starts from nothing, so that neither another version nor half a copy can remain.
+func installPlugin(ctx context.Context, r *road.Run, packer road.Command, dir string) error {
+	if err := os.RemoveAll(dir); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	var printed strings.Builder
+	packer.Arguments = []string{"plugins", "install", "--path", r.Program, pluginAddress}
+	packer.Result = &printed
+	if err := r.Execute(ctx, packer); err != nil {
+		return fmt.Errorf("%w\n%s", err, strings.TrimSpace(printed.String()))
+	}
+	if runtime.GOOS != "linux" {
+		return nil // Only a bake needs hostcheck.
+	}
+	c, err := readRecipe(r.Dir)
+	if err != nil {
+		return err
+	}
+	hostcheck, err := c.findHostcheck(r)
+	if err != nil {
+		return err
+	}
+	return os.Symlink(hostcheck, filepath.Join(dir, "hostcheck"))
+}
