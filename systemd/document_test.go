@@ -10,12 +10,12 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "rewrite the table of docs/concepts/security-model.md")
+var update = flag.Bool("update", false, "rewrite the table of docs/reference/sandboxes.md")
 
 // sandboxDocument shows the remaining points to who audits a node. The table between the marks is written
 // from the reasons that TestEveryRemainingExposureHasItsReason holds against systemd's own review.
 const (
-	sandboxDocument = "../docs/concepts/security-model.md"
+	sandboxDocument = "../docs/reference/sandboxes.md"
 	tableBegins     = "<!-- begin: go test ./systemd -run TestSandboxDocument -update -->\n"
 	tableEnds       = "<!-- end -->\n"
 )

@@ -52,14 +52,18 @@ func TestExamplesOfTheCatalogue(t *testing.T) {
 	if err := b.Waive(waivers, control.Lapsed(time.Date(2027, 1, 31, 23, 59, 59, 0, time.UTC))); err != nil {
 		t.Fatal(err)
 	}
+	reference, err := os.ReadFile("../../docs/reference/site-controls.md")
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, kind := range baseline.ParameterTypes {
-		if !strings.Contains(string(text), "`"+kind.Name+"`") {
-			t.Errorf("docs/guides/controls.md does not say what type %s is", kind.Name)
+		if !strings.Contains(string(reference), "`"+kind.Name+"`") {
+			t.Errorf("docs/reference/site-controls.md does not say what type %s is", kind.Name)
 		}
 	}
 	for word := range server.Products[0].Variables() {
-		if !strings.Contains(string(text), "`"+word+"`") {
-			t.Errorf("docs/guides/controls.md does not say ${%s}", word)
+		if !strings.Contains(string(reference), "`"+word+"`") {
+			t.Errorf("docs/reference/site-controls.md does not say ${%s}", word)
 		}
 	}
 }

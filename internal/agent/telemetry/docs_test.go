@@ -40,7 +40,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 			}
 		}
 	}
-	logs := documentation(t, "guides/logs.md")
+	logs := documentation(t, "reference/journal.md")
 	for _, id := range []string{telemetry.MessageControl, telemetry.MessageVerdict, telemetry.MessageJoin, telemetry.MessageRoot, telemetry.MessageRetire} {
 		if !strings.Contains(logs, id) {
 			t.Errorf("message id %s is not documented", id)
@@ -61,7 +61,7 @@ func TestPrometheusExamples(t *testing.T) {
 			continue
 		}
 		args := []string{"check", "rules"}
-		if strings.HasPrefix(block, "scrape_configs:") {
+		if strings.HasPrefix(strings.TrimSpace(block), "scrape_configs:") {
 			args = []string{"check", "config", "--syntax-only"}
 		}
 		file := filepath.Join(t.TempDir(), "example.yml")
@@ -93,7 +93,7 @@ func TestPrometheusRules(t *testing.T) {
 		if !strings.Contains(tests, match[1]) {
 			t.Errorf("%s has no test", match[1])
 		}
-		if strings.HasPrefix(match[1], "Strongroom") && !strings.Contains(text, "`"+match[1]+"`") {
+		if strings.HasPrefix(match[1], "Strongroom") && !strings.Contains(documentation(t, "reference/alerts.md"), "`"+match[1]+"`") {
 			t.Errorf("%s is not documented", match[1])
 		}
 	}

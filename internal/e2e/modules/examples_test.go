@@ -85,6 +85,7 @@ func TestManualUsesOnlyWhatTheExamplesDeclare(t *testing.T) {
 		}
 	}
 	check("docs/guides/terraform.md", clouds...)
+	check("docs/reference/modules.md", clouds...)
 	for _, cloud := range clouds {
 		check("modules/"+cloud+"/README.md", cloud)
 	}

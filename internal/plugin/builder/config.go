@@ -52,7 +52,7 @@ type Config struct {
 	// `netboot`. Defaults to `raw` and `qcow2`.
 	Formats []string `mapstructure:"formats"`
 	// The free space to leave on the disk after the root. The first boot creates the
-	// [partitions](../guides/disks.md#partitions) for the server's data, the audit log and `/var` in this space. The size of the
+	// [partitions](partitions.md) for the server's data, the audit log and `/var` in this space. The size of the
 	// disk is rounded up to a whole GiB. Free space takes no room in a sparse or compressed file. Defaults to `4GiB`.
 	DataPartitionSize string `mapstructure:"data_partition_size"`
 	// The logical [block size of the disks](../guides/hardware.md#disks-with-blocks-of-4096-bytes) that the image is for: `512` or
@@ -66,7 +66,7 @@ type Config struct {
 	// variable is set, and otherwise to `strongroom/image` in the user's cache directory.
 	CacheDirectory string `mapstructure:"cache_directory"`
 
-	// Gives the disk room for [two roots](../guides/disks.md#two-slots), so that nodes can be upgraded in place. It requires
+	// Gives the disk room for [two roots](../concepts/slots.md), so that nodes can be upgraded in place. It requires
 	// the block `signing`. Without this block, the disk has one root and no boot loader.
 	Slots *SlotsConfig `mapstructure:"slots"`
 
@@ -138,7 +138,7 @@ type ScanConfig struct {
 	// The IDs of vulnerabilities that you accept, such as `CVE-2026-1234`. They never fail the build.
 	Ignore []string `mapstructure:"ignore"`
 	// The path of a directory or zip file with records of the CVE List. With it, the bake determines which
-	// vulnerabilities of the kernel and of packages [are ruled out](../guides/vulnerabilities.md#what-is-ruled-out), and writes
+	// vulnerabilities of the kernel and of packages [are ruled out](scan.md#what-is-ruled-out), and writes
 	// `vex.openvex.json`.
 	CVEList string `mapstructure:"cve_list"`
 }
@@ -152,7 +152,7 @@ type SecureBootConfig struct {
 	// firmware.
 	Certificate string `mapstructure:"certificate" required:"true"`
 	// Additional machines for which to
-	// [predict PCR 7](../guides/secure-boot.md#predict-pcr-7-for-firmware-with-other-keys). Each entry maps a name to a directory
+	// [predict PCR 7](../guides/attestation.md#predict-pcr-7-for-firmware-with-other-keys). Each entry maps a name to a directory
 	// with the firmware's signature lists `PK.esl`, `KEK.esl`, `db.esl` and `dbx.esl`. A missing file stands for an
 	// empty variable. The bake always predicts PCR 7 for a machine that has enrolled only the image's keys.
 	Firmware map[string]string `mapstructure:"firmware"`
@@ -175,7 +175,7 @@ type SlotsConfig struct {
 
 // NetbootConfig is the block `netboot`.
 type NetbootConfig struct {
-	// [Selects the disk](../guides/netboot.md#choose-the-disk) for the node's data, as `id:NAME`,
+	// [Selects the disk](installer.md#choose-the-disk) for the node's data, as `id:NAME`,
 	// `size:900GB-1TB` or `label:NAME`. The selector must match exactly one disk, and partitions are created only on an
 	// empty disk. Exactly one of `data_disk` and `install_disk` is required.
 	DataDisk string `mapstructure:"data_disk"`
@@ -200,7 +200,7 @@ type NetbootConfig struct {
 
 // OVAConfig is the block `ova`.
 type OVAConfig struct {
-	// The number of processors of the [virtual machine](../guides/ova-and-iso.md#the-virtual-machine). Defaults to 2.
+	// The number of processors of the [virtual machine](installer.md#the-virtual-machine-of-the-ova). Defaults to 2.
 	CPUs int `mapstructure:"cpus"`
 	// The memory of the virtual machine, all of which is reserved. Defaults to `8GiB`.
 	Memory string `mapstructure:"memory"`
@@ -210,7 +210,7 @@ type OVAConfig struct {
 
 // ISOConfig is the block `iso`.
 type ISOConfig struct {
-	// [Selects the disk](../guides/netboot.md#choose-the-disk) to which the machine installs the image, as `id:NAME` or
+	// [Selects the disk](installer.md#choose-the-disk) to which the machine installs the image, as `id:NAME` or
 	// `size:900GB-1TB`. By default, the machine must have exactly one disk that is large enough. The machine writes
 	// only to an empty disk.
 	InstallDisk string `mapstructure:"install_disk"`

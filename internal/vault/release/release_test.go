@@ -54,7 +54,7 @@ func TestCovered(t *testing.T) {
 }
 
 func TestDocument(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/guides/new-cluster.md")
+	page, err := os.ReadFile("../../../docs/reference/server-releases.md")
 	if err != nil {
 		t.Fatal(err)
 	}
