@@ -56,6 +56,9 @@ func TestLinks(t *testing.T) {
 			if u.Path != "" {
 				target = filepath.Join(filepath.Dir(p.Name), u.Path)
 			}
+			if isSignpost(target) {
+				t.Errorf("%s links to the signpost %s: link to the page that it leads to", p.Name, m[1])
+			}
 			if p.Name == "docs/README.md" {
 				index[target] = true
 			}
@@ -69,7 +72,7 @@ func TestLinks(t *testing.T) {
 		}
 	}
 	for _, p := range pages {
-		if p.Name != "README.md" && p.Name != "docs/README.md" && !strings.HasPrefix(p.Name, "docs/decisions/") && !index[p.Name] {
+		if p.Name != "README.md" && p.Name != "docs/README.md" && !isSignpost(p.Name) && !index[p.Name] {
 			t.Errorf("%s is not in docs/README.md", p.Name)
 		}
 	}
