@@ -83,6 +83,8 @@ var budgets = []struct {
 		// These two would call the downloaders that go.work leaves out.
 		"github.com/hashicorp/packer-plugin-sdk/multistep/commonsteps.(*StepDownload).Run",
 		"github.com/hashicorp/packer-plugin-sdk/multistep/commonsteps.(*ISOConfig).Prepare",
+		// This one would need the XML parser that go.work leaves out.
+		"github.com/hashicorp/packer-plugin-sdk/communicator.(*StepConnectWinRM).Run",
 	}},
 }
 

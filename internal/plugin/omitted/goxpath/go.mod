@@ -1,0 +1,3 @@
+module github.com/ChrisTrenkamp/goxpath
+
+go 1.26.0
