@@ -34,6 +34,8 @@ type Wishes struct {
 	// Restore is an archive or a directory of archives. While it is set, a platform starts only one machine, which has no
 	// bootstrap block and admits this computer to its uninitialised server. Earlier machines may be gone for good.
 	Restore string
+	// Overrule applies the directory although the cluster has got a later version of it.
+	Overrule bool
 	// Timeout limits each wait that sees no progress.
 	Timeout time.Duration
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/image/sbom"
+
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
@@ -21,10 +23,12 @@ import (
 	"github.com/strongroom/strongroom/internal/vault/release"
 )
 
-// The files of the image in a directory. The first bake adds the lock.
+// The files of the image in a directory. The first bake adds the last two.
 const (
 	TemplateFile = road.TemplateDir + "/image.pkr.hcl"
 	LockFile     = road.TemplateDir + "/" + lock.Name
+	// SBOMFile lets a computer without the image scan it. The lock names neither source packages nor Go modules.
+	SBOMFile = sbom.CycloneDXName
 )
 
 //go:embed image.pkr.hcl.tmpl

@@ -36,14 +36,13 @@ func isBakedFrom(i road.Image, inputs string) bool {
 
 // history is what the record and the nodes know of a cluster's images.
 type history struct {
-	dir      road.Directory
 	recorded road.Image
 	running  []road.Image
 }
 
 func readHistory(dir road.Directory, views ...road.View) (history, error) {
 	record, err := dir.Record()
-	h := history{dir: dir, recorded: record.Image}
+	h := history{recorded: record.Image}
 	for _, v := range views {
 		for _, n := range v.Select(road.Node.Answers) {
 			h.running = append(h.running, road.Image{Version: n.Status.Image.Version, RootHash: n.Status.Image.RootHash})
@@ -69,26 +68,29 @@ func (h history) next(inputs string) road.Image {
 	return road.Image{Version: versionOf(serial, inputs), Inputs: inputs}
 }
 
+// imageFor returns the image that the nodes should run. It has no root hash if it is a new one.
+func (h history) imageFor(inputs string) road.Image {
+	newest := h.newest()
+	switch {
+	case isBakedFrom(h.recorded, inputs) && Serial(h.recorded.Version) > Serial(newest.Version):
+		return road.Image{Version: h.recorded.Version, RootHash: h.recorded.RootHash, Inputs: inputs}
+	case isBakedFrom(newest, inputs):
+		return road.Image{Version: newest.Version, RootHash: newest.RootHash, Inputs: inputs}
+	}
+	return h.next(inputs)
+}
+
 // ErrBehind means that the nodes have moved on from the image that an unchanged directory describes.
 var ErrBehind = errors.New("this copy of the directory is older than the cluster")
 
-// imageFor returns the image that the nodes should run. It has no root hash if it is a new one.
-func (h history) imageFor(inputs string) (road.Image, error) {
-	newest := h.newest()
-	isRecorded := isBakedFrom(h.recorded, inputs)
-	switch {
-	case isRecorded && Serial(h.recorded.Version) > Serial(newest.Version):
-		return h.recorded, nil
-	case isBakedFrom(newest, inputs):
-		newest.Inputs = inputs
-		return newest, nil
-	case isRecorded:
-		return road.Image{}, hints.With(
-			fmt.Errorf("%w: it describes the image %s, and a node runs %q", ErrBehind, h.recorded.Version, newest.Version),
-			`get the latest files from version control; to go back to these files instead, remove the entry "image" from `+
-				h.dir.Path(road.RecordFile))
+func (s *state) checkNotBehind() error {
+	recorded := s.history.recorded
+	if s.image.RootHash != "" || !isBakedFrom(recorded, s.image.Inputs) {
+		return nil
 	}
-	return h.next(inputs), nil
+	return hints.With(
+		fmt.Errorf("%w: it describes the image %s, and a node runs %q", ErrBehind, recorded.Version, s.history.newest().Version),
+		"get the latest files from version control; to go back to these files instead, run: "+s.dir.Command("up", "--overrule"))
 }
 
 // Described returns the image that a directory describes. It has no root hash if the directory has changed since the last
@@ -98,7 +100,7 @@ func Described(dir road.Directory, v road.View) (road.Image, error) {
 	if err != nil {
 		return road.Image{}, err
 	}
-	return s.image, nil
+	return s.image, s.checkNotBehind()
 }
 
 // state is a directory at one moment.
@@ -121,8 +123,7 @@ func readState(dir road.Directory, views ...road.View) (*state, error) {
 	if err != nil {
 		return nil, err
 	}
-	described, err := h.imageFor(inputs)
-	return &state{c, h, described}, err
+	return &state{c, h, h.imageFor(inputs)}, nil
 }
 
 // manifestAt returns the image in a directory of a bake. It is zero if there is none.
@@ -131,8 +132,8 @@ func manifestAt(path string) road.Image {
 	return road.Image{Version: baked.Version, RootHash: baked.Root}
 }
 
-// IsHere reports whether [road.ImageDir] contains an image, with all its disks.
-func IsHere(dir road.Directory, i road.Image) bool {
+// isHere reports whether [road.ImageDir] contains an image, with all its disks.
+func isHere(dir road.Directory, i road.Image) bool {
 	var manifest image.Result
 	content, err := text.ReadFile(dir.Path(road.ImageDir + "/" + image.ManifestName))
 	if err != nil || json.Unmarshal(content, &manifest) != nil {

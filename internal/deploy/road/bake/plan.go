@@ -5,9 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/image/sbom"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/deploy/road"
@@ -53,7 +58,7 @@ func Plan(ctx context.Context, r *road.Run, v road.View) (Work, error) {
 	case s.image.RootHash == "" || len(b.fixes.summary) > 0:
 		r.Image = s.history.next(s.image.Inputs)
 		return Work{Changed: true, Steps: []road.Step{{Title: b.title(), Check: b.checkNew, Do: b.bakeNew}}}, nil
-	case IsHere(r.Dir, s.image):
+	case isHere(r.Dir, s.image):
 		return Work{}, nil
 	}
 	title := fmt.Sprintf("Bake the cluster's image %s again, because this computer lacks it.", s.image.Version)
@@ -90,6 +95,9 @@ func (b *baker) check(ctx context.Context) error {
 }
 
 func (b *baker) checkNew(ctx context.Context) error {
+	if err := b.checkNotBehind(); err != nil && !b.run.Wishes.Overrule {
+		return err
+	}
 	return errors.Join(b.check(ctx), b.checkNotOlder(ctx))
 }
 
@@ -119,6 +127,9 @@ func (b *baker) bakeNew(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := s.checkNotBehind(); err != nil && !b.run.Wishes.Overrule {
+		return err
+	}
 	if b.fixes.afresh {
 		return b.bake(ctx, s.history.next(s.image.Inputs))
 	}
@@ -129,7 +140,7 @@ func (b *baker) bakeAgain(ctx context.Context) error { return b.bake(ctx, b.imag
 
 // bake makes an image unless it is here, and notes it. Until then, nothing uses what lies in [road.ImageDir].
 func (b *baker) bake(ctx context.Context, wanted road.Image) error {
-	if !IsHere(b.dir, wanted) {
+	if !isHere(b.dir, wanted) {
 		rootHash, err := b.build(ctx, wanted)
 		if err != nil {
 			return err
@@ -139,11 +150,25 @@ func (b *baker) bake(ctx context.Context, wanted road.Image) error {
 		}
 		wanted.RootHash = rootHash
 	}
+	if err := b.keepSBOM(); err != nil {
+		return err
+	}
 	if err := b.dir.Note(func(r *road.Record) { r.Image = wanted }); err != nil {
 		return err
 	}
 	b.run.Image = wanted
 	return os.RemoveAll(b.dir.Path(differentDir))
+}
+
+func (b *baker) keepSBOM() error {
+	content, err := text.ReadFile(b.dir.Path(road.ImageDir + "/" + sbom.CycloneDXName))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil // A copy of the image need not be complete.
+	}
+	if err != nil {
+		return err
+	}
+	return atomicfile.WriteFile(b.dir.Path(SBOMFile), content, 0o644)
 }
 
 func (b *baker) build(ctx context.Context, wanted road.Image) (rootHash string, err error) {

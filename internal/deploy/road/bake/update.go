@@ -33,7 +33,7 @@ func (b *baker) findFixes(ctx context.Context) error {
 		b.fixes.summary = append(b.fixes.summary, ownHostcheck)
 	}
 	wasNotReproduced := manifestAt(b.dir.Path(differentDir)).Version == b.image.Version
-	if wasNotReproduced && !IsHere(b.dir, b.image) {
+	if wasNotReproduced && !isHere(b.dir, b.image) {
 		b.fixes.afresh = true
 		b.fixes.summary = append(b.fixes.summary, "the tools of this computer")
 	}
