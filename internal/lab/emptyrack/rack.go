@@ -13,6 +13,7 @@ import (
 	"net/netip"
 	"path/filepath"
 
+	"github.com/strongroom/strongroom/internal/deploy/redfish"
 	"github.com/strongroom/strongroom/internal/lab/bmc"
 	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
@@ -44,6 +45,7 @@ type Options struct {
 	TPM          bool
 	Without      []bmc.Feature
 	BMCs         []bmc.Personality // of the machines in turn; empty: the standard
+	Password     string            // of all BMCs; default: a random one for each
 	Log          *slog.Logger
 }
 
@@ -115,7 +117,10 @@ func (r *Rack) add(ctx context.Context, name string, bmcAddress netip.Addr, o Op
 	if err != nil {
 		return err
 	}
-	m.BMC, m.Password = m.server.Client, m.server.Password
+	m.Password = cmp.Or(o.Password, m.server.Password)
+	m.server.Password = m.Password
+	m.BMC = m.server.Client
+	m.BMC.Password = redfish.Password(m.Password)
 	m.BMC.Address = bmcAddress.String()
 	r.Machines = append(r.Machines, m)
 	return nil
