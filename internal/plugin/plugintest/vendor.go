@@ -21,6 +21,7 @@ import (
 type Vendor struct {
 	url, fingerprint string
 	key, authorities []byte
+	signer           *openpgp.Entity
 	Files            map[string]string // by path
 }
 
@@ -31,31 +32,14 @@ func NewVendor(t testing.TB, program []byte) *Vendor {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var public, archive, signature bytes.Buffer
+	var public bytes.Buffer
 	if err := key.Serialize(&public); err != nil {
 		t.Fatal(err)
 	}
-	z := zip.NewWriter(&archive)
-	file, err := z.Create("vault")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := file.Write(program); err != nil {
-		t.Fatal(err)
-	}
-	if err := z.Close(); err != nil {
-		t.Fatal(err)
-	}
-	sums := fmt.Sprintf("%x  vault_2.0.4_linux_amd64.zip\n", sha256.Sum256(archive.Bytes()))
-	if err := openpgp.DetachSign(&signature, key, strings.NewReader(sums), nil); err != nil {
-		t.Fatal(err)
-	}
-	v := &Vendor{fingerprint: fmt.Sprintf("%X", key.PrimaryKey.Fingerprint), key: public.Bytes(), Files: map[string]string{
-		"/index.json":                        `{"versions":{"1.21.1":{},"2.0.4":{},"2.1.0-rc1":{}}}`,
-		"/2.0.4/vault_2.0.4_SHA256SUMS":      sums,
-		"/2.0.4/vault_2.0.4_SHA256SUMS.sig":  signature.String(),
-		"/2.0.4/vault_2.0.4_linux_amd64.zip": archive.String(),
+	v := &Vendor{fingerprint: fmt.Sprintf("%X", key.PrimaryKey.Fingerprint), key: public.Bytes(), signer: key, Files: map[string]string{
+		"/index.json": `{"versions":{"1.21.1":{},"2.0.4":{},"2.1.0-rc1":{}}}`,
 	}}
+	v.Publish(t, "", "vault", "2.0.4", program)
 	mirror := httptest.NewTLSServer(http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		if content, ok := v.Files[r.URL.Path]; ok {
 			fmt.Fprint(rw, content)
@@ -68,6 +52,35 @@ func NewVendor(t testing.TB, program []byte) *Vendor {
 	v.authorities = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: mirror.Certificate().Raw})
 	return v
 }
+
+// Publish adds a signed release below a path of the mirror. It does not change the index.
+func (v *Vendor) Publish(t testing.TB, base, product, version string, program []byte) {
+	t.Helper()
+	name := product + "_" + version
+	var archive, signature bytes.Buffer
+	z := zip.NewWriter(&archive)
+	file, err := z.Create(product)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := file.Write(program); err != nil {
+		t.Fatal(err)
+	}
+	if err := z.Close(); err != nil {
+		t.Fatal(err)
+	}
+	sums := fmt.Sprintf("%x  %s_linux_amd64.zip\n", sha256.Sum256(archive.Bytes()), name)
+	if err := openpgp.DetachSign(&signature, v.signer, strings.NewReader(sums), nil); err != nil {
+		t.Fatal(err)
+	}
+	prefix := base + "/" + version + "/" + name
+	v.Files[prefix+"_SHA256SUMS"] = sums
+	v.Files[prefix+"_SHA256SUMS.sig"] = signature.String()
+	v.Files[prefix+"_linux_amd64.zip"] = archive.String()
+}
+
+// URL returns the address of the mirror.
+func (v *Vendor) URL() string { return v.url }
 
 // Write puts the files that [Vendor.Attributes] names into the directory of a template.
 func (v *Vendor) Write(t testing.TB, dir string) {

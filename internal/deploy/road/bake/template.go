@@ -50,7 +50,9 @@ func readTemplate(dir road.Directory) (*template, error) {
 		if strings.HasSuffix(path, ".pkr.json") || strings.HasSuffix(path, ".auto.pkrvars.json") {
 			return nil, hints.With(fmt.Errorf("%s is JSON, which only Packer would read", path), "write it in HCL")
 		}
-		if !strings.HasSuffix(path, ".pkr.hcl") && !strings.HasSuffix(path, ".auto.pkrvars.hcl") {
+		isHCL := strings.HasSuffix(path, ".pkr.hcl") || strings.HasSuffix(path, ".auto.pkrvars.hcl")
+		isEmacsLock := strings.HasPrefix(entry.Name(), ".#")
+		if !isHCL || isEmacsLock {
 			continue
 		}
 		t.files[path], err = text.ReadFileUpTo(path, maxTemplateSize)

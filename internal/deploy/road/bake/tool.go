@@ -24,7 +24,7 @@ type tool struct {
 
 var tools = map[string]tool{
 	"packer":    {[]string{"packer"}, release.Version{Major: 1, Minor: 12}, "1.15.1"},
-	"terraform": {[]string{"terraform", "tofu"}, release.Version{Major: 1, Minor: 5}, "1.15.5"},
+	"terraform": {[]string{"terraform", "tofu"}, release.Version{Major: 1, Minor: 10}, "1.15.5"},
 }
 
 // noCheckpoint keeps HashiCorp's tools from asking their vendor for news.
