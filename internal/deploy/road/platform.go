@@ -48,6 +48,8 @@ type Location struct {
 	Names map[string]string `json:"names,omitempty"`
 	// Proxy is the URL of a proxy for all connections to the nodes. It is usually empty.
 	Proxy string `json:"-"`
+	// Tickets are the fingerprints by which nodes without a certificate are recognized, by their entry in Nodes.
+	Tickets map[string]string `json:"-"`
 }
 
 // Work is what a platform has to do, in the order of the fields. Between them, up bakes, reloads and upgrades.

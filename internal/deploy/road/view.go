@@ -43,6 +43,13 @@ func (r *Run) Observe(ctx context.Context) (View, error) {
 		return View{}, err
 	}
 	defer v.Session.Close()
+	for address, ticket := range location.Tickets {
+		nodes, err := v.Session.Nodes(address)
+		if err != nil {
+			return View{}, err
+		}
+		nodes[0].ExpectTicket(ticket)
+	}
 	outcomes, err := v.Session.Members(ctx)
 	if err != nil {
 		return View{}, err

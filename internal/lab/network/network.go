@@ -101,6 +101,15 @@ func (n *Network) Lease(name string, port int) (*Lease, error) {
 	return l, nil
 }
 
+// Reserve creates the lease of a machine whose addresses are given, in place of any earlier lease of that IP address.
+// Either all machines of a segment have a reservation, or none.
+func (n *Network) Reserve(name string, address netip.Addr, mac MAC) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.leases = slices.DeleteFunc(n.leases, func(l *Lease) bool { return l.Address == address })
+	n.leases = append(n.leases, &Lease{Name: name, Address: address, MAC: mac, options: map[uint8][]byte{}})
+}
+
 // SetOption adds a DHCP option to a lease.
 func (n *Network) SetOption(l *Lease, code uint8, value []byte) {
 	n.mu.Lock()

@@ -13,8 +13,11 @@ import (
 
 // Proxy starts an HTTP proxy on the real host's loopback, and returns its URL. It connects to the machines by their
 // names and addresses, and to nothing else.
-func (n *Network) Proxy() (string, error) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+func (n *Network) Proxy() (string, error) { return n.ProxyAt(0) }
+
+// ProxyAt is [Network.Proxy] on a certain port.
+func (n *Network) ProxyAt(port int) (string, error) {
+	listener, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(port))
 	if err != nil {
 		return "", fmt.Errorf("listen on the loopback: %w", err)
 	}
@@ -35,7 +38,7 @@ func (n *Network) connect(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	far, err := n.Dial(ctx, netip.AddrPortFrom(lease.Address, uint16(port)))
 	if err != nil {
-		http.Error(w, err.Error(), http.StatusBadGateway)
+		reportSilence(w)
 		return
 	}
 	defer n.release(far)
@@ -53,4 +56,14 @@ func (n *Network) connect(w http.ResponseWriter, r *http.Request) {
 	if _, err := io.WriteString(near, "HTTP/1.1 200 OK\r\n\r\n"); err == nil {
 		splice(near, far)
 	}
+}
+
+// reportSilence writes its own status line, because clients show nothing else of the response.
+func reportSilence(w http.ResponseWriter) {
+	conn, _, err := http.NewResponseController(w).Hijack()
+	if err != nil {
+		return
+	}
+	defer conn.Close()
+	_, _ = io.WriteString(conn, "HTTP/1.1 502 the lab's machine is off, or does not listen yet\r\nConnection: close\r\n\r\n")
 }

@@ -118,9 +118,8 @@ func (m *Machine) arguments(p platform) ([]string, error) {
 		if disk.NVMe {
 			model = "nvme"
 		}
-		// cache=unsafe: the disk is temporary, so a flush of the guest need not reach the host's disk.
 		arguments = append(arguments,
-			"-drive", fmt.Sprintf("if=none,id=disk%d,format=qcow2,cache=unsafe,discard=unmap,file=%s", i, escape(disk.Path)),
+			"-drive", fmt.Sprintf("if=none,id=disk%d,format=qcow2,cache=%s,discard=unmap,file=%s", i, disk.cacheMode(), escape(disk.Path)),
 			"-device", fmt.Sprintf("%s,drive=disk%d%s%s%s", model, i, m.config.bootIndex(place), properties, slot))
 	}
 	if m.config.CD != "" {

@@ -22,6 +22,20 @@ type Disk struct {
 	// Native gives the disk logical blocks of 4,096 bytes. NewDisk sets it for an image that needs them.
 	Native bool
 	NVMe   bool // instead of virtio; it needs a Serial
+	// Durable passes the guest's flushes on to the host's disk.
+	Durable bool
+}
+
+// CopyDisk writes a raw image as a qcow2 file that does not depend on it.
+func CopyDisk(ctx context.Context, raw, path string) error {
+	return run(ctx, "qemu-img", "convert", "-q", "-t", "writeback", "-f", "raw", "-O", "qcow2", raw, path)
+}
+
+func (d *Disk) cacheMode() string {
+	if d.Durable {
+		return "writeback"
+	}
+	return "unsafe"
 }
 
 // NewDisk creates in dir an empty overlay on an image (raw, qcow2, vmdk or vhd, by its suffix).

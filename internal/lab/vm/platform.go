@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/image/secureboot/ovmf"
 )
 
 // Architectures of machines.
@@ -26,7 +27,7 @@ var platforms = map[string]platform{
 		program: "qemu-system-x86_64", pkg: "qemu-system-x86",
 		// smbios-entry-point-type=64: the 32-bit entry point limits all tables to 64 KiB, less than a few certificate chains.
 		machine: "q35,smbios-entry-point-type=64",
-		code:    "/usr/share/OVMF/OVMF_CODE_4M.fd", variables: "/usr/share/OVMF/OVMF_VARS_4M.fd", firmware: "ovmf",
+		code:    "/usr/share/OVMF/OVMF_CODE_4M.fd", variables: ovmf.EmptyStore, firmware: "ovmf",
 	},
 	ARM64: {
 		program: "qemu-system-aarch64", pkg: "qemu-system-arm",
