@@ -56,6 +56,7 @@ func TestOnlyTheListImportsProviders(t *testing.T) {
 
 // labelLists are the places where the same words are not ours to look up, with the reason.
 var labelLists = map[string]string{
+	"internal/deploy/road/onvm":      "this is the list of hypervisors, for which there is no client",
 	"internal/operate/adopt":         "these are the names of the server's secrets engines",
 	"internal/plugin/launchtemplate": "Packer needs a typed field for the block of each cloud",
 	"internal/vault/backends":        "these are the names of the server's storage backends",

@@ -1,0 +1,319 @@
+package onvm
+
+import (
+	"bytes"
+	"context"
+	"crypto"
+	"crypto/tls"
+	"errors"
+	"maps"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/disk/volume"
+	"github.com/strongroom/strongroom/internal/base/signature"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
+	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/bake"
+	"github.com/strongroom/strongroom/internal/deploy/road/machines"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/nodekey"
+	"github.com/strongroom/strongroom/internal/node/seed"
+	"github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+const first, second, third = "192.0.2.11", "192.0.2.12", "192.0.2.13"
+
+// model is a directory with its machines and their cluster. It connects to nothing.
+type model struct {
+	road.Access
+	t       *testing.T
+	dir     road.Directory
+	product product
+	opened  *Site
+	seedKey crypto.Signer
+	// automatic makes the model the hypervisor. Otherwise there are scripts.
+	automatic bool
+	guests    map[string]*guest // by label, which is also the node's id
+	raft      *quorumtest.Cluster
+	printed   strings.Builder
+}
+
+type guest struct {
+	Machine
+	files          map[string][]byte
+	off, certified bool
+}
+
+func (g *guest) bootstraps() bool { return bytes.Contains(g.files[seed.Config], []byte("bootstrap {")) }
+
+func (g *guest) ticket() string {
+	pem := g.files[node.CredentialTicket]
+	return nodekey.Fingerprint(must.Get(tls.X509KeyPair(pem, pem)).Leaf)
+}
+
+func newModel(t *testing.T, p product) *model {
+	m := &model{t: t, dir: road.Directory(t.TempDir()), product: p, seedKey: must.Get(nodekey.New()), guests: map[string]*guest{}}
+	key := must.Get(age.GenerateX25519Identity()).Recipient().String()
+	s := road.Settings{Cluster: "prod", Hostname: "vault.example.net", Server: "vault", Nodes: 3,
+		Holders:     keyshares.Roster{Threshold: 1, Holders: []keyshares.Holder{{Name: "alice", Key: key}}},
+		Provisioner: key, BackupRecipient: key, RecoveryRecipient: key,
+		Answers: map[string][]string{hypervisorFlag: {p.name}, machines.AddressFlag: {first + "/24"},
+			machines.ClientsFlag: {"192.0.2.0/24"}, machines.OperatorsFlag: {"192.0.2.5"}}}
+	draft := must.Get(Platform{}.Draft(s))
+	maps.Copy(draft.Files, must.Get(bake.Draft(s, draft.Image)))
+	draft.Files[road.SeedPublicKey] = must.Get(signature.PublicPEM(m.seedKey.Public()))
+	draft.Files["keys/seed.key"] = must.Get(nodekey.Encode(m.seedKey))
+	for name, content := range draft.Files {
+		must.NoError(t, m.WriteSecret(name, content))
+	}
+	m.edit(`seed\.key\.age`, "seed.key")
+	scope := authority.Scope{Domains: []string{s.Hostname}, Networks: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}}
+	_, _, rootErr := authority.CreateRoot(m.dir.Path(road.KeysDir), "prod", scope, time.Now().AddDate(5, 0, 0))
+	_, _, operatorsErr := authority.Create(m.dir.Path(road.KeysDir), "prod", time.Now().AddDate(5, 0, 0))
+	must.NoError(t, errors.Join(rootErr, operatorsErr))
+	m.bake()
+	return m
+}
+
+// withModel runs a test on a simulated clock.
+func withModel(t *testing.T, test func(*testing.T, *model)) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) { test(t, newModel(t, libvirt)) })
+}
+
+func (m *model) bake() {
+	for _, name := range []string{"disk." + m.product.format, "secure-boot/db.esl", "secure-boot/db.cer"} {
+		must.NoError(m.t, m.WriteSecret(road.ImageDir+"/"+name, []byte("content of "+name)))
+	}
+}
+
+func (m *model) ReadSecret(name string) ([]byte, error) { return os.ReadFile(m.dir.Path(name)) }
+
+func (m *model) WriteSecret(name string, content []byte) error {
+	return errors.Join(os.MkdirAll(filepath.Dir(m.dir.Path(name)), 0o700), os.WriteFile(m.dir.Path(name), content, 0o600))
+}
+
+func (m *model) edit(pattern, replacement string) {
+	name := m.product.inventoryFile()
+	must.NoError(m.t, m.WriteSecret(name, regexp.MustCompile(pattern).ReplaceAll(must.Get(m.ReadSecret(name)), []byte(replacement))))
+}
+
+// plan notes a cluster that serves, as up does.
+func (m *model) plan(w road.Wishes) road.Work {
+	if m.opened == nil || !bytes.Equal(m.opened.Content, must.Get(m.ReadSecret(m.product.inventoryFile()))) {
+		m.opened = must.Get(Platform{}.Open(m.dir)).(routedSite).Site
+	}
+	s := m.opened
+	if m.automatic {
+		s.hypervisor = m
+	}
+	live := modelCluster{m, s}
+	s.cluster = func(*road.Run) cluster { return live }
+	v := must.Get(live.observe(m.t.Context()))
+	if v.Serves() {
+		must.NoError(m.t, m.dir.Note(func(r *road.Record) { r.ClusterID = "id" }))
+	}
+	w.Timeout = time.Minute
+	r := &road.Run{Dir: m.dir, Site: s, Access: m, Wishes: w, Output: &m.printed, Say: func(s string) { m.printed.WriteString(s + "\n") }}
+	return must.Get(s.Plan(m.t.Context(), r, v))
+}
+
+func stepsOf(w road.Work) []road.Step { return slices.Concat(w.Revive, w.Add, w.Remove) }
+
+func (m *model) up(w road.Wishes) error {
+	work := m.plan(w)
+	if work.Blocked != nil {
+		return work.Blocked
+	}
+	for _, s := range stepsOf(work) {
+		if s.Check == nil {
+			continue
+		}
+		if err := s.Check(m.t.Context()); err != nil {
+			return err
+		}
+	}
+	for _, s := range stepsOf(work) {
+		if err := s.Do(m.t.Context()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// scriptsOf returns the paths of the scripts that a run has left to a person.
+func (m *model) scriptsOf(err error) (paths []string) {
+	m.t.Helper()
+	pending, ok := errors.AsType[*road.Pending](err)
+	if !ok {
+		m.t.Fatalf("the run does not wait for a person: %v", err)
+	}
+	for _, task := range pending.Tasks {
+		if path, isScript := strings.CutPrefix(strings.Join(task.Commands, ""), "sh "); isScript {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+// obey does what scripts would do.
+func (m *model) obey(paths ...string) {
+	for _, path := range paths {
+		verb, label, _ := strings.Cut(strings.TrimSuffix(filepath.Base(path), ".sh"), "-")
+		if verb == "destroy" {
+			delete(m.guests, label)
+			continue
+		}
+		all := must.Get(Recorded(m.dir.Path(recordsFile)))
+		machine := all[slices.IndexFunc(all, func(m Machine) bool { return m.Label == label })]
+		must.Get(m.Create(m.t.Context(), nil, machine, must.Get(m.ReadSecret(scriptsDir+"/"+label+".iso"))))
+	}
+}
+
+// start brings a new cluster up.
+func (m *model) start() {
+	if !m.automatic {
+		m.obey(m.scriptsOf(m.up(road.Wishes{}))...)
+	}
+	must.NoError(m.t, m.up(road.Wishes{}))
+	m.requireSettled(3)
+}
+
+func (m *model) requireSettled(size int) {
+	m.t.Helper()
+	work := m.plan(road.Wishes{})
+	if len(stepsOf(work)) > 0 || work.Blocked != nil || len(m.guests) != size || len(m.raft.Servers) != size {
+		m.t.Fatalf("there are %d machines and %d members, and the work is %+v", len(m.guests), len(m.raft.Servers), work)
+	}
+}
+
+func (m *model) at(address string) *guest {
+	for _, g := range m.guests {
+		if g.Address == address {
+			return g
+		}
+	}
+	return nil
+}
+
+func (m *model) switchOff(addresses ...string) {
+	for _, address := range addresses {
+		m.at(address).off = true
+		m.raft.Server(address).Dies = time.Now()
+	}
+}
+
+func (m *model) Check(context.Context) error { return nil }
+func (m *model) Tidy(Machine) error          { return nil }
+func (m *model) Console(Machine) string      { return "here" }
+
+func (m *model) State(_ context.Context, machine Machine) (State, error) {
+	switch g := m.guests[machine.Label]; {
+	case g == nil:
+		return Absent, nil
+	case g.off:
+		return Off, nil
+	}
+	return On, nil
+}
+
+func (m *model) Create(_ context.Context, _ *road.Run, machine Machine, image []byte) ([]road.Task, error) {
+	for _, g := range m.guests {
+		if g.Address == machine.Address || g.MAC == machine.MAC {
+			m.t.Fatalf("%s is created beside %s", machine.Label, g.Label)
+		}
+	}
+	files := must.Get(must.Get(volume.Open(bytes.NewReader(image))).Files())
+	m.guests[machine.Label] = &guest{Machine: machine, files: files}
+	return nil, seed.Verify(files, []crypto.PublicKey{m.seedKey.Public()})
+}
+
+func (m *model) SwitchOn(_ context.Context, _ *road.Run, machine Machine) error {
+	m.guests[machine.Label].off = false
+	return nil
+}
+
+func (m *model) Destroy(_ context.Context, _ *road.Run, machine Machine) ([]road.Task, error) {
+	delete(m.guests, machine.Label)
+	return nil, nil
+}
+
+type modelCluster struct {
+	*model
+	site *Site
+}
+
+func (c modelCluster) observe(ctx context.Context) (road.View, error) {
+	v := road.View{Location: must.Get(c.site.Locate(ctx, nil))}
+	for _, address := range v.Location.Nodes {
+		n := road.Node{Node: &client.Node{Address: address + ":9811"}}
+		switch g := c.at(address); {
+		case g == nil || g.off:
+			n.Err = errors.New("no route")
+		case !g.certified && g.ticket() != v.Location.Tickets[address]:
+			n.Err = &operator.Error{Message: "unknown node"}
+		default:
+			n.Status = c.status(ctx, g)
+		}
+		v.Nodes = append(v.Nodes, n)
+	}
+	return v, nil
+}
+
+func (c modelCluster) status(ctx context.Context, g *guest) *operator.NodeStatus {
+	s := &operator.NodeStatus{Node: operator.Node{NodeID: g.Label}}
+	if !g.certified {
+		return s
+	}
+	s.Certificate = &operator.Validity{}
+	s.Server.State = operator.ServerUninitialized
+	if c.raft != nil && c.raft.Server(g.Address) != nil {
+		s.Server.State = operator.ServerStandby
+		s.Members = &operator.Members{Current: true, List: must.Get(c.members(ctx))}
+	}
+	return s
+}
+
+func (c modelCluster) certify(_ context.Context, n road.Node, _ inventory.Machine) error {
+	g := c.at(n.Host())
+	g.certified = true
+	switch {
+	case g.bootstraps() && must.Get(c.dir.Record()).ClusterID != "":
+		c.t.Fatalf("%s founds a second cluster", g.Label)
+	case g.bootstraps():
+		c.raft = quorumtest.New(g.Address)
+	case c.raft != nil:
+		c.raft.Servers = append(c.raft.Servers, quorumtest.Server{ID: g.Address})
+	}
+	return nil
+}
+
+func (c modelCluster) members(ctx context.Context) ([]operator.Member, error) {
+	return listMembers(ctx, c.raft)
+}
+
+func (c modelCluster) remove(ctx context.Context, m Machine) error {
+	return removeMember(ctx, c.raft, m)
+}
+
+func requireError(t *testing.T, err error, text string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), text) {
+		t.Fatalf("the error is %v, and should contain %q", err, text)
+	}
+}

@@ -1,0 +1,253 @@
+package onvm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/operate/client"
+)
+
+// planner makes the steps of one round, and contains what they share.
+type planner struct {
+	*Site
+	run     *road.Run
+	live    cluster
+	view    road.View
+	wanted  *inventory.Inventory // for new machines
+	known   records
+	states  map[string]State // by address
+	existed bool             // the cluster
+
+	work             road.Work
+	missing, awaited []inventory.Machine
+	// tasks are what the steps have left to a person so far.
+	tasks []road.Task
+}
+
+// Plan implements [road.Site].
+func (s *Site) Plan(ctx context.Context, r *road.Run, v road.View) (road.Work, error) {
+	if _, err := s.Written.Select(r.Wishes.Replace...); err != nil {
+		return road.Work{}, err
+	}
+	p := &planner{Site: s, run: r, live: s.cluster(r), view: v, states: map[string]State{}}
+	if err := p.look(ctx); err != nil {
+		return road.Work{}, err
+	}
+	switch {
+	case p.isRestore():
+		p.planRestore()
+	case p.isLost():
+		p.block(ErrLost, "restore a backup with "+r.Dir.Command("up", "--restore", "ARCHIVE"))
+	default:
+		p.planInventory()
+		p.planRemovals()
+	}
+	if len(p.missing) > 0 {
+		p.work.Add = append(p.work.Add, p.createStep())
+	}
+	if len(p.awaited) > 0 {
+		p.work.Add = append(p.work.Add, p.admitStep())
+	}
+	return p.work, nil
+}
+
+// ErrLost blocks the plan for a cluster whose hypervisor has none of its machines.
+var ErrLost = errors.New("the cluster has existed, but all its machines are gone")
+
+func (p *planner) look(ctx context.Context) error {
+	last, err := p.run.Dir.Record()
+	if err != nil {
+		return err
+	}
+	p.existed = last.ClusterID != ""
+	p.wanted, err = p.ForNewMachines(p.run)
+	if err != nil {
+		return err
+	}
+	p.known, err = p.records.read()
+	if err != nil {
+		return err
+	}
+	addresses := slices.Collect(maps.Keys(p.known))
+	for _, m := range p.wanted.Machines {
+		addresses = append(addresses, m.Address)
+	}
+	for _, address := range addresses {
+		p.states[address], err = p.hypervisor.State(ctx, p.known[address].Machine)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *planner) block(err error, hint string) {
+	p.work.Blocked = errors.Join(p.work.Blocked, hints.With(err, hint))
+}
+
+func (p *planner) isRestore() bool { return p.run.Wishes.Restore != "" }
+
+func (p *planner) isLost() bool {
+	for _, state := range p.states {
+		if state != Absent {
+			return false
+		}
+	}
+	return p.existed
+}
+
+func (p *planner) replaceHint(m inventory.Machine) string {
+	return "to give it up and create a new machine, run " + p.run.Dir.Command("up", "--replace", m.Name)
+}
+
+func (p *planner) planInventory() {
+	if len(p.run.Wishes.Replace) > 1 && p.existed {
+		p.block(errors.New("--replace names several machines"), "replace one at a time")
+	}
+	for _, m := range p.wanted.Machines {
+		if p.isToBeReplaced(m) {
+			p.planReplacement(m)
+		} else {
+			p.planMachine(m)
+		}
+	}
+}
+
+func (p *planner) planMachine(m inventory.Machine) {
+	r := p.known[m.Address]
+	n := nodeAt(p.view, m.Address)
+	p.revive(r)
+	switch {
+	case r.Label != "" && r.MAC != m.MAC:
+		p.block(fmt.Errorf("%s was created with the MAC address %s", m.Name, r.MAC), "write that address again; "+p.replaceHint(m))
+	case r.Predecessor != nil && p.isMember(r.Predecessor.NodeID):
+		p.block(fmt.Errorf("the earlier machine of %s was given up, but it is a member of the cluster", m.Name),
+			"to keep it, restore "+string(p.records)+" from version control")
+	case !n.Answers() || r.isPredecessor(n):
+		p.planSilent(m, n)
+	case r.hasStarted():
+	case n.Status.Certificate == nil:
+		p.planNew(m, false)
+	case r.Ticket != "": // A run was interrupted before it had ended the ticket.
+		p.awaited = append(p.awaited, m)
+	}
+}
+
+// planSilent never takes a machine that may have data for a missing one.
+func (p *planner) planSilent(m inventory.Machine, n road.Node) {
+	r := p.known[m.Address]
+	state := p.states[m.Address]
+	_, isListed := memberOf(p.view.Members(), m)
+	wasMember := r.hasStarted() || isListed
+	nobodyCanTell := p.existed && !p.view.Serves() && !p.isRestore()
+	// This copy of the directory may have missed the machine's start.
+	mayHaveBeenMember := nobodyCanTell && (r.Purpose == founds || len(p.known) == 0)
+	switch {
+	case wasMember && state == Absent:
+		p.block(fmt.Errorf("the machine of %s is gone", m.Name), p.replaceHint(m))
+	case wasMember, mayHaveBeenMember:
+		p.warnOfSilence(m)
+	case client.MayBeAlive(n.Err) && r.Predecessor == nil:
+		p.block(fmt.Errorf("a node that this directory does not know answers at the address of %s: %w", m.Name, n.Err),
+			"if its seed was written on another computer, get "+string(p.records)+" from there; otherwise correct the address")
+	default:
+		p.planNew(m, state == Absent || state == Unknown)
+	}
+}
+
+func (p *planner) warnOfSilence(m inventory.Machine) {
+	if p.states[m.Address] == Unknown {
+		p.work.Warnings = append(p.work.Warnings, fmt.Sprintf("%s does not answer. Switch its machine on; %s.", m.Name, p.replaceHint(m)))
+	}
+}
+
+// planNew is for a machine whose node has never had a certificate.
+func (p *planner) planNew(m inventory.Machine, isMissing bool) {
+	if p.hasOutdatedSeed(m) {
+		p.block(fmt.Errorf("the seed of %s was written for a %s, which is no longer due", m.Name, p.known[m.Address].Purpose),
+			p.replaceHint(m))
+		return
+	}
+	if isMissing {
+		p.missing = append(p.missing, m)
+	}
+	p.awaited = append(p.awaited, m)
+}
+
+func (p *planner) hasOutdatedSeed(m inventory.Machine) bool {
+	r := p.known[m.Address]
+	return r.Ticket != "" && r.Purpose != p.purposeOf(m)
+}
+
+func (p *planner) purposeOf(m inventory.Machine) purpose {
+	switch {
+	case p.isRestore():
+		return restores
+	case m.Config.Bootstrap != nil:
+		return founds
+	}
+	return joins
+}
+
+func (p *planner) revive(r record) {
+	if p.states[r.Address] != Off {
+		return
+	}
+	p.work.Revive = append(p.work.Revive, road.Step{Title: "Switch " + r.Name + " on.", Check: p.hypervisor.Check,
+		Do: func(ctx context.Context) error { return p.hypervisor.SwitchOn(ctx, p.run, r.Machine) }})
+}
+
+func (p *planner) isMember(nodeID string) bool {
+	return slices.ContainsFunc(p.view.Members(), func(m operator.Member) bool { return m.NodeID == nodeID })
+}
+
+func (p *planner) note(r record) error {
+	p.known[r.Address] = r
+	return p.records.write(p.known)
+}
+
+// pending ends a run that has left tasks to a person.
+func (p *planner) pending() error {
+	again := p.run.Dir.Command("up")
+	if p.isRestore() {
+		again = p.run.Dir.Command("up", "--restore", p.run.Wishes.Restore)
+	}
+	last := road.Task{Text: "Then continue. To do that on another computer, commit the directory first.", Commands: []string{again}}
+	return &road.Pending{Tasks: append(p.tasks, last)}
+}
+
+// nodeAt returns a node that does not answer if the view has none at the address.
+func nodeAt(v road.View, address string) road.Node {
+	for _, n := range v.Nodes {
+		if n.Host() == address {
+			return n
+		}
+	}
+	return road.Node{}
+}
+
+func memberOf(members []operator.Member, m inventory.Machine) (operator.Member, bool) {
+	for _, member := range members {
+		if member.Host == m.Address || member.Host == node.Host(m.Config.ClusterAddr) {
+			return member, true
+		}
+	}
+	return operator.Member{}, false
+}
+
+func namesOf(list []inventory.Machine) string {
+	var names []string
+	for _, m := range list {
+		names = append(names, m.Name)
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,95 @@
+package onvm
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+)
+
+// former returns the records whose addresses the inventory no longer contains.
+func (p *planner) former() []record {
+	return slices.DeleteFunc(p.known.sorted(), func(r record) bool {
+		return slices.ContainsFunc(p.wanted.Machines, func(m inventory.Machine) bool { return m.Address == r.Address })
+	})
+}
+
+func (p *planner) planRemovals() {
+	former := p.former()
+	var names []string
+	for _, r := range former {
+		p.planMove(r)
+		if p.existed { // The others may need its vote until it has left.
+			p.revive(r)
+		}
+		name := r.Name + " at " + r.Address
+		names = append(names, name)
+		p.work.Remove = append(p.work.Remove, road.Step{Title: "Remove " + name + " from the cluster.",
+			Do: func(ctx context.Context) error { return p.leave(ctx, r.Machine) }})
+	}
+	if len(former) > 0 {
+		title := fmt.Sprintf("GIVE UP THE DISKS of %s with their audit logs.", strings.Join(names, ", "))
+		p.work.Remove = append(p.work.Remove, road.Step{Title: title, Do: p.destroyFormer})
+	}
+	if !p.Cluster().Adopted { // Otherwise its earlier servers are members too.
+		p.checkMembersAreKnown()
+	}
+}
+
+// planMove is for a machine whose address was edited. A mistake there must not remove a member.
+func (p *planner) planMove(r record) {
+	i := slices.IndexFunc(p.wanted.Machines, func(m inventory.Machine) bool { return m.MAC == r.MAC || m.Name == r.Name })
+	if i < 0 || r.isVacant() {
+		return
+	}
+	if r.hasStarted() || slices.ContainsFunc(p.view.Members(), r.runs) {
+		p.block(fmt.Errorf("%s was created with the address %s, and cannot move to %s", r.Name, r.Address, p.wanted.Machines[i].Address),
+			"write the old address again; for a new machine, also choose another name and another mac")
+		return
+	}
+	title := fmt.Sprintf("Give up the machine of %s at %s, whose node has never started.", r.Name, r.Address)
+	p.work.Add = append(p.work.Add, road.Step{Title: title, Do: func(context.Context) error { return p.giveUp(r.Machine) }})
+}
+
+func (p *planner) checkMembersAreKnown() {
+	for _, member := range p.view.Members() {
+		isDescribed := slices.ContainsFunc(p.wanted.Machines, func(m inventory.Machine) bool {
+			_, found := memberOf([]operator.Member{member}, m)
+			return found
+		})
+		isFormer := slices.ContainsFunc(p.former(), func(r record) bool { return r.runs(member) })
+		if !isDescribed && !isFormer {
+			p.block(fmt.Errorf("neither %s nor %s describes the member at %s", p.Written.Path, p.records, member.Host),
+				"pull the directory; if the machine is gone for good, run "+road.Quote("vault", "operator", "raft", "remove-peer", member.NodeID))
+		}
+	}
+}
+
+// runs also compares the address, because a reset gives a node another id.
+func (m Machine) runs(member operator.Member) bool {
+	return member.Host == m.Address || (m.NodeID != "" && member.NodeID == m.NodeID)
+}
+
+func (p *planner) destroyFormer(ctx context.Context) error {
+	p.tasks = nil // The new machines have started.
+	for _, r := range p.former() {
+		if err := p.giveUp(r.Machine); err != nil {
+			return err
+		}
+		if err := p.destroy(ctx, *p.known[r.Address].Predecessor); err != nil {
+			return err
+		}
+		delete(p.known, r.Address)
+	}
+	if err := p.records.write(p.known); err != nil {
+		return err
+	}
+	if len(p.tasks) > 0 {
+		return p.pending()
+	}
+	return nil
+}

@@ -1,0 +1,88 @@
+// Package onvm is the platform of virtual machines. It decides which machines to create and to destroy, and gives new
+// nodes their first certificates. A [Hypervisor] does the rest, or writes the commands for a person.
+package onvm
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/bake"
+	"github.com/strongroom/strongroom/internal/deploy/road/machines"
+	"github.com/strongroom/strongroom/internal/node/preflight"
+)
+
+// Machine is one virtual machine from its creation to its destruction.
+type Machine struct {
+	Name string `json:"name"` // in the inventory, when the machine was created
+	// Label is its name on the hypervisor. Its successor gets another one, so that no command can hit the wrong machine.
+	// It is empty if the machine has no record.
+	Label   string `json:"label,omitempty"`
+	MAC     string `json:"mac"`
+	Address string `json:"address"`
+	NodeID  string `json:"node_id,omitempty"`
+}
+
+// State is what a hypervisor knows about a machine.
+type State int
+
+// The states of a machine. Only a hypervisor that can be asked reports another one than Unknown.
+const (
+	Unknown State = iota
+	Absent
+	Off
+	On
+)
+
+// Hypervisor runs machines. Each method may be repeated, and returns as tasks what it leaves to a person.
+type Hypervisor interface {
+	// Check finds what this computer lacks for Create and SwitchOn.
+	Check(context.Context) error
+	State(context.Context, Machine) (State, error)
+	// Create makes a machine from the directory's image and a seed's volume, and switches it on.
+	Create(ctx context.Context, r *road.Run, m Machine, seed []byte) ([]road.Task, error)
+	// SwitchOn is only called for a machine that is [Off].
+	SwitchOn(context.Context, *road.Run, Machine) error
+	Destroy(context.Context, *road.Run, Machine) ([]road.Task, error)
+	// Tidy deletes the files that were only needed to create a machine.
+	Tidy(Machine) error
+	// Console says where a person finds a machine's console.
+	Console(Machine) string
+}
+
+// Site implements [road.Site].
+type Site struct {
+	*machines.Site
+	image      preflight.Image
+	hypervisor Hypervisor
+	records    recordFile
+	cluster    func(*road.Run) cluster
+}
+
+// NewSite reads an inventory. It and the file with the records of its machines are names in the directory.
+func NewSite(dir road.Directory, inventoryFile, records string, h Hypervisor) (*Site, error) {
+	image, err := bake.Expected(dir)
+	if err != nil {
+		return nil, err
+	}
+	written, err := machines.Open(dir, inventoryFile, image)
+	if err != nil {
+		return nil, err
+	}
+	return &Site{Site: written, image: image, hypervisor: h, records: recordFile(dir.Path(records)), cluster: newLiveCluster}, nil
+}
+
+// Locate implements [road.Site].
+func (s *Site) Locate(ctx context.Context, r *road.Run) (road.Location, error) {
+	location, err := s.Site.Locate(ctx, r)
+	if err != nil {
+		return location, err
+	}
+	all, err := s.records.read()
+	location.Tickets = map[string]string{}
+	for _, address := range location.Nodes {
+		if ticket := all[address].Ticket; ticket != "" {
+			location.Tickets[address] = ticket
+		}
+	}
+	return location, err
+}

@@ -1,0 +1,83 @@
+package hypervisor
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
+)
+
+// serve runs a lab without machines in this process.
+func serve(t *testing.T, l Lab) (proxy string, ended <-chan error) {
+	result := make(chan error, 1)
+	go func() { result <- l.Serve(t.Context(), slog.New(slog.DiscardHandler)) }()
+	eventually.True(t, "the lab answers", time.Minute, func() bool {
+		proxy = must.Get(l.Status(t.Context())).Proxy
+		return proxy != ""
+	})
+	return proxy, result
+}
+
+func TestLabReturnsAfterACrashWithItsProxyAndRunsOnlyOnce(t *testing.T) {
+	l := Lab(filepath.Join(t.TempDir(), strings.Repeat("long", 30)))
+	must.NoError(t, l.Stop(t.Context()))
+	must.NoError(t, os.Mkdir(string(l), 0o755))
+	port := strconv.Itoa(porttest.Reserve(t))
+	for _, leftover := range []string{portFile, socketFile, lockFile} {
+		must.NoError(t, os.WriteFile(l.path(leftover), []byte(port), 0o600))
+	}
+	proxy, ended := serve(t, l)
+	if proxy != "http://127.0.0.1:"+port {
+		t.Errorf("the proxy is %s, and had the port %s", proxy, port)
+	}
+	if err := l.Serve(t.Context(), slog.New(slog.DiscardHandler)); !errors.Is(err, syscall.EWOULDBLOCK) {
+		t.Errorf("a second process: %v", err)
+	}
+	must.NoError(t, l.Stop(t.Context()))
+	must.NoError(t, <-ended)
+	if status := must.Get(l.Status(t.Context())); status.Proxy != "" {
+		t.Errorf("a stopped lab has the status %+v", status)
+	}
+}
+
+func TestLabEndsWhenItsDirectoryIsDeleted(t *testing.T) {
+	l := Lab(t.TempDir())
+	_, ended := serve(t, l)
+	must.NoError(t, os.RemoveAll(string(l)))
+	must.NoError(t, <-ended)
+}
+
+func TestFailedStartNamesTheLog(t *testing.T) {
+	l := Lab(t.TempDir())
+	if err := l.SwitchOn(t.Context(), Machine{}, []string{"false"}); err == nil || !strings.Contains(err.Error(), l.path(logFile)) {
+		t.Errorf("the error is %v", err)
+	}
+}
+
+func TestMachineIsCreatedWholeAndNeverAgain(t *testing.T) {
+	l := Lab(t.TempDir())
+	parts := Parts{Image: l.path("image"), Seed: make([]byte, 2048), Firmware: []byte("first")}
+	if err := l.Create(t.Context(), "a", parts); err == nil || must.Get(l.Has("a")) {
+		t.Fatalf("without an image: %v", err)
+	}
+	must.NoError(t, os.WriteFile(parts.Image, make([]byte, 4096), 0o600))
+	must.NoError(t, l.Create(t.Context(), "a", parts))
+	must.NoError(t, l.Create(t.Context(), "a", Parts{}))
+	must.NoError(t, l.Destroy(t.Context(), ""))
+	if firmware := must.Get(os.ReadFile(l.path("a", firmwareFile))); string(firmware) != "first" {
+		t.Errorf("the firmware has become %q", firmware)
+	}
+	must.NoError(t, l.Destroy(t.Context(), "a"))
+	if must.Get(l.Has("a")) {
+		t.Error("the machine is still there")
+	}
+}

@@ -1,0 +1,70 @@
+package onlab
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/onvm"
+	"github.com/strongroom/strongroom/internal/lab/hypervisor"
+)
+
+// Lab is the machines of a directory. It needs neither keys nor a valid inventory.
+type Lab struct {
+	dir      road.Directory
+	machines hypervisor.Lab
+}
+
+// Open refuses the directories of other platforms.
+func Open(dir road.Directory) (Lab, error) {
+	if !(Platform{}).Recognizes(dir) {
+		return Lab{}, hints.With(fmt.Errorf("%s contains no %s", dir, inventoryFile),
+			"name a directory that imagebuild init --platform lab has written")
+	}
+	state, err := filepath.Abs(dir.Path(stateDir))
+	return Lab{dir, hypervisor.Lab(state)}, err
+}
+
+// Find returns the machine with a name.
+func (l Lab) Find(name string) (onvm.Machine, error) {
+	all, err := onvm.Recorded(l.dir.Path(recordsFile))
+	if err != nil {
+		return onvm.Machine{}, err
+	}
+	var names []string
+	for _, m := range all {
+		if m.Name == name {
+			return m, nil
+		}
+		names = append(names, m.Name)
+	}
+	return onvm.Machine{}, hints.With(fmt.Errorf("the lab has no machine %q", name), "it has "+cmp.Or(strings.Join(names, ", "), "none yet"))
+}
+
+// CutPower stops one machine without a shutdown.
+func (l Lab) CutPower(ctx context.Context, m onvm.Machine) error {
+	return l.machines.CutPower(ctx, m.Label)
+}
+
+// Stop cuts the power of all machines, and leaves no process behind.
+func (l Lab) Stop(ctx context.Context) error { return l.machines.Stop(ctx) }
+
+// Remove destroys all machines, and makes the directory forget their cluster. The keys and the image stay.
+func (l Lab) Remove(ctx context.Context) error {
+	if err := l.Stop(ctx); err != nil {
+		return err
+	}
+	tickets, _ := fs.Glob(os.DirFS(string(l.dir)), onvm.TicketFiles) // The pattern is valid.
+	for _, name := range append(tickets, stateDir) {
+		if err := os.RemoveAll(l.dir.Path(name)); err != nil {
+			return err
+		}
+	}
+	return l.dir.Note(func(r *road.Record) { *r = road.Record{Image: r.Image} })
+}

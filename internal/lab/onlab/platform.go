@@ -1,0 +1,116 @@
+// Package onlab is the platform of virtual machines on this computer. It is package onvm with the lab as the hypervisor.
+package onlab
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/machines"
+	"github.com/strongroom/strongroom/internal/deploy/road/onvm"
+	"github.com/strongroom/strongroom/internal/lab/hypervisor"
+	"github.com/strongroom/strongroom/internal/lab/network"
+	"github.com/strongroom/strongroom/internal/lab/vm"
+)
+
+const (
+	inventoryFile = "lab.hcl"
+	// stateDir is not below out, because no run can make its disks again.
+	stateDir    = "lab.state"
+	recordsFile = stateDir + "/machines.json"
+)
+
+// Platform is the platform "lab".
+type Platform struct{}
+
+// Name implements [road.Platform].
+func (Platform) Name() string { return "lab" }
+
+// Questions implements [road.Platform].
+func (Platform) Questions() []road.Question { return nil }
+
+// Recognizes implements [road.Platform].
+func (Platform) Recognizes(dir road.Directory) bool {
+	_, err := os.Stat(dir.Path(inventoryFile))
+	return err == nil
+}
+
+const comment = `# The lab's network is isolated. Machines have addresses in %s, and this computer appears as %s.
+# The disks and the TPMs are files in ` + stateDir + `, so the lab is no place for real secrets.
+
+`
+
+// Draft implements [road.Platform].
+func (Platform) Draft(s road.Settings) (road.Draft, error) {
+	first := netip.PrefixFrom(network.Machines.Addr().Next(), network.Subnet.Bits())
+	gateway := []string{network.Gateway.String()}
+	s.Answers = map[string][]string{
+		machines.AddressFlag:   {first.String()},
+		machines.ClientsFlag:   {network.Subnet.String()},
+		machines.OperatorsFlag: gateway,
+		machines.GatewayFlag:   gateway,
+		machines.DNSFlag:       gateway,
+		machines.NTPFlag:       gateway,
+	}
+	layout := machines.Layout{
+		File: inventoryFile,
+		Top:  fmt.Sprintf(comment, network.Machines, network.Gateway) + onvm.DiskSetting,
+		Image: road.ImageDraft{Platform: "vm", Formats: []string{"raw"},
+			SecureBoot: true, EncryptedData: true, TwoSlots: true, SignedSeeds: true},
+	}
+	for i := range s.Nodes {
+		layout.Hardware = append(layout.Hardware, machines.Hardware{MAC: fmt.Sprintf("52:54:00:00:01:%02x", i+1)})
+	}
+	draft, err := machines.Draft(s, layout)
+	draft.Ignored = append(draft.Ignored, "/"+stateDir+"/")
+	return draft, err
+}
+
+// Open implements [road.Platform].
+func (p Platform) Open(dir road.Directory) (road.Site, error) {
+	lab, err := Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	s, err := onvm.NewSite(dir, inventoryFile, recordsFile, driver{lab.machines})
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range s.Written.Machines {
+		if _, err := place(onvm.Machine{Address: m.Address, MAC: m.MAC}); err != nil {
+			return nil, fmt.Errorf("%s: %s: %w", s.Written.Path, m.Name, err)
+		}
+	}
+	return site{s, lab.machines}, nil
+}
+
+type site struct {
+	*onvm.Site
+	machines hypervisor.Lab
+}
+
+// Locate names no nodes while the lab is off, because their addresses mean something else without its proxy.
+func (s site) Locate(ctx context.Context, r *road.Run) (road.Location, error) {
+	status, err := s.machines.Status(ctx)
+	if err != nil || status.Proxy == "" {
+		return road.Location{}, err
+	}
+	location, err := s.Site.Locate(ctx, r)
+	location.Proxy = status.Proxy
+	return location, err
+}
+
+func (s site) Plan(ctx context.Context, r *road.Run, v road.View) (road.Work, error) {
+	work, err := s.Site.Plan(ctx, r, v)
+	if errors.Is(work.Blocked, onvm.ErrLost) {
+		work.Blocked = hints.With(work.Blocked, "to start an empty cluster, first run "+road.Quote("imagebuild", "lab", "remove", string(r.Dir)))
+	}
+	if len(work.Add)+len(work.Revive) > 0 && vm.Emulated(vm.AMD64) {
+		work.Warnings = append(work.Warnings, "KVM is not available, so QEMU emulates the processors, and a boot takes minutes.")
+	}
+	return work, err
+}
