@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/operate/holder"
@@ -107,7 +108,7 @@ func (f *ceremonyFlags) meet(c *cobra.Command, p keyshares.Purpose, act func(*ho
 func readKeyPair(files []string) (tls.Certificate, error) {
 	var all []byte
 	for _, name := range files {
-		content, err := text.ReadFile(name)
+		content, err := keyfile.Read(name)
 		if err != nil {
 			return tls.Certificate{}, err
 		}

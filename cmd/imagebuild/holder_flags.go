@@ -30,8 +30,10 @@ func (f *holderFlags) register(c *cobra.Command) {
 	c.Flags().StringVar(&f.directory, "share-dir", "", "keep your encrypted shares in `DIR`; the default is beside the context file")
 }
 
-func (f *holderFlags) registerIdentity(c *cobra.Command) {
-	c.Flags().StringVarP(&f.identity, "identity", "i", "",
+func (f *holderFlags) registerIdentity(c *cobra.Command) { identityFlag(c, &f.identity) }
+
+func identityFlag(c *cobra.Command, file *string) {
+	c.Flags().StringVarP(file, "identity", "i", "",
 		"decrypt with the age or SSH key in `FILE`; the default is $"+holder.IdentityVariable+", or your key in ~/.ssh")
 }
 

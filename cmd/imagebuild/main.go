@@ -35,7 +35,7 @@ const (
 func run(args []string, stdout, stderr io.Writer) int {
 	// Packer calls the plugin with these. Nothing but the protocol may go to standard output.
 	if len(args) > 0 && (args[0] == "describe" || args[0] == "start") {
-		if err := plugin.Components(programVersion).RunCommand(args...); err != nil {
+		if err := runPlugin(args, stderr); err != nil {
 			fmt.Fprintf(stderr, "imagebuild: %v\n", err)
 			return exitFailure
 		}
@@ -44,6 +44,10 @@ func run(args []string, stdout, stderr io.Writer) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop) // a second signal ends the process whatever it waits for
+	if err := startKeys(ctx, stderr); err != nil {
+		fmt.Fprintf(stderr, "imagebuild: %v\n", err)
+		return exitFailure
+	}
 	root := newRootCommand()
 	root.SetArgs(args)
 	root.SetOut(stdout)
@@ -68,6 +72,13 @@ func run(args []string, stdout, stderr io.Writer) int {
 		return exitFailure
 	}
 	return exitOK
+}
+
+func runPlugin(args []string, stderr io.Writer) error {
+	if err := startKeys(context.Background(), stderr); err != nil {
+		return err
+	}
+	return plugin.Components(programVersion).RunCommand(args...)
 }
 
 // usageError is about an invalid command line.

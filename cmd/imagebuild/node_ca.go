@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/go-secure-stdlib/parseutil"
@@ -14,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/operate/authority"
 )
 
@@ -112,7 +114,7 @@ To revoke the certificate, add the serial number that this command prints to ope
 			mistakes = append(mistakes, errors.New("the CA's directory, --name and --output are required"))
 		}
 		ofCAs := []string{authority.KeyFile, authority.CertificateFile, authority.RootKeyFile}
-		if slices.Contains(ofCAs, filepath.Base(*output)) {
+		if slices.Contains(ofCAs, strings.TrimSuffix(filepath.Base(*output), keyfile.Suffix)) {
 			mistakes = append(mistakes, errors.New("--output names a file of the CA"))
 		}
 		if err := errors.Join(mistakes...); err != nil {

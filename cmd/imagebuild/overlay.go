@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/deploy/overlayfile"
@@ -89,7 +90,7 @@ func (f *keyFlags) signer(c *cobra.Command) (sign.Signer, error) {
 		}
 		return nil, nil
 	}
-	key, err := text.ReadFile(f.key)
+	key, err := keyfile.Read(f.key)
 	if err != nil {
 		return nil, fmt.Errorf("--sign-key: %w", err)
 	}
@@ -108,7 +109,7 @@ func (f *keyFlags) signer(c *cobra.Command) (sign.Signer, error) {
 
 // readLine reads a file with a password or token.
 func readLine(path string) ([]byte, error) {
-	content, err := text.ReadFile(path)
+	content, err := keyfile.Read(path)
 	if err != nil {
 		return nil, err
 	}

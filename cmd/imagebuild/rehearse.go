@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/strictjson"
 	"github.com/strongroom/strongroom/internal/base/text"
@@ -254,7 +255,7 @@ func readSmall(path string) ([]byte, error) {
 	if path == "" {
 		return nil, nil
 	}
-	b, err := text.ReadFileUpTo(path, maxSecrets)
+	b, err := keyfile.ReadUpTo(path, maxSecrets)
 	if err != nil {
 		return nil, err
 	}

@@ -9,10 +9,10 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
 )
 
-// OpenKey opens a private key: the path of a PEM file, or a key of Vault's transit engine ("vault:MOUNT/KEY"). Support for PKCS#11 tokens ("pkcs11:…") and other
+// OpenKey opens a private key: the path of a PEM file for [keyfile.Read], or a key of Vault's transit engine ("vault:MOUNT/KEY"). Support for PKCS#11 tokens ("pkcs11:…") and other
 // KMSs can be added here without changes to callers.
 func OpenKey(reference string) (crypto.Signer, error) {
 	if IsTransit(reference) {
@@ -27,7 +27,7 @@ func OpenKey(reference string) (crypto.Signer, error) {
 			return nil, hints.With(fmt.Errorf("unsupported key type %s", strings.TrimSuffix(scheme, ":")), "use a PEM file, or a key of Vault's transit engine: vault:MOUNT/KEY")
 		}
 	}
-	content, err := text.ReadFile(reference)
+	content, err := keyfile.Read(reference)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the private key: %w", err)
 	}

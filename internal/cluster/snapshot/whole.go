@@ -13,6 +13,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/text"
 )
 
@@ -98,17 +99,12 @@ const maxIdentities = 1 << 20
 
 // ReadIdentities reads an age identity file. Errors do not contain its content.
 func ReadIdentities(path string) ([]age.Identity, error) {
-	f, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	content, err := io.ReadAll(io.LimitReader(f, maxIdentities+1))
-	if err != nil {
-		return nil, err
-	}
-	if len(content) > maxIdentities {
+	content, err := keyfile.ReadUpTo(path, maxIdentities)
+	if errors.Is(err, text.TooLarge(maxIdentities)) {
 		return nil, fmt.Errorf("%s: larger than %d bytes, which is no age identity file", path, maxIdentities)
+	}
+	if err != nil {
+		return nil, err
 	}
 	if content, err = text.UTF8(content); err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)

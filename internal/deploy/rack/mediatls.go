@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
 )
 
 // mediaTLS is for BMCs that take a medium only by HTTPS. The file contains a certificate and its key. Without one, a
@@ -24,7 +24,7 @@ func mediaTLS(file, host string) (*tls.Config, error) {
 		config.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return made() }
 		return config, nil
 	}
-	content, err := text.ReadFile(file)
+	content, err := keyfile.Read(file)
 	if err != nil {
 		return nil, err
 	}

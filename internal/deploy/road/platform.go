@@ -34,6 +34,8 @@ type Cluster struct {
 	Name     string
 	Hostname string // in the certificate of every node
 	Size     int
+	// AuthMount is the path of the cert auth method. Empty means "cert".
+	AuthMount string
 	// NeedsHolders means that key holders must unseal each server after it has started.
 	NeedsHolders bool
 	// Adopted means that the cluster was there before the directory, so up never initialises it.

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/signature"
-	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/credential"
 )
@@ -55,7 +55,7 @@ func ReadCredentials(arguments []string) (files map[string][]byte, paths []strin
 		if files[name] != nil {
 			return nil, nil, fmt.Errorf("the credential %s is given twice", name)
 		}
-		if files[name], err = text.ReadFileUpTo(paths[i], MaxCredentials); err != nil {
+		if files[name], err = keyfile.ReadUpTo(paths[i], MaxCredentials); err != nil {
 			if pathErr := new(fs.PathError); errors.As(err, &pathErr) && credential.IsSecret(name) {
 				err = pathErr.Err // Somebody may have written the value in place of the path.
 			}

@@ -51,12 +51,20 @@ func newCA(name string, notAfter time.Time, levels int) (Pair, error) {
 
 // Issue makes a key and a certificate for one operator.
 func Issue(ca Pair, name string, role operator.Role, from time.Time, lifetime time.Duration) (Pair, error) {
-	issuer, err := tls.X509KeyPair(ca.Certificate, ca.Key)
+	signer, err := ca.CA()
 	if err != nil {
-		return Pair{}, fmt.Errorf("cannot use the CA: %w", err)
+		return Pair{}, err
 	}
-	signer := CA{issuer.Leaf, issuer.PrivateKey.(crypto.Signer)}
 	return signer.Issue(Person{Name: name, Role: role}, from, lifetime)
+}
+
+// CA parses the pair.
+func (p Pair) CA() (CA, error) {
+	parsed, err := tls.X509KeyPair(p.Certificate, p.Key)
+	if err != nil {
+		return CA{}, fmt.Errorf("cannot use the CA: %w", err)
+	}
+	return CA{parsed.Leaf, parsed.PrivateKey.(crypto.Signer)}, nil
 }
 
 func checkName(name string) error {

@@ -15,8 +15,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/sign"
-	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node/keyring"
 )
 
@@ -56,6 +56,7 @@ func store(fresh Pair, certificatePath, keyPath string) (created bool, err error
 	if _, err := os.Lstat(certificatePath); err == nil {
 		return false, nil // Its key may be kept elsewhere.
 	}
+	keyPath = keyfile.Find(keyPath) // A new key must not hide an encrypted one.
 	_, err = fresh.Write(keyPath, false)
 	created = err == nil
 	if !created && !errors.Is(err, fs.ErrExist) {
@@ -71,7 +72,7 @@ func store(fresh Pair, certificatePath, keyPath string) (created bool, err error
 
 // OpenOperators reads the CA that [Create] has made.
 func OpenOperators(dir string) (CA, error) {
-	path := filepath.Join(dir, KeyFile)
+	path := keyfile.Find(filepath.Join(dir, KeyFile))
 	ca, err := open(path, path)
 	if err != nil {
 		return CA{}, hints.With(err, "name the directory that imagebuild node ca create has written")
@@ -108,7 +109,7 @@ func open(certificatePath, keyPath string) (CA, error) {
 
 // readKey is the only place where a private key is read.
 func readKey(path string) (crypto.Signer, error) {
-	content, err := text.ReadFile(path)
+	content, err := keyfile.Read(path)
 	if err != nil {
 		return nil, err
 	}
@@ -122,7 +123,7 @@ func readKey(path string) (crypto.Signer, error) {
 
 // ReadCertificates returns at least one certificate, and reports whether the file contains a private key too.
 func ReadCertificates(path string) (all []*x509.Certificate, hasKey bool, err error) {
-	content, err := text.ReadFile(path)
+	content, err := keyfile.Read(path)
 	if err != nil {
 		return nil, false, err
 	}

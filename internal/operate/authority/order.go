@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/node/keyring"
 )
 
@@ -36,6 +37,9 @@ type Order struct {
 func (o Order) Fill(dir string) (cert *x509.Certificate, renewed bool, err error) {
 	if target, err := filepath.EvalSymlinks(o.Path); err == nil {
 		o.Path = target
+	}
+	if keyfile.HasDirectoryKey(o.Path) {
+		return nil, false, hints.With(fmt.Errorf("%s would lie in clear among the encrypted keys of a cluster", o.Path), anotherFile)
 	}
 	previous, err := o.takeOver()
 	if err != nil {

@@ -15,6 +15,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
+	"github.com/strongroom/strongroom/internal/node/nodekey"
 )
 
 // Root is the offline CA of a cluster.
@@ -28,6 +30,29 @@ type Root struct {
 const Backdating = time.Hour
 
 const intermediateLifetime = 5 * 365 * 24 * time.Hour
+
+// NewRoot makes a cluster's CA in memory.
+func NewRoot(name string, notAfter time.Time) (Pair, error) { return newCA(name, notAfter, 1) }
+
+// ImportRoot reads the CA of an existing cluster. The result keeps all certificates of the file, and only them.
+func ImportRoot(certificatePath, keyPath string) (Pair, error) {
+	ca, err := open(certificatePath, keyPath)
+	if err != nil {
+		return Pair{}, err
+	}
+	if end := ca.Certificate.NotAfter; time.Now().After(end) {
+		return Pair{}, fmt.Errorf("the CA in %s expired on %s", certificatePath, end.Format(time.DateOnly))
+	}
+	if err := checkRoot(ca.Certificate); err != nil {
+		return Pair{}, fmt.Errorf("cannot use the CA in %s: %w", certificatePath, err)
+	}
+	all, _, err := ReadCertificates(certificatePath)
+	if err != nil {
+		return Pair{}, err
+	}
+	key, err := nodekey.Encode(ca.Key)
+	return Pair{certificates.Encode(all), key}, err
+}
 
 // CreateRoot makes a cluster's CA in a directory. If the directory already has one, even one of another program,
 // CreateRoot keeps it and reports false.
@@ -43,7 +68,7 @@ func CreateRoot(dir, name string, nodes Scope, notAfter time.Time) (root *Root, 
 		return nil, false, hints.With(fmt.Errorf("%s contains the %s of a CA whose other files are missing", dir, ScopeFile),
 			"bring "+RootCertificateFile+" and "+RootKeyFile+" back, or use an empty directory for a new CA")
 	}
-	fresh, err := newCA(name, notAfter, 1)
+	fresh, err := NewRoot(name, notAfter)
 	if err != nil {
 		return nil, false, err
 	}
@@ -61,7 +86,7 @@ func CreateRoot(dir, name string, nodes Scope, notAfter time.Time) (root *Root, 
 // OpenRoot reads what [CreateRoot] has written.
 func OpenRoot(dir string) (*Root, error) {
 	public := filepath.Join(dir, RootCertificateFile)
-	ca, err := open(public, filepath.Join(dir, RootKeyFile))
+	ca, err := open(public, keyfile.Find(filepath.Join(dir, RootKeyFile)))
 	if err != nil {
 		return nil, hints.With(err, "name the directory that imagebuild certificate create-ca has written, with its key")
 	}

@@ -174,11 +174,13 @@ func parseScope(content []byte) (Scope, error) {
 	return s, nil
 }
 
+// File returns the content of [ScopeFile].
+func (s Scope) File() []byte { return []byte(scopeHeading + strings.Join(s.Entries(), "\n") + "\n") }
+
 // write creates the file, or checks that it contains the scope already.
 func (s Scope) write(dir string) error {
 	path := filepath.Join(dir, ScopeFile)
-	content := scopeHeading + strings.Join(s.Entries(), "\n") + "\n"
-	err := atomicfile.WriteFile(path, []byte(content), 0o644, atomicfile.Durable, atomicfile.Exclusive)
+	err := atomicfile.WriteFile(path, s.File(), 0o644, atomicfile.Durable, atomicfile.Exclusive)
 	if !errors.Is(err, fs.ErrExist) {
 		return err
 	}

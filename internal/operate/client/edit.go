@@ -112,6 +112,31 @@ func (c *Context) replaceNodes(addresses []string) error {
 	return nil
 }
 
+// Follow replaces the nodes that were named before. It keeps all keys, and the nodes that the cluster has named.
+func (c *Context) Follow(addresses []string) error {
+	var named []string
+	for _, given := range addresses {
+		address, err := c.Address(given)
+		if err != nil {
+			return err
+		}
+		named = append(named, address)
+	}
+	var discovered []string
+	for _, e := range c.Nodes {
+		if e.Discovered && !slices.Contains(named, e.Address) {
+			discovered = append(discovered, e.Address)
+		}
+	}
+	if err := c.replaceNodes(append(named, discovered...)); err != nil {
+		return err
+	}
+	for _, address := range discovered {
+		c.Entry(address).Discovered = true
+	}
+	return nil
+}
+
 // Forget removes nodes, which are named as for [Context.Find].
 func (c *Context) Forget(nodes ...string) error {
 	for _, given := range nodes {

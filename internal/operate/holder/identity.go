@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
@@ -19,6 +18,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/text"
 )
 
@@ -30,33 +30,27 @@ const maxIdentity = 1 << 20
 // Identity is a person's private key. Its file is read, and its passphrase asked for, only when it is needed.
 type Identity struct {
 	files []string
+	named string // empty: the files are the usual ones
+	load  func(file string) ([]byte, error)
 	ui    *plugin.ClientUI
 	// Keys returns the keys in the file.
 	Keys func() ([]age.Identity, error)
 }
 
-// NewIdentity uses a file, or else that of the environment, or else the user's SSH keys. ui asks for passphrases and PINs.
+// NewIdentity uses a file, or else that of the environment, or else the user's SSH keys and [OwnKeyFile]. ui asks for
+// passphrases and PINs.
 func NewIdentity(file string, ui *plugin.ClientUI) *Identity {
-	i := &Identity{ui: ui, files: []string{cmp.Or(file, os.Getenv(IdentityVariable))}}
-	if i.files[0] == "" {
-		i.files = usualSSHKeys()
+	i := &Identity{ui: ui, load: ReadFile, named: cmp.Or(file, os.Getenv(IdentityVariable))}
+	i.files = []string{i.named}
+	if i.named == "" {
+		i.files = usualKeys()
+	}
+	// The default identity opens directory keys, so it cannot be behind one.
+	if strings.HasSuffix(file, keyfile.Suffix) && keyfile.HasDirectoryKey(file) {
+		i.load = keyfile.Read
 	}
 	i.Keys = sync.OnceValues(i.read)
 	return i
-}
-
-func usualSSHKeys() (files []string) {
-	home, err := os.UserHomeDir()
-	if err != nil {
-		return nil
-	}
-	for _, name := range []string{"id_ed25519", "id_rsa"} {
-		file := filepath.Join(home, ".ssh", name)
-		if _, err := os.Stat(file); err == nil {
-			files = append(files, file)
-		}
-	}
-	return files
 }
 
 func (i *Identity) String() string { return strings.Join(i.files, " or ") }
@@ -83,7 +77,7 @@ func (i *Identity) read() ([]age.Identity, error) {
 }
 
 func (i *Identity) readFile(file string) ([]age.Identity, error) {
-	content, err := ReadFile(file)
+	content, err := i.load(file)
 	if err != nil {
 		return nil, err
 	}
@@ -179,11 +173,19 @@ func (i *Identity) parseSSH(file string, content []byte) (age.Identity, error) {
 			return nil, hints.With(errors.New("it is in an old format"), "convert it with ssh-keygen -p -f "+file)
 		}
 		key, err = agessh.NewEncryptedSSHIdentity(locked.PublicKey, content, func() ([]byte, error) { return i.passphrase(file) })
+		if err != nil {
+			return nil, errNoIdentity
+		}
+		return sshIdentity{key, locked.PublicKey}, nil
 	}
 	if err != nil {
 		return nil, errNoIdentity
 	}
-	return key, nil
+	signer, err := ssh.ParsePrivateKey(content)
+	if err != nil {
+		return nil, errNoIdentity
+	}
+	return sshIdentity{key, signer.PublicKey()}, nil
 }
 
 func (i *Identity) passphrase(file string) ([]byte, error) {

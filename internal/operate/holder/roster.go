@@ -23,14 +23,15 @@ func ParseHolder(argument string) (keyshares.Holder, error) {
 	if !hasKey {
 		return keyshares.Holder{Name: name}, nil
 	}
-	key, err := readPublicKey(strings.TrimSpace(key))
+	key, err := ReadPublicKey(strings.TrimSpace(key))
 	if err != nil {
 		return keyshares.Holder{}, fmt.Errorf("holder %s: %w", name, err)
 	}
 	return keyshares.Holder{Name: name, Key: agekey.Bare(key)}, nil
 }
 
-func readPublicKey(keyOrFile string) (string, error) {
+// ReadPublicKey takes a public key, or a file that contains one.
+func ReadPublicKey(keyOrFile string) (string, error) {
 	_, invalid := agekey.Parse(keyOrFile)
 	if invalid == nil {
 		return keyOrFile, nil

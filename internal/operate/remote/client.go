@@ -52,6 +52,13 @@ func NewClient(client *api.Client, o Options) *Client {
 	return &Client{api: client, options: o, hosts: o.Hosts}
 }
 
+// Learn sets the members' hosts until the Raft configuration is read.
+func (c *Client) Learn(hosts []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.hosts = hosts
+}
+
 // Read sends a GET request.
 func (c *Client) Read(ctx context.Context, path string, out any) error {
 	return c.Do(ctx, http.MethodGet, path, nil, out)

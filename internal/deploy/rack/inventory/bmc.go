@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/deploy/redfish"
 	"github.com/strongroom/strongroom/internal/node/hclfile"
@@ -77,7 +78,7 @@ func readPassword(from string) ([]byte, error) {
 		}
 		return []byte(os.Getenv(name)), nil
 	}
-	content, err := text.ReadFile(name)
+	content, err := keyfile.Read(name)
 	if err != nil {
 		return nil, err
 	}

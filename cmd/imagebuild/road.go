@@ -1,0 +1,91 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/base/keyfile"
+	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/access"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+)
+
+// platforms lists the places in which the cluster of a directory can run.
+func platforms() []road.Platform {
+	var all []road.Platform
+	return all
+}
+
+// oneDirectory validates the arguments of a command that takes the directory of a cluster.
+func oneDirectory(c *cobra.Command, args []string) error {
+	if len(args) != 1 || args[0] == "" {
+		return &usageError{c.CommandPath(), errors.New("name one directory, such as prod")}
+	}
+	return nil
+}
+
+// roadFlags say who uses the directory of a cluster.
+type roadFlags struct {
+	identity, contextFile string
+}
+
+func (f *roadFlags) register(c *cobra.Command) {
+	identityFlag(c, &f.identity)
+	contextFileFlag(c, &f.contextFile)
+}
+
+// open checks the directory before it may ask for a passphrase.
+func (f *roadFlags) open(c *cobra.Command, dir string) (*road.Run, error) {
+	site, err := road.Directory(dir).Open(platforms())
+	if err != nil {
+		return nil, err
+	}
+	r, _, err := f.enter(c, road.Directory(dir), site)
+	return r, err
+}
+
+func (f *roadFlags) enter(c *cobra.Command, dir road.Directory, site road.Site) (*road.Run, *access.Access, error) {
+	if c.Flags().Changed("identity") && f.identity == "" {
+		return nil, nil, &usageError{c.CommandPath(), errors.New("--identity is empty")}
+	}
+	program, err := os.Executable()
+	if err != nil {
+		return nil, nil, err
+	}
+	output := &sharedWriter{w: c.ErrOrStderr()}
+	say := sayTo(output)
+	person, err := access.Open(dir, holder.NewIdentity(f.identity, terminalUI(c.Context(), say)))
+	if err != nil {
+		return nil, nil, err
+	}
+	person.ContextFile = f.contextFile
+	return &road.Run{Dir: dir, Site: site, Access: person, Program: program, Say: say, Output: output}, person, nil
+}
+
+func sayTo(w io.Writer) func(string) {
+	return func(sentence string) { fmt.Fprintln(w, page.PrintableLines(sentence)) }
+}
+
+// sharedWriter lets several goroutines write.
+type sharedWriter struct {
+	mu sync.Mutex
+	w  io.Writer
+}
+
+func (s *sharedWriter) Write(p []byte) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.w.Write(p)
+}
+
+// startKeys lets every command, and Packer's plugin, read the encrypted files of a directory.
+func startKeys(ctx context.Context, stderr io.Writer) error {
+	return keyfile.Start(holder.NewIdentity("", terminalUI(ctx, sayTo(stderr))).Keys)
+}

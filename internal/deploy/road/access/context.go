@@ -1,0 +1,156 @@
+package access
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"crypto/tls"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/keys"
+	"github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/operate/client"
+)
+
+const (
+	// ownLifetime is the lifetime of the certificates that admins issue to themselves.
+	ownLifetime = 24 * time.Hour
+	// refreshAfter leaves each command of a long run most of that lifetime.
+	refreshAfter = time.Hour
+
+	operatorFile = "operator.pem"
+)
+
+func (a *Access) contextFile() (string, error) {
+	path, err := client.Path(a.ContextFile)
+	if err != nil {
+		return "", err
+	}
+	return filepath.Abs(path)
+}
+
+// ownPath returns the path of one of this person's files for this cluster, and makes its folder.
+func (a *Access) ownPath(name string) (string, error) {
+	contexts, err := a.contextFile()
+	if err != nil {
+		return "", err
+	}
+	dir, err := filepath.Abs(string(a.dir))
+	if err != nil {
+		return "", err
+	}
+	if relative, err := filepath.Rel(dir, contexts); err == nil && filepath.IsLocal(relative) {
+		return "", hints.With(fmt.Errorf("the context file %s is inside %s, where your private keys could be committed", contexts, a.dir),
+			"name a file elsewhere with --context-file")
+	}
+	path := filepath.Join(filepath.Dir(contexts), "access", a.grant.Context, name)
+	return path, os.MkdirAll(filepath.Dir(path), 0o700)
+}
+
+func (a *Access) saveOwn(name string, content []byte) (path string, err error) {
+	path, err = a.ownPath(name)
+	if err != nil {
+		return "", err
+	}
+	return path, atomicfile.WriteFile(path, content, 0o600)
+}
+
+// Connect implements [road.Access]. The context keeps its server name, its proxy and its nodes if none are given.
+func (a *Access) Connect(cluster road.Cluster, location road.Location) (*client.Session, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	contexts, err := a.contextFile()
+	if err != nil {
+		return nil, err
+	}
+	certificate, err := a.refreshCertificate()
+	if err != nil {
+		return nil, err
+	}
+	err = client.Update(contexts, func(f *client.File) error {
+		c := cmp.Or(f.Contexts[a.grant.Context], &client.Context{})
+		f.Contexts[a.grant.Context] = c
+		c.Certificate = certificate
+		c.ServerName = cmp.Or(cluster.Hostname, c.ServerName)
+		c.Proxy = cmp.Or(location.Proxy, c.Proxy)
+		if err := a.trustCA(c, filepath.Dir(contexts)); err != nil {
+			return err
+		}
+		a.cluster = cluster
+		a.cluster.Hostname = c.ServerName
+		a.proxy = c.Proxy
+		if len(location.Nodes) == 0 {
+			return nil
+		}
+		return c.Follow(location.Nodes)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return client.Open(contexts, a.grant.Context)
+}
+
+// refreshCertificate returns the file with a valid certificate for the operator's API.
+func (a *Access) refreshCertificate() (path string, err error) {
+	if time.Since(a.saved) < refreshAfter {
+		return a.ownPath(operatorFile)
+	}
+	if a.grant.Role == operator.Admin {
+		ca, err := authority.OpenOperators(a.folder())
+		if err != nil {
+			return "", err
+		}
+		a.certificate, err = keys.Issue(ca, authority.Person{Name: a.grant.Name, Role: operator.Admin}, ownLifetime)
+		if err != nil {
+			return "", err
+		}
+	}
+	pair, err := tls.X509KeyPair(a.certificate, a.certificate)
+	if err != nil {
+		return "", fmt.Errorf("the certificate of %s in %s: %w", a.grant.Name, a.folder(), err)
+	}
+	if end := pair.Leaf.NotAfter; time.Now().After(end) {
+		return "", hints.With(fmt.Errorf("the certificate of %s in %s expired on %s", a.grant.Name, a.dir, end.Format(time.DateOnly)),
+			"pull the directory; an admin renews the certificate with "+a.dir.Command("up"))
+	}
+	path, err = a.saveOwn(operatorFile, a.certificate)
+	if err != nil {
+		return "", err
+	}
+	a.saved = time.Now().Round(0) // The monotonic clock stands still while a laptop sleeps.
+	return path, nil
+}
+
+// trustCA copies the cluster's CAs into a context. An existing context takes no further CA from a directory, because whoever
+// has a CA's key can pose as a node, and ask for the context's key shares.
+func (a *Access) trustCA(c *client.Context, home string) error {
+	path := a.dir.Path(road.ClusterCA)
+	cas, _, err := authority.ReadCertificates(path)
+	if err != nil {
+		return err
+	}
+	if c.ClusterCA == "" {
+		c.ClusterCA = string(certificates.Encode(cas))
+	}
+	_, trusted, err := c.Material(home)
+	if err != nil {
+		return fmt.Errorf("context %q: %w", a.grant.Context, err)
+	}
+	for _, ca := range cas {
+		widened := trusted.Clone()
+		widened.AddCert(ca)
+		if !widened.Equal(trusted) {
+			return hints.With(fmt.Errorf("%s contains a CA that is new to you: %q with the SHA-256 %x", path, ca.Subject, sha256.Sum256(ca.Raw)),
+				"if an admin confirms it, run "+road.Quote("imagebuild", "node", "context", "set", a.grant.Context, "--embed", "--cluster-ca", path))
+		}
+	}
+	c.ClusterCA = string(certificates.Encode(cas))
+	return nil
+}
