@@ -46,6 +46,8 @@ controls:
             - hostcheck-operator-stage@.service
             - hostcheck-operator-status.socket
             - hostcheck-operator-status@.service
+            - hostcheck-operator-archive.socket
+            - hostcheck-operator-archive@.service
             - hostcheck-operator-control.socket
             - hostcheck-operator-control@.service
             - hostcheck-outbound.path

@@ -14,10 +14,11 @@ import (
 func TestUnitsLoadTheCredentials(t *testing.T) {
 	tls := []string{node.CredentialCert, node.CredentialKey, node.CredentialCA}
 	for unit, names := range map[string][]string{
-		"hostcheck-configure.service": slices.Concat(node.CredentialNames, node.BootstrapCredentialNames, node.SnapshotCredentialNames, []string{node.CredentialToken}),
-		"hostcheck-renew.service":     node.CredentialNames,
-		"hostcheck-bootstrap.service": slices.Concat(tls, node.BootstrapCredentialNames, node.SnapshotCredentialNames),
-		"hostcheck-snapshot.service":  slices.Concat(tls, node.SnapshotCredentialNames)} {
+		"hostcheck-configure.service":         slices.Concat(node.CredentialNames, node.BootstrapCredentialNames, node.SnapshotCredentialNames, []string{node.CredentialToken}),
+		"hostcheck-operator-archive@.service": node.SnapshotCredentialNames,
+		"hostcheck-renew.service":             node.CredentialNames,
+		"hostcheck-bootstrap.service":         slices.Concat(tls, node.BootstrapCredentialNames, node.SnapshotCredentialNames),
+		"hostcheck-snapshot.service":          slices.Concat(tls, node.SnapshotCredentialNames)} {
 		content, err := fs.ReadFile(systemd.Files, "usr/lib/systemd/system/"+unit)
 		if err != nil {
 			t.Fatal(err)

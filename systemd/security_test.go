@@ -245,6 +245,11 @@ var exposures = []remaining{
 		"SystemCallFilter=~@privileged": "chown and related system calls are in this group",
 		"CapabilityBoundingSet=~CAP_(CHOWN|FSETID|SETFCAP)": "CAP_CHOWN: the server's configuration keeps its group when generate-root is allowed",
 	}), "RestrictAddressFamilies=~AF_NETLINK", "CapabilityBoundingSet=~CAP_NET_ADMIN")},
+	{"hostcheck-operator-archive@1.service", "off", hostcheckBar, 2.1, without(with(everyService, ofHostcheck, map[string]string{
+		"User=/DynamicUser=": "reads files of hostcheck configure that only root can read; it has no capabilities",
+		"IPAddressDeny=":     "connects to the stores in node.hcl; nftables restricts the destinations",
+		"PrivateTmp=":        withoutTmp,
+	}), "RestrictAddressFamilies=~AF_NETLINK", "CapabilityBoundingSet=~CAP_NET_ADMIN")},
 	{"hostcheck-return.service", "off", hostcheckBar, 2.0, without(with(everyService, ofHostcheck, map[string]string{
 		"User=/DynamicUser=": "reads files of hostcheck configure that only root can read; it has no capabilities",
 		"IPAddressDeny=":     "connects to the servers of the cluster; nftables restricts the destinations",

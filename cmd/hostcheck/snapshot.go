@@ -12,13 +12,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent"
+	"github.com/strongroom/strongroom/internal/agent/operator/archivist"
 	"github.com/strongroom/strongroom/internal/agent/operator/change"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/secretstore"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/expiry"
+	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/render"
 )
 
@@ -80,6 +83,9 @@ func takeSnapshot(ctx context.Context, now bool) error {
 		result.At = time.Now().UTC()
 	}
 	printSnapshot(os.Stdout, result)
+	if err := (archivist.Memory{Root: "/"}).NoteRun(result); err != nil {
+		log.Warn("cannot note the backup for the node's status", "error", err)
+	}
 	return errors.Join(err, snapshot.WriteResult(snapshot.ResultPath, result))
 }
 
@@ -107,13 +113,17 @@ func checkSnapshotAccess(ctx context.Context) error {
 	return errors.Join(source.TryToken(ctx), snapshot.TrySinks(ctx, sinks))
 }
 
+func snapshotReferences(id node.Identity, metadata cloud.Metadata) reference.Reader {
+	references := agent.ReferenceReader(id, os.Getenv("CREDENTIALS_DIRECTORY"))
+	references.Secret = secretstore.New(metadata).Read
+	return references
+}
+
 func openSnapshots(ctx context.Context, id node.Identity, log *slog.Logger) (*cluster.Source, []snapshot.Sink, error) {
 	own := thisNode(log)
-	credentials := os.Getenv("CREDENTIALS_DIRECTORY")
 	metadata := own.metadata(log)
-	references := agent.ReferenceReader(id, credentials)
-	references.Secret = secretstore.New(metadata).Read
-	source, err := agent.SnapshotSource(ctx, id, own.serverAddr(), credentials, references, log)
+	references := snapshotReferences(id, metadata)
+	source, err := agent.SnapshotSource(ctx, id, own.serverAddr(), references.Credentials, references, log)
 	if err != nil {
 		return nil, nil, err
 	}

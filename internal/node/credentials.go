@@ -42,9 +42,9 @@ var CredentialNames = []string{
 	"strongroom.seal2.token",
 }
 
-// SnapshotCredentialNames are the credentials of hostcheck-snapshot.service beside those of TLS. The only other unit
-// that uses them is hostcheck-bootstrap.service, for the first snapshot. The agent listens on the network, so it can
-// neither read nor delete snapshots.
+// SnapshotCredentialNames are the credentials of hostcheck-snapshot.service beside those of TLS. Only
+// hostcheck-bootstrap.service, for the first snapshot, and hostcheck-operator-archive@.service also use them. The agent
+// listens on the network, so it can neither read nor delete snapshots.
 var SnapshotCredentialNames = []string{
 	CredentialSnapshotToken, "strongroom.snapshot.access", "strongroom.snapshot.secret", "strongroom.snapshot.session",
 }

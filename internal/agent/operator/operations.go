@@ -41,6 +41,13 @@ const (
 	Approve  = "approve"  // passes a share to it
 )
 
+// The names of the operations on the sinks of backups.
+const (
+	Archives = "archives" // lists the archives, with their manifests
+	Download = "download" // returns one archive, encrypted as it is stored
+	Record   = "record"   // notes a copy or a rehearsal, and replaces the result beside the rehearsed archive
+)
+
 // Effect is what an operation does to the node.
 type Effect int
 
@@ -98,6 +105,10 @@ func Operations() []Operation {
 		{RequestCertificate, Operator, Reads, "control", 2 * time.Minute},
 		{InstallCertificate, Operator, Changes, "control", 15 * time.Minute},
 		{RenewCertificate, Operator, Changes, "control", 15 * time.Minute},
+
+		{Archives, Admin, Reads, "archive", 5 * time.Minute},
+		{Download, Admin, Reads, "archive", 3 * time.Hour},
+		{Record, Admin, Destroys, "archive", 5 * time.Minute},
 	}
 }
 

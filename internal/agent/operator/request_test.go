@@ -17,8 +17,9 @@ func TestTableHasTheRolesOfTheManual(t *testing.T) {
 	got := map[operator.Role]string{}
 	for _, op := range operator.Operations() {
 		got[op.Role] += op.Name + " "
-		if (op.Effect == operator.Destroys) != (op.Role == operator.Admin) {
-			t.Errorf("%s: exactly the operations of an admin must name the node and the boot", op.Name)
+		adminChanges := op.Role == operator.Admin && op.Effect != operator.Reads
+		if (op.Effect == operator.Destroys) != adminChanges {
+			t.Errorf("%s: exactly the changes of an admin must name the node and the boot", op.Name)
 		}
 		if op.Role == operator.Reader && op.Effect != operator.Reads {
 			t.Errorf("%s lets a reader change the node", op.Name)
@@ -27,7 +28,7 @@ func TestTableHasTheRolesOfTheManual(t *testing.T) {
 	for role, want := range map[operator.Role]string{
 		operator.Reader:   "status logs support probe ",
 		operator.Operator: "snapshot restart reboot reload connect confirm survey stage upgrade csr certify renew ",
-		operator.Admin:    "convene recover reset ",
+		operator.Admin:    "convene recover reset archives download record ",
 		operator.Holder:   "seal attest shares receipt unseal ceremony approve ",
 	} {
 		if got[role] != want {

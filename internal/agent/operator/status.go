@@ -35,6 +35,8 @@ type NodeStatus struct {
 	// Expiry lists everything with an end date. Nodes of earlier releases report neither it nor Shares.
 	Expiry []expiry.Entry `json:"expiry,omitempty"`
 	Shares SharesStatus   `json:"shares,omitzero"`
+	// Backups is nil without a snapshot block, without a running agent, and on nodes of earlier releases.
+	Backups *BackupStatus `json:"backups,omitempty"`
 
 	// Notices describe what an operation has left in effect, such as a mode for one start of the server.
 	Notices  []string `json:"notices,omitempty"`
@@ -134,6 +136,26 @@ type CeremonyStatus struct {
 	Started  time.Time `json:"started,omitzero"`
 	Progress int       `json:"progress"`
 	Required int       `json:"required"`
+}
+
+// BackupStatus is what one node knows about the backups. Other members may know of later events.
+type BackupStatus struct {
+	EverySeconds int64 `json:"every_seconds"`
+	// InStore means that at least one sink is an object store, which outlives the nodes.
+	InStore   bool        `json:"in_store"`
+	Taken     BackupEvent `json:"taken,omitzero"`
+	Fetched   BackupEvent `json:"fetched,omitzero"` // with the date of the newest archive that an admin has copied
+	Rehearsed BackupEvent `json:"rehearsed,omitzero"`
+	// Failing means that the node's last attempt has failed for at least one sink.
+	Failing bool `json:"failing,omitempty"`
+}
+
+// BackupEvent is the latest backup, copy or rehearsal.
+type BackupEvent struct {
+	At        time.Time `json:"at"`
+	ClusterID string    `json:"cluster_id"`
+	Failed    bool      `json:"failed,omitempty"`
+	Sealed    bool      `json:"sealed,omitempty"` // the rehearsal's server has stayed sealed
 }
 
 // Expiring returns the node's list as of the caller's clock. If the node has sent none, an entry says so.

@@ -24,16 +24,19 @@ const abandoned = time.Hour
 
 // Create implements [Sink]. It also deletes partial files of interrupted runs.
 func (f File) Create(_ context.Context, name string) (Upload, error) {
+	file, err := f.create(name)
+	if err != nil {
+		return nil, err
+	}
+	return &fileUpload{file, filepath.Join(f.Directory, name)}, nil
+}
+
+func (f File) create(name string) (*atomicfile.File, error) {
 	if err := os.MkdirAll(f.Directory, 0o700); err != nil {
 		return nil, err
 	}
 	atomicfile.RemoveAbandoned(f.Directory, abandoned)
-	path := filepath.Join(f.Directory, name)
-	file, err := atomicfile.Create(path, 0o600, atomicfile.Durable)
-	if err != nil {
-		return nil, err
-	}
-	return &fileUpload{file, path}, nil
+	return atomicfile.Create(filepath.Join(f.Directory, name), 0o600, atomicfile.Durable)
 }
 
 type fileUpload struct {

@@ -29,12 +29,7 @@ func (r Retention) expired(v inventory, now time.Time, every time.Duration) (gro
 		if i < max(r.Least, 1) || !old && (r.Most == 0 || i < r.Most) {
 			continue
 		}
-		// The manifest comes last, so that the next run finds what an interrupted one has left.
-		files := []string{b.Archive}
-		if b.rehearsed {
-			files = append(files, b.Archive+rehearsalSuffix)
-		}
-		groups = append(groups, append(files, b.Archive+manifestSuffix))
+		groups = append(groups, b.files())
 	}
 	for _, name := range v.unfinished {
 		if seen, ok := counted[0].Unfinished[name]; ok && steady-seen > int64(unfinished/time.Second) {
@@ -45,6 +40,15 @@ func (r Retention) expired(v inventory, now time.Time, every time.Duration) (gro
 		groups = append(groups, []string{name})
 	}
 	return groups
+}
+
+// files returns the manifest last, so that the next run finds what an interrupted deletion has left.
+func (b backup) files() []string {
+	files := []string{b.Archive}
+	if b.rehearsed {
+		files = append(files, b.Archive+rehearsalSuffix)
+	}
+	return append(files, b.Archive+manifestSuffix)
 }
 
 // prune deletes groups of files, but never the archive that the run reports as the backup. It skips the rest of a group after an error, so an

@@ -46,24 +46,28 @@ func ListDirectory(ctx context.Context, directory string) Listing {
 	if _, err := os.Stat(directory); err != nil { // To a sink, a missing directory is an empty one.
 		return unlisted(sink.Name(), err)
 	}
-	return listSink(ctx, sink)
+	return List(ctx, sink)
 }
 
 // ListStore lists the object store of a sink block.
 func ListStore(ctx context.Context, block node.SnapshotSink, u User) Listing {
-	store := all.Providers().ObjectStores().Find(block.Type)
-	if store == nil {
-		return unlisted(block.Name(), errors.New("unsupported type of sink"))
-	}
-	client := storeClient(reference.Reader{}.WithCAs(u.CAs))
-	client.Transport.(*http.Transport).Proxy = http.ProxyFromEnvironment
-	defer client.CloseIdleConnections()
-	config := cloud.BucketConfig{Name: block.Name(), Options: block.AllOptions(), Getenv: u.Getenv}
-	sink, err := store.Open(cloud.Instance{HTTP: client}, config)
+	sink, err := u.Open(block)
 	if err != nil {
 		return unlisted(block.Name(), err)
 	}
-	return listSink(ctx, sink)
+	return List(ctx, sink)
+}
+
+// Open returns the object store of a sink block. It sends no request.
+func (u User) Open(block node.SnapshotSink) (Sink, error) {
+	store := all.Providers().ObjectStores().Find(block.Type)
+	if store == nil {
+		return nil, errors.New("unsupported type of sink")
+	}
+	client := storeClient(reference.Reader{}.WithCAs(u.CAs))
+	client.Transport.(*http.Transport).Proxy = http.ProxyFromEnvironment
+	config := cloud.BucketConfig{Name: block.Name(), Options: block.AllOptions(), Getenv: u.Getenv}
+	return store.Open(cloud.Instance{HTTP: client}, config)
 }
 
 func unlisted(sink string, err error) Listing {
@@ -73,7 +77,8 @@ func unlisted(sink string, err error) Listing {
 // listReaders is the number of manifests that are fetched at once. A sink may contain thousands.
 const listReaders = 8
 
-func listSink(ctx context.Context, s Sink) Listing {
+// List lists a sink, and reads its manifests.
+func List(ctx context.Context, s Sink) Listing {
 	objects, err := s.List(ctx)
 	if err != nil {
 		return unlisted(s.Name(), err)

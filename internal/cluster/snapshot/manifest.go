@@ -83,6 +83,14 @@ var nameForm = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^([A-Za-z0-9][A-Za-z0-9._-]*)\.([0-9]{8}T[0-9]{6}Z)\.[0-9a-f]{8}\.snap\.age$`)
 })
 
+// CheckName returns an error unless a text is the name of an archive, which is also safe as the name of a file.
+func CheckName(archive string) error {
+	if !nameForm().MatchString(archive) {
+		return fmt.Errorf("%.80q is not the name of an archive", archive)
+	}
+	return nil
+}
+
 // takenAt parses the time in the name of an archive of this cluster. It reports false for any other name.
 func takenAt(cluster, archive string) (time.Time, bool) {
 	parts := nameForm().FindStringSubmatch(archive)
@@ -116,4 +124,10 @@ func ParseManifest(content []byte, archive string) (Manifest, error) {
 func (m Manifest) encode() ([]byte, error) {
 	b, err := json.MarshalIndent(m, "", "  ")
 	return append(b, '\n'), err
+}
+
+// IsNamedAfter reports whether an archive carries a cluster's name.
+func IsNamedAfter(cluster, archive string) bool {
+	_, named := takenAt(cluster, archive)
+	return named
 }

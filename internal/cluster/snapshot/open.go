@@ -31,7 +31,7 @@ func OpenSinks(blocks []node.SnapshotSink, references reference.Reader, metadata
 // OpenSink returns the sink of one block. It sends no request.
 func OpenSink(s node.SnapshotSink, references reference.Reader, metadata cloud.Metadata) (Sink, error) {
 	if s.Type == "file" {
-		return File{Directory: s.Options["directory"]}, nil
+		return nodeDirectory{File{Directory: s.Options["directory"]}, spareRoom}, nil
 	}
 	store := all.Providers().ObjectStores().Find(s.Type)
 	if store == nil {

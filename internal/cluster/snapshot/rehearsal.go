@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"time"
 )
@@ -25,6 +26,12 @@ type Rehearsal struct {
 	Seconds   float64 `json:"seconds,omitempty"` // duration of the restore and the checks after it
 	KeyID     string  `json:"key_id,omitempty"`  // key of the temporary server's seal
 	Canary    string  `json:"canary,omitempty"`  // path of the secret that was read from the restored server
+	// Passive means that the server was kept from becoming active, so it has loaded no secrets engine.
+	Passive bool `json:"passive,omitempty"`
+	// Sealed says why the server could not be unsealed. It has then taken the data, but decrypted none of it.
+	Sealed string `json:"sealed,omitempty"`
+	// Holders are those whose shares were at hand and belong to the data, separated by commas.
+	Holders string `json:"holders,omitempty"`
 }
 
 // ParseRehearsal parses and checks the restore test of an archive.
@@ -50,6 +57,29 @@ func WriteRehearsal(ctx context.Context, s Sink, r Rehearsal) error {
 	}
 	return nil
 }
+
+// AddRehearsal writes a result if the sink contains the rehearsed archive, and no later result for it.
+func AddRehearsal(ctx context.Context, s Sink, r Rehearsal) error {
+	m, err := newShelf(s, "", "").manifest(ctx, r.Archive)
+	if errors.Is(err, ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if m.Encrypted.SHA256 != r.SHA256 {
+		return fmt.Errorf("the rehearsed copy of %s differs from the archive", r.Archive)
+	}
+	content, _ := get(ctx, s, r.Archive+rehearsalSuffix) // A result that cannot be read is replaced.
+	stored, err := ParseRehearsal(content, r.Archive)
+	if err == nil && (stored == r || Supersedes(stored.At, r.At)) {
+		return nil
+	}
+	return WriteRehearsal(ctx, s, r)
+}
+
+// Supersedes reports whether a date is later than another, and does not lie in the future.
+func Supersedes(date, other time.Time) bool { return date.After(other) && !inFuture(date, time.Now()) }
 
 // maxRehearsals bounds how many results are read.
 const maxRehearsals = 16
@@ -82,13 +112,14 @@ func (r *SinkResult) setRestoreTest(ctx context.Context, s Sink, backups []backu
 		if wrongDate {
 			continue
 		}
-		if one.Error == "" && one.At.After(r.Restored) {
+		if one.Error == "" && one.Sealed == "" && one.At.After(r.Restored) {
 			r.Restored = one.At
 		}
 		if one.At.After(last.At) {
 			last = one
 		}
 	}
+	r.LastRehearsal = last
 	if len(tests) > 0 {
 		r.RestoreError = cmp.Or(last.Error, tests[0].Error)
 	}

@@ -10,6 +10,8 @@ type Result struct {
 	Seconds float64      `json:"seconds,omitempty"` // duration of the snapshot
 	Error   string       `json:"error,omitempty"`   // why the run failed before it reached a sink
 	Sinks   []SinkResult `json:"sinks,omitempty"`
+	// ClusterID is empty unless this is the active node.
+	ClusterID string `json:"cluster_id,omitempty"`
 }
 
 // SinkResult describes the newest verified archive in one sink.
@@ -30,6 +32,8 @@ type SinkResult struct {
 	Stored       bool     `json:"stored,omitempty"`  // this run has stored an archive
 	Ignored      *Ignored `json:"ignored,omitempty"` // nil: the sink could not be listed
 	pending      bool     // the run has no result for this sink yet
+	// LastRehearsal is zero if this run has found none.
+	LastRehearsal Rehearsal `json:"-"`
 }
 
 // Ignored counts the archives that carry the cluster's name, but are neither counted as its backups nor deleted.

@@ -13,6 +13,7 @@ import (
 
 // serve does everything for one sink: it stores a snapshot if one is due, and then deletes what has expired.
 func (r *run) serve(ctx context.Context, sink Sink, standing cluster.Standing, now bool) SinkResult {
+	directory, isOnNode := sink.(nodeDirectory)
 	ctx, sink, stop := guardStalls(ctx, sink)
 	defer stop()
 	result := SinkResult{Sink: sink.Name()}
@@ -32,6 +33,9 @@ func (r *run) serve(ctx context.Context, sink Sink, standing cluster.Standing, n
 	if !now && !resealed && !v.due(r.Now(), r.Every) {
 		r.arrive(nil)
 	} else {
+		if isOnNode {
+			result.Removed = r.makeRoom(ctx, directory, v)
+		}
 		m, err := r.backUp(ctx, s, standing)
 		if err != nil {
 			result.Error = err.Error()
@@ -42,7 +46,7 @@ func (r *run) serve(ctx context.Context, sink Sink, standing cluster.Standing, n
 		v, unlisted = s.survey(ctx, r.Now)
 	}
 	removed, err := prune(ctx, s, r.Retention.expired(v, r.Now(), r.Every), result.Archive)
-	result.Removed = removed
+	result.Removed += removed
 	if err := cmp.Or(unlisted, err); err != nil { // the backup itself succeeded
 		result.Warning = err.Error()
 		r.Log.Warn("cannot delete expired snapshots", "sink", sink.Name(), "error", err)

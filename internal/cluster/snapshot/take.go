@@ -66,6 +66,7 @@ func (t *Taker) Run(ctx context.Context, now bool) (Result, error) {
 		return r.result, err
 	}
 	r.result.Active = true
+	r.result.ClusterID = standing.ClusterID
 	for _, s := range t.Sinks {
 		r.result.Sinks = append(r.result.Sinks, SinkResult{Sink: s.Name(), pending: true})
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/archivist"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/text"
@@ -43,6 +44,7 @@ type answer struct {
 	Members *operator.Members      `json:"members"` // nil unless they are current
 	Expiry  []expiry.Entry         `json:"expiry"`
 	Shares  operator.SharesStatus  `json:"shares"`
+	Backups *operator.BackupStatus `json:"backups"`
 	Problem string                 `json:"problem"` // why a part is missing
 }
 
@@ -89,6 +91,8 @@ func (in *Informant) answer(ctx context.Context, conn net.Conn) {
 	if err != nil {
 		a.Problem = fmt.Sprintf("%.1000s", err)
 	}
+	id, _ := agent.ReadIdentity(filepath.Join(in.Root, node.IdentityPath)) // The worker reports the error.
+	a.Backups = archivist.Memory{Root: in.Root}.Status(id.Snapshot)
 	if d := in.Exporter.Report(); d != nil {
 		a.Verdict = summarize(d, d.Verdict, d.Blocking())
 	}
@@ -156,6 +160,7 @@ func (r Reader) agent(ctx context.Context, s *operator.NodeStatus) error {
 	s.Verdict, s.Join, s.Members = a.Verdict, a.Join, a.Members
 	s.Expiry = a.Expiry
 	s.Shares = a.Shares
+	s.Backups = a.Backups
 	if a.Problem != "" {
 		return errors.New(a.Problem)
 	}

@@ -1,0 +1,35 @@
+package main
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/agent"
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/archivist"
+	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/node"
+)
+
+func archiveCommand() *cobra.Command {
+	return workerCommand("archive", func(_ context.Context, log *slog.Logger) worker.Handlers {
+		open := func() (string, []snapshot.Sink, error) { return sinksOfNode(log) }
+		return archivist.Archivist{Memory: archivist.Memory{Root: "/"}, Open: open}.Handlers()
+	})
+}
+
+func sinksOfNode(log *slog.Logger) (cluster string, sinks []snapshot.Sink, err error) {
+	id, err := agent.ReadIdentity(node.IdentityPath)
+	if err != nil {
+		return "", nil, err
+	}
+	if id.Snapshot == nil {
+		return "", nil, operator.Errorf(operator.Refused, "add one, as docs/guides/backup.md describes", "node.hcl has no snapshot block")
+	}
+	metadata := thisNode(log).metadata(log)
+	sinks, err = snapshot.OpenSinks(id.Snapshot.Sinks, snapshotReferences(id, metadata), metadata)
+	return id.ClusterName, sinks, err
+}
