@@ -13,8 +13,10 @@ import (
 	"filippo.io/age"
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/operate/restore"
@@ -34,6 +36,12 @@ type Options struct {
 	Timeout    time.Duration      // timeout of the whole test
 	Print      func(string)
 	Now        func() time.Time
+	// Passive keeps the restored server from becoming active, so that it revokes no lease and reads no canary. If the keys
+	// or the seal at hand cannot unseal it, the result says so, and is no failure.
+	Passive bool
+	// Shares returns the shares at hand that belong to the restored data. It requires Passive, and may be nil.
+	Shares      func(cluster string, data raftdata.Keys) ([]messages.Share, error)
+	Environment []string // of the server; nil: that of this process
 }
 
 // Run restores the archive. If the result has a time, it belongs beside the archive, also with an error: then the archive could not be restored. A result
@@ -47,12 +55,17 @@ func Run(ctx context.Context, o Options) (snapshot.Rehearsal, error) {
 	}
 	defer r.server.stop()
 	began := o.Now()
-	err := r.restore(ctx)
-	r.out.Seconds = o.Now().Sub(began).Seconds()
-	if err != nil {
-		return r.result(ctx, &archiveError{err})
+	var err error
+	if o.Passive {
+		err = r.restorePassively(ctx)
+	} else {
+		err = ofArchive(r.restore(ctx))
 	}
-	return r.result(ctx, nil)
+	r.out.Seconds = o.Now().Sub(began).Seconds()
+	if errors.Is(ctx.Err(), context.Canceled) { // An interruption says nothing about the archive.
+		return snapshot.Rehearsal{}, context.Cause(ctx)
+	}
+	return r.result(ctx, err)
 }
 
 type run struct {
@@ -68,6 +81,13 @@ type run struct {
 type archiveError struct{ error }
 
 func (b *archiveError) Unwrap() error { return b.error }
+
+func ofArchive(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &archiveError{err}
+}
 
 // result completes the result. It is empty if the error was not caused by the archive.
 func (r *run) result(ctx context.Context, err error) (snapshot.Rehearsal, error) {
@@ -106,8 +126,8 @@ func (r *run) prepare(ctx context.Context) (err error) {
 		return hints.With(fmt.Errorf("%s is encrypted", r.Archive), "decrypt it with --identity FILE, the private key of a recipient")
 	}
 	r.Print(fmt.Sprintf("%s: valid snapshot, seal %s", r.Archive, sealOf(*content)))
-	if content.Seal == "shamir" && len(r.UnsealKeys) == 0 {
-		return hints.With(errors.New("the snapshot needs the cluster's unseal keys (seal shamir)"), "pass as many as the threshold with --unseal-keys FILE")
+	if content.Seal == "shamir" && len(r.UnsealKeys) == 0 && !r.Passive {
+		return hints.With(errors.New("the snapshot needs the cluster's unseal keys (seal shamir)"), "pass as many as the threshold with --unseal-keys FILE, or your own with --share")
 	}
 	id, err := product(ctx, r.Program)
 	if err != nil {
@@ -116,7 +136,12 @@ func (r *run) prepare(ctx context.Context) (err error) {
 	if m := r.known.Manifest; m != nil && m.Server != id {
 		return hints.With(fmt.Errorf("the snapshot is from %s, but %s is %s", m.Server, r.Program, id), "pass a binary of the same server with --server FILE")
 	}
-	if r.server, err = start(ctx, id, r.Program, r.Directory, r.limits.listener, r.Config); err != nil {
+	r.server = &server{product: id, program: r.Program, limits: r.limits.listener, more: r.Config, environment: r.Environment}
+	if r.Passive { // With the archive's seal, the server would become active as soon as it had the data.
+		r.server.more = ""
+		content = &snapshot.Content{Seal: "shamir"}
+	}
+	if err := r.server.start(ctx, r.Directory); err != nil {
 		return err
 	}
 	if err := r.initialize(ctx, *content); err != nil {
@@ -198,24 +223,32 @@ func (r *run) sameKey(ctx context.Context, content snapshot.Content) error {
 	return nil
 }
 
-// restore restores the archive as imagebuild snapshot restore does on a node, and reads the canary.
-func (r *run) restore(ctx context.Context) error {
+// upload restores the archive as imagebuild snapshot restore does on a node. Without unseal, the server stays sealed.
+func (r *run) upload(ctx context.Context, unseal func(context.Context) error) error {
 	ctx, cancel := r.server.alive(ctx)
 	defer cancel()
 	restored, err := restore.Run(ctx, restore.Options{Archive: r.Archive, Identities: r.Identities, Address: r.server.client.Address(), Token: r.token,
-		Transport: &http.Transport{DialContext: r.server.dial}, Unseal: r.unseal, Patience: r.Timeout, Print: r.Print})
+		Transport: &http.Transport{DialContext: r.server.dial}, Unseal: unseal, AnySeal: r.Passive, Patience: r.Timeout, Print: r.Print})
 	if err != nil {
 		message, _ := hints.Split(err.Error()) // its hints are about a node
 		return hints.With(errors.New(message), r.server.log.last())
 	}
-	r.out.Version, r.out.ClusterID = restored.Version, restored.ClusterID
-	r.Print(fmt.Sprintf("restored: version %s, cluster %s", r.out.Version, r.out.ClusterID))
+	if !restored.Sealed {
+		r.out.Version = restored.Version
+		r.out.ClusterID = restored.ClusterID
+		r.Print(fmt.Sprintf("restored: version %s, cluster %s", r.out.Version, r.out.ClusterID))
+	}
 	r.Print(fmt.Sprintf("a node needs up to %s free on its data partition to restore this archive", restore.Size(restored.Room)))
 	if err := r.limits.allow(restored); err != nil {
 		return err
 	}
 	// The temporary server declares no devices, because they would write to the real receivers.
-	if err := restore.CheckAudit(r.Node.Audit, r.known.Manifest, r.Print); err != nil {
+	return restore.CheckAudit(r.Node.Audit, r.known.Manifest, r.Print)
+}
+
+// restore lets the restored server become active, and reads the canary.
+func (r *run) restore(ctx context.Context) error {
+	if err := r.upload(ctx, r.unseal); err != nil {
 		return err
 	}
 	if r.Canary == "" {

@@ -29,6 +29,11 @@ func program(t *testing.T, product string) string {
 	return servertest.Binary(t, servertest.Products[product])
 }
 
+func start(ctx context.Context, product, program, dir, limits, more string) (*server, error) {
+	s := &server{product: product, program: program, limits: limits, more: more}
+	return s, s.start(ctx, dir)
+}
+
 // transit is a Vault that holds the keys of seals.
 func transit(t *testing.T) (block func(key string) string) {
 	t.Helper()

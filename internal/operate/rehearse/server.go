@@ -23,15 +23,17 @@ import (
 
 // server is a temporary server: a process that listens on loopback only, with storage that stop deletes.
 type server struct {
-	program string
-	limits  string // added to its listener
-	more    string // added to its configuration
-	client  *api.Client
-	log     tail
-	dir     string
-	cancel  context.CancelFunc
-	ended   chan struct{} // closed when the process has ended
-	crashed chan struct{} // closed when it has ended by itself after it had begun to listen
+	product     string // "vault" or "openbao"
+	program     string
+	environment []string // nil: that of this process
+	limits      string   // added to its listener
+	more        string   // added to its configuration
+	client      *api.Client
+	log         tail
+	dir         string
+	cancel      context.CancelFunc
+	ended       chan struct{} // closed when the process has ended
+	crashed     chan struct{} // closed when it has ended by itself after it had begun to listen
 }
 
 // product detects Vault or OpenBao by the output of the version command: "Vault v1.21.1 (…)", "OpenBao v2.6.0 …".
@@ -49,30 +51,27 @@ func product(ctx context.Context, program string) (id string, err error) {
 	return "", fmt.Errorf("%s is neither Vault nor OpenBao: %.60q", program, out)
 }
 
-// start starts the binary with its storage below dir, and waits until it responds. limits is added to its listener, and more to its configuration. The
-// listener has no TLS, because its traffic never leaves the machine.
-func start(ctx context.Context, product, program, dir, limits, more string) (_ *server, err error) {
-	s := &server{program: program, limits: limits, more: more, crashed: make(chan struct{})}
+// start starts the binary with its storage below dir, and waits until it responds.
+// The listener has no TLS, because its traffic never leaves the machine.
+func (s *server) start(ctx context.Context, dir string) (err error) {
+	s.crashed = make(chan struct{})
 	if s.dir, err = os.MkdirTemp(dir, "strongroom-rehearsal-"); err != nil {
-		return nil, err
+		return err
 	}
 	defer func() {
 		if err != nil {
 			s.stop()
 		}
 	}()
-	if product == "vault" {
-		s.more += "\ndisable_mlock = true" // removed in OpenBao
-	}
 	if err := os.MkdirAll(s.scratch(), 0o700); err != nil {
-		return nil, err
+		return err
 	}
 	if s.client, err = api.NewClient(&api.Config{}); err != nil {
-		return nil, err
+		return err
 	}
 	s.client.SetMaxRetries(0)
 	s.forget()
-	return s, s.launch(ctx)
+	return s.launch(ctx)
 }
 
 const configFile = "server.hcl"
@@ -93,8 +92,13 @@ listener "tcp" {
 %[4]s
 `
 
+// settingsOf are the settings that only one product knows. A standby of OpenBao would otherwise load the secrets engines.
+var settingsOf = map[string]string{"vault": "disable_mlock = true", "openbao": "disable_standby_reads = true"}
+
+func (s *server) data() string { return filepath.Join(s.dir, "data") }
+
 // scratch is the server's temporary directory. As on a node it is below the storage, so stop deletes what an interrupted restore leaves there.
-func (s *server) scratch() string { return filepath.Join(s.dir, "data", "tmp") }
+func (s *server) scratch() string { return filepath.Join(s.data(), "tmp") }
 
 // launch starts the process on a free port, and waits until it responds. The process outlives the context: stop ends it.
 func (s *server) launch(ctx context.Context) error {
@@ -110,7 +114,7 @@ func (s *server) dial(ctx context.Context, network, _ string) (net.Conn, error) 
 }
 
 func (s *server) launchAt(ctx context.Context, address string) error {
-	config := fmt.Appendf(nil, configFormat, address, filepath.Join(s.dir, "data"), s.limits, s.more)
+	config := fmt.Appendf(nil, configFormat, address, s.data(), s.limits, s.more+"\n"+settingsOf[s.product])
 	if err := os.WriteFile(filepath.Join(s.dir, configFile), config, 0o600); err != nil {
 		return err
 	}
@@ -120,9 +124,10 @@ func (s *server) launchAt(ctx context.Context, address string) error {
 	s.log.reset()
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	cmd := exec.CommandContext(running, s.program, "server", "-config="+filepath.Join(s.dir, configFile))
-	cmd.Env = append(os.Environ(), "TMPDIR="+s.scratch(), "TMP="+s.scratch()) // the second is for Windows
+	cmd.Env = s.environment
+	cmd.Env = append(cmd.Environ(), "TMPDIR="+s.scratch(), "TMP="+s.scratch()) // the second is for Windows
 	cmd.Stdout, cmd.Stderr = &s.log, &s.log
-	if err := cmd.Start(); err != nil {
+	if err := startConfined(cmd); err != nil {
 		cancel()
 		return fmt.Errorf("cannot start %s: %w", s.program, err)
 	}
@@ -147,13 +152,21 @@ func (s *server) launchAt(ctx context.Context, address string) error {
 
 // restart restarts the process with the same storage.
 func (s *server) restart(ctx context.Context) error {
+	if err := s.halt(); err != nil {
+		return err
+	}
+	return s.launch(ctx)
+}
+
+// halt ends the process, and keeps its storage.
+func (s *server) halt() error {
 	s.cancel()
 	<-s.ended
 	select {
 	case <-s.crashed:
 		return errExited
 	default:
-		return s.launch(ctx)
+		return nil
 	}
 }
 

@@ -23,6 +23,9 @@ type Options struct {
 	Token      reference.Secret // of the target cluster
 	Overwrite  string           // id of a cluster that may be overwritten although it is in use
 	Agents     *Agents          // report the free space of the nodes; nil: it is not checked
+	Free       int64            // on the data partition of a target with one node, if the caller knows it; 0: unknown
+	// AnySeal accepts a target whose seal has another type than the archive's. The caller restarts it with the right one.
+	AnySeal bool
 	// Confirm is called after the checks and before the first write. Its error ends the restore. It may be nil.
 	Confirm func(Plan) error
 	// Unseal is called if the server has sealed itself because the archive has other unseal keys. After it has returned, Run waits until the server is

@@ -38,6 +38,10 @@ func databaseSize(unpacked int64, entries int) int64 {
 func (r *run) checkRoom(ctx context.Context, content snapshot.Content) error {
 	database := databaseSize(r.archive.unpacked, content.Entries)
 	r.out.Unpacked, r.out.Room = r.archive.unpacked, r.archive.unpacked+database
+	if r.Free > 0 && r.Free < r.out.Room {
+		return hints.With(fmt.Errorf("the node has %s free on its data partition, and needs up to %s", Size(r.Free), Size(r.out.Room)),
+			"give it a larger disk: docs/guides/disks.md")
+	}
 	if r.Agents == nil {
 		return nil
 	}

@@ -24,7 +24,7 @@ const (
 )
 
 func (r *run) checkSealType(content snapshot.Content) error {
-	if content.Seal == r.seal {
+	if content.Seal == r.seal || r.AnySeal {
 		return nil
 	}
 	return hints.With(fmt.Errorf("the archive needs the seal %s, but the target has %s", content.Seal, r.seal), "start a new node with the seal block of the archive's cluster")

@@ -1,0 +1,54 @@
+package backups
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+)
+
+// progressFile exists from just before a restore initialises its node until the restored cluster serves.
+const progressFile = road.KeysDir + "/restore.age"
+
+// progress is what a restore cannot read from its node.
+type progress struct {
+	Archive string `json:"archive"`
+	NodeID  string `json:"node_id"`
+	// These belong to the temporary cluster. Digest identifies its data while it is sealed.
+	UnsealKey string `json:"unseal_key,omitempty"`
+	RootToken string `json:"root_token,omitempty"`
+	Digest    string `json:"digest,omitempty"`
+	// Restarted means that the server has started anew with the archive's data.
+	Restarted bool `json:"restarted,omitempty"`
+}
+
+// Restoring reports whether an interrupted restore must be finished first.
+func Restoring(dir road.Directory) bool {
+	_, err := os.Stat(dir.Path(progressFile))
+	return err == nil
+}
+
+func readProgress(r *road.Run) (progress, error) {
+	var p progress
+	if !Restoring(r.Dir) {
+		return p, nil
+	}
+	content, err := r.Access.ReadSecret(progressFile)
+	if err == nil && json.Unmarshal(content, &p) != nil {
+		err = hints.With(fmt.Errorf("%s is damaged", r.Dir.Path(progressFile)), "delete it, and run the command again")
+	}
+	return p, err
+}
+
+func (p progress) save(r *road.Run) error {
+	content, err := json.Marshal(p)
+	if err != nil {
+		return err
+	}
+	return r.Access.WriteSecret(progressFile, content)
+}
+
+// owns reports whether the restore has initialised a node. A reset gives a node a new id.
+func (p progress) owns(n road.Node) bool { return n.Answers() && n.Status.NodeID == p.NodeID }

@@ -1,0 +1,105 @@
+package backups
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/operate/copies"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/rehearse"
+	"github.com/strongroom/strongroom/internal/operate/restore"
+)
+
+// scratchDir contains the storage of the temporary server, which the cluster's seal protects.
+const scratchDir = road.OutDir + "/rehearsal"
+
+// findServer returns the path of the server's program.
+type findServer func(context.Context, *road.Run) (string, error)
+
+// rehearse is passive, because this computer may well reach the cluster's databases.
+func (server findServer) rehearse(ctx context.Context, r *road.Run, v road.View) error {
+	newest, err := fetchNewest(ctx, r, v)
+	if err != nil {
+		return err
+	}
+	person := holder.New(v.Session, r.Access.Identity(), r.Say)
+	defer person.Close()
+	active := v.Select(isActive)[0]
+	o := rehearse.Options{
+		Archive: copyPath(r.Dir, newest), Passive: true, Shares: sharesOf(r, person), Directory: r.Dir.Path(scratchDir),
+		Node:    rehearse.Node{Room: int64(dataDisk(active).Size)},
+		Timeout: max(r.Wishes.Timeout, restore.DefaultPatience), Print: r.Say, Now: time.Now,
+	}
+	o.Identities, err = backupKey(r)
+	if err != nil {
+		return err
+	}
+	o.Program, err = server(ctx, r)
+	if err != nil {
+		return err
+	}
+	var login []string
+	o.Config, login, err = cloudSeal(ctx, r, active, newest)
+	warn(r, err)
+	o.Environment = append(slices.DeleteFunc(os.Environ(), configuresServer), login...)
+	// A run that was killed has left its storage.
+	if err := errors.Join(os.RemoveAll(o.Directory), os.MkdirAll(o.Directory, 0o700)); err != nil {
+		return err
+	}
+
+	result, failure := rehearse.Run(ctx, o)
+	if result.At.IsZero() {
+		return failure
+	}
+	if err := snapshot.WriteRehearsal(ctx, snapshot.File{Directory: r.Dir.Path(CopiesDir)}, result); err != nil {
+		return errors.Join(failure, err)
+	}
+	warn(r, copies.Report(ctx, answering(v), r.Dir.Path(CopiesDir), newest))
+	return failure
+}
+
+// configuresServer reports whether a variable of the user's shell could change the server's storage or seal.
+func configuresServer(variable string) bool {
+	isLicense := strings.HasPrefix(variable, "VAULT_LICENSE")
+	return !isLicense && (strings.HasPrefix(variable, "VAULT_") || strings.HasPrefix(variable, "BAO_"))
+}
+
+// sharesOf never fails, because an admin need not be a key holder.
+func sharesOf(r *road.Run, person *holder.Holder) func(string, raftdata.Keys) ([]messages.Share, error) {
+	return func(cluster string, data raftdata.Keys) ([]messages.Share, error) {
+		saved, err := person.Folder.List()
+		warn(r, err)
+		if !slices.ContainsFunc(saved, keyshares.Envelope.IsShare) {
+			r.Say("You have no key share on this computer, so none is compared with the data.")
+			return nil, nil
+		}
+		shares, err := rehearse.Envelopes{List: saved, Holders: []*holder.Holder{person}}.Shares(cluster, data)
+		warn(r, err)
+		return shares, nil
+	}
+}
+
+func backupKey(r *road.Run) ([]age.Identity, error) {
+	key, err := r.Access.ReadSecret(road.BackupKey)
+	if err != nil {
+		return nil, err
+	}
+	identities, err := age.ParseIdentities(bytes.NewReader(key))
+	if err != nil { // It may quote the key.
+		return nil, fmt.Errorf("%s contains no age identity", r.Dir.Path(road.BackupKey))
+	}
+	return identities, nil
+}
