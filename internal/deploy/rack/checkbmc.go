@@ -2,6 +2,7 @@ package rack
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
@@ -169,4 +170,20 @@ func (c *checker) checkSecureBoot(ctx context.Context, r *firstcontact.Report, m
 		r.Fails(check, errors.New("it is on, and db lacks the image's certificate"),
 			`enrol the certificate, or remove secure_boot = "leave"`)
 	}
+}
+
+// CheckBMCs is the part of [Check] that needs no image. It returns the findings that are not good, for an image that will
+// be signed with a certificate, which may be nil.
+func (r *Rack) CheckBMCs(ctx context.Context, names []string, certificate *x509.Certificate) ([]firstcontact.Finding, error) {
+	c := &checker{site: Candidate{Rack: r, ImageErr: errors.ErrUnsupported}, certificate: certificate}
+	input, err := c.readInput(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	var report firstcontact.Report
+	for _, m := range input.selected() {
+		report.Subject = m.Name
+		c.checkBMC(ctx, &report, m, input.Machines[slices.Index(m.all, m)].Experience)
+	}
+	return slices.DeleteFunc(report.Findings, func(f firstcontact.Finding) bool { return f.Outcome == firstcontact.Works }), nil
 }

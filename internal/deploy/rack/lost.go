@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 )
 
 // Installed returns the machines that have received their secrets. Those for which the inventory now names other
@@ -35,4 +37,10 @@ func (r *Rack) GiveUp(name string) error {
 	}
 	now := time.Now().UTC().Format("20060102T150405Z")
 	return os.Rename(path, filepath.Join(lost, fmt.Sprintf("%s_%s.json", name, now)))
+}
+
+// HasSecrets reports whether the machine with a name, which the inventory need not have any more, is recorded as installed.
+func HasSecrets(inv *inventory.Inventory, name string) bool {
+	record, err := readRecord(recordPath(inv.Path, name))
+	return err == nil && record.hasSecrets()
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"net/url"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -117,4 +118,15 @@ func Clients(nodes []Node) []*client.Node {
 		clients = append(clients, n.Node)
 	}
 	return clients
+}
+
+// Address returns the URL under which clients reach the cluster.
+func (v View) Address(c Cluster) string {
+	port := "8200"
+	for _, n := range v.Select(Node.Serves) {
+		if own, err := url.Parse(n.Status.APIAddr); err == nil {
+			port = cmp.Or(own.Port(), "443")
+		}
+	}
+	return "https://" + net.JoinHostPort(c.Hostname, port)
 }

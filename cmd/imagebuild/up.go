@@ -1,0 +1,133 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/converge"
+)
+
+// The further exit codes of up.
+const (
+	exitHasSteps       = 2
+	exitWaitsForPeople = 3
+)
+
+type upFlags struct {
+	roadFlags
+	wishes   road.Wishes
+	overrule bool
+}
+
+func newUpCommand() *cobra.Command {
+	var f upFlags
+	c := &cobra.Command{
+		Use:   "up DIR",
+		Short: "Start the cluster of a directory, and keep it as the directory describes it",
+		Long: `up compares a directory of "imagebuild init" with what runs, shows what is missing, asks, and does it. It bakes the
+image, starts the machines, unseals them with your key share, and takes and rehearses a backup. After a change of the
+directory it reloads, upgrades, adds or removes nodes. You can interrupt it and run it again, also on another computer.
+docs/start/keep.md describes each task.
+
+Exit codes:
+  0    The cluster is as the directory describes it.
+  1    Something has failed, or was refused.
+  2    With --dry-run: there is something to do.
+  3    The cluster waits for people, such as further key holders.`,
+		Example: `  imagebuild up prod
+  imagebuild up prod --update
+  imagebuild up prod --dry-run`,
+		Args: oneDirectory,
+		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args[0]) },
+	}
+	f.register(c)
+	c.Flags().BoolVar(&f.wishes.Update, "update", false, "also take the fixes of Debian and of the server")
+	c.Flags().StringSliceVar(&f.wishes.Replace, "replace", nil, "destroy the data of this `MACHINE`, and start it afresh")
+	c.Flags().StringVar(&f.wishes.Restore, "restore", "", "start a lost cluster from this `ARCHIVE`, or from the newest one in a directory")
+	c.Flags().BoolVar(&f.overrule, "overrule", false, "apply the directory although the cluster has got a later version of it")
+	commandline.Timeout(c, &f.wishes.Timeout, 30*time.Minute, "give up after this `TIME` without progress")
+	return commandline.Changes(c, commandline.Change{
+		What:       "the machines and the cluster of a directory, until they match it",
+		Unattended: commandline.Refuses,
+	})
+}
+
+func (f *upFlags) check(c *cobra.Command) (err error) {
+	switch {
+	case f.wishes.Timeout <= 0:
+		return errors.New("--timeout must be greater than zero")
+	case c.Flags().Changed("replace") && len(f.wishes.Replace) == 0:
+		return errors.New("--replace is empty")
+	case !c.Flags().Changed("restore"):
+		return nil
+	case f.wishes.Restore == "":
+		return errors.New("--restore is empty")
+	}
+	f.wishes.Restore, err = filepath.Abs(f.wishes.Restore)
+	return err
+}
+
+func (f *upFlags) run(c *cobra.Command, dir string) error {
+	if err := f.check(c); err != nil {
+		return &usageError{c.CommandPath(), err}
+	}
+	began := time.Now()
+	r, err := f.open(c, dir)
+	if err != nil {
+		return err
+	}
+	r.Wishes = f.wishes
+	confirm := func(plan commandline.Plan) error {
+		plan.Record = c.ErrOrStderr()
+		return commandline.ConfirmPlan(c, plan)
+	}
+	outcome, err := converge.Up(c.Context(), r, converge.Options{DryRun: commandline.DryRun(c), Overrule: f.overrule, Confirm: confirm})
+	if errors.Is(err, commandline.ErrPreviewed) {
+		return &verdictError{exitHasSteps, fmt.Errorf("the cluster differs from %s", dir)}
+	}
+	if err != nil {
+		return err
+	}
+	if _, err := io.WriteString(c.OutOrStdout(), page.PrintableLines(describeOutcome(r, outcome, time.Since(began)))); err != nil {
+		return err
+	}
+	if outcome.Waits {
+		return &verdictError{exitWaitsForPeople, errors.New("the cluster is not complete until this is done")}
+	}
+	return nil
+}
+
+func describeOutcome(r *road.Run, o converge.Outcome, took time.Duration) string {
+	var b strings.Builder
+	if o.Steps == 0 && !o.Waits {
+		b.WriteString("There is nothing to do.\n")
+	} else {
+		fmt.Fprintf(&b, "\nThis run took %s. Commit %s, so that the others have its state.\n", took.Round(time.Second), r.Dir)
+	}
+	cluster := r.Site.Cluster()
+	if serving := o.View.Select(road.Node.Serves); len(serving) > 0 {
+		fmt.Fprintf(&b, "The cluster %s serves with %d of %d nodes.\n", cluster.Name, len(serving), cluster.Size)
+		fmt.Fprintf(&b, "  Address  %s\n", o.View.Address(cluster))
+		fmt.Fprintf(&b, "  CA       %s\n", r.Dir.Path(road.ClusterCA))
+		fmt.Fprintf(&b, "  Log in   eval \"$(%s)\"\n", r.Dir.Command("login"))
+	}
+	if len(o.Tasks) > 0 {
+		b.WriteString("\nTo do:\n")
+	}
+	for _, task := range o.Tasks {
+		fmt.Fprintf(&b, "  * %s\n", task.Text)
+		for _, command := range task.Commands {
+			fmt.Fprintf(&b, "      %s\n", command)
+		}
+	}
+	return b.String()
+}

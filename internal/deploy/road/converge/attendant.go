@@ -1,0 +1,213 @@
+package converge
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+)
+
+const (
+	pace = time.Second
+	// maxAttempts is how often one start of a server is offered the share. A wrong share makes it forget the others.
+	maxAttempts = 3
+)
+
+// attendant acts as the key holder that the person of a run may be. It is safe for concurrent use.
+type attendant struct {
+	run  *road.Run
+	said sync.Map
+
+	mu       sync.Mutex
+	view     road.View
+	restTill time.Time
+	holder   *holder.Holder
+	examined map[string]bool // the ids of the secrets on the nodes
+	// attempts is maxAttempts for a server that has the share, or that was seen unsealed and so is sealed on purpose.
+	attempts map[start]int
+}
+
+// start is one start of a server, which one run of the gate precedes.
+type start struct {
+	operator.Node
+	gate int64
+}
+
+func startOf(s *operator.NodeStatus) start {
+	if s.Gate == nil {
+		return start{Node: s.Node}
+	}
+	return start{s.Node, s.Gate.Time.UnixNano()}
+}
+
+func newAttendant(r *road.Run) *attendant {
+	return &attendant{run: r, examined: map[string]bool{}, attempts: map[start]int{}}
+}
+
+func (a *attendant) close() {
+	if a.holder != nil {
+		a.holder.Close()
+	}
+}
+
+func (a *attendant) sayOnce(sentence string) {
+	if _, repeated := a.said.LoadOrStore(sentence, true); !repeated {
+		a.run.Say(sentence)
+	}
+}
+
+// observe looks at the cluster, and changes nothing.
+func (a *attendant) observe(ctx context.Context) (road.View, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.observeLocked(ctx)
+}
+
+func (a *attendant) observeLocked(ctx context.Context) (road.View, error) {
+	began := time.Now()
+	v, err := a.run.Observe(ctx)
+	// Each request starts a process on the node, which a slow machine must not spend its time on.
+	a.restTill = time.Now().Add(min(2*time.Since(began), 15*time.Second))
+	if err != nil {
+		return v, err
+	}
+	a.view = v
+	for _, n := range v.Select(road.Node.Serves) {
+		a.attempts[startOf(n.Status)] = maxAttempts
+	}
+	return v, nil
+}
+
+func (a *attendant) lastView() road.View {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.view
+}
+
+// owesShare reports whether a node waits for a share that this person may have.
+func (a *attendant) owesShare(n road.Node) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.isDue(n)
+}
+
+func (a *attendant) isDue(n road.Node) bool {
+	return n.AwaitsHolders() && isDescribed(a.view, n) && a.attempts[startOf(n.Status)] < maxAttempts
+}
+
+// hasWork reports whether this person has a share to give or to fetch.
+func (a *attendant) hasWork(v road.View) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	name, _ := a.run.Access.Person()
+	mayFetch := slices.Contains(v.Unfetched(), name) && slices.ContainsFunc(v.Nodes, a.keepsNewSecret)
+	return mayFetch || slices.ContainsFunc(v.Nodes, a.isDue)
+}
+
+func (a *attendant) keepsNewSecret(n road.Node) bool {
+	isNew := func(kept operator.OutstandingShare) bool { return !a.examined[kept.ID] }
+	return n.Answers() && slices.ContainsFunc(n.Status.Shares.Outstanding, isNew)
+}
+
+// stay attends in the background, because the servers that a step restarts need the share before that step can end.
+func (a *attendant) stay(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var background sync.WaitGroup
+	if a.run.Site.Cluster().NeedsHolders {
+		background.Go(func() {
+			for range wait.Every(2 * pace).Delayed().Attempts(ctx) {
+				_, _ = a.attend(ctx) // The step reports a cluster that cannot be reached.
+			}
+		})
+	}
+	return func() {
+		cancel()
+		background.Wait()
+	}
+}
+
+// attend fetches this person's share, and gives it to the sealed servers. It returns the cluster as it is afterwards.
+func (a *attendant) attend(ctx context.Context) (road.View, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if err := wait.Sleep(ctx, time.Until(a.restTill)); err != nil {
+		return road.View{}, err
+	}
+	v, err := a.observeLocked(ctx)
+	keepers := v.Select(a.keepsNewSecret)
+	sealed := v.Select(a.isDue)
+	if err != nil || len(keepers)+len(sealed) == 0 {
+		return v, err
+	}
+	if a.holder == nil {
+		a.holder = holder.New(v.Session, a.run.Access.Identity(), a.sayOnce)
+	}
+	a.holder.Session = v.Session
+	a.fetch(ctx, keepers)
+	if len(sealed) > 0 {
+		a.give(ctx, sealed)
+	}
+	return a.observeLocked(ctx)
+}
+
+func (a *attendant) fetch(ctx context.Context, keepers []road.Node) {
+	kept, err := holder.Outstanding(ctx, road.Clients(keepers))
+	var saved []holder.Kept
+	if err == nil {
+		saved, err = a.holder.Fetch(ctx, kept)
+	}
+	for _, k := range saved {
+		a.sayOnce(fmt.Sprintf("Saved %s in %s. Back that directory up.", k, a.holder.Folder))
+	}
+	if err != nil {
+		a.sayOnce("cannot fetch your share yet: " + err.Error())
+		return
+	}
+	for _, n := range keepers {
+		for _, secret := range n.Status.Shares.Outstanding {
+			a.examined[secret.ID] = true
+		}
+	}
+}
+
+func (a *attendant) give(ctx context.Context, sealed []road.Node) {
+	unsealer := holder.Unsealer{Holder: a.holder, Only: road.Clients(sealed)}
+	targets, err := unsealer.Plan(ctx)
+	if err == nil {
+		unsealer.Give(ctx, targets)
+	}
+	if ctx.Err() != nil {
+		return
+	}
+	for _, n := range sealed {
+		result := &holder.Target{Err: err}
+		if i := slices.IndexFunc(targets, func(t *holder.Target) bool { return t.Node == n.Node }); i >= 0 {
+			result = targets[i]
+		}
+		a.note(n, result)
+	}
+}
+
+func (a *attendant) note(n road.Node, t *holder.Target) {
+	this := startOf(n.Status)
+	if t.Err != nil {
+		a.attempts[this]++
+		if a.attempts[this] == maxAttempts {
+			a.run.Say(fmt.Sprintf("%s gets no share from you: %v", n.Name, t.Err))
+		}
+		return
+	}
+	a.attempts[this] = maxAttempts
+	if !t.Seal.Sealed {
+		a.run.Say(n.Name + " is unsealed.")
+		return
+	}
+	a.run.Say(fmt.Sprintf("%s has your share, and needs %s: %s", n.Name, holder.Missing(t.Seal.Tally, t.Shares.Roster),
+		a.run.Dir.Command("unseal")))
+}

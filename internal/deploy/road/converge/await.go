@@ -1,0 +1,103 @@
+package converge
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+)
+
+// awaitStep waits for all that happens without further people. If some machines are lost, it does not wait for silent ones.
+func (u *up) awaitStep(someAreLost bool) road.Step {
+	title := "Wait until the nodes are verified members, and fetch your key share if they have one."
+	if u.Site.Cluster().NeedsHolders {
+		title = "Wait until the nodes are verified members, and give your key share to each sealed server."
+	}
+	return road.Step{Title: title, Do: func(ctx context.Context) error {
+		v, err := u.await(ctx, func(v road.View) []string { return u.unsettled(v, someAreLost) })
+		if err != nil {
+			return err
+		}
+		if !isEstablished(v) {
+			return u.waitForHolders(v)
+		}
+		return u.openLedger(ctx, v)
+	}}
+}
+
+// unsettled says what the nodes lack, unless that is only the shares of other holders.
+func (u *up) unsettled(v road.View, someAreLost bool) []string {
+	var reasons []string
+	if size := u.Site.Cluster().Size; len(v.Nodes) < size && !someAreLost {
+		reasons = append(reasons, fmt.Sprintf("%d of %d machines have started", len(v.Nodes), size))
+	}
+	lacksQuorum := !v.Serves() && slices.ContainsFunc(v.Nodes, road.Node.AwaitsHolders)
+	for _, n := range v.Nodes {
+		waitsForOthers := n.Is(operator.ServerLeaderless) || n.Is(operator.ServerUninitialized)
+		switch {
+		case !isDescribed(v, n), n.Lacks() == "":
+		case n.AwaitsHolders() && !u.attendant.owesShare(n):
+		case lacksQuorum && waitsForOthers:
+		case someAreLost && !n.Answers():
+		default:
+			reasons = append(reasons, n.Name+": "+n.Lacks())
+		}
+	}
+	if len(reasons) == 0 && !v.Serves() && !lacksQuorum {
+		reasons = append(reasons, "no node serves")
+	}
+	return reasons
+}
+
+// awaitService waits until a node serves, also for its key holders.
+func (u *up) awaitService(ctx context.Context, wanted road.Node) error {
+	_, err := u.await(ctx, func(v road.View) []string {
+		for _, n := range v.Nodes {
+			if n.Address == wanted.Address && !n.Serves() {
+				return []string{n.Name + ": " + n.Lacks()}
+			}
+		}
+		return nil
+	})
+	return err
+}
+
+// await shows each new reason to wait, until there is none. Its time limit begins anew with each.
+func (u *up) await(ctx context.Context, reasonsToWait func(road.View) []string) (road.View, error) {
+	shown := map[string]bool{}
+	progressed := time.Now()
+	for range wait.Every(pace).Attempts(ctx) {
+		v, err := u.attendant.attend(ctx)
+		reasons := reasonsToWait(v)
+		if err != nil {
+			reasons = []string{"cannot look at the cluster: " + err.Error()}
+		}
+		if len(reasons) == 0 || ctx.Err() != nil {
+			return v, ctx.Err()
+		}
+		for _, reason := range reasons {
+			if kind := withoutPorts(reason); !shown[kind] {
+				shown[kind] = true
+				progressed = time.Now()
+				u.Say(reason)
+			}
+		}
+		if time.Since(progressed) > u.Wishes.Timeout {
+			return v, hints.With(fmt.Errorf("nothing has changed for %s:\n%s", u.Wishes.Timeout, strings.Join(reasons, "\n")),
+				u.Dir.Command("status")+" says what to do")
+		}
+	}
+	return road.View{}, ctx.Err()
+}
+
+var port = regexp.MustCompile(`:\d+`)
+
+// withoutPorts makes the errors of two failed connections equal.
+func withoutPorts(reason string) string { return port.ReplaceAllString(reason, "") }

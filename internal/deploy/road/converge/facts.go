@@ -1,0 +1,122 @@
+package converge
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/backups"
+	"github.com/strongroom/strongroom/internal/deploy/road/bake"
+	"github.com/strongroom/strongroom/internal/deploy/road/keys"
+)
+
+// facts are all that a plan is made from.
+type facts struct {
+	view   road.View
+	record road.Record
+	digest string // of the directory
+	// stale says why the directory must not be applied. It may be nil.
+	stale error
+
+	image                  bake.Work
+	work                   road.Work
+	keys, backups, restore []road.Step
+	// otherConfig are the nodes whose node.hcl differs from the directory's.
+	otherConfig []road.Node
+	signatures  []string // that the root CA has to make
+}
+
+// isEstablished reports whether a cluster serves, and has finished its bootstrap.
+func isEstablished(v road.View) bool {
+	return v.Serves() && !slices.ContainsFunc(v.Nodes, road.Node.Bootstraps)
+}
+
+// isDown reports whether there is a cluster, but no node serves.
+func (f facts) isDown() bool {
+	hasData := func(n road.Node) bool { return n.Is(operator.ServerSealed) || n.Is(operator.ServerLeaderless) }
+	onlySwitchedOff := len(f.work.Revive) > 0 && len(f.work.Add) == 0
+	exists := f.record.ClusterID != "" || onlySwitchedOff || slices.ContainsFunc(f.view.Nodes, hasData)
+	return exists && !f.view.Serves()
+}
+
+// look changes nothing in the cluster.
+func (u *up) look(ctx context.Context) (f facts, err error) {
+	f.digest, err = digestOf(u.Dir)
+	if err != nil {
+		return f, err
+	}
+	f.view, err = u.attendant.observe(ctx)
+	if err != nil {
+		return f, err
+	}
+	if err := u.checkNames(f.view); err != nil {
+		return f, err
+	}
+	f.restore, err = u.lookAtRestore(ctx, f.view)
+	if err != nil {
+		return f, err
+	}
+	if err := u.openLedger(ctx, f.view); err != nil {
+		return f, err
+	}
+	f.record, err = u.Dir.Record()
+	if err != nil {
+		return f, err
+	}
+	f.stale = u.checkFresh(f.record, f.digest)
+	f.keys, err = keys.Plan(u.Run)
+	if err != nil {
+		return f, err
+	}
+	f.image, err = bake.Plan(ctx, u.Run, f.view)
+	if err != nil {
+		return f, errors.Join(f.stale, err)
+	}
+	f.work, err = u.Site.Plan(ctx, u.Run, f.view)
+	if err != nil {
+		return f, errors.Join(f.stale, err)
+	}
+	f.signatures, err = u.dueSignatures(ctx, f.view)
+	if err != nil || f.isDown() || len(f.restore) > 0 {
+		return f, err
+	}
+	f.otherConfig, err = u.withOtherConfig(ctx, f.view)
+	if err != nil {
+		return f, err
+	}
+	f.backups, err = backups.Plan(ctx, u.Run, f.view)
+	return f, err
+}
+
+func (u *up) checkNames(v road.View) error {
+	name := u.Site.Cluster().Name
+	for _, n := range v.Select(road.Node.Answers) {
+		if other := n.Status.Cluster; other != "" && other != name {
+			return hints.With(fmt.Errorf("%s belongs to the cluster %q, and %s describes %q", n.Name, other, u.Dir, name),
+				"correct the node's address, or the name; a cluster cannot be renamed")
+		}
+	}
+	return nil
+}
+
+// lookAtRestore returns the steps of a restore. Once the archive's cluster serves, the same command line continues as an
+// ordinary run.
+func (u *up) lookAtRestore(ctx context.Context, v road.View) ([]road.Step, error) {
+	if u.Wishes.Restore == "" && backups.Restoring(u.Dir) {
+		return nil, hints.With(errors.New("a restore has not finished"), "run the command again with the same --restore")
+	}
+	if u.Wishes.Restore == "" {
+		return nil, nil
+	}
+	steps, err := backups.Restore(ctx, u.Run, v)
+	if err == nil && len(steps) == 0 {
+		u.Say("The archive's cluster serves, so nothing is restored, and no machine is erased.")
+		u.Wishes.Restore = ""
+		u.Wishes.Replace = nil
+	}
+	return steps, err
+}

@@ -1,0 +1,178 @@
+// Package converge is imagebuild up. It compares a directory with its cluster, and does what is missing.
+//
+// A run consists of rounds. Each round looks, makes a plan, has it confirmed and carries it out. Most runs need one plan. A
+// cluster that is down needs a second, because its nodes can be compared with the directory only once they answer. The run
+// succeeds when a round finds nothing to do.
+package converge
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+)
+
+// Options are those of one run.
+type Options struct {
+	DryRun bool
+	// Overrule applies the directory although the cluster has got a later version of it.
+	Overrule bool
+	// Confirm shows a plan, and returns nil if it may be carried out.
+	Confirm func(commandline.Plan) error
+}
+
+// Outcome is what a run has last seen.
+type Outcome struct {
+	View  road.View
+	Steps int // that it has carried out
+	Tasks []road.Task
+	// Waits means that the cluster is not complete until the tasks are done.
+	Waits bool
+}
+
+// up is one run.
+type up struct {
+	*road.Run
+	Options
+	attendant *attendant
+	ledger    *ledger  // nil until the cluster serves, and for people who cannot log in
+	done      []string // the titles of the steps
+	// abort ends the run, when another one has taken the cluster's lock.
+	abort context.CancelCauseFunc
+}
+
+// maxRounds is enough to revive a cluster, to change it, to tidy up after a first start, and to look again.
+const maxRounds = 5
+
+// Up brings the cluster of a directory into the state that the directory describes.
+func Up(ctx context.Context, r *road.Run, o Options) (Outcome, error) {
+	if !o.DryRun {
+		unlock, err := lockDirectory(r.Dir)
+		if err != nil {
+			return Outcome{}, err
+		}
+		defer unlock()
+	}
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+	u := &up{Run: r, Options: o, attendant: newAttendant(r), abort: abort}
+	defer u.attendant.close()
+	defer u.closeLedger()
+
+	err := u.rounds(ctx)
+	pending, waits := errors.AsType[*road.Pending](err)
+	if err != nil && !waits {
+		return Outcome{}, err
+	}
+	return u.outcome(ctx, pending)
+}
+
+func (u *up) rounds(ctx context.Context) error {
+	var previous []string
+	for range maxRounds {
+		f, err := u.look(ctx)
+		if err != nil {
+			return err
+		}
+		p := u.plan(f)
+		if len(p.steps) == 0 && p.blocked != nil {
+			return p.blocked
+		}
+		if len(p.steps) == 0 {
+			return u.noteUnchanged(f)
+		}
+		if slices.Equal(p.titles(), previous) {
+			break
+		}
+		previous = p.titles()
+		if err := u.approve(ctx, p); err != nil {
+			return err
+		}
+		if err := u.carryOut(ctx, p); err != nil {
+			return err
+		}
+	}
+	return hints.With(fmt.Errorf("all steps have succeeded, but this one is due again: %s", previous[0]),
+		u.Dir.Command("status")+" shows the cluster")
+}
+
+func (u *up) isAdmin() bool {
+	_, role := u.Access.Person()
+	return role == operator.Admin
+}
+
+// approve finds all that is missing for a plan, and then asks.
+func (u *up) approve(ctx context.Context, p *plan) error {
+	if !u.isAdmin() && u.DryRun {
+		return u.Confirm(p.shown())
+	}
+	if !u.isAdmin() && p.reach > waiting {
+		name, role := u.Access.Person()
+		return hints.With(fmt.Errorf("this plan needs an admin, and %s has the role %s", name, role),
+			"pass --dry-run to see it; a key holder runs "+u.Dir.Command("unseal"))
+	}
+	var problems []error
+	for _, s := range p.steps {
+		if s.Check != nil {
+			problems = append(problems, s.Check(ctx))
+		}
+	}
+	if err := errors.Join(problems...); err != nil {
+		return fmt.Errorf("the plan cannot be carried out, so it was not begun:\n%w", err)
+	}
+	if len(u.done) > 0 && p.reach == waiting {
+		return nil // The first plan has announced the wait and the use of the share.
+	}
+	return u.Confirm(p.shown())
+}
+
+func (u *up) carryOut(ctx context.Context, p *plan) error {
+	if err := p.checkUnedited(u.Dir); err != nil {
+		return err
+	}
+	if u.ledger != nil && p.reach > waiting {
+		if err := u.claim(ctx); err != nil {
+			return err
+		}
+	}
+	stop := u.attendant.stay(ctx)
+	defer stop()
+	for i, s := range p.steps {
+		began := time.Now()
+		u.Say(fmt.Sprintf("[%d/%d] %s", i+1, len(p.steps), s.Title))
+		if err := u.do(ctx, p, s); err != nil {
+			return u.explain(ctx, i+1, err)
+		}
+		u.Say(fmt.Sprintf("[%d/%d] Done in %s.", i+1, len(p.steps), time.Since(began).Round(time.Second)))
+		u.done = append(u.done, s.Title)
+	}
+	if p.fulfilsWishes {
+		u.Wishes = road.Wishes{Timeout: u.Wishes.Timeout}
+	}
+	return nil
+}
+
+func (u *up) do(ctx context.Context, p *plan, s step) error {
+	if s.reach == applying && u.ledger != nil {
+		if err := u.noteRevision(ctx, p.digest); err != nil {
+			return err
+		}
+	}
+	return s.Do(ctx)
+}
+
+func (u *up) explain(ctx context.Context, number int, err error) error {
+	if cause := context.Cause(ctx); errors.Is(cause, errTakenOver) {
+		return cause
+	}
+	if ctx.Err() != nil {
+		return hints.With(fmt.Errorf("interrupted in step %d", number), "run the command again to continue")
+	}
+	return hints.With(fmt.Errorf("step %d has failed: %w", number, err), "when you have fixed the cause, run the command again to continue")
+}

@@ -1,0 +1,160 @@
+// Package onrack is the platform of physical machines with BMCs. Package rack does the work.
+package onrack
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/deploy/redfish"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/machines"
+	"github.com/strongroom/strongroom/internal/node/datadisk"
+)
+
+const (
+	inventoryFile = "rack.hcl"
+	passwordFile  = road.KeysDir + "/bmc-password.age"
+
+	installHostFlag = "install-host"
+	diskFlag        = "disk"
+	usernameFlag    = "bmc-username"
+	passwordFlag    = "bmc-password-file"
+	machineFlag     = "machine"
+)
+
+// Platform is the platform "rack".
+type Platform struct{}
+
+// Name implements [road.Platform].
+func (Platform) Name() string { return "rack" }
+
+// Recognizes implements [road.Platform].
+func (Platform) Recognizes(dir road.Directory) bool {
+	_, err := os.Stat(dir.Path(inventoryFile))
+	return err == nil
+}
+
+// Questions implements [road.Platform].
+func (Platform) Questions() []road.Question {
+	return append(machines.Questions(),
+		road.Question{Flag: installHostFlag, Check: machines.CheckHost, Default: machines.OwnAddress,
+			Usage:  "`HOST` at which the machines reach the computer that installs them",
+			Prompt: "Name or address at which the machines reach this computer"},
+		road.Question{Flag: diskFlag, Check: checkDisk, Default: func(road.Settings) []string { return []string{"size:16GiB-64TiB"} },
+			Usage:  "`SELECTOR` that matches exactly one disk of each machine, as size:900GB-1TB or id:NAME",
+			Prompt: "Disk to install to, which must be the only one that matches"},
+		road.Question{Flag: usernameFlag,
+			Usage:  "log in to the BMCs as `NAME`",
+			Prompt: "User name for the BMCs"},
+		road.Question{Flag: passwordFlag, Secret: true,
+			Usage:  "`FILE` with the password for the BMCs",
+			Prompt: "Password for the BMCs"},
+		road.Question{Flag: machineFlag, Optional: true, Repeated: true, Check: checkMachine,
+			Usage:  "a `MACHINE` as MAC@BMC, or as MAC@BMC=FINGERPRINT if its BMC has a self-signed certificate",
+			Prompt: "Machines as MAC@BMC (none: you fill them in later)"},
+	)
+}
+
+func checkDisk(value string) error {
+	_, err := datadisk.ParseSelector(value)
+	return err
+}
+
+type hardware struct{ MAC, BMC, Fingerprint string }
+
+func checkMachine(value string) error {
+	_, err := parseMachine(value)
+	return err
+}
+
+func parseMachine(value string) (hardware, error) {
+	port, bmc, _ := strings.Cut(value, "@")
+	mac, err := net.ParseMAC(port)
+	if err != nil || len(mac) != 6 || bmc == "" {
+		// The value is not repeated, because it may be a URL with a password.
+		return hardware{}, hints.With(errors.New("this is not a MAC address and a BMC"), "write 3c:ec:ef:00:00:01@bmc-1.example.net")
+	}
+	bmc, fingerprint, pinned := strings.Cut(bmc, "=")
+	address, err := redfish.ParseAddress(bmc)
+	if err == nil && pinned {
+		err = redfish.CheckFingerprint(fingerprint)
+	}
+	return hardware{mac.String(), address, fingerprint}, err
+}
+
+const topTemplate = `# The installer writes only to an empty disk, and only if no other disk matches. A machine block can set its own.
+disk = {{string (.Answer "` + diskFlag + `")}}
+
+# The installer uses DHCP. With "node", it boots from a virtual medium and uses the network block of its machine.
+install_network = "dhcp"
+
+bmc {
+username = {{string (.Answer "` + usernameFlag + `")}}
+password = "file:` + passwordFile + `"
+}`
+
+const bmcTemplate = `bmc {
+address = {{string .BMC}}
+{{- if .Fingerprint}}
+fingerprint = {{string .Fingerprint}}
+{{- else}}
+# If its certificate is self-signed, up shows the fingerprint to add here.
+{{- end}}
+}`
+
+const netbootTemplate = `netboot {
+install_disk = "rack"
+# The machines fetch the image from the computer that runs imagebuild up.
+install_url = {{string .}}
+}`
+
+// Draft implements [road.Platform].
+func (Platform) Draft(s road.Settings) (road.Draft, error) {
+	top, topErr := road.RenderHCL(topTemplate, s)
+	netboot, netbootErr := road.RenderHCL(netbootTemplate, "https://"+net.JoinHostPort(s.Answer(installHostFlag), "8443")+"/")
+	all, hardwareErr := draftHardware(s)
+	if err := errors.Join(topErr, netbootErr, hardwareErr); err != nil {
+		return road.Draft{}, err
+	}
+	image := road.ImageDraft{Platform: "metal", Formats: []string{"raw", "netboot"}, Source: string(netboot),
+		SecureBoot: true, EncryptedData: true, TwoSlots: true, SignedSeeds: true}
+	draft, err := machines.Draft(s, machines.Layout{File: inventoryFile, Top: string(top), Hardware: all, Image: image})
+	if err != nil {
+		return road.Draft{}, err
+	}
+	draft.Secrets[passwordFile] = []byte(s.Answer(passwordFlag) + "\n")
+	if len(s.Answers[machineFlag]) < s.Nodes {
+		draft.Advice = append(draft.Advice, fmt.Sprintf("In %s, replace each %s with the machine's MAC address or the address of its BMC.",
+			inventoryFile, machines.Placeholder))
+	}
+	draft.Advice = append(draft.Advice, "Switch the machines off. Each needs an empty disk, UEFI and a TPM 2.0.")
+	return draft, nil
+}
+
+func draftHardware(s road.Settings) ([]machines.Hardware, error) {
+	given := s.Answers[machineFlag]
+	if len(given) > s.Nodes {
+		return nil, hints.With(fmt.Errorf("--%s names %d machines for %d nodes", machineFlag, len(given), s.Nodes), "correct it, or --nodes")
+	}
+	var all []machines.Hardware
+	for i := range s.Nodes {
+		h := hardware{MAC: machines.Placeholder, BMC: machines.Placeholder}
+		if i < len(given) {
+			h, _ = parseMachine(given[i]) // The question has checked it.
+			if slices.ContainsFunc(all, func(other machines.Hardware) bool { return other.MAC == h.MAC }) {
+				return nil, fmt.Errorf("--%s names %s twice", machineFlag, h.MAC)
+			}
+		}
+		bmc, err := road.RenderHCL(bmcTemplate, h)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, machines.Hardware{MAC: h.MAC, Keys: string(bmc)})
+	}
+	return all, nil
+}

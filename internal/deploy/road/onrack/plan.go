@@ -1,0 +1,148 @@
+package onrack
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/deploy/rack"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/bake"
+	"github.com/strongroom/strongroom/internal/deploy/road/machines"
+)
+
+type site struct{ *machines.Site }
+
+// Open implements [road.Platform].
+func (Platform) Open(dir road.Directory) (road.Site, error) {
+	image, err := bake.Expected(dir)
+	if err != nil {
+		return nil, err
+	}
+	s, err := machines.Open(dir, inventoryFile, image)
+	return site{s}, err
+}
+
+// planner makes the steps of one round.
+type planner struct {
+	site
+	run  *road.Run
+	view road.View
+	work road.Work
+}
+
+// Plan implements [road.Site]. It asks only the BMCs of machines whose nodes do not answer.
+func (s site) Plan(ctx context.Context, r *road.Run, v road.View) (road.Work, error) {
+	if _, err := s.Written.Select(r.Wishes.Replace...); err != nil {
+		return road.Work{}, err
+	}
+	p := &planner{site: s, run: r, view: v}
+	if !v.Serves() {
+		p.work.Warnings = s.Warnings()
+	}
+	if r.Wishes.Restore != "" {
+		err := p.planRestore(ctx)
+		return p.work, err
+	}
+	if err := p.planMissing(ctx, p.missing()); err != nil {
+		return road.Work{}, err
+	}
+	p.planReplacements()
+	p.planRemovals()
+	return p.work, nil
+}
+
+func (p *planner) block(err error) { p.work.Blocked = errors.Join(p.work.Blocked, err) }
+
+// hasStarted reports whether a machine's node answers, and has had its first certificate.
+func (p *planner) hasStarted(name string) bool {
+	return slices.ContainsFunc(p.view.Nodes, func(n road.Node) bool {
+		return n.Name == name && n.Answers() && n.Status.Certificate != nil
+	})
+}
+
+func (p *planner) missing() []string {
+	var names []string
+	for _, m := range p.Written.Machines {
+		if !p.hasStarted(m.Name) && !slices.Contains(p.run.Wishes.Replace, m.Name) {
+			names = append(names, m.Name)
+		}
+	}
+	return names
+}
+
+func (p *planner) planMissing(ctx context.Context, names []string) error {
+	if len(names) == 0 {
+		return nil
+	}
+	if _, role := p.run.Access.Person(); role != operator.Admin { // Only an admin can ask the BMCs.
+		p.work.Add = append(p.work.Add, p.installStep(names))
+		return nil
+	}
+	hardware, err := p.rack(false)
+	if err != nil {
+		return err
+	}
+	steps, err := hardware.Foresee(ctx, rack.Selection{Names: names})
+	if err != nil {
+		return err
+	}
+	var off, empty, starting []string
+	for _, s := range steps {
+		switch s.Action {
+		case rack.Blocked:
+			p.block(fmt.Errorf("%s: %s", s.Name, p.inOwnTerms(s.Detail)))
+		case rack.PowerOn:
+			off = append(off, s.Name)
+		case rack.Install, rack.Resume:
+			empty = append(empty, s.Name)
+		default:
+			starting = append(starting, s.Name)
+		}
+	}
+	if len(off) > 0 {
+		p.work.Revive = append(p.work.Revive, p.upStep("Switch %s on.", off, false))
+	}
+	if len(empty) > 0 {
+		p.work.Add = append(p.work.Add, p.installStep(empty))
+	}
+	if len(starting) > 0 {
+		p.work.Add = append(p.work.Add, p.upStep("Wait for the nodes of %s, whose machines are on.", starting, false))
+	}
+	return p.checkNotLost(len(off) + len(starting))
+}
+
+// checkNotLost refuses to fill new machines while the cluster is away, because they would have nothing to join.
+func (p *planner) checkNotLost(returning int) error {
+	record, err := p.run.Dir.Record()
+	nothingIsLeft := returning == 0 && !slices.ContainsFunc(p.view.Nodes, road.Node.Answers)
+	if record.ClusterID != "" && nothingIsLeft && p.run.Wishes.Restore == "" {
+		p.block(hints.With(errors.New("the cluster has existed, but no node answers, and no machine is known that could bring it back"),
+			"if its machines still exist, correct "+inventoryFile+" or switch them on; if they are lost, run "+
+				p.run.Dir.Command("up", "--restore", "ARCHIVE")))
+	}
+	return err
+}
+
+// inOwnTerms rewrites the hints of package rack that name what up does not have.
+func (p *planner) inOwnTerms(text string) string {
+	return strings.NewReplacer(
+		"imagebuild rack replace", p.run.Dir.Command("up", "--replace"),
+		", or pass --restart to cut its power", "",
+	).Replace(text)
+}
+
+func (p *planner) planReplacements() {
+	names := p.run.Wishes.Replace
+	if len(names) > 1 {
+		p.block(hints.With(errors.New("--replace names several machines"), "replace one at a time"))
+	}
+	if len(names) == 1 {
+		title := fmt.Sprintf("Remove %s from the cluster, ERASE ITS DISK with its audit log, and install it again.", names[0])
+		p.work.Add = append(p.work.Add, p.eraseStep(title, rack.Erasure{Name: names[0], Replace: true}))
+	}
+}

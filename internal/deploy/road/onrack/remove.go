@@ -1,0 +1,121 @@
+package onrack
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/deploy/rack"
+	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/node"
+)
+
+// blocksDir keeps the inventory from which each machine was started. After its block has been deleted, nothing else names
+// the BMC through which its disk can be erased.
+const blocksDir = "rack.state/inventories"
+
+func (p *planner) blockPath(name string) string {
+	return p.run.Dir.Path(blocksDir + "/" + name + ".hcl")
+}
+
+func (p *planner) rememberBlocks(names ...string) error {
+	if err := os.MkdirAll(p.run.Dir.Path(blocksDir), 0o755); err != nil {
+		return err
+	}
+	for _, name := range names {
+		if err := atomicfile.WriteFile(p.blockPath(name), p.Content, 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *planner) forgetBlock(name string) error {
+	if err := os.Remove(p.blockPath(name)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// formerMachines returns the installed machines of which the inventory has neither the name, the hardware nor the address.
+func (p *planner) formerMachines() ([]inventory.Machine, error) {
+	files, err := os.ReadDir(p.run.Dir.Path(blocksDir))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	var former []inventory.Machine
+	for _, file := range files {
+		name, isInventory := strings.CutSuffix(file.Name(), ".hcl")
+		isNamed := slices.ContainsFunc(p.Written.Machines, func(m inventory.Machine) bool { return m.Name == name })
+		if !isInventory || isNamed || !rack.HasSecrets(p.Written, name) {
+			continue
+		}
+		old, err := p.readBlock(name)
+		if err != nil {
+			return nil, fmt.Errorf("read %s: %w", p.blockPath(name), err)
+		}
+		wasRenamed := func(m inventory.Machine) bool { return m.MAC == old.MAC || m.Address == old.Address }
+		if !slices.ContainsFunc(p.Written.Machines, wasRenamed) {
+			former = append(former, *old)
+		}
+	}
+	return former, nil
+}
+
+func (p *planner) readBlock(name string) (*inventory.Machine, error) {
+	content, err := text.ReadFileUpTo(p.blockPath(name), inventory.MaxSize)
+	if err != nil {
+		return nil, err
+	}
+	inv, err := p.Parse(p.Written.Path, content, nil)
+	if err != nil {
+		return nil, err
+	}
+	named, err := inv.Select(name)
+	if err != nil {
+		return nil, err
+	}
+	return named[0], nil
+}
+
+func (p *planner) planRemovals() {
+	former, err := p.formerMachines()
+	p.block(err)
+	for _, m := range former {
+		title := fmt.Sprintf("Remove %s from the cluster, ERASE ITS DISK with its audit log, and switch it off.", m.Name)
+		step := p.eraseStep(title, rack.Erasure{Name: m.Name}, former...)
+		step.Check = withHint(step.Check, "if the machine is gone for good, delete "+p.blockPath(m.Name))
+		p.work.Remove = append(p.work.Remove, step)
+	}
+	if p.Cluster().Adopted { // Its earlier servers are members too.
+		return
+	}
+	for _, member := range p.view.Members() {
+		hasHost := func(m inventory.Machine) bool {
+			return m.Address == member.Host || node.Host(m.Config.ClusterAddr) == member.Host
+		}
+		if slices.ContainsFunc(slices.Concat(p.Written.Machines, former), hasHost) {
+			continue
+		}
+		p.block(hints.With(fmt.Errorf("no machine block describes the member at %s", member.Host),
+			"restore its block and its address in "+inventoryFile+"; if the machine is gone for good, run "+
+				road.Quote("vault", "operator", "raft", "remove-peer", member.NodeID)))
+	}
+}
+
+func withHint(check func(context.Context) error, hint string) func(context.Context) error {
+	return func(ctx context.Context) error {
+		if err := check(ctx); err != nil {
+			return hints.With(err, hint)
+		}
+		return nil
+	}
+}

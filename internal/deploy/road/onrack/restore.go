@@ -1,0 +1,62 @@
+package onrack
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/deploy/rack"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+)
+
+// planRestore starts the first machine. No other machine may keep its disk, because the old members would form a second
+// cluster with the same id as soon as they were switched on.
+func (p *planner) planRestore(ctx context.Context) error {
+	hardware, err := p.rack(false)
+	if err != nil {
+		return err
+	}
+	same, exchanged, err := hardware.Installed()
+	if err != nil {
+		return err
+	}
+	first := p.Written.Machines[0].Name
+	firstIsEmptied := slices.Contains(exchanged, first)
+	for _, name := range same {
+		toErase := slices.Contains(p.run.Wishes.Replace, name)
+		switch {
+		case name == first && (p.hasStarted(first) || !toErase): // An interrupted restore may have installed it.
+		case toErase:
+			title := fmt.Sprintf("ERASE THE DISK of %s, which may hold newer data than the archive.", name)
+			p.work.Add = append(p.work.Add, p.eraseStep(title, rack.Erasure{Name: name, Abandon: true}))
+			firstIsEmptied = firstIsEmptied || name == first
+		default:
+			p.block(hints.With(fmt.Errorf("%s is still the machine that was installed, and may hold newer data than the archive", name),
+				"bring it back with "+p.run.Dir.Command("up")+"; if its data is lost, add --replace "+name+" to erase it"))
+		}
+	}
+	if len(exchanged) > 0 {
+		p.work.Add = append(p.work.Add, giveUpStep(hardware, exchanged))
+	}
+	switch {
+	case firstIsEmptied:
+		p.work.Add = append(p.work.Add, p.installStep([]string{first}))
+	case !p.hasStarted(first):
+		return p.planMissing(ctx, []string{first})
+	}
+	return nil
+}
+
+func giveUpStep(hardware *rack.Rack, names []string) road.Step {
+	title := fmt.Sprintf("Give up the earlier hardware of %s, which must never be switched on in this network again.", strings.Join(names, ", "))
+	return road.Step{Title: title, Do: func(context.Context) error {
+		for _, name := range names {
+			if err := hardware.GiveUp(name); err != nil {
+				return err
+			}
+		}
+		return nil
+	}}
+}

@@ -1,0 +1,100 @@
+package onrack
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
+	"github.com/strongroom/strongroom/internal/deploy/rack"
+	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/bake"
+)
+
+// rack returns the machines of the inventory, and former ones. Without installs, it cannot start an installer, whatever it
+// finds when it looks again.
+func (p *planner) rack(installs bool, former ...inventory.Machine) (*rack.Rack, error) {
+	current, err := p.ForNewMachines(p.run)
+	if err != nil {
+		return nil, err
+	}
+	inv := *current
+	inv.Machines = slices.Concat(inv.Machines, former)
+	if !installs {
+		inv.SeedKey = ""
+	}
+	image, err := bake.Expected(p.run.Dir)
+	if err != nil {
+		return nil, err
+	}
+	r := &rack.Rack{Inventory: &inv, Image: image, RootHash: p.run.Image.RootHash, Limits: rack.DefaultLimits(), HandsOver: true}
+	r.Limits.Wait = p.run.Wishes.Timeout
+	r.Use(p.view.Session)
+	r.Say = func(name, sentence string) {
+		if name != "" {
+			sentence = name + ": " + sentence
+		}
+		p.run.Say(p.inOwnTerms(sentence))
+	}
+	return r, nil
+}
+
+// upStep does what imagebuild rack up does.
+func (p *planner) upStep(format string, names []string, installs bool) road.Step {
+	return road.Step{Title: fmt.Sprintf(format, strings.Join(names, ", ")), NeedsImage: installs, Do: func(ctx context.Context) error {
+		hardware, err := p.rack(installs)
+		if err != nil {
+			return err
+		}
+		if err := p.rememberBlocks(names...); err != nil {
+			return err
+		}
+		return p.reword(hardware.Up(ctx, rack.Selection{Names: names}))
+	}}
+}
+
+func (p *planner) installStep(names []string) road.Step {
+	step := p.upStep("Install the image on the empty disks of %s, and sign their first certificates.", names, true)
+	step.Check = func(ctx context.Context) error { return p.checkInstallation(ctx, names) }
+	return step
+}
+
+// eraseStep does what imagebuild rack erase or rack replace does.
+func (p *planner) eraseStep(title string, e rack.Erasure, former ...inventory.Machine) road.Step {
+	e.Confirm = func(description string) error {
+		p.run.Say(description)
+		return nil
+	}
+	check := func(ctx context.Context) error { return p.checkInstallation(ctx, []string{e.Name}, former...) }
+	return road.Step{Title: title, NeedsImage: true, Check: check, Do: func(ctx context.Context) error {
+		hardware, err := p.rack(true, former...)
+		if err != nil {
+			return err
+		}
+		if !e.Abandon {
+			login, err := p.run.Login(ctx, road.RolloutLogin)
+			if err != nil {
+				return err
+			}
+			defer login.Close()
+			hardware.Cluster = func() (quorum.API, error) { return login.Client, nil }
+		}
+		if err := hardware.Erase(ctx, e); err != nil {
+			return p.reword(err)
+		}
+		if e.Replace {
+			return p.rememberBlocks(e.Name)
+		}
+		return p.forgetBlock(e.Name)
+	}}
+}
+
+func (p *planner) reword(err error) error {
+	if err == nil {
+		return nil
+	}
+	return errors.New(p.inOwnTerms(err.Error()))
+}
