@@ -8,17 +8,30 @@ import (
 	"net"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // slowCable leads the Raft traffic for a member as slowly as a slow machine digests it. Its address is the member's cluster_addr.
-func slowCable(t *testing.T, m *member) (address string) {
+// With unsealFirst, it holds the second half of the log back until the member's seal has unsealed it.
+func slowCable(t *testing.T, m *member, unsealFirst bool) (address string) {
 	t.Helper()
+	const halfOfTheLog = 200 << 10
+	var carried atomic.Int64
+	awaitUnseal := sync.OnceFunc(func() {
+		for range wait.Every(100 * time.Millisecond).For(waitLong).Attempts(t.Context()) {
+			if own, err := readState(t.Context(), m.asked()); err == nil && !own.sealed {
+				return
+			}
+		}
+	})
 	l, err := net.Listen("tcp", m.ip+":0")
 	if err != nil {
 		t.Fatal(err)
@@ -40,6 +53,10 @@ func slowCable(t *testing.T, m *member) (address string) {
 				return
 			}
 			time.Sleep(time.Second * chunk / perSecond)
+			total := carried.Add(chunk)
+			if unsealFirst && total > halfOfTheLog {
+				awaitUnseal()
+			}
 		}
 	}
 	go func() {
@@ -95,7 +112,7 @@ func slowReplayOf(t *testing.T, p product, before int) {
 
 	slow := w.add("slow")
 	id := slow.identity(first)
-	id.ClusterAddr = slowCable(t, slow)
+	id.ClusterAddr = slowCable(t, slow, before > 0)
 	unit := underSystemd(t, slow)
 	slow.answering()
 	restart := func(o *Options) { o.Restart = func(context.Context) error { unit.kill(); return nil } }
@@ -106,7 +123,9 @@ func slowReplayOf(t *testing.T, p product, before int) {
 	if p.name == "vault" {
 		eventually.Succeeds(t, "it takes itself for removed", waitLong, func() error {
 			own, err := readState(t.Context(), slow.asked())
-			if err == nil && !own.reportsRemoved {
+			// The report comes a moment before the server seals itself.
+			isAboutToSeal := before > 0 && !own.sealed && unit.starts.Load() == 1
+			if err == nil && (!own.reportsRemoved || isAboutToSeal) {
 				err = fmt.Errorf("%+v", own)
 			}
 			return err
