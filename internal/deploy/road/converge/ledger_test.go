@@ -1,0 +1,107 @@
+package converge
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+// withTwoCopies runs a test after alice has applied the first version, and bob has pulled it.
+func withTwoCopies(t *testing.T, test func(t *testing.T, c *quorumtest.Cluster, alice, bob *up)) {
+	synctest.Test(t, func(t *testing.T) {
+		c := quorumtest.New("a", "b", "c")
+		alice := newUp(t, "alice")
+		bob := newUp(t, "bob")
+		must.NoError(t, alice.apply(t, c, "packages"))
+		bob.write(t, lockFile, "packages")
+		must.NoError(t, bob.Dir.Note(func(r *road.Record) { r.Revision = 1 }))
+		test(t, c, alice, bob)
+	})
+}
+
+const lockFile = road.TemplateDir + "/strongroom.lock"
+
+func (u *up) open(t *testing.T, c *quorumtest.Cluster) {
+	u.ledger = must.Get(newLedger(t.Context(), c, func() {}))
+}
+
+// apply is a run whose bake writes a lock file.
+func (u *up) apply(t *testing.T, c *quorumtest.Cluster, lock string) error {
+	u.open(t, c)
+	defer u.closeLedger()
+	planned := must.Get(digestOf(u.Dir))
+	if err := u.checkFresh(must.Get(u.Dir.Record()), planned); err != nil {
+		return err
+	}
+	u.write(t, lockFile, lock)
+	return u.noteRevision(t.Context(), planned)
+}
+
+func TestCopyThatHasMissedAnUpdateIsRefused(t *testing.T) {
+	withTwoCopies(t, func(t *testing.T, c *quorumtest.Cluster, alice, bob *up) {
+		must.NoError(t, alice.apply(t, c, "fixed packages"))
+		requireError(t, bob.apply(t, c, "packages"), "alice has applied revision 2")
+		bob.write(t, "rack.hcl", "bob's change")
+		requireError(t, bob.apply(t, c, "packages"), "is outdated")
+
+		bob.Overrule = true
+		must.NoError(t, bob.apply(t, c, "packages"))
+		requireError(t, alice.apply(t, c, "fixed packages"), "bob has applied revision 3")
+	})
+}
+
+func TestCopyWithTheSameEditContinuesWithoutTheRecord(t *testing.T) {
+	withTwoCopies(t, func(t *testing.T, c *quorumtest.Cluster, alice, bob *up) {
+		alice.write(t, "rack.hcl", "second\nversion\n")
+		must.NoError(t, alice.apply(t, c, "other packages"))
+		bob.write(t, "rack.hcl", "second\r\nversion\r\n")
+		must.NoError(t, bob.apply(t, c, "other packages"))
+		if got := must.Get(bob.Dir.Record()).Revision; got != 2 {
+			t.Errorf("bob has recorded the revision %d", got)
+		}
+	})
+}
+
+func TestSecondRunIsRefusedUntilTheFirstHasEnded(t *testing.T) {
+	withTwoCopies(t, func(t *testing.T, c *quorumtest.Cluster, alice, bob *up) {
+		alice.open(t, c)
+		must.NoError(t, alice.claim(t.Context()))
+		time.Sleep(10 * leaseTime)
+		requireError(t, bob.apply(t, c, "packages"), "another imagebuild up is running, which alice has started")
+		alice.closeLedger()
+		must.NoError(t, bob.apply(t, c, "packages"))
+	})
+}
+
+func TestRunThatWasSuspendedLosesTheLockAndNotices(t *testing.T) {
+	withTwoCopies(t, func(t *testing.T, c *quorumtest.Cluster, alice, bob *up) {
+		alice.open(t, c)
+		must.NoError(t, alice.claim(t.Context()))
+		alice.ledger.release()
+		must.NoError(t, bob.apply(t, c, "packages"))
+		var cause error
+		alice.ledger.renew(t.Context(), func(err error) { cause = err })
+		if !errors.Is(cause, errTakenOver) {
+			t.Errorf("the first run ends with %v", cause)
+		}
+	})
+}
+
+func TestPlanIsRefusedIfAnotherRunHasEndedDuringTheQuestion(t *testing.T) {
+	withTwoCopies(t, func(t *testing.T, c *quorumtest.Cluster, alice, bob *up) {
+		bob.open(t, c)
+		must.NoError(t, alice.apply(t, c, "fixed packages"))
+		requireError(t, bob.claim(t.Context()), "since the plan was made")
+	})
+}
+
+func TestAnotherClusterWithTheSameKeysIsRefused(t *testing.T) {
+	u := newUp(t, "alice")
+	must.NoError(t, u.noteCluster("real", road.View{}))
+	requireError(t, u.noteCluster("empty", road.View{}), `belongs to the cluster "real"`)
+}

@@ -1,0 +1,142 @@
+package converge
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/bake"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+// A situation is a healthy cluster on a computer without the image, after some of these events.
+var events = map[string]func(*up, *facts){
+	"new": func(_ *up, f *facts) {
+		f.record = road.Record{}
+		f.view = viewOf(silent, silent, silent)
+		f.backups = named("Rehearse")
+	},
+	"image": func(u *up, f *facts) {
+		u.Image.RootHash = ""
+		f.image.Changed = true
+	},
+	"off": func(_ *up, f *facts) {
+		f.view = viewOf(silent, silent, silent)
+		f.work.Revive = named("Switch")
+	},
+	"silent":     func(_ *up, f *facts) { f.view = viewOf(silent, silent, silent) },
+	"unrecorded": func(_ *up, f *facts) { f.record = road.Record{} },
+	"config":     func(_ *up, f *facts) { f.otherConfig = f.view.Nodes },
+	"grow":       func(_ *up, f *facts) { f.work.Add = []road.Step{{Title: "Install", NeedsImage: true}} },
+	"shrink":     func(_ *up, f *facts) { f.work.Remove = named("Remove") },
+	"sealed":     func(_ *up, f *facts) { f.view = viewOf("active", "standby", "sealed") },
+	"failing":    func(_ *up, f *facts) { f.view.Nodes[1].Status.Verdict.Verdict = "fail" },
+	"stale":      func(_ *up, f *facts) { f.stale = errors.New("outdated") },
+	"blocked":    func(_ *up, f *facts) { f.work.Blocked = errors.New("no BMC") },
+	"restore":    func(_ *up, f *facts) { f.restore = named("Restore") },
+	"cloud":      func(_ *up, f *facts) { f.work.Rollout = func(context.Context) ([]string, error) { return nil, nil } },
+}
+
+func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
+	for situation, want := range map[string]string{
+		"":                    "",
+		"new image grow":      "Bake Install Wait Sign Rehearse",
+		"config":              "Reload",
+		"config grow":         "Bake Reload Install Wait",
+		"image":               "Bake Take Upgrade",
+		"image config shrink": "Bake Take Remove Upgrade Reload",
+		"cloud config":        "Bake Take Replace",
+		"failing":             "Wait",
+		"failing image":       "Bake Take Upgrade",
+		"off image":           "Switch Wait",
+		"off unrecorded":      "Switch Wait",
+		"off blocked":         "Switch Wait blocked",
+		"silent grow":         "Wait",
+		"silent grow restore": "Bake Install Restore",
+		"restore blocked":     "blocked",
+		"new grow blocked":    "blocked",
+		"stale":               "",
+		"stale image":         "blocked",
+		"stale shrink":        "blocked",
+		"sealed stale config": "Wait blocked",
+	} {
+		u := newUp(t, "alice")
+		f := facts{view: viewOf("active", "standby", "standby"), record: road.Record{ClusterID: "id"}, image: bake.Work{Steps: named("Bake")}}
+		for event := range strings.FieldsSeq(situation) {
+			events[event](u, &f)
+		}
+		u.attendant.view = f.view
+		p := u.plan(f)
+		var verbs []string
+		for _, title := range p.titles() {
+			verbs = append(verbs, strings.Fields(title)[0])
+		}
+		if p.blocked != nil {
+			verbs = append(verbs, "blocked")
+		}
+		if got := strings.Join(verbs, " "); got != want {
+			t.Errorf("%q: the plan is %q instead of %q", situation, got, want)
+		}
+	}
+}
+
+func TestWaitEndsWhenOnlyOtherHoldersAreMissing(t *testing.T) {
+	for _, c := range []struct {
+		states             string
+		shareGiven, isLost bool
+		waits              bool
+	}{
+		{states: "active standby standby"},
+		{states: "active standby", waits: true},
+		{states: "active sealed sealed", waits: true},
+		{states: "active sealed sealed", shareGiven: true},
+		{states: "leaderless sealed sealed", shareGiven: true},
+		{states: "active uninitialized sealed", shareGiven: true, waits: true},
+		{states: "sealed sealed silent", shareGiven: true, waits: true},
+		{states: "sealed sealed silent", shareGiven: true, isLost: true},
+		{states: "silent silent silent", isLost: true, waits: true},
+	} {
+		u := newUp(t, "alice")
+		v := viewOf(strings.Fields(c.states)...)
+		u.attendant.view = v
+		for _, n := range v.Select(road.Node.Answers) {
+			if c.shareGiven {
+				u.attendant.attempts[startOf(n.Status)] = maxAttempts
+			}
+		}
+		if reasons := u.unsettled(v, c.isLost); c.waits != (len(reasons) > 0) {
+			t.Errorf("%+v: the reasons to wait are %q", c, reasons)
+		}
+	}
+}
+
+func TestAllThatIsMissingIsReportedBeforeTheQuestion(t *testing.T) {
+	u := newUp(t, "alice")
+	u.Confirm = func(commandline.Plan) error { return errors.New("asked") }
+	var p plan
+	for _, missing := range []string{"no packer", "no permission"} {
+		p.add(applying, road.Step{Check: func(context.Context) error { return errors.New(missing) }})
+	}
+	requireError(t, u.approve(t.Context(), &p), "no packer\nno permission")
+
+	u.Access = person{name: "ci", role: operator.Reader}
+	requireError(t, u.approve(t.Context(), &p), "needs an admin")
+}
+
+func TestDirectoryThatIsEditedDuringTheQuestionIsNotApplied(t *testing.T) {
+	u := newUp(t, "alice")
+	p := &plan{digest: must.Get(digestOf(u.Dir))}
+	u.write(t, "rack.hcl", "second")
+	requireError(t, u.carryOut(t.Context(), p), "has changed since the plan")
+}
+
+func requireError(t *testing.T, err error, text string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), text) {
+		t.Fatalf("the error is %v, and should contain %q", err, text)
+	}
+}

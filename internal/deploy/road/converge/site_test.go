@@ -1,0 +1,75 @@
+package converge
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+// The whole of up runs against real servers in internal/e2e/life. These parts serve the tests of its decisions.
+
+type threeNodes struct{ road.Site }
+
+func (threeNodes) Cluster() road.Cluster {
+	return road.Cluster{Name: "prod", Size: 3, NeedsHolders: true}
+}
+
+type person struct {
+	road.Access
+	name string
+	role operator.Role
+}
+
+func (p person) Person() (string, operator.Role) { return p.name, p.role }
+
+func newUp(t *testing.T, name string) *up {
+	r := &road.Run{Dir: road.Directory(t.TempDir()), Site: threeNodes{}, Access: person{name: name, role: operator.Admin},
+		Image: road.Image{RootHash: "current"}, Say: func(string) {}}
+	u := &up{Run: r, attendant: newAttendant(r), abort: func(error) {}}
+	u.write(t, "rack.hcl", "first")
+	return u
+}
+
+func (u *up) write(t *testing.T, name, content string) {
+	must.NoError(t, os.MkdirAll(filepath.Dir(u.Dir.Path(name)), 0o755))
+	must.NoError(t, os.WriteFile(u.Dir.Path(name), []byte(content), 0o644))
+}
+
+const silent = "silent"
+
+// viewOf returns the nodes a, b and c with servers in these states.
+func viewOf(states ...string) road.View {
+	var v road.View
+	for i, state := range states {
+		name := string(rune('a' + i))
+		n := road.Node{Node: &client.Node{Address: name + ":9811"}, Name: name, Status: &operator.NodeStatus{
+			Node:        operator.Node{NodeID: name},
+			Image:       operator.Image{RootHash: "current"},
+			Certificate: &operator.Validity{NotAfter: time.Now().Add(time.Hour)},
+			Verdict:     &operator.Verification{Verdict: "pass", Stage: "member"},
+			Server:      operator.ServerStatus{State: state},
+		}}
+		switch state {
+		case silent:
+			n.Status = nil
+			n.Err = errors.New("no route")
+		case operator.ServerSealed:
+			n.Status.Server.Unseal = &operator.UnsealStatus{Required: 2}
+		}
+		v.Nodes = append(v.Nodes, n)
+		v.Location.Nodes = append(v.Location.Nodes, name)
+	}
+	return v
+}
+
+func named(title string) []road.Step {
+	return []road.Step{{Title: title, Do: func(context.Context) error { return nil }}}
+}
