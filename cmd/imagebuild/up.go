@@ -24,8 +24,7 @@ const (
 
 type upFlags struct {
 	roadFlags
-	wishes   road.Wishes
-	overrule bool
+	wishes road.Wishes
 }
 
 func newUpCommand() *cobra.Command {
@@ -53,7 +52,7 @@ Exit codes:
 	c.Flags().BoolVar(&f.wishes.Update, "update", false, "also take the fixes of Debian and of the server")
 	c.Flags().StringSliceVar(&f.wishes.Replace, "replace", nil, "destroy the data of this `MACHINE`, and start it afresh")
 	c.Flags().StringVar(&f.wishes.Restore, "restore", "", "start a lost cluster from this `ARCHIVE`, or from the newest one in a directory")
-	c.Flags().BoolVar(&f.overrule, "overrule", false, "apply the directory although the cluster has got a later version of it")
+	c.Flags().BoolVar(&f.wishes.Overrule, "overrule", false, "apply the directory although the cluster has got a later version of it")
 	commandline.Timeout(c, &f.wishes.Timeout, 30*time.Minute, "give up after this `TIME` without progress")
 	return commandline.Changes(c, commandline.Change{
 		What:       "the machines and the cluster of a directory, until they match it",
@@ -90,7 +89,7 @@ func (f *upFlags) run(c *cobra.Command, dir string) error {
 		plan.Record = c.ErrOrStderr()
 		return commandline.ConfirmPlan(c, plan)
 	}
-	outcome, err := converge.Up(c.Context(), r, converge.Options{DryRun: commandline.DryRun(c), Overrule: f.overrule, Confirm: confirm})
+	outcome, err := converge.Up(c.Context(), r, converge.Options{DryRun: commandline.DryRun(c), Confirm: confirm})
 	if errors.Is(err, commandline.ErrPreviewed) {
 		return &verdictError{exitHasSteps, fmt.Errorf("the cluster differs from %s", dir)}
 	}

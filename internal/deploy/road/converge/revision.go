@@ -68,7 +68,7 @@ func (u *up) noteCluster(id string, v road.View) error {
 
 // checkFresh returns an error if the cluster has got a version of the directory that this copy has never seen.
 func (u *up) checkFresh(record road.Record, digest string) error {
-	if u.ledger == nil || u.Overrule {
+	if u.ledger == nil || u.Wishes.Overrule {
 		return nil
 	}
 	e := u.ledger.get()

@@ -21,8 +21,6 @@ import (
 // Options are those of one run.
 type Options struct {
 	DryRun bool
-	// Overrule applies the directory although the cluster has got a later version of it.
-	Overrule bool
 	// Confirm shows a plan, and returns nil if it may be carried out.
 	Confirm func(commandline.Plan) error
 }
@@ -153,7 +151,7 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 		u.done = append(u.done, s.Title)
 	}
 	if p.fulfilsWishes {
-		u.Wishes = road.Wishes{Timeout: u.Wishes.Timeout}
+		u.Wishes = road.Wishes{Timeout: u.Wishes.Timeout, Overrule: u.Wishes.Overrule}
 	}
 	return nil
 }
