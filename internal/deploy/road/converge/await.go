@@ -14,14 +14,14 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/road"
 )
 
-// awaitStep waits for all that happens without further people. If some machines are lost, it does not wait for silent ones.
-func (u *up) awaitStep(someAreLost bool) road.Step {
+// awaitStep waits for all that happens without further people. skipsSilent says when it gives up on silent nodes.
+func (u *up) awaitStep(skipsSilent func(road.View) bool) road.Step {
 	title := "Wait until the nodes are verified members, and fetch your key share if they have one."
 	if u.Site.Cluster().NeedsHolders {
 		title = "Wait until the nodes are verified members, and give your key share to each sealed server."
 	}
 	return road.Step{Title: title, Do: func(ctx context.Context) error {
-		v, err := u.await(ctx, func(v road.View) []string { return u.unsettled(v, someAreLost) })
+		v, err := u.await(ctx, func(v road.View) []string { return u.unsettled(v, skipsSilent(v)) })
 		if err != nil {
 			return err
 		}
@@ -33,9 +33,9 @@ func (u *up) awaitStep(someAreLost bool) road.Step {
 }
 
 // unsettled says what the nodes lack, unless that is only the shares of other holders.
-func (u *up) unsettled(v road.View, someAreLost bool) []string {
+func (u *up) unsettled(v road.View, skipsSilent bool) []string {
 	var reasons []string
-	if size := u.Site.Cluster().Size; len(v.Nodes) < size && !someAreLost {
+	if size := u.Site.Cluster().Size; len(v.Nodes) < size && !skipsSilent {
 		reasons = append(reasons, fmt.Sprintf("%d of %d machines have started", len(v.Nodes), size))
 	}
 	lacksQuorum := !v.Serves() && slices.ContainsFunc(v.Nodes, road.Node.AwaitsHolders)
@@ -45,7 +45,7 @@ func (u *up) unsettled(v road.View, someAreLost bool) []string {
 		case !isDescribed(v, n), n.Lacks() == "":
 		case n.AwaitsHolders() && !u.attendant.owesShare(n):
 		case lacksQuorum && waitsForOthers:
-		case someAreLost && !n.Answers():
+		case skipsSilent && !n.Answers():
 		default:
 			reasons = append(reasons, n.Name+": "+n.Lacks())
 		}

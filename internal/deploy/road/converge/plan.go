@@ -96,7 +96,8 @@ func (u *up) planRevival(f facts, blocked error) *plan {
 	}
 	if blocked == nil || len(p.steps) > 0 || u.attendant.hasWork(f.view) {
 		someAreLost := blocked != nil || len(u.Wishes.Replace) > 0
-		p.add(waiting, u.awaitStep(someAreLost))
+		// Once the cluster serves, the next plan deals with the machines that are still missing.
+		p.add(waiting, u.awaitStep(func(v road.View) bool { return someAreLost || v.Serves() }))
 	}
 	if f.isDown() {
 		p.warnings = append(p.warnings, "No node serves. If the directory has changes, up asks again when the cluster is back.")
@@ -147,7 +148,7 @@ func (u *up) planChange(f facts) *plan {
 	// A node that fails must not hold up the rollout that repairs it.
 	endsHere := len(rollout) == 0 && len(f.work.Remove) == 0
 	if grows || !established || (endsHere && u.needsAttention(f)) {
-		p.add(waiting, u.awaitStep(false))
+		p.add(waiting, u.awaitStep(func(road.View) bool { return false }))
 	}
 	if !established {
 		p.add(applying, u.signStep([]string{"Sign the CA at which the nodes renew their certificates."}))
