@@ -14,12 +14,14 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/access"
+	"github.com/strongroom/strongroom/internal/deploy/road/onrack"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 )
 
 // platforms lists the places in which the cluster of a directory can run.
 func platforms() []road.Platform {
 	var all []road.Platform
+	all = append(all, onrack.Platform{})
 	return all
 }
 

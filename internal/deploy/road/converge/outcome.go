@@ -6,6 +6,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/backups"
+	"github.com/strongroom/strongroom/internal/deploy/road/keys"
 )
 
 // outcome describes the end of a run. pending may be nil.
@@ -19,7 +20,7 @@ func (u *up) outcome(ctx context.Context, pending *road.Pending) (Outcome, error
 	}
 	o.Waits = slices.ContainsFunc(v.Nodes, road.Node.AwaitsHolders)
 	state, err := backups.Look(ctx, u.Run, v)
-	o.Tasks = append(o.Tasks, state.Tasks...)
+	o.Tasks = slices.Concat(o.Tasks, keys.Tasks(u.Dir), state.Tasks)
 	return o, err
 }
 
