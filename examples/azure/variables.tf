@@ -135,6 +135,12 @@ variable "operator_ca" {
   default     = null
 }
 
+variable "operator_revoked" {
+  description = "The serial numbers of revoked certificates of the operators' CA."
+  type        = list(string)
+  default     = []
+}
+
 variable "hide_uninitialised" {
   description = "Whether a node refuses clients until it is initialised. By default it does, unless an earlier release created the cluster."
   type        = bool
@@ -183,9 +189,21 @@ variable "tls_secret" {
   default     = null
 }
 
+variable "cluster_issuer" {
+  description = "Whether the cluster issues the certificates of its own nodes, which start with tls_secret."
+  type        = bool
+  default     = false
+}
+
 variable "key_holders" {
   description = "The name and the age public key of each holder of a share of the recovery key."
   type        = map(string)
+}
+
+variable "keep_shares_on_node" {
+  description = "Whether the key holders can also fetch their shares through the operator's API."
+  type        = bool
+  default     = false
 }
 
 variable "threshold" {

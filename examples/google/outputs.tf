@@ -13,6 +13,16 @@ output "replace" {
   value       = module.vault.replace
 }
 
+output "add" {
+  description = "The commands with which `imagebuild rollout --add` starts a spare machine. They never shrink the group."
+  value       = module.vault.add
+}
+
+output "remove" {
+  description = "The commands that destroy the machine of a node that has left the cluster, and start no other."
+  value       = module.vault.remove
+}
+
 output "node_config" {
   description = "The node.hcl of new machines, for `imagebuild rollout --node-config`."
   value       = module.vault.node_config

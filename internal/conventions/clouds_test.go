@@ -24,7 +24,7 @@ var cloudSDKs = []string{
 // mayNameClouds reports whether a package belongs to one cloud, or has a reason to list them.
 func mayNameClouds(name string) bool {
 	for _, p := range all.Providers() {
-		own := []string{"internal/cloud/" + p.Name, "internal/deploy/firstcontact/" + p.Name}
+		own := []string{"internal/cloud/" + p.Name, "internal/deploy/firstcontact/" + p.Name, "internal/deploy/road/incloud/" + p.Name}
 		if slices.Contains(own, name) || strings.HasPrefix(name, "internal/deploy/launch/"+p.Name) {
 			return true
 		}

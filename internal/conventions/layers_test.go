@@ -31,6 +31,8 @@ func layer(t *testing.T, name string) int {
 	switch top {
 	case "cmd", "tools":
 		return -1
+	case "modules":
+		return slices.Index(layers, "deploy")
 	case "hardening", "systemd":
 		return slices.Index(layers, "catalogue")
 	}

@@ -29,6 +29,8 @@ type Bootstrap struct {
 	// Replaces lists the ids of earlier clusters of this name whose traces do not prevent a new cluster. It may contain
 	// [UnknownCluster].
 	Replaces []string `json:"replaces,omitempty" hcl:"replaces,optional" format:"cluster id"`
+	// KeepOnNode lets owners fetch the secrets from the node, although they also go to sinks.
+	KeepOnNode bool `json:"keep_on_node,omitempty" hcl:"keep_on_node,optional"`
 }
 
 // UnknownCluster stands for the id of a cluster where nothing records it, as for an archive without a valid manifest.

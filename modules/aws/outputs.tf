@@ -24,6 +24,48 @@ output "replace" {
   EOT
 }
 
+output "add" {
+  description = "The commands with which `imagebuild rollout --add` starts a spare machine. They never shrink the group."
+  value       = <<-EOT
+    set -eu
+    group() { aws autoscaling "$@" --region ${local.region} --output text; }
+    size=$(group describe-auto-scaling-groups --auto-scaling-group-names ${var.name} --query "AutoScalingGroups[0].DesiredCapacity")
+    if [ "$size" -lt "$STRONGROOM_SIZE" ]; then
+      group update-auto-scaling-group --auto-scaling-group-name ${var.name} --min-size ${module.node_config.size} --desired-capacity "$STRONGROOM_SIZE"
+    fi
+  EOT
+}
+
+output "remove" {
+  description = "The commands that destroy the machine of a node that has left the cluster, and start no other."
+  value       = <<-EOT
+    set -eu
+    instance=$${STRONGROOM_NODE_ID%-*}
+    group() { aws autoscaling "$@" --region ${local.region} --output text; }
+    ask() { group describe-auto-scaling-groups --auto-scaling-group-names ${var.name} --query "AutoScalingGroups[0].$1"; }
+    for attempt in $(seq 30); do
+      state=$(ask "Instances[?InstanceId=='$instance'].LifecycleState")
+      case $state in
+        Terminating) ;;
+        Terminating:Wait) # A sealed node would hold its termination for hours. Any other may have released it just now.
+          group complete-lifecycle-action --auto-scaling-group-name ${var.name} --lifecycle-hook-name ${local.hook} \
+            --instance-id "$instance" --lifecycle-action-result CONTINUE && exit ;;
+        "" | Terminat*) exit 0 ;;
+        *)
+          if [ "$attempt" = 1 ]; then
+            size=$(ask DesiredCapacity)
+            least=$(ask MinSize)
+            if [ "$least" -ge "$size" ]; then
+              group update-auto-scaling-group --auto-scaling-group-name ${var.name} --min-size $((size - 1))
+            fi
+            group terminate-instance-in-auto-scaling-group --instance-id "$instance" --should-decrement-desired-capacity
+          fi ;;
+      esac
+      sleep 2
+    done
+  EOT
+}
+
 output "node_config" {
   description = "The node.hcl of new machines, for `imagebuild rollout --node-config`."
   value       = module.node_config.text

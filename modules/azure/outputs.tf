@@ -27,6 +27,30 @@ output "replace" {
   EOT
 }
 
+output "add" {
+  description = "The commands with which `imagebuild rollout --add` starts a spare machine. They never shrink the group."
+  value       = <<-EOT
+    set -eu
+    vmss() { az vmss "$@" --subscription ${data.azurerm_client_config.current.subscription_id} -g '${var.resource_group}' -n ${var.name}; }
+    size=$(vmss show --query sku.capacity -o tsv)
+    if [ "$size" -lt "$STRONGROOM_SIZE" ]; then
+      vmss scale --new-capacity "$STRONGROOM_SIZE" -o none
+    fi
+  EOT
+}
+
+output "remove" {
+  description = "The commands that destroy the machine of a node that has left the cluster, and start no other."
+  value       = <<-EOT
+    set -eu
+    vmss() { az vmss "$@" --subscription ${data.azurerm_client_config.current.subscription_id} -g '${var.resource_group}' -n ${var.name}; }
+    number=$(vmss list-instances --query "[?vmId=='$${STRONGROOM_NODE_ID%-*}'].instanceId" -o tsv)
+    if [ -n "$number" ]; then
+      vmss delete-instances --instance-ids "$number"
+    fi
+  EOT
+}
+
 output "node_config" {
   description = "The node.hcl of new machines, for `imagebuild rollout --node-config`."
   value       = local.node_config

@@ -23,32 +23,35 @@ locals {
 module "node_config" {
   source = "../node-config"
 
-  admins            = var.admins
-  backup            = var.backup
-  backup_recipients = var.backup_recipients
-  bootstrap         = var.bootstrap
-  break_glass       = var.break_glass
-  ca                = var.ca
-  data_disk_size    = var.data_disk_size
-  disk_size         = var.disk_size
-  egress            = var.egress
-  extra_config      = var.extra_config
-  hostname          = var.hostname
-  key_holders       = var.key_holders
-  log_receivers     = var.log_receivers
-  monitoring        = var.monitoring
-  name              = var.name
-  node_count        = var.node_count
-  operator_ca       = var.operator_ca
-  operators         = var.operators
-  pki               = var.pki
-  pki_address       = var.pki_address
-  provisioner       = var.provisioner
-  replaces          = var.replaces
-  restore           = var.restore
-  strict_egress     = var.strict_egress
-  threshold         = var.threshold
-  tls_secret        = var.tls_secret
+  admins              = var.admins
+  backup              = var.backup
+  backup_recipients   = var.backup_recipients
+  bootstrap           = var.bootstrap
+  break_glass         = var.break_glass
+  ca                  = var.ca
+  cluster_issuer      = var.cluster_issuer
+  data_disk_size      = var.data_disk_size
+  disk_size           = var.disk_size
+  egress              = var.egress
+  extra_config        = var.extra_config
+  hostname            = var.hostname
+  keep_shares_on_node = var.keep_shares_on_node
+  key_holders         = var.key_holders
+  log_receivers       = var.log_receivers
+  monitoring          = var.monitoring
+  name                = var.name
+  node_count          = var.node_count
+  operator_ca         = var.operator_ca
+  operator_revoked    = var.operator_revoked
+  operators           = var.operators
+  pki                 = var.pki
+  pki_address         = var.pki_address
+  provisioner         = var.provisioner
+  replaces            = var.replaces
+  restore             = var.restore
+  strict_egress       = var.strict_egress
+  threshold           = var.threshold
+  tls_secret          = var.tls_secret
 
   hide_uninitialised = coalesce(var.hide_uninitialised, google_service_account.node.description == local.hides_by_default)
 

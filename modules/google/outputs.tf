@@ -21,6 +21,29 @@ output "replace" {
   EOT
 }
 
+output "add" {
+  description = "The commands with which `imagebuild rollout --add` starts a spare machine. They never shrink the group."
+  value       = <<-EOT
+    set -eu
+    group() { gcloud compute instance-groups managed "$@" --project ${var.project} --region ${var.region}; }
+    size=$(group describe ${var.name} --format='value(targetSize)')
+    if [ "$size" -lt "$STRONGROOM_SIZE" ]; then
+      group resize ${var.name} --size "$STRONGROOM_SIZE"
+    fi
+  EOT
+}
+
+output "remove" {
+  description = "The commands that destroy the machine of a node that has left the cluster, and start no other."
+  value       = <<-EOT
+    set -eu
+    name=$(gcloud compute instances list --project ${var.project} --filter="id=$${STRONGROOM_NODE_ID%-*}" --format='value(name)')
+    if [ -n "$name" ]; then
+      gcloud compute instance-groups managed delete-instances ${var.name} --project ${var.project} --region ${var.region} --instances "$name"
+    fi
+  EOT
+}
+
 output "node_config" {
   description = "The node.hcl of new machines, for `imagebuild rollout --node-config`."
   value       = module.node_config.text

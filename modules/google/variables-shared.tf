@@ -57,6 +57,12 @@ variable "operator_ca" {
   default     = null
 }
 
+variable "operator_revoked" {
+  description = "The serial numbers of revoked certificates of the operators' CA."
+  type        = list(string)
+  default     = []
+}
+
 variable "hide_uninitialised" {
   description = "Whether a node refuses clients until it is initialised. By default it does, unless an earlier release created the cluster."
   type        = bool
@@ -105,6 +111,12 @@ variable "tls_secret" {
   default     = null
 }
 
+variable "cluster_issuer" {
+  description = "Whether the cluster issues the certificates of its own nodes, which start with tls_secret."
+  type        = bool
+  default     = false
+}
+
 variable "key_holders" {
   description = "The name and the age public key of each holder of a share of the recovery key."
   type        = map(string)
@@ -113,6 +125,12 @@ variable "key_holders" {
     condition     = !anytrue([for holder in keys(var.key_holders) : strcontains(holder, ".")])
     error_message = "A name in key_holders must not contain a dot, which Secret Manager does not allow."
   }
+}
+
+variable "keep_shares_on_node" {
+  description = "Whether the key holders can also fetch their shares through the operator's API."
+  type        = bool
+  default     = false
 }
 
 variable "threshold" {

@@ -26,8 +26,11 @@ locals {
         ["egress", var.strict_egress ? var.egress : ["0.0.0.0/0"]],
         ["strict_egress", var.strict_egress ? true : null],
       ]
-      snapshot  = concat([["recipients", var.backup_recipients]], [for key, value in var.backup : [key, value]])
-      bootstrap = [["threshold", tostring(var.threshold)], ["nodes", [var.hostname]], ["replaces", var.replaces]]
+      snapshot = concat([["recipients", var.backup_recipients]], [for key, value in var.backup : [key, value]])
+      bootstrap = [
+        ["threshold", tostring(var.threshold)], ["nodes", [var.hostname]], ["replaces", var.replaces],
+        ["keep_on_node", var.keep_shares_on_node ? true : null],
+      ]
     },
     {
       for prefix in ["snapshots/", "bootstrap/"] :
@@ -62,7 +65,9 @@ locals {
     name         = var.name
     operator_ca  = var.operator_ca
     operators    = var.operators
+    own_issuer   = var.cluster_issuer
     provisioner  = var.provisioner
+    revoked      = var.operator_revoked
     tls_secret   = var.tls_secret
   })
 }

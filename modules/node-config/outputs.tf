@@ -8,6 +8,16 @@ output "text" {
   }
 
   precondition {
+    condition     = !var.cluster_issuer || var.pki_address == null
+    error_message = "cluster_issuer and pki_address exclude each other. With cluster_issuer, set only tls_secret."
+  }
+
+  precondition {
+    condition     = var.operator_ca != null || !(var.keep_shares_on_node || length(var.operator_revoked) > 0)
+    error_message = "keep_shares_on_node and operator_revoked require operator_ca."
+  }
+
+  precondition {
     condition     = var.threshold <= length(var.key_holders) && (var.threshold > 1 || length(var.key_holders) == 1)
     error_message = "threshold must not exceed the number of key_holders, and can be 1 only for a single holder."
   }

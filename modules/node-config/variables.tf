@@ -144,6 +144,18 @@ variable "operator_ca" {
   }
 }
 
+variable "operator_revoked" {
+  description = "The serial numbers of revoked certificates of the operators' CA."
+  type        = list(string)
+  default     = []
+  nullable    = false
+
+  validation {
+    condition     = alltrue([for serial in var.operator_revoked : can(regex("^[0-9A-Fa-f][0-9A-Fa-f:]*$", serial))])
+    error_message = "operator_revoked must list serial numbers in hexadecimal."
+  }
+}
+
 variable "hide_uninitialised" {
   description = "Whether a node refuses clients until it is initialised."
   type        = bool
@@ -235,6 +247,13 @@ variable "tls_secret" {
   }
 }
 
+variable "cluster_issuer" {
+  description = "Whether the cluster issues the certificates of its own nodes, which start with tls_secret."
+  type        = bool
+  default     = false
+  nullable    = false
+}
+
 variable "key_holders" {
   description = "The name and the age public key of each holder of a share of the recovery key."
   type        = map(string)
@@ -251,14 +270,21 @@ variable "key_holders" {
   }
 
   validation {
-    condition     = alltrue([for k in values(var.key_holders) : can(regex("^age1([02-9ac-hj-np-z]{58}|pq1[02-9ac-hj-np-z]+)$", k))])
-    error_message = "key_holders must contain age public keys, as age-keygen prints them: age1..."
+    condition     = alltrue([for k in values(var.key_holders) : can(regex("^(age1([02-9ac-hj-np-z]{58}|(pq|tag|tagpq|yubikey)1[02-9ac-hj-np-z]+)|ssh-(ed25519|rsa) [A-Za-z0-9+/=]+)$", k))])
+    error_message = "key_holders must contain age public keys (age1...), or SSH public keys without their comments."
   }
 
   validation {
     condition     = length(distinct(values(var.key_holders))) == length(var.key_holders)
     error_message = "Each of the key_holders needs a key of their own."
   }
+}
+
+variable "keep_shares_on_node" {
+  description = "Whether the key holders can also fetch their shares through the operator's API."
+  type        = bool
+  default     = false
+  nullable    = false
 }
 
 variable "threshold" {
@@ -279,8 +305,8 @@ variable "provisioner" {
   nullable    = false
 
   validation {
-    condition     = can(regex("^age1([02-9ac-hj-np-z]{58}|pq1[02-9ac-hj-np-z]+)$", var.provisioner))
-    error_message = "provisioner must be an age public key, as age-keygen prints it: age1..."
+    condition     = can(regex("^(age1([02-9ac-hj-np-z]{58}|(pq|tag|tagpq|yubikey)1[02-9ac-hj-np-z]+)|ssh-(ed25519|rsa) [A-Za-z0-9+/=]+)$", var.provisioner))
+    error_message = "provisioner must be an age public key (age1...), or an SSH public key without its comment."
   }
 }
 

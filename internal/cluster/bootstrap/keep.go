@@ -15,7 +15,9 @@ var errNoOperator = hints.With(errors.New("nobody could fetch the secret, becaus
 
 // send brings an envelope to its sink, and keeps it on the node if its owner is to fetch it there.
 func (r *run) send(ctx context.Context, secret node.BootstrapSecret, e Envelope, replace bool) error {
-	if r.Kept != "" && secret.CanBeFetched() && !r.canReadFile(secret.Sink) {
+	hasNoOtherWay := secret.CanBeFetched() && !r.canReadFile(secret.Sink)
+	isWished := r.config.KeepOnNode && secret.Age != ""
+	if r.Kept != "" && (hasNoOtherWay || isWished) {
 		if err := r.Kept.Put(e); err != nil {
 			return err
 		}

@@ -32,6 +32,8 @@ type account struct {
 	ec2         *ec2.Client
 	s3          *s3.Client
 	secondImage string
+	vpc         *string
+	subnets     []string
 }
 
 // newAccount returns nil in the run of the test that only starts the isolated run.
@@ -47,9 +49,9 @@ func newAccount(t *testing.T, program terraform.Program) *account {
 	a.s3 = s3.NewFromConfig(a.sdk, func(o *s3.Options) { o.UsePathStyle = true })
 
 	vpc := must.Get(a.ec2.CreateVpc(t.Context(), &ec2.CreateVpcInput{CidrBlock: aws.String("10.1.0.0/16")})).Vpc
-	var subnets []string
+	a.vpc = vpc.VpcId
 	for i, zone := range []string{"a", "b", "c"} {
-		subnets = append(subnets, *must.Get(a.ec2.CreateSubnet(t.Context(), &ec2.CreateSubnetInput{
+		a.subnets = append(a.subnets, *must.Get(a.ec2.CreateSubnet(t.Context(), &ec2.CreateSubnetInput{
 			VpcId: vpc.VpcId, CidrBlock: aws.String(fmt.Sprintf("10.1.%d.0/24", i)),
 			AvailabilityZone: aws.String(moto.Region + zone),
 		})).Subnet.SubnetId)
@@ -62,7 +64,7 @@ func newAccount(t *testing.T, program terraform.Program) *account {
 	a.secondImage = image("second")
 	a.UseReadme()
 	a.Write("moto.auto.tfvars",
-		fmt.Sprintf("image_id = %q\nsubnet_ids = [\"%s\"]\n", image("first"), strings.Join(subnets, `", "`)))
+		fmt.Sprintf("image_id = %q\nsubnet_ids = [\"%s\"]\n", image("first"), strings.Join(a.subnets, `", "`)))
 	a.Write("moto_override.tf", `provider "aws" { s3_use_path_style = true }`)
 	return a
 }

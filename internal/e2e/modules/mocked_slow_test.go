@@ -117,7 +117,7 @@ func (c mockedCloud) replaceScript(t *testing.T) string {
 // lines of its output, or "failed".
 func runScript(t *testing.T, script, program, function string) string {
 	cmd := exec.CommandContext(t.Context(), "sh", "-c", fmt.Sprintf("%s() {\n%s\n}\n%s", program, function, script))
-	cmd.Env = []string{"STRONGROOM_NODE_ID=4711-0815-0a1b2c3d"}
+	cmd.Env = []string{"STRONGROOM_NODE_ID=4711-0815-0a1b2c3d", "STRONGROOM_SIZE=4"}
 	out, err := cmd.Output()
 	if err != nil {
 		return "failed"

@@ -23,8 +23,11 @@ func nodeConfigModule(t *testing.T, program terraform.Program) *terraform.Worksp
 const (
 	alice     = `"age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"`
 	bob       = `"age1lggyhqrw2nlhcxprm67z43rta597azn8gknawjehu9d9dl0jq3yqqvfafg"`
+	carol     = `"ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIONZk24sldKAyavDf7QXCy8EctEpourMB1TSgbjWf8hC"`
 	tlsSecret = `tls_secret = "arn:aws:secretsmanager:eu-central-1:123456789012:secret:vault-tls-AbCdEf"` + "\n"
 	operators = `operators = ["10.8.0.1"]` + "\n"
+
+	operatorAPI = operators + `operator_ca = "file:/etc/operators.pem"` + "\n"
 )
 
 func TestNodeCheckAcceptsEveryModeOfTheModules(t *testing.T) {
@@ -36,6 +39,10 @@ func TestNodeCheckAcceptsEveryModeOfTheModules(t *testing.T) {
 			{`strict_egress = false`, `egress=["0.0.0.0/0"]`},
 			{tlsSecret + `pki_address = null`, `server_name="vault.example.net"`},
 			{tlsSecret, `fallback{`},
+			{tlsSecret + "pki_address = null\ncluster_issuer = true", `issuer"cluster"{names=["vault.example.net"]}fallback{`},
+			{operatorAPI + "keep_shares_on_node = true\nprovisioner = " + carol, `keep_on_node=true`},
+			{operatorAPI + `operator_revoked = ["1f:0a"]`, `revoked=["1f:0a"]}`},
+			{`key_holders = { alice = ` + alice + `, carol = ` + carol + ` }`, `age="ssh-ed25519`},
 			{``, `strict_egress=true#strongroom:hide_uninitialised}`}, // Earlier images would refuse the key.
 			{operators + `restore = true`, `clients=["10.8.0.1/32",]`},
 			{operators + `restore = true`, `strict_egress=true}`},
@@ -102,6 +109,9 @@ func TestWrongVariablesFailThePlan(t *testing.T) {
 			`backup = { every = "5m" }`:                         "backup.every",
 			`backup = { keep_for = "30" }`:                      "backup.every",
 			`backup = { keep_most = 3 }`:                        "backup.keep_least",
+			`cluster_issuer = true`:                             "exclude each other",
+			`keep_shares_on_node = true`:                        "require operator_ca",
+			`operator_revoked = ["bob"]`:                        "operator_revoked must",
 			`restore = true`:                                    "require operators",
 			`extra_config = "firewall {\n}"`:                    "extra_config must",
 			`key_holders = { a = "age1", b = "" }`:              "key_holders must",

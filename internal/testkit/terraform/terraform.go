@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -123,9 +124,14 @@ func (w *Workspace) UseReadme() {
 }
 
 // Init installs the modules and the providers, without a network.
-func (w *Workspace) Init() {
+func (w *Workspace) Init(flags ...string) {
 	w.t.Helper()
-	w.Run("init", "-plugin-dir="+w.mirror)
+	w.Run(append([]string{"init", "-plugin-dir=" + w.mirror}, flags...)...)
+}
+
+// EnvForCaller returns the environment for a program that runs Terraform itself.
+func (w *Workspace) EnvForCaller() []string {
+	return slices.Concat(w.Env, []string{"TF_CLI_ARGS_init=-plugin-dir=" + w.mirror})
 }
 
 // Try runs a command, such as "plan", and returns its standard output. The error contains all that it printed.

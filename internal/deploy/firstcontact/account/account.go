@@ -48,6 +48,8 @@ type Scope struct {
 type Options struct {
 	Scope     Scope
 	Variables Variables
+	// Further are permissions that the caller needs besides those of the module. They are not recorded.
+	Further []string
 	// Recording may be nil.
 	Recording *firstcontact.Recording
 }
@@ -74,6 +76,7 @@ func (c Cloud) Check(ctx context.Context, o Options) (*firstcontact.Report, erro
 		return nil, err
 	}
 	s := newSession(c, scope, o.Recording)
+	s.Further = o.Further
 	s.nodesUseProxy, err = firstcontact.Observe(o.Recording, "proxy", func() (bool, error) { return o.Variables.hasProxy(), nil })
 	if err != nil {
 		return nil, err

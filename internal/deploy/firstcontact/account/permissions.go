@@ -33,6 +33,13 @@ func (p Permissions) Except(types ...string) []string {
 	return slices.Sorted(maps.Keys(all))
 }
 
+// With returns the permissions and some that belong to no type.
+func (p Permissions) With(further []string) Permissions {
+	all := maps.Clone(p)
+	all[""] = further
+	return all
+}
+
 // Missing returns the wanted elements that are not present.
 func Missing(wanted, present []string) []string {
 	return slices.DeleteFunc(slices.Clone(wanted), func(w string) bool { return slices.Contains(present, w) })

@@ -34,6 +34,8 @@ type Session struct {
 	Scope
 	// Header is added to the requests of [Session.JSON].
 	Header http.Header
+	// Further is [Options.Further].
+	Further []string
 
 	nodesUseProxy bool
 

@@ -109,7 +109,8 @@ func parse(name string, content []byte) (map[string]any, error) {
 	return values, nil
 }
 
-func toJSON(name string, content []byte) ([]byte, error) {
+// ParseHCL parses a file of Terraform within limits.
+func ParseHCL(name string, content []byte) (*hclsyntax.Body, error) {
 	tokens, _ := hclsyntax.LexConfig(content, name, hcl.InitialPos) // the parser reports the errors
 	if len(tokens) > mostTokens {
 		return nil, fmt.Errorf("%s: the file contains more than %d words and symbols", name, mostTokens)
@@ -123,7 +124,15 @@ func toJSON(name string, content []byte) ([]byte, error) {
 	if problems.HasErrors() {
 		return nil, problems
 	}
-	attributes, problems := file.Body.JustAttributes()
+	return file.Body.(*hclsyntax.Body), nil
+}
+
+func toJSON(name string, content []byte) ([]byte, error) {
+	body, err := ParseHCL(name, content)
+	if err != nil {
+		return nil, err
+	}
+	attributes, problems := body.JustAttributes()
 	if problems.HasErrors() {
 		return nil, problems
 	}

@@ -66,7 +66,7 @@ func (c *checker) moduleActions(ctx context.Context) []string {
 	if c.DNSRecord.ZoneID == "" {
 		unused = append(unused, "aws_route53_record")
 	}
-	actions := modulePermissions.Except(unused...)
+	actions := modulePermissions.With(c.s.Further).Except(unused...)
 	if len(c.Tags) > 0 {
 		actions = append(actions, tagPermissions.Except(unused...)...)
 	}

@@ -112,6 +112,8 @@ func (c *checker) resourceOf(action string) string {
 	service, name, _ := strings.Cut(action, ":")
 	prefix := "arn:" + c.caller.Partition + ":" + service + "::"
 	switch {
+	case service == "s3" && strings.HasSuffix(name, "Object"):
+		return c.resourceOf("s3:ListBucket") + "/*"
 	case service == "s3":
 		return prefix + ":" + cmp.Or(c.BucketName, c.Name+"-"+c.caller.AccountID)
 	case service == "route53" && name != "GetChange":

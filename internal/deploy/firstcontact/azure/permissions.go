@@ -87,7 +87,7 @@ func (c *checker) checkGranted(ctx context.Context, check, scope string, wanted 
 
 func (c *checker) checkModulePermissions(ctx context.Context) {
 	byScope := map[string][]string{}
-	for _, action := range modulePermissions.Except() {
+	for _, action := range modulePermissions.With(c.s.Further).Except() {
 		if scope := c.scopeOf(action); scope != "" {
 			byScope[scope] = append(byScope[scope], action)
 		}

@@ -18,7 +18,7 @@ func (c *checker) login(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	token, err := accessToken(ctx, credentials)
+	token, err := AccessToken(ctx, credentials)
 	if err != nil {
 		return "", err
 	}
@@ -39,8 +39,8 @@ func (c *checker) login(ctx context.Context) (string, error) {
 	return cmp.Or(owner.Email, "an identity whose token does not state its address"), nil
 }
 
-// accessToken ends with the context, which the library ignores for the key of a service account.
-func accessToken(ctx context.Context, credentials *google.Credentials) (string, error) {
+// AccessToken ends with the context, which the library ignores for the key of a service account.
+func AccessToken(ctx context.Context, credentials *google.Credentials) (string, error) {
 	tokens := make(chan string, 1)
 	failures := make(chan error, 1)
 	go func() {

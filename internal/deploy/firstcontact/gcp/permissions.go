@@ -50,7 +50,10 @@ var modulePermissions = account.Permissions{
 }
 
 // fromNewBucket are the permissions that a project's owners and editors get from each new bucket, not from the project.
-var fromNewBucket = account.Prefixed("storage.buckets.", "get getIamPolicy setIamPolicy")
+var fromNewBucket = slices.Concat(
+	account.Prefixed("storage.buckets.", "get getIamPolicy setIamPolicy"),
+	account.Prefixed("storage.objects.", "create get delete list"),
+)
 
 type permissionList struct {
 	Permissions []string `json:"permissions"`
@@ -72,7 +75,7 @@ func (c *checker) checkPermissions(ctx context.Context) {
 		unused = append(unused, "google_dns_record_set")
 	}
 	byResource := map[string][]string{}
-	for _, permission := range modulePermissions.Except(unused...) {
+	for _, permission := range modulePermissions.With(c.s.Further).Except(unused...) {
 		resource := c.resourceOf(permission)
 		byResource[resource] = append(byResource[resource], permission)
 	}
@@ -115,6 +118,9 @@ func (c *checker) checkGranted(ctx context.Context, check, resource string, want
 
 func (c *checker) checkUpload(ctx context.Context) {
 	const check = "permissions to upload"
+	if len(account.Missing(uploadPermissions, c.s.Further)) == 0 {
+		return // They are checked on the project, because the caller creates the bucket.
+	}
 	if c.Bucket == "" {
 		c.s.Unknown(check, errors.New("the bucket to which Packer uploads is not named"), "add --var bucket=NAME, or --only cluster")
 		return

@@ -31,6 +31,8 @@ type Config struct {
 	DiskType        string // empty: by the machine type
 	DiskSize        int64  // GiB; 0: the image's
 	SecureBoot      bool
+	// BootCertificate, in DER, replaces the keys that the firmware trusts. It may be nil.
+	BootCertificate []byte
 }
 
 func (c Config) imageOnly() bool { return c.Network == "" && c.Subnetwork == "" }

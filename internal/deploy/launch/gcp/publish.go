@@ -117,7 +117,11 @@ func plain(name string) string {
 
 // imageName returns a name with a digest of the disk and its settings, which is unique to the image.
 func (p *publication) imageName() string {
-	return plain(p.image.Name) + "-" + digestOf("1", p.image.Digest, p.config.KMSKey, p.config.StorageLocation)[:shortDigest]
+	parts := []string{"1", p.image.Digest, p.config.KMSKey, p.config.StorageLocation}
+	if p.config.BootCertificate != nil {
+		parts = append(parts, string(p.config.BootCertificate))
+	}
+	return plain(p.image.Name) + "-" + digestOf(parts...)[:shortDigest]
 }
 
 func (p *publication) imagePath() string {
@@ -166,6 +170,10 @@ func (p *publication) findOrMakeImage(ctx context.Context) (string, error) {
 	}
 	if p.config.KMSKey != "" {
 		image.ImageEncryptionKey = &compute.CustomerEncryptionKey{KmsKeyName: p.config.KMSKey}
+	}
+	if p.config.BootCertificate != nil {
+		trusted := []*compute.FileContentBuffer{{FileType: "X509", Content: launch.Base64(p.config.BootCertificate)}}
+		image.ShieldedInstanceInitialState = &compute.InitialStateConfig{Pk: trusted[0], Keks: trusted, Dbs: trusted}
 	}
 	if p.config.StorageLocation != "" {
 		image.StorageLocations = []string{p.config.StorageLocation}

@@ -2,6 +2,7 @@ package gcp_test
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/deploy/launch"
 	"github.com/strongroom/strongroom/internal/deploy/launch/gcp"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func request(t *testing.T) launch.Request {
@@ -275,5 +277,18 @@ func TestImageAlone(t *testing.T) {
 	got, err := gcp.Publish(t.Context(), cloud.clients(), c, r)
 	if err != nil || got.ID != got.Image || !strings.HasSuffix(cloud.wrote(), "images.insert objects.delete") {
 		t.Errorf("got %+v, %v after %s", got, err, cloud.wrote())
+	}
+}
+
+func TestImageTrustsOnlyTheBootCertificate(t *testing.T) {
+	p := newProject(t)
+	c := config()
+	plain := must.Get(gcp.Publish(t.Context(), p.clients(), c, request(t)))
+	c.BootCertificate = []byte("DER")
+	signed := must.Get(gcp.Publish(t.Context(), p.clients(), c, request(t)))
+	keys := must.Get(json.Marshal(p.images[filepath.Base(signed.Image)].ShieldedInstanceInitialState))
+	want := strings.ReplaceAll(`{"dbs":[K],"keks":[K],"pk":K}`, "K", `{"content":"REVS","fileType":"X509"}`)
+	if signed.Image == plain.Image || string(keys) != want {
+		t.Errorf("%s after %s has the keys %s", signed.Image, plain.Image, keys)
 	}
 }

@@ -1,0 +1,64 @@
+package incloud
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+func TestApplyNeverReplacesTheGroup(t *testing.T) {
+	s := newScene(t)
+	s.useTerraform()
+	must.NoError(t, writeFile(s.run.Dir, "failing", nil))
+	expectError(t, s.do(), "terraform apply")
+	must.NoError(t, os.Remove(s.run.Dir.Path("failing")))
+	must.NoError(t, s.do())
+
+	s.edit("first", "second")
+	expectError(t, s.do(), "would destroy module.vault.terraform_data.group")
+
+	must.NoError(t, s.run.Dir.Note(func(r *road.Record) { r.ClusterID = "id" }))
+	must.NoError(t, os.Remove(s.run.Dir.Path("terraform.tfstate")))
+	expectError(t, s.do(), "not in Terraform's state")
+	if created := s.read("created"); created != "group\n" {
+		t.Errorf("Terraform has created %q", created)
+	}
+}
+
+func TestApplyRefusesWhatHasChangedSinceThePlan(t *testing.T) {
+	for want, change := range map[string]func(*scene){
+		"could destroy any":    func(s *scene) { s.start("a1", "b1", "c1", "d1") },
+		"while up was running": func(s *scene) { s.edit("= 3", "= 5") },
+		"another run":          func(s *scene) { s.note(func(n *notes) { n.RootHash = "other" }) },
+		"state push":           func(s *scene) { must.NoError(t, writeFile(s.run.Dir, "errored.tfstate", nil)) },
+	} {
+		s := newScene(t)
+		s.useTerraform()
+		apply := s.plan().Prepare[0]
+		change(s)
+		expectError(t, apply.Do(t.Context()), want)
+	}
+}
+
+func TestRestoreEmptiesTheGroupAndNeverBootstraps(t *testing.T) {
+	s := newScene(t)
+	s.useTerraform()
+	must.NoError(t, s.do())
+	s.start("a1")
+	s.silence()
+	s.run.Wishes = road.Wishes{Restore: "archive", Replace: []string{"a1"}, Timeout: time.Minute}
+	must.NoError(t, s.do())
+	if got := s.read(variablesFile); s.machines() != "" || !strings.Contains(got, `"bootstrap":false,"image":"","restore":true`) {
+		t.Errorf("the machines are %q, and the variables %s", s.machines(), got)
+	}
+	s.start("a2")
+	s.run.Wishes = road.Wishes{}
+	must.NoError(t, s.do())
+	if got := s.read(variablesFile); !strings.Contains(got, `"bootstrap":false,"image":"","restore":false`) {
+		t.Errorf("after the restore, the variables are %s", got)
+	}
+}

@@ -1,0 +1,67 @@
+// Package azure is the platform for Microsoft Azure.
+package azure
+
+import (
+	_ "embed"
+	"fmt"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/deploy/firstcontact/account"
+	check "github.com/strongroom/strongroom/internal/deploy/firstcontact/azure"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/incloud"
+)
+
+//go:embed main.tf.tmpl
+var template string
+
+const groupFlag = "resource-group"
+
+const discovery = `azure_sd_configs:
+  - subscription_id: %q
+    resource_group: %q
+    authentication_method: ManagedIdentity
+    port: 9810
+`
+
+// Platform returns the platform. Its image is not signed for Secure Boot, because the publisher cannot enrol keys.
+func Platform() incloud.Cloud {
+	const name = `[\w.()-]+`
+	return incloud.Cloud{
+		Check: check.Cloud(),
+		Permissions: slices.Concat(
+			account.Prefixed("Microsoft.Compute/", "galleries/read galleries/write virtualMachineScaleSets/delete/action"),
+			account.Prefixed("Microsoft.Compute/virtualMachineScaleSets/", "virtualMachines/read networkInterfaces/read"),
+			[]string{"Microsoft.KeyVault/vaults/secrets/write"},
+		),
+		Program: "az",
+		Precious: []string{
+			"azapi_resource", "azurerm_key_vault", "azurerm_key_vault_key", "azurerm_storage_account",
+			"azurerm_storage_container", "azurerm_user_assigned_identity",
+		},
+		OwnQuestions: []road.Question{
+			incloud.Ask(incloud.AccountFlag, "Id of the subscription", `[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}`,
+				"00000000-0000-0000-0000-000000000000"),
+			{
+				Flag: groupFlag, Check: incloud.Matches(name, "be a name, and not an id"),
+				Usage:  "`NAME` of an existing resource group for this cluster alone",
+				Prompt: "Existing resource group for this cluster alone",
+			},
+			incloud.Ask(incloud.SubnetFlag, "Subnet of the nodes, as GROUP/NETWORK/SUBNET", name+"/"+name+"/"+name, "GROUP/NETWORK/SUBNET"),
+			incloud.Ask(incloud.DNSZoneFlag, "Id of the private DNS zone (none: you create the record)",
+				`(?i)/subscriptions/\S+/privateDnsZones/[^/]+`, "/subscriptions/.../privateDnsZones/example.net"),
+			incloud.AskClients(),
+		},
+		Template:     template,
+		CheckCluster: incloud.Matches(`[a-z][a-z0-9-]{1,18}`, "begin with a letter and have 2 to 19 characters"),
+		CheckHolder:  incloud.Matches(`[A-Za-z0-9-]+`, "consist of letters, digits and dashes"),
+		Discovery: func(s road.Settings) string {
+			return fmt.Sprintf(discovery, s.Answer(incloud.AccountFlag), s.Answer(groupFlag))
+		},
+		Image: road.ImageDraft{
+			Formats:    []string{"vhd"},
+			Parameters: map[string]string{"ntp_source": "refclock PHC /dev/ptp_hyperv poll 3 dpoll -2 offset 0 stratum 2"},
+		},
+		Account: open,
+	}
+}

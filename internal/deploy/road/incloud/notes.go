@@ -1,0 +1,125 @@
+package incloud
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/strictjson"
+	"github.com/strongroom/strongroom/internal/base/text"
+)
+
+const (
+	// NotesObject is the name of the notes in the store. The directory has a copy for people without a login to the cloud.
+	NotesObject = "cloud.state"
+	// MaxAnswer limits the notes, and any other answer of a cloud.
+	MaxAnswer = 4 << 20
+
+	notesSchema = "strongroom.cloud-state/v1"
+)
+
+// notes say what up has done in the account. They contain no secret. If they are lost, up repeats the steps.
+type notes struct {
+	Schema string `json:"schema"`
+
+	Certificate string `json:"certificate,omitempty"` // the shared one, in PEM
+	Secret      string `json:"tls_secret,omitempty"`  // the reference to it and its key
+	RootHash    string `json:"root_hash,omitempty"`   // of the image that was published last
+	ImageID     string `json:"image_id,omitempty"`
+
+	Applied    target `json:"applied,omitzero"`
+	Unfinished bool   `json:"unfinished,omitempty"` // that apply has begun, and has not succeeded
+	// Spread is what was applied when up last replaced a machine for the sake of its zone.
+	Spread target `json:"spread,omitzero"`
+
+	NodeConfig string `json:"node_config,omitempty"` // of new machines
+	// FirstConfig is the node.hcl of the bootstrap or of the last restore.
+	FirstConfig string `json:"first_node_config,omitempty"`
+}
+
+// target is everything that determines an apply.
+type target struct {
+	Inputs    string `json:"inputs"`
+	Name      string `json:"name"`
+	Hostname  string `json:"hostname"`
+	RootHash  string `json:"root_hash"`
+	Size      int    `json:"size"`
+	Bootstrap bool   `json:"bootstrap"`
+	Restore   bool   `json:"restore"`
+}
+
+func (n notes) hasApplied() bool { return n.Applied != target{} }
+
+// parseNotes returns zero notes for nil.
+func parseNotes(content []byte) (notes, error) {
+	var n notes
+	if content == nil {
+		return n, nil
+	}
+	err := strictjson.Extensible(content, &n)
+	if err == nil && n.Schema != notesSchema {
+		err = fmt.Errorf("its schema is %.64q instead of %q", n.Schema, notesSchema)
+	}
+	if err != nil {
+		return notes{}, hints.With(err, "restore its previous version, or use the release of imagebuild that wrote it")
+	}
+	return n, nil
+}
+
+func (s *Site) storedNotes(ctx context.Context) (notes, error) {
+	content, err := s.account.ReadNotes(ctx)
+	var n notes
+	if err == nil {
+		n, err = parseNotes(content)
+	}
+	if err != nil {
+		return n, fmt.Errorf("read %s in the store of Terraform's state: %w", NotesObject, err)
+	}
+	return n, nil
+}
+
+func (s *Site) copiedNotes() (notes, error) {
+	content, err := text.ReadFileUpTo(s.dir.Path(NotesObject), MaxAnswer)
+	if errors.Is(err, fs.ErrNotExist) {
+		return notes{}, nil
+	}
+	if err != nil {
+		return notes{}, err
+	}
+	n, err := parseNotes(content)
+	if err != nil {
+		return n, fmt.Errorf("read %s: %w", s.dir.Path(NotesObject), err)
+	}
+	return n, nil
+}
+
+// note changes the stored notes and their copy.
+func (s *Site) note(ctx context.Context, change func(*notes)) error {
+	defer s.forget()
+	n, err := s.storedNotes(ctx)
+	if err != nil {
+		return err
+	}
+	n.Schema = notesSchema
+	change(&n)
+	if err := s.account.WriteNotes(ctx, n.bytes()); err != nil {
+		return fmt.Errorf("write %s in the store of Terraform's state: %w", NotesObject, err)
+	}
+	return s.copyNotes(n)
+}
+
+func (s *Site) copyNotes(n notes) error {
+	if copied, _ := s.copiedNotes(); copied == n || n.Schema == "" { // A damaged copy is replaced.
+		return nil
+	}
+	return atomicfile.WriteFile(s.dir.Path(NotesObject), n.bytes(), 0o644)
+}
+
+func (n notes) bytes() []byte {
+	content, _ := json.MarshalIndent(n, "", "  ") // Its fields are plain data.
+	return append(content, '\n')
+}

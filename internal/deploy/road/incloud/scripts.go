@@ -1,0 +1,72 @@
+package incloud
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+)
+
+// The files with the module's outputs.
+const (
+	addScript      = workDir + "/add.sh"
+	removeScript   = workDir + "/remove.sh"
+	replaceScript  = workDir + "/replace.sh"
+	nodeConfigFile = workDir + "/node.hcl"
+)
+
+func (p *planner) writeScripts(ctx context.Context) error {
+	if err := p.checkProgram(); err != nil {
+		return err
+	}
+	o, err := p.terraform.outputs(ctx)
+	if err != nil {
+		return err
+	}
+	files := map[string]string{addScript: o.Add, removeScript: o.Remove, replaceScript: o.Replace, nodeConfigFile: o.NodeConfig}
+	for name, content := range files {
+		if content == "" {
+			return fmt.Errorf("the output \"vault\" in %s lacks the content of %s", RootFile, name)
+		}
+		if err := writeFile(p.dir, name, []byte(content)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rollout implements [road.Work.Rollout]. It names the node.hcl of new machines, which no running node may have yet.
+func (p *planner) rollout(ctx context.Context) ([]string, error) {
+	if _, err := p.freshSurvey(ctx, p.run); err != nil {
+		return nil, err
+	}
+	arguments := []string{
+		"--size", strconv.Itoa(p.cluster.Size), "--node-config", nodeConfigFile, "--add", "sh " + addScript, "--", "sh", removeScript,
+	}
+	return arguments, p.writeScripts(ctx)
+}
+
+// destroy runs a script for a machine, and waits until the group no longer lists it.
+func (p *planner) destroy(ctx context.Context, m Machine, script string) error {
+	// The scripts take the machine's id from a node id.
+	command := road.Command{Program: "sh", Arguments: []string{script}, Environment: []string{"STRONGROOM_NODE_ID=" + m.ID + "-0"}}
+	if err := p.run.Execute(ctx, command); err != nil {
+		return err
+	}
+	err := wait.Every(pace).For(p.run.Wishes.Timeout).Retry(ctx, func() error {
+		seen, err := p.freshSurvey(ctx, p.run)
+		if err == nil && seen.has(m) {
+			return fmt.Errorf("the cloud has not destroyed %s", m.Name)
+		}
+		return err
+	})
+	return cmp.Or(ctx.Err(), err)
+}
+
+func (s survey) has(m Machine) bool {
+	return slices.ContainsFunc(s.machines, func(other Machine) bool { return other.ID == m.ID })
+}
