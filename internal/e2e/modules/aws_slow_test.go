@@ -167,6 +167,14 @@ func TestAWSClusterSurvivesChangesUntilItIsTornDown(t *testing.T) {
 		}
 	}
 
+	expectScript(t, a.Output("add"), "aws", `case $2 in describe*) %s ;; *) echo "$6 $8" ;; esac`, map[string]string{"echo 3": "3 4", "echo 5": ""})
+	const group = `case $6 in *"'4711-0815'"*) [ "$attempt" != 1 ] || %s ;; Auto*) echo 3 ;; *) echo "$2 $5" ;; esac`
+	expectScript(t, a.Output("remove"), "aws", group, map[string]string{
+		"echo InService":        "update-auto-scaling-group --min-size, terminate-instance-in-auto-scaling-group --should-decrement-desired-capacity",
+		"echo Terminating:Wait": "complete-lifecycle-action --lifecycle-hook-name",
+		"true":                  "",
+	})
+
 	// The group grows first, because moto starts machines only from the first version of a launch template.
 	a.set(`node_count = 5`)
 	a.applyInPlace()

@@ -21,7 +21,7 @@ func (s *scene) startServers() {
 	var first *servertest.Server
 	var key, leader, last string
 	for _, n := range s.view.Nodes {
-		config := &servertest.Config{NodeID: n.Status.NodeID, Storage: `autopilot_reconcile_interval = "1s"`}
+		config := &servertest.Config{NodeID: n.Status.NodeID, Storage: `autopilot_reconcile_interval = "3s"`}
 		server := servertest.Start(t, servertest.Program(t), config)
 		last = config.URL()
 		if first == nil {

@@ -1,0 +1,218 @@
+//go:build slow
+
+package modules_test
+
+import (
+	"encoding/json"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
+
+	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/bake"
+	"github.com/strongroom/strongroom/internal/deploy/road/bake/baketest"
+	"github.com/strongroom/strongroom/internal/deploy/road/incloud"
+	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/testkit/moto"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/testkit/terraform"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
+)
+
+// TestMain stands in for Packer under that name, because moto starts no image.
+func TestMain(m *testing.M) {
+	if filepath.Base(os.Args[0]) != "packer" {
+		m.Run()
+		return
+	}
+	for _, argument := range os.Args {
+		if version, isBuild := strings.CutPrefix(argument, "image_version="); isBuild {
+			bakeForMoto(version)
+		}
+	}
+}
+
+func bakeForMoto(version string) {
+	disk := make([]byte, 1<<20)
+	copy(disk, version)
+	manifest := must.Get(json.Marshal(struct {
+		Schema string `json:"schema"`
+		image.Result
+	}{image.ManifestSchema, image.Result{
+		Name: "strongroom-vault", Version: version, Architecture: image.AMD64, Profile: "vault/cloud", RootHash: digest.Bytes(disk),
+		Parameters: must.Get(bake.Expected(".")).Parameters,
+		Files:      []image.File{{Name: "disk.raw", Format: image.FormatRaw, Size: 1 << 20, VirtualSize: 1 << 20, SHA256: digest.Bytes(disk)}},
+	}}))
+	must.Do(os.RemoveAll(road.ImageDir))
+	must.Do(os.CopyFS(road.ImageDir, fstest.MapFS{
+		"disk.raw": {Data: disk}, image.ManifestName: {Data: manifest},
+		"secure-boot/db.cer": {Data: []byte("certificate")}, "secure-boot/db.esl": {Data: []byte("list")},
+	}))
+}
+
+// computer runs imagebuild in a home directory of its own.
+type computer struct {
+	*account
+	bin, home string
+}
+
+const clusterDir = "vault-prod"
+
+func newComputer(a *account) computer {
+	t := a.t
+	c := computer{a, t.TempDir(), t.TempDir()}
+	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", c.bin, "./cmd/imagebuild", "./cmd/hostcheck")
+	build.Dir = tooltest.Root(t)
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	must.NoError(t, os.Symlink(must.Get(os.Executable()), c.bin+"/packer"))
+	must.NoError(t, os.Symlink(tooltest.Path(t, "terraform"), c.bin+"/terraform"))
+	c.expect(0, `mkdir .ssh; ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519`)
+	return c
+}
+
+// clone returns a computer that has only the person's key, and what version control takes from the directory.
+func (c computer) clone() computer {
+	other := computer{c.account, c.bin, c.t.TempDir()}
+	c.expect(0, "cd vault-prod; git init -q; git add -A; git -c user.name=a -c user.email=a@example.net commit -qm cluster")
+	other.expect(0, road.Quote("cp", "-a", c.home+"/.ssh", ".")+"; "+road.Quote("git", "clone", "-q", c.home+"/"+clusterDir))
+	return other
+}
+
+func (c computer) command(line string) *exec.Cmd {
+	command := exec.Command("sh", "-ec", line)
+	command.Dir = c.home
+	command.Env = append(c.EnvForCaller(), "HOME="+c.home, "PATH="+c.bin+":"+os.Getenv("PATH"))
+	return command
+}
+
+// expect runs a command line. Its output must contain each text, or lack it if the text begins with "!".
+func (c computer) expect(status int, line string, texts ...string) {
+	c.t.Helper()
+	command := c.command(line)
+	out, _ := command.CombinedOutput()
+	c.t.Logf("$ %s\n%s", line, out)
+	if got := command.ProcessState.ExitCode(); got != status {
+		c.t.Fatalf("the exit status is %d, want %d", got, status)
+	}
+	for _, text := range texts {
+		if wanted, isAbsent := strings.CutPrefix(text, "!"); strings.Contains(string(out), wanted) == isAbsent {
+			c.t.Fatalf("the output does not fit %q", text)
+		}
+	}
+}
+
+func (c computer) edit(old, new string) {
+	c.expect(0, road.Quote("sed", "-i", "s/"+old+"/"+new+"/", clusterDir+"/main.tf"))
+}
+
+// addNAT gives the subnets the route that the check of the account requires.
+func (a *account) addNAT() {
+	ctx := a.t.Context()
+	nat := must.Get(a.ec2.CreateNatGateway(ctx, &ec2.CreateNatGatewayInput{SubnetId: &a.subnets[0]})).NatGateway
+	table := must.Get(a.ec2.CreateRouteTable(ctx, &ec2.CreateRouteTableInput{VpcId: a.vpc})).RouteTable.RouteTableId
+	must.Get(a.ec2.CreateRoute(ctx, &ec2.CreateRouteInput{
+		RouteTableId: table, DestinationCidrBlock: aws.String("0.0.0.0/0"), NatGatewayId: nat.NatGatewayId,
+	}))
+	for _, subnet := range a.subnets {
+		must.Get(a.ec2.AssociateRouteTable(ctx, &ec2.AssociateRouteTableInput{RouteTableId: table, SubnetId: &subnet}))
+	}
+}
+
+// expectKeyOnlyInItsSecret searches the computers, and everything that was ever written to a bucket.
+func (a *account) expectKeyOnlyInItsSecret(computers ...computer) {
+	ctx := a.t.Context()
+	store := secretsmanager.NewFromConfig(a.sdk)
+	arn := must.Get(store.ListSecrets(ctx, nil)).SecretList[0].ARN
+	_, key, _ := strings.Cut(*must.Get(store.GetSecretValue(ctx, &secretsmanager.GetSecretValueInput{SecretId: arn})).SecretString, "KEY-----\n")
+	part := strings.Fields(key)[1]
+	for _, c := range computers {
+		c.expect(1, road.Quote("grep", "-rlF", "-e", part, "."))
+	}
+	for _, bucket := range must.Get(a.s3.ListBuckets(ctx, nil)).Buckets {
+		for _, v := range must.Get(a.s3.ListObjectVersions(ctx, &s3.ListObjectVersionsInput{Bucket: bucket.Name})).Versions {
+			object := must.Get(a.s3.GetObject(ctx, &s3.GetObjectInput{Bucket: bucket.Name, Key: v.Key, VersionId: v.VersionId}))
+			if strings.Contains(string(must.Get(io.ReadAll(object.Body))), part) {
+				a.t.Errorf("%s contains the key", *v.Key)
+			}
+			object.Body.Close()
+		}
+	}
+}
+
+// moto runs no machines, so each complete run ends where it would first speak to a node.
+func TestInitAndUpInMoto(t *testing.T) {
+	server := servertest.Binary(t, servertest.Vault)
+	a := newAccount(t, terraform.Terraform)
+	if a == nil {
+		return
+	}
+	const up, unreached = "imagebuild up vault-prod --yes --timeout 1s", "this computer reaches none of them"
+	first := newComputer(a)
+	first.expect(0, "imagebuild init vault-prod --platform aws --name vault.example.net --holder alice=.ssh/id_ed25519.pub --holder bob="+bob+
+		" --account 999999999999 --region "+moto.Region+" --subnet "+strings.Join(a.subnets, " --subnet ")+
+		" --network 10.1.0.0/16 --clients 10.0.0.0/8 --operators 10.8.0.0/24 --server-binary "+road.Quote(server))
+	must.NoError(t, os.WriteFile(filepath.Join(first.home, clusterDir, bake.LockFile), baketest.Lock("vault/cloud").Bytes(), 0o644))
+
+	// Mistakes are reported before anything is made.
+	first.expect(1, "AWS_ACCESS_KEY_ID= "+up, "aws sso login")
+	first.expect(1, up, "are for the account 123456789012")
+	first.edit("999999999999", "123456789012")
+	first.edit(`"6h"`, `"6"`)
+	first.expect(1, up, "route to the APIs", "no route to the nodes' subnet", "backup.every", "![1/")
+	first.edit(`"6"`, `"6h"`)
+	a.addNAT()
+	first.expect(0, "ip address add 10.8.0.9/8 dev lo")
+	first.expect(2, "imagebuild up vault-prod --dry-run", "creates 3 machines", "warning: not checked")
+	if buckets := must.Get(a.s3.ListBuckets(t.Context(), nil)).Buckets; len(buckets) > 0 {
+		t.Fatalf("the bucket %s exists already", *buckets[0].Name)
+	}
+
+	// A second computer is refused while the first applies, and continues after its interruption.
+	first.expect(0, `echo 'resource "time_sleep" "long" { create_duration = "1h" }' > vault-prod/long.tf`)
+	running := proctest.Start(t, first.command("exec "+up))
+	for _, progress := range []string{"terraform apply", "time_sleep.permissions: Creation complete", "node: Creation complete"} {
+		running.AwaitOutput(t, progress)
+	}
+	second := first.clone()
+	second.expect(1, up, "state lock", "!Publish", "!Bake")
+	running.Stop(os.Interrupt)
+	t.Log(running.Log.String())
+	earlier := a.machines()
+	first.expect(0, "rm vault-prod/long.tf")
+	second.expect(1, "rm vault-prod/long.tf vault-prod/cloud.state; "+up, "Apply complete", unreached, "!Publish", "!Bake")
+	machines := a.expectMachines(3, earlier)
+	first.expect(1, up, unreached, "!$ terraform")
+
+	var notes struct {
+		NodeConfig string `json:"node_config"`
+	}
+	must.NoError(t, json.Unmarshal(must.Get(os.ReadFile(filepath.Join(first.home, clusterDir, incloud.NotesObject))), &notes))
+	checkProtections(t, notes.NodeConfig)
+	a.expectKeyOnlyInItsSecret(first, second)
+
+	first.edit("node_count = 3", "node_count = 5")
+	first.expect(1, up, "from 3 to 5", "0 added, 1 changed, 0 destroyed", unreached)
+	machines = a.expectMachines(5, machines)
+	second.expect(1, up, "nothing shows that the cluster can lose", "!$ terraform")
+	first.edit("disk_size  *= 50", `bucket_name = "another"`)
+	first.expect(1, up, "prevent_destroy", "!terraform apply")
+	a.expectMachines(5, machines)
+	if images := must.Get(a.ec2.DescribeImages(t.Context(), &ec2.DescribeImagesInput{Owners: []string{"self"}})).Images; len(images) != 3 {
+		t.Errorf("the account has %d images, want its own two and ours", len(images))
+	}
+}
