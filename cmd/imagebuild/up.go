@@ -50,7 +50,7 @@ Exit codes:
 	}
 	f.register(c)
 	c.Flags().BoolVar(&f.wishes.Update, "update", false, "also take the fixes of Debian and of the server")
-	c.Flags().StringSliceVar(&f.wishes.Replace, "replace", nil, "destroy the data of this `MACHINE`, and start it afresh")
+	c.Flags().StringSliceVar(&f.wishes.Replace, "replace-machine", nil, "destroy the data of this `MACHINE`, and start it afresh")
 	c.Flags().StringVar(&f.wishes.Restore, "restore", "", "start a lost cluster from this `ARCHIVE`, or from the newest one in a directory")
 	c.Flags().BoolVar(&f.wishes.Overrule, "overrule", false, "apply the directory although the cluster has got a later version of it")
 	commandline.Timeout(c, &f.wishes.Timeout, 30*time.Minute, "give up after this `TIME` without progress")
@@ -64,8 +64,8 @@ func (f *upFlags) check(c *cobra.Command) (err error) {
 	switch {
 	case f.wishes.Timeout <= 0:
 		return errors.New("--timeout must be greater than zero")
-	case c.Flags().Changed("replace") && len(f.wishes.Replace) == 0:
-		return errors.New("--replace is empty")
+	case c.Flags().Changed("replace-machine") && len(f.wishes.Replace) == 0:
+		return errors.New("--replace-machine is empty")
 	case !c.Flags().Changed("restore"):
 		return nil
 	case f.wishes.Restore == "":

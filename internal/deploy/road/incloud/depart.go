@@ -25,7 +25,7 @@ func (p *planner) departureObstacle() error {
 		return nil
 	}
 	return hints.With(fmt.Errorf("no node serves, so nothing shows that the cluster can lose %s", list(leavers)),
-		"bring the cluster back first, or restore a backup with --restore; if it has never started, name the machines with --replace")
+		"bring the cluster back first, or restore a backup with --restore; if it has never started, name the machines with --replace-machine")
 }
 
 // neverStarted reports whether nothing has ever shown a cluster.

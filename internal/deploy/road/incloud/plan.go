@@ -100,7 +100,7 @@ func (p *planner) restoreObstacle() error {
 	}
 	flags := []string{"--restore", p.run.Wishes.Restore}
 	for _, m := range p.seen.machines {
-		flags = append(flags, "--replace", m.Name)
+		flags = append(flags, "--replace-machine", m.Name)
 	}
 	return hints.With(fmt.Errorf("a restore needs an empty group, and %s may have newer data than the backup", list(p.seen.machines)),
 		"to destroy the machines, run: "+p.dir.Command("up", flags...))
@@ -109,7 +109,7 @@ func (p *planner) restoreObstacle() error {
 func (p *planner) checkWishedNames() error {
 	for _, name := range p.run.Wishes.Replace {
 		if !slices.ContainsFunc(p.seen.machines, func(m Machine) bool { return m.Name == name }) {
-			return hints.With(fmt.Errorf("--replace: the group has no machine %q, but: %s", name, cmp.Or(list(p.seen.machines), "none")),
+			return hints.With(fmt.Errorf("--replace-machine: the group has no machine %q, but: %s", name, cmp.Or(list(p.seen.machines), "none")),
 				"if an earlier run has destroyed it, leave the flag out")
 		}
 	}

@@ -85,7 +85,7 @@ func TestPlanChoosesTheSteps(t *testing.T) {
 		{"replace a stranger", []change{replace("x")}, "blocked: .*no machine \"x\""},
 		{"replace in a silent cluster", []change{replace("a1"), silent}, "blocked: no node serves"},
 		{"replace after a failed start", []change{replace("a1"), silent, bootstraps}, "add: Destroy a1; add: Wait; remove: Turn"},
-		{"restore beside machines", []change{silent, restore, replace("a1")}, "blocked: .*--replace a1 --replace b1 --replace c1"},
+		{"restore beside machines", []change{silent, restore, replace("a1")}, "blocked: .*--replace-machine a1 --replace-machine b1 --replace-machine c1"},
 		{"restore", []change{loseLast, silent, restore, replace("a1", "b1")}, "add: Destroy a1; add: Destroy b1; add: Apply.*restore; add: Wait"},
 		{"restore again", []change{loseLast, loseLast, restore, restoring, replace("gone")}, "add: Apply; add: Wait"},
 		{"restore without its key", []change{loseLast, loseLast, loseLast, noNotes, restore}, "blocked: .*existing_key"},

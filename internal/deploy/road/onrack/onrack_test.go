@@ -168,6 +168,6 @@ func TestRestoreIsBlockedWhileAnOldMachineKeepsItsDisk(t *testing.T) {
 	r.Wishes.Replace = []string{"prod-3"}
 	work := must.Get(open(r.Dir).Plan(t.Context(), r, road.View{}))
 	if work.Blocked != nil || len(work.Add) != 3 || !strings.Contains(work.Add[2].Title, "disks of prod-1,") {
-		t.Errorf("with --replace: %+v", work)
+		t.Errorf("with --replace-machine: %+v", work)
 	}
 }

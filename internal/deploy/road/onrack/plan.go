@@ -131,7 +131,7 @@ func (p *planner) checkNotLost(returning int) error {
 // inOwnTerms rewrites the hints of package rack that name what up does not have.
 func (p *planner) inOwnTerms(text string) string {
 	return strings.NewReplacer(
-		"imagebuild rack replace", p.run.Dir.Command("up", "--replace"),
+		"imagebuild rack replace", p.run.Dir.Command("up", "--replace-machine"),
 		", or pass --restart to cut its power", "",
 	).Replace(text)
 }
@@ -139,7 +139,7 @@ func (p *planner) inOwnTerms(text string) string {
 func (p *planner) planReplacements() {
 	names := p.run.Wishes.Replace
 	if len(names) > 1 {
-		p.block(hints.With(errors.New("--replace names several machines"), "replace one at a time"))
+		p.block(hints.With(errors.New("--replace-machine names several machines"), "replace one at a time"))
 	}
 	if len(names) == 1 {
 		title := fmt.Sprintf("Remove %s from the cluster, ERASE ITS DISK with its audit log, and install it again.", names[0])

@@ -34,7 +34,7 @@ func (p *planner) planRestore(ctx context.Context) error {
 			firstIsEmptied = firstIsEmptied || name == first
 		default:
 			p.block(hints.With(fmt.Errorf("%s is still the machine that was installed, and may hold newer data than the archive", name),
-				"bring it back with "+p.run.Dir.Command("up")+"; if its data is lost, add --replace "+name+" to erase it"))
+				"bring it back with "+p.run.Dir.Command("up")+"; if its data is lost, add --replace-machine "+name+" to erase it"))
 		}
 	}
 	if len(exchanged) > 0 {

@@ -106,12 +106,12 @@ func (p *planner) isLost() bool {
 }
 
 func (p *planner) replaceHint(m inventory.Machine) string {
-	return "to give it up and create a new machine, run " + p.run.Dir.Command("up", "--replace", m.Name)
+	return "to give it up and create a new machine, run " + p.run.Dir.Command("up", "--replace-machine", m.Name)
 }
 
 func (p *planner) planInventory() {
 	if len(p.run.Wishes.Replace) > 1 && p.existed {
-		p.block(errors.New("--replace names several machines"), "replace one at a time")
+		p.block(errors.New("--replace-machine names several machines"), "replace one at a time")
 	}
 	for _, m := range p.wanted.Machines {
 		if p.isToBeReplaced(m) {

@@ -171,7 +171,7 @@ func TestRestoreGivesUpOnlyNamedMachinesAndStartsOne(t *testing.T) {
 		m.switchOff(first, second, third)
 		m.raft = nil
 		wishes := road.Wishes{Restore: "archive", Replace: []string{"prod-1", "prod-2"}}
-		requireError(t, m.up(wishes), "add --replace prod-3")
+		requireError(t, m.up(wishes), "add --replace-machine prod-3")
 		wishes.Replace = append(wishes.Replace, "prod-3")
 		m.obey(m.scriptsOf(m.up(wishes))...)
 		must.NoError(t, m.up(wishes))

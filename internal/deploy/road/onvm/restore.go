@@ -30,7 +30,7 @@ func (p *planner) planRestore() {
 		}
 		if p.states[m.Address] != Absent && !slices.Contains(p.run.Wishes.Replace, m.Name) {
 			p.block(fmt.Errorf("the machine of %s may still exist, and may hold newer data than the archive", m.Name),
-				"bring it back with "+p.run.Dir.Command("up")+"; if its data is lost, add --replace "+m.Name)
+				"bring it back with "+p.run.Dir.Command("up")+"; if its data is lost, add --replace-machine "+m.Name)
 		}
 		p.planGivingUp(p.present(m))
 	}
