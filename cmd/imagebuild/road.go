@@ -14,6 +14,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/access"
+	"github.com/strongroom/strongroom/internal/deploy/road/incloud/aws"
+	"github.com/strongroom/strongroom/internal/deploy/road/incloud/azure"
+	"github.com/strongroom/strongroom/internal/deploy/road/incloud/gcp"
 	"github.com/strongroom/strongroom/internal/deploy/road/onrack"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 )
@@ -22,6 +25,7 @@ import (
 func platforms() []road.Platform {
 	var all []road.Platform
 	all = append(all, onrack.Platform{})
+	all = append(all, aws.Platform(), gcp.Platform(), azure.Platform())
 	return all
 }
 
