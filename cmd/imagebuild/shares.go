@@ -2,8 +2,10 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"time"
 
@@ -57,7 +59,7 @@ node deletes its copy. Back the file up together with your key. You can interrup
 			}
 			defer h.Close()
 			kept, silent := f.outstanding(c)
-			return errors.Join(fetchShares(c, h, kept, silent == nil), silent)
+			return errors.Join(fetchShares(c, c.OutOrStdout(), h, kept, silent == nil), silent)
 		},
 	}
 	f.register(c)
@@ -66,36 +68,45 @@ node deletes its copy. Back the file up together with your key. You can interrup
 	return commandline.Changes(c, commandline.Change{What: "the nodes: moves your secrets to this computer", Unattended: commandline.Acts})
 }
 
-func fetchShares(c *cobra.Command, h *holder.Holder, kept []holder.Kept, allAnswered bool) error {
+func fetchShares(c *cobra.Command, out io.Writer, h *holder.Holder, kept []holder.Kept, allAnswered bool) error {
 	own, others, err := h.Own(kept)
 	if len(own) == 0 {
 		if err == nil && (allAnswered || len(others) > 0) {
 			err = h.WhyNothing(others)
 		}
 		if err == nil && allAnswered {
-			fmt.Fprintf(c.OutOrStdout(), "The nodes keep nothing for your key. What you have fetched is in %s.\n", h.Folder)
+			fmt.Fprintf(out, "The nodes keep nothing for your key. What you have fetched is in %s.\n", h.Folder)
 		}
 		return err
 	}
+	if err := commandline.ConfirmPlan(c, fetchPlan(own)); err != nil {
+		return err
+	}
+	err = saveShares(c.Context(), out, h, kept)
+	for _, k := range others {
+		fmt.Fprintf(out, "%s still keeps %s.\n", k.At.Address, k)
+	}
+	return err
+}
+
+func fetchPlan(own []holder.Kept) commandline.Plan {
 	var plan commandline.Plan
 	for _, k := range own {
 		plan.Step("Save %s for the cluster %q, and have %s delete its copy.", k, k.Cluster, k.At.Address)
 	}
-	if err := commandline.ConfirmPlan(c, plan); err != nil {
-		return err
-	}
-	saved, err := h.Fetch(c.Context(), kept)
+	return plan
+}
+
+func saveShares(ctx context.Context, out io.Writer, h *holder.Holder, kept []holder.Kept) error {
+	saved, err := h.Fetch(ctx, kept)
 	for _, k := range saved {
-		fmt.Fprintf(c.OutOrStdout(), "Saved %s as %s.\n", k, h.Folder.Path(k.Envelope))
+		fmt.Fprintf(out, "Saved %s as %s.\n", k, h.Folder.Path(k.Envelope))
 		if k.IsShare() {
-			fmt.Fprintln(c.OutOrStdout(), "Back this file up, and your private key too.")
+			fmt.Fprintln(out, "Back this file up, and your private key too.")
 		}
 		if k.IsShare() && k.Ceremony != "" {
-			fmt.Fprintln(c.OutOrStdout(), "If imagebuild rekey status shows that the rekey still waits for proofs, run imagebuild rekey approve.")
+			fmt.Fprintln(out, "If imagebuild rekey status shows that the rekey still waits for proofs, run imagebuild rekey approve.")
 		}
-	}
-	for _, k := range others {
-		fmt.Fprintf(c.OutOrStdout(), "%s still keeps %s.\n", k.At.Address, k)
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 )
@@ -25,23 +26,31 @@ type unsealFlags struct {
 	unsealer holder.Unsealer
 	timeout  time.Duration
 	format   *string
+
+	dir road.Directory // may be empty
+	// With a directory, these are the envelopes on the nodes, and this person's among them.
+	kept, expected []holder.Kept
 }
 
 func newUnsealCommand() *cobra.Command {
 	var f unsealFlags
 	c := &cobra.Command{
-		Use:   "unseal",
+		Use:   "unseal [DIR]",
 		Short: "Give your key share to every sealed member",
 		Long: `unseal decrypts your share in memory, gives it to every sealed member, and shows who else is needed. A node gets the share
 only if the context knows it, its data requires this share, its gate has passed, and its TPM, if it has one, attests it.
 
+With the directory of a cluster, the command also sets up your context, and fetches your share if a node still keeps it.
+If the servers unseal themselves, it only fetches.
+
 With --wait the command stays, and gives the share to each server that restarts. It does not unseal a server that
 somebody seals meanwhile. The exit status is 0 if every member is unsealed or has your share. The command requires the
 role holder. See docs/guides/key-holders.md.`,
-		Example: `  imagebuild unseal
+		Example: `  imagebuild unseal prod
+  imagebuild unseal
   imagebuild unseal --identity key.txt --wait --timeout 3h`,
-		Args: noShareArguments,
-		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
+		Args: optionalDirectory,
+		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args) },
 	}
 	f.register(c)
 	f.registerNodes(c)
@@ -56,7 +65,7 @@ role holder. See docs/guides/key-holders.md.`,
 	return commandline.Changes(c, commandline.Change{What: "the sealed members: gives them your key share", Unattended: commandline.Refuses})
 }
 
-func (f *unsealFlags) run(c *cobra.Command) error {
+func (f *unsealFlags) run(c *cobra.Command, args []string) error {
 	u := &f.unsealer
 	switch {
 	case f.acceptChanged && len(f.named) == 0:
@@ -64,11 +73,21 @@ func (f *unsealFlags) run(c *cobra.Command) error {
 	case c.Flags().Changed("timeout") && (!u.Stays || f.timeout <= 0):
 		return &usageError{c.CommandPath(), errors.New("--timeout requires --wait, and must be greater than zero")}
 	}
-	var err error
-	if u.Holder, err = f.holder(c); err != nil {
+	if len(args) > 0 {
+		f.dir = road.Directory(args[0])
+		return f.runInDirectory(c)
+	}
+	h, err := f.holder(c)
+	if err != nil {
 		return err
 	}
-	defer u.Close()
+	defer h.Close()
+	return f.unseal(c, h)
+}
+
+func (f *unsealFlags) unseal(c *cobra.Command, h *holder.Holder) (err error) {
+	u := &f.unsealer
+	u.Holder = h
 	if u.Only, err = u.Session.Nodes(f.named...); err != nil {
 		return err
 	}
@@ -76,14 +95,21 @@ func (f *unsealFlags) run(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if !u.Stays && !slices.ContainsFunc(targets, (*holder.Target).Due) {
+	gives := u.Stays || slices.ContainsFunc(targets, (*holder.Target).Due)
+	if !gives && len(f.expected) == 0 {
 		return f.print(c, targets)
 	}
-	if err := u.CheckStay(targets); err != nil {
-		return err
+	if gives {
+		if err := u.CheckStay(targets); err != nil {
+			return err
+		}
 	}
 	if err := commandline.ConfirmPlan(c, f.plan(targets)); err != nil {
 		return err
+	}
+	var unfetched error
+	if len(f.expected) > 0 {
+		unfetched = saveShares(c.Context(), f.prose(c), h, f.kept)
 	}
 	u.Give(c.Context(), targets)
 	if u.Stays {
@@ -92,11 +118,11 @@ func (f *unsealFlags) run(c *cobra.Command) error {
 		defer cancel()
 		targets = u.Wait(ctx, targets, unsealPace)
 	}
-	return f.print(c, targets)
+	return errors.Join(f.print(c, targets), unfetched)
 }
 
 func (f *unsealFlags) plan(targets []*holder.Target) commandline.Plan {
-	var plan commandline.Plan
+	plan := fetchPlan(f.expected)
 	for _, t := range targets {
 		switch {
 		case t.Err != nil && t.Recipient != nil:
@@ -130,7 +156,7 @@ type unsealResult struct {
 
 func (f *unsealFlags) print(c *cobra.Command, targets []*holder.Target) error {
 	var outcomes []client.Outcome[unsealResult]
-	for _, t := range targets {
+	for _, t := range f.withoutUnstarted(targets) {
 		r := unsealResult{NodeID: t.Status.NodeID, Sealed: t.Seal.Sealed}
 		if r.Sealed {
 			r.Shares = t.Seal.Tally

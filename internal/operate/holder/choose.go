@@ -153,6 +153,7 @@ func (h *Holder) envelopes() ([]keyshares.Envelope, error) {
 		return []keyshares.Envelope{h.Given.envelope}, nil
 	}
 	all, err := h.Folder.List()
+	all = append(all, h.expected...)
 	return slices.DeleteFunc(all, func(e keyshares.Envelope) bool { return !e.IsShare() }), err
 }
 

@@ -71,6 +71,23 @@ func (h *Holder) Own(all []Kept) (own, others []Kept, err error) {
 	return own, others, errors.Join(errs...)
 }
 
+// Expect returns what [Holder.Fetch] would save, also with an error. It changes nothing, but a plan can then count on
+// those shares.
+func (h *Holder) Expect(all []Kept) ([]Kept, error) {
+	own, _, err := h.Own(all)
+	errs := []error{err}
+	var expected []Kept
+	for _, k := range own {
+		if err := h.checkFolder(k.Cluster); err != nil {
+			errs = append(errs, fmt.Errorf("save %s: %w", k, err))
+			continue
+		}
+		expected = append(expected, k)
+		h.expected = append(h.expected, k.Envelope)
+	}
+	return expected, errors.Join(errs...)
+}
+
 // Fetch saves this person's envelopes, and only then has the nodes delete them. It returns what it has saved, also with
 // an error.
 func (h *Holder) Fetch(ctx context.Context, all []Kept) ([]Kept, error) {
@@ -107,6 +124,7 @@ func (h *Holder) save(e keyshares.Envelope) error {
 // checkFolder keeps the shares of two clusters out of one folder, from which each cluster's nodes could get the other's.
 func (h *Holder) checkFolder(cluster string) error {
 	present, _ := h.Folder.List() // A damaged file must not keep a new share out.
+	present = append(present, h.expected...)
 	sameCluster := func(e keyshares.Envelope) bool { return e.Cluster == cluster }
 	if len(present) == 0 || slices.ContainsFunc(present, sameCluster) {
 		return nil

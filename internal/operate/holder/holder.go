@@ -31,6 +31,7 @@ type Holder struct {
 	// Say gets sentences for the user, which may contain a node's text.
 	Say func(string)
 
+	expected []keyshares.Envelope        // are about to be fetched
 	accepted map[string]appraise.Machine // what AcceptChanged has applied to, by the key of the node
 	opened   map[string]opening          // by the whole envelope
 }

@@ -61,6 +61,9 @@ func (a *Access) folder() string { return a.dir.Path(road.KeysDir) }
 // Person implements [road.Access].
 func (a *Access) Person() (string, operator.Role) { return a.grant.Name, a.grant.Role }
 
+// Context returns the name of the person's context.
+func (a *Access) Context() string { return a.grant.Context }
+
 // Identity implements [road.Access].
 func (a *Access) Identity() *holder.Identity { return a.identity }
 

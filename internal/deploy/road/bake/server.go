@@ -25,6 +25,10 @@ func Server(ctx context.Context, r *road.Run) (path string, err error) {
 	if err != nil {
 		return "", err
 	}
+	return c.verifiedServer(ctx, r)
+}
+
+func (c *recipe) verifiedServer(ctx context.Context, r *road.Run) (path string, err error) {
 	server, _, err := c.fetchServer(ctx, r, c.server.pinned, runtime.GOARCH)
 	if err != nil {
 		return "", err

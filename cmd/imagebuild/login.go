@@ -1,0 +1,90 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/access"
+	"github.com/strongroom/strongroom/internal/deploy/road/bake"
+)
+
+func newLoginCommand() *cobra.Command {
+	var f roadFlags
+	var format *string
+	c := &cobra.Command{
+		Use:   "login DIR",
+		Short: "Print the environment for the cluster of a directory, with an admin's token",
+		Long: `login prints shell commands that point the server's client and all commands of imagebuild at the cluster of a directory.
+They use the address of a node, so the cluster's name need not resolve yet. If PATH lacks the server's program, and this
+computer has the verified one, they add it.
+
+An admin also gets a token, and $` + access.BreakGlassVariable + ` for "rekey start --login". Anybody else gets no token, and
+nobody does while the cluster is sealed. The commands remove the variables of an earlier login, even if this one fails.`,
+		Example: `  eval "$(imagebuild login prod)"; vault status`,
+		Args:    oneDirectory,
+		RunE: func(c *cobra.Command, args []string) error {
+			variables, err := f.login(c, road.Directory(args[0]))
+			return errors.Join(err, printEnvironment(c.OutOrStdout(), *format, variables))
+		},
+	}
+	f.register(c)
+	format = formatFlag(c, textOrJSON)
+	return c
+}
+
+// login may return variables with an error.
+func (f *roadFlags) login(c *cobra.Command, dir road.Directory) ([]string, error) {
+	r, person, err := f.enter(c, dir, access.Visit(dir, platforms()))
+	if err != nil {
+		return nil, err
+	}
+	v, err := r.Observe(c.Context())
+	if err != nil {
+		return nil, err
+	}
+	shell, err := person.Shell(c.Context(), v)
+	if err != nil {
+		return shell.Variables, err
+	}
+	r.Say(shell.Note)
+	name, program := bake.PresentServer(c.Context(), dir)
+	if program == "" {
+		return shell.Variables, nil
+	}
+	folder, err := person.Link(name, program)
+	if err != nil {
+		return shell.Variables, err
+	}
+	path := append(filepath.SplitList(os.Getenv("PATH")), folder)
+	return append(shell.Variables, "PATH="+strings.Join(path, string(os.PathListSeparator))), nil
+}
+
+func printEnvironment(w io.Writer, format string, variables []string) error {
+	var script strings.Builder
+	unset := []string{}
+	for _, name := range access.Superseded() {
+		if _, isSet := os.LookupEnv(name); isSet {
+			unset = append(unset, name)
+			fmt.Fprintf(&script, "unset %s\n", name)
+		}
+	}
+	set := map[string]string{}
+	for _, variable := range variables {
+		name, value, _ := strings.Cut(variable, "=")
+		set[name] = value
+		fmt.Fprintf(&script, "export %s=%s\n", name, road.Quote(value))
+	}
+	if format == commandline.JSON {
+		return commandline.WriteJSON(w, map[string]any{"unset": unset, "set": set})
+	}
+	_, err := io.WriteString(w, script.String())
+	return err
+}

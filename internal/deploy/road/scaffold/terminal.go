@@ -1,0 +1,51 @@
+package scaffold
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/deploy/road"
+)
+
+// Terminal is where a person answers.
+type Terminal interface {
+	// Ask returns one line. It does not show a secret one.
+	Ask(prompt string, secret bool) (string, error)
+	Say(sentence string)
+}
+
+// ask repeats a question until the answer is valid. A list has one value on each line, and ends with an empty line.
+func ask(t Terminal, q road.Question, proposed []string) ([]string, error) {
+	prompt := q.Prompt
+	switch {
+	case len(proposed) > 0:
+		prompt += " [" + strings.Join(proposed, ", ") + "]"
+	case q.Optional:
+		prompt += " [Enter for none]"
+	}
+	var values []string
+	for {
+		line, err := t.Ask(prompt+":", q.Secret)
+		if err != nil {
+			return nil, fmt.Errorf("--%s got no answer, so nothing was written: %w", q.Flag, err)
+		}
+		if !q.Secret {
+			line = expandHome(strings.TrimSpace(line))
+		}
+		if line == "" && len(values) > 0 {
+			return values, nil
+		}
+		if line == "" && (q.Optional || len(proposed) > 0) {
+			return proposed, nil
+		}
+		if err := check(q, line); err != nil {
+			t.Say("  " + err.Error())
+			continue
+		}
+		values = append(values, line)
+		if !q.Repeated {
+			return values, nil
+		}
+		prompt = "  Another one [Enter for no more]"
+	}
+}
