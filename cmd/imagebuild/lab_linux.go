@@ -34,7 +34,9 @@ gives each node its credentials, and waits until the nodes have passed their che
 cut a node's power, disconnect it, or replace it, and practise the runbooks. The lab needs no root privileges.
 
 A background process keeps the lab running until you run "imagebuild lab down". A node boots in seconds with /dev/kvm.
-Without it, QEMU emulates the processor and a boot takes minutes.`,
+Without it, QEMU emulates the processor and a boot takes minutes.
+
+The lab of "imagebuild init DIR --platform lab" is separate. Only the commands unplug and remove act on it.`,
 		Example: `  imagebuild lab up out/image                             # three nodes, unsealed by the lab
   imagebuild lab up --seal transit --vault-binary vault   # auto-unseal by another Vault on this host
   imagebuild lab status                                   # verdicts, Raft roles and addresses
@@ -74,6 +76,9 @@ Without it, QEMU emulates the processor and a boot takes minutes.`,
 		newLabDrillCommand(where),
 		newLabDownCommand(where),
 		newLabRackCommand(),
+		newLabUnplugCommand(),
+		newLabRemoveCommand(),
+		newLabServeCommand(),
 		newLabSupervisorCommand(),
 	)
 	return c

@@ -18,13 +18,14 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/road/incloud/azure"
 	"github.com/strongroom/strongroom/internal/deploy/road/incloud/gcp"
 	"github.com/strongroom/strongroom/internal/deploy/road/onrack"
+	"github.com/strongroom/strongroom/internal/deploy/road/onvm"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 )
 
 // platforms lists the places in which the cluster of a directory can run.
 func platforms() []road.Platform {
-	var all []road.Platform
-	all = append(all, onrack.Platform{})
+	all := labPlatforms()
+	all = append(all, onrack.Platform{}, onvm.Platform{})
 	all = append(all, aws.Platform(), gcp.Platform(), azure.Platform())
 	return all
 }

@@ -107,6 +107,7 @@ func (Platform) Draft(s road.Settings) (road.Draft, error) {
 	enrols := p.enrolment != noEnrolment
 	layout := machines.Layout{File: p.inventoryFile(), Top: p.limits + "\n\n" + DiskSetting, Image: road.ImageDraft{
 		Platform: "vm", Formats: []string{"raw", p.format}, SecureBoot: enrols, EncryptedData: enrols, TwoSlots: true, SignedSeeds: true,
+		Parameters: map[string]string{"seed_wait": "20"}, // A CD appears later than a disk.
 	}}
 	var random [2]byte
 	rand.Read(random[:])

@@ -48,7 +48,8 @@ func (p *planner) continuesRestore(first inventory.Machine) bool {
 		return false
 	}
 	n := nodeAt(p.view, first.Address)
-	isInUse := n.Is(operator.ServerUninitialized)
+	// The restore itself refuses a server with other data than its own.
+	isInUse := n.Answers() && !n.Is(operator.ServerDown) && !n.Is(operator.ServerUnknown)
 	isLost := p.isToBeReplaced(first) || (r.hasStarted() && p.states[first.Address] == Absent)
 	return isInUse || !isLost
 }
