@@ -21,7 +21,7 @@ func TestCommandsFollowTheConventions(t *testing.T) {
 		"node status", "node support", "node context", "node context add", "node context list", "node context remove",
 		"node context set", "node context trust", "node context use",
 		"rack", "rack check", "rack discover", "rack plan", "rack status", "roles", "roles list",
-		"snapshot", "snapshot list", "snapshot rehearse", "snapshot verify",
+		"snapshot", "snapshot fetch", "snapshot list", "snapshot rehearse", "snapshot verify",
 		"shares", "shares list", "shares print", "rekey", "rekey status", "generate-root", "generate-root status",
 	})
 }

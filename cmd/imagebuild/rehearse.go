@@ -33,6 +33,8 @@ type rehearseFlags struct {
 	image, dataSize, nodeConfig                                        string
 	within                                                             time.Duration
 	format                                                             *string
+	passive                                                            bool
+	shares                                                             rehearseShares
 }
 
 func newSnapshotRehearseCommand() *cobra.Command {
@@ -53,10 +55,15 @@ The result is saved beside the archive as ARCHIVE.restored.json, and the agent o
 metric. --format json prints the same document. The exit status is 1 if the archive could not be restored. If the
 rehearsal fails for any other reason, no result is saved.
 
-A restored server acts like the real one, and revokes leases in your real databases. Run this command where the network
-reaches only the seal's key; docs/guides/restore.md has a systemd unit that does so. The temporary server and its storage are
-removed at the end.`,
-		Example: `  imagebuild snapshot rehearse /srv/backup --identity key.txt --server /usr/bin/vault --config seal.hcl
+With --passive, the restored server is unsealed only as a standby, so it connects to nothing but its seal. If the shares
+or the seal at hand do not suffice, it stays sealed; the result then says so, and the exit status is 0. --share and
+--share-dir take encrypted key shares, and check that the restored data requires them.
+
+Without --passive, the restored server acts like the real one, and revokes leases in your real databases. Run it where
+the network reaches only the seal's key; docs/guides/rehearse.md has a systemd unit that does so. The temporary server
+and its storage are removed at the end.`,
+		Example: `  imagebuild snapshot rehearse /srv/backup --identity key.txt --server /usr/bin/vault --config seal.hcl --passive
+  imagebuild snapshot rehearse /srv/backup --identity key.txt --server /usr/bin/vault --share-dir shares
   imagebuild snapshot rehearse prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt --server /usr/bin/vault \
       --config seal.hcl --canary kv/canary --canary-token token.txt`,
 		Args: func(c *cobra.Command, args []string) error {
@@ -81,6 +88,8 @@ removed at the end.`,
 	c.Flags().StringVar(&f.image, "image", "", "apply the request limits of the image in `DIR` (default: the limits of an image that this version bakes)")
 	c.Flags().StringVar(&f.nodeConfig, "node-config", "", "compare the audit blocks of the node.hcl in `FILE` with the archive; requires --image")
 	c.Flags().StringVar(&f.dataSize, "data-size", "", "`SIZE` of the data partition of a new node, such as 20GB")
+	c.Flags().BoolVar(&f.passive, "passive", false, "keep the restored server from becoming active, so that it revokes no lease")
+	f.shares.register(c)
 	commandline.Timeout(c, &f.within, 15*time.Minute, "give up on the rehearsal after this `TIME`", "within")
 	f.format = formatFlag(c, textOrJSON)
 	return c
@@ -94,6 +103,12 @@ func (f *rehearseFlags) check() error {
 	if (f.canary == "") != (f.tokenFile == "") {
 		wrong = append(wrong, errors.New("--canary and --canary-token require each other"))
 	}
+	if f.canary != "" && f.isPassive() {
+		wrong = append(wrong, errors.New("--canary needs an active server, so it excludes --passive, --share and --share-dir"))
+	}
+	if len(f.shares.identities) > 0 && !f.shares.given() {
+		wrong = append(wrong, errors.New("--share-identity requires --share or --share-dir"))
+	}
 	if f.nodeConfig != "" && f.image == "" {
 		wrong = append(wrong, errors.New("--node-config requires --image"))
 	}
@@ -105,6 +120,8 @@ func (f *rehearseFlags) check() error {
 	}
 	return errors.Join(wrong...)
 }
+
+func (f *rehearseFlags) isPassive() bool { return f.passive || f.shares.given() }
 
 // room parses --data-size. It returns 0 without the flag.
 func (f *rehearseFlags) room() (int64, error) {
@@ -216,6 +233,15 @@ func (f *rehearseFlags) run(c *cobra.Command, path string) error {
 		return fmt.Errorf("%s: %w", f.tokenFile, err)
 	}
 	o.Token = reference.NewSecret(bytes.TrimSpace(token))
+	o.Passive = f.isPassive()
+	if f.shares.given() {
+		envelopes, err := f.shares.read(c)
+		if err != nil {
+			return err
+		}
+		defer envelopes.Close()
+		o.Shares = envelopes.Shares
+	}
 	// The server inherits it: a core dump of an unsealed server has its keys.
 	if err := disableCoreDumps(); err != nil {
 		return fmt.Errorf("disable core dumps: %w", err)

@@ -35,7 +35,8 @@ credentials in these environment variables:
   gcs      GOOGLE_OAUTH_ACCESS_TOKEN
   azblob   AZURE_STORAGE_ACCESS_TOKEN
 
-A file sink is on a node. Mount its volume, and name the DIRECTORY. The exit status is 1 if a store cannot be read.`,
+A file sink is on a node. Copy its archives with "imagebuild snapshot fetch", and name the DIRECTORY. The exit status
+is 1 if a store cannot be read.`,
 		Example: `  imagebuild snapshot list /srv/backup
   imagebuild snapshot list --node-config node.hcl --format json`,
 		Args: func(c *cobra.Command, args []string) error {
@@ -60,13 +61,9 @@ A file sink is on a node. Mount its volume, and name the DIRECTORY. The exit sta
 		if err != nil {
 			return err
 		}
-		user := snapshot.User{Getenv: os.Getenv}
-		if *ca != "" {
-			cas, err := readCertificateFile(*ca)
-			if err != nil {
-				return fmt.Errorf("--ca: %w", err)
-			}
-			user.CAs = certificates.Encode(cas)
+		user, err := storeUser(*ca)
+		if err != nil {
+			return err
 		}
 		var listings []snapshot.Listing
 		for _, store := range stores {
@@ -77,6 +74,20 @@ A file sink is on a node. Mount its volume, and name the DIRECTORY. The exit sta
 		return printListings(c, *format, listings)
 	}
 	return c
+}
+
+// storeUser has the credentials of the environment. caFile may be empty.
+func storeUser(caFile string) (snapshot.User, error) {
+	user := snapshot.User{Getenv: os.Getenv}
+	if caFile == "" {
+		return user, nil
+	}
+	cas, err := readCertificateFile(caFile)
+	if err != nil {
+		return user, fmt.Errorf("--ca: %w", err)
+	}
+	user.CAs = certificates.Encode(cas)
+	return user, nil
 }
 
 // objectStoresOf returns the sinks of a node.hcl that this machine can reach.
@@ -99,7 +110,7 @@ func objectStoresOf(c *cobra.Command, file string) ([]node.SnapshotSink, error) 
 	}
 	if len(stores) == 0 {
 		return nil, hints.With(fmt.Errorf("%s has no sink in an object store", file),
-			"mount the volume of the file sink, and run imagebuild snapshot list DIRECTORY")
+			"copy the archives from the nodes with imagebuild snapshot fetch DIRECTORY")
 	}
 	return stores, nil
 }
@@ -138,6 +149,8 @@ func archiveState(a snapshot.Listed) string {
 		return "complete"
 	case a.Rehearsal.Error != "":
 		return "its rehearsal has failed: " + a.Rehearsal.Error
+	case a.Rehearsal.Sealed != "":
+		return "rehearsed on " + a.Rehearsal.At.UTC().Format(time.DateOnly) + ", but stayed sealed"
 	}
 	return "rehearsed on " + a.Rehearsal.At.UTC().Format(time.DateOnly)
 }

@@ -51,6 +51,10 @@ func TestSnapshotListReadsEachStoreWithTheUsersCredentials(t *testing.T) {
 			http.ServeFile(w, r, storedArchives+storedArchive+".json")
 			return
 		}
+		if strings.HasSuffix(r.URL.Path, ".age") {
+			http.ServeFile(w, r, storedArchives+storedArchive)
+			return
+		}
 		for variable, listing := range listings {
 			if strings.Contains(r.Header.Get("Authorization"), variable) {
 				fmt.Fprintf(w, listing, storedArchive, size)
@@ -84,6 +88,12 @@ func TestSnapshotListReadsEachStoreWithTheUsersCredentials(t *testing.T) {
 	code, out, stderr := cli("snapshot", "list", "--node-config", config, "--ca", ca)
 	if code != exitOK || strings.Count(out, "complete") != 3 {
 		t.Errorf("exit status %d:\n%s%s", code, out, stderr)
+	}
+	fetch := []string{"snapshot", "fetch", t.TempDir(), "--node-config", config, "--ca", ca}
+	for _, added := range []int{1, 0} {
+		if code, out, stderr := cli(fetch...); code != exitOK || strings.Count(out, storedArchive) != added {
+			t.Errorf("fetch: exit status %d, want %d new archives:\n%s%s", code, added, out, stderr)
+		}
 	}
 	t.Setenv("GOOGLE_OAUTH_ACCESS_TOKEN", "")
 	code, out, stderr = cli("snapshot", "list", "--node-config", config, "--ca", ca)

@@ -39,9 +39,22 @@ func Newest(directory string) (string, error) {
 	ctx, s := context.Background(), newShelf(File{directory}, cluster, "")
 	if m, err := s.manifest(ctx, newest); err == nil {
 		s.id = m.ClusterID
-		if v, err := s.survey(ctx, time.Now); err == nil && len(v.own) > 0 && m.Sequence > 0 && v.own[0].Sequence > m.Sequence {
-			newest = v.own[0].Archive
-		}
+		v, _ := s.survey(ctx, time.Now) // After an error it is empty.
+		newest = v.latest(m).Archive
 	}
 	return filepath.Join(directory, newest), nil
+}
+
+// latest corrects the choice of an archive by its date. Fetched copies have no sequence numbers, so the Raft index orders
+// those of one second.
+func (v inventory) latest(m Manifest) Manifest {
+	if m.Sequence > 0 && len(v.own) > 0 && v.own[0].Sequence > m.Sequence {
+		return v.own[0].Manifest
+	}
+	for _, b := range v.own {
+		if m.Sequence == 0 && b.Taken.Equal(m.Taken) && b.Content.Index > m.Content.Index {
+			m = b.Manifest
+		}
+	}
+	return m
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
@@ -83,10 +84,15 @@ func explain(err error) error {
 }
 
 // InStores lists object stores. With an error, it still returns what the others offer.
-func InStores(ctx context.Context, stores []snapshot.Sink) (Offers, error) {
+func InStores(ctx context.Context, blocks []node.SnapshotSink, user snapshot.User) (Offers, error) {
 	var offers Offers
 	var errs []error
-	for _, store := range stores {
+	for _, block := range blocks {
+		store, err := user.Open(block)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("list %s: %w", block.Name(), err))
+			continue
+		}
 		listing := snapshot.List(ctx, store)
 		if listing.Error != "" {
 			errs = append(errs, fmt.Errorf("list %s: %s", listing.Sink, listing.Error))

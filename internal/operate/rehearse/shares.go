@@ -57,3 +57,10 @@ func (all Envelopes) open(e keyshares.Envelope) ([]byte, error) {
 	}
 	return nil, keyshares.ErrOtherIdentity
 }
+
+// Close overwrites the decrypted shares.
+func (all Envelopes) Close() {
+	for _, h := range all.Holders {
+		h.Close()
+	}
+}

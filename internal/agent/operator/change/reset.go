@@ -78,6 +78,11 @@ func (o *operation) markReset(keepCopy bool) error {
 
 // leave returns nil if the node's data may be destroyed.
 func (o *operation) leave(ctx context.Context, p messages.ResetParameters, data raftdata.State, hasData bool) error {
+	// Such a node has nobody to ask, and its agent has no token if it was initialised from outside, as for a restore.
+	leadsAlone := len(data.Members) == 1 && o.look(ctx).Condition == cluster.Active
+	if leadsAlone && p.Abandon {
+		return nil
+	}
 	j, err := o.Joiner()
 	if err != nil {
 		err = errors.Join(cluster.ErrAlone, err)

@@ -42,7 +42,7 @@ const sealStanza = `seal {{string .Type}} {
 // outside the clouds, and after an error.
 func cloudSeal(ctx context.Context, r *road.Run, n road.Node, m snapshot.Manifest) (stanza string, login []string, err error) {
 	site, inCloud := r.Site.(cloudSite)
-	if !inCloud {
+	if !inCloud || m.Content.Seal == "shamir" {
 		return "", nil, nil
 	}
 	content, err := r.Site.NodeConfig(ctx, r, n)
@@ -52,8 +52,8 @@ func cloudSeal(ctx context.Context, r *road.Run, n road.Node, m snapshot.Manifes
 	var config node.Config
 	file := hclfile.Decode("node.hcl", content, node.Schema(node.ImageOf(m.Server, nil)), &config)
 	seal := node.ChooseSeal(config.Seals, file.Blocks("seal"))
-	if seal.Type != m.Content.Seal || seal.Type == "shamir" {
-		return "", nil, nil
+	if seal.Type != m.Content.Seal {
+		return "", nil, errors.Join(fmt.Errorf("the rehearsal has found no valid seal %q in node.hcl", m.Content.Seal), file.Err())
 	}
 	login, err = site.Credentials(ctx, r)
 	if err != nil {
@@ -76,15 +76,7 @@ func InStores(ctx context.Context, r *road.Run) (copies.Offers, error) {
 	if err != nil {
 		return nil, err
 	}
-	var stores []snapshot.Sink
-	for _, block := range blocks {
-		store, err := user.Open(block)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", block.Name(), err)
-		}
-		stores = append(stores, store)
-	}
-	offers, err := copies.InStores(ctx, stores)
+	offers, err := copies.InStores(ctx, blocks, user)
 	return offers.Select(func(o copies.Offer) bool { return o.ClusterName == r.Site.Cluster().Name }), err
 }
 
