@@ -68,7 +68,7 @@ func TestCardinality(t *testing.T) {
 	}
 	e.SetSnapshots(everySnapshot())
 	_, with, _ := count()
-	text := documentation(t, "guides/monitoring.md")
+	text := documentation(t, "reference/metrics.md")
 	var most, sink int
 	stated := regexp.MustCompile(`at most (\d+) other series\. Backups add 4 series, and (\d+) more for each sink`)
 	if m := stated.FindStringSubmatch(strings.Join(strings.Fields(text), " ")); m != nil {
@@ -77,7 +77,7 @@ func TestCardinality(t *testing.T) {
 	}
 	// process_* has some series less where /proc is not whole: a figure that fits here fits there.
 	if others > most || with-others > sink+4 {
-		t.Errorf("%d series besides controls, %d for a snapshot's sink; docs/guides/monitoring.md says %d and %d", others, with-others, most, sink)
+		t.Errorf("%d series besides controls, %d for a snapshot's sink; docs/reference/metrics.md says %d and %d", others, with-others, most, sink)
 	}
 	t.Logf("%d controls: %d series on a good node, %d at most, %d of them of no control", len(d.Controls), plain, total, others)
 }

@@ -22,7 +22,7 @@ func documentation(t *testing.T, page string) string {
 
 // Every family on the page is in the documentation, and every one that is documented is on the page.
 func TestMetricsAreDocumented(t *testing.T) {
-	page, text := get(everything().Handler(says(anActive), nil, quiet), "GET", "/metrics").Body.String(), documentation(t, "guides/monitoring.md")
+	page, text := get(everything().Handler(says(anActive), nil, quiet), "GET", "/metrics").Body.String(), documentation(t, "reference/metrics.md")
 	shown := map[string]bool{}
 	for line := range strings.Lines(page) {
 		if name, ok := strings.CutPrefix(line, "# TYPE hostcheck_"); ok {
@@ -88,7 +88,7 @@ func TestPrometheusRules(t *testing.T) {
 		}
 		return string(text)
 	}
-	rules, tests, text := read("strongroom.rules.yml"), read("strongroom.rules.test.yml"), documentation(t, "guides/monitoring.md")
+	rules, tests, text := read("strongroom.rules.yml"), read("strongroom.rules.test.yml"), documentation(t, "reference/metrics.md")
 	for _, match := range regexp.MustCompile(`(?m)- (?:alert|record): (\S+)$`).FindAllStringSubmatch(rules, -1) {
 		if !strings.Contains(tests, match[1]) {
 			t.Errorf("%s has no test", match[1])
