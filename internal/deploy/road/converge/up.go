@@ -85,7 +85,8 @@ func (u *up) rounds(ctx context.Context) error {
 		if len(p.steps) == 0 {
 			return u.noteUnchanged(f)
 		}
-		if slices.Equal(p.titles(), previous) {
+		repeatsChange := p.reach > waiting && slices.Equal(p.titles(), previous)
+		if repeatsChange {
 			break
 		}
 		previous = p.titles()
