@@ -109,5 +109,8 @@ func describeDirectory(dir road.Directory, identity string, r *scaffold.Result) 
 		up = dir.Command("up", "--identity", identity)
 	}
 	fmt.Fprintf(&b, "  * Start the nodes: %s\n", up)
+	for _, advice := range r.Later {
+		fmt.Fprintf(&b, "  * %s\n", advice)
+	}
 	return b.String()
 }

@@ -28,6 +28,8 @@ type unsealFlags struct {
 	format   *string
 
 	dir road.Directory // may be empty
+	// adopted are the nodes of an adopted cluster, whose old servers have no agent. It is empty for any other cluster.
+	adopted []string
 	// With a directory, these are the envelopes on the nodes, and this person's among them.
 	kept, expected []holder.Kept
 }

@@ -80,6 +80,9 @@ func (f *unsealFlags) enterDirectory(c *cobra.Command) (*road.Run, error) {
 	if _, err := r.Access.Connect(r.Site.Cluster(), location); err != nil {
 		return nil, err
 	}
+	if r.Site.Cluster().Adopted {
+		f.adopted = location.Nodes
+	}
 	f.context = opened.Context()
 	return r, nil
 }
@@ -93,7 +96,7 @@ func (f *unsealFlags) prose(c *cobra.Command) io.Writer {
 }
 
 // withoutUnstarted leaves out the silent machines of a directory that no node knows as members. During a restore, and
-// before up has added them, they do not exist yet.
+// before up has added them, they do not exist yet. It also leaves out the old servers of an adopted cluster.
 func (f *unsealFlags) withoutUnstarted(targets []*holder.Target) []*holder.Target {
 	succeeds := func(t *holder.Target) bool { return t.Err == nil }
 	if f.dir == "" || len(f.named) > 0 || !slices.ContainsFunc(targets, succeeds) {
@@ -109,6 +112,10 @@ func (f *unsealFlags) withoutUnstarted(targets []*holder.Target) []*holder.Targe
 	for _, t := range targets {
 		host, _, _ := net.SplitHostPort(t.Node.Address)
 		isSilent := t.Err != nil && t.Status.NodeID == "" && !client.MayBeAlive(t.Err)
+		isOldServer := len(f.adopted) > 0 && !slices.Contains(f.adopted, host)
+		if isSilent && isOldServer {
+			continue
+		}
 		if isSilent && !members[host] {
 			f.unsealer.Say("warning: " + host + " does not answer, and is not known as a member. Run the command again when it has started.")
 			continue

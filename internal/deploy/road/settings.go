@@ -37,6 +37,10 @@ type Settings struct {
 	Provisioner, BackupRecipient, RecoveryRecipient string
 	// Adopted is the node.hcl that adopt has written for an existing cluster, which then gets no bootstrap. It may be nil.
 	Adopted []byte
+	// Parameters are those of the image that an existing cluster requires.
+	Parameters map[string]string
+	// Credentials are those that Adopted refers to, as NAME=FILE with a name in the directory.
+	Credentials []string
 	// Answers are the values of the questions, by flag.
 	Answers map[string][]string
 }

@@ -186,6 +186,9 @@ func (u *Unsealer) checkSeal(s messages.Seal) error {
 func (u *Unsealer) required(ctx context.Context, t *Target) (raftdata.Keys, error) {
 	seal := t.Seal
 	if joins := seal.Data.Digest == "" && seal.DataProblem == ""; joins {
+		if u.active == nil && u.hasPlainShare() {
+			return raftdata.Keys{}, nil // The active server may have no agent, and such a share is compared with nothing.
+		}
 		if u.active == nil {
 			return raftdata.Keys{}, hints.With(errors.New("the server has no data, and the context knows no active node that it could join"),
 				"unseal the other members first, and run the command again")

@@ -8,9 +8,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -229,4 +231,17 @@ func TestMemberThatWaitsForTheSealMigrationIsNotReplaced(t *testing.T) {
 			p.expect(p.rollout(), "n2 is changing its seal", "")
 		})
 	}
+}
+
+func TestAdoptAddsNoNodeIfAllHaveJoinedBefore(t *testing.T) {
+	play(t, 3, func(t *testing.T, p *played) {
+		r := p.handBuilt(nil)
+		for size := 4; size <= 6; size++ {
+			must.NoError(t, r.Add(t.Context(), size))
+			time.Sleep(time.Hour)
+		}
+		r.Size = 3
+		r.Add = func(context.Context, int) error { return errors.New("no further machine") }
+		p.expect(r, "", "remove n2, destroy n2, remove n3, destroy n3, step down, remove n1, destroy n1")
+	})
 }

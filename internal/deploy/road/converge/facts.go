@@ -16,9 +16,10 @@ import (
 
 // facts are all that a plan is made from.
 type facts struct {
-	view   road.View
-	record road.Record
-	digest string // of the directory
+	view    road.View
+	record  road.Record
+	digest  string // of the directory
+	adopted bool
 	// stale says why the directory must not be applied. It may be nil.
 	stale error
 
@@ -37,6 +38,9 @@ func isEstablished(v road.View) bool {
 
 // isDown reports whether there is a cluster, but no node serves.
 func (f facts) isDown() bool {
+	if f.joinsFirst() && len(f.work.Add) > 0 {
+		return false // The old servers serve, and a sealed node only waits to join them.
+	}
 	hasData := func(n road.Node) bool { return n.Is(operator.ServerSealed) || n.Is(operator.ServerLeaderless) }
 	onlySwitchedOff := len(f.work.Revive) > 0 && len(f.work.Add) == 0
 	exists := f.record.ClusterID != "" || onlySwitchedOff || slices.ContainsFunc(f.view.Nodes, hasData)
@@ -45,6 +49,7 @@ func (f facts) isDown() bool {
 
 // look changes nothing in the cluster.
 func (u *up) look(ctx context.Context) (f facts, err error) {
+	f.adopted = u.Site.Cluster().Adopted
 	f.digest, err = digestOf(u.Dir)
 	if err != nil {
 		return f, err
@@ -85,7 +90,7 @@ func (u *up) look(ctx context.Context) (f facts, err error) {
 		return f, err
 	}
 	f.otherConfig, err = u.withOtherConfig(ctx, f.view)
-	if err != nil {
+	if err != nil || u.isMoving(f) {
 		return f, err
 	}
 	f.backups, err = backups.Plan(ctx, u.Run, f.view)

@@ -7,18 +7,24 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/backups"
 	"github.com/strongroom/strongroom/internal/deploy/road/keys"
+	"github.com/strongroom/strongroom/internal/deploy/road/machines"
 )
 
 // outcome describes the end of a run. pending may be nil.
 func (u *up) outcome(ctx context.Context, pending *road.Pending) (Outcome, error) {
 	v := u.attendant.lastView()
-	o := Outcome{View: v, Steps: len(u.done), Tasks: v.Tasks(u.Dir)}
+	o := Outcome{View: v, Steps: len(u.done), Tasks: u.holderTasks(v)}
 	if pending != nil {
 		o.Waits = true
 		o.Tasks = pending.Tasks
 		return o, nil
 	}
 	o.Waits = slices.ContainsFunc(v.Nodes, road.Node.AwaitsHolders)
+	if u.hasOldServers(v) {
+		o.Waits = true
+		o.Tasks = append(o.Tasks, machines.MoveTask(u.Dir, u.Site.Cluster().Size, apiPort(v)))
+		return o, nil
+	}
 	state, err := backups.Look(ctx, u.Run, v)
 	o.Tasks = slices.Concat(o.Tasks, keys.Tasks(u.Dir), state.Tasks)
 	return o, err
@@ -27,5 +33,5 @@ func (u *up) outcome(ctx context.Context, pending *road.Pending) (Outcome, error
 // waitForHolders is the error of a run that cannot go on while servers are sealed.
 func (u *up) waitForHolders(v road.View) error {
 	again := road.Task{Text: "Then run this command again, to do the rest.", Commands: []string{u.Dir.Command("up")}}
-	return &road.Pending{Tasks: append(v.Tasks(u.Dir), again)}
+	return &road.Pending{Tasks: append(u.holderTasks(v), again)}
 }

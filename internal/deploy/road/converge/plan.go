@@ -153,7 +153,7 @@ func (u *up) planChange(f facts) *plan {
 	if !established {
 		p.add(applying, u.signStep([]string{"Sign the CA at which the nodes renew their certificates."}))
 	}
-	if established && !endsHere {
+	if established && !endsHere && !u.isMoving(f) {
 		p.add(tending, backups.BeforeChange(u.Run))
 	}
 	// A changed node.hcl may need the new image.

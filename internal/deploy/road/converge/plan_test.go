@@ -24,6 +24,15 @@ var events = map[string]func(*up, *facts){
 		u.Image.RootHash = ""
 		f.image.Changed = true
 	},
+	"adopted": func(u *up, f *facts) {
+		u.Site = threeNodes{adopted: true}
+		f.adopted = true
+	},
+	"old-server": func(_ *up, f *facts) {
+		f.view = viewOf("standby", "standby", "standby", silent)
+		f.view.Location.Nodes = f.view.Location.Nodes[:3]
+	},
+	"one-sealed": func(_ *up, f *facts) { f.view = viewOf("sealed", silent, silent) },
 	"off": func(_ *up, f *facts) {
 		f.view = viewOf(silent, silent, silent)
 		f.work.Revive = named("Switch")
@@ -63,6 +72,12 @@ func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
 		"stale image":         "blocked",
 		"stale shrink":        "blocked",
 		"sealed stale config": "Wait blocked",
+
+		"adopted unrecorded one-sealed grow": "Bake Install Wait Sign",
+		"adopted one-sealed grow":            "Wait",
+		"adopted old-server":                 "",
+		"adopted old-server image":           "Bake Upgrade",
+		"adopted image":                      "Bake Take Upgrade",
 	} {
 		u := newUp(t, "alice")
 		f := facts{view: viewOf("active", "standby", "standby"), record: road.Record{ClusterID: "id"}, image: bake.Work{Steps: named("Bake")}}

@@ -134,10 +134,10 @@ func (u *up) upgrade(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if isEstablished(v) && !u.cannotSpareNode(v) {
-		return u.rollOut(ctx, v, "--in-place", "--size", strconv.Itoa(u.Site.Cluster().Size))
+	if isEstablished(v) && !u.cannotSpareNode(v) && !u.hasOldServers(v) {
+		return u.rollOut(ctx, v, "--in-place", "--api-port", fmt.Sprint(apiPort(v)), "--size", strconv.Itoa(u.Site.Cluster().Size))
 	}
-	// A rollout needs a token, and a quorum without each node.
+	// A rollout needs a token, a quorum without each node, and an agent on each member.
 	return u.inTurn(ctx, v, u.withOtherImage(v), func(road.Node) ([]string, error) {
 		return []string{"node", "upgrade", road.ImageDir}, nil
 	})

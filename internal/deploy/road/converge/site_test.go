@@ -16,10 +16,13 @@ import (
 
 // The whole of up runs against real servers in internal/e2e/life. These parts serve the tests of its decisions.
 
-type threeNodes struct{ road.Site }
+type threeNodes struct {
+	road.Site
+	adopted bool
+}
 
-func (threeNodes) Cluster() road.Cluster {
-	return road.Cluster{Name: "prod", Size: 3, NeedsHolders: true}
+func (s threeNodes) Cluster() road.Cluster {
+	return road.Cluster{Name: "prod", Size: 3, NeedsHolders: true, Adopted: s.adopted}
 }
 
 type person struct {

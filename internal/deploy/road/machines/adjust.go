@@ -22,9 +22,10 @@ func forRestore(nodeHCL []byte) []byte {
 
 // edit keeps the text, and with it the digest, unless change reports that it has changed something.
 func edit(content []byte, change func(*hclwrite.Body) bool) []byte {
-	file, diagnostics := hclwrite.ParseConfig(content, "node.hcl", hcl.InitialPos)
+	rest, putBack := setServerAside(content)
+	file, diagnostics := hclwrite.ParseConfig(rest, "node.hcl", hcl.InitialPos)
 	if diagnostics.HasErrors() || !change(file.Body()) {
 		return content
 	}
-	return file.Bytes()
+	return putBack(file.Bytes())
 }

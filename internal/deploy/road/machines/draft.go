@@ -47,6 +47,8 @@ type draft struct {
 	Gateway                      string
 	Store                        *store
 	Logins                       []login
+	// Merged replaces the usual shared part for an existing cluster.
+	Merged string
 }
 
 type login struct{ Role, Policy, Names string }
@@ -64,10 +66,12 @@ func (m machineDraft) at(port uint16) string {
 }
 
 // API returns the node's api_addr.
-func (m machineDraft) API() string { return "https://" + m.at(8200) }
+func (m machineDraft) API() string { return "https://" + m.at(APIPort(m.All.Parameters)) }
 
 // Raft returns the node's cluster_addr.
-func (m machineDraft) Raft() string { return "https://" + m.at(8201) }
+func (m machineDraft) Raft() string {
+	return "https://" + m.at(port(m.All.Parameters, "cluster_port", 8201))
+}
 
 // Draft returns an inventory whose machines are called CLUSTER-1, CLUSTER-2 and so on.
 func Draft(s road.Settings, layout Layout) (road.Draft, error) {
@@ -139,7 +143,10 @@ func newDraft(s road.Settings, layout Layout) (*draft, error) {
 		d.Machines = append(d.Machines, machineDraft{Hardware: layout.Hardware[i], All: d, Address: address,
 			Name: fmt.Sprintf("%s-%d", s.Cluster, i+1), Bootstraps: i == 0 && s.Adopted == nil})
 	}
-	return d, nil
+	if s.Adopted != nil {
+		d.Merged, err = d.adoptedShared()
+	}
+	return d, err
 }
 
 // check finds the mistakes that no single answer shows, such as a gateway in another network.
@@ -151,7 +158,9 @@ func (m machineDraft) check() error {
 	if err != nil {
 		return err
 	}
-	_, err = node.Parse("node.hcl", content, node.Image{Server: m.All.Server, ClusterPort: 8201})
+	image := node.ImageOf(m.All.Server, m.All.Parameters)
+	image.Bounds = nil // The defaults of the parameters are not known here.
+	_, err = node.Parse("node.hcl", content, image)
 	if mistakes, ok := errors.AsType[node.ConfigErrors](err); ok {
 		return fmt.Errorf("the settings do not fit together for %s: %s", m.Name, mistakes[0].Problem)
 	}

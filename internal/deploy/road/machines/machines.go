@@ -97,6 +97,7 @@ func (s *Site) Cluster() road.Cluster {
 		Name:         first.ClusterName,
 		Hostname:     first.IssuerNames[0],
 		Size:         len(s.Written.Machines),
+		AuthMount:    first.Auth.Mount,
 		NeedsHolders: first.Seal.Type == "shamir",
 		Adopted:      !slices.ContainsFunc(s.Written.Machines, bootstraps),
 	}

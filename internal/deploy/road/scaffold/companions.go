@@ -16,7 +16,7 @@ var templates embed.FS
 
 // addCompanions adds the files that are for people, git and Prometheus, and that up does not read.
 func (d *draft) addCompanions() error {
-	parsed, err := template.ParseFS(templates, "*.tmpl")
+	parsed, err := template.New("").Funcs(template.FuncMap{"item": markdownItem}).ParseFS(templates, "*.tmpl")
 	if err != nil {
 		return err
 	}
@@ -24,7 +24,7 @@ func (d *draft) addCompanions() error {
 		*Result
 		Machines, Ignored, Discovery []string
 	}{
-		Result:    d.result(),
+		Result:    d.result("."),
 		Machines:  slices.Sorted(maps.Keys(d.platform.Files)),
 		Ignored:   d.platform.Ignored,
 		Discovery: strings.Split(strings.TrimSpace(d.platform.Discovery), "\n"),
@@ -43,4 +43,14 @@ func (d *draft) addCompanions() error {
 	}
 	d.files["monitoring/"+monitoring.RulesFile] = []byte(monitoring.Rules)
 	return nil
+}
+
+// markdownItem sets the commands of an advice apart as a block of code.
+func markdownItem(advice string) string {
+	sentence, commands, found := strings.Cut(advice, "\n")
+	item := "* " + strings.ReplaceAll(sentence, "<", `\<`)
+	if found {
+		item += "\n\n" + commands
+	}
+	return item
 }

@@ -93,7 +93,11 @@ func readPeople(s *road.Settings, identity *holder.Identity) (*people, error) {
 	for _, h := range p.holders {
 		s.Holders.Holders = append(s.Holders.Holders, keyshares.Holder{Name: h.Name, Key: h.Key})
 	}
-	if err := cmp.Or(s.Holders.Validate(), p.completeAdmins(s.Holders)); err != nil {
+	checked := s.Holders
+	if s.Adopted != nil { // The cluster keeps its threshold.
+		checked.Threshold = len(checked.Holders)
+	}
+	if err := cmp.Or(checked.Validate(), p.completeAdmins(s.Holders)); err != nil {
 		return nil, err
 	}
 	s.Provisioner = p.admins[0].Key

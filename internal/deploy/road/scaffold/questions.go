@@ -164,5 +164,7 @@ func Flags(platforms []road.Platform) []Flag {
 	for _, p := range platforms {
 		add(p.Questions(), p.Name())
 	}
+	add([]road.Question{fromQuestion()}, adoptingPlatforms...)
+	add(adoptionQuestions(), adoptingPlatforms...)
 	return flags
 }

@@ -3,6 +3,7 @@ package scaffold
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/bake"
 	"github.com/strongroom/strongroom/internal/deploy/road/keys"
+	"github.com/strongroom/strongroom/internal/operate/adopt"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 )
 
@@ -35,14 +37,15 @@ type Result struct {
 	Admins                      []string
 	// Editable are the files that describe the machines and the image.
 	Editable []string
-	// Advice is what a person must do before up.
-	Advice   []string
-	Warnings []string
+	// Advice is what a person must do before up, and Later what follows it.
+	Advice, Later []string
+	Warnings      []string
 }
 
 // draft is a new directory in memory.
 type draft struct {
 	settings road.Settings
+	adopted  *adopt.Result // nil: the cluster is new
 	people   *people
 	platform road.Draft
 	files    map[string][]byte
@@ -57,10 +60,8 @@ func Init(ctx context.Context, r Request) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &draft{}
-	d.settings.Answers = map[string][]string{platformFlag: {platform.Name()}}
-	d.settings, err = r.settle(slices.Concat(r.commonQuestions(), platform.Questions(), bake.Questions()), d.settings)
-	if err != nil {
+	d := &draft{files: map[string][]byte{}}
+	if err := d.interview(r, platform); err != nil {
 		return nil, err
 	}
 	d.people, err = readPeople(&d.settings, r.Identity)
@@ -76,14 +77,47 @@ func Init(ctx context.Context, r Request) (*Result, error) {
 	return d.save(r)
 }
 
-// compose makes all files.
-func (d *draft) compose(platform road.Platform) error {
-	set, err := keys.Make(d.settings.Cluster, d.people.all(), nil)
+func (d *draft) interview(r Request, platform road.Platform) (err error) {
+	d.settings.Answers = map[string][]string{platformFlag: {platform.Name()}}
+	d.settings, err = r.settle([]road.Question{fromQuestion()}, d.settings)
 	if err != nil {
 		return err
 	}
+	questions := slices.Concat(r.commonQuestions(), adoptionQuestions(), platform.Questions(), bake.Questions())
+	if from := d.settings.Answer(fromFlag); from != "" {
+		if err := d.readAdopted(from); err != nil {
+			return fmt.Errorf("--%s: %w", fromFlag, err)
+		}
+		d.adjust(questions)
+	}
+	d.settings, err = r.settle(questions, d.settings)
+	return err
+}
+
+// makeKeys also enters into the settings what the platform must know of them.
+func (d *draft) makeKeys() (*keys.Set, error) {
+	root, err := d.importedRoot()
+	if err != nil {
+		return nil, err
+	}
+	set, err := keys.Make(d.settings.Cluster, d.people.all(), root)
+	if err != nil {
+		return nil, err
+	}
 	d.settings.BackupRecipient = set.BackupRecipient
 	d.settings.RecoveryRecipient = set.RecoveryRecipient
+	if d.adopted == nil {
+		return set, nil
+	}
+	return set, errors.Join(d.trustOldCA(set), d.addCredentials(set))
+}
+
+// compose makes all files.
+func (d *draft) compose(platform road.Platform) error {
+	set, err := d.makeKeys()
+	if err != nil {
+		return err
+	}
 	d.platform, err = platform.Draft(d.settings)
 	if err != nil {
 		return err
@@ -96,10 +130,16 @@ func (d *draft) compose(platform road.Platform) error {
 			return err
 		}
 	}
-	d.files, err = bake.Draft(d.settings, d.platform.Image)
+	if d.adopted != nil {
+		if err := d.adoptImage(); err != nil {
+			return err
+		}
+	}
+	image, err := bake.Draft(d.settings, d.platform.Image)
 	if err != nil {
 		return err
 	}
+	maps.Copy(d.files, image)
 	maps.Copy(d.files, d.platform.Files)
 	maps.Copy(d.files, set.Files)
 	return d.addCompanions()
@@ -107,7 +147,7 @@ func (d *draft) compose(platform road.Platform) error {
 
 // save writes the user's new key first, because the directory would be useless without it.
 func (d *draft) save(r Request) (*Result, error) {
-	result := d.result()
+	result := d.result(r.Dir)
 	identity := r.Identity
 	if d.people.ownKey != nil {
 		path, err := d.people.saveOwnKey()
@@ -136,14 +176,20 @@ func checkCaller(dir road.Directory, identity *holder.Identity) error {
 	return err
 }
 
-func (d *draft) result() *Result {
+func (d *draft) result(dir road.Directory) *Result {
 	s := d.settings
-	return &Result{
+	r := &Result{
 		Cluster: s.Cluster, Hostname: s.Hostname, Platform: s.Answer(platformFlag), Nodes: s.Nodes,
 		Holders: s.Holders, Admins: namesOf(d.people.admins),
 		Editable: append(slices.Sorted(maps.Keys(d.platform.Files)), bake.TemplateFile),
 		Advice:   d.platform.Advice, Warnings: d.warnings(),
 	}
+	if d.adopted != nil {
+		r.Cluster = d.adopted.Config.ClusterName
+		r.Advice = append(d.moveAdvice(dir), r.Advice...)
+		r.Later = d.afterUp(dir)
+	}
+	return r
 }
 
 func (d *draft) warnings() []string {

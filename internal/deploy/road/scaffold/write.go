@@ -7,11 +7,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/bake"
 )
 
 // checkTarget accepts a directory that does not exist, or that is empty and can be replaced.
@@ -45,9 +47,16 @@ func write(dir road.Directory, files map[string][]byte) error {
 		if err := os.MkdirAll(filepath.Dir(hidden.Path(name)), 0o755); err != nil {
 			return err
 		}
-		if err := atomicfile.WriteFile(hidden.Path(name), content, 0o644, atomicfile.Durable); err != nil {
+		mode := fs.FileMode(0o644)
+		if strings.HasPrefix(name, pluginsDir) {
+			mode = 0o755
+		}
+		if err := atomicfile.WriteFile(hidden.Path(name), content, mode, atomicfile.Durable); err != nil {
 			return err
 		}
+	}
+	if _, err := bake.Expected(hidden); err != nil {
+		return fmt.Errorf("the image cannot have these settings: %w", err)
 	}
 	_ = syscall.Rmdir(path) // It removes only an empty directory, and anything else makes the next step fail.
 	if err := atomicfile.RenameDirectory(string(hidden), path, false); err != nil {
