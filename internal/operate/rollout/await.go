@@ -19,7 +19,7 @@ func (r *run) await(ctx context.Context, before Cluster, replaces *removed) erro
 	holders := r.holdersPart(ctx)
 	atOldAddress, stop := r.watchNode(ctx, replaces)
 	defer stop()
-	return r.until(ctx, func(_ context.Context, c Cluster) (string, error) {
+	return r.until(ctx, func(ctx context.Context, c Cluster) (string, error) {
 		m, joined := newcomer(before, c)
 		if joined {
 			stop() // Look has its report
@@ -52,6 +52,8 @@ func (r *run) await(ctx context.Context, before Cluster, replaces *removed) erro
 			return m.ID + " passes verification, but has not joined yet: " + m.Join.Reason + holders, nil
 		case !joined:
 			return m.ID + " passes verification, but has not joined yet", nil
+		case r.InPlace != nil && r.isSealed(ctx, m):
+			return m.ID + " runs the image, and is sealed", nil
 		case !m.serves():
 			return m.ID + " has joined, but is not a healthy voter yet", nil
 		}

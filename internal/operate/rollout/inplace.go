@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
 )
 
@@ -49,7 +50,7 @@ func onEach(ctx context.Context, members []Member, act func(context.Context, Mem
 
 // decideInPlace is the part of decide for outdated members that keep their machines. problems are those of the others.
 // It needs no record, because each node knows what it has staged and what has failed on it.
-func (r *run) decideInPlace(c Cluster, order []Member, problems []string) (next step, waitsFor string, err error) {
+func (r *run) decideInPlace(ctx context.Context, c Cluster, order []Member, problems []string) (next step, waitsFor string, err error) {
 	first := order[0]
 	for _, m := range order {
 		switch {
@@ -64,7 +65,7 @@ func (r *run) decideInPlace(c Cluster, order []Member, problems []string) (next 
 	case len(problems) > 0:
 		return nil, strings.Join(problems, "; "), nil
 	case len(unstaged) > 0:
-		return func(ctx context.Context) error { return r.stage(ctx, c, unstaged) }, "", nil
+		return r.decideStaging(ctx, c, unstaged)
 	}
 	return func(ctx context.Context) error { return r.upgrade(ctx, c, first) }, "", nil
 }
@@ -83,11 +84,26 @@ func (r *run) mayBeOnTrial(c Cluster) (Member, bool) {
 	return Member{}, false
 }
 
-// stage writes the image to no member unless all of them accept it.
-func (r *run) stage(ctx context.Context, c Cluster, members []Member) error {
-	if err := AdmitsInPlace(ctx, r.InPlace, c, members); err != nil {
-		return err
+// decideStaging lets no member get the image unless all of them accept it.
+func (r *run) decideStaging(ctx context.Context, c Cluster, members []Member) (next step, waitsFor string, err error) {
+	err = AdmitsInPlace(ctx, r.InPlace, c, members)
+	if err == nil {
+		return func(ctx context.Context) error { return r.stage(ctx, members) }, "", nil
 	}
+	// A node goes on with the upgrade that an interrupted run has asked for.
+	if operator.ErrorOf(err).Code == operator.Busy {
+		return nil, err.Error(), nil
+	}
+	return nil, "", err
+}
+
+// isSealed asks the server itself, because autopilot goes on calling a stopped server healthy for some seconds.
+func (r *run) isSealed(ctx context.Context, m Member) bool {
+	status, err := r.Cluster.Seal(ctx, m.Host)
+	return err == nil && status.Sealed
+}
+
+func (r *run) stage(ctx context.Context, members []Member) error {
 	ids := Cluster{Members: members}.IDs()
 	r.Print(fmt.Sprintf("staging %s on %s", r.Target.Version, strings.Join(ids, ", ")))
 	r.changed = true

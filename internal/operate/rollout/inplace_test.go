@@ -7,17 +7,23 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
+	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // playedSlots are the slots of the nodes of a played cluster.
 type playedSlots struct {
 	*played
 	refuses, fallsBack, fails string // ids of members
+	busyUntil                 time.Time
 	staged                    []string
 }
 
 func (s *playedSlots) Check(_ context.Context, m Member) error {
+	if time.Now().Before(s.busyUntil) {
+		return operator.Errorf(operator.Busy, "wait", "another operation is changing this node")
+	}
 	if m.ID == s.refuses {
 		return errors.New("it refuses")
 	}
@@ -94,6 +100,20 @@ func TestInPlaceWaitsForANodeThatAnEarlierRunHasRebooted(t *testing.T) {
 		p.expect(s.rollout(), "n5: no route", "")
 		time.AfterFunc(30*time.Second, func() { p.edit("n5", func(n *Node) { *n = newNode }) })
 		p.expect(s.rollout(), "", "stage, upgrade n2, upgrade n3, upgrade n4, upgrade n1")
+	})
+}
+
+func TestInPlaceWaitsForTheOperationOfAnInterruptedRun(t *testing.T) {
+	play(t, 3, func(_ *testing.T, p *played) {
+		s := &playedSlots{played: p, busyUntil: time.Now().Add(30 * time.Second)}
+		p.expect(s.rollout(), "", "stage, upgrade n3, upgrade n2, upgrade n1")
+	})
+}
+
+func TestInPlaceWaitsForASealedNodeThatAutopilotStillCallsHealthy(t *testing.T) {
+	play(t, 3, func(_ *testing.T, p *played) {
+		p.seals = map[string]vault.SealStatus{"n3": {Sealed: true}}
+		p.expect((&playedSlots{played: p}).rollout(), "n3 runs the image, and is sealed", "stage, upgrade n3")
 	})
 }
 

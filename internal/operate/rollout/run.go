@@ -161,7 +161,7 @@ func (r *run) decide(ctx context.Context, c Cluster) (next step, waitsFor string
 	case surplus > 0 && (r.Add == nil || len(order) == 0):
 		return nil, fmt.Sprintf("the cluster has %d of %d members: remove the surplus, or pass another --size", len(c.Members), r.Size), nil
 	case len(order) > 0 && r.InPlace != nil:
-		return r.decideInPlace(c, order, problems)
+		return r.decideInPlace(ctx, c, order, problems)
 	case len(order) > 0 && r.Target.Outdated(order[0]) == forDown && r.blind(c):
 		return nil, fmt.Sprintf("no agent answers, so %s may be a new node that is still starting: %v", order[0].ID, order[0].AgentError), nil
 	case len(order) > 0 && !order[0].serves() && surplus >= 0:
