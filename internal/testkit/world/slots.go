@@ -19,8 +19,7 @@ const loader = `cd /var/efi/EFI/Linux
 entry=$(ls *.efi | grep -vF +0 | sort -n | tail -n 1)
 hash=$(head -c 64 $entry)
 if grep -aq ^IMAGE_VERSION= $entry; then
-	rm /etc/os-release
-	tail -n +2 $entry > /etc/os-release
+	tail -n +2 $entry > /etc/booted-release
 fi
 case $entry in *+1.efi) mv $entry ${entry%+1.efi}+0-1.efi ;; esac
 echo roothash=$hash > /var/cmdline
@@ -63,7 +62,8 @@ func (i *Image) UseSlots(keys []byte) {
 	i.Add("/etc/loader", []byte(loader), 0o644)
 	i.Add(slotstate.KeysPath, keys, 0o644)
 	i.Add(slotstate.ServerPath, []byte(SlotServerRelease+"\n"), 0o644)
-	i.Add("/usr/lib/os-release", []byte("ID=debian\nIMAGE_ID=node\nIMAGE_VERSION=1.0\n"), 0o644)
+	must.Do(os.Symlink("../../etc/booted-release", i.directory+"/usr/lib/os-release"))
+	i.Add("/etc/booted-release", []byte("ID=debian\nIMAGE_ID=node\nIMAGE_VERSION=1.0\n"), 0o644)
 	for unit, content := range slotUnits {
 		i.Add(units+unit, []byte(content), 0o644)
 	}
