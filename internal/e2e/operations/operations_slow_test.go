@@ -16,7 +16,9 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/copies"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -82,6 +84,35 @@ func TestSnapshotRestartAndRebootKeepTheQuorum(t *testing.T) {
 	_, err = client.Call[messages.Outcome](t.Context(), s.operator[active], operator.Restart,
 		messages.StopParameters{RiskQuorum: true}, client.Options{})
 	s.requireError(err, operator.Forbidden, "only an admin")
+}
+
+func TestSnapshotsAreFetchedAndRememberedThroughAReboot(t *testing.T) {
+	s := newSite(t, servertest.Variable())
+	if s == nil {
+		return
+	}
+	keeper, result, err := s.Snapshot(t.Context(), s.admin)
+	must.NoError(t, err)
+	into := snapshot.File{Directory: t.TempDir()}
+	m := must.Get(must.Get(copies.OnNodes(t.Context(), s.admin)).Fetch(t.Context(), into.Directory))[0].Manifest
+	if m.Archive != result.Sinks[0].Archive || !into.Has(m.Archive) {
+		t.Fatalf("fetched %s, want %s", m.Archive, result.Sinks[0].Archive)
+	}
+	rehearsal := snapshot.Rehearsal{Schema: snapshot.RehearsalSchema, Archive: m.Archive, SHA256: m.Encrypted.SHA256, At: m.Taken}
+	must.NoError(t, snapshot.WriteRehearsal(t.Context(), into, rehearsal))
+	must.NoError(t, copies.Report(t.Context(), s.admin, into.Directory, m))
+
+	must.NoError(t, s.turn([]*client.Node{keeper}, operator.Reboot, nil))
+	if must.Get(copies.OnNodes(t.Context(), s.admin))[0].Rehearsal == nil {
+		t.Error("no result lies beside the archive")
+	}
+	eventually.Succeeds(t, "the status shows the backups", time.Minute, func() error {
+		status, err := client.Status(t.Context(), keeper)
+		if b := status.Backups; b == nil || !b.Taken.At.Equal(m.Taken) || b.Fetched != b.Taken || b.Rehearsed != b.Taken {
+			return fmt.Errorf("got %+v, %v", b, err)
+		}
+		return nil
+	})
 }
 
 func TestReloadReturnsToTheOldFileIfTheNodeFails(t *testing.T) {

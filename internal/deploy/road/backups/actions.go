@@ -29,7 +29,7 @@ func (s *restorer) initialise(ctx context.Context, _ road.View, t target) error 
 	if err := s.progress.save(s.Run); err != nil {
 		return err
 	}
-	s.Say("Initialising " + t.Name + " with temporary keys, which are kept encrypted in " + s.Dir.Path(progressFile) + ".")
+	s.Say("Initialising " + t.Name + " with temporary keys, which are kept encrypted in " + s.Dir.Path(ProgressFile) + ".")
 	request := map[string]int{"recovery_shares": 1, "recovery_threshold": 1}
 	if s.Site.Cluster().NeedsHolders {
 		request = map[string]int{"secret_shares": 1, "secret_threshold": 1}
@@ -56,7 +56,7 @@ func (s *restorer) startOver(ctx context.Context, _ road.View, t target) error {
 	isUnused := len(data.Members) <= 1 && data.Last.Index < s.manifest.Content.Index
 	if !isUnused {
 		return hints.With(fmt.Errorf("the temporary keys of %s are lost, and it may have got data since", t.Name),
-			"if the restore went on elsewhere, finish it there, and delete "+s.Dir.Path(progressFile)+"; otherwise run "+resetCommand(t.Node))
+			"if the restore went on elsewhere, finish it there, and delete "+s.Dir.Path(ProgressFile)+"; otherwise run "+resetCommand(t.Node))
 	}
 	s.Say("An earlier run has lost the temporary keys, so " + t.Name + " sets its empty cluster aside.")
 	return t.change(ctx, operator.Reset, messages.ResetParameters{Abandon: true, RiskQuorum: true, KeepCopy: true})
@@ -139,5 +139,5 @@ func (s *restorer) finish(ctx context.Context, _ road.View, t target) error {
 			"the manifest is wrong; to restore another archive, run "+resetCommand(t.Node))
 	}
 	s.Say(fmt.Sprintf("%s serves the restored cluster %s.", t.Name, seal.ClusterID))
-	return os.Remove(s.Dir.Path(progressFile))
+	return os.Remove(s.Dir.Path(ProgressFile))
 }

@@ -64,7 +64,7 @@ func overdue(ctx context.Context, r *road.Run, v road.View) (chores, error) {
 
 func (k knowledge) chores() chores {
 	rehearsal := canRehearse && k.needsRehearsal()
-	backup := k.needsBackup() || (rehearsal && k.rehearsed.Failed)
+	backup := k.needsBackup() || rehearsal // An earlier archive may have other recipients.
 	leavesBackupOnNode := backup && !k.settings.InStore
 	return chores{backup: backup, copy: k.needsCopy() || leavesBackupOnNode || rehearsal, rehearsal: rehearsal}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/road"
 )
 
-// progressFile exists from just before a restore initialises its node until the restored cluster serves.
-const progressFile = road.KeysDir + "/restore.age"
+// ProgressFile exists from just before a restore initialises its node until the restored cluster serves.
+const ProgressFile = road.KeysDir + "/restore.age"
 
 // progress is what a restore cannot read from its node.
 type progress struct {
@@ -26,7 +26,7 @@ type progress struct {
 
 // Restoring reports whether an interrupted restore must be finished first.
 func Restoring(dir road.Directory) bool {
-	_, err := os.Stat(dir.Path(progressFile))
+	_, err := os.Stat(dir.Path(ProgressFile))
 	return err == nil
 }
 
@@ -35,9 +35,9 @@ func readProgress(r *road.Run) (progress, error) {
 	if !Restoring(r.Dir) {
 		return p, nil
 	}
-	content, err := r.Access.ReadSecret(progressFile)
+	content, err := r.Access.ReadSecret(ProgressFile)
 	if err == nil && json.Unmarshal(content, &p) != nil {
-		err = hints.With(fmt.Errorf("%s is damaged", r.Dir.Path(progressFile)), "delete it, and run the command again")
+		err = hints.With(fmt.Errorf("%s is damaged", r.Dir.Path(ProgressFile)), "delete it, and run the command again")
 	}
 	return p, err
 }
@@ -47,7 +47,7 @@ func (p progress) save(r *road.Run) error {
 	if err != nil {
 		return err
 	}
-	return r.Access.WriteSecret(progressFile, content)
+	return r.Access.WriteSecret(ProgressFile, content)
 }
 
 // owns reports whether the restore has initialised a node. A reset gives a node a new id.

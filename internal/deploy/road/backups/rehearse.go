@@ -13,6 +13,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -61,6 +62,9 @@ func (server findServer) rehearse(ctx context.Context, r *road.Run, v road.View)
 	}
 
 	result, failure := rehearse.Run(ctx, o)
+	if _, wrongKey := errors.AsType[*age.NoIdentityMatchError](failure); wrongKey {
+		return hints.With(failure, "add the public key of "+r.Dir.Path(road.BackupKey)+" to the recipients of the snapshot block"+publicKey(o.Identities))
+	}
 	if result.At.IsZero() {
 		return failure
 	}
@@ -102,4 +106,12 @@ func backupKey(r *road.Run) ([]age.Identity, error) {
 		return nil, fmt.Errorf("%s contains no age identity", r.Dir.Path(road.BackupKey))
 	}
 	return identities, nil
+}
+
+// publicKey ends a sentence with the recipient of a key that init has made.
+func publicKey(identities []age.Identity) string {
+	if key, ok := identities[0].(*age.X25519Identity); ok {
+		return ": " + key.Recipient().String()
+	}
+	return ""
 }

@@ -47,7 +47,7 @@ func Restore(ctx context.Context, r *road.Run, v road.View) ([]road.Step, error)
 		return nil, err
 	}
 	if finished { // The file is left if another copy of the directory has finished the restore.
-		return nil, os.RemoveAll(r.Dir.Path(progressFile))
+		return nil, os.RemoveAll(r.Dir.Path(ProgressFile))
 	}
 	if err := s.checkEmpty(ctx, v); err != nil {
 		return nil, err
@@ -148,7 +148,7 @@ func (s *restorer) checkEmpty(ctx context.Context, v road.View) error {
 	}
 	return hints.With(fmt.Errorf("nothing is restored, because there is still data on %s", strings.Join(road.Names(keepers), ", ")),
 		"bring that data back with "+s.Dir.Command("up")+" or imagebuild node recover; to continue a restore from another computer, copy "+
-			progressFile+" from there; to destroy the data, run "+resetCommand(keepers[0]))
+			ProgressFile+" from there; to destroy the data, run "+resetCommand(keepers[0]))
 }
 
 func resetCommand(n road.Node) string { return "imagebuild node reset --abandon --node " + n.Host() }

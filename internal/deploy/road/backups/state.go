@@ -57,7 +57,8 @@ func Look(_ context.Context, r *road.Run, v road.View) (State, error) {
 type knowledge struct {
 	clusterID                 string // empty: the directory does not say
 	taken, fetched, rehearsed operator.BackupEvent
-	// settings are those of the active node. They are nil if it reports no backups.
+	// settings are those of the active node, or of another one while its agent restarts. They are nil if no node
+	// reports backups.
 	settings *operator.BackupStatus
 	active   road.Node
 }
@@ -70,7 +71,7 @@ func learn(r *road.Run, v road.View) (knowledge, error) {
 		k.merge(&k.taken, reported.Taken)
 		k.merge(&k.fetched, reported.Fetched)
 		k.merge(&k.rehearsed, reported.Rehearsed)
-		if n.Is(operator.ServerActive) {
+		if isActive(n) || k.settings == nil {
 			k.settings = reported
 			k.active = n
 		}

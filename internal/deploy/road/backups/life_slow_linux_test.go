@@ -1,3 +1,5 @@
+//go:build slow
+
 package backups
 
 import (
@@ -8,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path"
 	"path/filepath"
 	"strings"
@@ -19,7 +22,9 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
@@ -47,10 +52,10 @@ func TestClusterWithKeyHoldersIsBackedUpAndRestored(t *testing.T) {
 	}
 
 	// A copy of the directory from the restore's first moment must not take the data for the temporary cluster's.
-	current := must.Get(s.ReadSecret(progressFile))
-	s.write(progressFile, []byte(strings.Replace(string(current), "true", "false", 1)))
+	current := must.Get(s.ReadSecret(ProgressFile))
+	s.write(ProgressFile, []byte(strings.Replace(string(current), "true", "false", 1)))
 	s.requireRefusal("may have got data since")
-	s.write(progressFile, current)
+	s.write(ProgressFile, current)
 
 	m.server.Unseal(t, s.bobShare)
 	must.Get(s.restore())
@@ -59,7 +64,15 @@ func TestClusterWithKeyHoldersIsBackedUpAndRestored(t *testing.T) {
 
 func TestClusterInACloudIsBackedUpAndRestored(t *testing.T) {
 	t.Parallel()
-	service := servertest.Dev(t, servertest.Binary(t, servertest.Products["vault"]), servertest.DevOptions{TLSDirectory: t.TempDir()})
+	if !nstest.Inside(t) { // node.hcl accepts no seal at a loopback address.
+		return
+	}
+	must.NoError(t, exec.Command("ip", "address", "add", "192.0.2.1/32", "dev", "lo").Run())
+	ca := certtest.NewCA(t, certtest.Today())
+	config := servertest.Config{API: "192.0.2.1:8200", CA: ca.PEM, Storage: "performance_multiplier = 1"}
+	config.Cert, config.Key = ca.Issue(certtest.Today(), "192.0.2.1")
+	service := servertest.Start(t, servertest.Binary(t, servertest.Products["vault"]), &config)
+	service.Activate(t)
 	s := newSite(t, service.TransitSeal(t, "unseal"))
 	s.nodeConfig += fmt.Sprintf("seal \"transit\" {\naddress = %q\nkey_name = \"unseal\"\ntoken = \"credential:strongroom.seal.token\"\n}\n", service.URL)
 	s.write("seal.pem", service.CA)
