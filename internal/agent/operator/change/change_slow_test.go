@@ -140,3 +140,15 @@ func BenchmarkRecover(b *testing.B) {
 	benchtest.Report(b, benchtest.Row{What: "recover a lost quorum", Took: benchtest.Median(took),
 		Peer: "the server's restart and election", PeerTook: benchtest.Median(own), Goal: 1.2})
 }
+
+// The temporary cluster of a restore has no login for the agent.
+func TestOnlyMemberIsAbandonedWithoutTheAgentsToken(t *testing.T) {
+	m := newMachine(t)
+	m.Limits.Quorum = 0
+	m.server.Token = nil
+	old := m.server.NodeID
+	must.NoError(t, m.ask(operator.Reset, messages.ResetParameters{Abandon: true, RiskQuorum: true, KeepCopy: true}))
+	if m.server.NodeID == old {
+		t.Error("the node has kept its id")
+	}
+}
