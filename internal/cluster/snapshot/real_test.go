@@ -95,18 +95,18 @@ func (v *vault) source(token string) *cluster.Source {
 	return cluster.NewSource(v.url(), v.name+".example.net", string(v.w.ca.PEM), nil, cluster.NewSession(reference.NewSecret([]byte(token)), nil, nil))
 }
 
-// limited makes a token with the policy of docs/guides/backup.md.
+// limited makes a token with the policy of docs/reference/backups.md.
 func (v *vault) limited(root string) string {
 	t := v.w.t
 	c := v.client(root)
-	text, err := os.ReadFile("../../../docs/guides/backup.md")
+	text, err := os.ReadFile("../../../docs/reference/backups.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, policy, found := strings.Cut(string(text), "```hcl policy\n")
 	policy, _, _ = strings.Cut(policy, "```")
 	if !found {
-		t.Fatal("docs/guides/backup.md has no policy")
+		t.Fatal("docs/reference/backups.md has no policy")
 	}
 	if err := c.Sys().PutPolicy("strongroom-snapshot", policy); err != nil {
 		t.Fatal(err)
