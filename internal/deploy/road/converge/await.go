@@ -69,6 +69,36 @@ func (u *up) awaitService(ctx context.Context, wanted road.Node) error {
 	return err
 }
 
+// listAge exceeds the time for which a node repeats its list of members without asking the leader again.
+const listAge = 15 * time.Second
+
+// removals returns the platform's steps. The last one lasts until the nodes have noticed, so that the next round does not
+// take a removed member for a stranger.
+func (u *up) removals(f facts) []road.Step {
+	if len(f.work.Remove) == 0 {
+		return nil
+	}
+	listsTooMany := func(n road.Node) bool {
+		return n.Serves() && n.Status.Members != nil && len(n.Status.Members.List) > u.Site.Cluster().Size
+	}
+	steps := slices.Clone(f.work.Remove)
+	last := &steps[len(steps)-1]
+	remove := last.Do
+	last.Do = func(ctx context.Context) error {
+		if err := remove(ctx); err != nil {
+			return err
+		}
+		for range wait.Every(pace).For(listAge).Attempts(ctx) {
+			v, err := u.attendant.observe(ctx)
+			if err != nil || !slices.ContainsFunc(v.Nodes, listsTooMany) {
+				return err
+			}
+		}
+		return ctx.Err()
+	}
+	return steps
+}
+
 // await shows each new reason to wait, until there is none. Its time limit begins anew with each.
 func (u *up) await(ctx context.Context, reasonsToWait func(road.View) []string) (road.View, error) {
 	shown := map[string]bool{}

@@ -157,7 +157,7 @@ func (u *up) planChange(f facts) *plan {
 		p.add(tending, backups.BeforeChange(u.Run))
 	}
 	// A changed node.hcl may need the new image.
-	p.add(applying, slices.Concat(f.work.Remove, rollout, reload)...)
+	p.add(applying, slices.Concat(u.removals(f), rollout, reload)...)
 	p.add(tending, f.backups...)
 
 	p.prependBake(f)
