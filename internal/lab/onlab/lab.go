@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/backups"
 	"github.com/strongroom/strongroom/internal/deploy/road/onvm"
 	"github.com/strongroom/strongroom/internal/lab/hypervisor"
 )
@@ -61,7 +62,7 @@ func (l Lab) Remove(ctx context.Context) error {
 		return err
 	}
 	tickets, _ := fs.Glob(os.DirFS(string(l.dir)), onvm.TicketFiles) // The pattern is valid.
-	for _, name := range append(tickets, stateDir) {
+	for _, name := range append(tickets, backups.ProgressFile, stateDir) {
 		if err := os.RemoveAll(l.dir.Path(name)); err != nil {
 			return err
 		}
