@@ -4,42 +4,18 @@ import (
 	"flag"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
 var update = flag.Bool("update", false, "rewrite the table of docs/reference/sandboxes.md")
 
-// sandboxDocument shows the remaining points to who audits a node. The table between the marks is written
-// from the reasons that TestEveryRemainingExposureHasItsReason holds against systemd's own review.
-const (
-	sandboxDocument = "../docs/reference/sandboxes.md"
-	tableBegins     = "<!-- begin: go test ./systemd -run TestSandboxDocument -update -->\n"
-	tableEnds       = "<!-- end -->\n"
-)
-
+// The manual shows the reasons that TestEveryRemainingExposureHasItsReason compares with systemd's own review.
 func TestSandboxDocument(t *testing.T) {
-	content, err := os.ReadFile(sandboxDocument)
-	if err != nil {
-		t.Fatal(err)
-	}
-	before, rest, ok1 := strings.Cut(string(content), tableBegins)
-	_, after, ok2 := strings.Cut(rest, tableEnds)
-	if !ok1 || !ok2 {
-		t.Fatalf("%s has no place for the table", sandboxDocument)
-	}
-	want := before + tableBegins + exposureTable() + tableEnds + after
-	if *update {
-		if err := os.WriteFile(sandboxDocument, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		return
-	}
-	if want != string(content) {
-		t.Errorf("%s is not what the tests hold; if the change is meant: go test ./systemd -run TestSandboxDocument -update", sandboxDocument)
-	}
+	docstest.Regions{"exposures": exposureTable()}.Check(t, "sandboxes", *update)
 }
 
 func exposureTable() string {

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write testdata/hostcheck-modules.txt")
+var update = flag.Bool("update", false, "write testdata/hostcheck-modules.txt and docs/reference/messages.md")
 
 // TestHostcheckModules holds the list of modules whose code is in hostcheck. The program runs on every node, before
 // and beside the server, and its memory is mostly its own code: a module that comes in by way of another, such as a

@@ -1,41 +1,37 @@
 package node
 
 import (
+	"flag"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/node/hclfile"
+	"github.com/strongroom/strongroom/internal/testkit/docstest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-// namesIn returns every key and label of a schema.
-func namesIn(s hclfile.Schema) []string {
-	var all []string
-	for _, k := range s.Keys {
-		all = append(all, k.Name)
-	}
-	for _, kind := range s.Kinds.List {
-		all = append(all, kind.Name)
-	}
-	for _, inner := range slices.Concat(s.Blocks, s.Kinds.List) {
-		all = append(all, namesIn(inner)...)
-	}
-	return all
-}
+var update = flag.Bool("update", false, "write the tables of docs/reference/node-config.md")
 
-// The manual names every key, label and credential, and its complete examples are valid.
-func TestManualCoversTheSchema(t *testing.T) {
-	content, err := os.ReadFile("../../docs/reference/node-config.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	text := string(content)
-	for _, name := range slices.Concat(namesIn(wholeSchema()), CredentialNames, SnapshotCredentialNames) {
-		if !strings.Contains(text, "`"+name+"`") && !strings.Contains(text, `"`+name+`"`) {
-			t.Errorf("docs/reference/node-config.md does not name `%s`", name)
+func TestManualTables(t *testing.T) {
+	keys := docstest.Keys[Config]("node", wholeSchema())
+	for _, key := range docstest.Keys[Config]("node", Schema(Image{Server: "vault"})) {
+		same := func(other docstest.Item) bool { return other.Path == key.Path && other.Name == key.Name }
+		if !slices.ContainsFunc(keys, same) {
+			key.Help = "Vault only."
+			keys = append(keys, key)
 		}
 	}
+	regions := docstest.Tables(t, "node-config", docstest.KeyColumns, keys)
+	regions["credentials"] = docstest.Header("Used by", "Credentials") +
+		docstest.Row("The secrets of `snapshot` and `lock_store`", docstest.Quoted(SnapshotCredentialNames...)) +
+		docstest.Row("The tokens of `bootstrap`", docstest.Quoted(BootstrapCredentialNames...)) +
+		docstest.Row("All other references", docstest.Quoted(CredentialNames...))
+	regions.Check(t, "node-config", *update)
+}
+
+func TestCompleteExamplesOfTheManualAreValid(t *testing.T) {
+	text := string(must.Get(os.ReadFile("../../docs/reference/node-config.md")))
 	examples := strings.Split(text, "```hcl\ncluster {")[1:]
 	if len(examples) == 0 {
 		t.Fatal("there is no example")

@@ -20,26 +20,7 @@ func documentation(t *testing.T, page string) string {
 	return string(b)
 }
 
-// Every family on the page is in the documentation, and every one that is documented is on the page.
-func TestMetricsAreDocumented(t *testing.T) {
-	page, text := get(everything().Handler(says(anActive), nil, quiet), "GET", "/metrics").Body.String(), documentation(t, "reference/metrics.md")
-	shown := map[string]bool{}
-	for line := range strings.Lines(page) {
-		if name, ok := strings.CutPrefix(line, "# TYPE hostcheck_"); ok {
-			name = "hostcheck_" + strings.Fields(name)[0]
-			shown[name] = true
-			if !strings.Contains(text, "| `"+name+"` |") {
-				t.Errorf("%s is not documented", name)
-			}
-		}
-	}
-	for line := range strings.Lines(text) {
-		if name, ok := strings.CutPrefix(line, "| `hostcheck_"); ok {
-			if name = "hostcheck_" + name[:strings.Index(name, "`")]; !shown[name] {
-				t.Errorf("%s is documented and not on the page", name)
-			}
-		}
-	}
+func TestMessageIDsAreDocumented(t *testing.T) {
 	logs := documentation(t, "reference/journal.md")
 	for _, id := range []string{telemetry.MessageControl, telemetry.MessageVerdict, telemetry.MessageJoin, telemetry.MessageRoot, telemetry.MessageRetire} {
 		if !strings.Contains(logs, id) {
@@ -92,9 +73,6 @@ func TestPrometheusRules(t *testing.T) {
 	for _, match := range regexp.MustCompile(`(?m)- (?:alert|record): (\S+)$`).FindAllStringSubmatch(rules, -1) {
 		if !strings.Contains(tests, match[1]) {
 			t.Errorf("%s has no test", match[1])
-		}
-		if strings.HasPrefix(match[1], "Strongroom") && !strings.Contains(documentation(t, "reference/alerts.md"), "`"+match[1]+"`") {
-			t.Errorf("%s is not documented", match[1])
 		}
 	}
 	for _, match := range regexp.MustCompile(`[^:\w](hostcheck_[a-z_]+)`).FindAllStringSubmatch(rules, -1) {

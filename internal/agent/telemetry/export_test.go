@@ -6,7 +6,12 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+
+	"github.com/prometheus/client_golang/prometheus"
 )
+
+// Gatherer returns the source of /metrics.
+func Gatherer(e *Exporter) prometheus.Gatherer { return e.registry }
 
 // HealthCode is the answer of /healthz to a raw query, also to one that no client would send.
 func HealthCode(e *Exporter, h Health, query string) int {

@@ -26,6 +26,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/docstest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
@@ -149,16 +150,7 @@ func expectFailures(t *testing.T, r *check.Report, ids ...string) {
 // agentPolicy is the policy that the documentation tells operators to write.
 func agentPolicy(t *testing.T) string {
 	t.Helper()
-	doc, err := os.ReadFile("../../../docs/reference/node-config.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, rest, found := strings.Cut(string(doc), "```hcl\n# strongroom-agent:")
-	policy, _, closed := strings.Cut(rest, "```")
-	if !found || !closed {
-		t.Fatal("docs/reference/node-config.md has no policy for the agent")
-	}
-	return "# " + policy
+	return docstest.Code(t, "../../../docs/reference/agent-token.md", "# strongroom-agent:")
 }
 
 func TestRealServerAsAMember(t *testing.T) {
@@ -279,7 +271,7 @@ func TestRealServerAsAMember(t *testing.T) {
 		t.Errorf("a token that is refused:\n%s", said)
 	}
 
-	// The policy is enough to keep the token alive, and not for more than what docs/reference/node-config.md says.
+	// The policy is enough to keep the token alive, and not for more than what docs/reference/agent-token.md says.
 	s.client.SetToken(agent)
 	renewed, err := s.client.Auth().Token().RenewSelf(0)
 	if err != nil || renewed.Auth.LeaseDuration != 3600 {

@@ -49,8 +49,8 @@ func TestNamespacesOfOpenBao(t *testing.T) {
 	}
 	write("", "sys/namespaces/locked", map[string]any{}, nil)
 	write("", "sys/namespaces/api-lock/lock/locked", map[string]any{}, nil)
-	others := documented(t, "reference/compatibility.md", `path "sys/namespaces"`)
-	policy := documented(t, "reference/node-config.md", "# strongroom-agent:") + others + strings.ReplaceAll(others, `"+/`, `"+/+/`)
+	others := documented(t, "reference/agent-token.md", `path "sys/namespaces"`)
+	policy := documented(t, "reference/agent-token.md", "# strongroom-agent:") + others + strings.ReplaceAll(others, `"+/`, `"+/+/`)
 	write("", "sys/policies/acl/agent", map[string]any{"policy": policy}, nil)
 	var agent struct {
 		Auth struct {

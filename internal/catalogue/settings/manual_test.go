@@ -4,35 +4,17 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
+	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
 var update = flag.Bool("update", false, "write the tables of docs/reference/server-settings.md")
 
-const (
-	page   = "../../../docs/reference/server-settings.md"
-	marker = "<!-- The rest is generated from internal/catalogue/settings/table.go by `make generate`. -->\n"
-)
-
-func TestManualListsTheTable(t *testing.T) {
-	content, err := os.ReadFile(page)
-	guide, tables, found := strings.Cut(string(content), marker)
-	if err != nil || !found {
-		t.Fatalf("the page lacks its marker: %v", err)
-	}
-	want := reference()
-	if *update {
-		err = os.WriteFile(page, []byte(guide+marker+want), 0o644)
-	} else if tables != want {
-		t.Error("docs/reference/server-settings.md differs from the table: run make generate")
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+func TestManualTables(t *testing.T) {
+	docstest.Regions{"settings": reference()}.Check(t, "server-settings", *update)
 }
 
 func reference() string {

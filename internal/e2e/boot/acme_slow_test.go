@@ -92,7 +92,7 @@ func awaitReason(t *testing.T, n *lab.Node, text string) {
 	}
 }
 
-// orderFrom sets up a Vault whose PKI speaks ACME, as docs/reference/node-config.md has it, and leads it to the node. The function that it returns makes that Vault
+// orderFrom sets up a Vault whose PKI speaks ACME, as docs/guides/issuers.md has it, and leads it to the node. The function that it returns makes that Vault
 // reachable at host.lab.
 func orderFrom(t *testing.T, authority *lab.Authority, segment *network.Network, lease *network.Lease) (expose func()) {
 	t.Helper()

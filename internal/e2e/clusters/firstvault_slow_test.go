@@ -25,6 +25,10 @@ func TestFirstVaultBecomesItsOwnIssuer(t *testing.T) {
 	}
 	c, directory := newCluster(t, programs, "8200"), t.TempDir()
 	code := func(containing string) string {
+		if containing == "pki/config/acme" { // The page refers to this step of another page.
+			step := docstest.Code(t, "../../../docs/guides/issuers.md", containing)
+			return strings.ReplaceAll(step, "pki.example.net", hostName(1))
+		}
 		return docstest.Code(t, "../../../docs/guides/first-vault.md", containing)
 	}
 	token := ""

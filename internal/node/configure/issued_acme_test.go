@@ -40,7 +40,7 @@ firewall {
 }
 `
 
-// acmeAuthority is a Vault whose PKI secrets engine speaks ACME, as docs/reference/node-config.md sets it up.
+// acmeAuthority is a Vault whose PKI secrets engine speaks ACME, as docs/guides/issuers.md sets it up.
 func acmeAuthority(t *testing.T) authority {
 	t.Helper()
 	ip(t, "address", "add", "10.0.2.15/32", "dev", "lo")
