@@ -1,18 +1,23 @@
 package main
 
 import (
+	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // Recipes that people copy: YAML, on templates that are there, without privileges, and with the caches kept.
 func TestRecipesForCI(t *testing.T) {
 	recipes, err := filepath.Glob("../../docs/ci/*.yml")
-	if err != nil || len(recipes) != 2 {
+	if err != nil || len(recipes) != 3 {
 		t.Fatalf("recipes %q (%v)", recipes, err)
 	}
 	workflows, err := filepath.Glob("../../.github/workflows/*.yml")
@@ -28,7 +33,7 @@ func TestRecipesForCI(t *testing.T) {
 		if err := yaml.Unmarshal(text, &document); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		if strings.HasPrefix(name, "../../.github") {
+		if strings.HasPrefix(name, "../../.github") || name == upWorkflow {
 			continue
 		}
 		for _, want := range []string{"packer init", "packer build", "cache", "seccomp=unconfined", "systempaths=unconfined", "docs/ci/Containerfile"} {
@@ -43,6 +48,33 @@ func TestRecipesForCI(t *testing.T) {
 		template, _, _ = strings.Cut(template, "\n")
 		if _, err := os.Stat(filepath.Join("../..", template)); err != nil {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+const upWorkflow = "../../docs/ci/github-up.yml"
+
+func TestWorkflowForUpPassesOnEachExitStatus(t *testing.T) {
+	var workflow struct {
+		Jobs map[string]struct{ Steps []struct{ Run string } }
+	}
+	must.NoError(t, yaml.Unmarshal(must.Get(os.ReadFile(upWorkflow)), &workflow))
+	script := workflow.Jobs["plan"].Steps[1].Run
+	for status, want := range map[int]string{
+		exitOK: "nothing to do", exitFailure: "has failed", exitHasSteps: "imagebuild up prod --update", exitWaitsForPeople: "waits for people",
+	} {
+		summary := filepath.Join(t.TempDir(), "summary")
+		shell := exec.Command("bash", "-ec", fmt.Sprintf("imagebuild() { echo \"$@\"; return %d; }\n%s", status, script))
+		shell.Env = []string{"DIRECTORY=prod", "IDENTITY=ci.key", "FLAG=--update", "GITHUB_STEP_SUMMARY=" + summary}
+		printed, err := shell.CombinedOutput()
+		if shell.ProcessState.ExitCode() != status || !strings.Contains(string(printed), want) {
+			t.Errorf("after the status %d, the step ends with %v and prints %q", status, err, printed)
+		}
+		command, flags, err := newRootCommand().Find(strings.Fields(string(must.Get(os.ReadFile(summary)))))
+		must.NoError(t, err)
+		must.NoError(t, command.ParseFlags(flags))
+		if !commandline.DryRun(command) {
+			t.Error("the workflow would change the cluster")
 		}
 	}
 }

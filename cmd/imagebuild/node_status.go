@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/enddates"
 )
 
 func newNodeStatusCommand() *cobra.Command {
@@ -57,20 +58,19 @@ The exit status is 1 if a node did not answer, and otherwise 0 whatever the stat
 	return c
 }
 
-func printNodeStatus(c *cobra.Command, outcomes []client.Outcome[operator.NodeStatus], list expiryList, wholeList bool) error {
+func printNodeStatus(c *cobra.Command, outcomes []client.Outcome[operator.NodeStatus], list enddates.List, wholeList bool) error {
 	w := c.OutOrStdout()
-	header := []string{"ID", "GATE", "VERDICT", "SERVER", "RAFT", "INDEX", "VERSION", "CERTIFICATE", "DATA", "IMAGE"}
-	errs := []error{printOutcomes(c, commandline.Text, outcomes, header, statusRow)}
+	errs := []error{printOutcomes(c, commandline.Text, outcomes, statusHeader, statusRow)}
 	for _, o := range outcomes {
 		if o.Err == nil {
-			errs = append(errs, printStatusSection(w, o.Node.Address, o.Result.Findings(list.now)))
+			errs = append(errs, printStatusSection(w, o.Node.Address, o.Result.Findings(list.Now)))
 		}
 	}
-	lines := list.due()
+	lines := dueLines(list)
 	if wholeList {
-		errs = append(errs, list.printAll(w))
+		errs = append(errs, printExpiryTable(w, list))
 	} else {
-		lines = append(lines, list.unknown()...)
+		lines = append(lines, undatedLines(list)...)
 	}
 	errs = append(errs, printStatusSection(w, "Expiry", lines))
 	return errors.Join(errs...)
@@ -89,6 +89,8 @@ func (t *nodeTarget) statuses(c *cobra.Command) ([]client.Outcome[operator.NodeS
 	nodes, err := s.Nodes(t.named...)
 	return client.Each(c.Context(), nodes, client.Status), err
 }
+
+var statusHeader = []string{"ID", "GATE", "VERDICT", "SERVER", "RAFT", "INDEX", "VERSION", "CERTIFICATE", "DATA", "IMAGE"}
 
 func statusRow(s operator.NodeStatus) []string {
 	var gate, verdict, index, expiry, data string

@@ -12,36 +12,25 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/enddates"
 )
 
-// expiryList is what expires on the nodes that were asked, and in the caller's context.
-type expiryList struct {
-	entries []expiry.Shared
-	asked   int
-	now     time.Time
-}
-
-func newExpiryList(outcomes []client.Outcome[operator.NodeStatus], own []expiry.Entry, now time.Time) expiryList {
-	l := expiryList{entries: expiry.Merge(nil, "this machine", own), asked: len(outcomes), now: now}
+// newExpiryList returns what expires on the nodes that were asked, and in the caller's context.
+func newExpiryList(outcomes []client.Outcome[operator.NodeStatus], own []expiry.Entry, now time.Time) enddates.List {
+	l := enddates.List{Asked: len(outcomes), Now: now}
+	l.Add("this machine", own)
 	for _, o := range outcomes {
 		if o.Err == nil {
-			l.entries = expiry.Merge(l.entries, o.Node.Address, o.Result.Expiry)
+			l.Add(o.Node.Address, o.Result.Expiry)
 		}
 	}
 	return l
 }
 
-func (l expiryList) where(e expiry.Shared) string {
-	if l.asked > 1 && len(e.Nodes) == l.asked {
-		return fmt.Sprintf("all %d nodes", l.asked)
-	}
-	return strings.Join(e.Nodes, ", ")
-}
-
-// printAll prints the whole list as a table.
-func (l expiryList) printAll(w io.Writer) error {
+// printExpiryTable prints the whole list as a table.
+func printExpiryTable(w io.Writer, l enddates.List) error {
 	rows := [][]string{{"NAME", "KIND", "STATE", "EXPIRES", "RENEWS", "ON", "DETAILS"}}
-	for _, e := range l.entries {
+	for _, e := range l.Entries {
 		date := e.Expires.UTC().Format(time.RFC3339)
 		if e.State == expiry.Unknown {
 			date = ""
@@ -53,7 +42,7 @@ func (l expiryList) printAll(w io.Writer) error {
 			renews = "itself"
 		}
 		details := strings.Trim(e.Subject+"; "+cmp.Or(e.Unknown, e.Note), "; ")
-		rows = append(rows, []string{e.Name, string(e.Kind), string(e.State), date, renews, l.where(e), details})
+		rows = append(rows, []string{e.Name, string(e.Kind), string(e.State), date, renews, l.Where(e), details})
 	}
 	if _, err := fmt.Fprintln(w); err != nil {
 		return err
@@ -61,12 +50,12 @@ func (l expiryList) printAll(w io.Writer) error {
 	return printTable(w, rows)
 }
 
-// due describes what needs attention. Entries that follow each other share their remedy.
-func (l expiryList) due() []string {
-	due := slices.DeleteFunc(slices.Clone(l.entries), func(e expiry.Shared) bool { return !e.State.Due() })
+// dueLines describes what needs attention. Entries that follow each other share their remedy.
+func dueLines(l enddates.List) []string {
+	due := l.Due()
 	var lines []string
 	for i, e := range due {
-		lines = append(lines, l.sentence(e))
+		lines = append(lines, l.Sentence(e))
 		if e.Note != "" {
 			lines = append(lines, "  note: "+e.Note)
 		}
@@ -77,36 +66,10 @@ func (l expiryList) due() []string {
 	return lines
 }
 
-func (l expiryList) sentence(e expiry.Shared) string {
-	what := e.Name
-	if e.Subject != "" {
-		what += " (" + e.Subject + ")"
-	}
-	what += " on " + l.where(e)
-	date := e.Expires.UTC().Format(time.RFC3339)
-	if e.State == expiry.Expired {
-		return fmt.Sprintf("%s expired at %s", what, date)
-	}
-	if e.Renews {
-		what += " is overdue for its renewal, and"
-	}
-	return fmt.Sprintf("%s expires in %s, at %s", what, timeLeft(e.Expires.Sub(l.now)), date)
-}
-
-func timeLeft(d time.Duration) string {
-	switch {
-	case d >= 2*expiry.Day:
-		return fmt.Sprintf("%d days", d/expiry.Day)
-	case d >= 2*time.Hour:
-		return fmt.Sprintf("%d hours", d/time.Hour)
-	}
-	return fmt.Sprintf("%d min", d/time.Minute)
-}
-
-// unknown names in one line the entries that a fault leaves without a date.
-func (l expiryList) unknown() []string {
+// undatedLines names in one line the entries that a fault leaves without a date.
+func undatedLines(l enddates.List) []string {
 	var names []string
-	for _, e := range l.entries {
+	for _, e := range l.Entries {
 		if e.State == expiry.Unknown && !e.Expected && !slices.Contains(names, e.Name) {
 			names = append(names, e.Name)
 		}

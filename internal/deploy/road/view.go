@@ -84,6 +84,17 @@ func (n Node) Is(state string) bool { return n.Answers() && n.Status.Server.Stat
 // AwaitsHolders reports whether the node's server waits for key shares.
 func (n Node) AwaitsHolders() bool { return n.Answers() && n.Status.Server.Unseal != nil }
 
+// RootHash identifies the image that the node runs. It is empty if that is unknown.
+func (n Node) RootHash() string {
+	if !n.Answers() {
+		return ""
+	}
+	if slots := n.Status.Slots; slots != nil && slots.Running != "" {
+		return slots.Running
+	}
+	return n.Status.Image.RootHash
+}
+
 // Serves reports whether any node serves.
 func (v View) Serves() bool { return slices.ContainsFunc(v.Nodes, Node.Serves) }
 

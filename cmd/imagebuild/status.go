@@ -1,0 +1,117 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/deploy/road/overview"
+	"github.com/strongroom/strongroom/internal/image/scan"
+)
+
+// The further exit codes of status.
+const (
+	exitHasTasks   = 2
+	exitNotServing = 3
+)
+
+func newStatusCommand() *cobra.Command {
+	var directory roadFlags
+	var feeds scan.Options
+	c := &cobra.Command{
+		Use:   "status DIR",
+		Short: "Summarize the cluster of a directory, and list what people should do",
+		Long: `status shows the nodes and their verdicts, the quorum, the age of the last backup and rehearsal, what expires next,
+and whether the directory differs from what runs. Below that, it lists what people should do, with the commands. It
+requires the role reader, and also works while the cluster is sealed or nodes are silent.
+
+If DIR/` + overview.FeedsDir + ` contains the feeds of "imagebuild scan", or with --feed, it counts the known vulnerabilities too.
+The JSON output has the schema ` + overview.Schema + `.
+
+Exit codes:
+  0    The cluster serves, and there is nothing to do.
+  1    The status could not be determined.
+  2    The cluster serves, and there is something to do.
+  3    No node was seen to serve.`,
+		Example: `  imagebuild status prod
+  imagebuild status prod --feed feeds --format json`,
+		Args: oneDirectory,
+	}
+	directory.register(c)
+	feedFlags(c, &feeds)
+	format := formatFlag(c, textOrJSON)
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if err := checkMaxAge(feeds); err != nil {
+			return &usageError{c.CommandPath(), err}
+		}
+		r, err := directory.open(c, args[0])
+		if err != nil {
+			return err
+		}
+		report, err := overview.Look(c.Context(), r, feeds)
+		if err != nil {
+			return err
+		}
+		if *format == commandline.JSON {
+			err = commandline.WriteJSON(c.OutOrStdout(), report)
+		} else {
+			err = printOverview(c.OutOrStdout(), report)
+		}
+		return cmp.Or(err, overviewVerdict(report))
+	}
+	return c
+}
+
+func overviewVerdict(r *overview.Report) error {
+	switch {
+	case r.State != overview.Serving:
+		return &verdictError{exitNotServing, errors.New("no node was seen to serve")}
+	case len(r.Tasks) > 0:
+		return &verdictError{exitHasTasks, errors.New("the cluster needs attention")}
+	}
+	return nil
+}
+
+func printOverview(w io.Writer, r *overview.Report) error {
+	tables := [][][]string{r.Summary()}
+	if len(r.Nodes) > 0 {
+		tables = slices.Insert(tables, 0, overviewRows(r.Nodes))
+	}
+	fmt.Fprintln(w, page.Printable(r.Headline()))
+	for _, rows := range tables {
+		fmt.Fprintln(w)
+		if err := printTable(w, rows); err != nil {
+			return err
+		}
+	}
+	var lines []string
+	for _, task := range r.Tasks {
+		lines = append(lines, "* "+task.Text)
+		for _, command := range task.Commands {
+			lines = append(lines, "    "+command)
+		}
+	}
+	return printStatusSection(w, "To do", lines)
+}
+
+// overviewRows returns some columns of the table of node status.
+func overviewRows(nodes []overview.Node) [][]string {
+	columns := []string{"SERVER", "VERDICT", "VERSION", "DATA", "IMAGE"}
+	rows := [][]string{append([]string{"NODE", "ADDRESS"}, columns...)}
+	for _, n := range nodes {
+		cells := statusRow(*cmp.Or(n.Status, &operator.NodeStatus{Server: operator.ServerStatus{State: "no answer"}}))
+		row := []string{n.Name, n.Address}
+		for _, column := range columns {
+			row = append(row, cells[slices.Index(statusHeader, column)])
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}

@@ -1,0 +1,82 @@
+package overview
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/deploy/road/keys"
+
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/bake"
+	"github.com/strongroom/strongroom/internal/node"
+)
+
+// compare uses only the files and what the nodes have said. What surrounds the machines is left to up, because that takes
+// the platform's credentials.
+func (s *survey) compare(ctx context.Context) {
+	steps, wrongKeys := keys.Plan(s.run)
+	for _, step := range steps {
+		s.differs("%s", step.Title)
+	}
+	err := errors.Join(wrongKeys, s.compareImage(), s.compareConfig(ctx))
+	s.compareMembers()
+	s.Directory.Complete = err == nil && len(s.view.Nodes) > 0 && !slices.ContainsFunc(s.view.Nodes, isSilent)
+	switch {
+	case err != nil:
+		s.cannot("The directory cannot be compared with the cluster", err)
+	case len(s.Directory.Differences) > 0 && s.State != Absent:
+		s.ask("An admin should apply the directory, if this copy is the latest one.", s.up())
+	}
+}
+
+func (s *survey) differs(format string, arguments ...any) {
+	s.Directory.Differences = append(s.Directory.Differences, fmt.Sprintf(format, arguments...))
+}
+
+func (s *survey) compareImage() (err error) {
+	s.run.Image, err = bake.Described(s.run.Dir, s.view)
+	if err != nil {
+		return err
+	}
+	if s.run.Image.RootHash == "" {
+		s.differs("The image that %s describes has not been baked.", s.run.Dir.Path(road.TemplateDir))
+		return nil
+	}
+	others := s.view.Select(func(n road.Node) bool { return n.RootHash() != "" && n.RootHash() != s.run.Image.RootHash })
+	if len(others) > 0 {
+		s.differs("The image %s does not run on %s.", s.run.Image.Version, list(others))
+	}
+	return nil
+}
+
+func (s *survey) compareConfig(ctx context.Context) error {
+	var others []road.Node
+	for _, n := range s.view.Select(road.Node.Answers) {
+		wanted, err := s.run.Site.NodeConfig(ctx, s.run, n)
+		if err != nil {
+			return err
+		}
+		if wanted != nil && n.Status.ConfigDigest != "" && node.Digest(wanted) != n.Status.ConfigDigest {
+			others = append(others, n)
+		}
+	}
+	if len(others) > 0 {
+		s.differs("Another node.hcl is in effect on %s.", list(others))
+	}
+	return nil
+}
+
+func (s *survey) compareMembers() {
+	isSurplus := func(n road.Node) bool {
+		return !slices.Contains(s.view.Location.Nodes, n.Address) && !slices.Contains(s.view.Location.Nodes, n.Host())
+	}
+	if surplus := s.view.Select(isSurplus); len(surplus) > 0 {
+		s.differs("The directory does not describe %s.", list(surplus))
+	}
+	size := s.run.Site.Cluster().Size
+	if members := s.view.Members(); members != nil && len(members) != size {
+		s.differs("The number of members is %d instead of %d.", len(members), size)
+	}
+}

@@ -1,0 +1,127 @@
+package overview
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/operate/client"
+)
+
+func (s *survey) lookAtNodes() {
+	for _, n := range s.view.Nodes {
+		s.Nodes = append(s.Nodes, Node{Name: n.Name, Address: n.Address, Lacks: n.Lacks(), Status: n.Status})
+	}
+	s.State = s.state()
+	s.Quorum = quorumOf(s.view)
+	if s.State == Absent {
+		s.ask("An admin must start the cluster.", s.up())
+		return
+	}
+	s.Tasks = append(s.Tasks, s.view.Tasks(s.run.Dir)...)
+	if silent := s.view.Select(isSilent); len(silent) > 0 {
+		s.ask(fmt.Sprintf("Check the power of %s, and the network from here. For %s, %s.", list(silent), silent[0].Name, silent[0].Lacks()), s.up())
+	} else if s.State == Silent {
+		s.ask("The cluster has been started, but none of its machines was found.", s.up("--dry-run"))
+	}
+	isLeaderless := func(n road.Node) bool { return n.Is(operator.ServerLeaderless) }
+	if s.State == Down && slices.ContainsFunc(s.view.Nodes, isLeaderless) {
+		s.ask("The cluster has no leader. Bring the other voters back. If they are lost for good, follow docs/guides/recover-quorum.md.")
+	}
+	s.reportFindings()
+}
+
+func isSilent(n road.Node) bool { return !n.Answers() }
+
+func (s *survey) state() State {
+	record, err := s.run.Dir.Record()
+	mayExist := err != nil || record.ClusterID != "" || s.run.Site.Cluster().Adopted
+	switch {
+	case s.view.Serves():
+		return Serving
+	case slices.ContainsFunc(s.view.Nodes, road.Node.AwaitsHolders):
+		return Sealed
+	case slices.ContainsFunc(s.view.Nodes, road.Node.Answers):
+		return Down
+	case mayExist:
+		return Silent
+	}
+	return Absent
+}
+
+// reportFindings names each finding once, with all nodes that have it.
+func (s *survey) reportFindings() {
+	var order []string
+	affected := map[string][]road.Node{}
+	for _, n := range s.view.Select(road.Node.Answers) {
+		for _, finding := range s.findings(n) {
+			if affected[finding] == nil {
+				order = append(order, finding)
+			}
+			affected[finding] = append(affected[finding], n)
+		}
+	}
+	for _, finding := range order {
+		nodes := affected[finding]
+		s.ask(fmt.Sprintf("On %s, %s.", list(nodes), finding), s.withContext("node", "logs", "--node", nodes[0].Address, "--lines", "100"))
+	}
+}
+
+// findings returns those of node status, without what the key holders' tasks say already.
+func (s *survey) findings(n road.Node) []string {
+	status := *n.Status
+	if n.AwaitsHolders() && !status.Server.Unseal.Migration {
+		status.Server.Unseal = nil
+	}
+	status.Shares.Outstanding = slices.DeleteFunc(slices.Clone(status.Shares.Outstanding), func(o operator.OutstandingShare) bool {
+		return slices.Contains(s.view.Unfetched(), o.Owner)
+	})
+	findings := status.Findings(s.Time)
+	if status.Cluster != "" && status.Cluster != s.Cluster {
+		findings = append(findings, fmt.Sprintf("the cluster's name is %q, so the directory may have a wrong address", status.Cluster))
+	}
+	if lacks := n.Lacks(); len(findings) == 0 && lacks != "" && !n.AwaitsHolders() {
+		return []string{lacks}
+	}
+	return findings
+}
+
+// withContext returns a command line that reaches this cluster, whichever one the user's shell has selected.
+func (s *survey) withContext(arguments ...string) string {
+	words := append([]string{"imagebuild"}, arguments...)
+	environment, _ := s.run.Access.Environment(false)
+	for _, variable := range environment {
+		if name, found := strings.CutPrefix(variable, client.ContextVariable+"="); found {
+			words = append(words, "--context", name)
+		}
+	}
+	return road.Quote(words...)
+}
+
+// quorumOf counts the voters of the leader's list, or else of the longest list that a node remembers.
+func quorumOf(v road.View) *Quorum {
+	members := v.Members()
+	q := &Quorum{Confirmed: members != nil}
+	for _, n := range v.Select(road.Node.Answers) {
+		if known := n.Status.Members; !q.Confirmed && known != nil && len(known.List) > len(members) {
+			members = known.List
+		}
+	}
+	for _, m := range members {
+		if !m.Voter {
+			continue
+		}
+		q.Voters++
+		isMember := func(n road.Node) bool { return n.Status.NodeID == m.NodeID || (m.NodeID == "" && n.Host() == m.Host) }
+		if slices.ContainsFunc(v.Select(road.Node.Serves), isMember) {
+			q.Serving++
+		}
+	}
+	if q.Voters == 0 {
+		return nil
+	}
+	q.Required = q.Voters/2 + 1
+	return q
+}
