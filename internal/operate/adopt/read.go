@@ -67,7 +67,7 @@ func ReadResult(directory string) (*Result, error) {
 	r.Config, err = node.Parse(path, r.NodeHCL, image)
 	if err != nil && bytes.Contains(r.NodeHCL, []byte(fillIn)) {
 		return nil, hints.With(fmt.Errorf("%s still contains %s", path, fillIn),
-			"answer the questions of imagebuild adopt with --set, until it exits with 0")
+			"answer the questions of imagebuild adopt with --set")
 	}
 	return r, err
 }

@@ -191,7 +191,7 @@ func (u *Unsealer) required(ctx context.Context, t *Target) (raftdata.Keys, erro
 		}
 		if u.active == nil {
 			return raftdata.Keys{}, hints.With(errors.New("the server has no data, and the context knows no active node that it could join"),
-				"unseal the other members first, and run the command again")
+				"unseal the other members first, and run the command again; if it joins servers without an agent, pass --share -")
 		}
 		var err error
 		seal, err = readSeal(ctx, u.active, messages.SealParameters{Data: true})
