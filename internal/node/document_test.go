@@ -23,9 +23,11 @@ func TestManualTables(t *testing.T) {
 		}
 	}
 	regions := docstest.Tables(t, "node-config", docstest.KeyColumns, keys)
+	isRootToken := func(name string) bool { return name == CredentialBootstrapToken }
+	ofSinks := slices.DeleteFunc(slices.Clone(BootstrapCredentialNames), isRootToken)
 	regions["credentials"] = docstest.Header("Used by", "Credentials") +
 		docstest.Row("The secrets of `snapshot` and `lock_store`", docstest.Quoted(SnapshotCredentialNames...)) +
-		docstest.Row("The tokens of `bootstrap`", docstest.Quoted(BootstrapCredentialNames...)) +
+		docstest.Row("The tokens of the sinks in `bootstrap`", docstest.Quoted(ofSinks...)) +
 		docstest.Row("All other references", docstest.Quoted(CredentialNames...))
 	regions.Check(t, "node-config", *update)
 }

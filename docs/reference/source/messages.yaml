@@ -369,9 +369,9 @@ shares:
 restore:
   - says: ["nothing was restored"]
     from: [internal/operate/restore]
-    cause: The target is unchanged.
+    cause: The reason follows in the message. The target is unchanged.
     remedy: Fix the cause, and run the command again.
-  - says: ["nothing was restored: … already is the cluster"]
+  - says: ["the target already is the cluster"]
     from: [internal/operate/restore]
     cause: An earlier run has succeeded, or this is the original cluster.
     remedy: Log in as usual.
