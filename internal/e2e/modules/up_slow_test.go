@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/fstest"
@@ -29,6 +30,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/terraform"
 	"github.com/strongroom/strongroom/internal/testkit/tooltest"
+	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
 // TestMain stands in for Packer under that name, because moto starts no image.
@@ -64,30 +66,32 @@ func bakeForMoto(version string) {
 
 // computer runs imagebuild in a home directory of its own.
 type computer struct {
-	*account
+	t         *testing.T
+	env       []string
 	bin, home string
 }
 
 const clusterDir = "vault-prod"
 
-func newComputer(a *account) computer {
-	t := a.t
-	c := computer{a, t.TempDir(), t.TempDir()}
-	build := exec.Command("go", "build", "-trimpath", "-ldflags=-s -w", "-o", c.bin, "./cmd/imagebuild", "./cmd/hostcheck")
-	build.Dir = tooltest.Root(t)
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+func newComputer(t *testing.T, programs string, env []string) computer {
+	c := computer{t, env, programs, t.TempDir()}
 	must.NoError(t, os.Symlink(must.Get(os.Executable()), c.bin+"/packer"))
 	must.NoError(t, os.Symlink(tooltest.Path(t, "terraform"), c.bin+"/terraform"))
 	c.expect(0, `mkdir .ssh; ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519`)
 	return c
 }
 
+// init adds a lock, because Debian's archive cannot be reached.
+func (c computer) init(server, flags string) {
+	c.expect(0, "imagebuild init vault-prod --platform aws --name vault.example.net --holder alice=.ssh/id_ed25519.pub --region "+
+		moto.Region+" --clients 10.0.0.0/8 --operators 10.8.0.0/24 --server-binary "+road.Quote(server)+" "+flags)
+	must.NoError(c.t, os.WriteFile(filepath.Join(c.home, clusterDir, bake.LockFile), baketest.Lock("vault/cloud").Bytes(), 0o644))
+}
+
 // clone returns a computer that has only the person's key, and what version control takes from the directory.
 func (c computer) clone() computer {
-	other := computer{c.account, c.bin, c.t.TempDir()}
+	other := c
+	other.home = c.t.TempDir()
 	c.expect(0, "cd vault-prod; git init -q; git add -A; git -c user.name=a -c user.email=a@example.net commit -qm cluster")
 	other.expect(0, road.Quote("cp", "-a", c.home+"/.ssh", ".")+"; "+road.Quote("git", "clone", "-q", c.home+"/"+clusterDir))
 	return other
@@ -96,7 +100,7 @@ func (c computer) clone() computer {
 func (c computer) command(line string) *exec.Cmd {
 	command := exec.Command("sh", "-ec", line)
 	command.Dir = c.home
-	command.Env = append(c.EnvForCaller(), "HOME="+c.home, "PATH="+c.bin+":"+os.Getenv("PATH"))
+	command.Env = append(slices.Clone(c.env), "HOME="+c.home, "PATH="+c.bin+":"+os.Getenv("PATH"))
 	return command
 }
 
@@ -162,11 +166,8 @@ func TestInitAndUpInMoto(t *testing.T) {
 		return
 	}
 	const up, unreached = "imagebuild up vault-prod --yes --timeout 1s", "this computer reaches none of them"
-	first := newComputer(a)
-	first.expect(0, "imagebuild init vault-prod --platform aws --name vault.example.net --holder alice=.ssh/id_ed25519.pub --holder bob="+bob+
-		" --account 999999999999 --region "+moto.Region+" --subnet "+strings.Join(a.subnets, " --subnet ")+
-		" --network 10.1.0.0/16 --clients 10.0.0.0/8 --operators 10.8.0.0/24 --server-binary "+road.Quote(server))
-	must.NoError(t, os.WriteFile(filepath.Join(first.home, clusterDir, bake.LockFile), baketest.Lock("vault/cloud").Bytes(), 0o644))
+	first := newComputer(t, world.Build(t, "hostcheck", "imagebuild"), a.EnvForCaller())
+	first.init(server, "--holder bob="+bob+" --account 999999999999 --network 10.1.0.0/16 --subnet "+strings.Join(a.subnets, " --subnet "))
 
 	// Mistakes are reported before anything is made.
 	first.expect(1, "AWS_ACCESS_KEY_ID= "+up, "aws sso login")
