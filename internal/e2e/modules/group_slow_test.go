@@ -138,8 +138,10 @@ func (g *group) scale() {
 	next := g.unused[0]
 	g.unused = g.unused[1:]
 	next.Provide(map[string][]byte{"strongroom.node.hcl": []byte(g.config), "strongroom.tls.key": g.secret})
-	next.Start()
 	g.running = append(g.running, next)
+	// The world's own file takes the place of auto_join.
+	must.Do(os.WriteFile(world.Directory+"/hosts", []byte("127.0.0.1 localhost\n"+g.running[0].address+" member.example.net\n"), 0o644))
+	next.Start()
 }
 
 // firstIsFounding takes the place of the bootstrap's lock.

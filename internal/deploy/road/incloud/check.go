@@ -33,7 +33,7 @@ func (p *planner) check(ctx context.Context, runsScripts bool) error {
 		return p.seen.offline
 	}
 	p.run.Say("Checking the account, the network and " + RootFile + ".")
-	problems := []error{p.checkAccount(ctx), p.checkNetworks(ctx), p.terraform.validate(ctx)}
+	problems := []error{p.checkAccount(ctx), p.checkNetworks(ctx), p.terraform.validate(ctx, p.root)}
 	if runsScripts {
 		problems = append(problems, p.checkProgram())
 	}

@@ -87,12 +87,14 @@ func (t *terraform) install(ctx context.Context, flags ...string) (err error) {
 }
 
 // validate works before the store exists.
-func (t *terraform) validate(ctx context.Context) error {
+func (t *terraform) validate(ctx context.Context, root *Root) error {
 	if err := t.install(ctx, "-backend=false"); err != nil {
 		return err
 	}
-	_, err := t.ask(ctx, "validate")
-	return err
+	if _, err := t.ask(ctx, "validate"); err != nil {
+		return err
+	}
+	return t.validateArguments(ctx, root)
 }
 
 func (t *terraform) connect(ctx context.Context) error {

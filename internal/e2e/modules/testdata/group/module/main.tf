@@ -49,8 +49,7 @@ resource "terraform_data" "group" {
 
 # These replace the services of a cloud.
 locals {
-  leaders = join("\n", [for host in range(11, 19) : "leader { address = \"https://10.99.0.${host}:8200\" }"])
-  joining = replace(module.node_config.text, "/auto_join.*/", local.leaders)
+  joining = replace(module.node_config.text, "/auto_join.*\n(.*)/", "leader {\naddress = \"https://member.example.net:8200\"\n$1\n}")
   locking = replace(local.joining, "/lock_store[^}]*}/", "here = true")
   storing = replace(local.locking, "/sink \"store\"[^}]*}/", "sink \"file\" {}")
   sharing = replace(local.storing, "/sink \"secrets\"[^}]*}/", "")
