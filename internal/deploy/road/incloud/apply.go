@@ -15,7 +15,8 @@ const (
 	variablesFile = workDir + "/up.tfvars.json"
 	planFile      = workDir + "/plan"
 
-	lockHint = "if the state is locked, wait for the other run; only if that has died, run terraform force-unlock in the directory"
+	planHint = "if a guard refuses the plan, undo the change; if the state is locked, wait for the other run, and only if that " +
+		"has died, run terraform force-unlock in the directory"
 )
 
 // apply makes a plan, examines it, and applies that very plan. Terraform refuses it if another run has come between.
@@ -145,7 +146,7 @@ func (p *planner) makePlan(ctx context.Context) (savedPlan, error) {
 func (p *planner) savePlan(ctx context.Context) (savedPlan, error) {
 	var plan savedPlan
 	if err := p.terraform.do(ctx, "plan", "-var-file="+variablesFile, "-out="+planFile); err != nil {
-		return plan, hints.With(err, lockHint)
+		return plan, hints.With(err, planHint)
 	}
 	err := p.terraform.decode(ctx, &plan, "show", "-json", planFile)
 	return plan, err
