@@ -133,10 +133,11 @@ func TestImportsPointDown(t *testing.T) {
 
 // sharedNames are the names that several packages may have, because each of them is about the same thing.
 var sharedNames = map[string][]string{
-	"aws":      {"internal/cloud/aws", "internal/deploy/firstcontact/aws", "internal/deploy/launch/aws"},
-	"azure":    {"internal/cloud/azure", "internal/deploy/firstcontact/azure", "internal/deploy/launch/azure"},
-	"gcp":      {"internal/cloud/gcp", "internal/deploy/firstcontact/gcp", "internal/deploy/launch/gcp"},
+	"aws":      {"internal/cloud/aws", "internal/deploy/firstcontact/aws", "internal/deploy/launch/aws", "internal/deploy/road/incloud/aws"},
+	"azure":    {"internal/cloud/azure", "internal/deploy/firstcontact/azure", "internal/deploy/launch/azure", "internal/deploy/road/incloud/azure"},
+	"gcp":      {"internal/cloud/gcp", "internal/deploy/firstcontact/gcp", "internal/deploy/launch/gcp", "internal/deploy/road/incloud/gcp"},
 	"existing": {"hardening/existing", "internal/catalogue/existing"},
+	"modules":  {"internal/e2e/modules", "modules"},
 }
 
 func TestPackagesWithTheSameNameMeanTheSameThing(t *testing.T) {

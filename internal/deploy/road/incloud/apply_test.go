@@ -2,9 +2,7 @@ package incloud
 
 import (
 	"os"
-	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -41,24 +39,5 @@ func TestApplyRefusesWhatHasChangedSinceThePlan(t *testing.T) {
 		apply := s.plan().Prepare[0]
 		change(s)
 		expectError(t, apply.Do(t.Context()), want)
-	}
-}
-
-func TestRestoreEmptiesTheGroupAndNeverBootstraps(t *testing.T) {
-	s := newScene(t)
-	s.useTerraform()
-	must.NoError(t, s.do())
-	s.start("a1")
-	s.silence()
-	s.run.Wishes = road.Wishes{Restore: "archive", Replace: []string{"a1"}, Timeout: time.Minute}
-	must.NoError(t, s.do())
-	if got := s.read(variablesFile); s.machines() != "" || !strings.Contains(got, `"bootstrap":false,"image":"","restore":true`) {
-		t.Errorf("the machines are %q, and the variables %s", s.machines(), got)
-	}
-	s.start("a2")
-	s.run.Wishes = road.Wishes{}
-	must.NoError(t, s.do())
-	if got := s.read(variablesFile); !strings.Contains(got, `"bootstrap":false,"image":"","restore":false`) {
-		t.Errorf("after the restore, the variables are %s", got)
 	}
 }

@@ -3,6 +3,7 @@
 package incloud
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -39,6 +40,8 @@ func (s *scene) startServers() {
 	s.login = &road.Login{Client: remote.NewClient(client, remote.Options{Timeout: 10 * time.Second}), Close: func() {}}
 }
 
+func (s *scene) machines() string { return list(must.Get(s.account.Machines(s.t.Context()))) }
+
 func (s *scene) expectMembers(count int, machines string) {
 	s.t.Helper()
 	state := must.Get(quorum.Look(s.t.Context(), s.login.Client))
@@ -68,4 +71,23 @@ func TestMachinesGoOnlyWhenTheClusterCanSpareThem(t *testing.T) {
 	s.run.Wishes = road.Wishes{Replace: []string{"b2"}, Timeout: 2 * quorum.DefaultExpiry}
 	expectError(t, s.do(), "b2 is untouched")
 	s.expectMembers(2, "b2, c1, successor")
+}
+
+func TestRestoreEmptiesTheGroupAndNeverBootstraps(t *testing.T) {
+	s := newScene(t)
+	s.useTerraform()
+	must.NoError(t, s.do())
+	s.start("a1")
+	s.silence()
+	s.run.Wishes = road.Wishes{Restore: "archive", Replace: []string{"a1"}, Timeout: time.Minute}
+	must.NoError(t, s.do())
+	if got := s.read(variablesFile); s.machines() != "" || !strings.Contains(got, `"bootstrap":false,"image":"","restore":true`) {
+		t.Errorf("the machines are %q, and the variables %s", s.machines(), got)
+	}
+	s.start("a2")
+	s.run.Wishes = road.Wishes{}
+	must.NoError(t, s.do())
+	if got := s.read(variablesFile); !strings.Contains(got, `"bootstrap":false,"image":"","restore":false`) {
+		t.Errorf("after the restore, the variables are %s", got)
+	}
 }

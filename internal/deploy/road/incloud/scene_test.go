@@ -147,8 +147,6 @@ func (s *scene) edit(old, new string) {
 
 func (s *scene) plan() road.Work { return must.Get(s.open().Plan(s.t.Context(), s.run, s.view)) }
 
-func (s *scene) machines() string { return list(must.Get(s.account.Machines(s.t.Context()))) }
-
 func (s *scene) useTerraform() {
 	s.t.Setenv("PATH", filepath.Dir(tooltest.Path(s.t, "terraform"))+":"+os.Getenv("PATH"))
 	s.account.hidesAddresses = true
