@@ -12,7 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/access"
+	"github.com/strongroom/strongroom/internal/deploy/road/admission"
 	"github.com/strongroom/strongroom/internal/deploy/road/bake"
 )
 
@@ -26,7 +26,7 @@ func newLoginCommand() *cobra.Command {
 They use the address of a node, so the cluster's name need not resolve yet. If PATH lacks the server's program, and this
 computer has the verified one, they add it.
 
-An admin also gets a token, and $` + access.BreakGlassVariable + ` for "rekey start --login". Anybody else gets no token, and
+An admin also gets a token, and $` + admission.BreakGlassVariable + ` for "rekey start --login". Anybody else gets no token, and
 nobody does while the cluster is sealed. The commands remove the variables of an earlier login, even if this one fails.`,
 		Example: `  eval "$(imagebuild login prod)"; vault status`,
 		Args:    oneDirectory,
@@ -42,7 +42,7 @@ nobody does while the cluster is sealed. The commands remove the variables of an
 
 // login may return variables with an error.
 func (f *roadFlags) login(c *cobra.Command, dir road.Directory) ([]string, error) {
-	r, person, err := f.enter(c, dir, access.Visit(dir, platforms()))
+	r, person, err := f.enter(c, dir, admission.Visit(dir, platforms()))
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func (f *roadFlags) login(c *cobra.Command, dir road.Directory) ([]string, error
 func printEnvironment(w io.Writer, format string, variables []string) error {
 	var script strings.Builder
 	unset := []string{}
-	for _, name := range access.Superseded() {
+	for _, name := range admission.Superseded() {
 		if _, isSet := os.LookupEnv(name); isSet {
 			unset = append(unset, name)
 			fmt.Fprintf(&script, "unset %s\n", name)

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/access"
+	"github.com/strongroom/strongroom/internal/deploy/road/admission"
 	"github.com/strongroom/strongroom/internal/deploy/road/incloud/aws"
 	"github.com/strongroom/strongroom/internal/deploy/road/incloud/azure"
 	"github.com/strongroom/strongroom/internal/deploy/road/incloud/gcp"
@@ -58,7 +58,7 @@ func (f *roadFlags) open(c *cobra.Command, dir string) (*road.Run, error) {
 	return r, err
 }
 
-func (f *roadFlags) enter(c *cobra.Command, dir road.Directory, site road.Site) (*road.Run, *access.Access, error) {
+func (f *roadFlags) enter(c *cobra.Command, dir road.Directory, site road.Site) (*road.Run, *admission.Access, error) {
 	if c.Flags().Changed("identity") && f.identity == "" {
 		return nil, nil, &usageError{c.CommandPath(), errors.New("--identity is empty")}
 	}
@@ -68,7 +68,7 @@ func (f *roadFlags) enter(c *cobra.Command, dir road.Directory, site road.Site) 
 	}
 	output := &sharedWriter{w: c.ErrOrStderr()}
 	say := sayTo(output)
-	person, err := access.Open(dir, holder.NewIdentity(f.identity, terminalUI(c.Context(), say)))
+	person, err := admission.Open(dir, holder.NewIdentity(f.identity, terminalUI(c.Context(), say)))
 	if err != nil {
 		return nil, nil, err
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/access"
+	"github.com/strongroom/strongroom/internal/deploy/road/admission"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 )
@@ -66,7 +66,7 @@ func (f *unsealFlags) runInDirectory(c *cobra.Command) error {
 
 func (f *unsealFlags) enterDirectory(c *cobra.Command) (*road.Run, error) {
 	person := roadFlags{f.identity, f.file}
-	r, opened, err := person.enter(c, f.dir, access.Visit(f.dir, platforms()))
+	r, opened, err := person.enter(c, f.dir, admission.Visit(f.dir, platforms()))
 	if err != nil {
 		return nil, err
 	}

@@ -31,7 +31,7 @@ func layer(t *testing.T, name string) int {
 	switch top {
 	case "cmd", "tools":
 		return -1
-	case "modules":
+	case "modules", "docs": // init writes the modules and the alerting rules into a directory.
 		return slices.Index(layers, "deploy")
 	case "hardening", "systemd":
 		return slices.Index(layers, "catalogue")

@@ -6,7 +6,7 @@
 //
 //	scaffold   writes a new directory
 //	keys       makes the directory's keys, and keeps them encrypted to its people
-//	access     gives one of those people a context and logins
+//	admission  gives one of those people a context and logins
 //	bake       writes the Packer template, and keeps the image in step with it
 //	backups    takes, fetches, rehearses and restores backups
 //	converge   compares the directory with the cluster, and does what is missing

@@ -22,7 +22,7 @@ import (
 	checks "github.com/strongroom/strongroom/internal/deploy/firstcontact/account"
 	"github.com/strongroom/strongroom/internal/deploy/launch"
 	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/access"
+	"github.com/strongroom/strongroom/internal/deploy/road/admission"
 	"github.com/strongroom/strongroom/internal/deploy/road/backups"
 	"github.com/strongroom/strongroom/internal/deploy/road/converge"
 	"github.com/strongroom/strongroom/internal/deploy/road/incloud"
@@ -161,7 +161,7 @@ func (g *group) up(c computer, wishes road.Wishes) []string {
 	}
 	wishes.Timeout = world.Patience
 	r := &road.Run{
-		Dir: g.dir, Site: must.Get(cloud.Open(g.dir)), Access: must.Get(access.Open(g.dir, holder.NewIdentity("", nil))),
+		Dir: g.dir, Site: must.Get(cloud.Open(g.dir)), Access: must.Get(admission.Open(g.dir, holder.NewIdentity("", nil))),
 		Wishes: wishes, Program: c.bin + "/imagebuild", Say: func(text string) { t.Log(text) }, Output: t.Output(),
 	}
 	var plans []string

@@ -1,7 +1,7 @@
-// Package access gives one person of a cluster's directory a context, logins and, for an admin, the private keys.
+// Package admission gives one person of a cluster's directory a context, logins and, for an admin, the private keys.
 //
 // The person's own certificates lie beside their context file, and never in the directory.
-package access
+package admission
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package access
+package admission
 
 import (
 	"crypto/tls"
