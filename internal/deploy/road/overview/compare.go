@@ -13,14 +13,13 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 )
 
-// compare uses only the files and what the nodes have said. What surrounds the machines is left to up, because that takes
-// the platform's credentials.
+// compare leaves the state of what surrounds the machines to up, because that takes the platform's credentials.
 func (s *survey) compare(ctx context.Context) {
 	steps, wrongKeys := keys.Plan(s.run)
 	for _, step := range steps {
 		s.differs("%s", step.Title)
 	}
-	err := errors.Join(wrongKeys, s.compareImage(), s.compareConfig(ctx))
+	err := errors.Join(wrongKeys, s.compareImage(), s.compareConfig(ctx), s.compareApplied(ctx))
 	s.compareMembers()
 	s.Directory.Complete = err == nil && len(s.view.Nodes) > 0 && !slices.ContainsFunc(s.view.Nodes, isSilent)
 	switch {
@@ -79,4 +78,22 @@ func (s *survey) compareMembers() {
 	if members := s.view.Members(); members != nil && len(members) != size {
 		s.differs("The number of members is %d instead of %d.", len(members), size)
 	}
+}
+
+// Applier is a site whose files take effect through another tool, so that the nodes do not show an edit.
+type Applier interface {
+	// Unapplied describes such an edit in a sentence, or returns "".
+	Unapplied(context.Context, *road.Run) (string, error)
+}
+
+func (s *survey) compareApplied(ctx context.Context) error {
+	site, applies := s.run.Site.(Applier)
+	if !applies {
+		return nil
+	}
+	edit, err := site.Unapplied(ctx, s.run)
+	if edit != "" {
+		s.differs("%s", edit)
+	}
+	return err
 }

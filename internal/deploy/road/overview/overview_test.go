@@ -28,7 +28,12 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-type site struct{ road.Site }
+type site struct {
+	road.Site
+	unapplied string
+}
+
+func (s site) Unapplied(context.Context, *road.Run) (string, error) { return s.unapplied, nil }
 
 func (site) Cluster() road.Cluster {
 	return road.Cluster{Name: "prod", Hostname: "vault.example.net", Size: 3}
@@ -59,6 +64,7 @@ type cluster struct {
 	t     *testing.T
 	dir   road.Directory
 	image road.Image
+	site  site
 }
 
 func healthyCluster(t *testing.T) *cluster {
@@ -162,6 +168,7 @@ var situations = []struct {
 	}, Serving, 1, []string{"does not run on b", "in effect on c", "4 instead of 3", "3 of 3 voters"}},
 	{"exchanged machine", func(c *cluster) { c.Location.Nodes = c.Location.Nodes[1:] }, Serving, 1, []string{"does not describe a"}},
 	{"another cluster", func(c *cluster) { c.Nodes[1].Status.Cluster = "test" }, Serving, 1, []string{`On b, the cluster's name is "test"`}},
+	{"edited root", func(c *cluster) { c.site.unapplied = "Not applied." }, Serving, 1, []string{"Directory Not applied."}},
 	{"stale copy", func(c *cluster) { c.Nodes[1].Status.Image.Version = "2-0123456789abcdef" }, Serving, 1, []string{"older than the cluster"}},
 	{"broken template", func(c *cluster) { c.write(bake.TemplateFile, []byte("{")) }, Serving, 1, []string{"image.pkr.hcl:1", "3 of 3"}},
 	{"vulnerable", func(c *cluster) { c.addFeed(c.image.Version, "3.5.1-1") }, Serving, 1, []string{"1 known", "1 with a fix", "--update"}},
@@ -175,7 +182,7 @@ func TestEachSituationGetsItsStateAndTasks(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			c := healthyCluster(t)
 			test.change(c)
-			run := &road.Run{Dir: c.dir, Site: site{}, Access: reader{}}
+			run := &road.Run{Dir: c.dir, Site: c.site, Access: reader{}}
 			r := summarize(t.Context(), run, c.View, scan.Options{Now: time.Now(), MaxAge: scan.DefaultMaxAge})
 			shown := fmt.Sprint(r.Headline(), r.Summary(), r.Tasks)
 			if r.State != test.state || len(r.Tasks) != test.tasks {
