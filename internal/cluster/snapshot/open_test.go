@@ -23,7 +23,7 @@ func TestOpenSink(t *testing.T) {
 		want func(Sink) bool
 	}{
 		"a directory": {node.SnapshotSink{Type: "file", Options: map[string]string{"directory": "/x"}},
-			func(s Sink) bool { return s == File{Directory: "/x"} }},
+			func(s Sink) bool { return s.(nodeDirectory).File == File{Directory: "/x"} }},
 		"S3": {node.SnapshotSink{Type: "s3", Options: map[string]string{"bucket": "b", "region": "eu-central-1"}}, func(s Sink) bool {
 			o := s.(*aws.Bucket).Client.Options()
 			return s.Name() == "s3:b/" && o.Region == "eu-central-1" && o.BaseEndpoint == nil && !o.UsePathStyle
