@@ -126,7 +126,7 @@ check: lint ## lint and the unit tests: what to run before every commit
 
 .PHONY: lint
 lint: ## format, vet, staticcheck, and the types of imagebuild on macOS and Windows
-	@unformatted=$$(gofmt -l cmd hardening internal systemd tools); \
+	@unformatted=$$(gofmt -l cmd docs hardening internal modules systemd tools); \
 		if [[ -n $$unformatted ]]; then echo "not formatted (gofmt -w): $$unformatted" >&2; exit 1; fi
 	$(GO) vet ./...
 	$(GO) vet -tags bake,boot,slow ./...

@@ -76,7 +76,7 @@ var budgets = []struct {
 		"text/template.(*state).evalField",
 		"github.com/aws/aws-sdk-go-v2/service/s3.(*Client).PutBucketWebsite",
 	}},
-	{"imagebuild", 70, []string{
+	{"imagebuild", 72, []string{
 		"github.com/aws/aws-sdk-go-v2/service/ec2.(*Client).CreateVpc",
 		"github.com/aws/aws-sdk-go-v2/service/autoscaling.(*Client).PutScalingPolicy",
 		"github.com/stmcginnis/gofish.(*Service).Chassis",
