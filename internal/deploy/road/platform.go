@@ -72,7 +72,9 @@ type Work struct {
 	// ConfigMayChange means that Prepare may change what [Site.NodeConfig] returns.
 	ConfigMayChange bool
 	// Blocked says why the directory cannot be applied. up still revives and unseals what it can, and then fails with it.
-	Blocked  error
+	Blocked error
+	// Repair are the steps of Add that run despite Blocked, so that two lost machines can be replaced one after the other.
+	Repair   []Step
 	Warnings []string
 }
 

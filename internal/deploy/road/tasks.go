@@ -24,8 +24,13 @@ func (n Node) Lacks() string {
 		return "the bootstrap has not finished; imagebuild node logs --node " + n.Host() + " hostcheck-bootstrap shows it"
 	}
 	expected := readiness.Expectation{Address: n.Host(), Cluster: n.Status.Cluster, NeedsSignature: true, LogsIn: true,
-		MayBeSpare: strings.Contains(n.Status.Server.Version, "+ent")}
+		MayBeSpare: n.MayBeSpare()}
 	return expected.Lacks(n.Status)
+}
+
+// MayBeSpare reports whether the node runs Vault Enterprise, which keeps spares without a vote.
+func (n Node) MayBeSpare() bool {
+	return n.Answers() && strings.Contains(n.Status.Server.Version, "+ent")
 }
 
 // Bootstraps reports whether the node has initialised its cluster, and is still setting it up.

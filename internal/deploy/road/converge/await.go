@@ -16,11 +16,7 @@ import (
 
 // awaitStep waits for all that happens without further people. skipsSilent says when it gives up on silent nodes.
 func (u *up) awaitStep(skipsSilent func(road.View) bool) road.Step {
-	title := "Wait until the nodes are verified members, and fetch your key share if they have one."
-	if u.Site.Cluster().NeedsHolders {
-		title = "Wait until the nodes are verified members, and give your key share to each sealed server."
-	}
-	return road.Step{Title: title, Do: func(ctx context.Context) error {
+	return road.Step{Title: u.awaitTitle(), Do: func(ctx context.Context) error {
 		v, err := u.await(ctx, func(v road.View) []string { return u.unsettled(v, skipsSilent(v)) })
 		if err != nil {
 			return err
@@ -30,6 +26,24 @@ func (u *up) awaitStep(skipsSilent func(road.View) bool) road.Step {
 		}
 		return u.openLedger(ctx, v)
 	}}
+}
+
+// awaitAllStep precedes a removal. Otherwise the members would leave while their successors are sealed, and have no data.
+func (u *up) awaitAllStep() road.Step {
+	return road.Step{Title: u.awaitTitle(), Do: func(ctx context.Context) error {
+		v, err := u.await(ctx, func(v road.View) []string { return u.unsettled(v, false) })
+		if err != nil {
+			return err
+		}
+		return u.checkUnsealed(v)
+	}}
+}
+
+func (u *up) awaitTitle() string {
+	if u.Site.Cluster().NeedsHolders {
+		return "Wait until the nodes are verified members, and give your key share to each sealed server."
+	}
+	return "Wait until the nodes are verified members, and fetch your key share if they have one."
 }
 
 // unsettled says what the nodes lack, unless that is only the shares of other holders.
@@ -42,18 +56,30 @@ func (u *up) unsettled(v road.View, skipsSilent bool) []string {
 	for _, n := range v.Nodes {
 		waitsForOthers := n.Is(operator.ServerLeaderless) || n.Is(operator.ServerUninitialized)
 		switch {
-		case !isDescribed(v, n), n.Lacks() == "":
+		case !isDescribed(v, n), lacks(v, n) == "":
 		case n.AwaitsHolders() && !u.attendant.owesShare(n):
 		case lacksQuorum && waitsForOthers:
 		case skipsSilent && !n.Answers():
 		default:
-			reasons = append(reasons, n.Name+": "+n.Lacks())
+			reasons = append(reasons, n.Name+": "+lacks(v, n))
 		}
 	}
 	if len(reasons) == 0 && !v.Serves() && !lacksQuorum {
 		reasons = append(reasons, "no node serves")
 	}
 	return reasons
+}
+
+// lacks also asks the cluster's list, because a node that cannot read the list yet takes itself for a voter.
+func lacks(v road.View, n road.Node) string {
+	if own := n.Lacks(); own != "" || v.Members() == nil {
+		return own
+	}
+	counts := func(m operator.Member) bool { return m.NodeID == n.Status.NodeID && (m.Voter || n.MayBeSpare()) }
+	if !slices.ContainsFunc(v.Members(), counts) {
+		return "the cluster does not list the node as a voter yet"
+	}
+	return ""
 }
 
 // awaitService waits until a node serves, also for its key holders.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -118,10 +119,15 @@ func (u *up) lookAtRestore(ctx context.Context, v road.View) ([]road.Step, error
 		return nil, nil
 	}
 	steps, err := backups.Restore(ctx, u.Run, v)
-	if err == nil && len(steps) == 0 {
-		u.Say("The archive's cluster serves, so nothing is restored, and no machine is erased.")
-		u.Wishes.Restore = ""
-		u.Wishes.Replace = nil
+	if err != nil || len(steps) > 0 {
+		return steps, err
 	}
-	return steps, err
+	u.Say("The archive's cluster serves, so nothing is restored, and no machine is erased.")
+	u.Wishes.Restore = ""
+	u.Wishes.Replace = nil
+	if u.DryRun {
+		return nil, nil
+	}
+	// The file is left if another copy of the directory has finished the restore.
+	return nil, os.RemoveAll(u.Dir.Path(backups.ProgressFile))
 }

@@ -55,6 +55,15 @@ func TestCopyThatHasMissedAnUpdateIsRefused(t *testing.T) {
 	})
 }
 
+func TestOutdatedCopyIsRefusedIfTheClusterAppearsAfterThePlan(t *testing.T) {
+	withTwoCopies(t, func(t *testing.T, c *quorumtest.Cluster, alice, bob *up) {
+		must.NoError(t, alice.apply(t, c, "fixed packages"))
+		bob.open(t, c)
+		defer bob.closeLedger()
+		requireError(t, bob.noteRevision(t.Context(), must.Get(digestOf(bob.Dir))), "is outdated")
+	})
+}
+
 func TestCopyWithTheSameEditContinuesWithoutTheRecord(t *testing.T) {
 	withTwoCopies(t, func(t *testing.T, c *quorumtest.Cluster, alice, bob *up) {
 		alice.write(t, "rack.hcl", "second\nversion\n")

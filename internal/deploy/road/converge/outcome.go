@@ -3,6 +3,7 @@ package converge
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/backups"
@@ -32,6 +33,27 @@ func (u *up) outcome(ctx context.Context, pending *road.Pending) (Outcome, error
 
 // waitForHolders is the error of a run that cannot go on while servers are sealed.
 func (u *up) waitForHolders(v road.View) error {
-	again := road.Task{Text: "Then run this command again, to do the rest.", Commands: []string{u.Dir.Command("up")}}
+	again := road.Task{Text: "Then run this command again, to do the rest.", Commands: []string{u.commandForTheRest()}}
 	return &road.Pending{Tasks: append(u.holderTasks(v), again)}
+}
+
+// checkUnsealed ends the run if a node of the directory waits for other holders.
+func (u *up) checkUnsealed(v road.View) error {
+	isSealed := func(n road.Node) bool { return isDescribed(v, n) && n.AwaitsHolders() }
+	if slices.ContainsFunc(v.Nodes, isSealed) {
+		return u.waitForHolders(v)
+	}
+	return nil
+}
+
+// commandForTheRest repeats the wishes that are still open.
+func (u *up) commandForTheRest() string {
+	var flags []string
+	if u.Wishes.Update {
+		flags = append(flags, "--update")
+	}
+	if len(u.Wishes.Replace) > 0 && !u.mayHaveReplaced {
+		flags = append(flags, "--replace-machine", strings.Join(u.Wishes.Replace, ","))
+	}
+	return u.Dir.Command("up", flags...)
 }

@@ -86,7 +86,8 @@ func newPlan(f facts) *plan {
 	return &plan{digest: f.digest, warnings: slices.Clone(f.work.Warnings)}
 }
 
-// planRevival only brings back the nodes that exist, so it is safe whatever the directory says.
+// planRevival brings back the nodes that exist, and keeps their backups up, which is safe whatever the directory says.
+// Beyond that it only replaces a machine that the command line names.
 func (u *up) planRevival(f facts, blocked error) *plan {
 	p := newPlan(f)
 	p.blocked = blocked
@@ -94,10 +95,18 @@ func (u *up) planRevival(f facts, blocked error) *plan {
 	if len(f.signatures) > 0 && f.stale == nil {
 		p.add(tending, u.signStep(f.signatures))
 	}
+	if len(f.work.Repair) > 0 && isEstablished(f.view) && f.stale == nil {
+		p.fulfilsWishes = true
+		p.add(applying, f.work.Repair...)
+		p.prependBake(f)
+	}
 	if blocked == nil || len(p.steps) > 0 || u.attendant.hasWork(f.view) {
 		someAreLost := blocked != nil || len(u.Wishes.Replace) > 0
 		// Once the cluster serves, the next plan deals with the machines that are still missing.
 		p.add(waiting, u.awaitStep(func(v road.View) bool { return someAreLost || v.Serves() }))
+	}
+	if isEstablished(f.view) && f.stale == nil {
+		p.add(tending, f.backups...)
 	}
 	if f.isDown() {
 		p.warnings = append(p.warnings, "No node serves. If the directory has changes, up asks again when the cluster is back.")
@@ -147,7 +156,12 @@ func (u *up) planChange(f facts) *plan {
 
 	// A node that fails must not hold up the rollout that repairs it.
 	endsHere := len(rollout) == 0 && len(f.work.Remove) == 0
-	if grows || !established || (endsHere && u.needsAttention(f)) {
+	shrinksInPlace := established && len(f.work.Remove) > 0 && f.work.Rollout == nil
+	isIncomplete := grows || u.needsAttention(f) || u.checkUnsealed(f.view) != nil
+	switch {
+	case shrinksInPlace && isIncomplete:
+		p.add(waiting, u.awaitAllStep())
+	case grows, !established, endsHere && u.needsAttention(f):
 		p.add(waiting, u.awaitStep(func(road.View) bool { return false }))
 	}
 	if !established {

@@ -46,8 +46,15 @@ var events = map[string]func(*up, *facts){
 	"failing":    func(_ *up, f *facts) { f.view.Nodes[1].Status.Verdict.Verdict = "fail" },
 	"stale":      func(_ *up, f *facts) { f.stale = errors.New("outdated") },
 	"blocked":    func(_ *up, f *facts) { f.work.Blocked = errors.New("no BMC") },
-	"restore":    func(_ *up, f *facts) { f.restore = named("Restore") },
-	"cloud":      func(_ *up, f *facts) { f.work.Rollout = func(context.Context) ([]string, error) { return nil, nil } },
+	"repair":     func(_ *up, f *facts) { f.work.Repair = []road.Step{{Title: "Erase", NeedsImage: true}} },
+	"overdue":    func(_ *up, f *facts) { f.backups = named("Copy") },
+	"joining":    func(_ *up, f *facts) { f.view.Nodes[2].Status.Server.Role = "non-voter" },
+	"unlisted": func(_ *up, f *facts) {
+		f.view.Nodes[0].Status.Members = &operator.Members{Current: true,
+			List: []operator.Member{{NodeID: "a", Voter: true}, {NodeID: "b", Voter: true}, {NodeID: "c"}}}
+	},
+	"restore": func(_ *up, f *facts) { f.restore = named("Restore") },
+	"cloud":   func(_ *up, f *facts) { f.work.Rollout = func(context.Context) ([]string, error) { return nil, nil } },
 }
 
 func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
@@ -72,6 +79,14 @@ func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
 		"stale image":         "blocked",
 		"stale shrink":        "blocked",
 		"sealed stale config": "Wait blocked",
+
+		"unlisted":             "Wait",
+		"blocked overdue":      "Copy blocked",
+		"blocked repair":       "Bake Erase Wait blocked",
+		"blocked repair stale": "blocked",
+		"blocked repair off":   "Switch Wait blocked",
+		"joining shrink":       "Wait Take Remove",
+		"sealed shrink":        "Wait Take Remove",
 
 		"adopted unrecorded one-sealed grow": "Bake Install Wait Sign",
 		"adopted one-sealed grow":            "Wait",
@@ -126,6 +141,19 @@ func TestWaitEndsWhenOnlyOtherHoldersAreMissing(t *testing.T) {
 		if reasons := u.unsettled(v, c.isLost); c.waits != (len(reasons) > 0) {
 			t.Errorf("%+v: the reasons to wait are %q", c, reasons)
 		}
+	}
+}
+
+func TestNoMachineIsRemovedWhileItsSuccessorIsSealed(t *testing.T) {
+	u := newUp(t, "alice")
+	u.Wishes = road.Wishes{Update: true}
+	must.NoError(t, u.checkUnsealed(viewOf("active", "standby", "standby")))
+	pending, waits := errors.AsType[*road.Pending](u.checkUnsealed(viewOf("active", "standby", "sealed")))
+	if !waits {
+		t.Fatal("the run does not wait for the holders")
+	}
+	if again := pending.Tasks[len(pending.Tasks)-1].Commands[0]; !strings.HasSuffix(again, " --update") {
+		t.Errorf("the command to continue is %s", again)
 	}
 }
 

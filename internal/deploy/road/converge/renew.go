@@ -1,7 +1,6 @@
 package converge
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -30,14 +29,7 @@ func isDescribed(v road.View, n road.Node) bool {
 
 func (u *up) withOtherImage(v road.View) []road.Node {
 	return v.Select(func(n road.Node) bool {
-		if !n.Answers() || !u.stays(v, n) {
-			return false
-		}
-		running := n.Status.Image.RootHash
-		if n.Status.Slots != nil {
-			running = cmp.Or(n.Status.Slots.Running, running)
-		}
-		return running != "" && running != u.Image.RootHash
+		return u.stays(v, n) && n.RootHash() != "" && n.RootHash() != u.Image.RootHash
 	})
 }
 

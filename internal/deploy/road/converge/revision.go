@@ -93,6 +93,10 @@ func (u *up) noteRevision(ctx context.Context, planned string) error {
 	if err != nil {
 		return err
 	}
+	// The cluster may have been silent when the plan was made.
+	if err := u.checkFresh(record, planned); err != nil {
+		return err
+	}
 	person, _ := u.Access.Person()
 	advance := func(e *entry) {
 		if slices.Contains(e.Digests, digest) {

@@ -41,6 +41,8 @@ type up struct {
 	attendant *attendant
 	ledger    *ledger  // nil until the cluster serves, and for people who cannot log in
 	done      []string // the titles of the steps
+	// mayHaveReplaced means that the same command line could erase a machine for a second time.
+	mayHaveReplaced bool
 	// abort ends the run, when another one has taken the cluster's lock.
 	abort context.CancelCauseFunc
 }
@@ -140,6 +142,9 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 			return err
 		}
 	}
+	if p.fulfilsWishes && len(u.Wishes.Replace) > 0 && u.Wishes.Restore == "" {
+		u.mayHaveReplaced = true
+	}
 	stop := u.attendant.stay(ctx)
 	defer stop()
 	for i, s := range p.steps {
@@ -170,8 +175,12 @@ func (u *up) explain(ctx context.Context, number int, err error) error {
 	if cause := context.Cause(ctx); errors.Is(cause, errTakenOver) {
 		return cause
 	}
-	if ctx.Err() != nil {
-		return hints.With(fmt.Errorf("interrupted in step %d", number), "run the command again to continue")
+	again := "run the command again to continue"
+	if u.mayHaveReplaced {
+		again += ", but without --replace-machine if that machine has been installed anew"
 	}
-	return hints.With(fmt.Errorf("step %d has failed: %w", number, err), "when you have fixed the cause, run the command again to continue")
+	if ctx.Err() != nil {
+		return hints.With(fmt.Errorf("interrupted in step %d", number), again)
+	}
+	return hints.With(fmt.Errorf("step %d has failed: %w", number, err), "when you have fixed the cause, "+again)
 }

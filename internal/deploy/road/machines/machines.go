@@ -63,6 +63,15 @@ func checkFilledIn(path string, content []byte) error {
 		fmt.Sprintf("replace %s in these lines: %s", Placeholder, strings.Join(lines, ", ")))
 }
 
+// CheckUnedited returns an error if the file is no longer the one that was opened, which a run would take for applied.
+func (s *Site) CheckUnedited() error {
+	now, err := text.ReadFileUpTo(s.Written.Path, inventory.MaxSize)
+	if err == nil && !bytes.Equal(now, s.Content) {
+		return hints.With(fmt.Errorf("%s has changed since this command began", s.Written.Path), "run imagebuild up again to apply that change")
+	}
+	return err
+}
+
 // Parse reads and checks the content of an inventory. adjust may be nil.
 func (s *Site) Parse(path string, content []byte, adjust func([]byte) []byte) (*inventory.Inventory, error) {
 	inv, err := inventory.Parse(path, content)
@@ -129,9 +138,6 @@ func (s *Site) NodeConfig(_ context.Context, r *road.Run, n road.Node) ([]byte, 
 	}
 	return inv.Machines[i].NodeHCL, nil
 }
-
-// Describes reports whether the inventory has a machine with a node's address.
-func (s *Site) Describes(n road.Node) bool { return s.indexOf(n) >= 0 }
 
 func (s *Site) indexOf(n road.Node) int {
 	return slices.IndexFunc(s.Written.Machines, func(m inventory.Machine) bool { return m.Address == n.Host() })

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/backups"
 	"github.com/strongroom/strongroom/internal/deploy/road/bake"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
@@ -170,4 +171,64 @@ func TestRestoreIsBlockedWhileAnOldMachineKeepsItsDisk(t *testing.T) {
 	if work.Blocked != nil || len(work.Add) != 3 || !strings.Contains(work.Add[2].Title, "disks of prod-1,") {
 		t.Errorf("with --replace-machine: %+v", work)
 	}
+}
+
+func TestRestoreErasesTheFirstMachineUnlessItHasInstalledIt(t *testing.T) {
+	r, v := installedRack(t)
+	r.Wishes = road.Wishes{Restore: "archive", Replace: []string{"prod-1", "prod-2", "prod-3"}}
+	r.Access = reader{} // No BMC is asked.
+	s := open(r.Dir)
+	requireErasure := func(situation string, want bool) {
+		t.Helper()
+		title := must.Get(s.Plan(t.Context(), r, v)).Add[0].Title
+		if strings.Contains(title, "DISK of prod-1") != want {
+			t.Errorf("%s: the first step is: %s", situation, title)
+		}
+	}
+	first := v.Nodes[0].Status
+	first.Server.State = operator.ServerDown
+	requireErasure("its disk is broken", true)
+
+	first.Server.State = operator.ServerUninitialized
+	requireErasure("it was reset, and hides its server", true)
+
+	first.ConfigDigest = node.Digest(must.Get(s.ForNewMachines(r)).Machines[0].NodeHCL)
+	requireErasure("it waits for the archive", false)
+
+	write(t, r.Dir, backups.ProgressFile, nil)
+	v.Nodes[0].Status = nil
+	requireErasure("it has got the archive, and is silent", false)
+}
+
+type reader struct{ road.Access }
+
+func (reader) Person() (string, operator.Role) { return "ci", operator.Reader }
+
+func TestReaderIsNotToldThatASilentNodeHasAnEmptyDisk(t *testing.T) {
+	r, v := installedRack(t)
+	r.Access = reader{}
+	v.Nodes[1].Status = nil
+	if title := must.Get(open(r.Dir).Plan(t.Context(), r, v)).Add[0].Title; strings.Contains(title, "empty") {
+		t.Errorf("the step is: %s", title)
+	}
+}
+
+func TestExchangedMachinesAreNoticedAndReplacedInTurn(t *testing.T) {
+	r, v := installedRack(t)
+	v.Nodes[1].Status.MACs = []string{"02:00:00:00:00:12"}
+	v.Nodes[2].Status.MACs = []string{"02:00:00:00:00:13"}
+	r.Wishes.Replace = []string{"prod-2"}
+	work := must.Get(open(r.Dir).Plan(t.Context(), r, v))
+	requireError(t, work.Blocked, "--replace-machine prod-3")
+	if len(work.Repair) != 1 {
+		t.Errorf("prod-2 is not replaced: %+v", work)
+	}
+}
+
+func TestInventoryThatIsEditedDuringARunIsNotTakenForApplied(t *testing.T) {
+	r, v := installedRack(t)
+	s := open(r.Dir)
+	write(t, r.Dir, inventoryFile, []byte(strings.Replace(string(s.Content), `"6h"`, `"1h"`, 1)))
+	_, err := s.Plan(t.Context(), r, v)
+	requireError(t, err, "has changed")
 }

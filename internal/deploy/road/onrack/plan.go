@@ -37,6 +37,9 @@ type planner struct {
 
 // Plan implements [road.Site]. It asks only the BMCs of machines whose nodes do not answer.
 func (s site) Plan(ctx context.Context, r *road.Run, v road.View) (road.Work, error) {
+	if err := s.CheckUnedited(); err != nil {
+		return road.Work{}, err
+	}
 	if _, err := s.Written.Select(r.Wishes.Replace...); err != nil {
 		return road.Work{}, err
 	}
@@ -48,10 +51,11 @@ func (s site) Plan(ctx context.Context, r *road.Run, v road.View) (road.Work, er
 		err := p.planRestore(ctx)
 		return p.work, err
 	}
+	p.planReplacements() // It comes first, because the wait for another silent node may not end.
 	if err := p.planMissing(ctx, p.missing()); err != nil {
 		return road.Work{}, err
 	}
-	p.planReplacements()
+	p.checkHardware()
 	p.planRemovals()
 	return p.work, nil
 }
@@ -80,7 +84,7 @@ func (p *planner) planMissing(ctx context.Context, names []string) error {
 		return nil
 	}
 	if _, role := p.run.Access.Person(); role != operator.Admin { // Only an admin can ask the BMCs.
-		p.work.Add = append(p.work.Add, p.installStep(names))
+		p.work.Add = append(p.work.Add, p.upStep("Start the nodes of %s, which do not answer.", names, false))
 		return nil
 	}
 	hardware, err := p.rack(false)
@@ -95,13 +99,16 @@ func (p *planner) planMissing(ctx context.Context, names []string) error {
 	for _, s := range steps {
 		switch s.Action {
 		case rack.Blocked:
-			p.block(fmt.Errorf("%s: %s", s.Name, p.inOwnTerms(s.Detail)))
+			p.block(hints.With(fmt.Errorf("%s: %s", s.Name, p.inOwnTerms(s.Detail)), p.adviceIfDead(s.Name)))
 		case rack.PowerOn:
 			off = append(off, s.Name)
 		case rack.Install, rack.Resume:
 			empty = append(empty, s.Name)
 		default:
 			starting = append(starting, s.Name)
+			if advice := p.adviceIfDead(s.Name); advice != "" {
+				p.work.Warnings = append(p.work.Warnings, "The rest waits for a silent node; "+advice)
+			}
 		}
 	}
 	if len(off) > 0 {
@@ -114,6 +121,28 @@ func (p *planner) planMissing(ctx context.Context, names []string) error {
 		p.work.Add = append(p.work.Add, p.upStep("Wait for the nodes of %s, whose machines are on.", starting, false))
 	}
 	return p.checkNotLost(len(off) + len(starting))
+}
+
+// adviceIfDead is empty unless the cluster serves without a machine that was installed.
+func (p *planner) adviceIfDead(name string) string {
+	if !p.view.Serves() || !rack.HasSecrets(p.Written, name) {
+		return ""
+	}
+	return "if " + name + " is broken for good, see docs/start/keep.md#replace-a-machine"
+}
+
+// checkHardware finds a machine block that names new hardware while the node still runs on the old.
+func (p *planner) checkHardware() {
+	for _, m := range p.Written.Machines {
+		runsElsewhere := func(n road.Node) bool {
+			return n.Name == m.Name && n.Answers() && len(n.Status.MACs) > 0 && !slices.Contains(n.Status.MACs, m.MAC)
+		}
+		if slices.ContainsFunc(p.view.Nodes, runsElsewhere) && !slices.Contains(p.run.Wishes.Replace, m.Name) {
+			p.block(hints.With(fmt.Errorf("the node of %s runs on a machine without the MAC address %s", m.Name, m.MAC),
+				"correct mac in "+inventoryFile+"; if the hardware is new, switch the old machine off, and run "+
+					p.run.Dir.Command("up", "--replace-machine", m.Name)))
+		}
+	}
 }
 
 // checkNotLost refuses to fill new machines while the cluster is away, because they would have nothing to join.
@@ -132,6 +161,8 @@ func (p *planner) checkNotLost(returning int) error {
 func (p *planner) inOwnTerms(text string) string {
 	return strings.NewReplacer(
 		"imagebuild rack replace", p.run.Dir.Command("up", "--replace-machine"),
+		"--abandon erases", "imagebuild rack erase --abandon erases",
+		"check VAULT_ADDR, VAULT_CACERT and VAULT_TOKEN; ", "",
 		", or pass --restart to cut its power", "",
 	).Replace(text)
 }
@@ -143,6 +174,7 @@ func (p *planner) planReplacements() {
 	}
 	if len(names) == 1 {
 		title := fmt.Sprintf("Remove %s from the cluster, ERASE ITS DISK with its audit log, and install it again.", names[0])
-		p.work.Add = append(p.work.Add, p.eraseStep(title, rack.Erasure{Name: names[0], Replace: true}))
+		p.work.Repair = []road.Step{p.eraseStep(title, rack.Erasure{Name: names[0], Replace: true})}
+		p.work.Add = append(p.work.Add, p.work.Repair...)
 	}
 }

@@ -6,9 +6,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/deploy/rack"
+	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/backups"
+	"github.com/strongroom/strongroom/internal/node"
 )
 
 // planRestore starts the first machine. No other machine may keep its disk, because the old members would form a second
@@ -27,7 +31,10 @@ func (p *planner) planRestore(ctx context.Context) error {
 	for _, name := range same {
 		toErase := slices.Contains(p.run.Wishes.Replace, name)
 		switch {
-		case name == first && (p.hasStarted(first) || !toErase): // An interrupted restore may have installed it.
+		case name == first && (!toErase || p.awaitsArchive(hardware.Inventory.Machines[0])): // An interrupted restore may have installed it.
+		case name == first && backups.Restoring(p.run.Dir):
+			p.work.Warnings = append(p.work.Warnings, fmt.Sprintf("%s is not erased again, because a restore has begun on it. "+
+				"To give that restore up, delete %s.", name, p.run.Dir.Path(backups.ProgressFile)))
 		case toErase:
 			title := fmt.Sprintf("ERASE THE DISK of %s, which may hold newer data than the archive.", name)
 			p.work.Add = append(p.work.Add, p.eraseStep(title, rack.Erasure{Name: name, Abandon: true}))
@@ -47,6 +54,13 @@ func (p *planner) planRestore(ctx context.Context) error {
 		return p.planMissing(ctx, []string{first})
 	}
 	return nil
+}
+
+// awaitsArchive reports whether a machine runs an empty server with the node.hcl of a restore.
+func (p *planner) awaitsArchive(m inventory.Machine) bool {
+	return slices.ContainsFunc(p.view.Nodes, func(n road.Node) bool {
+		return n.Name == m.Name && n.Is(operator.ServerUninitialized) && n.Status.ConfigDigest == node.Digest(m.NodeHCL)
+	})
 }
 
 func giveUpStep(hardware *rack.Rack, names []string) road.Step {

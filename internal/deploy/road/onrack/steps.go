@@ -76,11 +76,12 @@ func (p *planner) eraseStep(title string, e rack.Erasure, former ...inventory.Ma
 		}
 		if !e.Abandon {
 			login, err := p.run.Login(ctx, road.RolloutLogin)
-			if err != nil {
-				return err
+			// A machine that has never joined needs no login, as after a first start that has failed.
+			hardware.Cluster = func() (quorum.API, error) { return nil, err }
+			if err == nil {
+				defer login.Close()
+				hardware.Cluster = func() (quorum.API, error) { return login.Client, nil }
 			}
-			defer login.Close()
-			hardware.Cluster = func() (quorum.API, error) { return login.Client, nil }
 		}
 		if err := hardware.Erase(ctx, e); err != nil {
 			return p.reword(err)
