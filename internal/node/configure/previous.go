@@ -31,7 +31,8 @@ type previous struct {
 }
 
 // previousPath is on a tmpfs. Only root can read the file, and the agent's AppArmor profile denies it.
-func (o Options) previousPath() string { return o.Server.Run + "/previous.json" }
+// A name that ends with .json would count as a second configuration file of the server.
+func (o Options) previousPath() string { return o.Server.Run + "/previous.json.copy" }
 
 // maxPrevious leaves room for the other files beside the largest identity.
 const maxPrevious = 4 * node.MaxIdentity

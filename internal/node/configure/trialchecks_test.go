@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	serverfiles "github.com/strongroom/strongroom/internal/vault/config"
 )
 
 // try begins a reload, and returns the result of configure. sent is empty for a reload from the source.
@@ -139,14 +140,20 @@ func TestReturnRestoresWhatTheReferencesGaveBefore(t *testing.T) {
 	if must.NoError(m.t, err); state() == before {
 		t.Fatal("the trial has changed nothing")
 	}
-	if info, err := os.Stat(m.Root + m.Server.Run + "/previous.json"); err != nil || info.Mode().Perm() != 0o600 {
+	for _, entry := range must.Get(os.ReadDir(m.Root + m.Server.Run)) {
+		name := entry.Name()
+		if serverfiles.IsFile(name) && m.Server.Run+"/"+name != m.Server.Config {
+			t.Errorf("%s counts as a second configuration file, which closes the gate", name)
+		}
+	}
+	if info, err := os.Stat(m.Root + m.Server.Run + "/previous.json.copy"); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the copy of the secrets is %v: %v", info, err)
 	}
 	m.provide(node.CredentialKey, "") // The source may also be away by now.
 	if m.revert(trial); state() != before {
 		t.Errorf("the node has:\n%s\nand had:\n%s", state(), before)
 	}
-	if _, err := os.Stat(m.Root + m.Server.Run + "/previous.json"); err == nil {
+	if _, err := os.Stat(m.Root + m.Server.Run + "/previous.json.copy"); err == nil {
 		t.Error("the copy of the secrets is left behind")
 	}
 }
