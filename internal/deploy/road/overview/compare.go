@@ -6,10 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/deploy/road/keys"
-
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/bake"
+	"github.com/strongroom/strongroom/internal/deploy/road/keys"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -68,14 +67,12 @@ func (s *survey) compareConfig(ctx context.Context) error {
 }
 
 func (s *survey) compareMembers() {
-	isSurplus := func(n road.Node) bool {
-		return !slices.Contains(s.view.Location.Nodes, n.Address) && !slices.Contains(s.view.Location.Nodes, n.Host())
-	}
+	isSurplus := func(n road.Node) bool { return !s.view.Describes(n) && !s.isOldServer(n) }
 	if surplus := s.view.Select(isSurplus); len(surplus) > 0 {
 		s.differs("The directory does not describe %s.", list(surplus))
 	}
 	size := s.run.Site.Cluster().Size
-	if members := s.view.Members(); members != nil && len(members) != size {
+	if members := s.view.Members(); members != nil && len(members) != size && !s.isMoving() {
 		s.differs("The number of members is %d instead of %d.", len(members), size)
 	}
 }

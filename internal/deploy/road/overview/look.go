@@ -49,7 +49,9 @@ func (s *survey) lookAtBackups(ctx context.Context) {
 		s.cannot("The backups cannot be checked", err)
 	}
 	s.Backup = Backup{Taken: state.Taken, Rehearsed: state.Rehearsed, StayedSealed: state.StayedSealed}
-	s.Tasks = append(s.Tasks, state.Tasks...)
+	if !s.isMoving() { // No node takes a backup while an old server is active.
+		s.Tasks = append(s.Tasks, state.Tasks...)
+	}
 }
 
 func (s *survey) ask(text string, commands ...string) {

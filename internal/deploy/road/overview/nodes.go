@@ -7,6 +7,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/machines"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
@@ -15,13 +17,19 @@ func (s *survey) lookAtNodes() {
 		s.Nodes = append(s.Nodes, Node{Name: n.Name, Address: n.Address, Lacks: n.Lacks(), Status: n.Status})
 	}
 	s.State = s.state()
-	s.Quorum = quorumOf(s.view)
-	if s.State == Absent {
+	s.Quorum = s.quorum()
+	cluster := s.run.Site.Cluster()
+	switch {
+	case s.State == Absent && cluster.Adopted:
+		s.ask("An admin must start the nodes, which join the old servers. Those have no agent, and were not asked.", s.up())
+		return
+	case s.State == Absent:
 		s.ask("An admin must start the cluster.", s.up())
 		return
 	}
-	s.Tasks = append(s.Tasks, s.view.Tasks(s.run.Dir)...)
-	if silent := s.view.Select(isSilent); len(silent) > 0 {
+	s.Tasks = append(s.Tasks, s.view.HolderTasks(s.run.Dir, cluster)...)
+	shouldAnswer := func(n road.Node) bool { return isSilent(n) && !s.isOldServer(n) }
+	if silent := s.view.Select(shouldAnswer); len(silent) > 0 {
 		s.ask(fmt.Sprintf("Check the power of %s, and the network from here. For %s, %s.", list(silent), silent[0].Name, silent[0].Lacks()), s.up())
 	} else if s.State == Silent {
 		s.ask("The cluster has been started, but none of its machines was found.", s.up("--dry-run"))
@@ -31,13 +39,22 @@ func (s *survey) lookAtNodes() {
 		s.ask("The cluster has no leader. Bring the other voters back. If they are lost for good, follow docs/guides/recover-quorum.md.")
 	}
 	s.reportFindings()
+	if s.isMoving() {
+		move := machines.MoveTask(s.run.Dir, cluster.Size, s.view.APIPort())
+		s.ask(fmt.Sprintf("These members seem to be old servers, which have no agent: %s. If one is a lost node instead, run `%s`. %s",
+			list(s.view.Select(s.isOldServer)), s.up(), move.Text), move.Commands...)
+	}
 }
+
+func (s *survey) isOldServer(n road.Node) bool { return s.view.IsOldServer(s.run.Site.Cluster(), n) }
+
+func (s *survey) isMoving() bool { return slices.ContainsFunc(s.view.Nodes, s.isOldServer) }
 
 func isSilent(n road.Node) bool { return !n.Answers() }
 
 func (s *survey) state() State {
 	record, err := s.run.Dir.Record()
-	mayExist := err != nil || record.ClusterID != "" || s.run.Site.Cluster().Adopted
+	mayExist := err != nil || record.ClusterID != ""
 	switch {
 	case s.view.Serves():
 		return Serving
@@ -78,6 +95,8 @@ func (s *survey) findings(n road.Node) []string {
 	status.Shares.Outstanding = slices.DeleteFunc(slices.Clone(status.Shares.Outstanding), func(o operator.OutstandingShare) bool {
 		return slices.Contains(s.view.Unfetched(), o.Owner)
 	})
+	// up changes a node.hcl in this way, and compareConfig notices one that is not the directory's.
+	status.Notices = slices.DeleteFunc(slices.Clone(status.Notices), func(notice string) bool { return notice == node.KeptNotice })
 	findings := status.Findings(s.Time)
 	if status.Cluster != "" && status.Cluster != s.Cluster {
 		findings = append(findings, fmt.Sprintf("the cluster's name is %q, so the directory may have a wrong address", status.Cluster))
@@ -100,8 +119,9 @@ func (s *survey) withContext(arguments ...string) string {
 	return road.Quote(words...)
 }
 
-// quorumOf counts the voters of the leader's list, or else of the longest list that a node remembers.
-func quorumOf(v road.View) *Quorum {
+// quorum counts the voters of the leader's list, or else of the longest list that a node remembers.
+func (s *survey) quorum() *Quorum {
+	v := s.view
 	members := v.Members()
 	q := &Quorum{Confirmed: members != nil}
 	for _, n := range v.Select(road.Node.Answers) {
@@ -117,6 +137,9 @@ func quorumOf(v road.View) *Quorum {
 		isMember := func(n road.Node) bool { return n.Status.NodeID == m.NodeID || (m.NodeID == "" && n.Host() == m.Host) }
 		if slices.ContainsFunc(v.Select(road.Node.Serves), isMember) {
 			q.Serving++
+		}
+		if slices.ContainsFunc(v.Select(s.isOldServer), func(n road.Node) bool { return n.Host() == m.Host }) {
+			q.OldServers++
 		}
 	}
 	if q.Voters == 0 {

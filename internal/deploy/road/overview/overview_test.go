@@ -31,12 +31,13 @@ import (
 type site struct {
 	road.Site
 	unapplied string
+	adopted   bool
 }
 
 func (s site) Unapplied(context.Context, *road.Run) (string, error) { return s.unapplied, nil }
 
-func (site) Cluster() road.Cluster {
-	return road.Cluster{Name: "prod", Hostname: "vault.example.net", Size: 3}
+func (s site) Cluster() road.Cluster {
+	return road.Cluster{Name: "prod", Hostname: "vault.example.net", Size: 3, Adopted: s.adopted}
 }
 
 func (site) NodeConfig(context.Context, *road.Run, road.Node) ([]byte, error) {
@@ -112,6 +113,18 @@ func (c *cluster) silence(nodes ...int) {
 	}
 }
 
+func (c *cluster) addOldServers() {
+	c.site.adopted = true
+	for _, n := range c.Nodes {
+		n.Status.Server.State = operator.ServerStandby
+		n.Status.Backups = &operator.BackupStatus{EverySeconds: 86400}
+	}
+	for _, host := range []string{"192.0.2.7", "192.0.2.8", "192.0.2.9"} {
+		c.Nodes[0].Status.Members.List = append(c.Members(), operator.Member{NodeID: host, Host: host, Voter: true})
+		c.Nodes = append(c.Nodes, road.Node{Name: host, Node: &client.Node{Address: host + ":9811"}, Err: errors.New("refused")})
+	}
+}
+
 func (c *cluster) addFeed(image, installed string) {
 	inventory := sbom.Inventory{Name: "node", Version: image, Distribution: "debian/trixie", Created: time.Now(), Packages: []sbom.Package{
 		{Name: "libssl3t64", Version: installed, Architecture: "amd64", Source: "openssl", SourceVersion: installed},
@@ -166,6 +179,25 @@ var situations = []struct {
 		c.Nodes[2].Status.ConfigDigest = "old"
 		c.Nodes[0].Status.Members.List = append(c.Members(), operator.Member{NodeID: "d"})
 	}, Serving, 1, []string{"does not run on b", "in effect on c", "4 instead of 3", "3 of 3 voters"}},
+	{"reloaded by up", func(c *cluster) { c.Nodes[1].Status.Notices = []string{node.KeptNotice} }, Serving, 0, []string{"matches the nodes"}},
+	{"reloaded by hand", func(c *cluster) {
+		c.Nodes[1].Status.Notices = []string{node.KeptNotice}
+		c.Nodes[1].Status.ConfigDigest = "other"
+	}, Serving, 1, []string{"in effect on b"}},
+	{"before a move", func(c *cluster) {
+		c.site.adopted = true
+		c.silence(0, 1, 2)
+		must.Do(os.Remove(c.dir.Path(road.RecordFile)))
+	}, Absent, 1, []string{"join the old servers"}},
+	{"sealed in a move", func(c *cluster) {
+		c.site.adopted = true
+		c.Nodes[1].Status.Server = operator.ServerStatus{State: operator.ServerSealed, Unseal: &operator.UnsealStatus{Required: 3}}
+	}, Serving, 2, []string{"--share -"}},
+	{"in a move", (*cluster).addOldServers, Serving, 1, []string{"192.0.2.9", "--adopt", "old servers cast 3"}},
+	{"silent in a move", func(c *cluster) {
+		c.addOldServers()
+		c.silence(2)
+	}, Serving, 2, []string{"power of c, and"}},
 	{"exchanged machine", func(c *cluster) { c.Location.Nodes = c.Location.Nodes[1:] }, Serving, 1, []string{"does not describe a"}},
 	{"another cluster", func(c *cluster) { c.Nodes[1].Status.Cluster = "test" }, Serving, 1, []string{`On b, the cluster's name is "test"`}},
 	{"edited root", func(c *cluster) { c.site.unapplied = "Not applied." }, Serving, 1, []string{"Directory Not applied."}},

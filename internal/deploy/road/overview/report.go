@@ -56,6 +56,8 @@ type Quorum struct {
 	Voters   int `json:"voters"`
 	Required int `json:"required"`
 	Serving  int `json:"serving"` // A silent node does not count.
+	// OldServers are the voters from before a move, which cannot be asked.
+	OldServers int `json:"old_servers,omitempty"`
 	// Confirmed means that a leader has just listed the voters.
 	Confirmed bool `json:"confirmed"`
 }

@@ -40,6 +40,10 @@ func (q *Quorum) describe() string {
 	if q == nil {
 		return "unknown"
 	}
+	if q.OldServers > 0 {
+		return fmt.Sprintf("%d of %d votes are needed; nodes that serve cast %d, and old servers cast %d if they run",
+			q.Required, q.Voters, q.Serving, q.OldServers)
+	}
 	text := fmt.Sprintf("%d of %d voters serve, and the quorum is %d", q.Serving, q.Voters, q.Required)
 	if !q.Confirmed {
 		return text + "; no leader has confirmed the voters"
