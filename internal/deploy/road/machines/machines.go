@@ -16,6 +16,10 @@ import (
 	"github.com/strongroom/strongroom/internal/node/preflight"
 )
 
+// adoptedMark is a comment in the inventory of an adopted cluster. A missing bootstrap block would not do, because the
+// first machine of any cluster can be removed.
+const adoptedMark = "# strongroom: adopted"
+
 // Site is all of a [road.Site] except Plan.
 type Site struct {
 	// Written is the inventory as it is in the file. New machines are started from [Site.ForNewMachines].
@@ -101,14 +105,13 @@ func (s *Site) ForNewMachines(r *road.Run) (*inventory.Inventory, error) {
 // Cluster implements [road.Site].
 func (s *Site) Cluster() road.Cluster {
 	first := s.Written.Machines[0].Config
-	bootstraps := func(m inventory.Machine) bool { return m.Config.Bootstrap != nil }
 	return road.Cluster{
 		Name:         first.ClusterName,
 		Hostname:     first.IssuerNames[0],
 		Size:         len(s.Written.Machines),
 		AuthMount:    first.Auth.Mount,
 		NeedsHolders: first.Seal.Type == "shamir",
-		Adopted:      !slices.ContainsFunc(s.Written.Machines, bootstraps),
+		Adopted:      bytes.Contains(s.Content, []byte(adoptedMark)),
 	}
 }
 

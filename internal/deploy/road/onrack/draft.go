@@ -107,7 +107,10 @@ fingerprint = {{string .Fingerprint}}
 {{- end}}
 }`
 
-const netbootTemplate = `netboot {
+const netbootTemplate = `# Some network cards need firmware: docs/guides/hardware.md lists them.
+network_firmware = false
+
+netboot {
 install_disk = "rack"
 # The machines fetch the image from the computer that runs imagebuild up.
 install_url = {{string .}}

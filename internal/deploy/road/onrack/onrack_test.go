@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/deploy/rack"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/backups"
 	"github.com/strongroom/strongroom/internal/deploy/road/bake"
@@ -231,4 +232,26 @@ func TestInventoryThatIsEditedDuringARunIsNotTakenForApplied(t *testing.T) {
 	write(t, r.Dir, inventoryFile, []byte(strings.Replace(string(s.Content), `"6h"`, `"1h"`, 1)))
 	_, err := s.Plan(t.Context(), r, v)
 	requireError(t, err, "has changed")
+}
+
+func TestClusterWithoutItsFirstMachineIsNotTakenForAnAdoptedOne(t *testing.T) {
+	dir := newDirectory(t, settings())
+	content := string(open(dir).Content)
+	first := strings.Index(content, `machine "prod-1"`)
+	second := strings.Index(content, `machine "prod-2"`)
+	write(t, dir, inventoryFile, []byte(content[:first]+content[second:]))
+	if open(dir).Cluster().Adopted {
+		t.Error("the cluster counts as adopted")
+	}
+}
+
+func TestRestoreErasesNoMachineThatMayStillRunAMember(t *testing.T) {
+	for state, isErased := range map[[2]string]bool{
+		{"off", ""}: true, {"on", operator.ServerDown}: true,
+		{"on", ""}: false, {"on", operator.ServerSealed}: false, {"", operator.ServerActive}: false,
+	} {
+		if err := checkIdle(rack.Status{Power: state[0], Server: state[1]}); isErased != (err == nil) {
+			t.Errorf("with the power and the server %q: %v", state, err)
+		}
+	}
 }

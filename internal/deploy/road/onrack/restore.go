@@ -36,8 +36,7 @@ func (p *planner) planRestore(ctx context.Context) error {
 			p.work.Warnings = append(p.work.Warnings, fmt.Sprintf("%s is not erased again, because a restore has begun on it. "+
 				"To give that restore up, delete %s.", name, p.run.Dir.Path(backups.ProgressFile)))
 		case toErase:
-			title := fmt.Sprintf("ERASE THE DISK of %s, which may hold newer data than the archive.", name)
-			p.work.Add = append(p.work.Add, p.eraseStep(title, rack.Erasure{Name: name, Abandon: true}))
+			p.work.Add = append(p.work.Add, p.abandonStep(hardware, name))
 			firstIsEmptied = firstIsEmptied || name == first
 		default:
 			p.block(hints.With(fmt.Errorf("%s is still the machine that was installed, and may hold newer data than the archive", name),
@@ -52,6 +51,39 @@ func (p *planner) planRestore(ctx context.Context) error {
 		p.work.Add = append(p.work.Add, p.installStep([]string{first}))
 	case !p.hasStarted(first):
 		return p.planMissing(ctx, []string{first})
+	}
+	return nil
+}
+
+// abandonStep erases a machine without asking its cluster.
+func (p *planner) abandonStep(hardware *rack.Rack, name string) road.Step {
+	ifIdle := func(next func(context.Context) error) func(context.Context) error {
+		return func(ctx context.Context) error {
+			all, err := hardware.Status(ctx, name)
+			if err != nil {
+				return err
+			}
+			if err := checkIdle(all[0]); err != nil {
+				return err
+			}
+			return next(ctx)
+		}
+	}
+	title := fmt.Sprintf("ERASE THE DISK of %s, which may hold newer data than the archive.", name)
+	step := p.eraseStep(title, rack.Erasure{Name: name, Abandon: true})
+	step.Check = ifIdle(step.Check)
+	step.Do = ifIdle(step.Do)
+	return step
+}
+
+// checkIdle does not take silence for the loss of a machine, because only this computer may be cut off. A machine whose
+// power is unknown is started by hand, or fails at its BMC.
+func checkIdle(s rack.Status) error {
+	mayServe := s.Power != "off" && s.Power != "" && s.Server == ""
+	hasData := !slices.Contains([]string{"", operator.ServerDown, operator.ServerUnknown, operator.ServerUninitialized}, s.Server)
+	if mayServe || hasData {
+		return hints.With(fmt.Errorf("%s is on, and may still run a member of the cluster", s.Name),
+			"check that this computer reaches "+s.Address+"; if the machine's console shows that its data is lost, switch it off")
 	}
 	return nil
 }
