@@ -32,7 +32,11 @@ const (
 var errNotFound = errors.New("404 Not Found")
 
 // client downloads over HTTPS only, also after a redirect.
-type client struct{ http *http.Client }
+type client struct {
+	http *http.Client
+	// user is kept out of the addresses, because messages show them. It may be nil.
+	user *url.Userinfo
+}
 
 func newClient(caCertificates []byte) (client, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS12}
@@ -42,7 +46,7 @@ func newClient(caCertificates []byte) (client, error) {
 		}
 		config.RootCAs = certificates.Pool(caCertificates)
 	}
-	return client{&http.Client{
+	return client{http: &http.Client{
 		Transport: &http.Transport{
 			Proxy: proxyOf, TLSClientConfig: config, ForceAttemptHTTP2: true,
 			TLSHandshakeTimeout: 15 * time.Second, ResponseHeaderTimeout: 30 * time.Second,
@@ -65,16 +69,18 @@ func proxyOf(r *http.Request) (*url.URL, error) {
 	return httpproxy.FromEnvironment().ProxyFunc()(r.URL)
 }
 
-// checkURL accepts only https URLs to which a path can be appended.
-func checkURL(text string) error {
+// splitURL separates a URL from its credentials. It accepts only https URLs to which a path can be appended.
+func splitURL(text string) (address string, user *url.Userinfo, err error) {
 	u, err := url.Parse(text)
 	if err != nil {
-		return err
+		return "", nil, errors.New("it is not a valid URL") // The cause may quote a password.
 	}
+	user = u.User
+	u.User = nil
 	if u.Scheme != "https" || u.Host == "" || u.RawQuery != "" || u.Fragment != "" {
-		return fmt.Errorf("%q is not an https URL without query and fragment", text)
+		return "", nil, fmt.Errorf("%q is not an https URL without query and fragment", u)
 	}
-	return nil
+	return u.String(), user, nil
 }
 
 func (c client) open(ctx context.Context, address string, limit int64) (*http.Response, error) {
@@ -82,6 +88,7 @@ func (c client) open(ctx context.Context, address string, limit int64) (*http.Re
 	if err != nil {
 		return nil, err
 	}
+	request.URL.User = c.user
 	response, err := c.http.Do(request)
 	if err != nil {
 		var wrapped *url.Error // it would repeat the address

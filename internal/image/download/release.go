@@ -92,15 +92,17 @@ func (r Request) resolver() (resolver, error) {
 	if s.wanted, err = parseWanted(r.Version); err != nil {
 		wrong = append(wrong, err)
 	}
-	if r.Mirror != "" {
-		if err := checkURL(r.Mirror); err != nil {
-			wrong = append(wrong, fmt.Errorf("mirror: %w", err))
-		}
-		s.base = strings.TrimRight(r.Mirror, "/")
-		s.index = s.base + "/index.json"
-	}
 	if s.client, err = newClient(r.CACertificates); err != nil {
 		wrong = append(wrong, fmt.Errorf("mirror_ca: %w", err))
+	}
+	if r.Mirror != "" {
+		mirror, user, err := splitURL(r.Mirror)
+		if err != nil {
+			wrong = append(wrong, fmt.Errorf("mirror: %w", err))
+		}
+		s.client.user = user
+		s.base = strings.TrimRight(mirror, "/")
+		s.index = s.base + "/index.json"
 	}
 	if r.Cache == "" {
 		wrong = append(wrong, errors.New("cache_directory: required, because this user has no cache directory"))
