@@ -118,7 +118,7 @@ func (c *computer) draft(answers map[string][]string) {
 func (c *computer) useMirror(v *plugintest.Vendor) {
 	v.Write(c.t, string(c.Dir))
 	c.edit(`product = "vault"`, "")
-	c.edit(fmt.Sprintf("version = %q", newestLine("vault")), v.Attributes())
+	c.edit(fmt.Sprintf("version = %q", defaultVersion), v.Attributes())
 }
 
 func (c *computer) read(name string) string { return string(must.Get(os.ReadFile(c.Dir.Path(name)))) }

@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/image/sbom"
-
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
@@ -20,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/download"
 	"github.com/strongroom/strongroom/internal/image/lock"
-	"github.com/strongroom/strongroom/internal/vault/release"
+	"github.com/strongroom/strongroom/internal/image/sbom"
 )
 
 // The files of the image in a directory. The first bake adds the last two.
@@ -49,7 +47,7 @@ func Questions() []road.Question {
 		Flag: "server-version", Applies: downloads,
 		Usage:   "the server's `VERSION`, or a constraint whose newest match the first bake pins",
 		Prompt:  "Version of the server",
-		Default: func(s road.Settings) []string { return []string{newestLine(s.Server)} },
+		Default: func(road.Settings) []string { return []string{defaultVersion} },
 		Check:   func(version string) error { return checkRelease(version, "") },
 	}, {
 		Flag: "release-mirror", Applies: downloads, Optional: true,
@@ -64,11 +62,8 @@ func Questions() []road.Question {
 	}}
 }
 
-// newestLine returns a constraint for the newest release line that this program knows.
-func newestLine(product string) string {
-	_, first := release.Covered(cmp.Or(product, "vault"), release.Version{})
-	return "~> " + first
-}
+// defaultVersion admits lines that are newer than this program, because only the newest line of a server gets fixes.
+const defaultVersion = "~> 2.0"
 
 func checkRelease(version, mirror string) error {
 	return download.Request{Product: "vault", Version: version, Mirror: mirror, Cache: "unused"}.Check()
@@ -107,7 +102,7 @@ func Draft(s road.Settings, d road.ImageDraft) (files map[string][]byte, err err
 		OldestPacker, Server, Version, Binary, SHA256, ReleaseMirror, DebianMirror string
 	}{
 		ImageDraft: d, OldestPacker: tools["packer"].oldest.String(), Server: s.Server,
-		Version:       cmp.Or(s.Answer("server-version"), newestLine(s.Server)),
+		Version:       cmp.Or(s.Answer("server-version"), defaultVersion),
 		ReleaseMirror: s.Answer("release-mirror"), DebianMirror: s.Answer("debian-mirror"),
 	}
 	if binary := s.Answer("server-binary"); binary != "" {

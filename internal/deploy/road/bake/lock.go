@@ -41,6 +41,9 @@ func (b *baker) relock(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if !b.run.Wishes.Update { // An update has warned already.
+		b.warnIfUnsupported(pinned, "")
+	}
 	next, err := b.packages(ctx)
 	if err != nil {
 		return err

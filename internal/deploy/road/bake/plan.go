@@ -11,12 +11,11 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/image/sbom"
-
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/image/sbom"
 )
 
 // differentDir keeps a bake that should have reproduced the cluster's image, and did not.
@@ -98,7 +97,7 @@ func (b *baker) checkNew(ctx context.Context) error {
 	if err := b.checkNotBehind(); err != nil && !b.run.Wishes.Overrule {
 		return err
 	}
-	return errors.Join(b.check(ctx), b.checkNotOlder(ctx))
+	return errors.Join(b.check(ctx), b.checkNotOlder(ctx), b.checkSeal(ctx))
 }
 
 func (b *baker) checkAgain(ctx context.Context) error {

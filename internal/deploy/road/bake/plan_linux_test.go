@@ -3,6 +3,7 @@ package bake
 import (
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
@@ -219,4 +220,59 @@ func TestToolComesFromPathOrIsDownloadedAndVerified(t *testing.T) {
 
 	tofu := b.install("tofu", []byte("#!/bin/sh\necho OpenTofu v1.11.5"))
 	wantEqual(t, "the tool", must.Get(Tool(t.Context(), &b.Run, "terraform")), tofu)
+}
+
+func TestDefaultServerIsTheNewestEvenIfThisProgramIsOld(t *testing.T) {
+	b := newBench(t)
+	b.edit(`"~> 2.0"`, fmt.Sprintf("%q", defaultVersion))
+	b.vendor.Publish(t, "", "vault", "2.98.1", program(t, "2.98.1"))
+	b.vendor.Files["/index.json"] = `{"versions": {"2.0.4": {}, "2.98.1": {}, "99.0.0": {}}}`
+	b.up()
+	wantText(t, b.read(TemplateFile), `"2.98.1"`)
+}
+
+func TestUpdateNamesALineThatIsNewerThanThisProgram(t *testing.T) {
+	b := newBench(t)
+	b.edit(`"~> 2.0"`, `"2.98.1"`)
+	b.Wishes.Update = true
+	b.vendor.Files["/index.json"] = `{"versions": {"2.98.1": {}, "2.99.0-rc1": {}}}`
+	b.plan()
+	wantEqual(t, "what was said", b.said.String(), "")
+	b.vendor.Files["/index.json"] = `{"versions": {"2.98.1": {}, "2.99.0": {}}}`
+	wantText(t, b.plan().Steps[0].Title, "2.98.1")
+	wantText(t, b.said.String(), "gets no fixes", "2.99.0")
+}
+
+func TestBakeWarnsAboutAServerWithoutFixes(t *testing.T) {
+	b := newBench(t)
+	b.up()
+	wantText(t, b.said.String(), "2.0.4 gets no fixes")
+}
+
+func TestCloudImageMustContainTheSeal(t *testing.T) {
+	b := newBench(t)
+	b.write(TemplateFile, string(must.Get(Draft(road.Settings{Server: "vault"}, road.ImageDraft{Platform: "cloud"}))[TemplateFile]))
+	b.useMirror(b.vendor)
+	b.edit(`"vault"`, `"openbao"`)
+	b.edit("vault/cloud", "openbao/cloud")
+	b.edit("vault {", "openbao {")
+	check := func() error { return b.plan().Steps[0].Check(t.Context()) }
+	b.vendor.Files["/index.json"] = `[{"tag_name": "v2.6.2"}]`
+	must.NoError(t, check())
+	b.vendor.Files["/index.json"] = `[{"tag_name": "v2.7.1"}]`
+	wantText(t, check(), "OpenBao 2.7.1", "seals-of-openbao")
+	b.edit("openbao {", fmt.Sprintf("plugin {\nname = \"awskms\"\ntype = \"kms\"\nsource = %q\nsha256 = %q\n}\nopenbao {",
+		b.install("kms", program(t, "kms")), digest.Bytes(program(t, "kms"))))
+	must.NoError(t, check())
+}
+
+func TestErrorsHideThePasswordOfAMirror(t *testing.T) {
+	b := newBench(t)
+	b.edit(b.vendor.URL(), strings.Replace(b.vendor.URL(), "//", "//me:PLANTED@", 1))
+	clear(b.vendor.Files)
+	_, err := Server(t.Context(), &b.Run)
+	wantText(t, err, "404")
+	if strings.Contains(err.Error(), "PLANTED") {
+		t.Error(err)
+	}
 }

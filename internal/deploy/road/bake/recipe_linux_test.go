@@ -103,7 +103,7 @@ func TestMistakesInTheTemplateAreNamed(t *testing.T) {
 		{"../out/image", "elsewhere", "would not find the image"},
 		{"/strongroom.lock", "/other.lock", "would not find the lock"},
 		{"seed.pub", "lost.pub", "lost.pub"},
-		{newestLine("vault"), "latest", `"latest" is not a version`},
+		{defaultVersion, "latest", `"latest" is not a version`},
 	} {
 		c := emptyComputer(t, "")
 		c.draft(nil)
@@ -117,7 +117,7 @@ func TestQuestionsCheckTheirAnswers(t *testing.T) {
 	// The first answer is right.
 	answers := map[string][]string{
 		"server-binary":  {newBench(t).install("vault", program(t, "")), "doc.go", "absent"},
-		"server-version": {newestLine("openbao"), "2.0"},
+		"server-version": {defaultVersion, "2.0"},
 		"release-mirror": {"https://mirror.example/vault", "http://mirror.example", "https://me:secret@mirror.example"},
 		"debian-mirror":  {"http://mirror.example/debian", "mirror.example", "http://me:secret@mirror.example"},
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -69,10 +70,29 @@ func (b *baker) newestServer(ctx context.Context) (string, error) {
 		return "", hints.With(fmt.Errorf("look for fixes of the server: %w", err),
 			"try again, or set offline = true in the block strongroom-release to take only Debian's fixes")
 	}
-	if ok, known, why := release.Supported(b.server.product.ID, newest, time.Now().Format(time.DateOnly)); known && !ok {
-		b.run.Say(fmt.Sprintf("warning: %s %s %s. Choose a newer version in %s.", b.server.product.Name, newest, why, b.server.pin.NameRange.Filename))
-	}
+	b.warnIfUnsupported(newest, successorOf(ctx, request, newest))
 	return newest, nil
+}
+
+// successorOf returns a release that has ended the fixes for the last one of a community's line, or "" if it finds none.
+func successorOf(ctx context.Context, request download.Request, last string) string {
+	if strings.Contains(last, "+ent") {
+		return ""
+	}
+	request.Version = "> " + last
+	successor, _ := download.Newest(ctx, request)
+	return successor
+}
+
+// warnIfUnsupported prefers a successor to this program's table of release lines, which ages.
+func (b *baker) warnIfUnsupported(version, successor string) {
+	ok, known, why := release.Supported(b.server.product.ID, version, time.Now().Format(time.DateOnly))
+	if successor != "" {
+		why = "gets no fixes any more; the newest release is " + successor
+	} else if ok || !known {
+		return
+	}
+	b.run.Say(fmt.Sprintf("warning: %s %s %s. Choose a newer version in %s.", b.server.product.Name, version, why, b.server.pin.NameRange.Filename))
 }
 
 func (b *baker) findPackageFixes(ctx context.Context) error {
