@@ -128,9 +128,7 @@ func (g *group) scale() {
 		i := slices.IndexFunc(g.running, func(c container) bool { return c.id() == value })
 		g.running[i].Kill()
 		g.running = slices.Delete(g.running, i, i+1)
-		if verb == "remove" {
-			g.size--
-		}
+		g.size--
 	}
 	if len(g.running) >= g.size || g.firstIsFounding() {
 		return

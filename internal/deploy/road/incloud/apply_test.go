@@ -41,3 +41,18 @@ func TestApplyRefusesWhatHasChangedSinceThePlan(t *testing.T) {
 		expectError(t, apply.Do(t.Context()), want)
 	}
 }
+
+// A successor with the same name would be destroyed by a repeated command.
+func TestSuccessorIsAnotherMachine(t *testing.T) {
+	s := newScene(t)
+	s.useTerraform()
+	must.NoError(t, s.do())
+	s.start("a1", "b1", "c1")
+	s.silence()
+	s.run.Wishes = road.Wishes{Replace: []string{"a1"}, Timeout: pace}
+	must.NoError(t, s.do())
+	if got := s.machines(); got != "b1, c1, successor" {
+		t.Errorf("the machines are %s", got)
+	}
+	expectError(t, s.do(), "leave the flag out")
+}

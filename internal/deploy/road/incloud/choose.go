@@ -22,6 +22,13 @@ func (m Machine) runs(nodeID string) bool {
 	return m.ID != "" && strings.HasPrefix(strings.ToLower(nodeID), strings.ToLower(m.ID)+"-")
 }
 
+// mayStillRun is false for a machine that was erased, and has become another node.
+func (m Machine) mayStillRun(nodeID string, v road.View) bool {
+	n := m.node(v)
+	isAnotherNode := n.Answers() && m.runs(n.Status.NodeID) && n.Status.NodeID != nodeID
+	return m.runs(nodeID) && !isAnotherNode
+}
+
 // node returns a node that does not answer if the view lacks the machine.
 func (m Machine) node(v road.View) road.Node {
 	for _, n := range v.Nodes {
@@ -115,7 +122,7 @@ func (p *planner) spreadSteps() []road.Step {
 	m := p.leastNeeded(crowd)
 	title := fmt.Sprintf("Take %s out of the cluster, destroy it, and start a machine in another zone.", m.Name)
 	return []road.Step{{Title: title, Do: func(ctx context.Context) error {
-		if err := p.depart(ctx, m, removeScript, p.cluster.Size); err != nil {
+		if err := p.depart(ctx, m, p.cluster.Size); err != nil {
 			return err
 		}
 		if err := p.note(ctx, func(n *notes) { n.Spread = p.wanted }); err != nil {

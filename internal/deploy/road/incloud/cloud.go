@@ -29,7 +29,9 @@ type Cloud struct {
 	Template string
 	// CheckCluster and CheckHolder examine names that become a part of the names of resources.
 	CheckCluster, CheckHolder func(name string) error
-	Discovery                 func(road.Settings) string
+	// CheckAnswers finds what the module would refuse only after the image is published. It may be nil.
+	CheckAnswers func(road.Settings) error
+	Discovery    func(road.Settings) string
 	// Image has one format.
 	Image road.ImageDraft
 

@@ -36,28 +36,38 @@ func (p *planner) neverStarted(v road.View) bool {
 	return p.wanted.Bootstrap && !slices.ContainsFunc(v.Nodes, hasData)
 }
 
-func (p *planner) departures(machines []Machine, script string) []road.Step {
-	title := "Take %s out of the cluster, and destroy it."
+func (p *planner) departureTitle(m Machine) string {
 	if !p.view.Serves() {
-		title = "Destroy %s, with any data that it has."
+		return fmt.Sprintf("Destroy %s, with any data that it has.", m.Name)
 	}
-	leastMembers := p.cluster.Size + 1
-	if script == replaceScript {
-		title += " Start another machine in its place."
-		leastMembers = p.cluster.Size
-	}
+	return fmt.Sprintf("Take %s out of the cluster, and destroy it.", m.Name)
+}
+
+func (p *planner) removals(machines []Machine) []road.Step {
 	var steps []road.Step
 	for _, m := range machines {
-		steps = append(steps, road.Step{
-			Title: fmt.Sprintf(title, m.Name),
-			Do:    func(ctx context.Context) error { return p.depart(ctx, m, script, leastMembers) },
-		})
+		remove := func(ctx context.Context) error { return p.depart(ctx, m, p.cluster.Size+1) }
+		steps = append(steps, road.Step{Title: p.departureTitle(m), Do: remove})
+	}
+	return steps
+}
+
+func (p *planner) replacements(machines []Machine) []road.Step {
+	var steps []road.Step
+	for _, m := range machines {
+		replace := func(ctx context.Context) error {
+			if err := p.depart(ctx, m, p.cluster.Size); err != nil {
+				return err
+			}
+			return p.refill(ctx)
+		}
+		steps = append(steps, road.Step{Title: p.departureTitle(m) + " Start another machine in its place.", Do: replace})
 	}
 	return steps
 }
 
 // depart destroys a machine after its node has left the cluster.
-func (p *planner) depart(ctx context.Context, m Machine, script string, leastMembers int) error {
+func (p *planner) depart(ctx context.Context, m Machine, leastMembers int) error {
 	if m.ID == "" {
 		return hints.With(fmt.Errorf("the cloud is still creating %s", m.Name), "wait for it, or delete it in the cloud's console")
 	}
@@ -77,7 +87,7 @@ func (p *planner) depart(ctx context.Context, m Machine, script string, leastMem
 	case cameBack:
 		return errors.New("the cluster has begun to serve since the plan was made, so no machine is destroyed")
 	case p.wanted.Restore, p.neverStarted(p.view) && p.neverStarted(v):
-		return p.destroy(ctx, m, script)
+		return p.destroy(ctx, m)
 	case keepsShares(m.node(v)):
 		return &road.Pending{Tasks: v.Tasks(p.dir)}
 	}
@@ -85,7 +95,7 @@ func (p *planner) depart(ctx context.Context, m Machine, script string, leastMem
 	if err := p.removeMember(ctx, m.hosts, rule); err != nil {
 		return fmt.Errorf("%s is untouched, because it cannot leave the cluster: %w", m.Name, err)
 	}
-	return p.destroy(ctx, m, script)
+	return p.destroy(ctx, m)
 }
 
 // hosts also goes by the address of a healthy member, so that an unexpected id cannot make it look like no member.
@@ -111,7 +121,7 @@ func canSpare(s quorum.State, leaver quorum.Member, leastMembers int) error {
 	return nil
 }
 
-// orphanSteps removes the members whose machines the cloud has destroyed. Autopilot would count them as voters for a day.
+// orphanSteps removes the members whose machines were destroyed or erased. Autopilot would count them as voters for a day.
 func (p *planner) orphanSteps() []road.Step {
 	if p.seen.offline != nil {
 		return nil
@@ -125,13 +135,13 @@ func (p *planner) orphanSteps() []road.Step {
 	var steps []road.Step
 	for _, member := range p.view.Members() {
 		id := member.NodeID
-		hasMachine := slices.ContainsFunc(p.seen.machines, func(m Machine) bool { return m.runs(id) })
+		hasMachine := slices.ContainsFunc(p.seen.machines, func(m Machine) bool { return m.mayStillRun(id, p.view) })
 		answers := slices.ContainsFunc(p.view.Nodes, func(n road.Node) bool { return n.Answers() && n.Status.NodeID == id })
 		if id == "" || hasMachine || answers {
 			continue
 		}
 		steps = append(steps, road.Step{
-			Title: fmt.Sprintf("Remove the member %s, whose machine is gone.", id),
+			Title: fmt.Sprintf("Remove the member %s, whose machine is gone or was erased.", id),
 			Do: func(ctx context.Context) error {
 				return p.removeMember(ctx, func(m quorum.Member) bool { return m.ID == id }, isDead)
 			},

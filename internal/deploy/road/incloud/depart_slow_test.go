@@ -40,8 +40,6 @@ func (s *scene) startServers() {
 	s.login = &road.Login{Client: remote.NewClient(client, remote.Options{Timeout: 10 * time.Second}), Close: func() {}}
 }
 
-func (s *scene) machines() string { return list(must.Get(s.account.Machines(s.t.Context()))) }
-
 func (s *scene) expectMembers(count int, machines string) {
 	s.t.Helper()
 	state := must.Get(quorum.Look(s.t.Context(), s.login.Client))

@@ -103,6 +103,9 @@ func (c Cloud) checkSettings(s road.Settings) error {
 			return fmt.Errorf("--holder: the name %w", err)
 		}
 	}
+	if c.CheckAnswers != nil {
+		return c.CheckAnswers(s)
+	}
 	return nil
 }
 

@@ -72,6 +72,8 @@ func (p *planner) obstacle() error {
 	applied := p.seen.Applied
 	isRenamed := applied.Name != p.cluster.Name || applied.Hostname != p.cluster.Hostname
 	switch {
+	case p.seen.offline != nil && p.checkWishedNames() != nil:
+		return p.seen.offline // Only the cloud can tell whether the machine exists.
 	case p.seen.offline != nil:
 		return nil // The check of the first step reports it.
 	case !p.seen.hasApplied() && p.allAreSilent():
@@ -148,7 +150,7 @@ func (s survey) matches(t target) bool {
 func (p *planner) planMachines(work *road.Work) {
 	start := road.Step{Title: "Wait until the machines have started, and this computer reaches them.", Do: p.awaitMachines}
 	if p.wanted.Restore {
-		work.Add = append(p.departures(p.wished(), removeScript), p.applyStep(), start)
+		work.Add = append(p.removals(p.wished()), p.applyStep(), start)
 		return
 	}
 	work.ConfigMayChange = p.seen.Applied.Inputs != p.wanted.Inputs
@@ -158,9 +160,9 @@ func (p *planner) planMachines(work *road.Work) {
 		apply = append(apply, p.applyStep())
 	}
 	surplus, replaced := p.leavers()
-	replace := p.departures(replaced, replaceScript)
+	replace := p.replacements(replaced)
 	if len(surplus) > 0 {
-		work.Remove = slices.Concat(p.departures(surplus, removeScript), apply, replace)
+		work.Remove = slices.Concat(p.removals(surplus), apply, replace)
 		return
 	}
 	work.Prepare = append(work.Prepare, apply...)

@@ -79,6 +79,9 @@ func TestPlanChoosesTheSteps(t *testing.T) {
 		{"failed spare", []change{start("d1"), status(3, sealed)}, "remove: Take d1"},
 		{"interrupted rollout", []change{start("a2"), status(2, func(n *operator.NodeStatus) { n.Image.RootHash = "old" })}, "remove: Take c1"},
 		{"member without a machine", []change{loseLast, start("c2"), status(0, listsC1)}, "prepare: Remove the member c1-"},
+		{"member whose machine was erased", []change{status(0, listsC1), status(2, func(n *operator.NodeStatus) { n.NodeID = "c1-ffffffff" })},
+			"prepare: Remove the member c1-0a1b2c3d"},
+		{"member whose machine is silent", []change{status(0, listsC1), func(s *scene) { s.view.Nodes[2].Status = nil }}, ""},
 		{"crowded zone", []change{loseLast, start("a2")}, "add: Take a2.*another zone; add: Wait"},
 		{"zone stays crowded", []change{loseLast, start("a2"), note(func(n *notes) { n.Spread = n.Applied })}, ""},
 		{"replace", []change{replace("a1", "b1", "c1"), status(2, sealed)}, "add: Take c1; add: Take b1; add: Take a1; add: Wait"},
@@ -122,6 +125,17 @@ func TestReaderPlansWithoutALoginOrAKey(t *testing.T) {
 	}
 	s.edit("= 3", "= 5")
 	expectError(t, s.plan().Prepare[0].Check(t.Context()), "no credentials")
+
+	// The directory may not know the machine, and an empty plan would be a success.
+	s.run.Wishes.Replace = []string{"d1"}
+	expectError(t, s.plan().Blocked, "no credentials")
+}
+
+func TestClientsHaveIPv4Addresses(t *testing.T) {
+	check := AskClients().Check
+	must.NoError(t, check("10.0.0.0/8"))
+	expectError(t, check("fd00::/64"), "IPv4")
+	expectError(t, check("office"), "office")
 }
 
 func TestFirstNodesKeepTheirFileUntilSomethingElseChanges(t *testing.T) {

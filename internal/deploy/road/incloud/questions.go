@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/machines"
@@ -52,6 +53,13 @@ func askNetworks(flag string) road.Question {
 	all := machines.Questions()
 	q := all[slices.IndexFunc(all, func(q road.Question) bool { return q.Flag == flag })]
 	q.Default = nil
+	check := q.Check
+	q.Check = func(value string) error {
+		if strings.Contains(value, ":") {
+			return fmt.Errorf("%q must be an IPv4 network, because the nodes are reached at IPv4 addresses", value)
+		}
+		return check(value)
+	}
 	return q
 }
 

@@ -86,7 +86,8 @@ func (p *planner) awaitMachines(ctx context.Context) error {
 			return nil
 		}
 		return hints.With(fmt.Errorf("the machines run, but this computer reaches none of them: %s: %s", v.Nodes[0].Name, v.Nodes[0].Lacks()),
-			reachHint+"; otherwise read a machine's serial console, correct the directory, and pass --replace-machine for each machine")
+			reachHint+"; otherwise read a machine's serial console, correct the directory, and pass --replace-machine for "+
+				"only one machine at first, because they may have started the cluster")
 	})
 	return cmp.Or(ctx.Err(), err)
 }

@@ -123,6 +123,8 @@ func (s *scene) start(machines ...string) {
 	s.view.Nodes[0].Status.Server.State = operator.ServerActive
 }
 
+func (s *scene) machines() string { return list(must.Get(s.account.Machines(s.t.Context()))) }
+
 func (s *scene) silence() { s.view = road.View{} }
 
 func (s *scene) cloud() Cloud {

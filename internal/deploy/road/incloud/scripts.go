@@ -15,7 +15,6 @@ import (
 const (
 	addScript      = workDir + "/add.sh"
 	removeScript   = workDir + "/remove.sh"
-	replaceScript  = workDir + "/replace.sh"
 	nodeConfigFile = workDir + "/node.hcl"
 )
 
@@ -27,7 +26,7 @@ func (p *planner) writeScripts(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	files := map[string]string{addScript: o.Add, removeScript: o.Remove, replaceScript: o.Replace, nodeConfigFile: o.NodeConfig}
+	files := map[string]string{addScript: o.Add, removeScript: o.Remove, nodeConfigFile: o.NodeConfig}
 	for name, content := range files {
 		if content == "" {
 			return fmt.Errorf("the output \"vault\" in %s lacks the content of %s", RootFile, name)
@@ -50,10 +49,17 @@ func (p *planner) rollout(ctx context.Context) ([]string, error) {
 	return arguments, p.writeScripts(ctx)
 }
 
-// destroy runs a script for a machine, and waits until the group no longer lists it.
-func (p *planner) destroy(ctx context.Context, m Machine, script string) error {
-	// The scripts take the machine's id from a node id.
-	command := road.Command{Program: "sh", Arguments: []string{script}, Environment: []string{"STRONGROOM_NODE_ID=" + m.ID + "-0"}}
+// refill starts the machines that the group lacks. up does not use the module's output "replace", because on Google Cloud
+// its successor has the same name, so that a repeated command would destroy it.
+func (p *planner) refill(ctx context.Context) error {
+	size := "STRONGROOM_SIZE=" + strconv.Itoa(p.cluster.Size)
+	return p.run.Execute(ctx, road.Command{Program: "sh", Arguments: []string{addScript}, Environment: []string{size}})
+}
+
+// destroy removes a machine, and waits until the group no longer lists it.
+func (p *planner) destroy(ctx context.Context, m Machine) error {
+	// The script takes the machine's id from a node id.
+	command := road.Command{Program: "sh", Arguments: []string{removeScript}, Environment: []string{"STRONGROOM_NODE_ID=" + m.ID + "-0"}}
 	if err := p.run.Execute(ctx, command); err != nil {
 		return err
 	}

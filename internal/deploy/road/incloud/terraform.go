@@ -35,7 +35,6 @@ type outputs struct {
 	LoadBalancer string `json:"load_balancer"`
 	Add          string `json:"add"`
 	Remove       string `json:"remove"`
-	Replace      string `json:"replace"`
 }
 
 func (t *terraform) command(arguments []string) road.Command {

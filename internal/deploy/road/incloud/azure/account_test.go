@@ -47,7 +47,7 @@ func TestStoreWaitsForItsResourcesAndItsRole(t *testing.T) {
 		c := newClient(t, []apitest.Exchange{
 			{Request: `PUT .*/roleAssignments/.*Bearer manages.*"principalId":"alice"`, Status: 409},
 			{Request: "PUT .*/galleries/store"}, {Request: "GET .*/galleries/store", Answer: ready},
-			{Request: `PUT .*/vaults/store\?.*"tenantId":"tenant"`}, {Request: "GET .*/vaults/store", Answer: ready},
+			{Request: `PUT .*/vaults/store\?.*"accessPolicies":\[\].*"tenantId":"tenant"`}, {Request: "GET .*/vaults/store", Answer: ready},
 			{Request: `PUT .*/storageAccounts/store\?`, Status: 202},
 			{Request: `GET .*/storageAccounts/store\?`, Status: 404},
 			{Request: `GET .*/storageAccounts/store\?`, Answer: `{"properties": {"provisioningState": "Creating"}}`},

@@ -4,7 +4,9 @@ package azure
 import (
 	_ "embed"
 	"fmt"
+	"path"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/deploy/firstcontact/account"
 	check "github.com/strongroom/strongroom/internal/deploy/firstcontact/azure"
@@ -55,6 +57,7 @@ func Platform() incloud.Cloud {
 		Template:     template,
 		CheckCluster: incloud.Matches(`[a-z][a-z0-9-]{1,18}`, "begin with a letter and have 2 to 19 characters"),
 		CheckHolder:  incloud.Matches(`[A-Za-z0-9-]+`, "consist of letters, digits and dashes"),
+		CheckAnswers: checkZone,
 		Discovery: func(s road.Settings) string {
 			return fmt.Sprintf(discovery, s.Answer(incloud.AccountFlag), s.Answer(groupFlag))
 		},
@@ -64,4 +67,13 @@ func Platform() incloud.Cloud {
 		},
 		Account: open,
 	}
+}
+
+func checkZone(s road.Settings) error {
+	id := s.Answer(incloud.DNSZoneFlag)
+	zone := path.Base(id)
+	if id != "" && !strings.HasSuffix("."+strings.ToLower(s.Hostname), "."+zone) {
+		return fmt.Errorf("--%s: the name %s does not lie in the zone %s", incloud.DNSZoneFlag, s.Hostname, zone)
+	}
+	return nil
 }

@@ -28,7 +28,8 @@ func (c *client) Login(ctx context.Context) (err error) {
 		err = c.readGroup(ctx)
 	}
 	if err != nil {
-		return hints.With(err, `run "az login" for the subscription `+c.subscription+", which must contain the resource group "+c.group)
+		return hints.With(err, `run "az login" for the subscription `+c.subscription+", which must contain the resource group "+c.group+
+			"; on a machine with a managed identity, also set AZURE_TOKEN_CREDENTIALS=dev")
 	}
 	return nil
 }

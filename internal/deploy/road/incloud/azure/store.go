@@ -60,7 +60,7 @@ func (c *client) CreateStore(ctx context.Context) error {
 		{c.id("Compute/galleries", c.store) + galleryVersion, object{"location": c.location}},
 		{c.keyVaultID() + keyVaultVersion, object{"location": c.location, "properties": object{
 			"tenantId": who.Tenant, "sku": object{"family": "A", "name": "standard"}, "enableRbacAuthorization": true,
-			"enablePurgeProtection": true,
+			"enablePurgeProtection": true, "accessPolicies": []object{},
 		}}},
 		{c.storageID() + storageVersion, object{"location": c.location, "kind": "StorageV2", "sku": object{"name": redundancy},
 			"properties": object{"allowBlobPublicAccess": false, "allowSharedKeyAccess": false, "minimumTlsVersion": "TLS1_2"}}},

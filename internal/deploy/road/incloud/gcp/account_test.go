@@ -55,3 +55,11 @@ func TestStoreAndSecretMayExist(t *testing.T) {
 		t.Errorf("a node cannot read %s", reference)
 	}
 }
+
+func TestClusterNameSuitsABucket(t *testing.T) {
+	for name, refused := range map[string]bool{"vault-prod": false, "prod": true, "vault-google": true, "goog-vault": true} {
+		if err := Platform().CheckCluster(name); (err != nil) != refused {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}

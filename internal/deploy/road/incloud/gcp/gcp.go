@@ -5,6 +5,7 @@ import (
 	_ "embed"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/deploy/firstcontact/account"
 	check "github.com/strongroom/strongroom/internal/deploy/firstcontact/gcp"
@@ -42,7 +43,7 @@ func Platform() incloud.Cloud {
 			incloud.Ask(incloud.DNSZoneFlag, "Name of the zone in Cloud DNS (none: you create the record)", name, "internal"),
 		},
 		Template:     template,
-		CheckCluster: incloud.Matches(`[a-z][a-z0-9-]{5,29}`, "begin with a letter and have 6 to 30 characters, such as vault-prod"),
+		CheckCluster: checkCluster,
 		CheckHolder:  incloud.Matches(`[\w-]+`, "consist of letters, digits, dashes and underscores"),
 		Discovery:    discovery,
 		Image: road.ImageDraft{
@@ -51,6 +52,14 @@ func Platform() incloud.Cloud {
 		},
 		Account: open,
 	}
+}
+
+func checkCluster(name string) error {
+	if strings.HasPrefix(name, "goog") || strings.Contains(name, "google") {
+		return fmt.Errorf(`%q must not contain "google" or begin with "goog", because Cloud Storage refuses such a bucket`, name)
+	}
+	checkForm := incloud.Matches(`[a-z][a-z0-9-]{5,29}`, "begin with a letter and have 6 to 30 characters, such as vault-prod")
+	return checkForm(name)
 }
 
 func discovery(s road.Settings) string {

@@ -59,4 +59,3 @@ locals {
 output "node_config" { value = replace(local.text, var.tls_secret, "credential:strongroom.tls.key") }
 output "add" { value = "echo size $STRONGROOM_SIZE >> orders" }
 output "remove" { value = "echo remove $${STRONGROOM_NODE_ID%-*} >> orders" }
-output "replace" { value = "echo replace $${STRONGROOM_NODE_ID%-*} >> orders" }

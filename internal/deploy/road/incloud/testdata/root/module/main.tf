@@ -24,9 +24,8 @@ resource "terraform_data" "guard" {
   }
 }
 
-output "add" { value = "false" }
+output "add" { value = "test $STRONGROOM_SIZE = ${var.node_count} && touch machines/successor" }
 output "remove" { value = "rm machines/$${STRONGROOM_NODE_ID%-*}" }
-output "replace" { value = "mv machines/$${STRONGROOM_NODE_ID%-*} machines/successor" }
 
 output "node_config" {
   value = <<-EOT
