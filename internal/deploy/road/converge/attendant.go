@@ -98,7 +98,7 @@ func (a *attendant) owesShare(n road.Node) bool {
 }
 
 func (a *attendant) isDue(n road.Node) bool {
-	return n.AwaitsHolders() && isDescribed(a.view, n) && a.attempts[startOf(n.Status)] < maxAttempts
+	return n.AwaitsHolders() && a.view.Describes(n) && a.attempts[startOf(n.Status)] < maxAttempts
 }
 
 // hasWork reports whether this person has a share to give or to fetch.

@@ -56,7 +56,7 @@ func (u *up) unsettled(v road.View, skipsSilent bool) []string {
 	for _, n := range v.Nodes {
 		waitsForOthers := n.Is(operator.ServerLeaderless) || n.Is(operator.ServerUninitialized)
 		switch {
-		case !isDescribed(v, n), lacks(v, n) == "":
+		case !v.Describes(n), lacks(v, n) == "":
 		case n.AwaitsHolders() && !u.attendant.owesShare(n):
 		case lacksQuorum && waitsForOthers:
 		case skipsSilent && !n.Answers():

@@ -14,7 +14,7 @@ import (
 // outcome describes the end of a run. pending may be nil.
 func (u *up) outcome(ctx context.Context, pending *road.Pending) (Outcome, error) {
 	v := u.attendant.lastView()
-	o := Outcome{View: v, Steps: len(u.done), Tasks: u.holderTasks(v)}
+	o := Outcome{View: v, Steps: len(u.done), Tasks: v.HolderTasks(u.Dir, u.Site.Cluster())}
 	if pending != nil {
 		o.Waits = true
 		o.Tasks = pending.Tasks
@@ -23,7 +23,7 @@ func (u *up) outcome(ctx context.Context, pending *road.Pending) (Outcome, error
 	o.Waits = slices.ContainsFunc(v.Nodes, road.Node.AwaitsHolders)
 	if u.hasOldServers(v) {
 		o.Waits = true
-		o.Tasks = append(o.Tasks, machines.MoveTask(u.Dir, u.Site.Cluster().Size, apiPort(v)))
+		o.Tasks = append(o.Tasks, machines.MoveTask(u.Dir, u.Site.Cluster().Size, v.APIPort()))
 		return o, nil
 	}
 	state, err := backups.Look(ctx, u.Run, v)
@@ -34,12 +34,12 @@ func (u *up) outcome(ctx context.Context, pending *road.Pending) (Outcome, error
 // waitForHolders is the error of a run that cannot go on while servers are sealed.
 func (u *up) waitForHolders(v road.View) error {
 	again := road.Task{Text: "Then run this command again, to do the rest.", Commands: []string{u.commandForTheRest()}}
-	return &road.Pending{Tasks: append(u.holderTasks(v), again)}
+	return &road.Pending{Tasks: append(v.HolderTasks(u.Dir, u.Site.Cluster()), again)}
 }
 
 // checkUnsealed ends the run if a node of the directory waits for other holders.
 func (u *up) checkUnsealed(v road.View) error {
-	isSealed := func(n road.Node) bool { return isDescribed(v, n) && n.AwaitsHolders() }
+	isSealed := func(n road.Node) bool { return v.Describes(n) && n.AwaitsHolders() }
 	if slices.ContainsFunc(v.Nodes, isSealed) {
 		return u.waitForHolders(v)
 	}

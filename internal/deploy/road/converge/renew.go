@@ -20,11 +20,7 @@ func list(nodes []road.Node) string { return strings.Join(road.Names(nodes), ", 
 
 // stays reports whether the directory describes a node, and this run does not replace it.
 func (u *up) stays(v road.View, n road.Node) bool {
-	return isDescribed(v, n) && !slices.Contains(u.Wishes.Replace, n.Name)
-}
-
-func isDescribed(v road.View, n road.Node) bool {
-	return slices.Contains(v.Location.Nodes, n.Address) || slices.Contains(v.Location.Nodes, n.Host())
+	return v.Describes(n) && !slices.Contains(u.Wishes.Replace, n.Name)
 }
 
 func (u *up) withOtherImage(v road.View) []road.Node {
@@ -127,7 +123,7 @@ func (u *up) upgrade(ctx context.Context) error {
 		return err
 	}
 	if isEstablished(v) && !u.cannotSpareNode(v) && !u.hasOldServers(v) {
-		return u.rollOut(ctx, v, "--in-place", "--api-port", fmt.Sprint(apiPort(v)), "--size", strconv.Itoa(u.Site.Cluster().Size))
+		return u.rollOut(ctx, v, "--in-place", "--api-port", fmt.Sprint(v.APIPort()), "--size", strconv.Itoa(u.Site.Cluster().Size))
 	}
 	// A rollout needs a token, a quorum without each node, and an agent on each member.
 	return u.inTurn(ctx, v, u.withOtherImage(v), func(road.Node) ([]string, error) {
