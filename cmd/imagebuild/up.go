@@ -116,6 +116,9 @@ func describeOutcome(r *road.Run, o converge.Outcome, took time.Duration) string
 	if serving := o.View.Select(road.Node.Serves); len(serving) > 0 {
 		fmt.Fprintf(&b, "The cluster %s serves with %d of %d nodes.\n", cluster.Name, len(serving), cluster.Size)
 		fmt.Fprintf(&b, "  Address  %s\n", o.View.Address(cluster))
+		if proxy := o.View.Location.Proxy; proxy != "" {
+			fmt.Fprintf(&b, "  Proxy    %s\n", proxy)
+		}
 		fmt.Fprintf(&b, "  CA       %s\n", r.Dir.Path(road.ClusterCA))
 		fmt.Fprintf(&b, "  Log in   eval \"$(%s)\"\n", r.Dir.Command("login"))
 	}

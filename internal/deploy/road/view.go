@@ -135,6 +135,9 @@ func Clients(nodes []Node) []*client.Node {
 func (v View) Address(c Cluster) string {
 	port := "8200"
 	for _, n := range v.Select(Node.Serves) {
+		if v.Location.Proxy != "" { // The proxy of a lab does not know the cluster's name.
+			return n.Status.APIAddr
+		}
 		if own, err := url.Parse(n.Status.APIAddr); err == nil {
 			port = cmp.Or(own.Port(), "443")
 		}

@@ -121,6 +121,11 @@ const TicketFiles = road.KeysDir + "/ticket-*.age"
 
 func ticketFile(m Machine) string { return strings.Replace(TicketFiles, "*", m.Label, 1) }
 
+func (p *planner) lacksTicket(r record) bool {
+	_, err := os.Stat(p.run.Dir.Path(ticketFile(r.Machine)))
+	return r.Ticket != "" && errors.Is(err, os.ErrNotExist)
+}
+
 // ticket returns the same ticket in every run and on every computer, so that each seed that was handed out stays good.
 func (p *planner) ticket(m inventory.Machine) ([]byte, error) {
 	r := p.known[m.Address]

@@ -281,6 +281,7 @@ func (c modelCluster) status(ctx context.Context, g *guest) *operator.NodeStatus
 		return s
 	}
 	s.Certificate = &operator.Validity{}
+	s.ConfigDigest = node.Digest(g.files[seed.Config])
 	s.Server.State = operator.ServerUninitialized
 	if c.raft != nil && c.raft.Server(g.Address) != nil {
 		s.Server.State = operator.ServerStandby

@@ -29,12 +29,16 @@ type planner struct {
 
 	work             road.Work
 	missing, awaited []inventory.Machine
+	gone             []inventory.Machine // members that the hypervisor no longer has
 	// tasks are what the steps have left to a person so far.
 	tasks []road.Task
 }
 
 // Plan implements [road.Site].
 func (s *Site) Plan(ctx context.Context, r *road.Run, v road.View) (road.Work, error) {
+	if err := s.CheckUnedited(); err != nil {
+		return road.Work{}, err
+	}
 	if _, err := s.Written.Select(r.Wishes.Replace...); err != nil {
 		return road.Work{}, err
 	}
@@ -57,7 +61,18 @@ func (s *Site) Plan(ctx context.Context, r *road.Run, v road.View) (road.Work, e
 	if len(p.awaited) > 0 {
 		p.work.Add = append(p.work.Add, p.admitStep())
 	}
+	p.planGone()
 	return p.work, nil
+}
+
+// planGone comes last, because a machine that is gone is the only obstacle that lets the replacement of another go on.
+func (p *planner) planGone() {
+	if p.work.Blocked == nil && len(p.run.Wishes.Replace) > 0 {
+		p.work.Repair = p.work.Add
+	}
+	for _, m := range p.gone {
+		p.block(fmt.Errorf("the machine of %s is gone", m.Name), p.replaceHint(m))
+	}
 }
 
 // ErrLost blocks the plan for a cluster whose hypervisor has none of its machines.
@@ -106,7 +121,15 @@ func (p *planner) isLost() bool {
 }
 
 func (p *planner) replaceHint(m inventory.Machine) string {
-	return "to give it up and create a new machine, run " + p.run.Dir.Command("up", "--replace-machine", m.Name)
+	return "to give it up and create a new machine, run " + p.upCommand("--replace-machine", m.Name)
+}
+
+// upCommand repeats --restore, without which a restore does not go on.
+func (p *planner) upCommand(flags ...string) string {
+	if p.isRestore() {
+		flags = append(flags, "--restore", p.run.Wishes.Restore)
+	}
+	return p.run.Dir.Command("up", flags...)
 }
 
 func (p *planner) planInventory() {
@@ -153,7 +176,7 @@ func (p *planner) planSilent(m inventory.Machine, n road.Node) {
 	mayHaveBeenMember := nobodyCanTell && (r.Purpose == founds || len(p.known) == 0)
 	switch {
 	case wasMember && state == Absent:
-		p.block(fmt.Errorf("the machine of %s is gone", m.Name), p.replaceHint(m))
+		p.gone = append(p.gone, m)
 	case wasMember, mayHaveBeenMember:
 		p.warnOfSilence(m)
 	case client.MayBeAlive(n.Err) && r.Predecessor == nil:
@@ -217,11 +240,7 @@ func (p *planner) note(r record) error {
 
 // pending ends a run that has left tasks to a person.
 func (p *planner) pending() error {
-	again := p.run.Dir.Command("up")
-	if p.isRestore() {
-		again = p.run.Dir.Command("up", "--restore", p.run.Wishes.Restore)
-	}
-	last := road.Task{Text: "Then continue. To do that on another computer, commit the directory first.", Commands: []string{again}}
+	last := road.Task{Text: "Then continue. To do that on another computer, commit the directory first.", Commands: []string{p.upCommand()}}
 	return &road.Pending{Tasks: append(p.tasks, last)}
 }
 

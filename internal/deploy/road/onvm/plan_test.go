@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/backups"
 	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -211,6 +212,80 @@ func TestHypervisorThatCanBeAskedNeedsNoPerson(t *testing.T) {
 		must.NoError(t, m.up(road.Wishes{Restore: "archive"}))
 		m.raft = quorumtest.New(first)
 		m.start()
+	})
+}
+
+func TestInventoryThatIsEditedDuringARunIsNotTakenForApplied(t *testing.T) {
+	withModel(t, func(t *testing.T, m *model) {
+		m.plan(road.Wishes{})
+		m.edit("prod-3", "renamed")
+		_, err := m.opened.Plan(t.Context(), &road.Run{Dir: m.dir}, road.View{})
+		requireError(t, err, "has changed since this command began")
+	})
+}
+
+func TestMachineIsReplacedWhileAnotherIsGone(t *testing.T) {
+	withModel(t, func(t *testing.T, m *model) {
+		m.automatic = true
+		m.start()
+		delete(m.guests, m.at(second).Label) // The model keeps its quorum, as five nodes would.
+		delete(m.guests, m.at(third).Label)
+		if work := m.plan(replacing("prod-2", "prod-3")); len(work.Repair) > 0 {
+			t.Error("two machines are replaced at once")
+		}
+		for _, s := range m.plan(replacing("prod-2")).Repair {
+			must.NoError(t, s.Do(t.Context()))
+		}
+		must.NoError(t, m.up(replacing("prod-3")))
+		m.requireSettled(3)
+	})
+}
+
+func TestSuccessorWhoseTicketIsLostCanBeReplaced(t *testing.T) {
+	withModel(t, func(t *testing.T, m *model) {
+		m.start()
+		m.obey(m.scriptsOf(m.up(replacing("prod-3")))[0])
+		must.NoError(t, os.Remove(must.Get(filepath.Glob(m.dir.Path(TicketFiles)))[0]))
+		requireError(t, m.up(road.Wishes{}), "--replace-machine prod-3")
+		m.obey(m.scriptsOf(m.up(replacing("prod-3")))...)
+		must.NoError(t, m.up(road.Wishes{}))
+		m.requireSettled(3)
+	})
+}
+
+// beginRestore loses a cluster, and starts the machine for its restore.
+func (m *model) beginRestore() road.Wishes {
+	m.automatic = true
+	m.start()
+	m.switchOff(first, second, third)
+	m.raft = nil
+	wishes := road.Wishes{Restore: "archive", Replace: []string{"prod-1", "prod-2", "prod-3"}}
+	must.NoError(m.t, m.up(wishes))
+	return wishes
+}
+
+func TestRepeatedRestoreKeepsItsSilentMachine(t *testing.T) {
+	withModel(t, func(t *testing.T, m *model) {
+		wishes := m.beginRestore()
+		must.NoError(t, m.WriteSecret(backups.ProgressFile, nil))
+		restoring := m.at(first)
+		restoring.off = true
+		must.NoError(t, m.up(wishes))
+		if m.at(first) != restoring || restoring.off {
+			t.Error("the machine was destroyed, or is still off")
+		}
+	})
+}
+
+func TestLaterRestoreReplacesTheMachineOfAnEarlierOne(t *testing.T) {
+	withModel(t, func(t *testing.T, m *model) {
+		wishes := m.beginRestore()
+		earlier := m.at(first)
+		earlier.files[seed.Config] = m.opened.Written.Machines[0].NodeHCL // It was reloaded, and later reset.
+		must.NoError(t, m.up(wishes))
+		if m.at(first) == earlier {
+			t.Error("the restore goes to a node that hides its empty server")
+		}
 	})
 }
 

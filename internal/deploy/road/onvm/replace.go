@@ -13,7 +13,8 @@ import (
 // isToBeReplaced is false while a person is carrying out the replacement, so that the command line can be repeated.
 func (p *planner) isToBeReplaced(m inventory.Machine) bool {
 	r := p.known[m.Address]
-	isUnderWay := r.Predecessor != nil && p.states[m.Address] == Unknown && r.MAC == m.MAC && !p.hasOutdatedSeed(m)
+	canGoOn := r.MAC == m.MAC && !p.hasOutdatedSeed(m) && !p.lacksTicket(r)
+	isUnderWay := r.Predecessor != nil && p.states[m.Address] == Unknown && canGoOn
 	return slices.Contains(p.run.Wishes.Replace, m.Name) && !isUnderWay
 }
 

@@ -8,6 +8,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/backups"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
@@ -19,6 +21,7 @@ func (p *planner) planRestore() {
 	if p.continuesRestore(first) {
 		earlier = earlier[1:]
 		p.planMachine(first)
+		p.warnOfBegunRestore(first)
 	} else {
 		p.missing = append(p.missing, first)
 	}
@@ -44,14 +47,21 @@ func (p *planner) planRestore() {
 // continuesRestore reports whether an interrupted run has made the machine for this restore.
 func (p *planner) continuesRestore(first inventory.Machine) bool {
 	r := p.known[first.Address]
-	if r.Purpose != restores {
+	isGone := r.hasStarted() && p.states[first.Address] == Absent
+	if r.Purpose != restores || isGone {
 		return false
 	}
 	n := nodeAt(p.view, first.Address)
-	// The restore itself refuses a server with other data than its own.
-	isInUse := n.Answers() && !n.Is(operator.ServerDown) && !n.Is(operator.ServerUnknown)
-	isLost := p.isToBeReplaced(first) || (r.hasStarted() && p.states[first.Address] == Absent)
-	return isInUse || !isLost
+	// The machine of a restore that has finished has got another node.hcl since.
+	awaitsArchive := n.Is(operator.ServerUninitialized) && n.Status.ConfigDigest == node.Digest(first.NodeHCL)
+	return awaitsArchive || backups.Restoring(p.run.Dir) || !p.isToBeReplaced(first)
+}
+
+func (p *planner) warnOfBegunRestore(first inventory.Machine) {
+	if p.isToBeReplaced(first) && backups.Restoring(p.run.Dir) {
+		p.work.Warnings = append(p.work.Warnings, fmt.Sprintf("%s is not replaced again, because a restore has begun on it. "+
+			"To give that restore up, delete %s.", first.Name, p.run.Dir.Path(backups.ProgressFile)))
+	}
 }
 
 // mayExist reports whether there may be a machine at the address of m that has not been given up.
