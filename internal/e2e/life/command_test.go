@@ -1,0 +1,160 @@
+package life
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
+)
+
+// pauseVariable makes the story wait after an unexpected result, so that a repair need not begin with empty machines.
+const pauseVariable = "STRONGROOM_LIFE_PAUSE"
+
+const interrupted = 130
+
+// command is a command line that a person has typed.
+type command struct {
+	*person
+	line    string
+	process *exec.Cmd
+	shown   proctest.Log
+	ended   atomic.Bool
+}
+
+// does runs a command that must succeed and show some texts. It returns all that the command has shown.
+func (p *person) does(line string, texts ...string) string {
+	p.t.Helper()
+	return p.gets(0, line, texts...)
+}
+
+func (p *person) gets(status int, line string, texts ...string) string {
+	p.t.Helper()
+	return p.begins(line).requireEnd(status, texts...)
+}
+
+func (p *person) begins(line string) *command {
+	p.t.Helper()
+	must.NoError(p.t, p.manual.check(line))
+	p.say(p.name, "$ "+line)
+	c := &command{person: p, line: line, process: p.shell("exec " + line)}
+	output := must.Get(c.process.StdoutPipe())
+	c.process.Stderr = c.process.Stdout
+	must.NoError(p.t, c.process.Start())
+	var reading sync.WaitGroup
+	reading.Go(func() {
+		for lines := bufio.NewScanner(output); lines.Scan(); {
+			p.say(p.name, "  "+lines.Text())
+			fmt.Fprintln(&c.shown, lines.Text())
+		}
+		_ = c.process.Wait() // requireEnd checks the status.
+		c.ended.Store(true)
+	})
+	p.t.Cleanup(func() {
+		output.Close()
+		reading.Wait()
+	})
+	return c
+}
+
+func (p *person) shell(script string) *exec.Cmd {
+	shell := exec.CommandContext(p.t.Context(), "sh", "-c", script)
+	shell.Dir = p.home
+	shell.Env = p.variables
+	return shell
+}
+
+// logsIn returns another shell of the person, which has the variables of imagebuild login.
+func (p *person) logsIn() *person {
+	p.t.Helper()
+	const line = "imagebuild login prod"
+	must.NoError(p.t, p.manual.check(line))
+	p.say(p.name, `$ eval "$(`+line+`)"`)
+	login := p.shell(`printed=$(` + line + `) && eval "$printed" && env -0`)
+	login.Stderr = p.output
+	variables, err := login.Output()
+	if err != nil && p.fail(err) {
+		return p.logsIn()
+	}
+	shell := *p
+	shell.variables = strings.Split(strings.TrimSuffix(string(variables), "\x00"), "\x00")
+	return &shell
+}
+
+func (c *command) signal(s os.Signal) {
+	c.t.Helper()
+	c.say(c.name, "signal: "+s.String())
+	if err := c.process.Process.Signal(s); err != nil {
+		c.fail(err)
+	}
+}
+
+func (c *command) hasShown(text string) bool { return strings.Contains(c.shown.String(), text) }
+
+func (c *command) awaitOutput(text string) {
+	c.t.Helper()
+	eventually.Within(c.patience, func() bool { return c.ended.Load() || c.hasShown(text) })
+	if !c.hasShown(text) {
+		c.fail(fmt.Errorf("%s has not shown %q", c.line, text))
+	}
+}
+
+// awaitEnd returns the exit status. A command that hangs is made to show its stacks.
+func (c *command) awaitEnd() int {
+	c.t.Helper()
+	if eventually.Within(c.patience, c.ended.Load) {
+		return c.process.ProcessState.ExitCode()
+	}
+	c.signal(syscall.SIGQUIT)
+	eventually.True(c.t, c.line+" has ended", c.patience, c.ended.Load)
+	return -1
+}
+
+func (c *command) requireEnd(status int, texts ...string) string {
+	c.t.Helper()
+	var errs []error
+	if got := c.awaitEnd(); got != status {
+		errs = append(errs, fmt.Errorf("%s has ended with the status %d, want %d", c.line, got, status))
+	}
+	for _, text := range texts {
+		if !c.hasShown(text) {
+			errs = append(errs, fmt.Errorf("%s has not shown %q", c.line, text))
+		}
+	}
+	if len(errs) > 0 && c.fail(errors.Join(errs...)) {
+		return c.gets(status, c.line, texts...)
+	}
+	return c.shown.String()
+}
+
+// fail ends the test, unless [pauseVariable] is set. It then reports whether the developer wants the command repeated.
+func (p *person) fail(err error) (again bool) {
+	p.t.Helper()
+	p.t.Errorf("%s: %v", p.name, err)
+	if os.Getenv(pauseVariable) == "" {
+		p.t.FailNow()
+	}
+	fifo := p.dir + "/paused"
+	must.NoError(p.t, syscall.Mkfifo(fifo, 0o600))
+	defer os.Remove(fifo)
+	for {
+		p.say("test", "PAUSED. Write again, next, stop or a command for "+p.name+"'s shell to "+fifo)
+		switch wish := strings.TrimSpace(string(must.Get(os.ReadFile(fifo)))); wish {
+		case "again", "next":
+			return wish == "again"
+		case "stop":
+			p.t.FailNow()
+		default:
+			out, err := p.shell(wish).CombinedOutput()
+			p.t.Logf("%s: %v\n%s", wish, err, out)
+		}
+	}
+}

@@ -1,0 +1,38 @@
+package life
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"regexp"
+
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+// secret matches private keys, tokens of the server, and the password of the BMCs.
+var secret = regexp.MustCompile(`PRIVATE KEY-----|AGE-SECRET-KEY-|\bhvs\.[\w-]{24}|` + bmcPassword)
+
+// requireNoSecretInClear searches all copies of the directory, and all that the commands have shown.
+func (s *story) requireNoSecretInClear() {
+	if found := secret.FindString(s.transcript.String()); found != "" {
+		s.t.Fatalf("a command has shown %q", found)
+	}
+	for _, p := range []*person{s.alice, s.bob, s.carol, s.dave} {
+		files := os.DirFS(p.path("prod"))
+		must.NoError(s.t, fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
+			// Programs contain these words, and the bake searches the image itself.
+			hasPrograms := name == road.ImageDir || name == road.OutDir+"/packer"
+			if hasPrograms || name == ".git" {
+				return fs.SkipDir
+			}
+			if err != nil || !entry.Type().IsRegular() {
+				return err
+			}
+			if found := secret.Find(must.Get(fs.ReadFile(files, name))); found != nil {
+				return fmt.Errorf("%s's %s contains %q", p.name, name, found)
+			}
+			return nil
+		}))
+	}
+}

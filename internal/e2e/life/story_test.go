@@ -1,0 +1,253 @@
+package life
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
+)
+
+// The exit codes of up.
+const (
+	refused        = 1
+	hasSteps       = 2
+	waitsForPeople = 3
+)
+
+const (
+	up     = "imagebuild up prod --yes"
+	unseal = "imagebuild unseal prod --yes"
+)
+
+// hardware is a room with machines.
+type hardware interface {
+	// deliver returns another machine, which is off and has an empty disk.
+	deliver() machine
+	// address returns the address of a node. They are counted from 0, and are in a network with 24 bits.
+	address(node int) string
+	// answers returns the flags of init that describe the room.
+	answers() string
+	// adapt makes the changes in a new directory that only a simulation needs.
+	adapt(*person)
+}
+
+// machine is what a person in the room knows of a machine, and can do with it.
+type machine struct {
+	mac, bmc, fingerprint string
+	cutPower              func()
+}
+
+const bmcPassword = "the-password-of-all-BMCs"
+
+// story is one cluster and its people. alice, bob and carol are its admins and first key holders. dave comes later.
+type story struct {
+	*office
+	hardware
+	machines                []machine
+	alice, bob, carol, dave *person
+	writer                  *writer
+}
+
+type chapter struct {
+	title string
+	play  func(*story)
+}
+
+// life ends with a cluster of three that serves.
+var life = []chapter{
+	{"the directory", (*story).describe},
+	{"the first start", (*story).start},
+	{"nothing to do", (*story).findNothingToDo},
+	{"a changed node.hcl", (*story).reconfigure},
+	{"an upgrade", (*story).upgrade},
+	{"a power cut", (*story).losePower},
+	{"a rekey", (*story).rekey},
+	{"a replaced machine", (*story).replace},
+	{"a new rack", (*story).restore},
+}
+
+func tell(o *office, h hardware, chapters []chapter) {
+	s := &story{office: o, hardware: h, alice: o.hire("alice"), bob: o.hire("bob"), carol: o.hire("carol"), dave: o.hire("dave")}
+	for _, c := range chapters {
+		began := time.Now()
+		s.say("chapter", c.title)
+		c.play(s)
+		if s.writer != nil {
+			s.writer.requireService()
+		}
+		s.requireNoSecretInClear()
+		s.say("chapter", fmt.Sprintf("%s took %s", c.title, time.Since(began).Round(time.Second)))
+	}
+	s.writer.pause()
+	s.writer.requireValues()
+}
+
+func (s *story) describe() {
+	write(s.alice.path("bmc-password"), []byte(bmcPassword+"\n"))
+	s.alice.collectsKeys(s.alice, s.bob, s.carol, s.dave)
+	s.alice.does("imagebuild init prod --platform rack --name vault.example.net --node-address " + s.address(0) + "/24" +
+		" --holder alice=alice.pub --holder bob=bob.pub --holder carol=carol.pub" +
+		" --bmc-username admin --bmc-password-file bmc-password" +
+		" --server " + servertest.Product().ID + " --server-binary " + s.server + " " + s.answers())
+	s.alice.gets(refused, up, "<fill in>")
+
+	for range 3 {
+		m := s.deliver()
+		s.machines = append(s.machines, m)
+		s.alice.edits(inventory, `mac += "<fill in>"`, fmt.Sprintf("mac = %q", m.mac))
+		s.alice.edits(inventory, `\baddress += "<fill in>"`, fmt.Sprintf("address = %q\n    fingerprint = %q", m.bmc, m.fingerprint))
+		if strings.Contains(s.alice.reads(inventory), "macaddress") {
+			s.alice.edits(inventory, `macaddress += "<fill in>"`, fmt.Sprintf("macaddress = %q", m.mac))
+		}
+	}
+	s.adapt(s.alice)
+}
+
+func (s *story) start() {
+	s.alice.gets(waitsForPeople, up, "https://vault.example.net:8200", "imagebuild unseal prod")
+	s.alice.sharesWith(s.bob, s.carol)
+	s.bob.does(unseal, "Saved the share of bob")
+
+	shell := s.alice.logsIn()
+	shell.does("vault secrets enable -path=secret kv-v2")
+	s.carol.does(unseal, "Saved the share of carol")
+	shell.does("vault kv put secret/first password=example")
+	s.writer = s.startWriter(shell)
+	s.completes(s.alice)
+}
+
+// completes has up wait for the servers that were just unsealed.
+func (s *story) completes(p *person) {
+	p.does(up, fmt.Sprintf("serves with %[1]d of %[1]d nodes", len(s.machines)))
+}
+
+func (s *story) findNothingToDo() {
+	s.alice.sharesWith(s.bob, s.carol)
+	s.bob.does(up, "There is nothing to do.")
+	s.bob.does("imagebuild up prod --dry-run", "There is nothing to do.")
+	s.bob.does("imagebuild status prod", "prod-1", "prod-2", "prod-3")
+	if changes := s.bob.git("status", "--porcelain"); changes != "" {
+		s.t.Errorf("with nothing to do, the directory has changed:\n%s", changes)
+	}
+}
+
+func (s *story) reconfigure() {
+	s.alice.edits(inventory, `api_clients += \[`, `api_clients = ["192.0.2.0/24", `)
+	s.alice.gets(hasSteps, "imagebuild up prod --dry-run", "node.hcl")
+	s.alice.does(up, "node reload", "serves with 3 of 3 nodes")
+	// bob's copy would undo the change.
+	s.bob.gets(refused, up, "is outdated")
+}
+
+func (s *story) upgrade() {
+	before := s.alice.record().Image
+	s.alice.edits(template, `parameters = \{`, "parameters = {\n    journal_size = \"256M\"")
+	s.alice.sharesWith(s.bob, s.carol)
+
+	// Without a second holder, this run cannot get past the first node.
+	first := s.alice.begins(up)
+	first.awaitOutput("$ packer build")
+	s.alice.gets(refused, up, "another imagebuild up is running")
+	s.bob.gets(refused, up, "another imagebuild up")
+	first.awaitOutput("has your share")
+	first.signal(os.Interrupt)
+	first.requireEnd(interrupted, "run the command again")
+
+	holder := s.carol.begins(unseal + " --wait")
+	holder.awaitOutput("staying until")
+	s.alice.sharesWith(s.bob)
+	s.bob.does(up, "because this computer lacks it", "serves with 3 of 3 nodes")
+	holder.signal(os.Interrupt)
+	holder.awaitEnd()
+
+	after := s.bob.record().Image
+	status := s.bob.does("imagebuild status prod", after.Version)
+	if strings.Contains(status, before.Version) {
+		s.t.Fatalf("a node still runs the image %s", before.Version)
+	}
+	s.bob.sharesWith(s.alice, s.carol)
+}
+
+func (s *story) losePower() {
+	for _, m := range s.machines {
+		m.cutPower()
+	}
+	s.alice.gets(waitsForPeople, up, "imagebuild unseal prod")
+	s.carol.does(unseal)
+	s.completes(s.alice)
+}
+
+// rekey replaces carol by dave.
+func (s *story) rekey() {
+	write(s.alice.path("prod/keys/holders/dave.pub"), s.dave.publicKey())
+	s.alice.does(up, "dave")
+	s.alice.sharesWith(s.bob, s.dave)
+
+	shell := s.alice.logsIn()
+	shell.does(`imagebuild rekey start --holder alice --holder bob --holder dave=dave.pub --threshold 2 --login "$STRONGROOM_BREAK_GLASS" --yes`)
+	shell.does("imagebuild rekey approve --yes")
+	s.bob.logsIn().does("imagebuild rekey approve --yes")
+	s.dave.logsIn().does("imagebuild rekey approve --yes", "only the new shares are valid")
+	s.alice.does(unseal, "Saved the share of alice")
+
+	for _, key := range must.Get(filepath.Glob(s.alice.path("prod/keys/*/carol.pub"))) {
+		must.NoError(s.t, os.Remove(key))
+	}
+	s.alice.does(up, "carol")
+	s.alice.sharesWith(s.bob, s.carol, s.dave)
+	s.carol.gets(refused, "imagebuild login prod")
+}
+
+func (s *story) replace() {
+	s.alice.gets(waitsForPeople, up+" --replace-machine prod-1", "ERASE ITS DISK")
+	s.alice.sharesWith(s.dave)
+	// A new server may try the shares before it has replayed the rekey from the log. The page then has the holders repeat.
+	if first := s.dave.begins(unseal); first.awaitEnd() != 0 {
+		first.requireEnd(refused, "has accepted enough shares, and is still sealed")
+		s.alice.does(unseal)
+		s.dave.does(unseal)
+	}
+	s.completes(s.alice)
+}
+
+// exchange cuts the power of a machine for good, and puts a new one into its block.
+func (s *story) exchange(p *person, i int) {
+	lost := s.machines[i]
+	lost.cutPower()
+	s.machines[i] = s.deliver()
+	write(p.path(inventory), []byte(withMachine(p.reads(inventory), lost, s.machines[i])))
+}
+
+func withMachine(text string, old, next machine) string {
+	return strings.NewReplacer(old.mac, next.mac, strconv.Quote(old.bmc), strconv.Quote(next.bmc), old.fingerprint, next.fingerprint).Replace(text)
+}
+
+func (s *story) restore() {
+	s.alice.sharesWith(s.bob)
+	// No backup contains the writes that follow it.
+	s.writer.pause()
+	shell := s.bob.logsIn()
+	shell.does("imagebuild snapshot take --yes")
+	shell.does("imagebuild snapshot fetch prod/backups")
+
+	for i := range s.machines {
+		s.exchange(s.bob, i)
+	}
+	s.bob.gets(refused, up, "--restore")
+	s.bob.sharesWith(s.dave)
+	const restore = up + " --restore prod/backups"
+	first := " --node " + s.address(0)
+	s.bob.gets(waitsForPeople, restore, "imagebuild unseal prod"+first)
+	s.dave.does(unseal + first)
+	s.bob.gets(waitsForPeople, restore, "must unseal prod-2, prod-3")
+	s.dave.does(unseal)
+	s.completes(s.bob)
+	s.bob.sharesWith(s.alice)
+	s.alice.does(up, "There is nothing to do.")
+	s.writer.resume()
+}
