@@ -199,21 +199,22 @@ node seal pkcs11:
   slot: The number of the token's slot, in decimal or hexadecimal.
   token_label: The label of the token.
   key_label: The label of the key.
-  key_id: The id of the key.
+  key_id: The id of the key, in hexadecimal.
   lib: The path of the library. If you set it, it must equal the image's `pkcs11_library`.
   mechanism: >-
     The number of the mechanism that encrypts. OpenBao accepts only `AES_GCM` and `RSA_PKCS_OAEP`, also by name.
-  rsa_oaep_hash: The hash function for RSA with OAEP.
+  rsa_oaep_hash: The hash function for RSA with OAEP. The server's default is `sha256`.
   disable_software_encryption: OpenBao only. The HSM encrypts with an RSA key, instead of the server.
   default_key_label: The key that decrypts values which were stored without a label.
   hmac_key_label: The label of the HMAC key.
-  hmac_key_id: The id of the HMAC key.
+  hmac_key_id: The id of the HMAC key, in hexadecimal.
   default_hmac_key_label: The HMAC key that verifies values which were stored without a label.
   hmac_mechanism: The number of the HMAC mechanism.
-  generate_key: The server creates missing keys when it is initialised.
+  generate_key: >-
+    The server creates missing keys when it is initialised. They cannot be exported, which a backup of the HSM may require.
   force_rw_session: The server opens every session for reading and writing.
   rsa_encrypt_local: The server encrypts with an RSA key, instead of the HSM.
-  max_parallel: How many requests the server sends to the HSM at once.
+  max_parallel: How many requests the server sends to the HSM at once. The server's default is 1.
 
 node seal kmip:
   endpoint: The key server, as `HOST:PORT`.
@@ -228,7 +229,7 @@ node seal kmip:
 
 node seal static:
   current_key: A reference to the key. It is 32 bytes long, and can be raw, hexadecimal or base64.
-  current_key_id: A name for that key.
+  current_key_id: A name for that key. Give each new key a new name.
   previous_key: A reference to the key before a rotation. Set it together with `previous_key_id`.
   previous_key_id: The name that this key had.
 
@@ -318,8 +319,8 @@ node audit( .*)?:
   name: >-
     The device's path in `bao audit list` or `vault audit list`. It consists of lower-case letters, digits, dashes and
     underscores, and its default is the type.
-  format: The format of the entries.
-  hmac_accessor: Whether the accessors of tokens are hashed.
+  format: The format of the entries. OpenBao 2.5 and later have only `json`.
+  hmac_accessor: Whether the accessors of tokens are hashed. By default they are.
   elide_list_responses: >-
     Whether the response to a list request is logged with the number of its keys instead of the keys.
 
@@ -328,8 +329,8 @@ node audit syslog:
 
 node audit socket:
   address: The receiver, as `host:port`.
-  socket_type: The protocol.
-  write_timeout: How long one write may take.
+  socket_type: The protocol. With `udp`, entries can be lost unnoticed.
+  write_timeout: How long one write may take. The server's default is two seconds.
 
 node logs:
   receiver: >-
