@@ -31,6 +31,9 @@ never overwrites anything. See docs/reference/directory.md.`,
       --holder alice=alice.pub --holder bob=bob.pub --holder carol=carol.pub`,
 		Args: oneDirectory,
 		RunE: func(c *cobra.Command, args []string) error {
+			if err := checkIdentityFlag(c); err != nil {
+				return err
+			}
 			say := sayTo(c.ErrOrStderr())
 			ui := terminalUI(c.Context(), say)
 			dir := road.Directory(args[0])

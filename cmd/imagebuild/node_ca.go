@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/go-secure-stdlib/parseutil"
@@ -114,8 +113,11 @@ To revoke the certificate, add the serial number that this command prints to ope
 			mistakes = append(mistakes, errors.New("the CA's directory, --name and --output are required"))
 		}
 		ofCAs := []string{authority.KeyFile, authority.CertificateFile, authority.RootKeyFile}
-		if slices.Contains(ofCAs, strings.TrimSuffix(filepath.Base(*output), keyfile.Suffix)) {
+		if slices.Contains(ofCAs, filepath.Base(*output)) {
 			mistakes = append(mistakes, errors.New("--output names a file of the CA"))
+		}
+		if keyfile.HasDirectoryKey(*output) {
+			mistakes = append(mistakes, errors.New("--output would lie in clear among the encrypted keys of a cluster"))
 		}
 		if err := errors.Join(mistakes...); err != nil {
 			return &usageError{c.CommandPath(), err}

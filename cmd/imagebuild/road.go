@@ -59,8 +59,8 @@ func (f *roadFlags) open(c *cobra.Command, dir string) (*road.Run, error) {
 }
 
 func (f *roadFlags) enter(c *cobra.Command, dir road.Directory, site road.Site) (*road.Run, *admission.Access, error) {
-	if c.Flags().Changed("identity") && f.identity == "" {
-		return nil, nil, &usageError{c.CommandPath(), errors.New("--identity is empty")}
+	if err := checkIdentityFlag(c); err != nil {
+		return nil, nil, err
 	}
 	program, err := os.Executable()
 	if err != nil {
@@ -74,6 +74,14 @@ func (f *roadFlags) enter(c *cobra.Command, dir road.Directory, site road.Site) 
 	}
 	person.ContextFile = f.contextFile
 	return &road.Run{Dir: dir, Site: site, Access: person, Program: program, Say: say, Output: output}, person, nil
+}
+
+// checkIdentityFlag keeps an unset variable in a script from selecting the default key.
+func checkIdentityFlag(c *cobra.Command) error {
+	if flag := c.Flag("identity"); flag.Changed && flag.Value.String() == "" {
+		return &usageError{c.CommandPath(), errors.New("--identity is empty")}
+	}
+	return nil
 }
 
 func sayTo(w io.Writer) func(string) {

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"crypto/tls"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
@@ -42,16 +43,28 @@ func (a *Access) ownPath(name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	dir, err := filepath.Abs(string(a.dir))
+	dir, err := os.Stat(string(a.dir))
 	if err != nil {
 		return "", err
 	}
-	if relative, err := filepath.Rel(dir, contexts); err == nil && filepath.IsLocal(relative) {
+	if isInside(dir, filepath.Dir(contexts)) {
 		return "", hints.With(fmt.Errorf("the context file %s is inside %s, where your private keys could be committed", contexts, a.dir),
 			"name a file elsewhere with --context-file")
 	}
 	path := filepath.Join(filepath.Dir(contexts), "access", a.grant.Context, name)
 	return path, os.MkdirAll(filepath.Dir(path), 0o700)
+}
+
+// isInside follows the links in an absolute path, which need not exist.
+func isInside(dir fs.FileInfo, path string) bool {
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
+	if info, err := os.Stat(path); err == nil && os.SameFile(dir, info) {
+		return true
+	}
+	parent := filepath.Dir(path)
+	return parent != path && isInside(dir, parent)
 }
 
 func (a *Access) saveOwn(name string, content []byte) (path string, err error) {

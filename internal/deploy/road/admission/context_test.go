@@ -2,6 +2,8 @@ package admission
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
@@ -65,7 +67,11 @@ func TestFurtherCANeedsThePersonsConsent(t *testing.T) {
 func TestOwnKeysAreNeverWrittenIntoTheDirectory(t *testing.T) {
 	m := newTeam(t, usualKeys())
 	a := m.as("alice")
-	a.ContextFile = m.dir.Path("contexts.yaml")
-	_, err := a.Connect(prod, road.Location{})
-	requireError(t, err, "could be committed")
+	link := filepath.Join(m.home, "link")
+	must.NoError(t, os.Symlink(m.dir.Path(road.KeysDir), link))
+	for _, folder := range []string{string(m.dir), link, filepath.Join(link, "new")} {
+		a.ContextFile = filepath.Join(folder, "contexts.yaml")
+		_, err := a.Connect(prod, road.Location{})
+		requireError(t, err, "could be committed")
+	}
 }

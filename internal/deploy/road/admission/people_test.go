@@ -64,6 +64,14 @@ func TestFormerAdminCannotOpenLaterSecrets(t *testing.T) {
 	requireError(t, err, "none of the people")
 }
 
+func TestAdminCannotGiveUpTheOnlyKeyThatIsKnownToWork(t *testing.T) {
+	m := newTeam(t, usualKeys())
+	m.write("keys/admins/alice.pub", publicKey("dave"))
+	must.NoError(t, m.plan("bob")[1].Check(t.Context()))
+	m.remove("keys/admins/bob.pub")
+	requireError(t, m.plan("alice")[2].Check(t.Context()), "add a second one first")
+}
+
 func TestPeopleKeepTheirSharesFolderThroughChanges(t *testing.T) {
 	m := newTeam(t, usualKeys())
 	bobs := m.as("bob").Context()
@@ -99,7 +107,11 @@ func TestRemovalNamesEveryCertificateUntilItIsRevoked(t *testing.T) {
 	if tasks := keys.Tasks(m.dir); len(tasks) != 2 || !strings.Contains(tasks[0].Text, first) || !strings.Contains(tasks[1].Text, second) {
 		t.Errorf("got %v", tasks)
 	}
-	m.write("rack.hcl", fmt.Sprintf("revoked = [%q, %q]", first, second))
+	m.write("rack.hcl", fmt.Sprintf("# revoked = [%q]\n/* %q */", first, second))
+	if tasks := keys.Tasks(m.dir); len(tasks) != 2 {
+		t.Errorf("a comment counts as a revocation: %v", tasks)
+	}
+	m.write("rack.hcl", fmt.Sprintf("revoked = [%q, %q]", first, "00:"+strings.ToUpper(second)))
 	if tasks := keys.Tasks(m.dir); len(tasks) > 0 {
 		t.Errorf("got %v", tasks)
 	}

@@ -131,12 +131,12 @@ func (p *planner) replacement() road.Step {
 	step := p.step(title, func(e *editor) error { return e.replaceKey(admins) })
 	step.Check = func(context.Context) error {
 		name, _ := p.run.Access.Person()
-		isCaller := func(admin Person) bool { return admin.Name == name || admin.Key == p.of(name).Key }
+		isCaller := func(admin Person) bool { return admin.Key == p.of(name).Key }
 		if slices.ContainsFunc(admins, isCaller) {
 			return nil
 		}
-		return hints.With(fmt.Errorf("%s would no longer be an admin, and nobody can remove themselves", name),
-			"have an admin who stays run the command, which also shows that their key works")
+		return hints.With(fmt.Errorf("the present key of %s would no longer be an admin's, and nobody can remove themselves", name),
+			"have an admin who stays run the command, which also shows that their key works; if you are the only admin, add a second one first")
 	}
 	return step
 }

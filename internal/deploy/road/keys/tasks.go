@@ -5,9 +5,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/deploy/road"
@@ -19,10 +21,10 @@ func Tasks(dir road.Directory) []road.Task {
 	if err != nil || len(g.Withdrawn) == 0 {
 		return nil
 	}
-	settings := platformFiles(dir)
+	revoked := quotedSerials(dir)
 	var tasks []road.Task
 	for _, c := range g.Withdrawn {
-		if c.hasExpired() || strings.Contains(settings, strconv.Quote(c.Serial)) {
+		if c.hasExpired() || revoked[c.Serial] {
 			continue
 		}
 		tasks = append(tasks, road.Task{
@@ -35,15 +37,29 @@ func Tasks(dir road.Directory) []road.Task {
 	return tasks
 }
 
-// platformFiles returns the text of the inventory or of the Terraform root. A file that cannot be read revokes nothing.
-func platformFiles(dir road.Directory) string {
+// quotedSerials reads every string in the inventory or the Terraform root as a serial number. A comment revokes nothing,
+// and neither does a file that cannot be read.
+func quotedSerials(dir road.Directory) map[string]bool {
 	entries, _ := os.ReadDir(string(dir))
-	var all strings.Builder
+	serials := map[string]bool{}
 	for _, entry := range entries {
-		if slices.Contains([]string{".hcl", ".tf", ".tfvars"}, filepath.Ext(entry.Name())) {
-			content, _ := text.ReadFile(dir.Path(entry.Name()))
-			all.Write(content)
+		if !slices.Contains([]string{".hcl", ".tf", ".tfvars"}, filepath.Ext(entry.Name())) {
+			continue
+		}
+		content, _ := text.ReadFile(dir.Path(entry.Name()))
+		content, _ = text.UTF8(content)
+		tokens, _ := hclsyntax.LexConfig(content, entry.Name(), hcl.InitialPos)
+		for _, token := range tokens {
+			if token.Type == hclsyntax.TokenQuotedLit {
+				serials[plainSerial(string(token.Bytes))] = true
+			}
 		}
 	}
-	return all.String()
+	return serials
+}
+
+// plainSerial accepts the spellings that node.hcl accepts.
+func plainSerial(written string) string {
+	digits := strings.NewReplacer(":", "", "-", "").Replace(strings.TrimPrefix(written, "0x"))
+	return strings.ToLower(strings.TrimLeft(digits, "0"))
 }

@@ -103,8 +103,8 @@ func (r Request) readFlags(questions []road.Question) (map[string][]string, erro
 }
 
 func readValue(q road.Question, argument string) (string, error) {
+	argument = expandHome(argument)
 	if !q.Secret {
-		argument = expandHome(argument)
 		return argument, check(q, argument)
 	}
 	content, err := keyfile.Read(argument)

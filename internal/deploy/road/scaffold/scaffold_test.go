@@ -135,6 +135,25 @@ func TestSSHKeyIsUsedAndProductionWarnsOfOneHolder(t *testing.T) {
 	}
 }
 
+func TestGitKeepsTheKeysWhateverTheRepositoryIgnores(t *testing.T) {
+	newUser(t)
+	must.Get(Init(t.Context(), request(onVM)))
+	put(t, "prod/"+road.RecordFile, nil)
+	put(t, ".gitignore", []byte("keys/\n**/keys/*\n*.pem\n*.json\n*.txt\n*.state\n"))
+	must.NoError(t, exec.Command("git", "init").Run())
+	ignored := must.Get(exec.Command("git", "ls-files", "--others", "--ignored", "--exclude-standard").Output())
+	if len(ignored) > 0 {
+		t.Errorf("git ignores\n%s", ignored)
+	}
+}
+
+func TestSecretFileMayBeginWithATilde(t *testing.T) {
+	put(t, newUser(t)+"/password", []byte("hunter2\r\n"))
+	if got, err := readValue(road.Question{Secret: true}, "~/password"); got != "hunter2" {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
+
 func TestCallerWhoIsNoAdminIsWarned(t *testing.T) {
 	newUser(t)
 	result := must.Get(Init(t.Context(), request(onVM+"holder:a=KEY holder:b=KEY holder:c=KEY admin:a admin:d=KEY reader:ci=KEY")))
