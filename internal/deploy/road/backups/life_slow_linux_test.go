@@ -60,6 +60,11 @@ func TestClusterWithKeyHoldersIsBackedUpAndRestored(t *testing.T) {
 	m.server.Unseal(t, s.bobShare)
 	must.Get(s.restore())
 	s.requireRestored(m)
+
+	s.write(ProgressFile, []byte(`{"node_id": "earlier"}`))
+	if must.Get(s.restore()) != 0 || !Restoring(s.run.Dir) {
+		t.Error("the plan for a finished restore must be empty, and delete nothing")
+	}
 }
 
 func TestClusterInACloudIsBackedUpAndRestored(t *testing.T) {
@@ -148,6 +153,13 @@ func (s *site) refuseOutdatedCopy() {
 	s.write("keys/backup-secret.age", []byte("secret\n"))
 	s.useSink(fmt.Sprintf("sink \"s3\" {\nbucket = \"backup\"\nendpoint = %q\n}", store.URL))
 	s.requireRefusal("newer than all archives")
+
+	recorded := must.Get(s.run.Dir.Record()).ClusterID
+	must.NoError(s.t, s.run.Dir.Note(func(r *road.Record) { r.ClusterID = "namesake" }))
+	if offers, err := InStores(s.t.Context(), s.run); len(offers) > 0 || !strings.Contains(fmt.Sprint(err), "other clusters") {
+		s.t.Errorf("another cluster of the same name is offered %d archives: %v", len(offers), err)
+	}
+	must.NoError(s.t, s.run.Dir.Note(func(r *road.Record) { r.ClusterID = recorded }))
 	s.run.Wishes.Restore = filepath.Join(s.run.Wishes.Restore, later.Archive)
 }
 

@@ -43,11 +43,8 @@ func Restore(ctx context.Context, r *road.Run, v road.View) ([]road.Step, error)
 		return nil, err
 	}
 	finished, err := s.hasFinished(ctx, v)
-	if err != nil {
+	if err != nil || finished {
 		return nil, err
-	}
-	if finished { // The file is left if another copy of the directory has finished the restore.
-		return nil, os.RemoveAll(r.Dir.Path(ProgressFile))
 	}
 	if err := s.checkEmpty(ctx, v); err != nil {
 		return nil, err

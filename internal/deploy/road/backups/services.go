@@ -76,8 +76,17 @@ func InStores(ctx context.Context, r *road.Run) (copies.Offers, error) {
 	if err != nil {
 		return nil, err
 	}
+	k, err := learn(r, road.View{})
+	if err != nil {
+		return nil, err
+	}
 	offers, err := copies.InStores(ctx, blocks, user)
-	return offers.Select(func(o copies.Offer) bool { return o.ClusterName == r.Site.Cluster().Name }), err
+	own := offers.Select(func(o copies.Offer) bool { return o.ClusterName == r.Site.Cluster().Name && k.isOwn(o.ClusterID) })
+	if err == nil && len(own) == 0 && len(offers) > 0 {
+		return nil, hints.With(fmt.Errorf("%s has only archives of other clusters", offers[0].Place),
+			"to copy those, write the snapshot block into a file, and name that with imagebuild snapshot fetch --node-config")
+	}
+	return own, err
 }
 
 func storeBlocks(ctx context.Context, r *road.Run) ([]node.SnapshotSink, error) {
