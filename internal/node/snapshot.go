@@ -87,7 +87,9 @@ func ParseSnapshot(name string, src []byte) (*Snapshot, error) {
 }
 
 func snapshotSinkKinds() []hclfile.Schema {
-	file := kind("file", hclfile.Key{Name: "directory", Default: SnapshotDirectory, Format: snapshotDirectory})
+	file := kind("file",
+		hclfile.Key{Name: "directory", Default: SnapshotDirectory, Format: snapshotDirectory},
+		hclfile.Key{Name: "make_room", Type: hclfile.Bool})
 	return append([]hclfile.Schema{file}, objectStoreKinds()...)
 }
 

@@ -361,6 +361,9 @@ node snapshot:
 
 node snapshot sink file:
   directory: The default directory, or a directory below it. Mount a volume there.
+  make_room: >-
+    Whether the node [deletes archives early](../concepts/backups.md#room-on-the-nodes) when the disk is nearly full. By
+    default, it does not.
 
 node .* s3:
   bucket: The name of the bucket.

@@ -31,7 +31,11 @@ func OpenSinks(blocks []node.SnapshotSink, references reference.Reader, metadata
 // OpenSink returns the sink of one block. It sends no request.
 func OpenSink(s node.SnapshotSink, references reference.Reader, metadata cloud.Metadata) (Sink, error) {
 	if s.Type == "file" {
-		return nodeDirectory{File{Directory: s.Options["directory"]}, spareRoom}, nil
+		files := File{Directory: s.Options["directory"]}
+		if s.Options["make_room"] == "true" {
+			return nodeDirectory{files, spareRoom}, nil
+		}
+		return files, nil
 	}
 	store := all.Providers().ObjectStores().Find(s.Type)
 	if store == nil {

@@ -13,7 +13,7 @@ import (
 
 // serve does everything for one sink: it stores a snapshot if one is due, and then deletes what has expired.
 func (r *run) serve(ctx context.Context, sink Sink, standing cluster.Standing, now bool) SinkResult {
-	directory, isOnNode := sink.(nodeDirectory)
+	directory, makesRoom := sink.(nodeDirectory)
 	ctx, sink, stop := guardStalls(ctx, sink)
 	defer stop()
 	result := SinkResult{Sink: sink.Name()}
@@ -33,7 +33,7 @@ func (r *run) serve(ctx context.Context, sink Sink, standing cluster.Standing, n
 	if !now && !resealed && !v.due(r.Now(), r.Every) {
 		r.arrive(nil)
 	} else {
-		if isOnNode {
+		if makesRoom {
 			result.Removed = r.makeRoom(ctx, directory, v)
 		}
 		m, err := r.backUp(ctx, s, standing)

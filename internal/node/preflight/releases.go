@@ -53,7 +53,8 @@ var additions = []addition{
 		credentials: []string{"strongroom.operator.ticket"},
 		holders:     true,
 		names: []string{"firewall.hide_uninitialised", "audit.name", "audit.*.name",
-			"bootstrap.share.sink.node", "bootstrap.provisioner.sink.node", "bootstrap.keep_on_node", "tls.issuer.cluster"},
+			"bootstrap.share.sink.node", "bootstrap.provisioner.sink.node", "bootstrap.keep_on_node", "tls.issuer.cluster",
+			"snapshot.sink.file.make_room"},
 	},
 }
 
