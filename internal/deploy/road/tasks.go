@@ -66,7 +66,11 @@ func (v View) Tasks(dir Directory) []Task {
 	for _, owner := range v.Unfetched() {
 		tasks = append(tasks, Task{owner + " must fetch their key share, with their own copy of the directory.", unseal})
 	}
-	sealed := v.Select(Node.AwaitsHolders)
+	for _, n := range v.Select(v.IsLeftOut) {
+		text := n.Name + " is no longer a member. Do not unseal it, because it could form a second cluster."
+		tasks = append(tasks, Task{text, []string{dir.Command("up", "--replace-machine", n.Name)}})
+	}
+	sealed := v.Select(func(n Node) bool { return n.AwaitsHolders() && !v.IsLeftOut(n) })
 	missing := 0
 	for _, n := range sealed {
 		missing = max(missing, n.Status.Server.Unseal.Required-n.Status.Server.Unseal.Progress)

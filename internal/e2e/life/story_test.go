@@ -233,7 +233,7 @@ func (s *story) restore() {
 	s.writer.pause()
 	shell := s.bob.logsIn()
 	shell.does("imagebuild snapshot take --yes")
-	shell.does("imagebuild snapshot fetch prod/backups")
+	shell.does("imagebuild snapshot fetch prod")
 
 	for i := range s.machines {
 		s.exchange(s.bob, i)

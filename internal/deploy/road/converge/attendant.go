@@ -98,7 +98,8 @@ func (a *attendant) owesShare(n road.Node) bool {
 }
 
 func (a *attendant) isDue(n road.Node) bool {
-	return n.AwaitsHolders() && a.view.Describes(n) && a.attempts[startOf(n.Status)] < maxAttempts
+	belongs := a.view.Describes(n) && !a.view.IsLeftOut(n)
+	return n.AwaitsHolders() && belongs && a.attempts[startOf(n.Status)] < maxAttempts
 }
 
 // hasWork reports whether this person has a share to give or to fetch.

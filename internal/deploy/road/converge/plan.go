@@ -69,6 +69,13 @@ func (p *plan) checkUnedited(dir road.Directory) error {
 
 // plan decides on the steps and their order. It asks nobody.
 func (u *up) plan(f facts) *plan {
+	for _, n := range f.view.Select(f.view.IsLeftOut) {
+		// The others must not block the replacement of the first.
+		isBeingHandled := len(u.Wishes.Replace) > 0 && len(f.work.Repair) == 0
+		if u.stays(f.view, n) && !isBeingHandled {
+			f.work.Blocked = errors.Join(f.work.Blocked, u.Dir.LeftOut(n.Name))
+		}
+	}
 	switch {
 	case len(f.restore) > 0:
 		return u.planRestore(f)

@@ -33,6 +33,13 @@ var events = map[string]func(*up, *facts){
 		f.view.Location.Nodes = f.view.Location.Nodes[:3]
 	},
 	"one-sealed": func(_ *up, f *facts) { f.view = viewOf("sealed", silent, silent) },
+	"recovered": func(_ *up, f *facts) {
+		f.view = viewOf("active", "sealed", "sealed")
+		before := []operator.Member{{NodeID: "a", Voter: true}, {NodeID: "b"}, {NodeID: "c"}}
+		f.view.Nodes[0].Status.Members = &operator.Members{Current: true, List: before[:1]}
+		f.view.Nodes[1].Status.Members = &operator.Members{List: before}
+		f.view.Nodes[2].Status.Members = &operator.Members{List: before}
+	},
 	"off": func(_ *up, f *facts) {
 		f.view = viewOf(silent, silent, silent)
 		f.work.Revive = named("Switch")
@@ -76,6 +83,7 @@ func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
 		"restore blocked":     "blocked",
 		"new grow blocked":    "blocked",
 		"stale":               "",
+		"recovered":           "blocked",
 		"stale image":         "blocked",
 		"stale shrink":        "blocked",
 		"sealed stale config": "Wait blocked",

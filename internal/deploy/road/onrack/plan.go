@@ -10,9 +10,11 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/deploy/rack"
+	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/bake"
 	"github.com/strongroom/strongroom/internal/deploy/road/machines"
+	"github.com/strongroom/strongroom/internal/node"
 )
 
 type site struct{ *machines.Site }
@@ -101,6 +103,10 @@ func (p *planner) planMissing(ctx context.Context, names []string) error {
 		case rack.Blocked:
 			p.block(hints.With(fmt.Errorf("%s: %s", s.Name, p.inOwnTerms(s.Detail)), p.adviceIfDead(s.Name)))
 		case rack.PowerOn:
+			if p.servesWithout(s.Name) {
+				p.block(hints.With(p.run.Dir.LeftOut(s.Name), "if it has never joined, switch it on yourself instead"))
+				continue
+			}
 			off = append(off, s.Name)
 		case rack.Install, rack.Resume:
 			empty = append(empty, s.Name)
@@ -121,6 +127,17 @@ func (p *planner) planMissing(ctx context.Context, names []string) error {
 		p.work.Add = append(p.work.Add, p.upStep("Wait for the nodes of %s, whose machines are on.", starting, false))
 	}
 	return p.checkNotLost(len(off) + len(starting))
+}
+
+// servesWithout reports whether a leader lists the members, and a machine is not among them.
+func (p *planner) servesWithout(name string) bool {
+	named, _ := p.Written.Select(name) // The name comes from there.
+	isListed := slices.ContainsFunc(p.view.Members(), func(member operator.Member) bool { return runs(*named[0], member) })
+	return p.view.Members() != nil && !isListed
+}
+
+func runs(m inventory.Machine, member operator.Member) bool {
+	return m.Address == member.Host || node.Host(m.Config.ClusterAddr) == member.Host
 }
 
 // adviceIfDead is empty unless the cluster serves without a machine that was installed.

@@ -15,7 +15,6 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/rack"
 	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/node"
 )
 
 // blocksDir keeps the inventory from which each machine was started. After its block has been deleted, nothing else names
@@ -99,9 +98,7 @@ func (p *planner) planRemovals() {
 		return
 	}
 	for _, member := range p.view.Members() {
-		hasHost := func(m inventory.Machine) bool {
-			return m.Address == member.Host || node.Host(m.Config.ClusterAddr) == member.Host
-		}
+		hasHost := func(m inventory.Machine) bool { return runs(m, member) }
 		if slices.ContainsFunc(slices.Concat(p.Written.Machines, former), hasHost) {
 			continue
 		}
