@@ -3,7 +3,9 @@ package converge
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/operate/authority"
@@ -22,8 +24,22 @@ func (u *up) planSignatures(ctx context.Context, v road.View) (certify.Signer, c
 	if err != nil {
 		return signer, certify.Plan{}, err
 	}
+	if !slices.ContainsFunc(certified, mayNeedSignature) { // Most runs need not ask each node for a signing request.
+		plan, err := signer.Plan(ctx, certify.Selection{Members: road.Clients(v.Nodes)})
+		if err != nil || len(plan.Steps)+len(plan.Failures) == 0 {
+			return signer, plan, err
+		}
+	}
 	plan, err := signer.Plan(ctx, certify.Selection{Nodes: road.Clients(certified), Members: road.Clients(v.Nodes)})
 	return signer, plan, err
+}
+
+// mayNeedSignature reports whether a node has a problem, or a certificate that it should have renewed by now.
+func mayNeedSignature(n road.Node) bool {
+	certificate := n.Status.Certificate
+	age := time.Since(certificate.NotBefore)
+	lifetime := certificate.NotAfter.Sub(certificate.NotBefore)
+	return n.Lacks() != "" || age < 0 || age > lifetime/3*2
 }
 
 func (u *up) dueSignatures(ctx context.Context, v road.View) ([]string, error) {
