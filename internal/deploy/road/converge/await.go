@@ -70,9 +70,10 @@ func (u *up) unsettled(v road.View, skipsSilent bool) []string {
 	return reasons
 }
 
-// lacks also asks the cluster's list, because a node that cannot read the list yet takes itself for a voter.
+// lacks also asks the cluster's list, because a node that cannot read the list yet takes itself for a voter. If no
+// node has read it, none counts.
 func lacks(v road.View, n road.Node) string {
-	if own := n.Lacks(); own != "" || v.Members() == nil {
+	if own := n.Lacks(); own != "" {
 		return own
 	}
 	counts := func(m operator.Member) bool { return m.NodeID == n.Status.NodeID && (m.Voter || n.MayBeSpare()) }

@@ -191,3 +191,13 @@ func requireError(t *testing.T, err error, text string) {
 		t.Fatalf("the error is %v, and should contain %q", err, text)
 	}
 }
+
+func TestNoNodeCountsAsAVoterWhileNobodyHasTheListOfMembers(t *testing.T) {
+	v := viewOf("active", "standby", "standby")
+	for _, n := range v.Nodes {
+		n.Status.Members = nil
+	}
+	if reasons := newUp(t, "alice").unsettled(v, false); len(reasons) != len(v.Nodes) {
+		t.Errorf("the reasons to wait are %q", reasons)
+	}
+}

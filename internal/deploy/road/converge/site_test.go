@@ -51,6 +51,7 @@ const silent = "silent"
 // viewOf returns the nodes a, b and c with servers in these states.
 func viewOf(states ...string) road.View {
 	var v road.View
+	members := &operator.Members{Current: true}
 	for i, state := range states {
 		name := string(rune('a' + i))
 		n := road.Node{Node: &client.Node{Address: name + ":9811"}, Name: name, Status: &operator.NodeStatus{
@@ -66,6 +67,10 @@ func viewOf(states ...string) road.View {
 			n.Err = errors.New("no route")
 		case operator.ServerSealed:
 			n.Status.Server.Unseal = &operator.UnsealStatus{Required: 2}
+		}
+		members.List = append(members.List, operator.Member{NodeID: name, Host: name, Voter: true})
+		if n.Serves() {
+			n.Status.Members = members
 		}
 		v.Nodes = append(v.Nodes, n)
 		v.Location.Nodes = append(v.Location.Nodes, name)
