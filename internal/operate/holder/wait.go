@@ -17,17 +17,18 @@ import (
 // that is this holder's, the others could never succeed.
 const maxAttempts = 3
 
-// start is one start of a server, which one run of the gate precedes.
-type start struct {
+// Start is one start of a server, which one run of the gate precedes.
+type Start struct {
 	operator.Node
 	gate time.Time
 }
 
-func startOf(s operator.NodeStatus) start {
+// StartOf returns the latest start of a node's server.
+func StartOf(s operator.NodeStatus) Start {
 	if s.Gate == nil {
-		return start{Node: s.Node}
+		return Start{Node: s.Node}
 	}
-	return start{s.Node, s.Gate.Time.UTC()}
+	return Start{s.Node, s.Gate.Time.UTC()}
 }
 
 // history is what has happened since one start.
@@ -40,7 +41,7 @@ type history struct {
 // waiter is one run of [Unsealer.Wait].
 type waiter struct {
 	*Unsealer
-	starts map[start]*history
+	starts map[Start]*history
 	keys   []string          // of the machines in the plan, in case they could not be recorded
 	said   map[string]string // the last sentence about each address
 }
@@ -81,7 +82,7 @@ func (u *Unsealer) CheckStay(targets []*Target) error {
 func (u *Unsealer) Wait(ctx context.Context, first []*Target, pace time.Duration) []*Target {
 	u.Stays = false
 	u.AcceptChanged = false // That was about the machines of the plan.
-	w := waiter{u, map[start]*history{}, nil, map[string]string{}}
+	w := waiter{u, map[Start]*history{}, nil, map[string]string{}}
 	for _, t := range first {
 		if t.Recipient != nil {
 			w.keys = append(w.keys, t.Recipient.Key)
@@ -105,10 +106,10 @@ func (u *Unsealer) Wait(ctx context.Context, first []*Target, pace time.Duration
 }
 
 func (w *waiter) historyOf(s operator.NodeStatus) *history {
-	if w.starts[startOf(s)] == nil {
-		w.starts[startOf(s)] = &history{}
+	if w.starts[StartOf(s)] == nil {
+		w.starts[StartOf(s)] = &history{}
 	}
-	return w.starts[startOf(s)]
+	return w.starts[StartOf(s)]
 }
 
 func (w *waiter) consider(ctx context.Context, m member) *Target {

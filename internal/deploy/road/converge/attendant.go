@@ -30,24 +30,11 @@ type attendant struct {
 	holder   *holder.Holder
 	examined map[string]bool // the ids of the secrets on the nodes
 	// attempts is maxAttempts for a server that has the share, or that was seen unsealed and so is sealed on purpose.
-	attempts map[start]int
-}
-
-// start is one start of a server, which one run of the gate precedes.
-type start struct {
-	operator.Node
-	gate int64
-}
-
-func startOf(s *operator.NodeStatus) start {
-	if s.Gate == nil {
-		return start{Node: s.Node}
-	}
-	return start{s.Node, s.Gate.Time.UnixNano()}
+	attempts map[holder.Start]int
 }
 
 func newAttendant(r *road.Run) *attendant {
-	return &attendant{run: r, examined: map[string]bool{}, attempts: map[start]int{}}
+	return &attendant{run: r, examined: map[string]bool{}, attempts: map[holder.Start]int{}}
 }
 
 func (a *attendant) close() {
@@ -79,7 +66,7 @@ func (a *attendant) observeLocked(ctx context.Context) (road.View, error) {
 	}
 	a.view = v
 	for _, n := range v.Select(road.Node.Serves) {
-		a.attempts[startOf(n.Status)] = maxAttempts
+		a.attempts[holder.StartOf(*n.Status)] = maxAttempts
 	}
 	return v, nil
 }
@@ -99,7 +86,7 @@ func (a *attendant) owesShare(n road.Node) bool {
 
 func (a *attendant) isDue(n road.Node) bool {
 	belongs := a.view.Describes(n) && !a.view.IsLeftOut(n)
-	return n.AwaitsHolders() && belongs && a.attempts[startOf(n.Status)] < maxAttempts
+	return n.AwaitsHolders() && belongs && a.attempts[holder.StartOf(*n.Status)] < maxAttempts
 }
 
 // hasWork reports whether this person has a share to give or to fetch.
@@ -196,7 +183,7 @@ func (a *attendant) give(ctx context.Context, sealed []road.Node) {
 }
 
 func (a *attendant) note(n road.Node, t *holder.Target) {
-	this := startOf(n.Status)
+	this := holder.StartOf(*n.Status)
 	if t.Err != nil {
 		a.attempts[this]++
 		if a.attempts[this] == maxAttempts {

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/bake"
+	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -143,7 +144,7 @@ func TestWaitEndsWhenOnlyOtherHoldersAreMissing(t *testing.T) {
 		u.attendant.view = v
 		for _, n := range v.Select(road.Node.Answers) {
 			if c.shareGiven {
-				u.attendant.attempts[startOf(n.Status)] = maxAttempts
+				u.attendant.attempts[holder.StartOf(*n.Status)] = maxAttempts
 			}
 		}
 		if reasons := u.unsettled(v, c.isLost); c.waits != (len(reasons) > 0) {

@@ -20,7 +20,8 @@ const (
 	// A survey is reused for a moment, because up looks at the nodes every second.
 	surveyLife = 5 * time.Second
 	// Only an admin needs the cloud. Others must not wait long for a login that they may not have.
-	adminPatience, otherPatience = time.Minute, 5 * time.Second
+	adminPatience = time.Minute
+	otherPatience = 5 * time.Second
 )
 
 // Site is a cluster in a cloud.
