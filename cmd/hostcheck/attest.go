@@ -117,7 +117,7 @@ func attestServiceCommand() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := attest.Serve(cmd.Context(), listener, idle, attestReport); err != nil {
+			if err := attest.Serve(cmd.Context(), listener, idle, attest.Service{Attest: attestReport, Identify: identifyTPM}); err != nil {
 				return &exit{exitFail, err}
 			}
 			return nil
@@ -143,6 +143,15 @@ func attestReport(nonce attest.Hex, report []byte) ([]byte, error) {
 		return nil, fmt.Errorf("cannot read the firmware's event log: %w", err)
 	}
 	return document.Marshal()
+}
+
+func identifyTPM(c *attest.Challenge) (attest.Identity, error) {
+	tpm, err := openTPM()
+	if err != nil {
+		return attest.Identity{}, err
+	}
+	defer tpm.Close()
+	return attest.Identify(tpm, c)
 }
 
 func openTPM() (io.ReadWriteCloser, error) {

@@ -19,6 +19,9 @@ func nodeOfHolders(n *change.Node) *custody.Node {
 		holders.Quote = func(ctx context.Context, nonce attest.Hex, statement []byte) ([]byte, error) {
 			return attest.Request(ctx, attest.Socket, nonce, statement)
 		}
+		holders.Identify = func(ctx context.Context, c *attest.Challenge) (attest.Identity, error) {
+			return attest.RequestIdentity(ctx, attest.Socket, c)
+		}
 	}
 	return holders
 }

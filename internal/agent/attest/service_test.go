@@ -32,7 +32,7 @@ func TestServe(t *testing.T) {
 	ended := make(chan error, 1)
 	refuse := errors.New("the TPM is busy")
 	go func() {
-		ended <- attest.Serve(ctx, l, time.Hour, func(nonce attest.Hex, report []byte) ([]byte, error) {
+		ended <- attest.Serve(ctx, l, time.Hour, attest.Service{Attest: func(nonce attest.Hex, report []byte) ([]byte, error) {
 			if len(report) == 0 {
 				return nil, refuse
 			}
@@ -41,7 +41,7 @@ func TestServe(t *testing.T) {
 				return nil, err
 			}
 			return d.Marshal()
-		})
+		}})
 	}()
 	text, err := attest.Request(t.Context(), path, nonce, []byte("{}"))
 	if err != nil {
@@ -82,7 +82,7 @@ func TestServe(t *testing.T) {
 
 func TestServeEndsWhenNobodyAsks(t *testing.T) {
 	l, _ := listen(t)
-	if err := attest.Serve(t.Context(), l, time.Millisecond, nil); err != nil {
+	if err := attest.Serve(t.Context(), l, time.Millisecond, attest.Service{}); err != nil {
 		t.Error(err)
 	}
 }

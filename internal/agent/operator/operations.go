@@ -33,6 +33,7 @@ const (
 const (
 	Seal     = "seal"     // describes the seal, and which shares the server needs
 	Attest   = "attest"   // has the TPM sign the node's key
+	Identify = "identify" // returns the TPM's certificates, or proves that one of them is its own
 	Shares   = "shares"   // returns the encrypted secrets that the node keeps
 	Receipt  = "receipt"  // deletes one of them, which its owner has decrypted
 	Unseal   = "unseal"   // passes a share to the sealed server
@@ -82,6 +83,7 @@ func Operations() []Operation {
 
 		{Seal, Holder, Reads, "control", time.Minute},
 		{Attest, Holder, Reads, "control", time.Minute},
+		{Identify, Holder, Reads, "control", 5 * time.Minute},
 		{Shares, Holder, Reads, "control", 3 * time.Minute},
 		{Receipt, Holder, Changes, "control", 3 * time.Minute},
 		{Unseal, Holder, Changes, "control", 5 * time.Minute},

@@ -36,11 +36,19 @@ func VerifyBinding(d *attest.Document, nonce attest.Hex, nodeKey string, images 
 		return Machine{}, errors.New("the quote was made for another request or another machine")
 	}
 	values := valuesOf(d)
-	return Machine{fingerprint(key.Public), values[pcrSecureBoot].String()}, checkImages(values, images)
+	return Machine{fingerprint(key.Public), values[pcrSecureBoot].String()}, CheckImages(d, images)
 }
 
-// checkImages also accepts one of the images behind the boot loader of another, as after an upgrade in place.
-func checkImages(values map[int]measure.Digest, images []measure.Statement) error {
+// NothingAdded reports whether a verified quote shows that the kernel got no arguments, addons or credentials from outside its image.
+func NothingAdded(d *attest.Document) bool {
+	value, isQuoted := valuesOf(d)[pcrAdded]
+	return isQuoted && value.IsZero()
+}
+
+// CheckImages checks that a verified quote shows one of the images, if any are given. It also accepts one of them behind
+// the boot loader of another, as after an upgrade in place.
+func CheckImages(d *attest.Document, images []measure.Statement) error {
+	values := valuesOf(d)
 	candidates := slices.Clone(images)
 	for _, image := range images {
 		if len(image.Kernels) == 0 {

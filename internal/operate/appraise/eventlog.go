@@ -6,6 +6,8 @@ import (
 	tpm "github.com/google/go-attestation/attest"
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
+	"github.com/strongroom/strongroom/internal/base/eventlog"
+	"github.com/strongroom/strongroom/internal/image/measure"
 )
 
 // firmwareRegisters are the PCRs that only firmware and boot loaders extend, so that the event log accounts for their whole value. The system
@@ -44,4 +46,22 @@ func secureBoot(d *attest.Document) (bool, error) {
 		return false, err
 	}
 	return state.Enabled, nil
+}
+
+// SecureBoot returns what the event log proves about PCR 7. The caller must have verified the quote.
+func SecureBoot(d *attest.Document) (eventlog.SecureBoot, error) {
+	return eventlog.ReadSecureBoot(d.EventLog, valuesOf(d)[pcrSecureBoot])
+}
+
+// Signers returns the digests of the certificates that the images are signed with.
+func Signers(images ...measure.Statement) []eventlog.Digest {
+	var signers []eventlog.Digest
+	for _, image := range images {
+		for _, k := range image.Kernels {
+			if !k.Certificate.IsZero() {
+				signers = append(signers, k.Certificate)
+			}
+		}
+	}
+	return signers
 }

@@ -14,7 +14,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/filelock"
@@ -35,6 +34,8 @@ type Node struct {
 	Backup func(context.Context, *worker.Call) error
 	// Quote returns an attestation. It is nil if the machine has no TPM.
 	Quote func(ctx context.Context, nonce attest.Hex, statement []byte) ([]byte, error)
+	// Identify describes the TPM, or has it answer a challenge. It is nil if the machine has no TPM.
+	Identify func(context.Context, *attest.Challenge) (attest.Identity, error)
 	// NewKey replaces [pgpkey.NewEphemeral], which is slow. It is nil outside tests.
 	NewKey func() (public, private []byte, err error)
 	// Reached is called between two changes. An error ends the operation there, like a crash. It is nil outside tests.
@@ -46,6 +47,7 @@ func (n *Node) Handlers() worker.Handlers {
 	return worker.Handlers{
 		operator.Seal:     worker.Handle(n.seal),
 		operator.Attest:   worker.Handle(n.attest),
+		operator.Identify: worker.Handle(n.identify),
 		operator.Shares:   inTurn(n, n.shares),
 		operator.Receipt:  inTurn(n, n.receipt),
 		operator.Unseal:   inTurn(n, n.unseal),
@@ -78,18 +80,6 @@ func inTurn[P, R any](n *Node, run func(context.Context, *worker.Call, P) (R, er
 		}
 		return handle(ctx, call)
 	}
-}
-
-func (n *Node) attest(ctx context.Context, call *worker.Call, p messages.AttestParameters) (messages.Attestation, error) {
-	nonce, err := attest.ParseNonce(p.Nonce)
-	if err != nil {
-		return messages.Attestation{}, operator.Errorf(operator.Malformed, "", "%v", err)
-	}
-	if n.Quote == nil {
-		return messages.Attestation{}, nil
-	}
-	document, err := n.Quote(ctx, nonce, attest.Binding(call.NodeKey))
-	return messages.Attestation{Document: document}, err
 }
 
 func (n *Node) path(p string) string { return filepath.Join(n.Root, p) }

@@ -30,16 +30,6 @@ type Seal struct {
 	LoginMount  string        `json:"login_mount,omitempty"` // of the cert auth method
 }
 
-// AttestParameters are those of [operator.Attest].
-type AttestParameters struct {
-	Nonce string `json:"nonce"` // in hexadecimal
-}
-
-// Attestation is the result of [operator.Attest].
-type Attestation struct {
-	Document []byte `json:"document,omitempty"` // empty: the machine has no TPM
-}
-
 // ReceiptParameters are those of [operator.Receipt].
 type ReceiptParameters struct {
 	Envelope string `json:"envelope"` // its id

@@ -1,0 +1,37 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/image/measure"
+	"github.com/strongroom/strongroom/internal/operate/vetting"
+)
+
+// vettingFlags are the flags of the commands that trust a machine's TPM with a secret. These commands also have --attest.
+type vettingFlags struct {
+	command     *cobra.Command
+	cas, waived []string
+}
+
+func (f *vettingFlags) register(c *cobra.Command) {
+	f.command = c
+	c.Flags().StringArrayVar(&f.cas, "tpm-ca", nil, "trust the TPM manufacturers' CA certificates in `PATH`, a file or a directory; repeatable")
+	c.Flags().StringArrayVar(&f.waived, "waive", nil, "accept a machine that fails this `CHECK` ("+strings.Join(vetting.Checks(), ", ")+"); repeatable")
+}
+
+// policy adds what a cluster's directory contains to the flags and the images. dir may be empty.
+func (f *vettingFlags) policy(dir road.Directory, images []measure.Statement) (vetting.Policy, error) {
+	for _, name := range f.waived {
+		if !slices.Contains(vetting.Checks(), name) {
+			err := fmt.Errorf("--waive: %q is not one of %s", name, strings.Join(vetting.Checks(), ", "))
+			return vetting.Policy{}, &usageError{f.command.CommandPath(), err}
+		}
+	}
+	p := vetting.Policy{Images: images, Waived: f.waived}
+	return p, nil
+}
