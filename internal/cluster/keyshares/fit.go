@@ -1,9 +1,6 @@
 package keyshares
 
 import (
-	"encoding/base64"
-	"encoding/hex"
-	"errors"
 	"fmt"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -46,18 +43,4 @@ func Origin(ceremony string) string {
 		return "the bootstrap"
 	}
 	return fmt.Sprintf("the rekey %.8s", ceremony)
-}
-
-// CheckForm returns an error unless a text looks like a key share. The error does not quote it.
-func CheckForm(share []byte) error {
-	decoded, err := hex.AppendDecode(nil, share)
-	if err != nil {
-		decoded, err = base64.StdEncoding.AppendDecode(nil, share)
-	}
-	defer clear(decoded)
-	// A single share is the key itself, and each of several has one more byte.
-	if err != nil || len(decoded) != 32 && len(decoded) != 33 {
-		return hints.With(errors.New("this is not a key share"), "a share has 44 characters in base64, or 64 or 66 in hexadecimal")
-	}
-	return nil
 }

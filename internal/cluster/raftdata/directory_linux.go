@@ -48,6 +48,8 @@ func (d Directory) Do(q Request) (State, error) {
 		err = d.whileStopped(func() error { return d.undo(q.Copy, q.NoCopy) })
 	case Discard:
 		err = d.discard()
+	case Forget:
+		return State{}, d.forget()
 	case Destroy:
 		err = d.whileStopped(func() error { return d.deleteAllBut() })
 	case SetAside:
@@ -190,6 +192,9 @@ func (d Directory) write(name string, value any) error {
 
 // deleteAllBut deletes everything that the server has written, and the copies unless their directory is spared.
 func (d Directory) deleteAllBut(spared ...string) error {
+	if err := d.forget(); err != nil {
+		return err
+	}
 	entries, err := os.ReadDir(d.Path)
 	if err != nil {
 		return err

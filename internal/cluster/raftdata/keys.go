@@ -27,8 +27,9 @@ const (
 )
 
 type sealSettings struct {
-	Type  string `json:"type"`
-	Nonce string `json:"nonce"`
+	Type      string `json:"type"`
+	Nonce     string `json:"nonce"`
+	Threshold int    `json:"secret_threshold"`
 }
 
 func readKeys(b bolt, s *State) error {
@@ -51,6 +52,7 @@ func readKeys(b bolt, s *State) error {
 	}
 	sum := sha256.Sum256(encrypted)
 	s.Keys = Keys{Shamir: shamir, Rekey: seal.Nonce, Digest: hex.EncodeToString(sum[:])}
+	s.barrier = Barrier{Keys: s.Keys, Threshold: seal.Threshold, rootKey: string(encrypted)}
 	return nil
 }
 

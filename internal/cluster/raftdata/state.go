@@ -53,6 +53,8 @@ type State struct {
 	LeftOut map[string]Position `json:"left_out,omitempty"`
 	// Keys is the only field that the step [ReadKeys] sets, and no other step sets it.
 	Keys Keys `json:"keys,omitzero"`
+
+	barrier Barrier // is read together with Keys, and never leaves the process
 }
 
 // PartedFrom returns where the log ended when a recovery left a member out.
@@ -122,13 +124,14 @@ func (s State) Quorum(counts func(id string) bool) bool {
 // Step is one thing that can be done to the data.
 type Step string
 
-// All steps but Inspect, ReadKeys and Discard require a stopped server. Each can be interrupted, and done again.
+// All steps but Inspect, ReadKeys, Discard and Forget require a stopped server. Each can be interrupted, and done again.
 const (
 	Inspect  Step = "inspect"   // changes nothing
 	ReadKeys Step = "read-keys" // changes nothing
 	Recover  Step = "recover"   // keeps a copy, and writes peers.json
 	Undo     Step = "undo"      // sets the data aside as a copy, and replaces it by an earlier copy
 	Discard  Step = "discard"   // deletes the copies
+	Forget   Step = "forget"    // destroys the key shares that the node remembers
 	Destroy  Step = "destroy"   // deletes the data and the copies
 	SetAside Step = "set-aside" // turns the data into a copy
 )

@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/proctest"
 )
 
-// TPM serves one connection at a time. It has no resource manager, so programs must take turns.
+// TPM serves one connection at a time. Programs must take turns.
 type TPM struct {
 	// Directory contains its state and its [Socket].
 	Directory string
@@ -30,6 +30,9 @@ type TPM struct {
 // Socket is the name of a TPM's socket.
 const Socket = "tpm"
 
+// inner is the socket of swtpm itself.
+const inner = "swtpm"
+
 // Start starts a new TPM, which runs until the test ends.
 func Start(t testing.TB) *TPM {
 	t.Helper()
@@ -37,16 +40,19 @@ func Start(t testing.TB) *TPM {
 	t.Cleanup(func() { _ = os.RemoveAll(directory) })
 	m := &TPM{Directory: directory, t: t}
 	m.start()
+	listener := must.Get(net.ListenUnix("unix", &net.UnixAddr{Net: "unix", Name: m.socket()}))
+	t.Cleanup(func() { listener.Close() })
+	go manage(listener, filepath.Join(directory, inner))
 	return m
 }
 
 func (m *TPM) start() {
 	command := exec.Command("swtpm", "socket", "--tpm2", "--tpmstate", "dir=.", "--flags", "not-need-init,startup-clear",
-		"--server", "type=unixio,path="+Socket, "--ctrl", "type=unixio,path="+Socket+".ctrl")
+		"--log", "file=log", "--server", "type=unixio,path="+inner, "--ctrl", "type=unixio,path="+Socket+".ctrl")
 	command.Dir = m.Directory
 	m.process = proctest.Start(m.t, command)
 	m.process.Await(m.t, "the TPM listens", func() error {
-		conn, err := net.Dial("unix", m.socket())
+		conn, err := net.Dial("unix", filepath.Join(m.Directory, inner))
 		if err != nil {
 			return err
 		}
