@@ -132,3 +132,18 @@ func TestMistakesAmongThePeopleStopOnlyThePlan(t *testing.T) {
 		requireError(t, err, want)
 	}
 }
+
+func TestRevertedDirectoryKeyIsNotUsedAgain(t *testing.T) {
+	m := newTeam(t, usualKeys())
+	exposed := m.read("keys/directory.pub")
+	m.remove("keys/admins/bob.pub")
+	must.NoError(t, m.plan("alice")[0].Do(t.Context()))
+	interrupted := m.read("keys/grants.json")
+	m.apply("new directory key")
+	m.write("keys/grants.json", interrupted)
+	m.apply("Give the admin alice", "new directory key")
+
+	m.write("keys/directory.pub", exposed)
+	_, err := keys.Plan(&road.Run{Dir: m.dir, Access: m.as("alice")})
+	requireError(t, err, "a former admin may have")
+}

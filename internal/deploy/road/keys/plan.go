@@ -32,6 +32,9 @@ func Plan(r *road.Run) ([]road.Step, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := p.checkRecipient(); err != nil {
+		return nil, err
+	}
 	// Grants come first, so that the directory has an admin after every interruption.
 	var steps []road.Step
 	for _, person := range p.people {
@@ -74,6 +77,16 @@ func newPlanner(r *road.Run) (p *planner, err error) {
 	}
 	p.caEnd = slices.MinFunc(cas, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
 	return p, nil
+}
+
+// checkRecipient refuses a directory key that has been replaced. Only an interrupted replacement leaves a key that no grant
+// names, and that replacement is still due.
+func (p *planner) checkRecipient() error {
+	if p.KeyExposed || slices.ContainsFunc(p.People, func(g Grant) bool { return g.DirectoryKey == p.recipient }) {
+		return nil
+	}
+	return hints.With(fmt.Errorf("%s and %s name different directory keys, and a former admin may have the earlier one",
+		p.run.Dir.Path(recipientFile), p.run.Dir.Path(grantsFile)), "restore the latest version of both files from version control")
 }
 
 func (p *planner) step(title string, change func(*editor) error) road.Step {
