@@ -109,6 +109,16 @@ func TestFailedLoginEndsTheEarlierOne(t *testing.T) {
 	}
 }
 
+func TestMistypedLoginEndsTheEarlierOne(t *testing.T) {
+	t.Setenv("BAO_TOKEN", "of another cluster")
+	for _, line := range []string{"login prod --identiy key", "login", "login prod --format jsno"} {
+		code, stdout, stderr := cli(strings.Fields(line)...)
+		if code != exitUsage || !strings.Contains(stdout, "unset BAO_TOKEN\n") || !strings.Contains(stderr, "login --help") {
+			t.Errorf("%s: got %d, %q, %q", line, code, stdout, stderr)
+		}
+	}
+}
+
 func TestInitEndsWithTheTerminalsInput(t *testing.T) {
 	master, slave := commandtest.Terminal(t)
 	dir := filepath.Join(t.TempDir(), "prod")

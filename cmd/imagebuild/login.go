@@ -37,7 +37,23 @@ nobody does while the cluster is sealed. The commands remove the variables of an
 	}
 	f.register(c)
 	format = formatFlag(c, textOrJSON)
+	logOutOnMistakes(c)
 	return c
+}
+
+// logOutOnMistakes ends the earlier login if the command line is invalid, because eval ignores the exit status.
+func logOutOnMistakes(c *cobra.Command) {
+	logOut := func(mistake error) error {
+		if mistake == nil {
+			return nil
+		}
+		return errors.Join(mistake, printEnvironment(c.OutOrStdout(), c.Flag("format").Value.String(), nil))
+	}
+	checkArguments := c.Args
+	checkFormat := c.PreRunE
+	c.Args = func(c *cobra.Command, args []string) error { return logOut(checkArguments(c, args)) }
+	c.PreRunE = func(c *cobra.Command, args []string) error { return logOut(checkFormat(c, args)) }
+	c.SetFlagErrorFunc(func(c *cobra.Command, err error) error { return logOut(c.Parent().FlagErrorFunc()(c, err)) })
 }
 
 // login may return variables with an error.
