@@ -36,6 +36,8 @@ type Cluster struct {
 	Size     int
 	// AuthMount is the path of the cert auth method. Empty means "cert".
 	AuthMount string
+	// Seal names the seal and its key, for people and for comparisons.
+	Seal string
 	// NeedsHolders means that key holders must unseal each server after it has started.
 	NeedsHolders bool
 	// Adopted means that the cluster was there before the directory, so up never initialises it.

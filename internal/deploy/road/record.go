@@ -26,6 +26,8 @@ type Record struct {
 	Schema string `json:"schema"`
 	// ClusterID shows that the cluster exists, even while all its nodes are silent.
 	ClusterID string `json:"cluster_id,omitempty"`
+	// Seal is the [Cluster.Seal] of the last version of the directory that the nodes ran.
+	Seal string `json:"seal,omitempty"`
 	// Revision counts the versions of the directory that were applied to the cluster.
 	Revision int   `json:"revision,omitempty"`
 	Image    Image `json:"image,omitzero"`

@@ -18,7 +18,9 @@ type Question struct {
 	// Applies reports whether the earlier answers make the question meaningful. Nil means always.
 	Applies func(Settings) bool
 	// Check examines one value. It may be nil.
-	Check    func(value string) error
+	Check func(value string) error
+	// Fits compares a valid value with the earlier answers, so that a terminal need not begin again. It may be nil.
+	Fits     func(s Settings, value string) error
 	Optional bool
 	Repeated bool
 	// Secret means that the flag names a file with the value, and that a terminal does not show it. The answer is the

@@ -58,6 +58,11 @@ func (l Lab) Stop(ctx context.Context) error { return l.machines.Stop(ctx) }
 
 // Remove destroys all machines, and makes the directory forget their cluster. The keys and the image stay.
 func (l Lab) Remove(ctx context.Context) error {
+	unlock, err := l.dir.Lock()
+	if err != nil {
+		return err
+	}
+	defer unlock()
 	if err := l.Stop(ctx); err != nil {
 		return err
 	}

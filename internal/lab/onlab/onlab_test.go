@@ -90,3 +90,14 @@ func TestOtherAddressesAndOtherPlatformsAreRefused(t *testing.T) {
 		t.Error("the directory of a rack could be removed as a lab")
 	}
 }
+
+func TestLabIsNotRemovedWhileUpRuns(t *testing.T) {
+	dir := newDirectory(t)
+	write(t, dir, recordsFile, nil)
+	unlock := must.Get(dir.Lock())
+	defer unlock()
+	err := must.Get(Open(dir)).Remove(t.Context())
+	if _, gone := os.Stat(dir.Path(recordsFile)); gone != nil || !strings.Contains(fmt.Sprint(err), "up is running") {
+		t.Errorf("got %v and %v", err, gone)
+	}
+}

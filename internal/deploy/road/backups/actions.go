@@ -22,7 +22,11 @@ import (
 // cluster cannot spoil its unsealing.
 func (s *restorer) initialise(ctx context.Context, _ road.View, t target) error {
 	// From now on, no platform starts a bootstrap.
-	if err := s.Dir.Note(func(r *road.Record) { r.ClusterID = s.manifest.ClusterID }); err != nil {
+	err := s.Dir.Note(func(r *road.Record) {
+		r.ClusterID = s.manifest.ClusterID
+		r.Seal = "" // The archive may be from before a change of the seal.
+	})
+	if err != nil {
 		return err
 	}
 	s.progress = progress{Archive: s.manifest.Archive, NodeID: t.Status.NodeID}

@@ -93,6 +93,43 @@ func TestClusterInACloudIsBackedUpAndRestored(t *testing.T) {
 	s.requireRestored(m)
 }
 
+func TestFailingStoreHoldsUpAChange(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "")
+	m := s.bootstrap()
+	m.mu.Lock()
+	m.failingStore = true
+	m.mu.Unlock()
+	if err := BeforeChange(s.run).Do(t.Context()); !strings.Contains(fmt.Sprint(err), "--overrule") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	s.run.Wishes.Overrule = true
+	must.NoError(t, BeforeChange(s.run).Do(t.Context()))
+	if _, err := snapshot.Newest(s.run.Dir.Path(CopiesDir)); err != nil {
+		t.Errorf("the backup lies only on the node: %v", err)
+	}
+}
+
+func TestRehearsalThatStaysSealedClearsNoFailure(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, "")
+	m := s.bootstrap()
+	failed := snapshot.SinkResult{LastRehearsal: snapshot.Rehearsal{At: time.Now().Add(-time.Hour), Error: "wrong unseal keys"}}
+	must.NoError(t, m.memory.NoteRun(snapshot.Result{ClusterID: must.Get(m.Standing(t.Context())).ClusterID, Sinks: []snapshot.SinkResult{failed}}))
+	var err error
+	for _, step := range s.plan() {
+		must.NoError(t, err)
+		err = step.Do(t.Context())
+	}
+	if _, waits := errors.AsType[*road.Pending](err); !waits {
+		t.Errorf("got %v, want a wait for the holders", err)
+	}
+	must.NoError(t, copyNewest(t.Context(), s.run, s.view()))
+	if tasks := must.Get(Look(t.Context(), s.run, s.view())).Tasks; !strings.Contains(fmt.Sprint(tasks), "FAILED") {
+		t.Errorf("the tasks are %v", tasks)
+	}
+}
+
 // backUp carries out the first plan, and returns the rehearsal that the node has stored.
 func (s *site) backUp(m *machine) snapshot.Rehearsal {
 	t := s.t

@@ -41,6 +41,8 @@ type machine struct {
 	config servertest.Config
 	server *servertest.Server
 	resets int
+	// failingStore adds an object store that takes no backup.
+	failingStore bool
 }
 
 func (s *site) startMachine() *machine {
@@ -82,6 +84,7 @@ func (m *machine) status(ctx context.Context, call *worker.Call) (any, error) {
 	s.Server.State = strings.NewReplacer(string(cluster.AwaitsKeys), operator.ServerSealed,
 		string(cluster.Uninitialized), operator.ServerUninitialized).Replace(s.Server.State)
 	s.Backups = m.memory.Status(&node.Snapshot{Every: 6 * time.Hour})
+	s.Backups.InStore = m.failingStore
 	return s, nil
 }
 
@@ -109,6 +112,9 @@ func (m *machine) snapshot(ctx context.Context, _ *worker.Call) (any, error) {
 		Retention: snapshot.Retention{For: day}, ClusterName: "prod", Server: m.site.product, Now: time.Now, Log: slog.New(slog.DiscardHandler),
 	}}
 	result := must.Get(taker.Run(ctx, true))
+	if m.failingStore {
+		result.Sinks = append(result.Sinks, snapshot.SinkResult{Sink: "s3://backups", Error: "access denied"})
+	}
 	return result, m.memory.NoteRun(result)
 }
 

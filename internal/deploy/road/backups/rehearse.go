@@ -68,11 +68,27 @@ func (server findServer) rehearse(ctx context.Context, r *road.Run, v road.View)
 	if result.At.IsZero() {
 		return failure
 	}
+	if failure == nil && result.Sealed != "" {
+		if err := checkNoFailure(r, v); err != nil {
+			return err
+		}
+	}
 	if err := snapshot.WriteRehearsal(ctx, snapshot.File{Directory: r.Dir.Path(CopiesDir)}, result); err != nil {
 		return errors.Join(failure, err)
 	}
 	warn(r, copies.Report(ctx, answering(v), r.Dir.Path(CopiesDir), newest))
 	return failure
+}
+
+// checkNoFailure keeps a rehearsal that has decrypted nothing from taking the place of one that has failed.
+func checkNoFailure(r *road.Run, v road.View) error {
+	k, err := learn(r, v)
+	if err != nil || !k.rehearsed.Failed {
+		return err
+	}
+	repeat := road.Task{Text: "An earlier rehearsal has FAILED, and this one has stayed sealed, so the backups may still be unusable. " +
+		"An admin must rehearse with enough shares, or with the seal's key: docs/guides/rehearse.md"}
+	return &road.Pending{Tasks: append(v.HolderTasks(r.Dir, r.Site.Cluster()), repeat)}
 }
 
 // configuresServer reports whether a variable of the user's shell could change the server's storage or seal.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -39,14 +40,21 @@ func BeforeChange(r *road.Run) road.Step {
 }
 
 func takeAndSecure(ctx context.Context, r *road.Run, v road.View) error {
-	if err := take(ctx, r, v); err != nil {
+	sinks, err := takeIntoSinks(ctx, r, v)
+	if err != nil {
 		return err
 	}
-	if settings := v.Select(isActive)[0].Status.Backups; settings == nil || settings.InStore {
+	settings := v.Select(isActive)[0].Status.Backups
+	switch {
+	case settings == nil, slices.ContainsFunc(sinks, isStore):
 		return nil
+	case settings.InStore && !r.Wishes.Overrule:
+		return errors.New("no object store has the new backup")
 	}
 	return copyNewest(ctx, r, v)
 }
+
+func isStore(sink string) bool { return !strings.HasPrefix(sink, "file:") }
 
 func isActive(n road.Node) bool { return n.Is(operator.ServerActive) }
 
@@ -81,13 +89,19 @@ func lacksBlock(err error) bool {
 
 // take succeeds if at least one sink has the backup. The status shows the others.
 func take(ctx context.Context, r *road.Run, v road.View) error {
+	_, err := takeIntoSinks(ctx, r, v)
+	return err
+}
+
+// takeIntoSinks returns the names of the sinks that have the backup.
+func takeIntoSinks(ctx context.Context, r *road.Run, v road.View) (sinks []string, err error) {
 	active := v.Select(isActive)[0]
 	result, err := client.Call[snapshot.Result](ctx, active.Node, operator.Snapshot, nil, client.Options{})
 	if lacksBlock(err) {
-		return errNoBackups
+		return nil, errNoBackups
 	}
 	if err != nil {
-		return fmt.Errorf("take a backup on %s: %w", active.Name, err)
+		return nil, fmt.Errorf("take a backup on %s: %w", active.Name, err)
 	}
 	var failures []error
 	for _, s := range result.Sinks {
@@ -95,13 +109,14 @@ func take(ctx context.Context, r *road.Run, v road.View) error {
 			failures = append(failures, fmt.Errorf("%s has no new backup: %s", s.Sink, s.Error))
 			continue
 		}
+		sinks = append(sinks, s.Sink)
 		r.Say(fmt.Sprintf("%s has written %s to %s.", active.Name, s.Archive, s.Sink))
 	}
 	if len(failures) == len(result.Sinks) {
-		return errors.Join(failures...)
+		return nil, errors.Join(failures...)
 	}
 	warn(r, errors.Join(failures...))
-	return nil
+	return sinks, nil
 }
 
 func warn(r *road.Run, err error) {

@@ -120,6 +120,7 @@ func (u *up) lookAtRestore(ctx context.Context, v road.View) ([]road.Step, error
 	}
 	steps, err := backups.Restore(ctx, u.Run, v)
 	if err != nil || len(steps) > 0 {
+		u.restores = true
 		return steps, err
 	}
 	u.Say("The archive's cluster serves, so nothing is restored, and no machine is erased.")

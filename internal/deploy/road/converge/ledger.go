@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -25,6 +26,8 @@ type entry struct {
 	// Runner identifies the run that holds the lock, and Holder names its person.
 	Runner string `json:"runner,omitempty"`
 	Holder string `json:"holder,omitempty"`
+	// Nodes are those of that run's ledger.
+	Nodes []string `json:"nodes,omitempty"`
 
 	Revision int `json:"revision,omitempty"`
 	// Digests identify the directory of that revision, before and after its bake has written the lock file.
@@ -39,6 +42,10 @@ var errTakenOver = errors.New("another imagebuild up has taken over, because thi
 type ledger struct {
 	runner string
 	logout func()
+	// nodes are the ids of the nodes that served when the ledger was opened.
+	nodes []string
+	// restored means that this run has restored the cluster onto those nodes.
+	restored bool
 	// release is nil unless this run holds the lock.
 	release func()
 
@@ -74,6 +81,7 @@ func (l *ledger) lock(ctx context.Context, person string, say func(string), lost
 	mine := l.key.Value
 	mine.Runner = l.runner
 	mine.Holder = person
+	mine.Nodes = l.nodes
 	err := quorum.ErrChanged
 	if mine.Revision == planned {
 		err = l.key.Write(ctx, mine)
@@ -104,7 +112,7 @@ func (l *ledger) awaitFree(ctx context.Context, say func(string)) error {
 			return err
 		}
 		switch {
-		case l.key.Value.Runner == "", time.Since(l.key.Since()) > leaseTime:
+		case l.key.Value.Runner == "", l.isFromArchive(), time.Since(l.key.Since()) > leaseTime:
 			return nil
 		case attempt.Number == 1:
 			first = l.key.Since()
@@ -115,6 +123,11 @@ func (l *ledger) awaitFree(ctx context.Context, say func(string)) error {
 		}
 	}
 	return ctx.Err()
+}
+
+// isFromArchive reports whether the lock has come back with a backup. A run that began after the restore has seen its node.
+func (l *ledger) isFromArchive() bool {
+	return l.restored && !slices.ContainsFunc(l.nodes, func(id string) bool { return slices.Contains(l.key.Value.Nodes, id) })
 }
 
 // renew ignores a cluster that does not serve, because nobody else can take the lock then either.

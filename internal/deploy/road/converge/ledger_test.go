@@ -114,3 +114,32 @@ func TestAnotherClusterWithTheSameKeysIsRefused(t *testing.T) {
 	must.NoError(t, u.noteCluster("real", road.View{}))
 	requireError(t, u.noteCluster("empty", road.View{}), `belongs to the cluster "real"`)
 }
+
+func TestOnlyALockFromTheArchiveIsTakenWithoutAWait(t *testing.T) {
+	for _, c := range []struct {
+		lockedOn        string
+		restored, waits bool
+	}{
+		{lockedOn: "lost", restored: true},
+		{lockedOn: "new", restored: true, waits: true},
+		{lockedOn: "replaced", waits: true},
+	} {
+		withTwoCopies(t, func(t *testing.T, cluster *quorumtest.Cluster, alice, bob *up) {
+			alice.open(t, cluster)
+			alice.ledger.nodes = []string{c.lockedOn}
+			must.NoError(t, alice.claim(t.Context()))
+			alice.ledger.release()
+
+			bob.open(t, cluster)
+			defer bob.closeLedger()
+			bob.ledger.nodes = []string{"new"}
+			bob.ledger.restored = c.restored
+			waited := false
+			bob.Say = func(string) { waited = true }
+			must.NoError(t, bob.claim(t.Context()))
+			if waited != c.waits {
+				t.Errorf("%+v: the run has waited: %t", c, waited)
+			}
+		})
+	}
+}

@@ -69,6 +69,7 @@ func (p *plan) checkUnedited(dir road.Directory) error {
 
 // plan decides on the steps and their order. It asks nobody.
 func (u *up) plan(f facts) *plan {
+	f.stale = errors.Join(f.stale, u.checkSeal(f.record))
 	for _, n := range f.view.Select(f.view.IsLeftOut) {
 		// The others must not block the replacement of the first.
 		isBeingHandled := len(u.Wishes.Replace) > 0 && len(f.work.Repair) == 0
@@ -160,6 +161,14 @@ func (u *up) planChange(f facts) *plan {
 		reload = nil
 	}
 	p.add(applying, f.work.Add...)
+
+	// The wait for a dead machine does not end. A rollout may be what repairs the backups, and takes its own.
+	startsNothing := !grows && len(f.work.Revive) == 0 && len(rollout) == 0
+	mayBeDead := func(n road.Node) bool { return f.view.Describes(n) && !n.Answers() }
+	if established && startsNothing && slices.ContainsFunc(f.view.Nodes, mayBeDead) {
+		p.add(tending, f.backups...)
+		f.backups = nil
+	}
 
 	// A node that fails must not hold up the rollout that repairs it.
 	endsHere := len(rollout) == 0 && len(f.work.Remove) == 0

@@ -41,11 +41,16 @@ var events = map[string]func(*up, *facts){
 		f.view.Nodes[1].Status.Members = &operator.Members{List: before}
 		f.view.Nodes[2].Status.Members = &operator.Members{List: before}
 	},
+	"seal": func(u *up, f *facts) {
+		u.Site = threeNodes{seal: "transit"}
+		f.record.Seal = "shamir"
+	},
 	"off": func(_ *up, f *facts) {
 		f.view = viewOf(silent, silent, silent)
 		f.work.Revive = named("Switch")
 	},
 	"silent":     func(_ *up, f *facts) { f.view = viewOf(silent, silent, silent) },
+	"dead":       func(_ *up, f *facts) { f.view = viewOf("active", "standby", silent) },
 	"unrecorded": func(_ *up, f *facts) { f.record = road.Record{} },
 	"config":     func(_ *up, f *facts) { f.otherConfig = f.view.Nodes },
 	"grow":       func(_ *up, f *facts) { f.work.Add = []road.Step{{Title: "Install", NeedsImage: true}} },
@@ -96,6 +101,16 @@ func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
 		"blocked repair off":   "Switch Wait blocked",
 		"joining shrink":       "Wait Take Remove",
 		"sealed shrink":        "Wait Take Remove",
+
+		"dead overdue":      "Copy Wait",
+		"dead overdue grow": "Bake Install Wait Copy",
+		"sealed overdue":    "Wait Copy",
+
+		"seal config image":   "blocked",
+		"seal grow":           "blocked",
+		"seal cloud config":   "blocked",
+		"seal blocked repair": "blocked",
+		"seal off":            "Switch Wait blocked",
 
 		"adopted unrecorded one-sealed grow": "Bake Install Wait Sign",
 		"adopted one-sealed grow":            "Wait",

@@ -28,6 +28,10 @@ func (u *up) openLedger(ctx context.Context, v road.View) error {
 	if err != nil {
 		return err
 	}
+	l.restored = u.restores
+	for _, n := range v.Select(road.Node.Serves) {
+		l.nodes = append(l.nodes, n.Status.NodeID)
+	}
 	var server struct {
 		ClusterID string `json:"cluster_id"`
 	}

@@ -19,10 +19,11 @@ import (
 type threeNodes struct {
 	road.Site
 	adopted bool
+	seal    string
 }
 
 func (s threeNodes) Cluster() road.Cluster {
-	return road.Cluster{Name: "prod", Size: 3, NeedsHolders: true, Adopted: s.adopted}
+	return road.Cluster{Name: "prod", Size: 3, NeedsHolders: true, Adopted: s.adopted, Seal: s.seal}
 }
 
 type person struct {

@@ -43,6 +43,8 @@ type up struct {
 	done      []string // the titles of the steps
 	// mayHaveReplaced means that the same command line could erase a machine for a second time.
 	mayHaveReplaced bool
+	// restores means that this run has found a restore to do or to finish.
+	restores bool
 	// abort ends the run, when another one has taken the cluster's lock.
 	abort context.CancelCauseFunc
 }
@@ -53,7 +55,7 @@ const maxRounds = 5
 // Up brings the cluster of a directory into the state that the directory describes.
 func Up(ctx context.Context, r *road.Run, o Options) (Outcome, error) {
 	if !o.DryRun {
-		unlock, err := lockDirectory(r.Dir)
+		unlock, err := r.Dir.Lock()
 		if err != nil {
 			return Outcome{}, err
 		}
@@ -78,6 +80,9 @@ func (u *up) rounds(ctx context.Context) error {
 	for range maxRounds {
 		f, err := u.look(ctx)
 		if err != nil {
+			return err
+		}
+		if err := u.noteSeal(&f); err != nil {
 			return err
 		}
 		p := u.plan(f)

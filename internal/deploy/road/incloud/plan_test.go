@@ -193,3 +193,12 @@ func FuzzRootAndNotes(f *testing.F) {
 		}
 	})
 }
+
+func TestExistingKeyIsAnotherSeal(t *testing.T) {
+	s := newScene(t)
+	own := s.open().Cluster().Seal
+	s.edit("= 3", "= 3\nexisting_key = { arn = \"other\" }")
+	if got := s.open().Cluster().Seal; own == "" || !strings.Contains(got, "other") {
+		t.Errorf("the seal was %q, and is %q", own, got)
+	}
+}

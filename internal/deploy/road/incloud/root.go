@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -132,6 +133,19 @@ func (r *Root) inputs(module string) string {
 		all = append(all, content...)
 	}
 	return digest.Bytes(all)
+}
+
+// seal must keep its wording, because records contain it. The module's guard covers a key that is no plain value.
+func (r *Root) seal() string {
+	fields, isPlain := r.values["existing_key"].(map[string]any)
+	if !isPlain {
+		return "the module's key"
+	}
+	words := []string{"existing_key"}
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		words = append(words, fmt.Sprintf("%s=%v", name, fields[name]))
+	}
+	return strings.Join(words, " ")
 }
 
 // Has reports whether an argument is set.

@@ -72,6 +72,7 @@ func (c Cloud) newSite(dir road.Directory, root *Root) (*Site, error) {
 	s := &Site{cloud: c, dir: dir, root: root, account: c.Account(root)}
 	s.cluster = road.Cluster{
 		Name: root.Text("name"), Hostname: root.Text("hostname"), Size: int(argument[float64](root, sizeArgument, "number")),
+		Seal: root.seal(),
 	}
 	for _, name := range []string{"bootstrap", "restore", "tls_secret"} {
 		if !root.Has(name) || root.values[name] != nil {

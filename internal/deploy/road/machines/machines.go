@@ -110,6 +110,7 @@ func (s *Site) Cluster() road.Cluster {
 		Hostname:     first.IssuerNames[0],
 		Size:         len(s.Written.Machines),
 		AuthMount:    first.Auth.Mount,
+		Seal:         s.seal(),
 		NeedsHolders: first.Seal.Type == "shamir",
 		Adopted:      bytes.Contains(s.Content, []byte(adoptedMark)),
 	}

@@ -255,3 +255,16 @@ func TestRestoreErasesNoMachineThatMayStillRunAMember(t *testing.T) {
 		}
 	}
 }
+
+func TestSealIsNamedByItsKindAndItsKey(t *testing.T) {
+	dir := newDirectory(t, settings())
+	first := string(open(dir).Content)
+	const key = `awskms kms_key_id=a region=eu-west-1`
+	for setting, want := range map[string]string{"": key, `role_session_name = "other"`: key, "disabled = true": "shamir after " + key} {
+		block := "\nnode {\nseal \"awskms\" {\nkms_key_id = \"a\"\nregion = \"eu-west-1\"\n" + setting + "\n}\n"
+		write(t, dir, inventoryFile, []byte(strings.Replace(first, "\nnode {\n", block, 1)))
+		if got := open(dir).Cluster().Seal; got != want {
+			t.Errorf("the seal is %q instead of %q", got, want)
+		}
+	}
+}

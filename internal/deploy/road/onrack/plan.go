@@ -10,11 +10,9 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/deploy/rack"
-	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/bake"
 	"github.com/strongroom/strongroom/internal/deploy/road/machines"
-	"github.com/strongroom/strongroom/internal/node"
 )
 
 type site struct{ *machines.Site }
@@ -132,12 +130,8 @@ func (p *planner) planMissing(ctx context.Context, names []string) error {
 // servesWithout reports whether a leader lists the members, and a machine is not among them.
 func (p *planner) servesWithout(name string) bool {
 	named, _ := p.Written.Select(name) // The name comes from there.
-	isListed := slices.ContainsFunc(p.view.Members(), func(member operator.Member) bool { return runs(*named[0], member) })
+	isListed := slices.ContainsFunc(p.view.Members(), func(member operator.Member) bool { return machines.Runs(member, *named[0]) })
 	return p.view.Members() != nil && !isListed
-}
-
-func runs(m inventory.Machine, member operator.Member) bool {
-	return m.Address == member.Host || node.Host(m.Config.ClusterAddr) == member.Host
 }
 
 // adviceIfDead is empty unless the cluster serves without a machine that was installed.

@@ -9,12 +9,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/deploy/rack"
 	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
-	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/machines"
 )
 
 // blocksDir keeps the inventory from which each machine was started. After its block has been deleted, nothing else names
@@ -94,18 +95,7 @@ func (p *planner) planRemovals() {
 		step.Check = withHint(step.Check, "if the machine is gone for good, delete "+p.blockPath(m.Name))
 		p.work.Remove = append(p.work.Remove, step)
 	}
-	if p.Cluster().Adopted { // Its earlier servers are members too.
-		return
-	}
-	for _, member := range p.view.Members() {
-		hasHost := func(m inventory.Machine) bool { return runs(m, member) }
-		if slices.ContainsFunc(slices.Concat(p.Written.Machines, former), hasHost) {
-			continue
-		}
-		p.block(hints.With(fmt.Errorf("no machine block describes the member at %s", member.Host),
-			"restore its block and its address in "+inventoryFile+"; if the machine is gone for good, run "+
-				road.Quote("vault", "operator", "raft", "remove-peer", member.NodeID)))
-	}
+	p.block(p.CheckMembers(p.view, func(member operator.Member) bool { return machines.Runs(member, former...) }))
 }
 
 func withHint(check func(context.Context) error, hint string) func(context.Context) error {

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/deploy/road/machines"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
@@ -256,7 +256,7 @@ func nodeAt(v road.View, address string) road.Node {
 
 func memberOf(members []operator.Member, m inventory.Machine) (operator.Member, bool) {
 	for _, member := range members {
-		if member.Host == m.Address || member.Host == node.Host(m.Config.ClusterAddr) {
+		if machines.Runs(member, m) {
 			return member, true
 		}
 	}

@@ -2,6 +2,7 @@ package onvm
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,9 +36,10 @@ func (p *planner) planRemovals() {
 		title := fmt.Sprintf("GIVE UP THE DISKS of %s with their audit logs.", strings.Join(names, ", "))
 		p.work.Remove = append(p.work.Remove, road.Step{Title: title, Do: p.destroyFormer})
 	}
-	if !p.Cluster().Adopted { // Otherwise its earlier servers are members too.
-		p.checkMembersAreKnown()
+	isFormer := func(member operator.Member) bool {
+		return slices.ContainsFunc(former, func(r record) bool { return r.runs(member) })
 	}
+	p.work.Blocked = errors.Join(p.work.Blocked, p.CheckMembers(p.view, isFormer))
 }
 
 // planMove is for a machine whose address was edited. A mistake there must not remove a member.
@@ -53,20 +55,6 @@ func (p *planner) planMove(r record) {
 	}
 	title := fmt.Sprintf("Give up the machine of %s at %s, whose node has never started.", r.Name, r.Address)
 	p.work.Add = append(p.work.Add, road.Step{Title: title, Do: func(context.Context) error { return p.giveUp(r.Machine) }})
-}
-
-func (p *planner) checkMembersAreKnown() {
-	for _, member := range p.view.Members() {
-		isDescribed := slices.ContainsFunc(p.wanted.Machines, func(m inventory.Machine) bool {
-			_, found := memberOf([]operator.Member{member}, m)
-			return found
-		})
-		isFormer := slices.ContainsFunc(p.former(), func(r record) bool { return r.runs(member) })
-		if !isDescribed && !isFormer {
-			p.block(fmt.Errorf("neither %s nor %s describes the member at %s", p.Written.Path, p.records, member.Host),
-				"pull the directory; if the machine is gone for good, run "+road.Quote("vault", "operator", "raft", "remove-peer", member.NodeID))
-		}
-	}
 }
 
 // runs also compares the address, because a reset gives a node another id.

@@ -74,7 +74,8 @@ func TestAdoptedNodesKeepTheClustersSettingsAndNeverBootstrap(t *testing.T) {
 	requireNoSecret(t)
 	site, seed := openSite(t)
 	t.Logf("%s", site.Content)
-	if got, want := site.Cluster(), (road.Cluster{Name: "East_1", Hostname: "vault.example.net", Size: 3, AuthMount: "nodes", Adopted: true}); got != want {
+	if got, want := site.Cluster(), (road.Cluster{Name: "East_1", Hostname: "vault.example.net", Size: 3, AuthMount: "nodes", Adopted: true,
+		Seal: "transit address=https://10.3.0.9:8200 key_name=unseal mount_path=transit/"}); got != want {
 		t.Errorf("got %+v", got)
 	}
 	if string(seed["strongroom.seal.token"]) != "hunter2" || !bytes.Equal(seed[node.CredentialCA], root.Certificate) {

@@ -167,7 +167,7 @@ func (v *interview) conduct(questions []road.Question, known road.Settings) erro
 
 func (v *interview) answer(q road.Question) ([]string, error) {
 	if values := v.given[q.Flag]; len(values) > 0 {
-		return values, nil
+		return values, v.checkGiven(q)
 	}
 	var proposed []string
 	if q.Default != nil {
@@ -176,7 +176,21 @@ func (v *interview) answer(q road.Question) ([]string, error) {
 	if v.terminal == nil {
 		return proposed, nil
 	}
-	return ask(v.terminal, q, proposed)
+	return ask(v.terminal, q, v.settings, proposed)
+}
+
+// checkGiven spares a person the remaining questions. Without a terminal, an earlier answer may be missing, and the complete
+// settings are checked anyway.
+func (v *interview) checkGiven(q road.Question) error {
+	if v.terminal == nil || q.Fits == nil {
+		return nil
+	}
+	for _, value := range v.given[q.Flag] {
+		if err := q.Fits(v.settings, value); err != nil {
+			return FlagError{fmt.Errorf("--%s: %w", q.Flag, err)}
+		}
+	}
+	return nil
 }
 
 // note fills the fields in at once, because later questions use them.

@@ -64,7 +64,7 @@ func (r Request) commonQuestions() []road.Question {
 		{Flag: holderFlag, Optional: true, Repeated: true, Check: checkPersonWithKey,
 			Usage:  "a key holder as `NAME=KEY`, with a public SSH or age key or its file; the default is you alone",
 			Prompt: "Key holders as NAME=FILE, with a public SSH or age key (none: you alone)"},
-		{Flag: thresholdFlag, Check: numberUpTo(20), Default: majority,
+		{Flag: thresholdFlag, Check: numberUpTo(20), Fits: fitsHolders, Default: majority,
 			Usage:  "`NUMBER` of key holders who must act together; the default is the majority",
 			Prompt: "Number of key holders who must act together"},
 		{Flag: adminFlag, Optional: true, Repeated: true, Check: checkPerson,
@@ -93,6 +93,16 @@ func (r Request) nameOfDirectory(road.Settings) []string {
 
 func majority(s road.Settings) []string {
 	return []string{strconv.Itoa(len(s.Answers[holderFlag])/2 + 1)}
+}
+
+func fitsHolders(s road.Settings, value string) error {
+	threshold, _ := strconv.Atoi(value) // The question has checked it.
+	holders := max(len(s.Answers[holderFlag]), 1)
+	least := min(holders, 2)
+	if threshold < least || threshold > holders {
+		return fmt.Errorf("the threshold %d is not a number from %d to %d, the number of holders", threshold, least, holders)
+	}
+	return nil
 }
 
 func oneOf(values ...string) func(string) error {

@@ -15,7 +15,7 @@ type Terminal interface {
 }
 
 // ask repeats a question until the answer is valid. A list has one value on each line, and ends with an empty line.
-func ask(t Terminal, q road.Question, proposed []string) ([]string, error) {
+func ask(t Terminal, q road.Question, earlier road.Settings, proposed []string) ([]string, error) {
 	prompt := q.Prompt
 	switch {
 	case len(proposed) > 0:
@@ -38,7 +38,11 @@ func ask(t Terminal, q road.Question, proposed []string) ([]string, error) {
 		if line == "" && (q.Optional || len(proposed) > 0) {
 			return proposed, nil
 		}
-		if err := check(q, line); err != nil {
+		err = check(q, line)
+		if err == nil && q.Fits != nil {
+			err = q.Fits(earlier, line)
+		}
+		if err != nil {
 			t.Say("  " + err.Error())
 			continue
 		}
