@@ -13,16 +13,13 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/eventlog"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 )
 
-const (
-	// tpmDevice is the kernel's resource manager, through which several programs can use the TPM.
-	tpmDevice = "/dev/tpmrm0"
-	// eventLog is the firmware's log of what it has measured.
-	eventLog = "/sys/kernel/security/tpm0/binary_bios_measurements"
-)
+// tpmDevice is the kernel's resource manager, through which several programs can use the TPM.
+const tpmDevice = "/dev/tpmrm0"
 
 type attestFlags struct {
 	nonce, report, output string
@@ -139,7 +136,7 @@ func attestReport(nonce attest.Hex, report []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if document.EventLog, err = text.ReadFile(eventLog); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if document.EventLog, err = text.ReadFile(eventlog.Path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("cannot read the firmware's event log: %w", err)
 	}
 	return document.Marshal()

@@ -113,8 +113,11 @@ func (f *verifyAttestFlags) expectation() (*appraise.Expectation, error) {
 		want.Measurements, err = readMeasurements(f.measurements)
 		mistake("--measurements", err)
 	}
+	if want.Measurements != nil {
+		want.Signers = appraise.Signers(*want.Measurements)
+	}
 	if f.installed != "" {
-		mistake("--installed-with", f.keepLoader(want.Measurements))
+		mistake("--installed-with", f.keepLoader(want))
 	}
 	for _, pcr := range f.pcrs {
 		mistake("--pcr", parsePCR(pcr, want.PCRs))
@@ -133,14 +136,16 @@ func (f *verifyAttestFlags) expectation() (*appraise.Expectation, error) {
 }
 
 // keepLoader changes the measurements to those of a node that has the boot loader of an earlier image.
-func (f *verifyAttestFlags) keepLoader(current *measure.Statement) error {
-	if current == nil {
+func (f *verifyAttestFlags) keepLoader(want *appraise.Expectation) error {
+	if want.Measurements == nil {
 		return errors.New("requires valid --measurements")
 	}
 	first, err := readMeasurements(f.installed)
-	if err == nil {
-		*current, err = current.UpgradedFrom(*first)
+	if err != nil {
+		return err
 	}
+	want.Signers = append(want.Signers, appraise.Signers(*first)...)
+	*want.Measurements, err = want.Measurements.UpgradedFrom(*first)
 	return err
 }
 

@@ -1,13 +1,17 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/bake"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/operate/vetting"
 )
@@ -33,5 +37,24 @@ func (f *vettingFlags) policy(dir road.Directory, images []measure.Statement) (v
 		}
 	}
 	p := vetting.Policy{Images: images, Waived: f.waived}
+	paths := slices.Clone(f.cas)
+	if dir != "" {
+		current, earlier, err := bake.Measurements(dir)
+		if err != nil {
+			return vetting.Policy{}, err
+		}
+		p.Images = slices.Concat(images, current)
+		p.Earlier = earlier
+		if _, err := os.Lstat(dir.Path(vetting.CADir)); !errors.Is(err, fs.ErrNotExist) {
+			paths = append(paths, dir.Path(vetting.CADir))
+		}
+	}
+	for _, path := range paths {
+		cas, err := vetting.ReadCAs(path)
+		if err != nil {
+			return vetting.Policy{}, fmt.Errorf("read the CAs of the TPMs: %w", err)
+		}
+		p.CAs = append(p.CAs, cas...)
+	}
 	return p, nil
 }

@@ -167,15 +167,11 @@ func readPCRs(tpm io.ReadWriter) ([]PCR, error) {
 	return pcrs, nil
 }
 
-// ekIndices are the NV indices of the endorsement keys' certificates: RSA 2048 and P-256 (TCG EK Credential Profile 2.5, section 2.2.1.4).
-var ekIndices = [...]tpmutil.Handle{0x01C00002, 0x01C0000A}
-
 // ekCertificates reads the certificates that exist. They are optional: with a pinned key an attestation does not need them.
 func ekCertificates(tpm io.ReadWriter) [][]byte {
-	const step = 512 // bytes that every TPM returns at once
 	var found [][]byte
-	for _, index := range ekIndices {
-		if content, err := tpm2.NVReadEx(tpm, index, index, "", step); err == nil {
+	for _, index := range []tpmutil.Handle{IndexRSA, IndexECC} {
+		if content, err := readIndex(tpm, index); err == nil && content != nil {
 			found = append(found, content)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"path/filepath"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -84,5 +85,29 @@ func TestServeEndsWhenNobodyAsks(t *testing.T) {
 	l, _ := listen(t)
 	if err := attest.Serve(t.Context(), l, time.Millisecond, attest.Service{}); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestServeIdentifiesTheTPM(t *testing.T) {
+	l, path := listen(t)
+	tpm := attesttest.New(t)
+	attesttest.Define(t, tpm, attest.IndexRSA, []byte("certificate"))
+	identify := func(c *attest.Challenge) (attest.Identity, error) { return attest.Identify(tpm, c) }
+	go func() { _ = attest.Serve(t.Context(), l, time.Hour, attest.Service{Identify: identify}) }()
+	got, err := attest.RequestIdentity(t.Context(), path, nil)
+	want := attest.Identity{Virtual: true, Certificates: []attest.Certificate{{Index: attest.IndexRSA, Content: []byte("certificate")}}}
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+	for want, c := range map[string]attest.Challenge{
+		"no supported endorsement key": {Index: 1},
+		"1 to 256 bytes":               {Index: attest.IndexECC, Credential: []byte{1}, Seed: make([]byte, 257)},
+		"cannot decrypt":               {Index: attest.IndexECC, Credential: []byte{1}, Seed: []byte{1}},
+	} {
+		for range 4 { // A TPM has room for three keys and three sessions, so this finds a leak.
+			if _, err := attest.RequestIdentity(t.Context(), path, &c); err == nil || !strings.Contains(err.Error(), want) {
+				t.Errorf("got %v, want %q", err, want)
+			}
+		}
 	}
 }

@@ -160,6 +160,7 @@ func (s *keyScene) useWrongContext() {
 	p.session = s.Session(pick(s.random, stranger, append(s.entries(), stranger...)))
 	_ = p.does(s.t.Context(), "unseal with a wrong context", person.unseal)
 	_ = p.does(s.t.Context(), "approve with a wrong context", person.approve)
+	_ = p.does(s.t.Context(), "vet with a wrong context", person.vetWithoutTPM)
 }
 
 func (s *keyScene) closeGates() {

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-tpm/legacy/tpm2"
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
+	"github.com/strongroom/strongroom/internal/base/eventlog"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/image/measure"
@@ -26,6 +27,8 @@ type Expectation struct {
 	Measurements *measure.Statement
 	// PCRs are further values, such as those of this machine's firmware at enrolment. They override Measurements.
 	PCRs map[int]measure.Digest
+	// Signers are the certificates of the image and of its boot loader, if they are known. See [Signers].
+	Signers []eventlog.Digest
 	// Report is the node's report, byte for byte; nil for the one in the document.
 	Report []byte
 }
@@ -63,7 +66,7 @@ func Verify(d *attest.Document, want Expectation) (*Result, error) {
 	signed := r.checkQuote(d, want.Key)
 	r.checkReport(d, want, signed)
 	r.checkPCRs(valuesOf(d), want)
-	r.readEventLog(d)
+	r.readEventLog(d, want.Signers)
 	r.Pass = true
 	for _, c := range r.Checks {
 		r.Pass = r.Pass && c.Pass

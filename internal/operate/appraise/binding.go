@@ -36,7 +36,7 @@ func VerifyBinding(d *attest.Document, nonce attest.Hex, nodeKey string, images 
 		return Machine{}, errors.New("the quote was made for another request or another machine")
 	}
 	values := valuesOf(d)
-	return Machine{fingerprint(key.Public), values[pcrSecureBoot].String()}, CheckImages(d, images)
+	return Machine{fingerprint(key.Public), values[pcrSecureBoot].String()}, CheckImages(d, images, nil)
 }
 
 // NothingAdded reports whether a verified quote shows that the kernel got no arguments, addons or credentials from outside its image.
@@ -46,15 +46,15 @@ func NothingAdded(d *attest.Document) bool {
 }
 
 // CheckImages checks that a verified quote shows one of the images, if any are given. It also accepts one of them behind
-// the boot loader of another, as after an upgrade in place.
-func CheckImages(d *attest.Document, images []measure.Statement) error {
+// the boot loader of another or of an earlier one, as after an upgrade in place.
+func CheckImages(d *attest.Document, images, earlier []measure.Statement) error {
 	values := valuesOf(d)
 	candidates := slices.Clone(images)
 	for _, image := range images {
 		if len(image.Kernels) == 0 {
 			return errors.New("the measurements describe no kernel")
 		}
-		for _, first := range images {
+		for _, first := range slices.Concat(images, earlier) {
 			if upgraded, err := image.UpgradedFrom(first); err == nil {
 				candidates = append(candidates, upgraded)
 			}

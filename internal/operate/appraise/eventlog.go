@@ -3,49 +3,30 @@ package appraise
 import (
 	"fmt"
 
-	tpm "github.com/google/go-attestation/attest"
-
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/base/eventlog"
 	"github.com/strongroom/strongroom/internal/image/measure"
 )
 
-// firmwareRegisters are the PCRs that only firmware and boot loaders extend, so that the event log accounts for their whole value. The system
-// has logs of its own for the others.
-const firmwareRegisters = 8
-
-// readEventLog notes the Secure Boot state if the event log matches the registers. It is no check: the registers were compared already, and
+// readEventLog notes the state of Secure Boot and any foreign authority. It is no check: the registers were compared already, and
 // the logs of some firmware cannot be parsed.
-func (r *Result) readEventLog(d *attest.Document) {
+func (r *Result) readEventLog(d *attest.Document, signers []eventlog.Digest) {
 	if len(d.EventLog) == 0 {
 		r.Notes = append(r.Notes, "no event log")
 		return
 	}
-	on, err := secureBoot(d)
+	boot, err := SecureBoot(d)
 	switch {
 	case err != nil:
 		r.Notes = append(r.Notes, fmt.Sprintf("cannot verify the event log: %v", err))
-	case on:
+	case boot.On:
 		r.Notes = append(r.Notes, "Secure Boot is on, according to the event log and PCR 7")
+		if err := boot.CheckAuthorities(signers); err != nil {
+			r.Notes = append(r.Notes, err.Error())
+		}
 	default:
 		r.Notes = append(r.Notes, "Secure Boot is off, according to the event log and PCR 7")
 	}
-}
-
-func secureBoot(d *attest.Document) (bool, error) {
-	log, err := tpm.ParseEventLog(d.EventLog)
-	if err != nil {
-		return false, err
-	}
-	events, err := log.Verify(pcrsOf(d, func(index int) bool { return index < firmwareRegisters }))
-	if err != nil {
-		return false, fmt.Errorf("it does not match the registers: %w", err)
-	}
-	state, err := tpm.ParseSecurebootState(events)
-	if err != nil {
-		return false, err
-	}
-	return state.Enabled, nil
 }
 
 // SecureBoot returns what the event log proves about PCR 7. The caller must have verified the quote.

@@ -13,7 +13,9 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/eventlog"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
 	"github.com/strongroom/strongroom/internal/operate/client"
@@ -22,8 +24,10 @@ import (
 // Policy is what the user trusts.
 type Policy struct {
 	Images []measure.Statement
-	CAs    []*x509.Certificate // of the TPMs' manufacturers
-	Waived []string            // names from [Checks]
+	// Earlier are images that a machine must not run any more, but whose boot loader it may have kept.
+	Earlier []measure.Statement
+	CAs     []*x509.Certificate // of the TPMs' manufacturers
+	Waived  []string            // names from [Checks]
 }
 
 // Result describes a machine that has passed. The caller compares it with earlier contacts.
@@ -61,16 +65,41 @@ func Check(ctx context.Context, node *client.Pinned, p Policy) (Result, error) {
 			"remove kernel arguments from its SMBIOS tables, and addons and credentials from its EFI system partition")
 	}
 	r := Result{Machine: machine}
-	failures := map[string]error{Image: checkImage(document, p.Images), Authority: boot.CheckAuthorities(appraise.Signers(p.Images...))}
-	if len(p.CAs)+len(document.EKCertificates) > 0 {
-		failures[Endorsement] = errors.New("cannot verify the endorsement certificate")
+	failures := map[string]error{
+		Image:       p.checkImage(document),
+		Endorsement: r.checkEndorsement(ctx, node, document.Key, p.CAs),
+		Authority:   p.checkAuthority(boot),
 	}
-	for name, failure := range failures {
-		if failure != nil && !slices.Contains(p.Waived, name) {
-			return Result{}, failure
+	if err := ctx.Err(); err != nil {
+		return Result{}, err // An interruption is no failure that could be waived.
+	}
+	var refusals []error
+	for _, name := range Checks() {
+		if failures[name] == nil {
+			continue
 		}
+		message, hint := explain(failures[name])
+		if slices.Contains(p.Waived, name) {
+			r.warn("You have waived the check %q, which %s fails: %s.", name, node.Address, message)
+			continue
+		}
+		refusal := hints.With(errors.New(message), hint)
+		refusals = append(refusals, hints.With(refusal, "to accept the risk, pass --waive "+name))
+	}
+	if len(refusals) > 0 {
+		return Result{}, errors.Join(refusals...)
 	}
 	return r, nil
+}
+
+// explain returns the texts of a failure, parts of which come from the node.
+func explain(failure error) (message, hint string) {
+	message, hint = hints.Split(failure.Error())
+	return page.Printable(message), page.Printable(hint)
+}
+
+func (r *Result) warn(format string, arguments ...any) {
+	r.Warnings = append(r.Warnings, fmt.Sprintf(format, arguments...))
 }
 
 // quote returns an attestation that is fresh, and bound to the key of the connection.
@@ -99,13 +128,21 @@ func call[R any](ctx context.Context, node *client.Pinned, operation string, par
 	return result, err
 }
 
-func checkImage(d *attest.Document, images []measure.Statement) error {
+func (p Policy) checkImage(d *attest.Document) error {
 	const hint = "pass the measurements.json of the node's image with --attest, and also that of its first image if it was upgraded in place"
-	if len(images) == 0 {
+	if len(p.Images) == 0 {
 		return hints.With(errors.New("no measurements say which image the machine should run"), hint)
 	}
-	if err := appraise.CheckImages(d, images); err != nil {
+	if err := appraise.CheckImages(d, p.Images, p.Earlier); err != nil {
 		return hints.With(fmt.Errorf("the machine runs none of the expected images (%w)", err), hint)
+	}
+	return nil
+}
+
+func (p Policy) checkAuthority(boot eventlog.SecureBoot) error {
+	if err := boot.CheckAuthorities(appraise.Signers(slices.Concat(p.Images, p.Earlier)...)); err != nil {
+		return hints.With(fmt.Errorf("%w, so another system may be able to open what is sealed", err),
+			`turn the option ROMs off, or allow them by their digests: see "Option ROMs" in docs/guides/secure-boot.md`)
 	}
 	return nil
 }

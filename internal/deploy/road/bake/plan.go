@@ -152,6 +152,9 @@ func (b *baker) bake(ctx context.Context, wanted road.Image) error {
 	if err := b.keepSBOM(); err != nil {
 		return err
 	}
+	if err := keepMeasurements(b.dir, wanted); err != nil {
+		return err
+	}
 	if err := b.dir.Note(func(r *road.Record) { r.Image = wanted }); err != nil {
 		return err
 	}
