@@ -61,3 +61,32 @@ controls:
     fix: provide the measurements.json of the running image, or find out what else was booted
     resources:
       - measured: {credential: strongroom.measurements}
+
+  - id: firmware-authority-own
+    title: Secure Boot has used only the image's own certificate
+    severity: should
+    stage: boot
+    guide: [E3]
+    rationale: >
+      Firmware measures an authority into PCR 7 only at its first use. If an option ROM has used Microsoft's CA,
+      another program under that CA may be able to imitate the image's measurements, and to open what the TPM has
+      sealed.
+    fix: >
+      turn the option ROMs off, or allow them by their digests; this changes PCR 7, so first read "Option ROMs" in
+      docs/guides/secure-boot.md
+    when: {data_encryption: tpm}
+    resources:
+      - tpm: {require: own_authority}
+
+  - id: firmware-tpm-physical
+    title: The TPM is not virtual
+    severity: should
+    stage: boot
+    guide: [E3]
+    rationale: >
+      The TPM of a virtual machine is usually a file on its host. The hypervisor and its backups then hold the key of
+      the encrypted data, and any key shares that the node remembers.
+    fix: run the node on bare metal, or protect the hypervisor and its backups as you protect key shares, and waive this control
+    when: {data_encryption: tpm}
+    resources:
+      - tpm: {require: physical}

@@ -170,6 +170,7 @@ controls:
             # AppArmor shows its policy in a file system that is mounted nowhere: what lies there is seen as if it began at /.
             profile hostcheck /usr/bin/hostcheck flags=(attach_disconnected) {
               /{profiles,raw_data}/{,**} r,
+              /tpm[0-9]*/binary_bios_measurements r,
 
               # nftables are shown to CAP_NET_ADMIN only, /proc of other accounts' processes to CAP_SYS_PTRACE, and files
               # of other accounts to CAP_DAC_READ_SEARCH. The units' bounding sets say the same.

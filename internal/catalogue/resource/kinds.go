@@ -63,6 +63,7 @@ var Kinds = []Kind{
 	{"process_secrets", func() control.Resource { return new(ProcessSecrets) }},
 	{"clock", func() control.Resource { return new(Clock) }},
 	{"secure_boot", func() control.Resource { return new(SecureBoot) }},
+	{"tpm", func() control.Resource { return new(TPM) }},
 	{"measured", func() control.Resource { return new(Measured) }},
 	{"slots", func() control.Resource { return new(Slots) }},
 	{"virtualization", func() control.Resource { return new(Virtualization) }},

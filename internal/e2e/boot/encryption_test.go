@@ -147,6 +147,9 @@ func opened(t *testing.T, when string, document *report.Document) {
 	if c := controlOf(t, document, "data-sealed"); c.Outcome != control.Pass {
 		t.Fatalf("%s: data-sealed: %s: %+v", when, c.Outcome, c.Observations)
 	}
+	if c := controlOf(t, document, "firmware-authority-own"); c.Outcome != control.Pass {
+		t.Errorf("%s: firmware-authority-own: %s: %+v", when, c.Outcome, c.Observations)
+	}
 }
 
 // refused requires that the data is not unlocked, that the console shows why, and that the server is down.

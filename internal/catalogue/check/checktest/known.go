@@ -134,7 +134,7 @@ func known(res control.Resource, read map[Fact]Answer) []Breakage {
 		sets := []nft.Set{{Name: "egress4", Elements: []string{"0.0.0.0/0"}}, {Name: "resolver4", Elements: []string{"127.0.0.1"}}}
 		one(Fact{"Ruleset", ""}, "every address, and no resolver",
 			nft.Ruleset{Tables: []nft.Table{{Family: "inet", Name: resource.FirewallTable, Sets: sets}}})
-	case *resource.Virtualization:
+	case *resource.Virtualization, *resource.TPM:
 		one(Fact{"Virtualization", ""}, "a container", "docker")
 	case *resource.KernelModule:
 		f := Fact{"Modules", ""}

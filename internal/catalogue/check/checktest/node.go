@@ -460,6 +460,8 @@ func Node(t testing.TB, b *baseline.Baseline) *hosttest.Host {
 			case *resource.SecureBoot:
 				h.File("/sys/firmware/efi/efivars/SecureBoot-8be4df61-93ca-11d2-aa0d-00e098032b8c", "\x06\x00\x00\x00\x01").
 					File("/sys/firmware/efi/efivars/SetupMode-8be4df61-93ca-11d2-aa0d-00e098032b8c", "\x06\x00\x00\x00\x00")
+			case *resource.TPM:
+				addEventLog(h)
 			case *resource.Measured:
 				value := strings.Repeat("ab", 32)
 				h.File("/run/hostcheck/"+r.Credential, `{"schema": "strongroom.measurements/v1", "kernels": [{"name": "disk", "pcr4": "`+value+`", "pcr11": [{"sha256": "`+value+`"}]}]}`).
