@@ -35,6 +35,7 @@ controls:
             # For systemd-tmpfiles, whenever the server has stopped.
             r /run/hostcheck/generate-root
             r /run/hostcheck/recovery-mode
+            r /run/hostcheck-unseal/*
       # "+" runs the command outside the sandbox, which allows no other program.
       - unit_property:
           unit: ${server.unit}
@@ -123,6 +124,7 @@ controls:
               /var/lib/hostcheck/shares{,/,/*} rw,
               /run/hostcheck/shares{,/,/*} rwk,
               /run/hostcheck/attest rw,
+              /run/hostcheck-unseal/state.json r,
 
               # With two slots: the trial of an upgrade.
               /efi/EFI/Linux/ r,

@@ -100,6 +100,7 @@ controls:
               /run/hostcheck/credentials.json r,
               /run/hostcheck/workers/status rw,
               /run/hostcheck/agent rw,
+              /run/hostcheck-unseal/state.json r,
               /run/systemd/private rw,
               /run/hostcheck/{configure-error,node.json,report.json,tls/tls.crt} r,
               /var/lib/hostcheck/{members.json,node-id,slots/state.json} r,

@@ -208,7 +208,11 @@ controls:
       corrected.
     fix: stop the process that the report names, and find out who started it
     resources:
-      - open_files: {directory: "${server.data}", unit: "${server.unit}"}
+      - open_files:
+          directory: ${server.data}
+          unit: ${server.unit}
+          # They read how far the log reaches, and which key shares the data requires.
+          helpers: [hostcheck-raft@.service, hostcheck-unseal@.service, hostcheck-operator-remember@.service]
 
   - id: vault-killed-last
     title: ${server.name} is the last process that the kernel's OOM killer selects

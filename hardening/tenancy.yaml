@@ -40,6 +40,8 @@ controls:
             - hostcheck-operator-logs@.service
             - hostcheck-operator-probe.socket
             - hostcheck-operator-probe@.service
+            - hostcheck-operator-remember.socket
+            - hostcheck-operator-remember@.service
             - hostcheck-operator-support.socket
             - hostcheck-operator-support@.service
             - hostcheck-operator-stage.socket
@@ -64,6 +66,7 @@ controls:
             - hostcheck-slot-start.service
             - hostcheck-snapshot.service
             - hostcheck-snapshot.timer
+            - hostcheck-unseal@.service
             - strongroom-apparmor@.service
             - strongroom-data.service
             - strongroom-directories.service

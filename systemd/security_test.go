@@ -97,6 +97,21 @@ var ofDiskTools = map[string]string{
 	"SystemCallFilter=~@resources":                        "libcryptsetup raises its own priority while it derives a key",
 }
 
+// ofRemembering applies to the units that use the key shares which the TPM remembers.
+var ofRemembering = map[string]string{
+	"RootDirectory=/RootImage=":        everyService["RootDirectory=/RootImage="],
+	"ProcSubset=":                      "reads the boot's id below /proc/sys",
+	"User=/DynamicUser=":               "only root can open the TPM, and systemd-creds uses it only as root",
+	"PrivateUsers=":                    ofHostcheck["PrivateUsers="],
+	"RestrictSUIDSGID=":                ofHostcheck["RestrictSUIDSGID="],
+	"PrivateDevices=":                  "the TPM is a device",
+	"DeviceAllow=":                     "the TPM",
+	"RestrictAddressFamilies=~AF_UNIX": "its socket, and the journal",
+	"CapabilityBoundingSet=~CAP_(DAC_*|FOWNER|IPC_OWNER)": "the data directory and the sealed shares belong to the server's account",
+	"CapabilityBoundingSet=~CAP_(CHOWN|FSETID|SETFCAP)":   "gives the sealed shares to that account, so that a reset can overwrite them",
+	"SystemCallFilter=~@privileged":                       "chown",
+}
+
 // ofSlots applies to the units that conduct the trial of an upgrade.
 var ofSlots = map[string]string{
 	"RootDirectory=/RootImage=":        everyService["RootDirectory=/RootImage="],
@@ -294,6 +309,12 @@ var exposures = []remaining{
 
 		"RestrictAddressFamilies=~AF_UNIX": "its socket, and the journal",
 	}), "UMask=")},
+	{"hostcheck-operator-remember@1.service", "off", hostcheckBar, 1.9, ofRemembering},
+	{"hostcheck-unseal@start.service", "off", hostcheckBar, 2.5, with(ofRemembering, map[string]string{
+		"PrivateNetwork=":                          "connects to the local server",
+		"RestrictAddressFamilies=~AF_(INET|INET6)": "connects to the local server",
+		"IPAddressDeny=":                           "only loopback is allowed",
+	})},
 	{"hostcheck-slot-start.service", "off", hostcheckBar, 1.1, ofSlots},
 	{"hostcheck-slot-accept.service", "off", hostcheckBar, 1.1, ofSlots},
 	{"hostcheck-slot-give-up.service", "off", hostcheckBar, 1.0, without(with(ofSlots), "PrivateTmp=", "RootDirectory=/RootImage=")},
@@ -409,6 +430,8 @@ func TestEveryRemainingExposureHasItsReason(t *testing.T) {
 				r = newRootOf(t, ships())
 			case strings.HasPrefix(want.unit, "hostcheck-slot-"), want.unit == "hostcheck-operator-stage@1.service":
 				r = newRootOf(t, checktest.SlotsProfile())
+			case want.unit == "hostcheck-operator-remember@1.service", want.unit == "hostcheck-unseal@start.service":
+				r = newRootOf(t, checktest.SelfUnsealProfile())
 			case want.bar == systemdBar, want.unit == "strongroom-recovery.service":
 				r = newRootOf(t, encrypted())
 			}

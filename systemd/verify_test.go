@@ -41,7 +41,7 @@ func TestUnitsLoadWithoutComplaint(t *testing.T) {
 	for name, p := range map[string]control.Profile{
 		"vault": checktest.Profile(), "vault memory_lock=on": locked, "openbao": checktest.OpenBaoProfile(), "vault installed": installed, "vault log_shipping=journal-upload": ships(),
 		"vault data_encryption=tpm": encrypted, "openbao data_encryption=tpm": encryptedBao,
-		"vault slots=2": checktest.SlotsProfile(),
+		"vault slots=2": checktest.SlotsProfile(), "vault self_unseal=tpm": checktest.SelfUnsealProfile(),
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRootOf(t, p)

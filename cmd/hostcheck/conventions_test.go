@@ -20,6 +20,7 @@ func TestCommandsFollowTheConventions(t *testing.T) {
 		"install-disk network", "operator",
 		"operator-archive", "operator-control", "operator-logs", "operator-probe", "operator-stage", "operator-status", "operator-support",
 		"outbound", "raft-data", "return", "run", "secrets-key", "seed", "seed-move", "slot", "slot accept", "slot give-up", "slot start",
+		"operator-remember", "self-unseal",
 	}
 	commandtest.Conventions(t, root(), "../..", append(changeNothing, onlyForUnits...))
 }

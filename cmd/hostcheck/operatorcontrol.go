@@ -28,7 +28,7 @@ func changeCommands() []*cobra.Command {
 		}
 		return handlers
 	})
-	return []*cobra.Command{control, stageCommand(), archiveCommand(), raftCommand(), returnCommand()}
+	return []*cobra.Command{control, stageCommand(), archiveCommand(), rememberCommand(), selfUnsealCommand(), raftCommand(), returnCommand()}
 }
 
 func nodeToChange(log *slog.Logger) *change.Node {

@@ -23,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
+	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/discover"
 	"github.com/strongroom/strongroom/internal/cluster"
@@ -82,6 +83,7 @@ func runAgent(ctx context.Context) error {
 	units := &agent.Systemd{}
 	exporter := telemetry.NewExporter(telemetry.Build{Version: programVersion, Revision: revision()})
 	exporter.ExportShares(keyshares.Kept("/").List)
+	exporter.ExportSelfUnseal(func() *unsealstate.State { return unsealstate.Of("/") })
 	informOperators(ctx, exporter, serverAddr, session, log)
 	err = agent.Run(ctx, agent.Options{
 		Verify: func(ctx context.Context, stage control.Stage) (*report.Document, error) {

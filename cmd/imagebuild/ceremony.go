@@ -102,7 +102,7 @@ func (f *ceremonyFlags) meet(c *cobra.Command, p keyshares.Purpose, act func(*ho
 	if err := act(m); err != nil {
 		return err
 	}
-	return printCeremony(c, *f.format, m)
+	return errors.Join(printCeremony(c, *f.format, m), m.AwaitReenrolment(c.Context()))
 }
 
 func readKeyPair(files []string) (tls.Certificate, error) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
@@ -71,13 +72,21 @@ func missedBy(m *holder.Meeting) string {
 func approvalPlan(m *holder.Meeting) commandline.Plan {
 	plan := ceremonyPlan(m, m.Running.For)
 	plan.Text = startedBy(m.Running) + plan.Text
-	if m.Running.Stage == keyshares.Proving {
+	proves := m.Running.Stage == keyshares.Proving
+	if proves {
 		plan.Step("Save your new share, and give it to %s as proof that you can decrypt it.", m.Active)
-		return plan
+	} else {
+		plan.Step("Approve this by giving your share to %s.", m.Active)
 	}
-	plan.Step("Approve this by giving your share to %s.", m.Active)
-	if m.Purpose == keyshares.Rekey {
+	if !proves && m.Purpose == keyshares.Rekey {
 		plan.Step("If yours is the last approval and you get a new share, save and prove that share.")
+	}
+	for _, e := range m.Enrolled {
+		if e.Err != nil {
+			plan.Warn("%s will no longer unseal itself: %s", e.Node.Address, operator.ErrorOf(e.Err).Message)
+			continue
+		}
+		plan.Step("With your proof, have %s remember the new share, as it remembers the old ones.", e.Recipient)
 	}
 	return plan
 }

@@ -105,11 +105,22 @@ func printOverview(w io.Writer, r *overview.Report) error {
 func overviewRows(nodes []overview.Node) [][]string {
 	columns := []string{"SERVER", "VERDICT", "VERSION", "DATA", "IMAGE"}
 	rows := [][]string{append([]string{"NODE", "ADDRESS"}, columns...)}
+	mayUnseal := func(n overview.Node) bool { return n.Status != nil && n.Status.SelfUnseal != nil }
+	showsUnseal := slices.ContainsFunc(nodes, mayUnseal)
+	if showsUnseal {
+		rows[0] = append(rows[0], "SELF-UNSEAL")
+	}
 	for _, n := range nodes {
 		cells := statusRow(*cmp.Or(n.Status, &operator.NodeStatus{Server: operator.ServerStatus{State: "no answer"}}))
 		row := []string{n.Name, n.Address}
 		for _, column := range columns {
 			row = append(row, cells[slices.Index(statusHeader, column)])
+		}
+		switch {
+		case mayUnseal(n):
+			row = append(row, string(n.Status.SelfUnseal.Condition))
+		case showsUnseal:
+			row = append(row, "")
 		}
 		rows = append(rows, row)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/operate/client"
@@ -26,6 +27,8 @@ type unsealFlags struct {
 	unsealer holder.Unsealer
 	timeout  time.Duration
 	format   *string
+	remember bool
+	vetting  vettingFlags
 
 	dir road.Directory // may be empty
 	// adopted are the nodes of an adopted cluster, whose old servers have no agent. It is empty for any other cluster.
@@ -45,10 +48,14 @@ only if the context knows it, its data requires this share, its gate has passed,
 With the directory of a cluster, the command also sets up your context, and fetches your share if a node still keeps it.
 If the servers unseal themselves, it only fetches.
 
+With --remember, each node's TPM also keeps your share, whether its server is sealed or not. When enough holders have done
+that, the node unseals itself after each start. This is experimental. See docs/guides/self-unseal.md.
+
 With --wait the command stays, and gives the share to each server that restarts. It does not unseal a server that
 somebody seals meanwhile. The exit status is 0 if every member is unsealed or has your share. The command requires the
 role holder. See docs/guides/key-holders.md.`,
 		Example: `  imagebuild unseal prod
+  imagebuild unseal prod --remember
   imagebuild unseal
   imagebuild unseal --identity key.txt --wait --timeout 3h`,
 		Args: optionalDirectory,
@@ -63,6 +70,8 @@ role holder. See docs/guides/key-holders.md.`,
 	c.Flags().BoolVar(&f.unsealer.NewNodes, "new-nodes", false,
 		"also trust new machines that the cluster's join block leads to, and that have a certificate of its CA")
 	c.Flags().BoolVar(&f.unsealer.Migrate, "migrate", false, "also give the share to servers that wait for a migration of their seal")
+	c.Flags().BoolVar(&f.remember, "remember", false, "also let the TPM of each node remember your share, so that the node can unseal itself")
+	f.vetting.register(c)
 	f.format = formatFlag(c, textOrJSON)
 	return commandline.Changes(c, commandline.Change{What: "the sealed members: gives them your key share", Unattended: commandline.Refuses})
 }
@@ -72,6 +81,10 @@ func (f *unsealFlags) run(c *cobra.Command, args []string) error {
 	switch {
 	case f.acceptChanged && len(f.named) == 0:
 		return &usageError{c.CommandPath(), errors.New("--accept-changed requires --node")}
+	case f.remember && (u.Stays || u.Migrate):
+		return &usageError{c.CommandPath(), errors.New("--remember excludes --wait and --migrate")}
+	case !f.remember && (c.Flags().Changed("tpm-ca") || c.Flags().Changed("waive")):
+		return &usageError{c.CommandPath(), errors.New("--tpm-ca and --waive require --remember")}
 	case c.Flags().Changed("timeout") && (!u.Stays || f.timeout <= 0):
 		return &usageError{c.CommandPath(), errors.New("--timeout requires --wait, and must be greater than zero")}
 	}
@@ -93,11 +106,18 @@ func (f *unsealFlags) unseal(c *cobra.Command, h *holder.Holder) (err error) {
 	if u.Only, err = u.Session.Nodes(f.named...); err != nil {
 		return err
 	}
+	if f.remember {
+		policy, err := f.vetting.policy(f.dir, h.Images)
+		if err != nil {
+			return err
+		}
+		u.Enrols = &policy
+	}
 	targets, err := u.Plan(c.Context())
 	if err != nil {
 		return err
 	}
-	gives := u.Stays || slices.ContainsFunc(targets, (*holder.Target).Due)
+	gives := u.Stays || slices.ContainsFunc(targets, (*holder.Target).Due) || slices.ContainsFunc(targets, enrols)
 	if !gives && len(f.expected) == 0 {
 		return f.print(c, targets)
 	}
@@ -135,10 +155,11 @@ func (f *unsealFlags) plan(targets []*holder.Target) commandline.Plan {
 			plan.Step("Give %s to %s, to migrate its seal.", t.Shares, t.Recipient)
 		case t.Due():
 			plan.Step("Give %s to %s.", t.Shares, t.Recipient)
-		case t.Recipient != nil:
+		case t.Recipient != nil && f.unsealer.Stays:
 			plan.Step("Give %s to %s if it restarts.", t.Shares, t.Recipient)
 		}
 	}
+	planEnrolments(&plan, targets)
 	if f.unsealer.Stays {
 		plan.Step("For %s, give the share to each machine that you have confirmed, when its server starts.", f.timeout)
 	}
@@ -154,22 +175,34 @@ type unsealResult struct {
 	Sealed  bool            `json:"sealed"`
 	Shares  keyshares.Tally `json:"shares,omitzero"`
 	Missing string          `json:"missing,omitempty"`
+	// SelfUnseal is nil unless the node's image can remember shares.
+	SelfUnseal *unsealstate.State `json:"self_unseal,omitempty"`
+
+	roster keyshares.Roster
 }
 
 func (f *unsealFlags) print(c *cobra.Command, targets []*holder.Target) error {
 	var outcomes []client.Outcome[unsealResult]
 	for _, t := range f.withoutUnstarted(targets) {
-		r := unsealResult{NodeID: t.Status.NodeID, Sealed: t.Seal.Sealed}
+		r := unsealResult{NodeID: t.Status.NodeID, Sealed: t.Seal.Sealed, SelfUnseal: t.Status.SelfUnseal, roster: t.Shares.Roster}
 		if r.Sealed {
 			r.Shares = t.Seal.Tally
 			r.Missing = holder.Missing(t.Seal.Tally, t.Shares.Roster)
 		}
 		outcomes = append(outcomes, client.Outcome[unsealResult]{Node: t.Node, Result: r, Err: t.Err})
 	}
-	return printOutcomes(c, *f.format, outcomes, []string{"SERVER", "SHARES", "GIVEN BY", "NEEDS"}, func(r unsealResult) []string {
-		if !r.Sealed {
-			return []string{"unsealed", "", "", ""}
-		}
-		return []string{"sealed", fmt.Sprintf("%d of %d", r.Shares.Progress, r.Shares.Required), strings.Join(r.Shares.Given, ", "), r.Missing}
+	header := []string{"SERVER", "SHARES", "GIVEN BY", "NEEDS"}
+	if !f.remember {
+		return printOutcomes(c, *f.format, outcomes, header, unsealResult.row)
+	}
+	return printOutcomes(c, *f.format, outcomes, append(header, "UNSEALS ITSELF"), func(r unsealResult) []string {
+		return append(r.row(), r.enrolment())
 	})
+}
+
+func (r unsealResult) row() []string {
+	if !r.Sealed {
+		return []string{"unsealed", "", "", ""}
+	}
+	return []string{"sealed", fmt.Sprintf("%d of %d", r.Shares.Progress, r.Shares.Required), strings.Join(r.Shares.Given, ", "), r.Missing}
 }

@@ -54,7 +54,7 @@ func (f *unsealFlags) runInDirectory(c *cobra.Command) error {
 		return err
 	}
 	kept, silent := holder.Outstanding(c.Context(), members)
-	if !r.Site.Cluster().NeedsHolders && !f.unsealer.Migrate {
+	if !r.Site.Cluster().NeedsHolders && !f.unsealer.Migrate && !f.remember {
 		r.Say("The servers unseal themselves, so this command only fetches your share.")
 		return errors.Join(fetchShares(c, f.prose(c), h, kept, silent == nil), silent)
 	}

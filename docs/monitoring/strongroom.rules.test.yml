@@ -735,3 +735,22 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: n1, owner: bob, kind: unseal}
             exp_annotations: {summary: "bob has not fetched a secret (unseal) from n1", description: "This node may have the only copy, so do not replace it. The owner runs imagebuild shares fetch: docs/guides/key-holders.md."}
+
+  # A rekey by other means on one node, and another node that nobody enrols.
+  - interval: 1m
+    input_series:
+      - {series: 'hostcheck_self_unseal{instance="n1", condition="outdated"}', values: '0x9 1x100'}
+      - {series: 'hostcheck_self_unseal{instance="n2", condition="unenrolled"}', values: '1x100'}
+    alert_rule_test:
+      - {alertname: StrongroomRememberedSharesUseless, eval_time: 9m}
+      - alertname: StrongroomRememberedSharesUseless
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1, condition: outdated}
+            exp_annotations: {summary: "The key shares that n1 remembers are outdated", description: "The node stays sealed after its next restart. Key holders run imagebuild unseal --remember: docs/guides/self-unseal.md."}
+      - {alertname: StrongroomNodeNotEnrolled, eval_time: 59m}
+      - alertname: StrongroomNodeNotEnrolled
+        eval_time: 61m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n2, condition: unenrolled}
+            exp_annotations: {summary: "n2 remembers too few key shares", description: "The node stays sealed after its next restart. Key holders run imagebuild unseal --remember: docs/guides/self-unseal.md."}

@@ -190,6 +190,19 @@ groups:
         annotations:
           summary: "{{ $labels.owner }} has not fetched a secret ({{ $labels.kind }}) from {{ $labels.instance }}"
           description: "This node may have the only copy, so do not replace it. The owner runs imagebuild shares fetch: docs/guides/key-holders.md."
+      - alert: StrongroomRememberedSharesUseless
+        expr: hostcheck_self_unseal{condition=~"outdated|unreadable"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The key shares that {{ $labels.instance }} remembers are {{ $labels.condition }}"
+          description: "The node stays sealed after its next restart. Key holders run imagebuild unseal --remember: docs/guides/self-unseal.md."
+      - alert: StrongroomNodeNotEnrolled
+        expr: hostcheck_self_unseal{condition="unenrolled"} == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} remembers too few key shares"
+          description: "The node stays sealed after its next restart. Key holders run imagebuild unseal --remember: docs/guides/self-unseal.md."
 
   # The audit partition has its alert in the next group. It and /var have no forecast, because rotation frees them again and again.
   - name: strongroom-disks

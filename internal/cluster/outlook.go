@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 )
 
 // Condition is the part that a server plays in its cluster.
@@ -18,7 +20,7 @@ const (
 	Down          Condition = "down" // it does not respond
 	Uninitialized Condition = "uninitialized"
 	Removed       Condition = "removed"
-	Sealed        Condition = "sealed"     // its auto-unseal has not succeeded yet
+	Sealed        Condition = "sealed"     // its auto-unseal or its TPM has not succeeded yet
 	AwaitsKeys    Condition = "needs keys" // it is sealed, and waits for key holders
 	Leaderless    Condition = "leaderless" // it is unsealed, and has no connection to an active node
 	Standby       Condition = "standby"
@@ -37,6 +39,7 @@ type Outlook struct {
 
 // Look returns the state of the local server.
 func (j *Joiner) Look(ctx context.Context) Outlook {
+	unsealsItself := unsealstate.Attempting("/")
 	own, err := readState(ctx, j.server)
 	o := Outlook{Leaderless, own.seal, own.clusterID}
 	switch {
@@ -46,6 +49,8 @@ func (j *Joiner) Look(ctx context.Context) Outlook {
 		o.Condition = Removed
 	case !own.initialized:
 		o.Condition = Uninitialized
+	case own.sealed && unsealsItself:
+		o.Condition = Sealed
 	case own.sealed && (own.seal == "shamir" || j.migrates(ctx)):
 		o.Condition = AwaitsKeys
 	case own.sealed:

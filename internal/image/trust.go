@@ -14,6 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/secureboot"
 )
@@ -47,7 +48,7 @@ func (a *Assembly) addPolicies(ctx context.Context, u uki, sections []section) (
 	if err != nil {
 		return nil, err
 	}
-	policies, err := key.Sign(measured.PCR11())
+	policies, err := a.signPolicies(*key, measured)
 	if err != nil {
 		return nil, err
 	}
@@ -55,6 +56,16 @@ func (a *Assembly) addPolicies(ctx context.Context, u uki, sections []section) (
 		return nil, err
 	}
 	return slices.Insert(sections, 0, section{name: policyExt, file: u.name + policyExt}), nil
+}
+
+func (a *Assembly) signPolicies(key measure.PolicyKey, measured measure.Image) (policies []byte, err error) {
+	if a.spec.Parameters[baseline.SelfUnseal] == "tpm" {
+		key, err = key.WithShares()
+		if err != nil {
+			return nil, err
+		}
+	}
+	return key.Sign(measured.PCR11())
 }
 
 func (a *Assembly) readUKI(name string) (measure.Image, error) {

@@ -21,6 +21,10 @@ nodes:
   StrongroomToleranceLow: A cluster's failure tolerance is 0.
   StrongroomMixedBaselines: >-
     The nodes of a cluster have different baselines. Usually a [rollout has stopped](../guides/upgrades.md#if-it-stops).
+  StrongroomRememberedSharesUseless: >-
+    A node can no longer [unseal itself](../guides/self-unseal.md#if-a-node-is-not-ready), after a rekey by other means or a change of its TPM.
+  StrongroomNodeNotEnrolled: >-
+    The image lets a node unseal itself, and too few key holders have [enrolled](../guides/self-unseal.md#enrol-the-nodes) it.
   StrongroomSharesOutstanding: >-
     A node keeps a key share or a token that its owner has not [fetched](../guides/key-holders.md#fetch-your-share).
   StrongroomRoleLacksCA: A [login role](../guides/roles.md#change-the-ca-of-the-roles) lacks one of a node's CAs.

@@ -23,6 +23,8 @@ node:
   hostcheck_expiry_timestamp_seconds: >-
     Each entry in the [list of what expires](expiry.md) has a series. `kind` is `certificate`, `ca`, `token`, `secret`,
     `license`, `waiver`, `software` or `other`.
+  hostcheck_self_unseal: >-
+    Only images with `self_unseal` have it. The guide lists [the conditions](../guides/self-unseal.md#if-a-node-is-not-ready).
   hostcheck_shares_outstanding: >-
     `kind` is `unseal`, `recovery`, `wrapping-token`, `root-token`, or `unreadable` for a damaged file.
   hostcheck_tls_expiry_timestamp_seconds:

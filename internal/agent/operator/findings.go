@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 )
 
 // Used returns the used space in percent.
@@ -30,6 +32,7 @@ func (s NodeStatus) Findings(now time.Time) []string {
 		out = append(out, s.Server.Unseal.finding())
 	}
 	out = append(out, s.Shares.findings()...)
+	out = append(out, selfUnsealFindings(s.SelfUnseal)...)
 	if s.Slots != nil {
 		out = append(out, s.Slots.findings()...)
 	}
@@ -72,6 +75,17 @@ func (u UnsealStatus) finding() string {
 		remedy = "its seal is being changed, see docs/guides/seals.md"
 	}
 	return fmt.Sprintf("the server is sealed, and has %d of %d shares: %s", u.Progress, u.Required, remedy)
+}
+
+func selfUnsealFindings(s *unsealstate.State) []string {
+	switch {
+	case s == nil:
+	case s.NeedsEnrolment():
+		return []string{"the node cannot unseal itself, because " + s.Obstacle() + ": key holders run `imagebuild unseal --remember`"}
+	case s.Condition == unsealstate.Held:
+		return []string{"the node does not unseal itself, because " + s.Obstacle()}
+	}
+	return nil
 }
 
 func (s SharesStatus) findings() (out []string) {

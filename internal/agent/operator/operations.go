@@ -40,6 +40,8 @@ const (
 	Ceremony = "ceremony" // describes a rekey, or the generation of a root token
 	Convene  = "convene"  // starts or cancels such a ceremony
 	Approve  = "approve"  // passes a share to it
+	Remember = "remember" // seals a share to the node's TPM
+	Forget   = "forget"   // destroys the shares that the node remembers
 )
 
 // The names of the operations on the sinks of backups.
@@ -90,6 +92,8 @@ func Operations() []Operation {
 		{Ceremony, Holder, Reads, "control", 3 * time.Minute},
 		{Convene, Admin, Destroys, "control", 5 * time.Minute},
 		{Approve, Holder, Changes, "control", time.Hour},
+		{Remember, Holder, Changes, "remember", 5 * time.Minute},
+		{Forget, Holder, Changes, "control", 5 * time.Minute},
 
 		{Snapshot, Operator, Changes, "control", 3 * time.Hour},
 		{Restart, Operator, Changes, "control", 15 * time.Minute},
@@ -119,7 +123,7 @@ func (o Operation) Uploads() bool { return o.Name == Stage }
 
 // CarriesSecrets reports whether the operation's parameters may contain a share or a token, and so must not be logged.
 func (o Operation) CarriesSecrets() bool {
-	return slices.Contains([]string{Unseal, Ceremony, Convene, Approve}, o.Name)
+	return slices.Contains([]string{Unseal, Ceremony, Convene, Approve, Remember}, o.Name)
 }
 
 // Find returns the operation with a name.

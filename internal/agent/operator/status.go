@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
+	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 )
 
@@ -35,6 +36,8 @@ type NodeStatus struct {
 	// Expiry lists everything with an end date. Nodes of earlier releases report neither it nor Shares.
 	Expiry []expiry.Entry `json:"expiry,omitempty"`
 	Shares SharesStatus   `json:"shares,omitzero"`
+	// SelfUnseal is nil unless the image was baked with that parameter.
+	SelfUnseal *unsealstate.State `json:"self_unseal,omitempty"`
 	// Backups is nil without a snapshot block, without a running agent, and on nodes of earlier releases.
 	Backups *BackupStatus `json:"backups,omitempty"`
 

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
@@ -33,6 +34,7 @@ func everything() *telemetry.Exporter {
 	e.SetStorage(everyDisk)
 	e.SetExpiring(someDates)
 	e.ExportShares(someShares)
+	e.ExportSelfUnseal(func() *unsealstate.State { return &unsealstate.State{Condition: unsealstate.Ready} })
 	e.SetRefused(3, true)
 	e.ExportOperator("testdata/operator-counters.json")
 	e.SetRoles(telemetry.Roles{Readable: true, States: []roles.State{{Role: "admins", Expires: time.Now()}}})

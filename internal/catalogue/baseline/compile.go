@@ -188,7 +188,7 @@ func (c *Catalogue) resolve(p control.Profile) (control.Profile, error) {
 		}
 	}
 	yieldPorts(c.Parameters, p.Parameters, values)
-	errs = append(errs, portsApart(c.Parameters, values))
+	errs = append(errs, portsApart(c.Parameters, values), checkRequired(c.Parameters, values))
 	for _, name := range slices.Sorted(maps.Keys(p.Parameters)) {
 		if !declared[name] {
 			errs = append(errs, fmt.Errorf("unknown parameter %q (supported: %s)", name, strings.Join(slices.Sorted(maps.Keys(declared)), ", ")))

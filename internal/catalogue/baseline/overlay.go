@@ -52,8 +52,15 @@ const (
 	TwoSlots = "2"
 )
 
+// remembersWord is the name of directories for profiles with [SelfUnseal].
+const remembersWord = "remembers"
+
+// SelfUnseal is the parameter that lets a node's TPM remember key shares: "tpm" or "none".
+const SelfUnseal = "self_unseal"
+
 // readStatic returns the files for a profile. The path of a file is that on the host, except for leading directories with the name of a server, a
-// platform, a layout, a family of distributions, or one of dataWords, shipWord and slotsWord: these restrict files to matching profiles. Symbolic links cannot be
+// platform, a layout, a family of distributions, or one of dataWords, shipWord, slotsWord and remembersWord:
+// these restrict files to matching profiles. Symbolic links cannot be
 // embedded, so a file X.symlink contains the target of the link X.
 func readStatic(units fs.FS, p control.Profile) ([]staticFile, error) {
 	if units == nil {
@@ -63,13 +70,16 @@ func readStatic(units fs.FS, p control.Profile) ([]staticFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	selectors := slices.Concat(Servers, Platforms, Layouts, distribution.Families, dataWords, []string{shipWord, slotsWord})
+	selectors := slices.Concat(Servers, Platforms, Layouts, distribution.Families, dataWords, []string{shipWord, slotsWord, remembersWord})
 	ours := []string{p.Server, p.Platform, p.Layout, string(d.Family), dataWord(p)}
 	if p.Parameters[LogShipping] == JournalUpload {
 		ours = append(ours, shipWord)
 	}
 	if p.Parameters[Slots] == TwoSlots {
 		ours = append(ours, slotsWord)
+	}
+	if p.Parameters[SelfUnseal] == "tpm" {
+		ours = append(ours, remembersWord)
 	}
 	var out []staticFile
 	err = fs.WalkDir(units, ".", func(p string, d fs.DirEntry, err error) error {

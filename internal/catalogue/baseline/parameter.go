@@ -34,6 +34,8 @@ type Parameter struct {
 	// Yields makes the default of a port move to the next free one, so that a new parameter breaks no profile that
 	// already uses the port.
 	Yields bool `yaml:"yields"`
+	// Requires names the parameters that must differ from their defaults if this one does.
+	Requires []string `yaml:"requires"`
 	// When selects the profiles that support other values than the default. Otherwise is the reason why others do not.
 	When        map[string][]string `yaml:"when"`
 	Otherwise   string              `yaml:"otherwise"`
@@ -126,6 +128,23 @@ func (p *Parameter) checkFor(profile control.Profile, value string) error {
 			strings.Join(strings.Fields(p.Otherwise), " ")), fmt.Sprintf("remove it or set it to %q", p.Default))
 	}
 	return nil
+}
+
+// checkRequired applies [Parameter.Requires] to the values of all parameters.
+func checkRequired(all []Parameter, values map[string]string) error {
+	changed := map[string]bool{}
+	for _, p := range all {
+		changed[p.Name] = values[p.Name] != p.canonical(p.Default)
+	}
+	var errs []error
+	for _, p := range all {
+		missing := slices.DeleteFunc(slices.Clone(p.Requires), func(name string) bool { return changed[name] })
+		if changed[p.Name] && len(missing) > 0 {
+			errs = append(errs, hints.With(fmt.Errorf("parameter %s: %q requires %s", p.Name, values[p.Name], strings.Join(missing, ", ")),
+				"turn each of them on too; imagebuild controls lists their values"))
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // validate checks the declaration itself.

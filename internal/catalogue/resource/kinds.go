@@ -65,6 +65,7 @@ var Kinds = []Kind{
 	{"secure_boot", func() control.Resource { return new(SecureBoot) }},
 	{"tpm", func() control.Resource { return new(TPM) }},
 	{"measured", func() control.Resource { return new(Measured) }},
+	{"self_unseal", func() control.Resource { return new(SelfUnseal) }},
 	{"slots", func() control.Resource { return new(Slots) }},
 	{"virtualization", func() control.Resource { return new(Virtualization) }},
 	{"vault_config", func() control.Resource { return new(VaultConfig) }},

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
@@ -16,7 +17,9 @@ import (
 // are not found: this would require reading the maps of every process.
 type OpenFiles struct {
 	Directory string `yaml:"directory" json:"directory"` // the absolute path of the directory
-	Unit      string `yaml:"unit" json:"unit"`           // the only service that may have files in it open
+	Unit      string `yaml:"unit" json:"unit"`           // the service that may have files in it open
+	// Helpers are further services that may. A template (name@.service) stands for all its instances.
+	Helpers []string `yaml:"helpers" json:"helpers,omitempty"`
 }
 
 func (f *OpenFiles) Key() control.Key { return control.Key{Kind: "open_files", Name: f.Directory} }
@@ -44,7 +47,7 @@ func (f *OpenFiles) Verify(_ context.Context, h host.Host, stage control.Stage) 
 	var others []string
 	for _, file := range files {
 		switch {
-		case unitOf(file.ControlGroup) == f.Unit:
+		case f.allows(unitOf(file.ControlGroup)):
 		case file.Unreadable != "":
 			o.unknown(fmt.Sprintf("/proc/%d/fd", file.PID), want, errors.New(file.Unreadable))
 		default:
@@ -53,6 +56,12 @@ func (f *OpenFiles) Verify(_ context.Context, h host.Host, stage control.Stage) 
 	}
 	o.check(source, want, joined(others, want), len(others) == 0)
 	return o.out
+}
+
+func (f *OpenFiles) allows(unit string) bool {
+	name, _, isInstance := strings.Cut(unit, "@")
+	isHelper := slices.Contains(f.Helpers, unit) || isInstance && slices.Contains(f.Helpers, name+"@"+path.Ext(unit))
+	return unit == f.Unit || isHelper
 }
 
 // unitOf returns the unit of a control group: the first element of the path that is not a slice. Control groups below it belong to the

@@ -55,6 +55,9 @@ type State struct {
 	Required int `json:"required,omitempty"`
 }
 
+// IsReady reports whether the node would unseal itself. The state may be nil.
+func (s *State) IsReady() bool { return s != nil && s.Condition == Ready }
+
 // Enrolled reports whether enough holders have once let the node remember their shares.
 func (s State) Enrolled() bool {
 	return slices.Contains([]Condition{Ready, Outdated, Held}, s.Condition)

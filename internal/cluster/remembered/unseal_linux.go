@@ -46,7 +46,7 @@ func (k *Keeper) Unseal(ctx context.Context, server *vault.Client) error {
 	for range attempts {
 		err = give(ctx, server, m.Proven)
 		if err == nil {
-			k.Log.Info("unsealed the server with the shares that the TPM remembers")
+			k.Log.Info("the TPM has released the shares, and the server is unsealed")
 			k.markUnsealed()
 			break
 		}

@@ -2,6 +2,7 @@ package road
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -78,6 +79,23 @@ func (v View) Tasks(dir Directory) []Task {
 	if len(sealed) > 0 {
 		text := fmt.Sprintf("%d more of the key holders must unseal %s.", missing, strings.Join(Names(sealed), ", "))
 		tasks = append(tasks, Task{text, unseal})
+	}
+	return append(tasks, v.enrolments(dir)...)
+}
+
+// enrolments returns a task for each reason that keeps nodes from unsealing themselves.
+func (v View) enrolments(dir Directory) []Task {
+	affected := map[string][]string{}
+	for _, n := range v.Select(Node.NeedsEnrolment) {
+		if !v.IsLeftOut(n) {
+			obstacle := n.Status.SelfUnseal.Obstacle()
+			affected[obstacle] = append(affected[obstacle], n.Name)
+		}
+	}
+	var tasks []Task
+	for _, obstacle := range slices.Sorted(maps.Keys(affected)) {
+		text := fmt.Sprintf("Key holders must enrol %s. Such a node cannot unseal itself, because %s.", strings.Join(affected[obstacle], ", "), obstacle)
+		tasks = append(tasks, Task{text, []string{dir.Command("unseal", "--remember")}})
 	}
 	return tasks
 }

@@ -84,6 +84,11 @@ func (n Node) Is(state string) bool { return n.Answers() && n.Status.Server.Stat
 // AwaitsHolders reports whether the node's server waits for key shares.
 func (n Node) AwaitsHolders() bool { return n.Answers() && n.Status.Server.Unseal != nil }
 
+// NeedsEnrolment reports whether the node's image could unseal its server, and lacks the shares for that.
+func (n Node) NeedsEnrolment() bool {
+	return n.Answers() && n.Status.SelfUnseal != nil && n.Status.SelfUnseal.NeedsEnrolment()
+}
+
 // RootHash identifies the image that the node runs. It is empty if that is unknown.
 func (n Node) RootHash() string {
 	if !n.Answers() {

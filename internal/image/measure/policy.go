@@ -20,6 +20,8 @@ import (
 type PolicyKey struct {
 	signer crypto.Signer
 	public *rsa.PublicKey
+	// forShares adds a policy of its own. It may be nil.
+	forShares *PolicyKey
 }
 
 // policyBits is the RSA key size for policies: TPMs must load the public key, and not all support more than 2048 bits.
@@ -34,7 +36,7 @@ func NewPolicyKey(signer crypto.Signer) (PolicyKey, error) {
 	if public.N.BitLen() != policyBits {
 		return PolicyKey{}, hints.With(fmt.Errorf("unsupported key size %d: PCR policies require %d bits, which every TPM 2.0 supports", public.N.BitLen(), policyBits), generateKey)
 	}
-	return PolicyKey{signer, public}, nil
+	return PolicyKey{signer: signer, public: public}, nil
 }
 
 const generateKey = "openssl genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:2048 -out key.pem"
@@ -57,6 +59,8 @@ type signedPolicy struct {
 	Fingerprint string `json:"pkfp"`
 	Policy      string `json:"pol"`
 	Signature   []byte `json:"sig"`
+	// UnsealKey is our addition, which systemd ignores. It is the public key of the policy for key shares, in PEM.
+	UnsealKey string `json:"strongroom_unseal_key,omitempty"`
 }
 
 // Sign signs a policy for each phase from the initrd on, and returns them as JSON for the section .pcrsig. The boot stub itself unseals nothing, so its phase
@@ -67,15 +71,30 @@ func (k PolicyKey) Sign(values []PhaseValue) ([]byte, error) {
 		if v.Phase == "" {
 			continue
 		}
-		policy := policyPCR11(v.SHA256)
-		digest := sha256.Sum256(policy[:])
-		signature, err := k.signer.Sign(rand.Reader, digest[:], crypto.SHA256)
+		policy, err := k.sign(v)
 		if err != nil {
-			return nil, fmt.Errorf("cannot sign the policy of phase %q: %w", v.Phase, err)
+			return nil, err
 		}
-		policies = append(policies, signedPolicy{PCRs: []int{11}, Fingerprint: k.Fingerprint().String(), Policy: hex.EncodeToString(policy[:]), Signature: signature})
+		policies = append(policies, policy)
+	}
+	if k.forShares != nil {
+		policy, err := k.forShares.signForShares(values[len(values)-1])
+		if err != nil {
+			return nil, err
+		}
+		policies = append(policies, policy) // It is the last, because verifiers take the first policy for a value.
 	}
 	return json.Marshal(map[string][]signedPolicy{"sha256": policies})
+}
+
+func (k PolicyKey) sign(v PhaseValue) (signedPolicy, error) {
+	policy := policyPCR11(v.SHA256)
+	digest := sha256.Sum256(policy[:])
+	signature, err := k.signer.Sign(rand.Reader, digest[:], crypto.SHA256)
+	if err != nil {
+		return signedPolicy{}, fmt.Errorf("cannot sign the policy of phase %q: %w", v.Phase, err)
+	}
+	return signedPolicy{PCRs: []int{11}, Fingerprint: k.Fingerprint().String(), Policy: hex.EncodeToString(policy[:]), Signature: signature}, nil
 }
 
 // policyPCR11 returns the digest of a TPM policy that requires a value of PCR 11 in the SHA-256 bank (TPM 2.0 Library, part 3, TPM2_PolicyPCR).

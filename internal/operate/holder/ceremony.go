@@ -23,6 +23,8 @@ type Meeting struct {
 	Running *keyshares.Ceremony // nil: none
 	// Absent are the addresses of the members that do not follow the active node, and so would miss a rekey.
 	Absent []string
+	// Enrolled are the members that get the new shares of a rekey for their TPMs.
+	Enrolled []*Reenrolment
 }
 
 // Meet finds and checks the active node. Call [Meeting.Read] next, after a login if there is one.
@@ -37,6 +39,9 @@ func (h *Holder) Meet(ctx context.Context, purpose keyshares.Purpose) (*Meeting,
 	for _, member := range members {
 		if member.Err != nil {
 			silent = append(silent, fmt.Errorf("%s: %w", member.Node.Address, member.Err))
+		}
+		if state := member.Result.SelfUnseal; purpose == keyshares.Rekey && state != nil && state.Enrolled() {
+			m.Enrolled = append(m.Enrolled, &Reenrolment{Node: member.Node})
 		}
 		if isActive(member) {
 			active = append(active, member.Node)
@@ -135,6 +140,7 @@ func (m *Meeting) Prepare(ctx context.Context) error {
 	if err := m.checkFolder(m.Active.Status.Cluster); err != nil && m.Purpose == keyshares.Rekey {
 		return err
 	}
+	m.admitEnrolled(ctx)
 	if m.Running.Stage == keyshares.Approving {
 		_, err := m.choose(m.Active.Status.Cluster, m.Seal.Data)
 		return err
@@ -145,7 +151,7 @@ func (m *Meeting) Prepare(ctx context.Context) error {
 
 // Approve does all that this person can do now. Whoever gives the last old share goes on to prove the new one.
 func (m *Meeting) Approve(ctx context.Context) error {
-	m.remember(m.Active)
+	m.pin(m.Active)
 	approves := m.Running.Stage == keyshares.Approving
 	if approves {
 		shares, err := m.choose(m.Active.Status.Cluster, m.Seal.Data)
@@ -172,6 +178,7 @@ func (m *Meeting) Approve(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	m.reenrol(ctx, shares)
 	return m.give(ctx, shares)
 }
 

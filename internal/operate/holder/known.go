@@ -68,8 +68,8 @@ func (h *Holder) knownMachines() (knownMachines, error) {
 	return known, nil
 }
 
-// remember records a machine. A folder on a read-only medium must not keep a cluster sealed.
-func (h *Holder) remember(r *Recipient) {
+// pin records a machine. A folder on a read-only medium must not keep a cluster sealed.
+func (h *Holder) pin(r *Recipient) {
 	if err := h.record(r); err != nil {
 		h.say("cannot remember %s for the next time: %v", r.Address, err)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/vetting"
 )
 
 // Unsealer gives a holder's share to the sealed members of a cluster.
@@ -24,6 +25,8 @@ type Unsealer struct {
 	Migrate  bool
 	// Stays prepares the members that are unsealed too, for [Unsealer.Wait].
 	Stays bool
+	// Enrols has each machine that meets this policy remember the shares, whether it is sealed or not. It may be nil.
+	Enrols *vetting.Policy
 
 	active *client.Node // nil: none
 }
@@ -39,6 +42,8 @@ type Target struct {
 	Recipient *Recipient
 	Shares    Shares
 	Seal      messages.Seal
+	// Enrolment is nil unless the machine is to remember Shares.
+	Enrolment *Enrolment
 }
 
 // Due reports whether the server is to get the shares now.
@@ -128,7 +133,7 @@ func isUnsealed(s operator.NodeStatus) bool {
 func (u *Unsealer) target(ctx context.Context, m member) *Target {
 	t := &Target{Node: m.Node, Status: m.Result, Err: m.Err}
 	switch state := t.Status.Server.State; {
-	case t.Err != nil, isUnsealed(t.Status) && !u.Stays:
+	case t.Err != nil, isUnsealed(t.Status) && !u.Stays && !u.wouldEnrol(t.Status):
 	case state == operator.ServerSealed, isUnsealed(t.Status):
 		t.Err = u.prepare(ctx, t)
 	case !t.Status.GateOpen:
@@ -168,6 +173,12 @@ func (u *Unsealer) prepare(ctx context.Context, t *Target) error {
 	if err != nil {
 		return err
 	}
+	if u.wouldEnrol(t.Status) {
+		t.Enrolment, err = u.vet(ctx, r, t.Seal, data.Rekey)
+		if err != nil {
+			return err
+		}
+	}
 	t.Recipient = r
 	return nil
 }
@@ -205,16 +216,23 @@ func (u *Unsealer) required(ctx context.Context, t *Target) (raftdata.Keys, erro
 	return seal.Data, nil
 }
 
-// Give gives the shares to all servers that are due, at once. It updates the targets.
+// Give gives the shares to all servers that are due, and to the TPMs that are to remember them, at once.
+// It updates the targets.
 func (u *Unsealer) Give(ctx context.Context, targets []*Target) {
 	var all sync.WaitGroup
 	for _, t := range targets {
 		if t.Recipient != nil {
-			u.remember(t.Recipient)
+			u.pin(t.Recipient)
 		}
-		if t.Due() {
-			all.Go(func() { t.Err = t.give(ctx) })
-		}
+		all.Go(func() {
+			if t.Due() {
+				t.Err = t.give(ctx)
+			}
+			if t.Err == nil && t.Enrolment != nil {
+				t.Err = t.Recipient.enrol(ctx, t.Shares, t.Enrolment.rekey)
+				t.Status.SelfUnseal = t.Recipient.Status.SelfUnseal
+			}
+		})
 	}
 	all.Wait()
 }

@@ -51,7 +51,7 @@ func (e Expectation) Lacks(n *operator.NodeStatus) string {
 			" hostcheck-bootstrap.service shows the bootstrap"
 	case state == operator.ServerUninitialized:
 		return "the server runs, and waits for its cluster to be initialised, or to join it"
-	case state == operator.ServerSealed && e.SealedAdvice != "":
+	case state == operator.ServerSealed && e.SealedAdvice != "" && !unsealsItself(n):
 		return e.SealedAdvice
 	case state != operator.ServerActive && state != operator.ServerStandby:
 		return "the node has started, and its server is " + state
@@ -68,3 +68,6 @@ func (e Expectation) Lacks(n *operator.NodeStatus) string {
 	}
 	return ""
 }
+
+// unsealsItself reports whether a node with a sealed server is still trying the shares that its TPM remembers.
+func unsealsItself(n *operator.NodeStatus) bool { return n.SelfUnseal != nil && n.Server.Unseal == nil }

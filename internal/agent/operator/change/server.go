@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
@@ -78,7 +79,7 @@ func (o *operation) pause(ctx context.Context, does string, p messages.StopParam
 	if unconfigured != nil {
 		return nil, refused(unconfigured)
 	}
-	if own := j.Look(ctx); own.Seal == "shamir" && own.Condition.Serves() {
+	if own := j.Look(ctx); own.Seal == "shamir" && own.Condition.Serves() && !unsealstate.Of(o.Root).IsReady() {
 		o.call.Progress("the seal is Shamir, so the key holders must unseal this node afterwards")
 	}
 	if p.RiskQuorum {

@@ -54,6 +54,7 @@ func (n *Node) Handlers() worker.Handlers {
 		operator.Ceremony: inTurn(n, n.ceremony),
 		operator.Convene:  inTurn(n, n.convene),
 		operator.Approve:  inTurn(n, n.approve),
+		operator.Forget:   worker.Handle(n.forgetShares),
 	}
 }
 

@@ -116,7 +116,7 @@ func (in *Informant) readMembers(ctx context.Context, within time.Duration) {
 		return
 	}
 	in.members = nil
-	client, err := localServer(in.Root, in.ServerAddr)
+	client, err := LocalServer(in.Root, in.ServerAddr)
 	if err != nil || len(token) == 0 {
 		return
 	}

@@ -7,12 +7,13 @@ import (
 	"syscall"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
-// localServer returns a client that accepts the node's own certificate, even if it has expired.
-func localServer(root, address string) (*vault.Client, error) {
+// LocalServer returns a client that accepts the node's own certificate, even if it has expired.
+func LocalServer(root, address string) (*vault.Client, error) {
 	own, err := readCertificate(root)
 	if err != nil {
 		return nil, err
@@ -22,7 +23,7 @@ func localServer(root, address string) (*vault.Client, error) {
 
 func (r Reader) server(ctx context.Context, s *operator.NodeStatus) error {
 	s.Server.State = operator.ServerDown
-	client, err := localServer(r.Root, r.ServerAddr)
+	client, err := LocalServer(r.Root, r.ServerAddr)
 	if err != nil {
 		return unlessAbsent(err) // without a certificate, the server cannot have started
 	}
@@ -61,7 +62,8 @@ func (r Reader) server(ctx context.Context, s *operator.NodeStatus) error {
 	default: // a standby keeps naming the last leader that it has had
 		s.Server.State, s.Server.Role, s.Server.Leader = operator.ServerLeaderless, "follower", ""
 	}
-	if s.Server.State == operator.ServerSealed || s.Server.State == operator.ServerUninitialized {
+	takesShares := s.Server.State == operator.ServerSealed || s.Server.State == operator.ServerUninitialized
+	if takesShares && !unsealstate.Attempting(r.Root) {
 		s.Server.Unseal, err = awaitedShares(ctx, client)
 	}
 	return err

@@ -27,6 +27,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
+	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -68,6 +69,7 @@ func (r Reader) Handle(ctx context.Context, call *worker.Call, _ struct{}) (oper
 	}
 	wg.Wait()
 	s.Problems = slices.DeleteFunc(problems, func(p string) bool { return p == "" })
+	s.SelfUnseal = unsealstate.Of(r.Root)
 	r.completeMembers(&s)
 	if s.Server.State != operator.ServerActive { // The server has forgotten them.
 		s.Shares.Ceremonies = nil

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
+	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 )
 
 // Breakage is a host that differs in one thing, which may show in several answers.
@@ -159,6 +160,8 @@ func known(res control.Resource, read map[Fact]Answer) []Breakage {
 		for _, w := range r.Lacks {
 			appendToFiles(read, " "+strings.ReplaceAll(w, "*", "")+"\n", one)
 		}
+	case *resource.SelfUnseal:
+		one(Fact{"ReadFile", unsealstate.Path}, "a rekey has outdated the shares", []byte(`{"condition": "outdated"}`))
 	case *resource.Slots:
 		hash := strings.Repeat("ab", 32)
 		one(Fact{"ReadFile", slotstate.Path}, "a trial has failed", []byte(

@@ -27,6 +27,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
+	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 )
 
 // program is the content of the server's program and of hostcheck in a tree.
@@ -72,6 +73,8 @@ func Profiles() map[string]control.Profile {
 						out[name+" data_encryption=tpm"] = p
 						p.Parameters = map[string]string{baseline.Slots: baseline.TwoSlots}
 						out[name+" slots=2"] = p
+						p.Parameters = SelfUnsealParameters()
+						out[name+" self_unseal=tpm"] = p
 					}
 				}
 			}
@@ -84,6 +87,19 @@ func Profiles() map[string]control.Profile {
 func OpenBaoProfile() control.Profile {
 	p := Profile()
 	p.Server = "openbao"
+	return p
+}
+
+// SelfUnsealParameters turn self_unseal on, and all that it requires. Nobody has the private key for seeds.
+func SelfUnsealParameters() map[string]string {
+	return map[string]string{baseline.SelfUnseal: "tpm", baseline.DataEncryption: "tpm", "secure_boot": "on",
+		"seed_keys": "-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEAXmN+UWSXwWofZEAGTozZKa0v/EZXEpPq6MpSRCXHdZg=\n-----END PUBLIC KEY-----\n"}
+}
+
+// SelfUnsealProfile is Profile with [SelfUnsealParameters].
+func SelfUnsealProfile() control.Profile {
+	p := Profile()
+	maps.Copy(p.Parameters, SelfUnsealParameters())
 	return p
 }
 
@@ -455,6 +471,8 @@ func Node(t testing.TB, b *baseline.Baseline) *hosttest.Host {
 				h.File(netconf.StatePath, NetworkState("")).SetLinks(netconf.Link{Name: "eth0", Up: true, Carrier: true})
 			case *resource.Clock:
 				h.SetClock(host.Clock{Synchronised: true, MaxErrorMicroseconds: 31000})
+			case *resource.SelfUnseal:
+				h.File(unsealstate.Path, `{"condition": "ready"}`)
 			case *resource.Slots:
 				h.File(slotstate.ServerPath, "1.21.1\n")
 			case *resource.SecureBoot:

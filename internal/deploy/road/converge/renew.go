@@ -10,7 +10,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/bake"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -78,7 +80,7 @@ func (u *up) cannotSpareNode(v road.View) bool { return u.Site.Cluster().Size < 
 func (u *up) restartWarnings(f facts) []string {
 	mayRestart := len(u.withOtherImage(f.view)) > 0 || len(f.otherConfig) > 0
 	var warnings []string
-	if mayRestart && u.Site.Cluster().NeedsHolders {
+	if mayRestart && u.Site.Cluster().NeedsHolders && !u.unsealThemselves(f.view) {
 		warnings = append(warnings, "A server that restarts is sealed. Unless your share is enough, have other key holders run this first: "+
 			u.Dir.Command("unseal", "--wait"))
 	}
@@ -86,6 +88,16 @@ func (u *up) restartWarnings(f facts) []string {
 		warnings = append(warnings, "A cluster of fewer than three nodes does not serve while a server restarts.")
 	}
 	return warnings
+}
+
+// unsealThemselves reports whether all nodes do so now, and with the image of the directory.
+func (u *up) unsealThemselves(v road.View) bool {
+	isReady := func(n road.Node) bool { return n.Answers() && n.Status.SelfUnseal.IsReady() }
+	if len(v.Select(isReady)) < len(v.Nodes) {
+		return false
+	}
+	next, err := bake.Expected(u.Dir)
+	return err == nil && next.Parameters[baseline.SelfUnseal] == "tpm"
 }
 
 // change returns the arguments of a command that changes nodes without a further question.

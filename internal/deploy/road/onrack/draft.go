@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/deploy/redfish"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/machines"
@@ -25,6 +26,7 @@ const (
 	usernameFlag    = "bmc-username"
 	passwordFlag    = "bmc-password-file"
 	machineFlag     = "machine"
+	unsealFlag      = "self-unseal"
 )
 
 // Platform is the platform "rack".
@@ -57,7 +59,20 @@ func (Platform) Questions() []road.Question {
 		road.Question{Flag: machineFlag, Optional: true, Repeated: true, Check: checkMachine,
 			Usage:  "a `MACHINE` as MAC@BMC, or as MAC@BMC=FINGERPRINT if its BMC has a self-signed certificate",
 			Prompt: "Machines as MAC@BMC (none: you fill them in later)"},
+		road.Question{Flag: unsealFlag, Check: checkSelfUnseal, Default: func(road.Settings) []string { return []string{"none"} },
+			Usage:  "`METHOD` by which nodes unseal themselves: none, which is the default, or tpm (experimental). " + unsealPrice,
+			Prompt: unsealPrice + "\nUnsealing without the key holders (none, or the experimental tpm)"},
 	)
+}
+
+const unsealPrice = "With tpm, each machine remembers the key shares, and comes back from a power cut by itself. " +
+	"The price is that whoever steals the whole machine has a server that unseals itself."
+
+func checkSelfUnseal(value string) error {
+	if value != "none" && value != "tpm" {
+		return fmt.Errorf("%q is not one of none, tpm", value)
+	}
+	return nil
 }
 
 func checkDisk(value string) error {
@@ -126,6 +141,9 @@ func (Platform) Draft(s road.Settings) (road.Draft, error) {
 	}
 	image := road.ImageDraft{Platform: "metal", Formats: []string{"raw", "netboot"}, Source: string(netboot),
 		SecureBoot: true, EncryptedData: true, TwoSlots: true, SignedSeeds: true}
+	if s.Answer(unsealFlag) == "tpm" {
+		image.Parameters = map[string]string{baseline.SelfUnseal: "tpm"}
+	}
 	draft, err := machines.Draft(s, machines.Layout{File: inventoryFile, Top: string(top), Hardware: all, Image: image})
 	if err != nil {
 		return road.Draft{}, err

@@ -92,6 +92,9 @@ func (s *survey) findings(n road.Node) []string {
 	if n.AwaitsHolders() && !status.Server.Unseal.Migration {
 		status.Server.Unseal = nil
 	}
+	if n.NeedsEnrolment() {
+		status.SelfUnseal = nil
+	}
 	status.Shares.Outstanding = slices.DeleteFunc(slices.Clone(status.Shares.Outstanding), func(o operator.OutstandingShare) bool {
 		return slices.Contains(s.view.Unfetched(), o.Owner)
 	})

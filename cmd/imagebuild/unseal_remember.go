@@ -1,0 +1,100 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+)
+
+func enrols(t *holder.Target) bool { return t.Enrolment != nil }
+
+func planEnrolments(plan *commandline.Plan, targets []*holder.Target) {
+	for _, t := range targets {
+		if !enrols(t) {
+			continue
+		}
+		plan.Step("Have %s remember %s.", t.Recipient, t.Shares)
+		for _, warning := range t.Enrolment.Warnings {
+			plan.Warn("%s: %s", t.Node.Address, warning)
+		}
+	}
+	if slices.ContainsFunc(targets, enrols) {
+		plan.Warn("Whoever steals a whole machine has a server that unseals itself. " +
+			"Whoever can sign and install an image can get the shares. This is experimental.")
+	}
+}
+
+// enrolment says whether a node unseals itself from now on, or who is missing.
+func (r unsealResult) enrolment() string {
+	s := r.SelfUnseal
+	switch {
+	case s == nil:
+		return "no"
+	case s.IsReady():
+		return "yes"
+	case s.Condition == unsealstate.Held:
+		return "yes, once holders have unsealed it"
+	}
+	tally := keyshares.Tally{Progress: len(s.Given), Given: s.Given, Required: cmp.Or(r.roster.Threshold, s.Required, r.Shares.Required)}
+	if tally.Progress >= tally.Required {
+		return "once it has the cluster's data"
+	}
+	return "after --remember by " + holder.Missing(tally, r.roster)
+}
+
+func newSharesForgetCommand() *cobra.Command {
+	var target nodeTarget
+	var format *string
+	c := &cobra.Command{
+		Use:   "forget",
+		Short: "Have nodes destroy the shares that their TPMs remember",
+		Long: `forget undoes "unseal --remember" for all holders. The servers go on running, and need the key holders after their next
+start. The shares themselves stay valid until a rekey. The command requires the role holder. See docs/guides/self-unseal.md.`,
+		Example: `  imagebuild shares forget --node 10.0.0.11
+  imagebuild shares forget --all`,
+		Args: noArguments,
+		RunE: func(c *cobra.Command, _ []string) error {
+			nodes, err := target.nodes(c, operator.Forget)
+			if err != nil {
+				return err
+			}
+			return forgetShares(c, *format, nodes)
+		},
+	}
+	target.register(c)
+	format = formatFlag(c, textOrJSON)
+	return commandline.Changes(c, commandline.Change{What: "the nodes: destroys the shares that they remember", Unattended: commandline.Refuses})
+}
+
+func forgetShares(c *cobra.Command, format string, nodes []*client.Node) error {
+	var plan commandline.Plan
+	found := map[*client.Node]client.Outcome[operator.NodeStatus]{}
+	for _, o := range client.Each(c.Context(), nodes, client.Status) {
+		found[o.Node] = o
+		if o.Err != nil {
+			plan.Warn("%s keeps what it remembers: %s", o.Node.Address, operator.ErrorOf(o.Err).Message)
+			continue
+		}
+		plan.Step("Have %s (node %.8s of the cluster %q) destroy the shares that it remembers.", o.Node.Address, o.Result.NodeID, o.Result.Cluster)
+	}
+	plan.Warn("Make sure that enough holders still have their shares. Without them, a node that restarts stays sealed for good.")
+	if err := commandline.ConfirmPlan(c, plan); err != nil {
+		return err
+	}
+	outcomes := client.Each(c.Context(), nodes, func(ctx context.Context, n *client.Node) (struct{}, error) {
+		if found[n].Err != nil {
+			return struct{}{}, found[n].Err
+		}
+		return client.Call[struct{}](ctx, n, operator.Forget, struct{}{}, client.Options{Expect: found[n].Result.Node})
+	})
+	return printOutcomes(c, format, outcomes, []string{"RESULT"}, func(struct{}) []string { return []string{"remembers no share"} })
+}
