@@ -59,6 +59,7 @@ controls:
               /etc/{ld.so.cache,ssl/openssl.cnf} r,
               /run/systemd/tpm2-pcr-signature.json r,
               /dev/tpmrm0 rw,
+              /sys/firmware/dmi/tables/DMI r,
               /proc/{filesystems,sys/kernel/random/poolsize} r,
               # It also mixes the TPM's random numbers into the kernel's.
               /dev/{random,urandom} rw,

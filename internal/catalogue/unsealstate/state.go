@@ -78,7 +78,7 @@ func (s State) Obstacle() string {
 	case Outdated:
 		return "a rekey or a restore has outdated the shares that it remembers"
 	case Unreadable:
-		return "it cannot read the shares that it remembers (" + s.Reason + ")"
+		return "it cannot use the shares that it remembers (" + s.Reason + ")"
 	case Held:
 		return "its server was sealed on purpose, which only the key holders undo"
 	}

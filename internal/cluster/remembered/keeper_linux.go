@@ -38,6 +38,9 @@ var errWrongShare = hints.With(errors.New("the shares that the node had collecte
 // running, and the server may still be waiting for its data.
 func (k *Keeper) Remember(ctx context.Context, rekey, holder string, encoded []byte) (unsealstate.State, error) {
 	var none unsealstate.State
+	if err := k.checkSMBIOS(); err != nil {
+		return none, err
+	}
 	secret, err := keyshares.Decode(encoded)
 	if err != nil {
 		return none, err

@@ -116,6 +116,9 @@ func (k *Keeper) load(ctx context.Context) (*memory, error) {
 		return m, err
 	}
 	m.held = r.Held
+	if err := k.checkSMBIOS(); err != nil {
+		return m, err
+	}
 	var refusal error
 	for _, b := range r.Bindings {
 		plain, err := k.unseal(ctx, b.Sealed)
