@@ -91,7 +91,9 @@ func (u *Unsealer) Wait(ctx context.Context, first []*Target, pace time.Duration
 	w.note(first)
 	last := first
 	for range wait.Every(pace).Delayed().Attempts(ctx) {
+		began := time.Now()
 		members, err := u.members(ctx)
+		rest := RestAfter(time.Since(began))
 		var targets []*Target
 		for _, m := range members {
 			targets = append(targets, w.consider(ctx, m))
@@ -101,9 +103,14 @@ func (u *Unsealer) Wait(ctx context.Context, first []*Target, pace time.Duration
 			w.note(targets)
 			last = targets
 		}
+		_ = wait.Sleep(ctx, rest-pace) // The loop notices the end of the context.
 	}
 	return last
 }
+
+// RestAfter returns the least pause after a look at the cluster that has taken some time. Each request starts a process on
+// the node, which a slow machine must not spend its time on.
+func RestAfter(look time.Duration) time.Duration { return min(4*look, 30*time.Second) }
 
 func (w *waiter) historyOf(s operator.NodeStatus) *history {
 	if w.starts[StartOf(s)] == nil {

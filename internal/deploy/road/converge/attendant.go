@@ -59,8 +59,7 @@ func (a *attendant) observe(ctx context.Context) (road.View, error) {
 func (a *attendant) observeLocked(ctx context.Context) (road.View, error) {
 	began := time.Now()
 	v, err := a.run.Observe(ctx)
-	// Each request starts a process on the node, which a slow machine must not spend its time on.
-	a.restTill = time.Now().Add(min(4*time.Since(began), 30*time.Second))
+	a.restTill = time.Now().Add(holder.RestAfter(time.Since(began)))
 	if err != nil {
 		return v, err
 	}
