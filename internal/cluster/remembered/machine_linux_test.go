@@ -50,7 +50,7 @@ var policyKeyWithShares = sync.OnceValue(func() measure.PolicyKey { return must.
 
 func emptyMachine(t *testing.T) *machine {
 	nstest.NeedRoot(t)
-	m := &machine{t: t, tpm: tpmtest.Start(t), config: servertest.Config{Data: t.TempDir(), Storage: "performance_multiplier = 1"}}
+	m := &machine{t: t, tpm: tpmtest.Start(t), config: servertest.Config{NodeID: rand.Text(), Data: t.TempDir(), Storage: "performance_multiplier = 1"}}
 	m.Keeper = &Keeper{Root: t.TempDir(), Data: raftdata.Directory{Path: m.config.Data, Now: time.Now}, Device: m.tpm.Device(),
 		Log: slog.New(slog.NewTextHandler(t.Output(), nil))}
 	m.boot(boot{})

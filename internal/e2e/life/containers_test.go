@@ -25,6 +25,9 @@ type containers struct {
 	useSlots  sync.Once
 	nodes     map[string]*world.Node // by address
 	delivered byte
+	world     *world.World
+	// fit adds further hardware to a machine before its first boot. It may be nil.
+	fit func(*world.Node)
 }
 
 func tellInContainers(t *testing.T, chapters []chapter) {
@@ -35,7 +38,7 @@ func tellInContainers(t *testing.T, chapters []chapter) {
 		return
 	}
 	w := world.New(t)
-	c := &containers{office: newOffice(t, programs, must.Get(os.Executable()), 2*world.Patience), nodes: map[string]*world.Node{},
+	c := &containers{world: w, office: newOffice(t, programs, must.Get(os.Executable()), 2*world.Patience), nodes: map[string]*world.Node{},
 		image: w.NewImage(programs+"/hostcheck", server, map[string]string{"slots": "2", "server_linking": "dynamic"})}
 	for i := range 4 {
 		c.nodes[c.address(i)] = w.NewNode(fmt.Sprint("prod-", i+1), c.address(i), c.image, dataMiB)

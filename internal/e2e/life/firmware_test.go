@@ -172,4 +172,7 @@ func (b *box) prepareFirstBoot(p gpt.Partition) {
 	b.node.Erase(dataMiB)
 	b.node.InsertDisk(b.disk(), espOffset)
 	b.node.Provide(files)
+	if b.fit != nil {
+		b.fit(b.node)
+	}
 }

@@ -22,9 +22,10 @@ type manual struct {
 
 var flagName = regexp.MustCompile(`\B--?[a-z][a-z-]*`)
 
-func readManual(t *testing.T) manual {
+// readManual reads the start pages, and further ones.
+func readManual(t *testing.T, further ...string) manual {
 	var m manual
-	for _, name := range []string{"docs/start/rack.md", "docs/start/keep.md"} {
+	for _, name := range append(further, "docs/start/rack.md", "docs/start/keep.md") {
 		page := docstest.Page{Name: name, Text: string(must.Get(os.ReadFile(filepath.Join(tooltest.Root(t), name))))}
 		m.flags = append(m.flags, flagName.FindAllString(page.Text, -1)...)
 		for _, program := range []string{"imagebuild", "vault"} {

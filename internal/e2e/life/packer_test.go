@@ -2,6 +2,7 @@ package life
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -65,7 +66,8 @@ func bakeForContainers(version string) {
 	ctx := context.Background()
 	must.Do(keyfile.Start(nil))
 	expected := must.Get(bake.Expected("."))
-	expected.Parameters[baseline.DataEncryption] = "none" // A container has no TPM.
+	expected.Parameters[baseline.DataEncryption] = "none" // A container has no partitions.
+	delete(expected.Parameters, baseline.SelfUnseal)
 	result := image.Result{Name: "strongroom-" + expected.Server.ID, Version: version, Architecture: runtime.GOARCH,
 		Profile: expected.Server.ID + "/metal", Parameters: expected.Parameters,
 		Slots: &image.SlotsResult{ServerRelease: world.SlotServerRelease}}
@@ -79,11 +81,17 @@ func bakeForContainers(version string) {
 		Schema string `json:"schema"`
 		image.Result
 	}{image.ManifestSchema, result})
-	measured := measure.Kernel{Name: "disk", SHA256: digest.Bytes(kernel), PCR11: []measure.PhaseValue{{}}}
+	measured := measure.Kernel{Name: "disk", SHA256: digest.Bytes(kernel), PCR11: []measure.PhaseValue{measuredImage()}}
 	publishJSON(measure.FileName, measure.Statement{Schema: measure.Schema, RootHash: result.RootHash, Kernels: []measure.Kernel{measured}})
 	publish(statement.ReportName, nil)
 	stated := must.Get(statement.Describe(ctx, road.ImageDir, statement.Facts{Baseline: digest.Bytes(nil), Time: time.Now()}))
 	publish(statement.FileName, must.Get(statement.Sign(ctx, stated, must.Get(sign.OpenKey(road.SigningKey)))))
+}
+
+// measuredImage returns PCR 11 as package attesttest leaves it. All images for containers share that value.
+func measuredImage() measure.PhaseValue {
+	event := sha256.Sum256([]byte("image "))
+	return measure.PhaseValue{SHA256: sha256.Sum256(append(make([]byte, sha256.Size), event[:]...))}
 }
 
 func publish(name string, content []byte) { write(filepath.Join(road.ImageDir, name), content) }

@@ -41,7 +41,7 @@ func TestLifeOfAClusterInQEMU(t *testing.T) {
 	must.NoError(t, err)
 	defer rack.Close()
 	defer showConsoles(t, rack)
-	tell(o, &emulated{spare: rack.Machines}, life)
+	tell(o, &emulated{spare: rack.Machines}, lifeWithTPMs)
 }
 
 func showConsoles(t *testing.T, rack *emptyrack.Rack) {

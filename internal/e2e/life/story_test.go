@@ -87,13 +87,16 @@ func tell(o *office, h hardware, chapters []chapter) {
 	s.writer.requireValues()
 }
 
-func (s *story) describe() {
+func (s *story) describe() { s.describeWith("") }
+
+// describeWith passes further flags to init.
+func (s *story) describeWith(flags string) {
 	write(s.alice.path("bmc-password"), []byte(bmcPassword+"\n"))
 	s.alice.collectsKeys(s.alice, s.bob, s.carol, s.dave)
 	s.alice.does("imagebuild init prod --platform rack --name vault.example.net --node-address " + s.address(0) + "/24" +
 		" --holder alice=alice.pub --holder bob=bob.pub --holder carol=carol.pub" +
 		" --bmc-username admin --bmc-password-file bmc-password" +
-		" --server " + servertest.Product().ID + " --server-binary " + s.server + " " + s.answers())
+		" --server " + servertest.Product().ID + " --server-binary " + s.server + " " + s.answers() + flags)
 	s.alice.gets(refused, up, "<fill in>")
 
 	for range 3 {

@@ -41,10 +41,16 @@ mount --bind -o ro run/boot-id proc/sys/kernel/random/boot_id
 mount -t tmpfs -o mode=755 none sys
 mkdir -p sys/fs/cgroup
 mount -t cgroup2 none sys/fs/cgroup
+[ ! -d "$machine/tpm" ] || cp -r "$machine/tpm/sys" "$machine/tpm/run" .
 mount -o remount,ro sys
 mount -t tmpfs -o mode=755 none dev
 for device in null zero full random urandom tty; do
 	cp -a /dev/$device dev
+done
+for socket in tpmrm0 tpmrm0.ctrl; do
+	[ -d "$machine/tpm" ] || break
+	touch dev/$socket
+	mount --bind "$machine/tpm/$socket" dev/$socket
 done
 mkdir dev/pts dev/shm
 mount -t devpts -o newinstance,ptmxmode=666 none dev/pts

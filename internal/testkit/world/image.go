@@ -101,16 +101,20 @@ func (w *World) NewImageOf(profile control.Profile, controls *regexp.Regexp, hos
 		files = append(files, overlay.File(units+name, string(content)))
 	}
 	for _, f := range slices.Concat(files, containerFiles) {
-		name := filepath.Join(directory, f.Path)
-		must.Do(os.MkdirAll(filepath.Dir(name), 0o755))
-		if f.Target != "" {
-			must.Do(os.Symlink(f.Target, name))
-		} else {
-			must.Do(os.WriteFile(name, f.Content, f.Mode))
-		}
+		put(directory, f)
 	}
 	w.Shell(`systemd-sysusers --root=$1 && cp /etc/protocols /etc/services $1/etc`, directory)
 	return &Image{Hostcheck: hostcheck, Server: server, product: product, directory: directory}
+}
+
+func put(directory string, f overlay.Fragment) {
+	name := filepath.Join(directory, f.Path)
+	must.Do(os.MkdirAll(filepath.Dir(name), 0o755))
+	if f.Target != "" {
+		must.Do(os.Symlink(f.Target, name))
+	} else {
+		must.Do(os.WriteFile(name, f.Content, f.Mode))
+	}
 }
 
 // Add puts a file into the image, below /usr or /etc. Nodes see it from their next boot.

@@ -1,0 +1,151 @@
+//go:build slow
+
+package life
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/agent/attest/attesttest"
+	"github.com/strongroom/strongroom/internal/image/measure"
+	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/tpmtest"
+	"github.com/strongroom/strongroom/internal/testkit/world"
+)
+
+const enrol = unseal + " --remember"
+
+// lifeWithTPMs is the life of a cluster whose nodes unseal themselves.
+var lifeWithTPMs = []chapter{
+	{"the directory", func(s *story) { s.describeWith(" --self-unseal tpm") }},
+	{"the first start", (*story).start},
+	{"the enrolment", (*story).enrol},
+	{"nothing to do", (*story).findNothingToDo},
+	{"an upgrade without holders", (*story).upgradeAlone},
+	{"a rekey", (*story).rekey},
+	{"a power cut without holders", (*story).losePowerAlone},
+	{"a replaced machine", (*story).replace},
+	{"the enrolment of that machine", (*story).enrol},
+	{"a new rack", (*story).restore},
+}
+
+func TestLifeWithTPMsInContainers(t *testing.T) {
+	tellInContainers(t, slices.Concat([]chapter{{"the TPMs", (*story).fitTPMs}}, lifeWithTPMs, []chapter{
+		{"the enrolment of the new rack", (*story).enrol},
+		{"a restart of all servers", (*story).restartAlone},
+		{"a seal", (*story).sealOnPurpose},
+		{"forgetting", (*story).forget},
+	}))
+}
+
+func (s *story) fitTPMs() {
+	c := s.hardware.(*containers)
+	c.world.UseSelfUnseal(c.image)
+	key := must.Get(must.Get(measure.NewPolicyKey(secureboottest.Key(s.t, 2048))).WithShares())
+	policies := must.Get(key.Sign([]measure.PhaseValue{measuredImage()}))
+	c.fit = func(n *world.Node) {
+		tpm := tpmtest.Start(s.t)
+		tpm.Use(func(conn io.ReadWriter) {
+			n.AttachTPM(tpm, attesttest.Boot(s.t, conn, attesttest.Firmware{}).EventLog, policies)
+		})
+	}
+}
+
+func (s *story) enrol() {
+	s.alice.does(up, "imagebuild unseal prod --remember")
+	s.alice.sharesWith(s.bob)
+	s.alice.does(enrol, "remember the share of alice", "after --remember by 1 more of bob")
+	shown := s.bob.does(enrol, "remember the share of bob")
+	if strings.Count(shown, " yes\n") != len(s.machines) {
+		s.bob.fail(errors.New("not every node unseals itself"))
+	}
+}
+
+// withoutShares hides all that a person has fetched while a function runs, so that up has no share to give.
+func (p *person) withoutShares(act func()) {
+	var folders []string
+	must.NoError(p.t, filepath.WalkDir(p.home, func(path string, d fs.DirEntry, err error) error {
+		if err == nil && d.Name() == "known-machines" {
+			folders = append(folders, filepath.Dir(path))
+		}
+		return err
+	}))
+	if len(folders) != 1 {
+		p.t.Fatalf("%s has shares in %q, want one folder", p.name, folders)
+	}
+	must.NoError(p.t, os.Rename(folders[0], p.dir+"/safe"))
+	act()
+	must.NoError(p.t, os.RemoveAll(folders[0]))
+	must.NoError(p.t, os.Rename(p.dir+"/safe", folders[0]))
+}
+
+// upAlone requires that up ends with all nodes, and never asks for a holder.
+func (s *story) upAlone() {
+	s.alice.withoutShares(func() {
+		if shown := s.alice.does(up, "serves with 3 of 3 nodes"); strings.Contains(shown, "imagebuild unseal") {
+			s.alice.fail(errors.New("up has asked for key holders"))
+		}
+	})
+	s.alice.sharesWith(s.bob, s.carol)
+}
+
+func (s *story) upgradeAlone() {
+	before := s.alice.record().Image
+	s.alice.edits(template, `parameters = \{`, "parameters = {\n    journal_size = \"256M\"")
+	s.upAlone()
+	if status := s.bob.does("imagebuild status prod", s.bob.record().Image.Version, "SELF-UNSEAL"); strings.Contains(status, before.Version) {
+		s.t.Fatalf("a node still runs the image %s", before.Version)
+	}
+}
+
+func (s *story) losePowerAlone() {
+	for _, m := range s.machines {
+		m.cutPower()
+	}
+	s.upAlone()
+}
+
+func (s *story) restartAlone() {
+	s.manual = readManual(s.t, "docs/guides/self-unseal.md", "docs/guides/change-node.md")
+	if shown := s.alice.logsIn().does("imagebuild node restart --all --yes"); strings.Contains(shown, "holders") {
+		s.t.Fatal("the restart has asked for key holders")
+	}
+}
+
+// sealOnPurpose requires that a seal outlasts a power cut.
+func (s *story) sealOnPurpose() {
+	shell := s.alice.logsIn()
+	const seal = `VAULT_TOKEN=$(vault login -method=cert -token-only -client-cert "$STRONGROOM_BREAK_GLASS" ` +
+		`-client-key "$STRONGROOM_BREAK_GLASS" name=break-glass) vault operator seal`
+	if out, err := shell.shell(seal).CombinedOutput(); err != nil {
+		s.t.Fatalf("%v: %s", err, out)
+	}
+	eventually.True(s.t, "a node has noted the seal", s.patience, func() bool {
+		status := s.alice.begins("imagebuild status prod")
+		status.awaitEnd()
+		return status.hasShown("sealed on purpose")
+	})
+	s.needsHoldersAfterPowerCut("serves with 2 of 3 nodes")
+}
+
+func (s *story) forget() {
+	s.bob.logsIn().does("imagebuild shares forget --yes --node "+s.address(1), "remembers no share")
+	s.needsHoldersAfterPowerCut("must unseal prod-2.", "must enrol prod-2.")
+}
+
+func (s *story) needsHoldersAfterPowerCut(texts ...string) {
+	for _, m := range s.machines {
+		m.cutPower()
+	}
+	s.alice.gets(waitsForPeople, up, texts...)
+	s.bob.does(unseal)
+	s.completes(s.alice)
+}
