@@ -109,6 +109,11 @@ func TestOpenFiles(t *testing.T) {
 	other := own
 	other.ControlGroup = "/system.slice/vault.service.evil.slice/x.service"
 	expect(t, f, hosttest.New().SetOpenFiles("/var/lib/vault", own, other), control.Fail, "process 449 (vault)")
+	f.Helpers = []string{"raft@.service"}
+	other.ControlGroup = "/system.slice/system-raft.slice/raft@1-2.service"
+	expect(t, f, hosttest.New().SetOpenFiles("/var/lib/vault", own, other), control.Pass, "got open only in vault.service")
+	other.ControlGroup = "/system.slice/raft@1.scope"
+	expect(t, f, hosttest.New().SetOpenFiles("/var/lib/vault", own, other), control.Fail, "process 449 (vault)")
 	closed := host.OpenFile{PID: 5, Unreadable: "fd: permission denied"}
 	expect(t, f, hosttest.New().SetOpenFiles("/var/lib/vault", own, closed), control.Unknown, "/proc/5/fd")
 	expect(t, f, hosttest.New().FailFact("OpenFiles", errDenied), control.Unknown, "permission denied")

@@ -123,8 +123,8 @@ func (s *story) restartAlone() {
 // sealOnPurpose requires that a seal outlasts a power cut.
 func (s *story) sealOnPurpose() {
 	shell := s.alice.logsIn()
-	const seal = `VAULT_TOKEN=$(vault login -method=cert -token-only -client-cert "$STRONGROOM_BREAK_GLASS" ` +
-		`-client-key "$STRONGROOM_BREAK_GLASS" name=break-glass) vault operator seal`
+	const seal = `echo 'path "sys/seal" { capabilities = ["update", "sudo"] }' | vault policy write sealer - &&
+		VAULT_TOKEN=$(vault token create -policy sealer -field token) vault operator seal`
 	if out, err := shell.shell(seal).CombinedOutput(); err != nil {
 		s.t.Fatalf("%v: %s", err, out)
 	}

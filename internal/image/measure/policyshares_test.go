@@ -12,7 +12,7 @@ import (
 
 // A node keeps its shares through an upgrade only if every release derives the same key.
 func TestPolicyForSharesHasAKeyOfItsOwnThatNeverChanges(t *testing.T) {
-	const derived = "FINGERPRINT"
+	const derived = "394b498c7cab0d5dfbbb3f96a3da0f1ffb2ff90311910969803a46d9ad8144d8"
 	key := must.Get(NewPolicyKey(must.Get(keygen.RSA(policyBits, []byte("the fixed policy key of this test")))))
 	values := phaseValues(PCR{})
 	signed := must.Get(must.Get(key.WithShares()).Sign(values))
