@@ -8,6 +8,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/google/go-tpm/tpmutil"
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
@@ -152,7 +153,7 @@ func identifyTPM(c *attest.Challenge) (attest.Identity, error) {
 }
 
 func openTPM() (io.ReadWriteCloser, error) {
-	tpm, err := os.OpenFile(tpmDevice, os.O_RDWR, 0)
+	tpm, err := tpmutil.OpenTPM(tpmDevice)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, hints.With(fmt.Errorf("no TPM: %w", err), "enable a TPM 2.0 in the firmware, or add one to the virtual machine")
 	}
