@@ -2,13 +2,10 @@
 package eventlogtest
 
 import (
-	"crypto/ed25519"
 	"crypto/sha256"
-	"crypto/x509"
-	"crypto/x509/pkix"
 	"encoding/binary"
-	"math/big"
 
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -68,11 +65,7 @@ func Boot(secure bool, db string, used ...[]byte) Log {
 }
 
 // Certificate returns a certificate in DER that depends only on the arguments, so that a second boot has the same PCR 7.
-func Certificate(name string, serial int64) []byte {
-	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	template := &x509.Certificate{SerialNumber: big.NewInt(serial), Subject: pkix.Name{CommonName: name}}
-	return must.Get(x509.CreateCertificate(nil, template, template, key.Public(), key))
-}
+func Certificate(name string, serial int64) []byte { return certtest.Fixed(name, serial) }
 
 // PCR returns the value of a register after the events.
 func (l Log) PCR(index int) (value [32]byte) {
