@@ -165,7 +165,7 @@ controls:
 
               /usr/bin/hostcheck mr,
               /run/hostcheck/raft rw,
-              ${server.data}/ r,
+              ${server.data}/ rwk,
               ${server.data}/** rwk,
               /etc/localtime r,
               /usr/share/zoneinfo/** r,

@@ -48,8 +48,8 @@ controls:
               /run/hostcheck-unseal/{,*} rw,
               /var/lib/hostcheck/node-id r,
 
-              # The sealed shares, and the encrypted root key that they are tested with.
-              ${server.data}/ rk,
+              # The sealed shares, and the encrypted root key that they are tested with. An exclusive lock requires w.
+              ${server.data}/ rwk,
               ${server.data}/{,.partial-}remembered-shares* rw,
               ${server.data}/vault.db r,
 
