@@ -42,10 +42,7 @@ func selfUnsealCommand() *cobra.Command {
 				watcher.Run(ctx)
 				return nil
 			}
-			server, err := connect()
-			if err == nil {
-				err = own.keeper(log).Unseal(ctx, server)
-			}
+			err := own.keeper(log).Unseal(ctx, connect)
 			if err != nil && ctx.Err() == nil { // A failed unit would still be reported after the holders have unsealed.
 				log.Warn("the node does not unseal itself", "reason", err)
 			}

@@ -71,7 +71,7 @@ func (k *Keeper) Remember(ctx context.Context, rekey, holder string, encoded []b
 	if err := k.save(ctx, m); err != nil {
 		return none, err
 	}
-	return k.publish(m.state(data)), wrong
+	return k.publish(k.state(m, data)), wrong
 }
 
 // add keeps no more shares than it takes to open the data.
@@ -99,7 +99,7 @@ func (m *memory) add(data raftdata.Barrier, rekey string, added share) error {
 
 func hasOtherSeal(data raftdata.Barrier) bool { return data.Digest != "" && !data.Shamir }
 
-func (m *memory) state(data raftdata.Barrier) unsealstate.State {
+func (k *Keeper) state(m *memory, data raftdata.Barrier) unsealstate.State {
 	s := unsealstate.State{Required: data.Threshold}
 	for _, one := range m.Next {
 		s.Given = append(s.Given, one.Holder)
@@ -111,7 +111,7 @@ func (m *memory) state(data raftdata.Barrier) unsealstate.State {
 		s.Condition = unsealstate.Unenrolled
 	case !m.Proven.opens(data):
 		s.Condition = unsealstate.Outdated
-	case m.held:
+	case k.isHeld():
 		s.Condition = unsealstate.Held
 	default:
 		s.Condition = unsealstate.Ready
@@ -135,7 +135,7 @@ func (k *Keeper) review(ctx context.Context) (*memory, unsealstate.State) {
 	defer unlock()
 	if content, err := k.Data.ReadShares(); err == nil && content == nil {
 		data, _ := k.Data.Barrier() // A server may just be creating its database.
-		return &memory{}, k.publish(new(memory).state(data))
+		return &memory{}, k.publish(k.state(&memory{}, data))
 	}
 	data, err := k.Data.Barrier()
 	if err != nil {
@@ -150,7 +150,7 @@ func (k *Keeper) review(ctx context.Context) (*memory, unsealstate.State) {
 			k.Log.Warn("cannot delete the replaced shares", "error", err)
 		}
 	}
-	return m, k.publish(m.state(data))
+	return m, k.publish(k.state(m, data))
 }
 
 func (k *Keeper) publish(s unsealstate.State) unsealstate.State {

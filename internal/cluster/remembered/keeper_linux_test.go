@@ -6,10 +6,15 @@ import (
 	"encoding/hex"
 	"errors"
 	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -20,6 +25,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/vault"
 )
 
 func TestHoldersEnrolARunningServerOneAfterTheOther(t *testing.T) {
@@ -192,7 +198,10 @@ func TestRememberedSharesServeNoMigrationOfTheSeal(t *testing.T) {
 func TestSharesFollowOnlyAnAnnouncedChange(t *testing.T) {
 	m := enrolledMachine(t)
 	m.restart()
-	must.NoError(t, m.Rebind(t.Context(), UsualPCRs, "4+12"))
+	must.NoError(t, m.Rebind(t.Context(), UsualPCRs, sameCodePCRs))
+	if m.Rebind(t.Context(), UsualPCRs, "12") == nil {
+		t.Error("the shares follow a change that pins neither keys nor code")
+	}
 
 	// A holder's request in the meantime must not bind the shares to a state that nobody has accepted.
 	m.boot(boot{db: "Secure Boot is off"})
@@ -226,4 +235,53 @@ func TestForgettingAndResetsOverwriteTheShares(t *testing.T) {
 		requireOverwritten(string(step), func() { must.Get(m.Data.Do(raftdata.Request{Step: step})) })
 		m.require(unsealstate.Unenrolled)
 	}
+}
+
+// The recovery key opens the partition, and so does an image without self_unseal.
+func TestEditedFileCannotWeakenTheNextSealing(t *testing.T) {
+	m := enrolledMachine(t)
+	edited := must.Get(m.readRecord())
+	edited.Bindings[0].PCRs = "12"
+	must.NoError(t, m.writeRecord(edited))
+	m.enrol("", m.shares[:2])
+	m.boot(boot{db: "Secure Boot is off"})
+	m.restart()
+	m.requireNoShare("systemd-creds")
+}
+
+func TestSealIsRecordedWhileAnEnrolmentWaitsForTheTPM(t *testing.T) {
+	m := enrolledMachine(t)
+	m.server.Write(t, "sys/seal", nil, nil)
+	unlock := must.Get(m.Data.LockShares())
+	var looked atomic.Bool
+	go func() {
+		m.watcher.lookAtSeal(t.Context())
+		looked.Store(true)
+	}()
+	eventually.True(t, "the watcher has looked", time.Minute, looked.Load)
+	unlock()
+	m.restart()
+	m.requireNoShare("sealed on purpose")
+}
+
+// A client stops working when the certificate that it has pinned is renewed, which is likely after a long power cut.
+func TestUnsealingOutlastsItsFirstClient(t *testing.T) {
+	m := enrolledMachine(t)
+	m.restart()
+	proxy := httputil.NewSingleHostReverseProxy(must.Get(url.Parse(m.config.URL())))
+	var used atomic.Bool
+	once := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if used.Swap(true) {
+			panic(http.ErrAbortHandler)
+		}
+		proxy.ServeHTTP(w, r)
+	}))
+	defer once.Close()
+	must.NoError(t, m.Unseal(t.Context(), func() (*vault.Client, error) {
+		if used.Load() {
+			return m.connect()
+		}
+		return vault.New(vault.Options{Address: once.URL, Timeout: time.Minute}), nil
+	}))
+	m.server.AwaitServing(t)
 }

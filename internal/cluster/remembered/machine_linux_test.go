@@ -110,12 +110,14 @@ func (m *machine) restart() {
 	must.Do(os.MkdirAll(m.path(unsealstate.Directory), 0o755))
 	m.server = servertest.Start(m.t, servertest.Program(m.t), &m.config)
 	m.server.Token = m.token
-	m.watcher = &Watcher{Keeper: m.Keeper, Connect: func() (*vault.Client, error) { return m.client(), nil }}
+	m.watcher = &Watcher{Keeper: m.Keeper, Connect: m.connect}
 }
 
 func (m *machine) client() *vault.Client {
 	return vault.New(vault.Options{Address: m.config.URL(), Timeout: time.Minute})
 }
+
+func (m *machine) connect() (*vault.Client, error) { return m.client(), nil }
 
 func (m *machine) unsealByHand() {
 	m.server.Unseal(m.t, m.shares[1])
@@ -140,7 +142,7 @@ func (m *machine) require(want unsealstate.Condition) {
 
 func (m *machine) requireUnseals() {
 	m.t.Helper()
-	must.NoError(m.t, m.Unseal(m.t.Context(), m.client()))
+	must.NoError(m.t, m.Unseal(m.t.Context(), m.connect))
 	if must.Get(m.client().SealStatus(m.t.Context())).Sealed {
 		m.t.Fatal("the server is still sealed")
 	}
@@ -149,7 +151,7 @@ func (m *machine) requireUnseals() {
 // requireNoShare requires that an attempt gives the server nothing, for a reason.
 func (m *machine) requireNoShare(reason string) {
 	m.t.Helper()
-	err := m.Unseal(m.t.Context(), m.client())
+	err := m.Unseal(m.t.Context(), m.connect)
 	if got := fmt.Sprint(err); !strings.Contains(got, reason) {
 		m.t.Errorf("got %s, want %q", got, reason)
 	}

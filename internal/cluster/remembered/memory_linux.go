@@ -16,8 +16,6 @@ const schema = "strongroom.remembered-shares/v1"
 // record is the content of [raftdata.SharesFile].
 type record struct {
 	Schema string `json:"schema"`
-	// Held means that the server was sealed while it ran, and that no holders have unsealed it since.
-	Held bool `json:"held,omitempty"`
 	// Bindings all contain the same [memory]. There are two while a change of the firmware is announced.
 	Bindings []binding `json:"bindings"`
 }
@@ -35,7 +33,6 @@ type memory struct {
 	Next      set    `json:"next,omitempty"`
 	NextRekey string `json:"next_rekey,omitempty"`
 
-	held bool
 	pcrs []string // of the bindings that open now
 }
 
@@ -97,6 +94,11 @@ func (k *Keeper) readRecord() (*record, error) {
 	if json.Unmarshal(content, &r) != nil || r.Schema != schema || len(r.Bindings) == 0 {
 		return nil, fmt.Errorf("the file %s is damaged, or is of a later release", raftdata.SharesFile)
 	}
+	for _, b := range r.Bindings {
+		if err := checkPCRs(b.PCRs); err != nil {
+			return nil, fmt.Errorf("the file %s: %w", raftdata.SharesFile, err)
+		}
+	}
 	return &r, nil
 }
 
@@ -115,7 +117,6 @@ func (k *Keeper) load(ctx context.Context) (*memory, error) {
 	if r == nil {
 		return m, err
 	}
-	m.held = r.Held
 	if err := k.checkSMBIOS(); err != nil {
 		return m, err
 	}
@@ -130,7 +131,7 @@ func (k *Keeper) load(ctx context.Context) (*memory, error) {
 		err = json.Unmarshal(plain, m)
 		clear(plain)
 		if err != nil { // It could quote a share.
-			return &memory{held: r.Held}, errors.New("the sealed shares have an unknown format")
+			return &memory{}, errors.New("the sealed shares have an unknown format")
 		}
 		m.pcrs = append(m.pcrs, b.PCRs)
 	}
@@ -147,7 +148,7 @@ func (k *Keeper) save(ctx context.Context, m *memory) error {
 		return err
 	}
 	defer clear(plain)
-	r := &record{Schema: schema, Held: m.held}
+	r := &record{Schema: schema}
 	for _, pcrs := range m.pcrs {
 		sealed, err := k.seal(ctx, plain, pcrs)
 		if err != nil {

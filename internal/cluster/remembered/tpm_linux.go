@@ -19,6 +19,18 @@ import (
 // PCR 11 always applies too.
 const UsualPCRs = "7+12"
 
+// sameCodePCRs pin the programs that boot instead of the keys, while a change of the firmware is announced.
+const sameCodePCRs = "2+4+12"
+
+// checkPCRs keeps whoever can edit the data partition from choosing what the shares are sealed to next. Under weaker
+// conditions any system could imitate the image.
+func checkPCRs(pcrs string) error {
+	if pcrs != UsualPCRs && pcrs != sameCodePCRs {
+		return fmt.Errorf("the PCRs %.40q do not protect key shares", pcrs)
+	}
+	return nil
+}
+
 const (
 	// PoliciesPath is where systemd puts the section .pcrsig of the kernel image, which Secure Boot has verified.
 	PoliciesPath = "/run/systemd/tpm2-pcr-signature.json"
@@ -29,6 +41,9 @@ const (
 
 // seal binds bytes to the present values of PCRs, and reads them back.
 func (k *Keeper) seal(ctx context.Context, plain []byte, pcrs string) (string, error) {
+	if err := checkPCRs(pcrs); err != nil {
+		return "", err
+	}
 	key, err := k.policyKey()
 	if err != nil {
 		return "", err

@@ -22,9 +22,12 @@ const (
 	attempts = 3
 )
 
+// Connector returns a client of the local server. It is called again after an error, since the certificate may be new.
+type Connector func() (*vault.Client, error)
+
 // Unseal gives the shares to the local server, which is starting. It asks the TPM before the server responds. It returns
 // nil if there was nothing to do.
-func (k *Keeper) Unseal(ctx context.Context, server *vault.Client) error {
+func (k *Keeper) Unseal(ctx context.Context, connect Connector) error {
 	if k.wasUnsealed() {
 		return nil
 	}
@@ -36,22 +39,32 @@ func (k *Keeper) Unseal(ctx context.Context, server *vault.Client) error {
 	if state.Condition != unsealstate.Ready {
 		return errors.New(state.Obstacle())
 	}
-	err := wait.Every(startPace).For(startTime).Retry(ctx, func() error {
-		_, err := keyshares.ReadUnsealing(ctx, server)
-		return err
-	})
-	if err != nil {
-		return err
-	}
+	var failure error
 	for range attempts {
-		err = give(ctx, server, m.Proven)
-		if err == nil {
+		server, err := awaitServer(ctx, connect)
+		if err != nil {
+			return err
+		}
+		failure = give(ctx, server, m.Proven)
+		if failure == nil {
 			k.Log.Info("the TPM has released the shares, and the server is unsealed")
 			k.markUnsealed()
 			break
 		}
 	}
-	return err
+	return failure
+}
+
+func awaitServer(ctx context.Context, connect Connector) (server *vault.Client, err error) {
+	err = wait.Every(startPace).For(startTime).Retry(ctx, func() (err error) {
+		server, err = connect()
+		if err != nil {
+			return err
+		}
+		_, err = keyshares.ReadUnsealing(ctx, server)
+		return err
+	})
+	return server, err
 }
 
 func give(ctx context.Context, server *vault.Client, shares set) error {

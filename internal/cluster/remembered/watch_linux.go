@@ -21,8 +21,7 @@ const (
 // Watcher keeps the published state current while the server runs. It never unseals.
 type Watcher struct {
 	*Keeper
-	// Connect returns a client of the local server. It is called again after an error, since the certificate may be new.
-	Connect func() (*vault.Client, error)
+	Connect Connector
 
 	server    *vault.Client
 	reviewed  inputs
@@ -34,6 +33,7 @@ type Watcher struct {
 type inputs struct {
 	data   raftdata.Barrier
 	record string
+	held   bool
 }
 
 // Run watches until the context ends. systemd ends it before it stops the server, so the last look still finds a seal.
@@ -53,7 +53,7 @@ func (w *Watcher) look(ctx context.Context) {
 		data = w.reviewed.data
 	}
 	content, _ := w.Data.ReadShares() // The review reports the error.
-	now := inputs{data, string(content)}
+	now := inputs{data, string(content), w.isHeld()}
 	if now == w.reviewed && time.Now().Before(w.due) {
 		return
 	}
@@ -97,18 +97,4 @@ func (w *Watcher) isSealed(ctx context.Context) (sealed bool, err error) {
 		w.server = nil
 	}
 	return status.Sealed, err
-}
-
-func (k *Keeper) hold(held bool) error {
-	unlock, err := k.Data.LockShares()
-	if err != nil {
-		return err
-	}
-	defer unlock()
-	r, _ := k.readRecord() // What cannot be read unseals nothing.
-	if r == nil || r.Held == held {
-		return nil
-	}
-	r.Held = held
-	return k.writeRecord(r)
 }
