@@ -239,6 +239,66 @@ controls:
       - unit_state: {name: "strongroom-open@audit.service", state: active}
       - mounts: {name: data-sealed, points: ["${server.data}", "${server.audit}"], encrypted: true}
 
+  - id: binding-changes-confined
+    title: The program that changes the key slots of the encrypted partitions is confined
+    severity: must
+    stage: boot
+    guide: [B15, E4]
+    rationale: >
+      It binds the partitions to changed firmware keys, so it can use the TPM, and may receive the recovery key. It has
+      no network, and can open neither the files of ${server.name} nor an unlocked device.
+    fix: ${layout.rebuild}
+    when: {data_encryption: tpm}
+    resources:
+      - apparmor_profile:
+          name: hostcheck-rebind
+          source: |
+            # hostcheck rebind and operator-binding, with the programs that they run. Their units ask for this profile by name.
+            profile hostcheck-rebind flags=(attach_disconnected) {
+              capability chown,
+              capability dac_override,
+              capability fowner,
+              capability ipc_lock,
+
+              network unix stream,
+              network unix dgram,
+
+              signal (receive) peer=unconfined,
+              signal (send, receive) peer=hostcheck-rebind,
+              ptrace (readby) peer=hostcheck,
+
+              /usr/bin/hostcheck mr,
+              /usr/bin/systemd-{creds,cryptenroll} mrix,
+              /usr/lib{,64}/** mr,
+              /run/hostcheck/workers/binding rw,
+              /run/hostcheck/binding.lock rwk,
+              /run/hostcheck/{,.partial-}binding.json* rw,
+              /var/lib/hostcheck/{node-id,recovery/,recovery/*,slots/state.json} r,
+
+              # The announcement and the remembered shares.
+              ${server.data}/ rk,
+              ${server.audit}/ r,
+              ${server.data}/{,.partial-}{.strongroom-announcement,remembered-shares}* rw,
+              ${server.audit}/{,.partial-}.strongroom-announcement* rw,
+
+              # The partitions and the TPM.
+              /dev/* rwk,
+              audit deny /dev/dm-* rw,
+              /run/cryptsetup/{,*} rwk,
+              /run/systemd/{container,tpm2-pcr-public-key.pem,tpm2-pcr-signature.json} r,
+              deny /run/systemd/tpm-rng-credited w,
+              # The firmware's event log. AppArmor shows that file system as if it began at /.
+              /tpm[0-9]*/binary_bios_measurements r,
+
+              # What Go, systemd and their libraries ask about the machine. Other processes stay closed.
+              / r,
+              /{proc,sys}/{,**} r,
+              deny ptrace (read),
+              /etc/{ld.so.cache,localtime,machine-id,ssl/openssl.cnf} r,
+              /usr/share/{locale,zoneinfo}/** r,
+              /run/systemd/journal/{dev-log,socket,stdout} w,
+            }
+
   - id: privileged-files-absent
     title: The image contains no set-user-ID or set-group-ID files
     severity: must

@@ -223,7 +223,8 @@ controls:
               /{etc,usr/lib}/os-release r,
               /proc/cmdline r,
               /run/systemd/tpm2-pcr-public-key.pem r,
-              /sys/firmware/efi/efivars/{,SecureBoot-*,dbx-*} r,
+              /sys/firmware/efi/efivars/{,SecureBoot-*,db-*,dbx-*} r,
+              /run/hostcheck/binding.json r,
 
               /etc/localtime r,
               /usr/share/zoneinfo/** r,

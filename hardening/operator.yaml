@@ -97,7 +97,7 @@ controls:
               ptrace (readby) peer=hostcheck,
 
               /usr/bin/hostcheck mr,
-              /run/hostcheck/credentials.json r,
+              /run/hostcheck/{binding,credentials}.json r,
               /run/hostcheck/workers/status rw,
               /run/hostcheck/agent rw,
               /run/hostcheck-unseal/state.json r,

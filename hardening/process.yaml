@@ -211,8 +211,9 @@ controls:
       - open_files:
           directory: ${server.data}
           unit: ${server.unit}
-          # They read how far the log reaches, and which key shares the data requires.
-          helpers: [hostcheck-raft@.service, hostcheck-unseal@.service, hostcheck-operator-remember@.service]
+          # They read how far the log reaches, and which key shares the data requires, or seal the remembered ones anew.
+          helpers: [hostcheck-raft@.service, hostcheck-unseal@.service, hostcheck-operator-remember@.service,
+            hostcheck-rebind.service, hostcheck-operator-binding@.service]
 
   - id: vault-killed-last
     title: ${server.name} is the last process that the kernel's OOM killer selects

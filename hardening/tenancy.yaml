@@ -50,12 +50,16 @@ controls:
             - hostcheck-operator-status@.service
             - hostcheck-operator-archive.socket
             - hostcheck-operator-archive@.service
+            - hostcheck-operator-binding.socket
+            - hostcheck-operator-binding@.service
             - hostcheck-operator-control.socket
             - hostcheck-operator-control@.service
             - hostcheck-outbound.path
             - hostcheck-outbound.service
             - hostcheck-raft.socket
             - hostcheck-raft@.service
+            - hostcheck-rebind.service
+            - hostcheck-rebind.timer
             - hostcheck-renew.service
             - hostcheck-renew.timer
             - hostcheck-return.service

@@ -137,6 +137,19 @@ var ofSeeds = map[string]string{
 	"RestrictAddressFamilies=~AF_UNIX": "the journal",
 }
 
+// ofKeySlots applies to the units that bind the encrypted partitions anew.
+var ofKeySlots = with(ofSeeds, map[string]string{
+	"User=/DynamicUser=": "disks belong to root",
+	"PrivateDevices=":    ofDiskTools["PrivateDevices="],
+	"DeviceAllow=":       "the encrypted partitions and the TPM",
+	"RestrictSUIDSGID=":  ofHostcheck["RestrictSUIDSGID="],
+
+	"CapabilityBoundingSet=~CAP_IPC_LOCK":                 ofDiskTools["CapabilityBoundingSet=~CAP_IPC_LOCK"],
+	"CapabilityBoundingSet=~CAP_(DAC_*|FOWNER|IPC_OWNER)": "writes the announcement and the remembered shares to directories of the server's account",
+	"CapabilityBoundingSet=~CAP_(CHOWN|FSETID|SETFCAP)":   "CAP_CHOWN: the remembered shares keep their owner",
+	"SystemCallFilter=~@privileged":                       "chown and related system calls are in this group",
+})
+
 var exposures = []remaining{
 	{"vault.service", "off", serverBar, 1.1, with(everyService, ofTheServer)},
 	{"vault.service", "on", serverBar, 1.4, with(everyService, ofTheServer, ofLockedMemory)},
@@ -371,6 +384,8 @@ var exposures = []remaining{
 		"CapabilityBoundingSet=~CAP_LINUX_IMMUTABLE":          "keeps the server's account from deleting the key",
 		"CapabilityBoundingSet=~CAP_(DAC_*|FOWNER|IPC_OWNER)": "CAP_DAC_OVERRIDE: the partition belongs to the server's account",
 	})},
+	{"hostcheck-rebind.service", "off", systemdBar, 1.7, ofKeySlots},
+	{"hostcheck-operator-binding@1.service", "off", systemdBar, 1.7, ofKeySlots},
 	{"strongroom-seed-move.service", "off", systemdBar, 1.1, with(ofSeeds, map[string]string{"DeviceAllow=": "the seed's partition"})},
 	{"strongroom-directories.service", "off", systemdBar, 1.3, map[string]string{
 		"RootDirectory=/RootImage=":        everyService["RootDirectory=/RootImage="],

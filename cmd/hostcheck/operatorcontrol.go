@@ -28,7 +28,10 @@ func changeCommands() []*cobra.Command {
 		}
 		return handlers
 	})
-	return []*cobra.Command{control, stageCommand(), archiveCommand(), rememberCommand(), selfUnsealCommand(), raftCommand(), returnCommand()}
+	return []*cobra.Command{
+		control, stageCommand(), archiveCommand(), rememberCommand(), selfUnsealCommand(),
+		bindingWorkerCommand(), rebindCommand(), raftCommand(), returnCommand(),
+	}
 }
 
 func nodeToChange(log *slog.Logger) *change.Node {

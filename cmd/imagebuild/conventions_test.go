@@ -18,7 +18,7 @@ func TestCommandsFollowTheConventions(t *testing.T) {
 		"cloud", "cloud check", "cloud check aws", "cloud check azure", "cloud check google",
 		"lab", "lab env", "lab log", "lab rack", "lab serve", "lab status", "lab supervise", "lab up",
 		"node", "node ca", "node ca create", "node ca issue", "node check", "node logs", "node probe", "node seed",
-		"node status", "node support", "node context", "node context add", "node context list", "node context remove",
+		"node firmware", "node status", "node support", "node context", "node context add", "node context list", "node context remove",
 		"node context set", "node context trust", "node context use",
 		"rack", "rack check", "rack discover", "rack plan", "rack status", "roles", "roles list",
 		"snapshot", "snapshot fetch", "snapshot list", "snapshot rehearse", "snapshot verify",

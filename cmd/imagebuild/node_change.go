@@ -18,7 +18,7 @@ import (
 func changeCommands() []*cobra.Command {
 	return []*cobra.Command{
 		newNodeRestartCommand(), newNodeRebootCommand(), newNodeReloadCommand(), newNodeRecoverCommand(), newNodeResetCommand(),
-		newNodeUpgradeCommand(), newNodeCancelUpgradeCommand(), newNodeForgetImagesCommand(),
+		newNodeUpgradeCommand(), newNodeCancelUpgradeCommand(), newNodeForgetImagesCommand(), newNodeFirmwareCommand(),
 		commandline.OldCommand(newSnapshotTakeCommand("snapshot"), "snapshot take"),
 	}
 }

@@ -42,7 +42,8 @@ func TestProgramsLinkNoCodeForTests(t *testing.T) {
 // acceptedImporters are the only packages in hostcheck that may import these parts of Go's library. The manual repeats
 // the list in docs/development/code.md.
 var acceptedImporters = map[string][]string{
-	"os/exec":       {"github.com/godbus/dbus/v5", "github.com/hashicorp/go-sockaddr", module + "internal/cluster/remembered", "golang.org/x/sys/execabs"},
+	"os/exec": {"github.com/godbus/dbus/v5", "github.com/hashicorp/go-sockaddr",
+		module + "internal/agent/operator/rebind", module + "internal/cluster/remembered", "golang.org/x/sys/execabs"},
 	"text/template": {"github.com/spf13/cobra", "github.com/xeipuuv/gojsonschema"},
 	"html/template": nil,
 	"plugin":        nil,

@@ -78,7 +78,7 @@ console:
   - symptom: >-
       `strongroom-open@….service` fails
     cause: The TPM does not unlock the data, for example after a firmware update.
-    remedy: The data is intact. [Recover it](../guides/encryption.md#recover-the-data) with the recovery key.
+    remedy: The data is intact. [Unlock the node](../guides/firmware.md#unlock-a-node) with the recovery key.
   - says: ["FAIL"]
     from: [internal/catalogue/report]
     symptom: and the name of a control

@@ -18,7 +18,10 @@ func (d Disk) Used() int {
 
 // Findings returns a sentence for everything in a status that needs attention. They contain the node's text.
 func (s NodeStatus) Findings(now time.Time) []string {
-	out := append([]string(nil), s.Notices...)
+	if s.IsLocked() { // Much else fails then, and its remedies would mislead.
+		return []string{s.LockedFinding()}
+	}
+	out := append(s.bindingFindings(), s.Notices...)
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	if s.ConfigureError != "" {
 		add("hostcheck configure has failed: %s", strings.Join(strings.Fields(s.ConfigureError), " "))

@@ -51,6 +51,13 @@ const (
 	Record   = "record"   // notes a copy or a rehearsal, and replaces the result beside the rehearsed archive
 )
 
+// The names of the operations on the key slots of encrypted partitions.
+const (
+	Announce = "announce" // prepares for a change of the firmware or its keys, or cancels that
+	Escrow   = "escrow"   // returns the recovery key, encrypted as it is stored
+	Unlock   = "unlock"   // binds the partitions anew with the recovery key
+)
+
 // Effect is what an operation does to the node.
 type Effect int
 
@@ -112,6 +119,10 @@ func Operations() []Operation {
 		{InstallCertificate, Operator, Changes, "control", 15 * time.Minute},
 		{RenewCertificate, Operator, Changes, "control", 15 * time.Minute},
 
+		{Announce, Admin, Destroys, "binding", 15 * time.Minute},
+		{Escrow, Admin, Reads, "binding", time.Minute},
+		{Unlock, Admin, Destroys, "binding", 15 * time.Minute},
+
 		{Archives, Admin, Reads, "archive", 5 * time.Minute},
 		{Download, Admin, Reads, "archive", 3 * time.Hour},
 		{Record, Admin, Destroys, "archive", 5 * time.Minute},
@@ -123,7 +134,7 @@ func (o Operation) Uploads() bool { return o.Name == Stage }
 
 // CarriesSecrets reports whether the operation's parameters may contain a share or a token, and so must not be logged.
 func (o Operation) CarriesSecrets() bool {
-	return slices.Contains([]string{Unseal, Ceremony, Convene, Approve, Remember}, o.Name)
+	return slices.Contains([]string{Unseal, Ceremony, Convene, Approve, Remember, Unlock}, o.Name)
 }
 
 // Find returns the operation with a name.

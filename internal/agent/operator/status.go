@@ -5,6 +5,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
+	"github.com/strongroom/strongroom/internal/node/binding"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 )
 
@@ -38,6 +39,8 @@ type NodeStatus struct {
 	Shares SharesStatus   `json:"shares,omitzero"`
 	// SelfUnseal is nil unless the image was baked with that parameter.
 	SelfUnseal *unsealstate.State `json:"self_unseal,omitempty"`
+	// Binding is nil without encrypted data, and on nodes of earlier releases.
+	Binding *binding.Status `json:"binding,omitempty"`
 	// Backups is nil without a snapshot block, without a running agent, and on nodes of earlier releases.
 	Backups *BackupStatus `json:"backups,omitempty"`
 

@@ -63,7 +63,7 @@ func isShare(kept operator.OutstandingShare) bool {
 // Tasks returns what the key holders have to do.
 func (v View) Tasks(dir Directory) []Task {
 	unseal := []string{dir.Command("unseal")}
-	var tasks []Task
+	tasks := v.unlocks(dir)
 	for _, owner := range v.Unfetched() {
 		tasks = append(tasks, Task{owner + " must fetch their key share, with their own copy of the directory.", unseal})
 	}

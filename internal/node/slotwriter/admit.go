@@ -185,8 +185,11 @@ func (w Writer) suitsFirmware(o *Offer) error {
 	case theirs == "":
 		return hints.With(errors.New("the image's kernel is not signed, so Secure Boot would not start it"), hint)
 	case theirs != string(bytes.TrimSpace(own)):
-		return hints.With(fmt.Errorf("the image's kernel is signed with another Secure Boot certificate (%.16s) than the "+
-			"running kernel (%.16s)", theirs, own), hint)
+		if err := w.expectsCertificate(o.kernel); err != nil {
+			return hints.With(fmt.Errorf("the image's kernel is signed with another Secure Boot certificate (%.16s) than the "+
+				"running kernel (%.16s), and %w", theirs, own, err),
+				"bake the image with the secure_boot block of the running image, or follow docs/guides/firmware.md")
+		}
 	}
 	forbidden, err := w.readOptional(forbiddenPath)
 	if sum, _ := hex.DecodeString(o.kernel.Authenticode); len(sum) > 0 && bytes.Contains(forbidden, sum) {

@@ -15,9 +15,11 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/eventlog/eventlogtest"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
+	"github.com/strongroom/strongroom/internal/node/binding"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
@@ -46,6 +48,18 @@ func TestNodeRefusesUnsuitableImagesAndChangesNothing(t *testing.T) {
 		m.Profile.Parameters["data_encryption"] = "tpm"
 		m.Put("/run/systemd/tpm2-pcr-public-key.pem", string(must.Get(signature.PublicPEM(policy)))+"\x00")
 		i.Parameters["data_encryption"], i.Measured["policy_key"] = "tpm", key
+	}
+	renewed := eventlogtest.Certificate("renewed", 1)
+	enrolled := func(m *machine, i *baked) {
+		secureBoot(m, i, digest.Bytes(renewed))
+		m.Put(variables+"db-d719b2cb-3d3a-4596-a3bc-dad00e67656f", "0 header"+string(renewed)+"0")
+	}
+	announced := func(m *machine, i *baked, authenticode string) {
+		enrolled(m, i)
+		encrypted(m, i, digest.Bytes(x509.MarshalPKCS1PublicKey(policy)))
+		i.Measured["authenticode"] = "cc"
+		m.Put(binding.StatusPath, fmt.Sprintf(`{"announced": {"next_kernel": {"authenticode": %q, "certificate": %q}}}`,
+			authenticode, digest.Bytes(renewed)))
 	}
 	first := slotwritertest.NewImage(t, "1.9.0", small)
 	for name, tt := range map[string]struct {
@@ -107,6 +121,14 @@ func TestNodeRefusesUnsuitableImagesAndChangesNothing(t *testing.T) {
 		"Secure Boot, signed otherwise": {change: func(m *machine, i *baked) { secureBoot(m, i, "bb") }, want: "another Secure Boot"},
 		"Secure Boot in an unknown state": {want: "kernel is not signed",
 			change: func(m *machine, _ *baked) { must.NoError(t, os.MkdirAll(m.Node.Root+variables, 0o755)) }},
+		"a new certificate in db":      {change: enrolled},
+		"a new certificate, announced": {change: func(m *machine, i *baked) { announced(m, i, "cc") }},
+		"a new certificate, announced for another image": {want: "nobody has announced",
+			change: func(m *machine, i *baked) { announced(m, i, "dd") }},
+		"a new certificate in dbx": {want: "dbx forbids it", change: func(m *machine, i *baked) {
+			enrolled(m, i)
+			m.Put(variables+"dbx-d719b2cb-3d3a-4596-a3bc-dad00e67656f", string(renewed))
+		}},
 		"Secure Boot, forbidden": {want: "dbx forbids", change: func(m *machine, i *baked) {
 			secureBoot(m, i, "aa")
 			i.Measured["authenticode"] = i.RootHash

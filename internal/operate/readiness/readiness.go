@@ -36,6 +36,8 @@ func passed(v *operator.Verification) bool { return v.Verdict == string(check.Pa
 func (e Expectation) Lacks(n *operator.NodeStatus) string {
 	cannotJoin := n.Join != nil && n.Join.Reason != "" && slices.Contains([]string{"failed", "refused", "unfit"}, n.Join.State)
 	switch state := n.Server.State; {
+	case n.IsLocked():
+		return n.LockedFinding()
 	case n.ConfigureError != "":
 		return "the node cannot apply its node.hcl: " + n.ConfigureError
 	case n.Cluster != "" && n.Cluster != e.Cluster:

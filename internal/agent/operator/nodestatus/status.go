@@ -130,7 +130,7 @@ func (r Reader) units(ctx context.Context, s *operator.NodeStatus) error {
 		}
 	}
 	slices.SortFunc(s.Units, func(a, b operator.UnitStatus) int { return strings.Compare(a.Name, b.Name) })
-	return err
+	return errors.Join(err, r.binding(all, s))
 }
 
 // readCertificate returns the certificate that the server presents.

@@ -1,6 +1,7 @@
 package converge
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -24,6 +25,9 @@ func (u *up) awaitStep(skipsSilent func(road.View) bool) road.Step {
 		if !isEstablished(v) {
 			return u.waitForHolders(v)
 		}
+		if err := v.CheckUnlocked(u.Dir); err != nil {
+			return err
+		}
 		return u.openLedger(ctx, v)
 	}}
 }
@@ -35,7 +39,7 @@ func (u *up) awaitAllStep() road.Step {
 		if err != nil {
 			return err
 		}
-		return u.checkUnsealed(v)
+		return cmp.Or(v.CheckUnlocked(u.Dir), u.checkUnsealed(v))
 	}}
 }
 
@@ -46,17 +50,18 @@ func (u *up) awaitTitle() string {
 	return "Wait until the nodes are verified members, and fetch your key share if they have one."
 }
 
-// unsettled says what the nodes lack, unless that is only the shares of other holders.
+// unsettled says what the nodes lack, unless that is only the shares of other holders, or a recovery key.
 func (u *up) unsettled(v road.View, skipsSilent bool) []string {
 	var reasons []string
 	if size := u.Site.Cluster().Size; len(v.Nodes) < size && !skipsSilent {
 		reasons = append(reasons, fmt.Sprintf("%d of %d machines have started", len(v.Nodes), size))
 	}
-	lacksQuorum := !v.Serves() && slices.ContainsFunc(v.Nodes, road.Node.AwaitsHolders)
+	needsPeople := func(n road.Node) bool { return n.AwaitsHolders() || n.IsLocked() }
+	lacksQuorum := !v.Serves() && slices.ContainsFunc(v.Nodes, needsPeople)
 	for _, n := range v.Nodes {
 		waitsForOthers := n.Is(operator.ServerLeaderless) || n.Is(operator.ServerUninitialized)
 		switch {
-		case !v.Describes(n), lacks(v, n) == "":
+		case !v.Describes(n), lacks(v, n) == "", n.IsLocked():
 		case n.AwaitsHolders() && !u.attendant.owesShare(n):
 		case lacksQuorum && waitsForOthers:
 		case skipsSilent && !n.Answers():

@@ -77,6 +77,10 @@ func (u *up) plan(f facts) *plan {
 			f.work.Blocked = errors.Join(f.work.Blocked, u.Dir.LeftOut(n.Name))
 		}
 	}
+	givesDataUp := len(u.Wishes.Replace) > 0 || len(f.restore) > 0
+	if !givesDataUp {
+		f.work.Blocked = errors.Join(f.work.Blocked, f.view.CheckUnlocked(u.Dir))
+	}
 	switch {
 	case len(f.restore) > 0:
 		return u.planRestore(f)

@@ -50,6 +50,8 @@ var events = map[string]func(*up, *facts){
 		f.work.Revive = named("Switch")
 	},
 	"silent":     func(_ *up, f *facts) { f.view = viewOf(silent, silent, silent) },
+	"locked":     func(_ *up, f *facts) { f.view = viewOf("active", "standby", "locked") },
+	"all-locked": func(_ *up, f *facts) { f.view = viewOf("locked", "locked", "locked") },
 	"dead":       func(_ *up, f *facts) { f.view = viewOf("active", "standby", silent) },
 	"unrecorded": func(_ *up, f *facts) { f.record = road.Record{} },
 	"config":     func(_ *up, f *facts) { f.otherConfig = f.view.Nodes },
@@ -106,6 +108,10 @@ func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
 		"dead overdue grow": "Bake Install Wait Copy",
 		"sealed overdue":    "Wait Copy",
 
+		"locked image":       "blocked",
+		"all-locked":         "blocked",
+		"all-locked restore": "Restore",
+
 		"seal config image":   "blocked",
 		"seal grow":           "blocked",
 		"seal cloud config":   "blocked",
@@ -145,6 +151,7 @@ func TestWaitEndsWhenOnlyOtherHoldersAreMissing(t *testing.T) {
 		waits              bool
 	}{
 		{states: "active standby standby"},
+		{states: "leaderless locked locked"},
 		{states: "active standby", waits: true},
 		{states: "active sealed sealed", waits: true},
 		{states: "active sealed sealed", shareGiven: true},

@@ -15,7 +15,7 @@ import (
 // planSignatures does what imagebuild certificate sign does before it asks. The platform signs for new nodes.
 func (u *up) planSignatures(ctx context.Context, v road.View) (certify.Signer, certify.Plan, error) {
 	signer := certify.Signer{Mount: cmp.Or(u.Site.Cluster().AuthMount, "cert"), Say: u.Say}
-	certified := v.Select(func(n road.Node) bool { return n.Answers() && n.Status.Certificate != nil })
+	certified := v.Select(func(n road.Node) bool { return n.Answers() && n.Status.Certificate != nil && !n.IsLocked() })
 	if len(certified) == 0 || !u.isAdmin() {
 		return signer, certify.Plan{}, nil
 	}

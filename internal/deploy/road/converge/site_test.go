@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/node/binding"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -66,6 +67,8 @@ func viewOf(states ...string) road.View {
 		case silent:
 			n.Status = nil
 			n.Err = errors.New("no route")
+		case "locked":
+			n.Status.Binding = &binding.Status{Locked: true}
 		case operator.ServerSealed:
 			n.Status.Server.Unseal = &operator.UnsealStatus{Required: 2}
 		}

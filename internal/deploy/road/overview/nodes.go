@@ -35,7 +35,7 @@ func (s *survey) lookAtNodes() {
 		s.ask("The cluster has been started, but none of its machines was found.", s.up("--dry-run"))
 	}
 	isLeaderless := func(n road.Node) bool { return n.Is(operator.ServerLeaderless) }
-	if s.State == Down && slices.ContainsFunc(s.view.Nodes, isLeaderless) {
+	if s.State == Down && slices.ContainsFunc(s.view.Nodes, isLeaderless) && !slices.ContainsFunc(s.view.Nodes, road.Node.IsLocked) {
 		s.ask("The cluster has no leader. Bring the other voters back. If they are lost for good, follow docs/guides/recover-quorum.md.")
 	}
 	s.reportFindings()
@@ -88,6 +88,9 @@ func (s *survey) reportFindings() {
 
 // findings returns those of node status, without what the key holders' tasks say already.
 func (s *survey) findings(n road.Node) []string {
+	if n.IsLocked() {
+		return nil
+	}
 	status := *n.Status
 	if n.AwaitsHolders() && !status.Server.Unseal.Migration {
 		status.Server.Unseal = nil

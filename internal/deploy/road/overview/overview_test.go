@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/image/scan"
 	"github.com/strongroom/strongroom/internal/image/scan/scantest"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/binding"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -160,6 +161,13 @@ var situations = []struct {
 			n.Status.Server = operator.ServerStatus{State: operator.ServerSealed, Unseal: &operator.UnsealStatus{Progress: 1, Required: 3}}
 		}
 	}, Sealed, 1, []string{"imagebuild unseal", "backup 3 hours ago"}},
+	{"locked", func(c *cluster) {
+		for _, n := range c.Nodes[1:] {
+			n.Status.Server.State = operator.ServerDown
+			n.Status.Binding = &binding.Status{Locked: true}
+		}
+		c.Nodes[2].Status.Binding.Obstacle = "Secure Boot is off"
+	}, Serving, 2, []string{"On b, the data is locked", "imagebuild node firmware unlock", "because Secure Boot is off"}},
 	{"the same drift twice", func(c *cluster) {
 		for _, n := range c.Nodes[1:] {
 			n.Status.Verdict = &operator.Verification{Verdict: "fail", Failing: []string{"swap-off"}}

@@ -1,0 +1,199 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/admission"
+	"github.com/strongroom/strongroom/internal/node/binding"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/firmware"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
+)
+
+func newNodeFirmwareCommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "firmware",
+		Short: "Keep encrypted data through a change of the firmware or its keys",
+		Long: `The TPM opens a node's encrypted data only while the keys of Secure Boot stay the same. Announce a change
+beforehand, and the node binds its data anew. After a change that nobody has announced, unlock the node with its recovery key.
+
+The commands require the role admin. docs/guides/firmware.md describes the procedures.`,
+		Args: noArguments,
+		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
+	}
+	c.AddCommand(newFirmwareAnnounceCommand(), newFirmwareCancelCommand(), newFirmwareUnlockCommand())
+	return c
+}
+
+type firmwareFlags struct {
+	changeFlags
+	identity string
+	dir      road.Directory // may be empty
+}
+
+func (f *firmwareFlags) register(c *cobra.Command) {
+	f.changeFlags.register(c)
+	identityFlag(c, &f.identity)
+	c.Args = func(c *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return checkIdentityFlag(c)
+		}
+		if c.Flags().Changed("context") {
+			return &usageError{c.CommandPath(), errors.New("a directory has its own context, so leave --context out")}
+		}
+		f.dir = road.Directory(args[0])
+		return oneDirectory(c, args)
+	}
+}
+
+// enter selects the context of the directory. It returns nil without a directory.
+func (f *firmwareFlags) enter(c *cobra.Command) (road.Access, error) {
+	if f.dir == "" {
+		return nil, nil
+	}
+	person := roadFlags{f.identity, f.file}
+	r, access, err := person.enter(c, f.dir, admission.Visit(f.dir, platforms()))
+	if err != nil {
+		return nil, err
+	}
+	if name, role := access.Person(); role != operator.Admin {
+		return nil, fmt.Errorf("%s is not an admin of %s", name, f.dir)
+	}
+	location, err := r.Site.Locate(c.Context(), r)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := access.Connect(r.Site.Cluster(), location); err != nil {
+		return nil, err
+	}
+	f.context = access.Context()
+	return access, nil
+}
+
+// person requires that the nodes have been selected.
+func (f *firmwareFlags) person(c *cobra.Command) *holder.Holder {
+	say := sayTo(c.ErrOrStderr())
+	return holder.New(f.opened, holder.NewIdentity(f.identity, terminalUI(c.Context(), say)), say)
+}
+
+func newFirmwareAnnounceCommand() *cobra.Command {
+	var f firmwareFlags
+	var p messages.AnnounceParameters
+	var window time.Duration
+	var image string
+	c := &cobra.Command{
+		Use:   "announce [DIR]",
+		Short: "Let nodes bind their data anew after a change that is about to be made",
+		Long: `announce lets a node open its data with other keys in PK, KEK, db or dbx, provided that the same code boots. At the
+first such boot the node binds its data to the new keys, which ends the announcement. The server keeps running.
+
+A second announcement replaces the first. DIR is the directory of a cluster, which takes the place of a context.`,
+		Example: `  imagebuild node firmware announce prod --all
+  imagebuild node firmware announce --node 10.0.1.13 --image out/image`,
+		RunE: func(c *cobra.Command, _ []string) error {
+			if window < time.Minute || window > binding.LongestAnnouncement {
+				return &usageError{c.CommandPath(), fmt.Errorf("--window must be from 1m to %.0fh", binding.LongestAnnouncement.Hours())}
+			}
+			p.Seconds = int64(window.Seconds())
+			if c.Flags().Changed("image") {
+				measurements, err := readMeasurements(filepath.Join(image, "measurements.json"))
+				if err == nil {
+					p.Next, err = firmware.KernelOf(*measurements)
+				}
+				if err != nil {
+					return fmt.Errorf("--image: %w", err)
+				}
+			}
+			return f.announce(c, p, "Announce a change of the firmware to")
+		},
+	}
+	f.register(c)
+	c.Flags().DurationVar(&window, "window", 24*time.Hour, "end the announcement after this `TIME` without a change")
+	c.Flags().StringVar(&image, "image", "", "also expect an upgrade to the bake in `DIR`, which has another Secure Boot certificate")
+	c.Flags().BoolVar(&p.AnyCode, "any-code", false, "allow other drivers and boot programs too; anybody at the machine can then open the data")
+	return commandline.Changes(c, commandline.Change{What: "nodes: adds interim key slots to their partitions", Unattended: commandline.Refuses})
+}
+
+func newFirmwareCancelCommand() *cobra.Command {
+	var f firmwareFlags
+	c := &cobra.Command{
+		Use:   "cancel [DIR]",
+		Short: "End an announcement",
+		Long: `cancel binds a node's data to the keys that the node has booted with, and to nothing else. If the keys have been
+changed since that boot, reboot the node instead.`,
+		Example: `  imagebuild node firmware cancel prod --all`,
+		RunE: func(c *cobra.Command, _ []string) error {
+			return f.announce(c, messages.AnnounceParameters{Cancel: true}, "End the announcement on")
+		},
+	}
+	f.register(c)
+	return commandline.Changes(c, commandline.Change{What: "nodes: removes the interim key slots", Unattended: commandline.Refuses})
+}
+
+func (f *firmwareFlags) announce(c *cobra.Command, p messages.AnnounceParameters, action string) error {
+	if _, err := f.enter(c); err != nil {
+		return err
+	}
+	nodes, err := f.nodes(c, operator.Announce)
+	if err != nil {
+		return err
+	}
+	targets := client.Each(c.Context(), nodes, firmware.Find)
+	var plan commandline.Plan
+	if p.AnyCode {
+		plan.Warn("Until the announcement ends, any program that starts on these machines can open their data.")
+	}
+	if p.Change != (binding.Change{}) {
+		plan.Warn("Remembered key shares do not follow this change, so the holders must enrol the nodes again.")
+	}
+	if err := confirmTargets(c, plan, targets, action); err != nil {
+		return err
+	}
+	return f.print(c, changeTargets(targets, func(t *firmware.Target) (messages.Outcome, error) {
+		f.person(c).LearnTPM(c.Context(), t.Node) // An unlock may have to recognise the TPM.
+		return t.Announce(c.Context(), p, progressOf(c, t.Node))
+	}))
+}
+
+type firmwareTarget = client.Outcome[*firmware.Target]
+
+// confirmTargets goes on without the nodes that have failed, unless all have.
+func confirmTargets(c *cobra.Command, plan commandline.Plan, targets []firmwareTarget, action string) error {
+	plan.Record = c.ErrOrStderr()
+	for _, t := range targets {
+		if t.Err != nil {
+			plan.Warn("%s is left out: %s", t.Node.Address, operator.ErrorOf(t.Err).Message)
+			continue
+		}
+		plan.Step("%s %s (node %s of the cluster %q).", action, t.Node.Address, t.Result.Status.NodeID, t.Result.Status.Cluster)
+		for _, warning := range t.Result.Warnings {
+			plan.Warn("%s", warning)
+		}
+	}
+	if len(plan.Steps) == 0 {
+		return failedNodes(targets)
+	}
+	return commandline.ConfirmPlan(c, plan)
+}
+
+func changeTargets(targets []firmwareTarget, change func(*firmware.Target) (messages.Outcome, error)) []procedure.Change {
+	var changes []procedure.Change
+	for _, t := range targets {
+		one := procedure.Change{Node: t.Node, Err: t.Err}
+		if t.Err == nil {
+			one.Result, one.Err = change(t.Result)
+		}
+		changes = append(changes, one)
+	}
+	return changes
+}

@@ -1,0 +1,61 @@
+// Package firmware acts for an admin whose machines get other firmware or other keys. It announces such a change, and
+// gives the recovery key to a node that a change has locked. docs/guides/firmware.md describes the procedures.
+package firmware
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/image/measure"
+	"github.com/strongroom/strongroom/internal/node/binding"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+)
+
+// Target is one boot of one machine.
+type Target struct {
+	holder.Recipient
+	Warnings []string
+
+	keys []string // Only a machine that has been vetted gets any.
+}
+
+// Find returns the machine that answers at a node's address, if it can bind its data anew.
+func Find(ctx context.Context, n *client.Node) (*Target, error) {
+	pinned, err := n.Pin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	status, err := client.Status(ctx, pinned.Node)
+	if err != nil {
+		return nil, err
+	}
+	if status.Binding == nil {
+		return nil, hints.With(errors.New("the node's data is not encrypted, or its image is from an earlier release"),
+			"an encrypted node needs a current image before its firmware changes: see docs/guides/firmware.md")
+	}
+	return &Target{Recipient: holder.Recipient{Pinned: pinned, Status: status}}, nil
+}
+
+// NeedsKey reports whether the node cannot bind its data by itself.
+func (t *Target) NeedsKey() bool { return t.Status.IsLocked() || t.Status.Binding.Problem != "" }
+
+// Announce announces a change, or cancels that.
+func (t *Target) Announce(ctx context.Context, p messages.AnnounceParameters, progress func(string)) (messages.Outcome, error) {
+	return client.Call[messages.Outcome](ctx, t.Node, operator.Announce, p, client.Options{Expect: t.Status.Node, Progress: progress})
+}
+
+// KernelOf returns the kernel that an upgrade in place to an image starts.
+func KernelOf(image measure.Statement) (binding.Kernel, error) {
+	i := slices.IndexFunc(image.Kernels, func(k measure.Kernel) bool { return k.Loader != nil && !k.Certificate.IsZero() })
+	if i < 0 {
+		return binding.Kernel{}, hints.With(errors.New("the image has no signed kernel for an upgrade in place"),
+			"bake it with the blocks slots and secure_boot")
+	}
+	k := image.Kernels[i]
+	return binding.Kernel{Authenticode: k.Authenticode.String(), Certificate: k.Certificate.String()}, nil
+}

@@ -1,0 +1,143 @@
+package firmware
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+
+	"filippo.io/age"
+	"filippo.io/age/armor"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/vetting"
+)
+
+// Unlocker gives nodes their recovery keys. It is not safe for concurrent use.
+type Unlocker struct {
+	// Person knows the machines from earlier contacts.
+	Person *holder.Holder
+	Policy vetting.Policy
+	// AcceptedTPMs are fingerprints that are trusted although Person does not know them.
+	AcceptedTPMs []string
+	Identities   func() ([]age.Identity, error)
+	// Files are encrypted recovery keys, which are used instead of the node's copies.
+	Files [][]byte
+}
+
+// Prepare checks a machine, and decrypts its recovery key. It changes nothing.
+func (u Unlocker) Prepare(ctx context.Context, t *Target) error {
+	if obstacle := t.Status.Binding.Obstacle; obstacle != "" {
+		return hints.With(errors.New("the node gets no recovery key, because "+obstacle), "correct that, and reboot the node")
+	}
+	result, err := vetting.Check(ctx, t.Pinned, u.Policy)
+	if err != nil {
+		return fmt.Errorf("the node gets no recovery key: %w", err)
+	}
+	t.Machine = result.Machine
+	t.Warnings = result.Warnings
+	if err := u.recognize(t); err != nil {
+		return err
+	}
+	t.keys, err = u.keysOf(ctx, t)
+	return err
+}
+
+// recognize refuses a stolen disk in a thief's machine, which has the node's key and boots the right image.
+func (u Unlocker) recognize(t *Target) error {
+	known, err := u.Person.KnownTPM(t.Key)
+	if err != nil || known == t.Machine.TPM {
+		return err
+	}
+	doubt := "it has another TPM than before"
+	if known == "" {
+		doubt = "you have not seen its TPM before"
+	}
+	if slices.Contains(u.AcceptedTPMs, t.Machine.TPM) {
+		t.Warnings = append(t.Warnings, fmt.Sprintf("%s is trusted although %s.", t.Address, doubt))
+		return nil
+	}
+	return hints.With(fmt.Errorf("the node gets no recovery key, because %s, so its disk may be in another machine", doubt),
+		"if you are sure that the machine is yours, pass --accept-tpm "+t.Machine.TPM)
+}
+
+func (u Unlocker) keysOf(ctx context.Context, t *Target) ([]string, error) {
+	files := u.Files
+	if len(files) == 0 {
+		kept, err := client.Call[messages.Escrow](ctx, t.Node, operator.Escrow, nil, client.Options{})
+		if err != nil {
+			return nil, err
+		}
+		files = kept.Files
+	}
+	if len(files) == 0 {
+		return nil, hints.With(errors.New("the node keeps no copy of its recovery key"),
+			"take the file from a place in deliver_to of node.hcl, and pass it with --recovery-file")
+	}
+	identities, err := u.Identities()
+	if err != nil {
+		return nil, err
+	}
+	var keys []string
+	var failure error
+	for _, file := range files {
+		key, err := decrypt(file, identities)
+		if err != nil {
+			failure = err
+			continue
+		}
+		keys = append(keys, key)
+	}
+	if len(keys) == 0 {
+		return nil, hints.With(fmt.Errorf("cannot decrypt the recovery key: %w", failure),
+			"--identity needs the private key of a recipient that node.hcl's recovery block named at the first boot")
+	}
+	return keys, nil
+}
+
+// keyLine is strict, so that a node cannot have another secret of the same identity decrypted.
+var keyLine = regexp.MustCompile(`(?m)^key: ((?:[b-v]{8}-){7}[b-v]{8})$`)
+
+const maxPlaintext = 4 << 10
+
+func decrypt(file []byte, identities []age.Identity) (string, error) {
+	r, err := age.Decrypt(armor.NewReader(bytes.NewReader(file)), identities...)
+	if err != nil {
+		return "", err
+	}
+	content, err := text.ReadAll(r, maxPlaintext)
+	if err != nil {
+		return "", err
+	}
+	defer clear(content)
+	match := keyLine.FindSubmatch(content)
+	if match == nil {
+		return "", errors.New("the file contains something else")
+	}
+	return string(match[1]), nil
+}
+
+// Unlock sends the key to the boot that [Unlocker.Prepare] has checked. A locked node then needs a reboot.
+func (u Unlocker) Unlock(ctx context.Context, t *Target, progress func(string)) (messages.Outcome, error) {
+	// The node would refuse the request of another boot, but only after it has received the key.
+	again, err := vetting.Check(ctx, t.Pinned, u.Policy)
+	if err != nil {
+		return messages.Outcome{}, err
+	}
+	if again.Machine != t.Machine {
+		return messages.Outcome{}, hints.With(errors.New("the machine has changed since it was checked"), "run the command again")
+	}
+	outcome, err := client.Call[messages.Outcome](ctx, t.Node, operator.Unlock, messages.UnlockParameters{Keys: t.keys},
+		client.Options{Expect: t.Status.Node, Progress: progress})
+	if err == nil {
+		u.Person.Know(&t.Recipient)
+	}
+	return outcome, err
+}
