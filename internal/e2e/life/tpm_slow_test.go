@@ -62,8 +62,8 @@ func (s *story) fitTPMs() {
 func (s *story) enrol() {
 	s.alice.does(up, "imagebuild unseal prod --remember")
 	s.alice.sharesWith(s.bob)
-	s.alice.does(enrol, "remember the share of alice", "after --remember by 1 more of bob")
-	shown := s.bob.does(enrol, "remember the share of bob")
+	s.alice.does(enrol, "after --remember by 1 more of bob")
+	shown := s.bob.does(enrol)
 	if strings.Count(shown, " yes\n") != len(s.machines) {
 		s.bob.fail(errors.New("not every node unseals itself"))
 	}
