@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"runtime/debug"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -172,23 +173,17 @@ func (b baked) metadata(log *slog.Logger) *cloud.Machine {
 // serves on the default port, so that the reason can be read from outside.
 func thisNode(log *slog.Logger) baked {
 	own := baked{server: server.Products[0], apiPort: agent.DefaultAPIPort, agentPort: agent.DefaultPort, servesHolders: true}
-	h, err := host.Tree("/")
-	if err != nil {
-		log.Error("cannot open the host's files: using default ports", "error", err)
-		return own
-	}
-	defer h.Close()
-	b, _, err := loadBaseline(h, "")
+	profile, err := bakedProfile()
 	if err == nil {
-		own.apiPort = cmp.Or(b.Profile.Parameters["api_port"], own.apiPort)
-		own.agentPort = cmp.Or(b.Profile.Parameters["agent_port"], own.agentPort)
-		own.servesHolders = preflight.KnowsHolders(b.Profile.Parameters)
-		own.serverDigest = b.Profile.Parameters["server_sha256"] != ""
+		own.apiPort = cmp.Or(profile.Parameters["api_port"], own.apiPort)
+		own.agentPort = cmp.Or(profile.Parameters["agent_port"], own.agentPort)
+		own.servesHolders = preflight.KnowsHolders(profile.Parameters)
+		own.serverDigest = profile.Parameters["server_sha256"] != ""
 		var product server.Product
-		if product, err = server.Find(b.Profile.Server); err == nil {
+		if product, err = server.Find(profile.Server); err == nil {
 			own.server = product
 		}
-		parameters, parametersErr := render.BakedFrom(b.Profile.Parameters)
+		parameters, parametersErr := render.BakedFrom(profile.Parameters)
 		err = errors.Join(err, parametersErr)
 		own.metadataEgress, own.shipsLogs = parameters.MetadataEgress, parameters.LogShipping
 	}
@@ -197,6 +192,20 @@ func thisNode(log *slog.Logger) baked {
 	}
 	return own
 }
+
+// bakedProfile reads the baseline only once, because an operation makes a new joiner for each look at the server.
+var bakedProfile = sync.OnceValues(func() (control.Profile, error) {
+	h, err := host.Tree("/")
+	if err != nil {
+		return control.Profile{}, err
+	}
+	defer h.Close()
+	b, _, err := loadBaseline(h, "")
+	if err != nil {
+		return control.Profile{}, err
+	}
+	return b.Profile, nil
+})
 
 // verifier returns a function that fails unless the live host passes a stage. Its runs share their digests, so that a
 // caller who tries again does not read the server's program again.

@@ -67,9 +67,10 @@ func (*emulated) answers() string {
 	return fmt.Sprintf("--gateway %[1]s --dns %[1]s --ntp %[1]s", network.Gateway)
 }
 
-// adapt allows for the late heartbeats of an emulated leader.
+// adapt allows for the late heartbeats of an emulated leader, and for slow boots.
 func (*emulated) adapt(p *person) {
 	if !vm.KVMUsable() {
 		p.edits(inventory, `\nnode \{`, "\nnode {\n  raft { performance_multiplier = 10 }")
+		p.edits(template, `parameters = \{`, "parameters = {\n    trial_timeout = \"30m\"")
 	}
 }
