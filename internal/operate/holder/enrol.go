@@ -73,12 +73,32 @@ type Reenrolment struct {
 func (m *Meeting) admitEnrolled(ctx context.Context) {
 	m.AcceptChanged = false // That was about the active node.
 	for _, e := range m.Enrolled {
-		e.Recipient, e.Err = m.admit(ctx, e.Node)
-		if e.Err == nil && e.Recipient.Status.Cluster != m.Active.Status.Cluster {
-			e.Err = fmt.Errorf("the node belongs to the cluster %q", e.Recipient.Status.Cluster)
-			e.Recipient = nil
-		}
+		e.Recipient, e.Err = m.admitMember(ctx, e.Node)
 	}
+}
+
+// admitMember does not rely on a node's word that it is enrolled. The rekey may be meant to shut that machine out.
+func (m *Meeting) admitMember(ctx context.Context, n *client.Node) (*Recipient, error) {
+	r, err := m.admit(ctx, n)
+	switch {
+	case err != nil:
+		return nil, err
+	case r.Status.Cluster != m.Active.Status.Cluster:
+		return nil, fmt.Errorf("the node belongs to the cluster %q", r.Status.Cluster)
+	case r.Machine.TPM == "":
+		return nil, errors.New("no TPM attests it")
+	case !m.isMember(r):
+		return nil, errors.New("it is not known as a member of the cluster")
+	}
+	return r, nil
+}
+
+func (m *Meeting) isMember(r *Recipient) bool {
+	members := m.Active.Status.Members
+	if members == nil || !members.Current { // The active node's agent has no login.
+		return !slices.Contains(m.Absent, r.Address)
+	}
+	return slices.ContainsFunc(members.List, func(listed operator.Member) bool { return listed.NodeID == r.Status.NodeID })
 }
 
 // reenrol precedes the proof, so that the nodes have the new shares at the moment when those become valid. A node that
