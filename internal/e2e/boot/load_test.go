@@ -114,7 +114,7 @@ func writeAndRead(t *testing.T, ctx context.Context, client *vault.Client) {
 }
 
 // vaultOf is a client of the node's API.
-func vaultOf(t *testing.T, n *lab.Node) *vault.Client {
+func vaultOf(t testing.TB, n *lab.Node) *vault.Client {
 	t.Helper()
 	client, err := lab.NewClient("https://"+n.Address(lab.PortAPI), n.Trust())
 	if err != nil {

@@ -35,7 +35,7 @@ func adminOf(t *testing.T, c *lab.Cluster) admin {
 	return adminWith(t, c.Access())
 }
 
-func adminWith(t *testing.T, access lab.Access) admin {
+func adminWith(t testing.TB, access lab.Access) admin {
 	t.Helper()
 	dir := t.TempDir()
 	path := filepath.Join(dir, "context.yaml")

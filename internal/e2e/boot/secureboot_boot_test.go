@@ -95,7 +95,7 @@ func signedImage(t *testing.T) (dir string, statement measure.Statement) {
 }
 
 // enrolled has the keys of an image's enrolment bundle.
-func enrolled(t *testing.T, dir string) *vm.SecureBoot {
+func enrolled(t testing.TB, dir string) *vm.SecureBoot {
 	t.Helper()
 	s := &vm.SecureBoot{}
 	for name, value := range map[string]*[]byte{"PK": &s.PK, "KEK": &s.KEK, "db": &s.DB} {

@@ -72,8 +72,11 @@ func BenchmarkVerifyInGuest(b *testing.B) {
 }
 
 // scripted bakes an image that runs a script for bash at boot, with its output on the console. order has lines for the section [Unit].
-func scripted(b *testing.B, order, script string, r recipe) (disk string) {
-	r.parameters = map[string]string{"allowed_units": "bench.service"}
+func scripted(b testing.TB, order, script string, r recipe) (disk string) {
+	if r.parameters == nil {
+		r.parameters = map[string]string{}
+	}
+	r.parameters["allowed_units"] = "bench.service"
 	r.drift = append(r.drift,
 		overlay.File("/usr/lib/bench/run", "main() {"+script+"}\noutput=$(main 2>&1)\nprintf '%s\\nbench: done\\n' \"$output\" >/dev/console\n"),
 		overlay.File("/usr/lib/systemd/system/bench.service", "[Unit]\n"+order+"\n[Service]\nExecStart=/usr/bin/bash /usr/lib/bench/run\n"),

@@ -1,0 +1,130 @@
+//go:build boot && slow
+
+package boot
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"filippo.io/age"
+	vault "github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/catalogue/baseline"
+	"github.com/strongroom/strongroom/internal/image/measure"
+	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/lab/network"
+	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/seed"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/vetting"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+func selfUnsealRecipe(name string) recipe {
+	return recipe{name: name, parameters: map[string]string{
+		baseline.SelfUnseal: "tpm", "secure_boot": "on", "data_encryption": "tpm", "seed_keys": seedKeys,
+	}}
+}
+
+// seededMachine has Secure Boot and a TPM, and gets nothing through SMBIOS. Its signed seed is a volume of its own, so
+// that the node has a key for TLS, and can report, while its data is locked.
+type seededMachine struct {
+	config vm.Config
+	access lab.Access
+	admin  admin
+	image  measure.Statement
+	blocks []string          // of node.hcl
+	files  map[string][]byte // of the seed
+	shares []string          // as many as the threshold
+}
+
+// newSeededMachine calls prepare, which may be nil, before it writes the seed.
+func newSeededMachine(t testing.TB, dir string, prepare func(*seededMachine)) *seededMachine {
+	t.Helper()
+	cable := must.Get(network.New(testLog()))
+	t.Cleanup(func() { cable.Close() })
+	lease := must.Get(cable.Lease(vm.DefaultName, lab.PortAPI))
+	access := lab.Access{Authority: newAuthority(t), Hosts: []string{lease.Host()},
+		Proxy: must.Get(cable.Proxy()), Operators: must.Get(lab.NewOperators(operator.DefaultPort))}
+	recipient := must.Get(age.GenerateX25519Identity()).Recipient()
+	m := &seededMachine{
+		config: vm.Config{Disk: newDisk(t, filepath.Join(dir, "disk.raw")), Network: cable, UUID: vm.NewUUID(),
+			TPM: must.Get(vm.NewTPM(t.TempDir())), SecureBoot: enrolled(t, dir)},
+		access: access,
+		admin:  adminWith(t, access),
+		image:  must.Get(measure.Parse(must.Get(os.ReadFile(filepath.Join(dir, measure.FileName))))),
+		blocks: []string{lab.OperatorBlock(), fmt.Sprintf("recovery {\n  recipients = [%q]\n  deliver_to = [\"node\"]\n}\n", recipient)},
+		files:  map[string][]byte{node.CredentialOperatorCA: access.Operators.CA},
+	}
+	if prepare != nil {
+		prepare(m)
+	}
+	for _, c := range must.Get(access.Authority.Credentials(lab.IdentityOf(lease, lab.Services{}, m.blocks...))) {
+		if c.Name == node.CredentialConfig {
+			c.Name = seed.Config
+		}
+		m.files[c.Name] = c.Value.Reveal()
+	}
+	path := filepath.Join(t.TempDir(), "seed.raw")
+	must.NoError(t, os.WriteFile(path, must.Get(seed.Image(m.files, seedKey)), 0o600))
+	m.config.Extra = []*vm.Disk{newDisk(t, path)}
+	return m
+}
+
+func (m *seededMachine) boot(t testing.TB, config vm.Config) *lab.Node {
+	t.Helper()
+	return startAs(t, m.access.Authority, config)
+}
+
+func (m *seededMachine) status(t testing.TB) (status operator.NodeStatus) {
+	t.Helper()
+	eventually.Succeeds(t, "the operator's API answers", refusalTimeout, func() (err error) {
+		status, err = client.Status(t.Context(), m.admin.nodes[0])
+		if err == nil && status.Server.State == operator.ServerUnknown {
+			return fmt.Errorf("the status has the problems %q", status.Problems)
+		}
+		return err
+	})
+	return status
+}
+
+func (m *seededMachine) initialiseAndEnrol(t testing.TB, n *lab.Node) {
+	t.Helper()
+	made, err := vaultOf(t, n).Sys().InitWithContext(t.Context(), &vault.InitRequest{SecretShares: 3, SecretThreshold: 2})
+	must.NoError(t, err)
+	m.shares = made.KeysB64[:2]
+	m.giveShares(t, &vetting.Policy{Images: []measure.Statement{m.image}})
+	awaitLeading(t, n)
+	if state := m.status(t).SelfUnseal; !state.IsReady() {
+		t.Fatalf("after the enrolment the node reports %+v", state)
+	}
+}
+
+// giveShares acts as one holder after the other. With a policy they also enrol the node.
+func (m *seededMachine) giveShares(t testing.TB, enrols *vetting.Policy) {
+	t.Helper()
+	m.status(t)
+	for _, share := range m.shares {
+		h := holder.New(m.admin.session, nil, func(sentence string) { t.Log(sentence) })
+		h.Given = must.Get(holder.ParseGiven([]byte(share)))
+		u := holder.Unsealer{Holder: h, Only: m.admin.nodes, Enrols: enrols}
+		targets, err := u.Plan(t.Context())
+		must.NoError(t, err)
+		u.Give(t.Context(), targets)
+		must.NoError(t, targets[0].Err)
+	}
+}
+
+func awaitLeading(t testing.TB, n *lab.Node) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), loadTimeout)
+	defer cancel()
+	must.NoError(t, lab.AwaitLeadership(ctx, vaultOf(t, n)))
+}

@@ -1,0 +1,130 @@
+//go:build boot && slow
+
+package boot
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/catalogue/baseline"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
+	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+const (
+	sharesReleased = "the TPM has released the shares"
+	tpmRefuses     = "Failed to unseal secret using TPM2"
+	// askForShares does as root what an image without self_unseal has no unit for.
+	askForShares = `
+sed 's/.*"sealed":"//; s/".*//; s/\\n//g' /var/lib/vault/remembered-shares |
+	systemd-creds decrypt --name=strongroom.shares --tpm2-signature=/run/systemd/tpm2-pcr-signature.json - - >/dev/null
+echo "systemd-creds has ended with status $?"
+`
+)
+
+// TestOnlyTheUnchangedNodeUnsealsItself enrols a node in its first boot, and the second follows a power cut. Each
+// subtest is one more boot, and can be selected alone.
+func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
+	r := selfUnsealRecipe("self-unseal")
+	r.slotSize = testSlotSize
+	must.NoError(t, bake(t.Context(), r))
+	m := newSeededMachine(t, filepath.Join(workDir, r.name), nil)
+	m.config.Disk = newDisk(t, withSeed(t, filepath.Join(workDir, r.name, "disk.raw"), m.access.Operators.CA))
+
+	first := m.boot(t, m.config)
+	opened(t, "the first boot", verdictOf(t, first))
+	m.initialiseAndEnrol(t, first)
+	requireUndisturbed(t, first, "vault")
+	must.NoError(t, first.Kill())
+
+	unsealsItself := func(t *testing.T) {
+		n := m.boot(t, m.config)
+		opened(t, "the unchanged node", verdictOf(t, n))
+		awaitShown(t, n, bootTimeout, sharesReleased)
+		awaitLeading(t, n)
+		if state := m.status(t).SelfUnseal; !state.IsReady() {
+			t.Errorf("the node reports %+v", state)
+		}
+		powerOff(t, n)
+		requireUndisturbed(t, n, "vault")
+	}
+	unsealsItself(t)
+	t.Log("the node has unsealed itself after a power cut")
+
+	needsHolders := func(t *testing.T, config vm.Config, why ...string) {
+		n := m.boot(t, config)
+		opened(t, "the changed node", verdictOf(t, n))
+		awaitShown(t, n, bootTimeout, why[0])
+		requireConsole(t, n, why...)
+		if seal := must.Get(vaultOf(t, n).Sys().SealStatusWithContext(t.Context())); !seal.Initialized || !seal.Sealed || seal.Progress > 0 {
+			t.Fatalf("got %+v, want a sealed server without a share", seal)
+		}
+		m.giveShares(t, nil)
+		awaitLeading(t, n)
+		requireUndisturbed(t, n, "vault")
+		turnOff(t, n)
+	}
+	t.Run("a credential by SMBIOS", func(t *testing.T) {
+		config := m.config
+		config.Credentials = []vm.Credential{ // Each would close the gate if it had an effect.
+			{Name: "tmpfiles.extra", Value: reference.NewSecret([]byte("f " + node.ResetPath + "\n"))},
+			{Name: node.CredentialConfig, Value: reference.NewSecret([]byte("{"))},
+		}
+		needsHolders(t, config, "SMBIOS tables contain credentials")
+	})
+	t.Run("a signed image without self_unseal", func(t *testing.T) {
+		other := selfUnsealRecipe("no-self-unseal")
+		delete(other.parameters, baseline.SelfUnseal)
+		image := scripted(t, "After=vault.service", askForShares, other)
+		config := m.config
+		config.Disk = newDisk(t, transplant(t, raw(t, m.config.Disk), image))
+		needsHolders(t, config, "bench: done", tpmRefuses, "systemd-creds has ended with status 1")
+	})
+
+	t.Run("a closed gate", func(t *testing.T) {
+		disk := raw(t, m.config.Disk)
+		offset, _ := extent(t, disk, "strongroom-var")
+		output(t, "debugfs", "-w", "-R", "mkdir "+strings.TrimPrefix(node.ResetPath, "/var"), fmt.Sprintf("%s?offset=%d", disk, offset))
+		config := m.config
+		config.Disk = newDisk(t, disk)
+		n := m.boot(t, config)
+		document := verdictOf(t, n)
+		requireOutcome(t, document, "data-sealed", control.Pass)
+		requireOutcome(t, document, "node-not-held", control.Fail)
+		requireVaultDown(t, n)
+		if state := m.status(t).SelfUnseal; state == nil || state.Condition != unsealstate.Unknown {
+			t.Errorf("the node reports %+v, and should not have asked its TPM", state)
+		}
+		turnOff(t, n)
+	})
+
+	staysLocked := func(t *testing.T, config vm.Config, why ...string) {
+		n := m.boot(t, config)
+		refused(t, n, verdictOf(t, n), why...)
+		turnOff(t, n)
+	}
+	t.Run("the disk in another machine", func(t *testing.T) {
+		config := m.config
+		config.Disk = newDisk(t, m.config.Disk.Path)
+		config.UUID = vm.NewUUID()
+		config.TPM = must.Get(vm.NewTPM(t.TempDir()))
+		staysLocked(t, config)
+	})
+	t.Run("an added kernel argument", func(t *testing.T) {
+		config := m.config
+		config.OEMStrings = []string{"io.systemd.stub.kernel-cmdline-extra=systemd.import_credentials=yes"}
+		staysLocked(t, config, tpmRefuses)
+	})
+	t.Run("Secure Boot off", func(t *testing.T) {
+		config := m.config
+		config.SecureBoot = nil
+		staysLocked(t, config, tpmRefuses)
+	})
+	t.Run("the unchanged node afterwards", unsealsItself)
+}
