@@ -276,7 +276,7 @@ controls:
               /var/lib/hostcheck/{node-id,recovery/,recovery/*,slots/state.json} r,
 
               # The announcement and the remembered shares.
-              ${server.data}/ rk,
+              ${server.data}/ rwk,
               ${server.audit}/ r,
               ${server.data}/{,.partial-}{.strongroom-announcement,remembered-shares}* rw,
               ${server.audit}/{,.partial-}.strongroom-announcement* rw,
