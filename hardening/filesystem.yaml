@@ -284,6 +284,7 @@ controls:
               # The partitions and the TPM.
               /dev/* rwk,
               audit deny /dev/dm-* rw,
+              /{dev,run}/ r,
               /run/cryptsetup/{,*} rwk,
               /run/systemd/{container,tpm2-pcr-public-key.pem,tpm2-pcr-signature.json} r,
               deny /run/systemd/tpm-rng-credited w,
