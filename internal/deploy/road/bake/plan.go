@@ -140,6 +140,9 @@ func (b *baker) bakeAgain(ctx context.Context) error { return b.bake(ctx, b.imag
 // bake makes an image unless it is here, and notes it. Until then, nothing uses what lies in [road.ImageDir].
 func (b *baker) bake(ctx context.Context, wanted road.Image) error {
 	if !isHere(b.dir, wanted) {
+		if err := keepRecordedMeasurements(b.dir); err != nil {
+			return err
+		}
 		rootHash, err := b.build(ctx, wanted)
 		if err != nil {
 			return err
