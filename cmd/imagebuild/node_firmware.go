@@ -149,6 +149,12 @@ func (f *firmwareFlags) announce(c *cobra.Command, p messages.AnnounceParameters
 		return err
 	}
 	targets := client.Each(c.Context(), nodes, firmware.Find)
+	person := f.person(c)
+	for i, t := range targets {
+		if t.Err == nil {
+			targets[i].Err = t.Result.WarnIfNew(person)
+		}
+	}
 	var plan commandline.Plan
 	if p.AnyCode {
 		plan.Warn("Until the announcement ends, any program that starts on these machines can open their data.")
@@ -160,7 +166,7 @@ func (f *firmwareFlags) announce(c *cobra.Command, p messages.AnnounceParameters
 		return err
 	}
 	return f.print(c, changeTargets(targets, func(t *firmware.Target) (messages.Outcome, error) {
-		f.person(c).LearnTPM(c.Context(), t.Node) // An unlock may have to recognise the TPM.
+		person.LearnTPM(c.Context(), t.Node) // An unlock may have to recognise the TPM.
 		return t.Announce(c.Context(), p, progressOf(c, t.Node))
 	}))
 }

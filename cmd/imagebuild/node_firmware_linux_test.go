@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -103,10 +105,7 @@ func requireNodeCommand(t *testing.T, line string, code int, want string) string
 var acceptTPM = regexp.MustCompile(` --accept-tpm \S+`)
 
 func TestRecoveryKeyGoesOnlyToAVettedAndKnownMachine(t *testing.T) {
-	site := operatortest.NewSite(t)
-	n := startEncrypted(t, site, "node-a")
-	t.Setenv(client.FileVariable, site.ContextFile(site.Issue(operator.Admin)))
-	t.Setenv(client.ContextVariable, "")
+	n := oneEncrypted(t)
 	key := must.Get(age.GenerateX25519Identity())
 	unattested := "firmware unlock --yes --identity " + writeTemporary(t, "key", key.String())
 	unlock := unattested + n.attestFlag(t)
@@ -173,5 +172,56 @@ func TestFirmwareCommandsExplainANodeOfAnEarlierRelease(t *testing.T) {
 	watchedNode(t)
 	for _, command := range []string{"announce", "cancel", "unlock"} {
 		requireNodeCommand(t, "firmware "+command+" --all --yes", exitFailure, "earlier release")
+	}
+}
+
+// oneEncrypted starts a node with an admin's context.
+func oneEncrypted(t *testing.T) *encryptedNode {
+	site := operatortest.NewSite(t)
+	n := startEncrypted(t, site, "node-a")
+	t.Setenv(client.FileVariable, site.ContextFile(site.Issue(operator.Admin)))
+	t.Setenv(client.ContextVariable, "")
+	return n
+}
+
+// lockKnownNode returns a command that lacks only the name of the recovery file, and that file's content.
+func lockKnownNode(t *testing.T, n *encryptedNode) (unlock, file string) {
+	requireNodeCommand(t, "firmware cancel --all --yes", exitOK, "no change is announced")
+	n.Boot(changedKeys)
+	key := must.Get(age.GenerateX25519Identity())
+	unlock = "firmware unlock --yes --node " + n.api.Address + " --identity " + writeTemporary(t, "key", key.String())
+	return unlock + n.attestFlag(t) + " --recovery-file ", recoveryFile(key.Recipient(), rebindtest.RecoveryKey)
+}
+
+func TestRecoveryKeyUsesTheConnectionOfAQuote(t *testing.T) {
+	n := oneEncrypted(t)
+	unlock, file := lockKnownNode(t, n)
+	requireNodeCommand(t, unlock+writeTemporary(t, "a.age", file), exitOK, "rebooted")
+	byConnection := map[string]string{}
+	for _, request := range regexp.MustCompile(`accepted" operation=(\S+) .* from=(\S+)`).FindAllStringSubmatch(n.api.Log(), -1) {
+		byConnection[request[2]] += request[1] + ";"
+	}
+	if !slices.Contains(slices.Collect(maps.Values(byConnection)), "attest;unlock;") {
+		t.Errorf("the connections have carried %v", byConnection)
+	}
+}
+
+func TestRecoveryFileMayBeSavedOnWindows(t *testing.T) {
+	unlock, file := lockKnownNode(t, oneEncrypted(t))
+	saved := "\ufeff" + strings.ReplaceAll(file, "\n", "\r\n")
+	requireNodeCommand(t, unlock+writeTemporary(t, "a.age", saved), exitOK, "rebooted")
+}
+
+func TestRecoveryFileInPlainTextIsNotPrinted(t *testing.T) {
+	unlock, _ := lockKnownNode(t, oneEncrypted(t))
+	requireNodeCommand(t, unlock+writeTemporary(t, "a.txt", rebindtest.RecoveryKey+"\n"), exitFailure, "NODE-ID.KEY-ID.age")
+}
+
+func TestFirmwarePlanNamesAMachineThatWillBeTrusted(t *testing.T) {
+	oneEncrypted(t)
+	requireNodeCommand(t, "firmware announce --all --dry-run", exitOK, "is new to you")
+	requireNodeCommand(t, "firmware announce --all --yes", exitOK, "is new to you")
+	if plan := requireNodeCommand(t, "firmware cancel --all --dry-run", exitOK, "node-a"); strings.Contains(plan, "new to you") {
+		t.Errorf("the machine is still new:\n%s", plan)
 	}
 }

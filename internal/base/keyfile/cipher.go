@@ -46,8 +46,8 @@ func Encrypt(plain []byte, publicKey string) ([]byte, error) {
 	return out.Bytes(), nil
 }
 
-// decrypt tries every identity, because a hardware key that is not plugged in must not hide the next key.
-func decrypt(content []byte, identities []age.Identity) ([]byte, error) {
+// Decrypt tries every identity, because a hardware key that is not plugged in must not hide the next key.
+func Decrypt(content []byte, identities []age.Identity) ([]byte, error) {
 	if isArmored(content) {
 		binary, err := text.ReadAll(armor.NewReader(bytes.NewReader(content)), text.MaxFile)
 		if err != nil {
@@ -87,7 +87,7 @@ func DecryptFirst(paths []string, identities []age.Identity) (index int, plain [
 			failures = append(failures, err)
 			continue
 		}
-		plain, err := decrypt(content, identities)
+		plain, err := Decrypt(content, identities)
 		if err == nil {
 			return i, plain, nil
 		}

@@ -42,7 +42,7 @@ func ReadUpTo(path string, limit int64) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("decrypt %s: %w", path, err)
 	}
-	plain, err := decrypt(content, key.identities())
+	plain, err := Decrypt(content, key.identities())
 	if err != nil {
 		return nil, hints.With(fmt.Errorf("decrypt %s: %w", path, err),
 			"restore it from version control, or encrypt it with age -R "+filepath.Join(folderOf(path), RecipientFile))

@@ -39,6 +39,15 @@ func VerifyBinding(d *attest.Document, nonce attest.Hex, nodeKey string, images 
 	return Machine{fingerprint(key.Public), values[pcrSecureBoot].String()}, CheckImages(d, images, nil)
 }
 
+// Software identifies what a machine has booted, so that two quotes can be compared.
+type Software struct{ loader, kernel, added measure.Digest }
+
+// SoftwareOf reads a verified quote.
+func SoftwareOf(d *attest.Document) Software {
+	values := valuesOf(d)
+	return Software{values[pcrLoader], values[pcrKernel], values[pcrAdded]}
+}
+
 // NothingAdded reports whether a verified quote shows that the kernel got no arguments, addons or credentials from outside its image.
 func NothingAdded(d *attest.Document) bool {
 	value, isQuoted := valuesOf(d)[pcrAdded]

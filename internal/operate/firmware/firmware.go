@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/binding"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/vetting"
 )
 
 // Target is one boot of one machine.
@@ -21,7 +22,8 @@ type Target struct {
 	holder.Recipient
 	Warnings []string
 
-	keys []string // Only a machine that has been vetted gets any.
+	vetted vetting.Result
+	keys   []string // Only a machine that has been vetted gets any.
 }
 
 // Find returns the machine that answers at a node's address, if it can bind its data anew.
@@ -43,6 +45,19 @@ func Find(ctx context.Context, n *client.Node) (*Target, error) {
 
 // NeedsKey reports whether the node cannot bind its data by itself.
 func (t *Target) NeedsKey() bool { return t.Status.IsLocked() || t.Status.Binding.Problem != "" }
+
+// WarnIfNew adds a warning if [holder.Holder.LearnTPM] would trust the machine at first sight.
+func (t *Target) WarnIfNew(person *holder.Holder) error {
+	known, err := person.KnownTPM(t.Key)
+	if err != nil {
+		return err
+	}
+	if known == "" {
+		t.Warnings = append(t.Warnings, "The TPM of "+t.Address+" is new to you. "+
+			"From now on, unlock and unseal trust it as this node's own.")
+	}
+	return nil
+}
 
 // Announce announces a change, or cancels that.
 func (t *Target) Announce(ctx context.Context, p messages.AnnounceParameters, progress func(string)) (messages.Outcome, error) {

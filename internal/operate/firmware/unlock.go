@@ -1,7 +1,6 @@
 package firmware
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -9,11 +8,11 @@ import (
 	"slices"
 
 	"filippo.io/age"
-	"filippo.io/age/armor"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/holder"
@@ -41,6 +40,7 @@ func (u Unlocker) Prepare(ctx context.Context, t *Target) error {
 	if err != nil {
 		return fmt.Errorf("the node gets no recovery key: %w", err)
 	}
+	t.vetted = result
 	t.Machine = result.Machine
 	t.Warnings = result.Warnings
 	if err := u.recognize(t); err != nil {
@@ -96,8 +96,7 @@ func (u Unlocker) keysOf(ctx context.Context, t *Target) ([]string, error) {
 		keys = append(keys, key)
 	}
 	if len(keys) == 0 {
-		return nil, hints.With(fmt.Errorf("cannot decrypt the recovery key: %w", failure),
-			"--identity needs the private key of a recipient that node.hcl's recovery block named at the first boot")
+		return nil, fmt.Errorf("cannot decrypt the recovery key: %w", failure)
 	}
 	return keys, nil
 }
@@ -105,16 +104,17 @@ func (u Unlocker) keysOf(ctx context.Context, t *Target) ([]string, error) {
 // keyLine is strict, so that a node cannot have another secret of the same identity decrypted.
 var keyLine = regexp.MustCompile(`(?m)^key: ((?:[b-v]{8}-){7}[b-v]{8})$`)
 
-const maxPlaintext = 4 << 10
-
 func decrypt(file []byte, identities []age.Identity) (string, error) {
-	r, err := age.Decrypt(armor.NewReader(bytes.NewReader(file)), identities...)
-	if err != nil {
-		return "", err
+	if converted, err := text.UTF8(file); err == nil {
+		file = converted
 	}
-	content, err := text.ReadAll(r, maxPlaintext)
+	content, err := keyfile.Decrypt(file, identities)
+	if errors.Is(err, keyfile.ErrOtherKey) {
+		return "", hints.With(err, "name no directory, and pass --identity with the private key of a recipient that "+
+			"node.hcl's recovery block named at the first boot")
+	}
 	if err != nil {
-		return "", err
+		return "", hints.With(err, "--recovery-file takes the encrypted file NODE-ID.KEY-ID.age from a place in deliver_to of node.hcl")
 	}
 	defer clear(content)
 	match := keyLine.FindSubmatch(content)
@@ -126,16 +126,12 @@ func decrypt(file []byte, identities []age.Identity) (string, error) {
 
 // Unlock sends the key to the boot that [Unlocker.Prepare] has checked. A locked node then needs a reboot.
 func (u Unlocker) Unlock(ctx context.Context, t *Target, progress func(string)) (messages.Outcome, error) {
-	// The node would refuse the request of another boot, but only after it has received the key.
-	again, err := vetting.Check(ctx, t.Pinned, u.Policy)
-	if err != nil {
-		return messages.Outcome{}, err
-	}
-	if again.Machine != t.Machine {
-		return messages.Outcome{}, hints.With(errors.New("the machine has changed since it was checked"), "run the command again")
-	}
-	outcome, err := client.Call[messages.Outcome](ctx, t.Node, operator.Unlock, messages.UnlockParameters{Keys: t.keys},
-		client.Options{Expect: t.Status.Node, Progress: progress})
+	var outcome messages.Outcome
+	err := t.vetted.Entrust(ctx, t.Pinned, func(n *client.Node) (err error) {
+		options := client.Options{Expect: t.Status.Node, Progress: progress}
+		outcome, err = client.Call[messages.Outcome](ctx, n, operator.Unlock, messages.UnlockParameters{Keys: t.keys}, options)
+		return err
+	})
 	if err == nil {
 		u.Person.Know(&t.Recipient)
 	}

@@ -1,6 +1,7 @@
 package vetting
 
 import (
+	"bytes"
 	"crypto/x509"
 	"fmt"
 	"os"
@@ -51,7 +52,11 @@ func readCAFile(path string) ([]*x509.Certificate, error) {
 	if err != nil {
 		return nil, err
 	}
-	if cas := parseChain(content); len(cas) > 0 {
+	if cas, rest := parseChain(content); len(cas) > 0 {
+		if len(bytes.TrimSpace(rest)) > 0 {
+			return nil, hints.With(fmt.Errorf("%s: cannot read what follows certificate %d", path, len(cas)),
+				"give each certificate in DER a file of its own")
+		}
 		return cas, nil
 	}
 	cas, err := certificates.Parse(content)

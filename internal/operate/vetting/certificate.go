@@ -68,8 +68,8 @@ func untrusted(top *x509.Certificate, reason error) error {
 	return hints.With(fmt.Errorf("the TPM's endorsement certificate from the issuer %.300q is not trusted: %w", top.Issuer.String(), reason), hint)
 }
 
-// parseChain returns the certificates up to the first thing that is neither a certificate nor padding.
-func parseChain(stored []byte) []*x509.Certificate {
+// parseChain returns the certificates up to the first thing that is neither a certificate nor padding, and what is left.
+func parseChain(stored []byte) ([]*x509.Certificate, []byte) {
 	var chain []*x509.Certificate
 	for len(chain) < maxCertificates {
 		c, rest, err := parseStored(stored)
@@ -82,7 +82,7 @@ func parseChain(stored []byte) []*x509.Certificate {
 			stored = stored[1:]
 		}
 	}
-	return chain
+	return chain, stored
 }
 
 // parseStored parses a certificate as manufacturers store it, and returns what follows it.

@@ -120,6 +120,13 @@ func TestReadCAs(t *testing.T) {
 			t.Errorf("%s: got %d certificates, want the root %d times", name, len(got), want)
 		}
 	}
+	write("many.der", bytes.Repeat(root.Raw, maxCertificates+1))
+	write("mixed.cer", slices.Concat(root.Raw, certtest.PEM(root.Certificate)))
+	for _, name := range []string{"many.der", "mixed.cer"} {
+		_, err = ReadCAs(filepath.Join(dir, name))
+		wantText(t, err, name, "a file of its own")
+		must.NoError(t, os.Remove(filepath.Join(dir, name)))
+	}
 	write("page.cer", []byte("<html>"))
 	_, err = ReadCAs(dir)
 	wantText(t, err, "page.cer", "PEM or DER")
@@ -129,7 +136,8 @@ func FuzzEndorsementCertificate(f *testing.F) {
 	root := newCA(f, "Root", nil)
 	f.Add(root.endorse(certtest.NewKey(f).Public()).Raw, root.Raw)
 	f.Fuzz(func(t *testing.T, stored, chain []byte) {
-		if _, err := verifyCertificate(stored, parseChain(chain), nil); err == nil {
+		intermediates, _ := parseChain(chain)
+		if _, err := verifyCertificate(stored, intermediates, nil); err == nil {
 			t.Error("a certificate is trusted without a CA")
 		}
 	})

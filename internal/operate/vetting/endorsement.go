@@ -42,7 +42,7 @@ func (r *Result) checkEndorsement(ctx context.Context, node *client.Pinned, key 
 		r.warn("The TPM of %s shows no endorsement certificate, so nothing proves that it is genuine.", node.Address)
 		return nil
 	}
-	intermediates := parseChain(identity.Chain)
+	intermediates, _ := parseChain(identity.Chain)
 	var failures []error
 	for _, stored := range identity.Certificates {
 		if !attest.CanChallenge(stored.Index) {

@@ -34,6 +34,8 @@ type Policy struct {
 type Result struct {
 	appraise.Machine
 	Warnings []string // whole sentences
+
+	software appraise.Software
 }
 
 // The checks that can be waived.
@@ -64,7 +66,7 @@ func Check(ctx context.Context, node *client.Pinned, p Policy) (Result, error) {
 		return Result{}, hints.With(errors.New("the machine has booted with additions to its image (PCR 12 is not zero)"),
 			"remove kernel arguments from its SMBIOS tables, and addons and credentials from its EFI system partition")
 	}
-	r := Result{Machine: machine}
+	r := Result{Machine: machine, software: appraise.SoftwareOf(document)}
 	failures := map[string]error{
 		Image:       p.checkImage(document),
 		Endorsement: r.checkEndorsement(ctx, node, document.Key, p.CAs),
@@ -90,6 +92,20 @@ func Check(ctx context.Context, node *client.Pinned, p Policy) (Result, error) {
 		return Result{}, errors.Join(refusals...)
 	}
 	return r, nil
+}
+
+// Entrust calls send with a connection on which the vetted TPM has just shown the vetted state again.
+func (r Result) Entrust(ctx context.Context, node *client.Pinned, send func(*client.Node) error) error {
+	return node.OnOneConnection(ctx, func(one *client.Pinned) error {
+		document, machine, err := quote(ctx, one)
+		if err != nil {
+			return err
+		}
+		if machine != r.Machine || appraise.SoftwareOf(document) != r.software {
+			return hints.With(errors.New("the machine has changed since it was checked"), "run the command again")
+		}
+		return send(one.Node)
+	})
 }
 
 // explain returns the texts of a failure, parts of which come from the node.

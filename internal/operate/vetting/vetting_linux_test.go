@@ -2,6 +2,7 @@ package vetting
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -12,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/custody"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
+	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
@@ -119,4 +121,18 @@ func TestForeignAuthorityIsRefusedAndNoted(t *testing.T) {
 	d := must.Get(attest.Parse(must.Get(m.Quote(t.Context(), make([]byte, 16), nil))))
 	r := must.Get(appraise.Verify(d, appraise.Expectation{Measurements: &m.policy.Images[0]}))
 	wantText(t, r.Notes, "Secure Boot is on", name)
+}
+
+func TestMachineThatHasChangedSinceItsCheckGetsNoSecret(t *testing.T) {
+	for _, pcr := range []int{4, 7, 11, 12} {
+		m := boot(t, attesttest.Firmware{})
+		site := operatortest.NewSite(t)
+		api := site.Start("node-a", m.node.Handlers())
+		node := must.Get(site.Client(api, operator.Holder).Pin(t.Context()))
+		vetted := must.Get(Check(t.Context(), node, m.policy))
+		send := func(*client.Node) error { return errors.New("the secret was sent") }
+		wantText(t, vetted.Entrust(t.Context(), node, send), "was sent")
+		attesttest.Extend(t, m.TPM, pcr, [32]byte{1})
+		wantText(t, vetted.Entrust(t.Context(), node, send), "has changed")
+	}
 }
