@@ -80,7 +80,7 @@ func (s State) Obstacle() string {
 	case Unreadable:
 		return "it cannot use the shares that it remembers (" + s.Reason + ")"
 	case Held:
-		return "its server was sealed on purpose, which only the key holders undo"
+		return "its server was sealed while it ran, which only the key holders undo"
 	}
 	return s.Reason
 }

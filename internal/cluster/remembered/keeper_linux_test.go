@@ -110,7 +110,7 @@ func TestSealOutlastsARestartUntilHoldersUndoIt(t *testing.T) {
 	stop()
 	m.watcher.Run(stopped)
 	m.restart()
-	m.requireNoShare("sealed on purpose")
+	m.requireNoShare("sealed while it ran")
 	m.enrol("", m.shares[:1])
 	m.require(unsealstate.Held)
 
@@ -261,7 +261,7 @@ func TestSealIsRecordedWhileAnEnrolmentWaitsForTheTPM(t *testing.T) {
 	eventually.True(t, "the watcher has looked", time.Minute, looked.Load)
 	unlock()
 	m.restart()
-	m.requireNoShare("sealed on purpose")
+	m.requireNoShare("sealed while it ran")
 }
 
 // A client stops working when the certificate that it has pinned is renewed, which is likely after a long power cut.

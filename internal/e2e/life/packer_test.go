@@ -3,6 +3,7 @@ package life
 import (
 	"context"
 	"crypto/sha256"
+	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -81,8 +82,10 @@ func bakeForContainers(version string) {
 		Schema string `json:"schema"`
 		image.Result
 	}{image.ManifestSchema, result})
-	measured := measure.Kernel{Name: "disk", SHA256: digest.Bytes(kernel), PCR11: []measure.PhaseValue{measuredImage()}}
-	publishJSON(measure.FileName, measure.Statement{Schema: measure.Schema, RootHash: result.RootHash, Kernels: []measure.Kernel{measured}})
+	measured := measure.Kernel{Name: "disk", SHA256: digest.Bytes(kernel), PCR11: []measure.PhaseValue{measuredImage()},
+		Certificate: sha256.Sum256(signerOf(".").Raw)}
+	publishJSON(measure.FileName, measure.Statement{Schema: measure.Schema, Version: version, RootHash: result.RootHash,
+		Kernels: []measure.Kernel{measured}})
 	publish(statement.ReportName, nil)
 	stated := must.Get(statement.Describe(ctx, road.ImageDir, statement.Facts{Baseline: digest.Bytes(nil), Time: time.Now()}))
 	publish(statement.FileName, must.Get(statement.Sign(ctx, stated, must.Get(sign.OpenKey(road.SigningKey)))))
@@ -92,6 +95,10 @@ func bakeForContainers(version string) {
 func measuredImage() measure.PhaseValue {
 	event := sha256.Sum256([]byte("image "))
 	return measure.PhaseValue{SHA256: sha256.Sum256(append(make([]byte, sha256.Size), event[:]...))}
+}
+
+func signerOf(dir road.Directory) *x509.Certificate {
+	return must.Get(secureboot.ParseCertificate(must.Get(os.ReadFile(dir.Path(road.SecureBootCertificate)))))
 }
 
 func publish(name string, content []byte) { write(filepath.Join(road.ImageDir, name), content) }
@@ -147,7 +154,7 @@ func publishBundle(ctx context.Context, result image.Result, disk []byte) *netbo
 	order := install.Order{Image: install.Image{SHA256: digest.Bytes(disk), Size: imageSize, Disk: diskSize},
 		URL: must.Get(install.ImageURL(must.Get(bake.InstallURL(".")), m.File(netboot.Disk).Name))}
 	m.CommandLine = "roothash=" + result.RootHash + " " + order.Arguments()
-	certificate := must.Get(secureboot.ParseCertificate(must.Get(os.ReadFile(road.SecureBootCertificate))))
+	certificate := signerOf(".")
 	publish("secure-boot/db.cer", certificate.Raw)
 	add(netboot.UnifiedKernel, must.Get(json.Marshal(installer{CommandLine: m.CommandLine, Certificate: certificate.Raw,
 		SeedKeys: []byte(result.Parameters["seed_keys"]), SigningKey: must.Get(os.ReadFile(road.SigningPublicKey))})))

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/attest/attesttest"
+	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -52,9 +53,10 @@ func (s *story) fitTPMs() {
 	key := must.Get(must.Get(measure.NewPolicyKey(secureboottest.Key(s.t, 2048))).WithShares())
 	policies := must.Get(key.Sign([]measure.PhaseValue{measuredImage()}))
 	c.fit = func(n *world.Node) {
+		firmware := attesttest.Firmware{Signer: signerOf(road.Directory(s.alice.path("prod"))).Raw}
 		tpm := tpmtest.Start(s.t)
 		tpm.Use(func(conn io.ReadWriter) {
-			n.AttachTPM(tpm, attesttest.Boot(s.t, conn, attesttest.Firmware{}).EventLog, policies)
+			n.AttachTPM(tpm, attesttest.Boot(s.t, conn, firmware).EventLog, policies)
 		})
 	}
 }
@@ -131,7 +133,7 @@ func (s *story) sealOnPurpose() {
 	eventually.True(s.t, "a node has noted the seal", s.patience, func() bool {
 		status := s.alice.begins("imagebuild status prod")
 		status.awaitEnd()
-		return status.hasShown("sealed on purpose")
+		return status.hasShown("sealed while it ran")
 	})
 	s.needsHoldersAfterPowerCut("serves with 2 of 3 nodes")
 }

@@ -17,6 +17,7 @@ type Firmware struct {
 	SecureBootOff bool
 	DB            string // Another text gives another PCR 7.
 	Image         string // Another text gives another PCR 4 and PCR 11.
+	Signer        []byte // the certificate of the image in DER; nil: one for tests
 	OptionROM     string // the name of a foreign authority that has signed one
 }
 
@@ -32,7 +33,10 @@ type Machine struct {
 // Boot extends the PCRs 4, 7 and 11 of a TPM that has just started.
 func Boot(t testing.TB, tpm io.ReadWriter, f Firmware) *Machine {
 	t.Helper()
-	signer := eventlogtest.Certificate("Test image", 1)
+	signer := f.Signer
+	if signer == nil {
+		signer = eventlogtest.Certificate("Test image", 1)
+	}
 	var used [][]byte
 	if f.OptionROM != "" {
 		used = append(used, eventlogtest.Certificate(f.OptionROM, 1))
