@@ -21,6 +21,9 @@ func (c *Config) checkKeys(wrong *packer.Errors) {
 	if c.Parameters[baseline.DataEncryption] == "tpm" && (c.SecureBoot == nil || c.PCRPolicy == nil) {
 		wrong.Add("parameters", "%s = tpm requires the blocks secure_boot and pcr_policy: without them no node can create its data partitions", baseline.DataEncryption)
 	}
+	if c.Parameters[baseline.SelfUnseal] == "tpm" && c.BootTest != nil {
+		wrong.Add("boot_test", "passes node.hcl by SMBIOS, which an image with %s ignores: remove the block", baseline.SelfUnseal)
+	}
 	if b := c.SecureBoot; b != nil {
 		if b.Key == "" {
 			wrong.Add("secure_boot.key", "is required: the path of a private key, PEM")

@@ -48,6 +48,15 @@ func TestPrepareRefusesEncryptionWithoutKeys(t *testing.T) {
 	}
 }
 
+func TestPrepareRefusesSelfUnsealWithoutItsProtectionsOrWithABootTest(t *testing.T) {
+	_, err := prepare(t, with(map[string]any{"parameters": map[string]any{"self_unseal": "tpm"}, "boot_test": map[string]any{}}))
+	for _, want := range []string{"requires secure_boot, data_encryption, seed_keys", "passes node.hcl by SMBIOS"} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
 // Prepare reads no secrets: a key that is not there is found when the build starts.
 func TestPrepareDoesNotReadKeys(t *testing.T) {
 	if _, err := prepare(t, with(map[string]any{
