@@ -90,6 +90,7 @@ require (
 )
 
 require (
+	filippo.io/keygen v1.0.0
 	github.com/aws/aws-sdk-go-v2/service/s3 v1.97.3
 	github.com/aws/aws-sdk-go-v2/service/sts v1.36.0
 	github.com/prometheus/client_model v0.6.3
@@ -98,10 +99,7 @@ require (
 	golang.org/x/oauth2 v0.37.0
 )
 
-require (
-	filippo.io/bigmod v0.1.1-0.20260103110540-f8a47775ebe5 // indirect
-	filippo.io/keygen v1.0.0 // indirect
-)
+require filippo.io/bigmod v0.1.1-0.20260103110540-f8a47775ebe5 // indirect
 
 require (
 	cloud.google.com/go v0.112.2 // indirect

@@ -4,16 +4,19 @@ package boot
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/operate/firmware"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -29,7 +32,7 @@ echo "systemd-creds has ended with status $?"
 )
 
 // TestOnlyTheUnchangedNodeUnsealsItself enrols a node in its first boot, and the second follows a power cut. Each
-// subtest is one more boot, and can be selected alone.
+// subtest boots it again, and can be selected alone.
 func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
 	r := selfUnsealRecipe("self-unseal")
 	r.slotSize = testSlotSize
@@ -127,4 +130,28 @@ func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
 		staysLocked(t, config, tpmRefuses)
 	})
 	t.Run("the unchanged node afterwards", unsealsItself)
+
+	t.Run("an announced change of db", func(t *testing.T) {
+		n := m.boot(t, m.config)
+		awaitShown(t, n, bootTimeout, sharesReleased)
+		m.status(t)
+		target := must.Get(firmware.Find(t.Context(), m.admin.nodes[0]))
+		_, err := target.Announce(t.Context(), messages.AnnounceParameters{Seconds: 3600}, func(sentence string) { t.Log(sentence) })
+		requireUndisturbed(t, n, "vault")
+		must.NoError(t, err)
+		powerOff(t, n)
+
+		m.config.SecureBoot.DB = append(m.config.SecureBoot.DB, newSigner(t).SignatureList()...)
+		n = m.boot(t, m.config)
+		awaitShown(t, n, bootTimeout, sharesReleased)
+		awaitShown(t, n, bootTimeout, "ending the announcement for strongroom-audit")
+		if console := string(must.Get(os.ReadFile(n.ConsoleLog()))); strings.Contains(console, "shares do not follow") {
+			t.Error("the shares were not bound anew")
+		}
+		if state := m.status(t).SelfUnseal; !state.IsReady() {
+			t.Errorf("the node reports %+v", state)
+		}
+		requireUndisturbed(t, n, "vault")
+		powerOff(t, n)
+	})
 }
