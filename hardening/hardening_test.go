@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
+	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 )
 
 // everyBaseline compiles the catalogue for all profiles.
@@ -59,6 +60,9 @@ func TestEveryFamilyIsThere(t *testing.T) {
 		}
 		if b.Profile.Parameters["server_plugins"] == "" {
 			want = slices.DeleteFunc(want, func(family string) bool { return family == "plugins" })
+		}
+		if b.Profile.Parameters["self_unseal"] != "tpm" {
+			want = slices.DeleteFunc(want, func(family string) bool { return family == "unseal" })
 		}
 		if b.Profile.Parameters["slots"] != "2" {
 			want = slices.DeleteFunc(want, func(family string) bool { return family == "slots" })
@@ -223,6 +227,8 @@ func worstHost(t *testing.T, b *baseline.Baseline) *hosttest.Host {
 				h.SetNoUnit(r.Unit)
 			case *resource.Slots:
 				h.File(slotstate.Path, `{"fell_back": "ab", "failed": [{"root_hash": "ab"}]}`)
+			case *resource.SelfUnseal:
+				h.File(unsealstate.Path, `{"condition": "outdated"}`)
 			case *resource.Measured:
 				h.File("/run/hostcheck/"+r.Credential, `{"schema": "strongroom.measurements/v1", "kernels": [{"name": "disk", "pcr11": [{"sha256": "ab"}]}]}`)
 			case *resource.AppArmorProcess:

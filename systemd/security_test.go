@@ -322,8 +322,8 @@ var exposures = []remaining{
 
 		"RestrictAddressFamilies=~AF_UNIX": "its socket, and the journal",
 	}), "UMask=")},
-	{"hostcheck-operator-remember@1.service", "off", hostcheckBar, 1.9, ofRemembering},
-	{"hostcheck-unseal@start.service", "off", hostcheckBar, 2.5, with(ofRemembering, map[string]string{
+	{"hostcheck-operator-remember@1.service", "off", hostcheckBar, 1.5, ofRemembering},
+	{"hostcheck-unseal@start.service", "off", hostcheckBar, 2.3, with(ofRemembering, map[string]string{
 		"PrivateNetwork=":                          "connects to the local server",
 		"RestrictAddressFamilies=~AF_(INET|INET6)": "connects to the local server",
 		"IPAddressDeny=":                           "only loopback is allowed",

@@ -37,9 +37,10 @@ func rebindCommand() *cobra.Command {
 
 func nodeToRebind(log *slog.Logger) rebind.Node {
 	product := thisNode(log).server
+	shares := remembered.OnNode(product)
 	return rebind.Node{
 		Root: "/", Server: product, Enroll: rebind.Enroll, IsMounted: rebind.IsMounted, Now: time.Now,
-		RebindShares: remembered.OnNode(product).Rebind,
-		Say:          func(format string, args ...any) { log.Info(fmt.Sprintf(format, args...)) },
+		RebindShares: shares.Rebind, DropInterimShares: shares.DropInterim,
+		Say: func(format string, args ...any) { log.Info(fmt.Sprintf(format, args...)) },
 	}
 }

@@ -197,11 +197,17 @@ func TestRecoveryKeyUsesTheConnectionOfAQuote(t *testing.T) {
 	n := oneEncrypted(t)
 	unlock, file := lockKnownNode(t, n)
 	requireNodeCommand(t, unlock+writeTemporary(t, "a.age", file), exitOK, "rebooted")
+	requireSameConnection(t, n.api.Log(), "attest;unlock;")
+}
+
+// requireSameConnection requires that one connection in a node's log has carried exactly these operations.
+func requireSameConnection(t *testing.T, log, operations string) {
+	t.Helper()
 	byConnection := map[string]string{}
-	for _, request := range regexp.MustCompile(`accepted" operation=(\S+) .* from=(\S+)`).FindAllStringSubmatch(n.api.Log(), -1) {
+	for _, request := range regexp.MustCompile(`accepted" operation=(\S+) .* from=(\S+)`).FindAllStringSubmatch(log, -1) {
 		byConnection[request[2]] += request[1] + ";"
 	}
-	if !slices.Contains(slices.Collect(maps.Values(byConnection)), "attest;unlock;") {
+	if !slices.Contains(slices.Collect(maps.Values(byConnection)), operations) {
 		t.Errorf("the connections have carried %v", byConnection)
 	}
 }

@@ -130,6 +130,7 @@ func TestUnsealRequiresTheSameTPMAndSecureBoot(t *testing.T) {
 	s.cutPower()
 	s.alice.does("unseal --dry-run", "attested by the TPM")
 	s.alice.does("unseal", "1 of 2")
+	requireSameConnection(t, s.api.Log(), "attest;unseal;")
 	s.cutPower()
 
 	install(own, "of another machine")

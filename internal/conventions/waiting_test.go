@@ -20,6 +20,7 @@ var ownWaiting = map[string]string{
 	"internal/node/outbound.maintain":         "a lease is renewed at a fixed rate, however long a renewal takes",
 	"internal/agent.watchRoles":               "each pause depends on what was read",
 	"internal/agent.watchToken":               "each pause depends on what was read",
+	"internal/operate/holder.Wait":            "each pause depends on how long the nodes took to answer",
 	"internal/lab/drill.start":                "each pause depends on how long the write took",
 	"internal/agent/operator/listener.accept": "it pauses only after a failure",
 	"internal/lab/drill.fillDisks":            "it pauses only after a failure",

@@ -28,8 +28,8 @@ func TestTableHasTheRolesOfTheManual(t *testing.T) {
 	for role, want := range map[operator.Role]string{
 		operator.Reader:   "status logs support probe ",
 		operator.Operator: "snapshot restart reboot reload connect confirm survey stage upgrade csr certify renew ",
-		operator.Admin:    "convene recover reset archives download record ",
-		operator.Holder:   "seal attest identify shares receipt unseal ceremony approve ",
+		operator.Admin:    "convene recover reset announce escrow unlock archives download record ",
+		operator.Holder:   "seal attest identify shares receipt unseal ceremony approve remember forget ",
 	} {
 		if got[role] != want {
 			t.Errorf("%s: got %q, want %q", role, got[role], want)

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -182,4 +183,20 @@ func (k *Keeper) Rebind(ctx context.Context, first string, more ...string) error
 	}
 	m.pcrs = append([]string{first}, more...)
 	return k.save(ctx, m)
+}
+
+// DropInterim destroys the copy of the shares that an announcement has added, even if no other copy opens. It needs no TPM.
+func (k *Keeper) DropInterim() error {
+	unlock, err := k.Data.LockShares()
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	isInterim := func(b binding) bool { return b.PCRs != UsualPCRs }
+	r, _ := k.readRecord() // What cannot be read unseals nothing.
+	if r == nil || !slices.ContainsFunc(r.Bindings, isInterim) {
+		return nil
+	}
+	r.Bindings = slices.DeleteFunc(r.Bindings, isInterim)
+	return k.writeRecord(r)
 }

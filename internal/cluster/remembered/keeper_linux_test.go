@@ -213,6 +213,12 @@ func TestSharesFollowOnlyAnAnnouncedChange(t *testing.T) {
 	must.NoError(t, m.Rebind(t.Context(), UsualPCRs))
 	m.boot(boot{})
 	m.requireNoShare("systemd-creds")
+
+	m.boot(boot{db: "new"})
+	must.NoError(t, m.Rebind(t.Context(), UsualPCRs, sameCodePCRs))
+	m.boot(boot{db: "a stranger's"})
+	must.NoError(t, m.DropInterim())
+	m.requireNoShare("systemd-creds")
 	m.boot(boot{db: "new", image: "the next one"})
 	m.requireUnseals()
 }

@@ -106,7 +106,7 @@ func (m *Meeting) Cancel(ctx context.Context) error {
 
 func (m *Meeting) request(ctx context.Context, operation string, parameters any) error {
 	options := client.Options{Expect: m.Active.Status.Node, Progress: m.Say}
-	running, err := client.Call[*keyshares.Ceremony](ctx, m.Active.Node, operation, parameters, options)
+	running, err := entrust[*keyshares.Ceremony](ctx, m.Active, operation, parameters, options)
 	if errors.Is(err, client.ErrOutcomeUnknown) {
 		return hints.With(errors.New(operator.ErrorOf(err).Message), "imagebuild "+string(m.Purpose)+" status shows how things stand")
 	}

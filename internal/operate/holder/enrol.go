@@ -52,7 +52,7 @@ func (u *Unsealer) vet(ctx context.Context, r *Recipient, seal messages.Seal, re
 func (r *Recipient) enrol(ctx context.Context, shares Shares, rekey string) error {
 	for _, share := range shares.List {
 		p := messages.RememberParameters{Share: share, Rekey: rekey}
-		state, err := client.Call[unsealstate.State](ctx, r.Node, operator.Remember, p, client.Options{Expect: r.Status.Node})
+		state, err := entrust[unsealstate.State](ctx, r, operator.Remember, p, client.Options{Expect: r.Status.Node})
 		if err != nil {
 			return fmt.Errorf("the node has not remembered your share: %w", err)
 		}

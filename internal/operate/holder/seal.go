@@ -38,7 +38,7 @@ func (r *Recipient) readSeal(ctx context.Context) (messages.Seal, error) {
 
 func (r *Recipient) unseal(ctx context.Context, p messages.UnsealParameters) (messages.Seal, error) {
 	if r.direct == nil {
-		return client.Call[messages.Seal](ctx, r.Node, operator.Unseal, p, client.Options{Expect: r.Status.Node})
+		return entrust[messages.Seal](ctx, r, operator.Unseal, p, client.Options{Expect: r.Status.Node})
 	}
 	u, err := keyshares.Unseal(ctx, r.direct, p.Secret, p.Migrate)
 	return messages.SealOf(u), err

@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/vault"
@@ -59,7 +60,7 @@ func (h *Holder) admit(ctx context.Context, n *client.Node) (*Recipient, error) 
 	}
 	_, seen := known[r.Key]
 	r.First = !seen
-	r.Machine, err = h.attest(ctx, r)
+	r.Machine, err = attested(ctx, r.Pinned, h.Images)
 	if err != nil && operator.ErrorOf(err).Code == operator.Forbidden {
 		return nil, err
 	}
@@ -83,13 +84,13 @@ func (h *Holder) admit(ctx context.Context, n *client.Node) (*Recipient, error) 
 
 var errGateClosed = hints.With(errors.New("the node gets no share, because its gate has not passed"), "imagebuild node status shows why")
 
-func (h *Holder) attest(ctx context.Context, r *Recipient) (appraise.Machine, error) {
+func attested(ctx context.Context, n *client.Pinned, images []measure.Statement) (appraise.Machine, error) {
 	nonce := attest.Hex(rand.Text())
-	answer, err := client.Call[messages.Attestation](ctx, r.Node, operator.Attest, messages.AttestParameters{Nonce: nonce.String()}, client.Options{})
+	answer, err := client.Call[messages.Attestation](ctx, n.Node, operator.Attest, messages.AttestParameters{Nonce: nonce.String()}, client.Options{})
 	switch {
 	case err != nil && !isEarlierRelease(err):
 		return appraise.Machine{}, err
-	case answer.Document == nil && len(h.Images) > 0:
+	case answer.Document == nil && len(images) > 0:
 		return appraise.Machine{}, errors.New("it has no TPM that could show what it has booted, or its image is too old to use it")
 	case answer.Document == nil:
 		return appraise.Machine{}, nil
@@ -98,5 +99,25 @@ func (h *Holder) attest(ctx context.Context, r *Recipient) (appraise.Machine, er
 	if err != nil {
 		return appraise.Machine{}, err
 	}
-	return appraise.VerifyBinding(document, nonce, r.Key, h.Images)
+	return appraise.VerifyBinding(document, nonce, n.Key, images)
+}
+
+// entrust sends a secret on a connection on which the recipient's TPM, if it has one, has just answered.
+func entrust[R any](ctx context.Context, r *Recipient, operation string, parameters any, o client.Options) (R, error) {
+	if r.Machine.TPM == "" {
+		return client.Call[R](ctx, r.Node, operation, parameters, o)
+	}
+	var result R
+	err := r.OnOneConnection(ctx, func(one *client.Pinned) error {
+		machine, err := attested(ctx, one, nil)
+		if err != nil {
+			return err
+		}
+		if err := compare(r.Machine, machine); err != nil {
+			return fmt.Errorf("the machine has changed since it was checked: %w", err)
+		}
+		result, err = client.Call[R](ctx, one.Node, operation, parameters, o)
+		return err
+	})
+	return result, err
 }

@@ -89,6 +89,10 @@ func New(t testing.TB, root string, disk Disk) *Machine {
 			m.SharesPCRs = append([]string{first}, more...)
 			return m.SharesError
 		},
+		DropInterimShares: func() error {
+			m.SharesPCRs = m.SharesPCRs[:min(1, len(m.SharesPCRs))]
+			return nil
+		},
 	}
 	m.Reinstall()
 	site := operatortest.NewSite(t)

@@ -43,10 +43,14 @@ func (n Node) announce(ctx context.Context, call *worker.Call, p messages.Announ
 	if err := n.each(r.writeTo); err != nil {
 		return "", err
 	}
-	if !r.AnyCode {
-		n.takeSharesAlong(ctx, sameCodePCRs)
+	summary := "expects a change until " + until.Format(time.RFC3339)
+	if r.AnyCode {
+		return summary, nil
 	}
-	return "expects a change until " + until.Format(time.RFC3339), nil
+	if follow := n.takeSharesAlong(ctx, sameCodePCRs); !follow {
+		summary += ", but will lose its remembered shares"
+	}
+	return summary, nil
 }
 
 // prepare sets the record's authorities, and returns the PCRs of each interim slot.

@@ -31,8 +31,10 @@ type Node struct {
 	IsMounted func(directory, device string) bool
 	// RebindShares seals the remembered shares to each of the lists of PCRs.
 	RebindShares func(ctx context.Context, first string, more ...string) error
-	Now          func() time.Time
-	Say          func(format string, args ...any)
+	// DropInterimShares leaves only the copy that is sealed to the usual PCRs.
+	DropInterimShares func() error
+	Now               func() time.Time
+	Say               func(format string, args ...any)
 }
 
 // IsMounted implements that field of [Node].

@@ -111,6 +111,15 @@ func TestNodeBindsItselfToNoDoubtfulBoot(t *testing.T) {
 	}
 }
 
+func TestInterimSharesEndWithAnUnlock(t *testing.T) {
+	m := announced(t, sameCode)
+	m.Boot(firmware{DB: "2023", Signer: "stranger"})
+	must.NoError(t, m.Unlock(rebindtest.RecoveryKey))
+	if len(m.SharesPCRs) != 1 {
+		t.Errorf("the shares are bound to %q", m.SharesPCRs)
+	}
+}
+
 func TestInterimSlotWithoutItsOwnRecordAllowsNoBinding(t *testing.T) {
 	for name, spoil := range map[string]func(string) error{
 		"missing":       os.Remove,

@@ -45,7 +45,15 @@ func (n Node) awaitsChange() bool {
 }
 
 func (n Node) endAll(ctx context.Context) error {
-	return n.each(func(p partition) error { return n.end(ctx, p) })
+	return n.each(func(p partition) error {
+		if err := n.end(ctx, p); err != nil {
+			return err
+		}
+		if !p.hasShares || !p.mounted {
+			return nil
+		}
+		return n.DropInterimShares() // They remain if they could not follow, and after an unlock.
+	})
 }
 
 // end leaves a partition without an announcement.
@@ -122,8 +130,10 @@ func (n Node) checkAuthorities(r *record, now boot) error {
 }
 
 // takeSharesAlong never holds up the data, because the key holders can give their shares again.
-func (n Node) takeSharesAlong(ctx context.Context, interimPCRs ...string) {
-	if err := n.RebindShares(ctx, usualPCRs, interimPCRs...); err != nil {
+func (n Node) takeSharesAlong(ctx context.Context, interimPCRs ...string) (follow bool) {
+	err := n.RebindShares(ctx, usualPCRs, interimPCRs...)
+	if err != nil {
 		n.Say("the remembered shares do not follow, so the key holders must run imagebuild unseal --remember: %v", err)
 	}
+	return err == nil
 }
