@@ -85,13 +85,14 @@ func (f *upFlags) run(c *cobra.Command, dir string) error {
 		return err
 	}
 	r.Wishes = f.wishes
+	r.Attended = initTerminal(c) != nil && !commandline.Agreed(c)
 	confirm := func(plan commandline.Plan) error {
 		plan.Record = c.ErrOrStderr()
 		return commandline.ConfirmPlan(c, plan)
 	}
 	outcome, err := converge.Up(c.Context(), r, converge.Options{DryRun: commandline.DryRun(c), Confirm: confirm})
 	if errors.Is(err, commandline.ErrPreviewed) {
-		return &verdictError{exitHasSteps, fmt.Errorf("the cluster differs from %s", dir)}
+		return &verdictError{exitHasSteps, fmt.Errorf("there is something to do for %s, and this dry run has changed nothing", dir)}
 	}
 	if err != nil {
 		return err

@@ -19,6 +19,8 @@ type Run struct {
 	Wishes Wishes
 	// Image is the image that the nodes should run. It is set before [Site.Plan], and again after a bake.
 	Image Image
+	// Attended means that a person follows the run, and can act while it waits.
+	Attended bool
 	// Program is the path of imagebuild.
 	Program string
 	// Say shows a sentence, and makes it printable. Calls may overlap.

@@ -40,6 +40,8 @@ type reply struct {
 type Status struct {
 	Proxy string   // the URL of the HTTP proxy that reaches the machines
 	On    []string // the names of the machines that have power
+	// Restarts counts, by name, how often each of them has restarted by itself since it was switched on.
+	Restarts map[string]int
 }
 
 // Status asks the background process.

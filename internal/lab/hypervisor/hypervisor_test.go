@@ -3,6 +3,7 @@ package hypervisor
 import (
 	"errors"
 	"log/slog"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -80,4 +81,39 @@ func TestMachineIsCreatedWholeAndNeverAgain(t *testing.T) {
 	if must.Get(l.Has("a")) {
 		t.Error("the machine is still there")
 	}
+}
+
+// resettingQEMU speaks the monitor's protocol. Its guest resets in the first boot, and runs on in the second.
+const resettingQEMU = `#!/bin/sh
+exec <&3 >&3
+for id in 1 2; do
+	read -r command
+	echo '{"id": '$id', "return": {}}'
+done
+if mkdir "$0.booted"; then
+	echo '{"event": "SHUTDOWN", "data": {"guest": true, "reason": "guest-reset"}}'
+else
+	read -r command
+fi
+`
+
+func TestRestartsAreCountedUntilThePowerIsCut(t *testing.T) {
+	bin := t.TempDir()
+	must.NoError(t, os.WriteFile(filepath.Join(bin, "qemu-system-x86_64"), []byte(resettingQEMU), 0o755))
+	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
+	l := Lab(t.TempDir())
+	m := Machine{Name: "a", Address: netip.MustParseAddr("10.0.2.65")}
+	must.NoError(t, os.MkdirAll(l.path(m.Name, tpmDir), 0o700))
+	_, ended := serve(t, l)
+	restarts := func() int { return must.Get(l.Status(t.Context())).Restarts[m.Name] }
+
+	must.NoError(t, l.SwitchOn(t.Context(), m, nil))
+	eventually.True(t, "the restart is counted", time.Minute, func() bool { return restarts() == 1 })
+	must.NoError(t, l.CutPower(t.Context(), m.Name))
+	must.NoError(t, l.SwitchOn(t.Context(), m, nil))
+	if got := restarts(); got != 0 {
+		t.Errorf("a machine that was just switched on has restarted %d times", got)
+	}
+	must.NoError(t, l.Stop(t.Context()))
+	must.NoError(t, <-ended)
 }

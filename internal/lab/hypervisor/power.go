@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"os"
+	"sync/atomic"
 
 	"github.com/google/uuid"
 
@@ -13,8 +14,9 @@ import (
 
 // power lasts from the start of a machine until it is off, through its reboots.
 type power struct {
-	cancel context.CancelFunc
-	off    chan struct{}
+	cancel   context.CancelFunc
+	off      chan struct{}
+	restarts atomic.Int32
 }
 
 func (p *power) isOn() bool {
@@ -54,7 +56,7 @@ func (s *server) switchOn(ctx context.Context, m Machine) error {
 		defer close(p.off)
 		defer console.Close()
 		defer cancel()
-		err := keepRunning(ctx, running)
+		err := p.keepRunning(ctx, running)
 		s.log.Info("the machine is off", "machine", m.Name, "error", cmp.Or(ctx.Err(), err))
 	}()
 	return nil
@@ -80,13 +82,14 @@ func (s *server) config(name string, console io.Writer) vm.Config {
 }
 
 // keepRunning starts QEMU again after each reset of the guest, at which it exits.
-func keepRunning(ctx context.Context, running *vm.Machine) error {
+func (p *power) keepRunning(ctx context.Context, running *vm.Machine) error {
 	for {
 		how, err := running.Wait(ctx)
 		running.Close()
 		if err != nil || how.Reason != "guest-reset" {
 			return err
 		}
+		p.restarts.Add(1)
 		running, err = vm.Start(ctx, running.Config())
 		if err != nil {
 			return err

@@ -130,9 +130,11 @@ func (s *server) handle(ctx context.Context, conn net.Conn) (quit bool) {
 		p.cut()
 	}
 	answer.Status.Proxy = s.proxy
+	answer.Status.Restarts = map[string]int{}
 	for _, name := range slices.Sorted(maps.Keys(s.machines)) {
 		if s.machines[name].isOn() {
 			answer.Status.On = append(answer.Status.On, name)
+			answer.Status.Restarts[name] = int(s.machines[name].restarts.Load())
 		}
 	}
 	_ = json.NewEncoder(conn).Encode(answer) // The client may have been interrupted.

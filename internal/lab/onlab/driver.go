@@ -35,6 +35,11 @@ func (d driver) State(ctx context.Context, m onvm.Machine) (onvm.State, error) {
 	return onvm.Off, err
 }
 
+func (d driver) Restarts(ctx context.Context, m onvm.Machine) (int, error) {
+	status, err := d.lab.Status(ctx)
+	return status.Restarts[m.Label], err
+}
+
 func (d driver) Create(ctx context.Context, r *road.Run, m onvm.Machine, seed []byte) ([]road.Task, error) {
 	firmware, err := onvm.Firmware(r.Dir)
 	if err != nil {

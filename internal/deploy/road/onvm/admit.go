@@ -88,6 +88,10 @@ func (p *planner) explainSilence(ctx context.Context, m inventory.Machine, n roa
 	machine := p.known[m.Address].Machine
 	console := "its console is " + p.hypervisor.Console(machine)
 	state, err := p.hypervisor.State(ctx, machine)
+	if err != nil {
+		return "", err
+	}
+	restarts, err := p.hypervisor.Restarts(ctx, machine)
 	switch {
 	case err != nil:
 		return "", err
@@ -95,6 +99,8 @@ func (p *planner) explainSilence(ctx context.Context, m inventory.Machine, n roa
 		return "", hints.With(fmt.Errorf("the machine of %s has stopped", m.Name), console)
 	case client.IsUnverified(n.Err):
 		return "a node without the ticket of its seed answers at its address, and gets no certificate", nil
+	case restarts > 0:
+		return fmt.Sprintf("the machine has restarted by itself, so boot %d has probably failed; %s", restarts, console), nil
 	}
 	return "the node does not answer yet; " + console, nil
 }

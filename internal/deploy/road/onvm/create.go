@@ -69,10 +69,25 @@ func (p *planner) createMissing(ctx context.Context) error {
 		}
 	}
 	if nobodyHasCommands && len(p.tasks) > 0 {
-		return p.pending()
+		return p.handOver()
 	}
 	for _, task := range p.tasks {
 		p.run.Say("If it has not been done yet: " + task.Text + " " + strings.Join(task.Commands, "; "))
+	}
+	return nil
+}
+
+// handOver leaves new tasks to a person. Only a first start goes on to wait, because a later run would hold the cluster's lock.
+func (p *planner) handOver() error {
+	if !p.run.Attended || p.existed || p.isRestore() {
+		return p.pending()
+	}
+	p.run.Say("Do this in another terminal. This command waits for the machines, and then continues.")
+	for _, task := range p.tasks {
+		p.run.Say("  * " + task.Text)
+		for _, command := range task.Commands {
+			p.run.Say("      " + command)
+		}
 	}
 	return nil
 }

@@ -51,6 +51,8 @@ type model struct {
 	guests    map[string]*guest // by label, which is also the node's id
 	raft      *quorumtest.Cluster
 	printed   strings.Builder
+	attended  bool
+	restarts  int // of each machine, which then never answers
 }
 
 type guest struct {
@@ -130,6 +132,7 @@ func (m *model) plan(w road.Wishes) road.Work {
 	}
 	w.Timeout = time.Minute
 	r := &road.Run{Dir: m.dir, Site: s, Access: m, Wishes: w, Output: &m.printed, Say: func(s string) { m.printed.WriteString(s + "\n") }}
+	r.Attended = m.attended
 	return must.Get(s.Plan(m.t.Context(), r, v))
 }
 
@@ -222,6 +225,8 @@ func (m *model) Check(context.Context) error { return nil }
 func (m *model) Tidy(Machine) error          { return nil }
 func (m *model) Console(Machine) string      { return "here" }
 
+func (m *model) Restarts(context.Context, Machine) (int, error) { return m.restarts, nil }
+
 func (m *model) State(_ context.Context, machine Machine) (State, error) {
 	switch g := m.guests[machine.Label]; {
 	case g == nil:
@@ -263,7 +268,7 @@ func (c modelCluster) observe(ctx context.Context) (road.View, error) {
 	for _, address := range v.Location.Nodes {
 		n := road.Node{Node: &client.Node{Address: address + ":9811"}}
 		switch g := c.at(address); {
-		case g == nil || g.off:
+		case g == nil || g.off || c.restarts > 0:
 			n.Err = errors.New("no route")
 		case !g.certified && g.ticket() != v.Location.Tickets[address]:
 			n.Err = &operator.Error{Message: "unknown node"}

@@ -43,6 +43,32 @@ func TestAnotherComputerContinuesTheFirstStart(t *testing.T) {
 	})
 }
 
+func TestFirstStartWaitsWhileAPersonRunsTheScripts(t *testing.T) {
+	withModel(t, func(t *testing.T, m *model) {
+		m.attended = true
+		steps := m.plan(road.Wishes{}).Add
+		must.NoError(t, steps[0].Do(t.Context()))
+		for line := range strings.Lines(m.printed.String()) {
+			if path, isScript := strings.CutPrefix(strings.TrimSpace(line), "sh "); isScript {
+				m.obey(path)
+			}
+		}
+		must.NoError(t, steps[1].Do(t.Context()))
+		m.requireSettled(3)
+	})
+}
+
+func TestMachineThatRestartsByItselfIsReported(t *testing.T) {
+	withModel(t, func(t *testing.T, m *model) {
+		m.automatic = true
+		m.restarts = 2
+		requireError(t, m.up(road.Wishes{}), "has restarted by itself")
+		if printed := m.printed.String(); strings.Count(printed, "prod-1: the machine has restarted by itself") != 1 {
+			t.Error(printed)
+		}
+	})
+}
+
 func TestSeedIsGoodForOnlyOneStart(t *testing.T) {
 	withModel(t, func(t *testing.T, m *model) {
 		m.start()

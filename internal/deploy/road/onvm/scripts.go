@@ -35,6 +35,8 @@ func (s scripts) Check(context.Context) error {
 
 func (scripts) State(context.Context, Machine) (State, error) { return Unknown, nil }
 
+func (scripts) Restarts(context.Context, Machine) (int, error) { return 0, nil }
+
 func (scripts) SwitchOn(context.Context, *road.Run, Machine) error { return errors.ErrUnsupported }
 
 func (s scripts) Console(m Machine) string { return fmt.Sprintf(s.console, m.Label) }

@@ -38,6 +38,8 @@ type Hypervisor interface {
 	// Check finds what this computer lacks for Create and SwitchOn.
 	Check(context.Context) error
 	State(context.Context, Machine) (State, error)
+	// Restarts counts how often a machine has restarted by itself since it was switched on. It is 0 if that is unknown.
+	Restarts(context.Context, Machine) (int, error)
 	// Create makes a machine from the directory's image and a seed's volume, and switches it on.
 	Create(ctx context.Context, r *road.Run, m Machine, seed []byte) ([]road.Task, error)
 	// SwitchOn is only called for a machine that is [Off].
