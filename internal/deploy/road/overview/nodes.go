@@ -19,13 +19,12 @@ func (s *survey) lookAtNodes() {
 	s.State = s.state()
 	s.Quorum = s.quorum()
 	cluster := s.run.Site.Cluster()
-	switch {
-	case s.State == Absent && cluster.Adopted:
-		s.ask("An admin must start the nodes, which join the old servers. Those have no agent, and were not asked.", s.up())
+	if s.State == Absent {
+		s.lookAtStart()
 		return
-	case s.State == Absent:
-		s.ask("An admin must start the cluster.", s.up())
-		return
+	}
+	if s.State != Serving && s.run.Dir.IsLocked() {
+		s.ask(upIsRunning)
 	}
 	s.Tasks = append(s.Tasks, s.view.HolderTasks(s.run.Dir, cluster)...)
 	shouldAnswer := func(n road.Node) bool { return isSilent(n) && !s.isOldServer(n) }
@@ -43,6 +42,24 @@ func (s *survey) lookAtNodes() {
 		move := machines.MoveTask(s.run.Dir, cluster.Size, s.view.APIPort())
 		s.ask(fmt.Sprintf("These members seem to be old servers, which have no agent: %s. If one is a lost node instead, run `%s`. %s",
 			list(s.view.Select(s.isOldServer)), s.up(), move.Text), move.Commands...)
+	}
+}
+
+const upIsRunning = "imagebuild up is running on this computer. Follow its output, which says what it waits for."
+
+// lookAtStart says how far the first start has come.
+func (s *survey) lookAtStart() {
+	switch {
+	case s.run.Dir.IsLocked():
+		s.Starting = true
+		s.ask(upIsRunning)
+	case len(s.view.Location.Tickets) > 0:
+		s.Starting = true
+		s.ask("An admin must continue the start. If up has written scripts that create the machines, run those first.", s.up())
+	case s.run.Site.Cluster().Adopted:
+		s.ask("An admin must start the nodes, which join the old servers. Those have no agent, and were not asked.", s.up())
+	default:
+		s.ask("An admin must start the cluster.", s.up())
 	}
 }
 

@@ -148,6 +148,18 @@ var situations = []struct {
 		c.silence(0, 1, 2)
 		must.Do(os.Remove(c.dir.Path(road.RecordFile)))
 	}, Absent, 1, []string{"must start the cluster", "has not been baked"}},
+	{"first up", func(c *cluster) {
+		c.silence(0, 1, 2)
+		must.Do(os.Remove(c.dir.Path(road.RecordFile)))
+		c.t.Cleanup(must.Get(c.dir.Lock()))
+	}, Absent, 1, []string{"is being started", "up is running"}},
+	{"scripts not run", func(c *cluster) {
+		c.silence(0, 1, 2)
+		must.Do(os.Remove(c.dir.Path(road.RecordFile)))
+		unlock := must.Get(c.dir.Lock())
+		unlock()
+		c.Location.Tickets = map[string]string{"192.0.2.1": "ticket"}
+	}, Absent, 1, []string{"is being started", "has written scripts"}},
 	{"all silent", func(c *cluster) { c.silence(0, 1, 2) }, Silent, 1, []string{"a, b, c", "no route to host", "Quorum unknown"}},
 	{"no machines", func(c *cluster) { c.Nodes = nil }, Silent, 1, []string{"none of its machines"}},
 	{"one silent", func(c *cluster) { c.silence(2) }, Serving, 1, []string{"2 of 3", "so 0 can fail", "could not be compared"}},

@@ -22,7 +22,7 @@ const (
 	Sealed  State = "sealed" // key holders can help
 	Down    State = "down"   // nodes answer, and none serves
 	Silent  State = "silent" // no node answers
-	Absent  State = "absent" // no node answers, and the directory knows of no start
+	Absent  State = "absent" // no node answers, and the directory knows of no cluster
 )
 
 // Report is a cluster at one moment.
@@ -35,6 +35,8 @@ type Report struct {
 	Nodes   []Node    `json:"nodes"`
 	Quorum  *Quorum   `json:"quorum,omitempty"` // nil if no node knows the members
 	Backup  Backup    `json:"backup"`
+	// Starting means that the state is Absent, but that up is running here or has written seeds.
+	Starting bool `json:"starting,omitempty"`
 	// Expiry contains what has an end date, the earliest first.
 	Expiry          []Ending         `json:"expiry"`
 	Vulnerabilities *Vulnerabilities `json:"vulnerabilities,omitempty"` // nil without a scan

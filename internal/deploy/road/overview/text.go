@@ -11,6 +11,9 @@ import (
 
 // Headline states the cluster's state in one sentence.
 func (r *Report) Headline() string {
+	if r.Starting {
+		return "The cluster " + r.Cluster + " is being started, and no node answers yet."
+	}
 	return "The cluster " + r.Cluster + map[State]string{
 		Serving: " serves at " + r.Address,
 		Sealed:  " is sealed.",
