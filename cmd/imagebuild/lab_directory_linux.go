@@ -31,14 +31,15 @@ their disks, and "imagebuild up DIR" brings them back.`,
 			if err != nil {
 				return err
 			}
+			done := "The power is off. To switch it on again, run: " + road.Directory(args[0]).Command("up")
 			if len(args) == 1 {
-				return confirmAndDo(c, "Cut the power of all machines of "+args[0]+".", lab.Stop)
+				return confirmAndDo(c, "Cut the power of all machines of "+args[0]+".", done, lab.Stop)
 			}
 			m, err := lab.Find(args[1])
 			if err != nil {
 				return err
 			}
-			return confirmAndDo(c, "Cut the power of "+m.Name+".", func(ctx context.Context) error { return lab.CutPower(ctx, m) })
+			return confirmAndDo(c, "Cut the power of "+m.Name+".", done, func(ctx context.Context) error { return lab.CutPower(ctx, m) })
 		},
 	}
 	return commandline.Changes(c, commandline.Change{What: "the lab of a directory: cuts the power of machines"})
@@ -57,7 +58,8 @@ its image and the backups that were fetched. The next "imagebuild up DIR" starts
 			if err != nil {
 				return err
 			}
-			return confirmAndDo(c, "Destroy all machines of "+args[0]+", with the cluster's data.", lab.Remove)
+			done := "The machines are destroyed. Delete the directory, or start anew with: " + road.Directory(args[0]).Command("up")
+			return confirmAndDo(c, "Destroy all machines of "+args[0]+", with the cluster's data.", done, lab.Remove)
 		},
 	}
 	return commandline.Changes(c, commandline.Change{What: "the lab of a directory: destroys its machines and their data"})
@@ -90,10 +92,14 @@ func labDirectoryAnd(optional int) cobra.PositionalArgs {
 	}
 }
 
-func confirmAndDo(c *cobra.Command, step string, do func(context.Context) error) error {
-	err := commandline.Confirm(c, func() (commandline.Plan, error) { return commandline.Plan{Steps: []string{step}}, nil })
+func confirmAndDo(c *cobra.Command, step, done string, do func(context.Context) error) error {
+	err := commandline.ConfirmPlan(c, commandline.Plan{Steps: []string{step}, Record: c.ErrOrStderr()})
 	if err != nil {
 		return err
 	}
-	return do(c.Context())
+	if err := do(c.Context()); err != nil {
+		return err
+	}
+	sayTo(c.OutOrStdout())(done)
+	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -53,7 +54,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	if err := commandline.Execute(ctx, root); err != nil {
-		fmt.Fprintf(stderr, "imagebuild: %s\n", page.PrintableLines(err.Error()))
+		fmt.Fprintf(stderr, "imagebuild: %s\n", describeFailure(ctx, err))
 		if ctx.Err() != nil {
 			return exitInterrupted
 		}
@@ -72,6 +73,15 @@ func run(args []string, stdout, stderr io.Writer) int {
 		return exitFailure
 	}
 	return exitOK
+}
+
+// describeFailure returns the text with which a command ends.
+func describeFailure(ctx context.Context, err error) string {
+	message := strings.ReplaceAll(err.Error(), "\n\t", "\n  ") // Libraries indent with tabs, which would be escaped.
+	if ctx.Err() != nil {
+		message = strings.ReplaceAll(message, context.Canceled.Error(), "interrupted by a signal")
+	}
+	return page.PrintableLines(message)
 }
 
 func runPlugin(args []string, stderr io.Writer) error {

@@ -2,8 +2,11 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -185,5 +188,17 @@ func TestDebianPackagesCoverTheBake(t *testing.T) {
 		if !known[m[2]] {
 			t.Errorf("%s needs the package %s, which tools/debian-packages lacks", m[1], m[2])
 		}
+	}
+}
+
+func TestFailureIsDescribedForPeople(t *testing.T) {
+	indented := errors.New("no token:\n\tfirst: Get \"x\"\n\tsecond: \x1b")
+	if got := describeFailure(t.Context(), indented); got != "no token:\n  first: Get \"x\"\n  second: \\x1b" {
+		t.Errorf("with tabs: %s", got)
+	}
+	ctx, interrupt := context.WithCancel(t.Context())
+	interrupt()
+	if got := describeFailure(ctx, fmt.Errorf("ask the node: %w", ctx.Err())); got != "ask the node: interrupted by a signal" {
+		t.Errorf("after a signal: %s", got)
 	}
 }

@@ -2,6 +2,7 @@ package image
 
 import (
 	"fmt"
+	"net/url"
 	"os"
 	"regexp"
 	"strings"
@@ -105,6 +106,18 @@ func archiveName(s Spec) string {
 	return firstOf(s.Mirror, "deb.debian.org")
 }
 
+// failedArchive names the archive that a message of apt is about. The security updates may come from another host.
+func failedArchive(s Spec, message string) string {
+	name := archiveName(s)
+	for _, a := range archives(s) {
+		root, err := url.Parse(a.root)
+		if err == nil && strings.Contains(message, root.Hostname()) && !strings.Contains(name, root.Hostname()) {
+			return root.Host
+		}
+	}
+	return name
+}
+
 var (
 	unknownPackage = regexp.MustCompile(`(?:Unable to locate package|Version '[^']*' for '|Couldn't find any package by (?:glob|regex) ')\s*([^\s';]+)|Package '?([^\s';]+)'? has no installation candidate`)
 	unreachable    = regexp.MustCompile(`(?:Could not resolve|Could not connect to|Unable to connect to|Failed to fetch|Cannot initiate the connection to|Connection failed|does not have a Release file)[^;]*`)
@@ -118,7 +131,7 @@ func explainArchive(err error, s Spec) error {
 			"correct the name in packages, or choose a mirror or snapshot that has it")
 	}
 	if m := unreachable.FindString(text); m != "" {
-		return hints.With(fmt.Errorf("cannot reach the package archive (%s): %s", archiveName(s), m),
+		return hints.With(fmt.Errorf("cannot reach the package archive (%s): %s", failedArchive(s, m), m),
 			"check the network and the proxies (HTTP_PROXY, HTTPS_PROXY, NO_PROXY), or choose another mirror")
 	}
 	return err

@@ -231,7 +231,9 @@ func TestExplainArchive(t *testing.T) {
 		"E: Package 'frobnicate' has no installation candidate":                             "package frobnicate not found for debian/trixie",
 		"E: Version '2:3' for 'frobnicate' was not found":                                   "package frobnicate not found for debian/trixie",
 		"Err:1 http://nowhere.invalid/debian trixie InRelease; Could not resolve 'nowhere'": "cannot reach the package archive",
-		"E: something else": "apt-get: exit status 1: E: something else",
+		"W: Could not resolve 'security.debian.org'":                                        "cannot reach the package archive (security.debian.org)",
+		"W: Could not resolve 'deb.debian.org'":                                             "cannot reach the package archive (deb.debian.org)",
+		"E: something else":                                                                 "apt-get: exit status 1: E: something else",
 	} {
 		err := explainArchive(&toolError{Tool: "apt-get", Output: said, Err: errors.New("exit status 1")}, goodSpec())
 		if !strings.HasPrefix(err.Error(), want) {

@@ -96,7 +96,7 @@ func (c Cloud) checkSettings(s road.Settings) error {
 		return fmt.Errorf("--nodes: %w", err)
 	}
 	if err := c.CheckCluster(s.Cluster); err != nil {
-		return hints.With(fmt.Errorf("the cluster's name %w", err), "name the directory so, or pass --cluster")
+		return hints.With(fmt.Errorf("the cluster's name %w", err), "choose another name with --cluster; the default is the directory's name")
 	}
 	for _, name := range s.Holders.Names() {
 		if err := c.CheckHolder(name); err != nil {

@@ -66,9 +66,15 @@ func Questions() []road.Question {
 
 func checkNodeAddress(value string) error {
 	prefix, err := netip.ParsePrefix(value)
-	if err != nil || !isHostIn(prefix, prefix.Addr()) {
+	switch {
+	case err != nil || prefix.IsSingleIP():
 		return hints.With(fmt.Errorf("%q is not the address of a machine with the prefix length of its network", value),
 			"write it as 10.1.0.11/24")
+	case !prefix.Addr().IsGlobalUnicast():
+		return hints.With(fmt.Errorf("other machines cannot reach %s", prefix.Addr()),
+			"choose an address that is not loopback, link-local or multicast")
+	case !isHostIn(prefix, prefix.Addr()):
+		return fmt.Errorf("%s is the first or the last address of %s, which no machine can have", prefix.Addr(), prefix.Masked())
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/deploy/road"
@@ -128,7 +129,11 @@ func check(q road.Question, value string) error {
 	case q.Check == nil:
 		return nil
 	}
-	return q.Check(value)
+	err := q.Check(value)
+	if err != nil && q.Repeated && strings.Contains(value, ",") {
+		return hints.With(err, "give the values one at a time, each as an answer or a flag of its own")
+	}
+	return err
 }
 
 // expandHome handles ~/FILE and NAME=~/FILE, which a terminal and some shells leave as they are.

@@ -173,6 +173,10 @@ func TestWrongFlagsLeaveNothingBehind(t *testing.T) {
 		"platform:rack bmc-password-file:hunter2": "cannot read the file",
 		onVM + "bmc-username:root":                "--bmc-username is for rack, and not for vm",
 		onVM + "name:other.example.net":           "more than once",
+		onVM + "dns:192.0.2.1,192.0.2.2":          "one at a time",
+		onVM + "holder:a=KEY admin:a,b":           "one at a time",
+		onVM + "node-address:127.77.0.11/24":      "other machines cannot reach 127.77.0.11",
+		onVM + "node-address:192.0.2.255/24":      "the first or the last address of 192.0.2.0/24",
 		onVM + "cluster:":                         "is empty",
 		onVM + "backup-region:here":               "no effect: --backup-region",
 		onVM + "holder:alice":                     "a name and a public key",
@@ -230,6 +234,9 @@ func TestTerminalIsAskedForWhatIsMissing(t *testing.T) {
 	screen := strings.Join(terminal.screen, "\n")
 	if result.Hostname != "vault.example.net" || !strings.Contains(screen, "not a DNS name") || regexp.MustCompile("hunter2|Hypervisor").MatchString(screen) {
 		t.Errorf("got %+v after\n%s", result, screen)
+	}
+	if !strings.Contains(screen, "a holder's name [Enter: all holders]:") {
+		t.Errorf("the question for the admins does not say what Enter does:\n%s", screen)
 	}
 	requireNoSecret(t)
 	site, seed := openSite(t)

@@ -14,15 +14,23 @@ type Terminal interface {
 	Say(sentence string)
 }
 
-// ask repeats a question until the answer is valid. A list has one value on each line, and ends with an empty line.
-func ask(t Terminal, q road.Question, earlier road.Settings, proposed []string) ([]string, error) {
-	prompt := q.Prompt
+// firstPrompt ends with what an empty answer means. A question may explain that at its end, as "(none: MEANING)".
+func firstPrompt(q road.Question, proposed []string) string {
+	question, meaning, isExplained := strings.Cut(q.Prompt, " (none: ")
 	switch {
 	case len(proposed) > 0:
-		prompt += " [" + strings.Join(proposed, ", ") + "]"
+		return question + " [" + strings.Join(proposed, ", ") + "]"
+	case isExplained:
+		return question + " [Enter: " + strings.TrimSuffix(meaning, ")") + "]"
 	case q.Optional:
-		prompt += " [Enter for none]"
+		return question + " [Enter for none]"
 	}
+	return question
+}
+
+// ask repeats a question until the answer is valid. A list has one value on each line, and ends with an empty line.
+func ask(t Terminal, q road.Question, earlier road.Settings, proposed []string) ([]string, error) {
+	prompt := firstPrompt(q, proposed)
 	var values []string
 	for {
 		line, err := t.Ask(prompt+":", q.Secret)

@@ -3,6 +3,9 @@ package azure
 import (
 	"encoding/base64"
 	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -65,4 +68,16 @@ func TestStoreWaitsForItsResourcesAndItsRole(t *testing.T) {
 			t.Errorf("a node cannot read %s", reference)
 		}
 	})
+}
+
+func TestLoginHintBeginsWithTheMissingProgram(t *testing.T) {
+	bin := t.TempDir()
+	t.Setenv("PATH", bin)
+	if hint := new(client).loginHint(); !strings.HasPrefix(hint, "install the Azure CLI") {
+		t.Errorf("without az: %s", hint)
+	}
+	must.NoError(t, os.WriteFile(filepath.Join(bin, "az"), nil, 0o755))
+	if hint := new(client).loginHint(); !strings.HasPrefix(hint, `run "az login"`) {
+		t.Errorf("with az: %s", hint)
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
+	"os/exec"
 	"strings"
 	"time"
 
@@ -28,10 +29,18 @@ func (c *client) Login(ctx context.Context) (err error) {
 		err = c.readGroup(ctx)
 	}
 	if err != nil {
-		return hints.With(err, `run "az login" for the subscription `+c.subscription+", which must contain the resource group "+c.group+
-			"; on a machine with a managed identity, also set AZURE_TOKEN_CREDENTIALS=dev")
+		return hints.With(err, c.loginHint())
 	}
 	return nil
+}
+
+func (c *client) loginHint() string {
+	hint := `run "az login" for the subscription ` + c.subscription + ", which must contain the resource group " + c.group +
+		"; on a machine with a managed identity, also set AZURE_TOKEN_CREDENTIALS=dev"
+	if _, err := exec.LookPath("az"); err != nil {
+		return "install the Azure CLI, because az is not in PATH; then " + hint
+	}
+	return hint
 }
 
 func (c *client) readGroup(ctx context.Context) error {
