@@ -31,8 +31,10 @@ import (
 // new certificate, and a change of db that nobody has announced.
 func TestDataSurvivesChangedFirmwareKeys(t *testing.T) {
 	renewed := newSigner(t)
-	first := signedSlotImage(t, "3.0.0", "10m")
-	r := slotRecipe("3.1.0", "20m")
+	r := slotRecipe("3.0.0", "10m")
+	r.secureBoot = new(newSigner(t)) // A renewed certificate keeps its name.
+	first := bakeSigned(t, r)
+	r = slotRecipe("3.1.0", "20m")
 	r.secureBoot = &renewed
 	next := bakeSigned(t, r)
 	var images []measure.Statement
