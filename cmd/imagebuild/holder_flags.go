@@ -38,8 +38,7 @@ func identityFlag(c *cobra.Command, file *string) {
 }
 
 func (f *holderFlags) registerTrust(c *cobra.Command) {
-	c.Flags().StringArrayVar(&f.images, "attest", nil,
-		"require a TPM's proof that a node has booted the image with this measurements.json (`FILE`); repeatable")
+	attestFlag(c, &f.images)
 	c.Flags().BoolVar(&f.acceptChanged, "accept-changed", false, "trust a machine whose attestation fails or has changed")
 }
 
@@ -78,12 +77,9 @@ func (f *holderFlags) holder(c *cobra.Command) (*holder.Holder, error) {
 	if f.directory != "" {
 		h.Folder = keyshares.Folder(f.directory)
 	}
-	for _, name := range f.images {
-		image, err := readMeasurements(name)
-		if err != nil {
-			return nil, fmt.Errorf("--attest: %w", err)
-		}
-		h.Images = append(h.Images, *image)
+	h.Images, err = readAttestedImages(f.images)
+	if err != nil {
+		return nil, err
 	}
 	if f.share == "" {
 		return h, nil

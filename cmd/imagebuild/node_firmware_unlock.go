@@ -13,7 +13,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/firmware"
 	"github.com/strongroom/strongroom/internal/operate/holder"
@@ -44,8 +43,7 @@ pass --attest, and name the private key of a recipient in node.hcl's recovery bl
 	f.register(c)
 	f.registerTimeout(c)
 	f.vetting.register(c)
-	c.Flags().StringArrayVar(&f.images, "attest", nil,
-		"require a TPM's proof that a node has booted the image with this measurements.json (`FILE`); repeatable")
+	attestFlag(c, &f.images)
 	c.Flags().StringArrayVar(&f.tpms, "accept-tpm", nil, "trust the TPM with this `FINGERPRINT`, which is new to you; repeatable")
 	c.Flags().StringArrayVar(&f.files, "recovery-file", nil, "use the encrypted recovery key in `FILE` instead of the node's copy; repeatable")
 	return commandline.Changes(c, commandline.Change{What: "locked nodes: binds their data anew, and reboots them", Unattended: commandline.Refuses})
@@ -123,13 +121,9 @@ func (f *unlockFlags) unlocker(c *cobra.Command, access road.Access) (u firmware
 		}
 		u.Files = append(u.Files, content)
 	}
-	var images []measure.Statement
-	for _, name := range f.images {
-		image, err := readMeasurements(name)
-		if err != nil {
-			return u, fmt.Errorf("--attest: %w", err)
-		}
-		images = append(images, *image)
+	images, err := readAttestedImages(f.images)
+	if err != nil {
+		return u, err
 	}
 	u.Policy, err = f.vetting.policy(f.dir, images)
 	return u, err

@@ -24,7 +24,7 @@ func planEnrolments(plan *commandline.Plan, targets []*holder.Target) {
 		}
 		plan.Step("Have %s remember %s.", t.Recipient, t.Shares)
 		for _, warning := range t.Enrolment.Warnings {
-			plan.Warn("%s: %s", t.Node.Address, warning)
+			plan.Warn("%s", warning)
 		}
 	}
 	if slices.ContainsFunc(targets, enrols) {

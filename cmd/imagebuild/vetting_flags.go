@@ -58,3 +58,21 @@ func (f *vettingFlags) policy(dir road.Directory, images []measure.Statement) (v
 	}
 	return p, nil
 }
+
+func attestFlag(c *cobra.Command, files *[]string) {
+	c.Flags().StringArrayVar(files, "attest", nil,
+		"require a TPM's proof that a node has booted the image with this measurements.json (`FILE`); repeatable")
+}
+
+// readAttestedImages reads the files of --attest.
+func readAttestedImages(files []string) ([]measure.Statement, error) {
+	var images []measure.Statement
+	for _, name := range files {
+		image, err := readMeasurements(name)
+		if err != nil {
+			return nil, fmt.Errorf("--attest: %w", err)
+		}
+		images = append(images, *image)
+	}
+	return images, nil
+}
