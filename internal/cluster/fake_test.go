@@ -96,6 +96,13 @@ func (f *fake) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// answer changes an answer while the server runs.
+func (f *fake) answer(path string, body any) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.answers[path] = body
+}
+
 func (f *fake) count(path string) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()

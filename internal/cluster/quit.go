@@ -25,11 +25,14 @@ func (j *Joiner) Quit(ctx context.Context, members []string, how Retirement) err
 	if err != nil {
 		return err
 	}
-	active := j.activeOf(ctx, clusterID, members)
-	if active == nil {
+	if j.activeOf(ctx, clusterID, members) == nil {
 		return ErrAlone
 	}
-	return j.through(active).removeAbsent(ctx, how)
+	err = j.removeAbsent(ctx, clusterID, members, how)
+	if errors.Is(err, errServesAgain) {
+		return j.Retire(ctx, how)
+	}
+	return err
 }
 
 // activeOf returns the active node of the cluster with an id, or nil. An empty id matches any cluster of this name.
@@ -42,8 +45,34 @@ func (j *Joiner) activeOf(ctx context.Context, clusterID string, members []strin
 	return nil
 }
 
-// removeAbsent removes this node's peer through another server.
-func (j *Joiner) removeAbsent(ctx context.Context, how Retirement) error {
+// errServesAgain ends a removal through another server. A node that serves may be active, and must step down first.
+var errServesAgain = errors.New("the local server serves again")
+
+// removeAbsent removes this node's peer through the active node. Each attempt searches for that anew, because it may
+// leave first.
+func (j *Joiner) removeAbsent(ctx context.Context, clusterID string, members []string, how Retirement) error {
+	d := j.departure(how.Done)
+	d.StepDown = func(context.Context) error { return quorum.UnsafeError("this node has become the active node") }
+	var serves bool
+	err := j.retryFor(ctx, how.Wait, how.Waiting, func() error {
+		serves = j.Look(ctx).Condition.Serves()
+		if serves {
+			return nil
+		}
+		active := j.activeOf(ctx, clusterID, members)
+		if active == nil {
+			return ErrAlone
+		}
+		return j.through(active).tryRemoveAbsent(ctx, d, how)
+	})
+	if serves {
+		return errServesAgain
+	}
+	return err
+}
+
+// tryRemoveAbsent makes one attempt with a joiner from [Joiner.through].
+func (j *Joiner) tryRemoveAbsent(ctx context.Context, d *quorum.Departure, how Retirement) error {
 	remove := func(ctx context.Context) error {
 		if err := quorum.RemovePeer(ctx, activeNode{j}, j.Identity.NodeID); err != nil {
 			return failed(tokenHint(err), "cannot remove this node's peer: %s", vault.Reason(err))
@@ -51,23 +80,20 @@ func (j *Joiner) removeAbsent(ctx context.Context, how Retirement) error {
 		how.Done("removed the peer " + j.Identity.NodeID)
 		return nil
 	}
-	d := j.departure(how.Done)
-	d.StepDown = func(context.Context) error { return quorum.UnsafeError("this node has become the active node") }
-	return j.retryFor(ctx, how.Wait, how.Waiting, func() error {
-		s, err := j.members(ctx)
-		own, listed := s.Find(j.Identity.NodeID)
-		switch {
-		case err != nil:
-			return err
-		case !listed:
-			how.Done("the active node does not list this node")
-			return nil
-		case how.RiskQuorum:
-			return remove(ctx)
-		}
-		d.Tolerate = own.Healthy
-		return j.depart(ctx, d, remove)
-	})
+	s, err := j.members(ctx)
+	own, listed := s.Find(j.Identity.NodeID)
+	switch {
+	case err != nil:
+		return err
+	case !listed:
+		how.Done("the active node does not list this node")
+		return nil
+	case how.RiskQuorum:
+		return remove(ctx)
+	}
+	d.API = activeNode{j}
+	d.Tolerate = own.Healthy
+	return j.depart(ctx, d, remove)
 }
 
 // WentOnWithout returns the members of this node's cluster if it has an active node that does not list this node. It

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/vault"
@@ -33,8 +34,12 @@ func (j *Joiner) RetireForTermination(ctx context.Context, how Retirement) error
 	// Without an active node, this node's data may be needed for the quorum, or may be the last copy.
 	active := j.activeOf(ctx, clusterID, nil)
 	if active != nil {
-		if err = j.through(active).removeAbsent(ctx, how); err == nil {
+		err = j.removeAbsent(ctx, clusterID, nil, how)
+		switch {
+		case err == nil:
 			return j.markRetired(how.Done, "its machine is terminated")
+		case errors.Is(err, errServesAgain):
+			return j.Retire(ctx, how)
 		}
 		active = j.activeOf(ctx, clusterID, nil)
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
@@ -50,6 +51,57 @@ func TestTerminationOfANodeThatDoesNotServe(t *testing.T) {
 			err := j.RetireForTermination(t.Context(), now(func(string) {}))
 			if (err != nil) != c.held || j.isRetired(t) != c.retired {
 				t.Errorf("got %v and retired %t, want held %t and retired %t", err, j.isRetired(t), c.held, c.retired)
+			}
+		})
+	}
+}
+
+// sealedMember returns the joiner of a member whose server is sealed.
+func sealedMember(t *testing.T, own *fake, id node.Identity) *Joiner {
+	own.answers["sys/health"] = fakeHealth(true, true)
+	j := joinerOf(t, own, id, func(o *Options) {
+		o.Session = NewSession(reference.NewSecret([]byte("hvs.agent")), nil, nil)
+		o.Limits.Listed = 3 * time.Second
+	})
+	j.markMember(serverState{})
+	return j
+}
+
+func TestTerminationHoldsAMachineWhoseServerHasComeBack(t *testing.T) {
+	own, leader, id := pair(t)
+	j := sealedMember(t, own, id)
+	own.answers["sys/leader"] = object{"is_self": true}
+	leader.after["sys/storage/raft/configuration"] = func() { own.answer("sys/health", fakeHealth(true, false)) }
+
+	err := j.RetireForTermination(t.Context(), now(func(string) {}))
+	if err == nil {
+		t.Error("the cloud may terminate the active node, which is still a member")
+	}
+}
+
+func TestSealedNodeLeavesThroughTheNextActiveNode(t *testing.T) {
+	how := Retirement{Wait: 3 * time.Second, Done: func(string) {}}
+	for name, leave := range map[string]func(*Joiner) error{
+		"termination": func(j *Joiner) error { return j.RetireForTermination(t.Context(), how) },
+		"reset":       func(j *Joiner) error { return j.Quit(t.Context(), nil, how) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			own, first, id := pair(t)
+			_, next, other := pair(t)
+			id.CA += other.CA
+			id.Join.Leaders = append(id.Join.Leaders, other.Join.Leaders...)
+			next.answers["sys/health"] = fakeHealth(true, true)
+			next.answers["sys/storage/raft/autopilot/state"] = threeAlive()
+			others := []object{{"node_id": "b", "address": "10.0.0.2:8201"}}
+			next.answers["sys/storage/raft/configuration"] = object{"data": object{"config": object{"servers": others}}}
+			first.after["sys/storage/raft/configuration"] = func() {
+				first.answers["sys/health"] = http.StatusBadGateway
+				next.answer("sys/health", fakeHealth(true, false))
+			}
+
+			err := leave(sealedMember(t, own, id))
+			if asked := next.count("sys/storage/raft/configuration"); err != nil || asked != 1 {
+				t.Errorf("got %v after %d requests to the next active node", err, asked)
 			}
 		})
 	}

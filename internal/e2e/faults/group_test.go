@@ -182,7 +182,7 @@ func (w *group) awaitHealthy() {
 				}
 			}
 			if err == nil && (len(machines) != w.desired || len(state.Servers) != w.desired) {
-				err = fmt.Errorf("%d machines and %d members, want %d", len(machines), len(state.Servers), w.desired)
+				err = fmt.Errorf("%d machines and the members %+v, want %d", len(machines), state.Servers, w.desired)
 			}
 		})
 		return err
@@ -202,9 +202,9 @@ func tail(lines []string, n int) string { return strings.Join(lines[max(0, len(l
 func (w *group) end() {
 	w.locked(func() {
 		w.over = true
+		w.t.Logf("events:\n%s", strings.Join(w.events, "\n"))
 		for _, m := range w.machines {
 			w.t.Logf("the server's log of %s ends with:\n%s\nThe agent's log ends with:\n%s", m.id, tail(m.serverLog, 60), tail(m.agentLog, 20))
 		}
-		w.t.Logf("events:\n%s", strings.Join(w.events, "\n"))
 	})
 }
