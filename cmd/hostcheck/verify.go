@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"log/slog"
 	"os"
 	"runtime"
@@ -206,77 +205,6 @@ func openHost(ctx context.Context, f verifyFlags, stage control.Stage) (host.Hos
 		return nil, nil, err
 	}
 	return h, func() { h.Close() }, nil
-}
-
-// loadBaseline reads the host's baseline and verifies its signature. With a path it reads that file of this machine instead, which needs none.
-func loadBaseline(h host.Host, path string) (*baseline.Baseline, string, error) {
-	if path != "" {
-		file, err := os.Open(path)
-		if err != nil {
-			return nil, "", hints.With(fmt.Errorf("cannot open baseline: %w", err), "name a readable baseline with --baseline")
-		}
-		defer file.Close()
-		b, digest, err := baseline.Decode(file)
-		if err != nil {
-			return nil, "", fmt.Errorf("%s: %w", path, err)
-		}
-		return b, digest, nil
-	}
-	content, err := h.ReadFile(baseline.Path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, "", hints.With(fmt.Errorf("cannot read baseline: %w", errNoBaseline),
-			"this is not a Strongroom image; install a baseline at that path (docs/guides/harden-host.md), or name one with --baseline "+
-				"if the command has that flag")
-	}
-	if err != nil {
-		return nil, "", hints.With(fmt.Errorf("cannot read baseline: %w", err), "name a readable baseline with --baseline")
-	}
-	if err := checkSignature(h, content); err != nil {
-		return nil, "", err
-	}
-	b, digest, err := baseline.DecodeBytes(content)
-	if err != nil {
-		return nil, "", fmt.Errorf("%s: %w", baseline.Path, err)
-	}
-	return b, digest, nil
-}
-
-// checkSignature verifies the baseline with the public key of the image, before it is parsed. An image that was baked without a key
-// has neither key nor signature; one without the other is a forgery. In recordings of older programs both are missing.
-func checkSignature(h host.Host, content []byte) error {
-	var files [2][]byte
-	var absent [2]bool
-	for i, path := range []string{baseline.SignaturePath, baseline.KeyPath} {
-		var err error
-		files[i], err = h.ReadFile(path)
-		absent[i] = errors.Is(err, fs.ErrNotExist) || errors.Is(err, host.ErrNotRecorded)
-		if err != nil && !absent[i] {
-			return hints.With(fmt.Errorf("cannot verify the baseline: %w", err), "the gate stays closed until the baseline can be verified")
-		}
-	}
-	if absent[0] && absent[1] {
-		return nil
-	}
-	const hint = "replace the node: its baseline cannot be trusted"
-	for i, path := range []string{baseline.SignaturePath, baseline.KeyPath} {
-		if absent[i] {
-			return hints.With(fmt.Errorf("%w: %s is missing", baseline.ErrForged, path), hint)
-		}
-	}
-	_, err := baseline.VerifySignature(content, files[0], files[1])
-	if errors.Is(err, baseline.ErrForged) {
-		return hints.With(err, hint)
-	}
-	return err
-}
-
-// exitOf is the exit code for a baseline that cannot be used: a forged one is a failure, one that cannot be read is unknown. Either keeps
-// the gate closed.
-func exitOf(err error) int {
-	if errors.Is(err, baseline.ErrForged) {
-		return exitFail
-	}
-	return exitUnknown
 }
 
 // wantsColor reports whether f is a terminal that shows colours. Being a character device is not enough: /dev/null is one too.
