@@ -126,7 +126,11 @@ func (f *unsealFlags) unseal(c *cobra.Command, h *holder.Holder) (err error) {
 			return err
 		}
 	}
-	if err := commandline.ConfirmPlan(c, f.plan(targets)); err != nil {
+	plan := f.plan(targets)
+	if f.remember {
+		plan.Record = c.ErrOrStderr() // Its warnings about the TPMs must also reach those who pass --yes.
+	}
+	if err := commandline.ConfirmPlan(c, plan); err != nil {
 		return err
 	}
 	var unfetched error

@@ -64,7 +64,7 @@ func (s *story) fitTPMs() {
 func (s *story) enrol() {
 	s.alice.does(up, "imagebuild unseal prod --remember")
 	s.alice.sharesWith(s.bob)
-	s.alice.does(enrol, "after --remember by 1 more of bob")
+	s.alice.does(enrol, "after --remember by 1 more of bob", "The TPM of ")
 	shown := s.bob.does(enrol)
 	if strings.Count(shown, " yes\n") != len(s.machines) {
 		s.bob.fail(errors.New("not every node unseals itself"))
