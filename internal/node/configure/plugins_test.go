@@ -75,7 +75,7 @@ func TestPluginIsRegisteredAndUpgradedAsInTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	path, address := local(t, o.Root, vault, read(t, o.Root, vault.Config), plugins.Directory(vault), directory)
-	servertest.Run(t, binary, path)
+	defer servertest.Run(t, binary, path).Stop(os.Interrupt) // A server that is killed leaves its plugin running.
 	api := servertest.NewClient(address, ca.PEM)
 	api.AwaitHealth(t, http.StatusNotImplemented)
 	api.Activate(t)
