@@ -202,7 +202,7 @@ FIGURES := $(CURDIR)/.build/figures.md
 MEASURE  = $(COMPLETE); STRONGROOM_FIGURES='$(FIGURES)' GOSS="$$(tools/build --path goss)" $(PROOF) -run '^$$' -bench '$(BENCH)' -p 1 -v -timeout 90m
 # Packages with benchmarks; those that take minutes run once.
 MEASURED = $(sort $(patsubst %/,./%,$(dir $(shell grep -rl --include='*_test.go' '^func Benchmark' cmd internal))))
-ONCE    := ./cmd/hostcheck ./internal/agent ./internal/agent/operator/change ./internal/operate/restore ./internal/cluster/snapshot ./internal/e2e/boot ./internal/e2e/operations ./internal/node/slotwriter
+ONCE    := ./cmd/hostcheck ./internal/agent ./internal/agent/operator/change ./internal/operate/restore ./internal/cluster/snapshot ./internal/e2e/boot ./internal/e2e/life ./internal/e2e/load ./internal/e2e/operations ./internal/node/slotwriter
 
 .PHONY: bench
 bench: deps plugin ## measure checks, bakes, boots, rollouts and snapshots beside their peers and floors (BENCH=Bake for some)

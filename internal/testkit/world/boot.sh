@@ -34,8 +34,12 @@ mkdir -p run/host/credentials
 cp -a "$machine/credentials/." run/host/credentials
 cat /proc/sys/kernel/random/uuid >run/boot-id
 
-# The node can change neither the kernel nor a device.
+# This setting belongs to the node's network namespace. On a machine, systemd raises it to 512, or the kernel's argument further.
 mount -t proc none proc
+queue=$(sed -n 's/^sysctl\.net\.unix\.max_dgram_qlen=//p' usr/lib/strongroom/cmdline.d/*)
+echo "${queue:-512}" >proc/sys/net/unix/max_dgram_qlen
+
+# The node can change neither the kernel nor a device.
 mount --bind -o ro proc/sys proc/sys
 mount --bind -o ro run/boot-id proc/sys/kernel/random/boot_id
 mount -t tmpfs -o mode=755 none sys

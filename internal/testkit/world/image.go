@@ -26,6 +26,7 @@ type Image struct {
 	Hostcheck, Server string // the programs
 	product           products.Product
 	directory         string
+	whole             baseline.Baseline     // with all controls
 	first             *slotwritertest.Image // see [World.InstallSlots]
 }
 
@@ -34,8 +35,8 @@ const units = "/usr/lib/systemd/system/"
 var (
 	// ownFiles are taken from the overlay. Nothing may be among them that changes the kernel or a disk, because a node
 	// shares both with this host.
-	ownFiles = regexp.MustCompile(`^(` + units + `([^/]+\.target\.wants/)?(hostcheck|(vault|openbao)(\.service|-recovery))|/etc/nftables.conf$|` +
-		`/usr/lib/(tmpfiles\.d|sysusers\.d|systemd/journald\.conf\.d)/|/usr/lib/strongroom/[^/]+$)`)
+	ownFiles = regexp.MustCompile(`^(` + units + `([^/]+\.target\.wants/)?(hostcheck|strongroom-rotate|(vault|openbao)(\.service|-recovery))|/etc/nftables.conf$|` +
+		`/usr/lib/(tmpfiles\.d|sysusers\.d|systemd/journald\.conf\.d)/|/usr/lib/strongroom/(cmdline\.d/)?[^/]+$)`)
 	// hostUnits are taken from this host's systemd.
 	hostUnits = []string{
 		"basic.target", "sysinit.target", "multi-user.target", "sockets.target", "timers.target", "paths.target",
@@ -87,6 +88,7 @@ func (w *World) NewImageOf(profile control.Profile, controls *regexp.Regexp, hos
 	files := slices.DeleteFunc(tree.Fragments(), func(f overlay.Fragment) bool {
 		return !ownFiles.MatchString(f.Path) || f.Mode.IsDir()
 	})
+	whole := *b
 	b.Controls = slices.DeleteFunc(slices.Clone(b.Controls), func(c control.Control) bool {
 		return !ownControls.MatchString(c.ID) && !controls.MatchString(c.ID)
 	})
@@ -104,7 +106,20 @@ func (w *World) NewImageOf(profile control.Profile, controls *regexp.Regexp, hos
 		put(directory, f)
 	}
 	w.Shell(`systemd-sysusers --root=$1 && cp /etc/protocols /etc/services $1/etc`, directory)
-	return &Image{Hostcheck: hostcheck, Server: server, product: product, directory: directory}
+	return &Image{Hostcheck: hostcheck, Server: server, product: product, directory: directory, whole: whole}
+}
+
+// CheckAllControls gives the agents the work of a real node. Controls that a container may not meet lose their power to
+// close the gate.
+func (i *Image) CheckAllControls() {
+	b := i.whole
+	b.Controls = slices.Clone(b.Controls)
+	for n, c := range b.Controls {
+		if !ownControls.MatchString(c.ID) {
+			b.Controls[n].Severity = control.Should
+		}
+	}
+	i.Add(baseline.Path, must.Get(b.JSON()), 0o644)
 }
 
 func put(directory string, f overlay.Fragment) {

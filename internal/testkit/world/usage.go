@@ -1,0 +1,45 @@
+package world
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+// WholeNode is the key of [Node.ProcessorTimes] for all processes, including those of units that have ended.
+const WholeNode = "node"
+
+// ProcessorTimes returns what systemd and each running service have used so far.
+func (n *Node) ProcessorTimes() map[string]time.Duration {
+	times := map[string]time.Duration{WholeNode: usageOf(n.cgroup), "systemd": usageOf(n.cgroup + "/init.scope")}
+	for _, group := range must.Get(filepath.Glob(n.cgroup + "/system.slice/*.service")) {
+		times[filepath.Base(group)] = usageOf(group)
+	}
+	return times
+}
+
+func usageOf(group string) time.Duration {
+	text, err := os.ReadFile(group + "/cpu.stat")
+	if err != nil {
+		return 0 // The unit has just ended.
+	}
+	var microseconds int64
+	must.Get(fmt.Sscanf(string(text), "usage_usec %d", &microseconds))
+	return time.Duration(microseconds) * time.Microsecond
+}
+
+// Freeze keeps a service from running for some time.
+func (n *Node) Freeze(service string, length time.Duration) {
+	control := filepath.Join(n.cgroup, "system.slice", service, "cgroup.freeze")
+	must.Do(os.WriteFile(control, []byte("1"), 0))
+	time.Sleep(length)
+	must.Do(os.WriteFile(control, []byte("0"), 0))
+}
+
+// ShrinkLogPartitions gives /var and the audit log about the room that ext4 leaves on their smallest partitions.
+func (n *Node) ShrinkLogPartitions() {
+	n.w.Shell(`mount -o remount,size=220m $1 && mount -o remount,size=220m $2`, n.Path("/var"), n.Path(n.image.product.Audit))
+}
