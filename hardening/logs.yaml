@@ -5,8 +5,8 @@ parameters:
     default: 16M
     pattern: "[1-9][0-9]{0,3}[MG]"
     description: >
-      The size at which the audit log file is rotated. It is checked once a minute, so files can be larger on a
-      busy node.
+      The size at which the audit log file is rotated. It is checked once a minute, and sooner if the partition
+      requires it, so files can be larger on a busy node.
   - name: audit_rotate_keep
     type: number
     default: "10"
@@ -62,22 +62,35 @@ controls:
                 endscript
             }
       - unit_state: {name: strongroom-rotate.timer, state: active, wanted_by: timers.target}
+      - unit_state: {name: strongroom-rotate.path, state: active, wanted_by: paths.target}
+      - file:
+          path: /usr/lib/systemd/system/hostcheck-audit.service.d/50-rotation.conf
+          mode: "0644"
+          uid: 0
+          gid: 0
+          content: |
+            [Service]
+            Environment=AUDIT_ROTATE_KEEP=${audit_rotate_keep}
       # The package's own timer rotates all logs of the distribution, daily and as root.
       - unit_state: {name: logrotate.timer, state: masked}
       - unit_state: {name: logrotate.service, state: masked}
 
   - id: audit-journal-unlimited
-    title: The journal's rate limit does not drop audit log entries
+    title: The journal does not drop audit log entries
     severity: should
     stage: boot
     guide: [B10, B11]
     rationale: >
       By default journald drops messages of a unit beyond 10000 in 30 seconds; a busy ${server.name} can write as
       many audit entries in one second. An audit device that loses entries without an error is no second device.
-      The limit is a very high number because systemd replaces 0 with the default.
-    fix: remove the drop-in that overrides LogRateLimitBurst=
+      The limit is a very high number because systemd replaces 0 with the default. The server also gives an entry up
+      if journald's queue stays full for 40 ms, so the queue must outlast a slow write to the disk. Its length is
+      fixed before sysctl.d is read, which is why it is an argument of the kernel.
+    fix: >
+      remove the drop-in that overrides LogRateLimitBurst=; for the kernel's argument, ${layout.boot}
     resources:
       - unit_property: {unit: "${server.unit}", name: journal, section: Service, properties: {LogRateLimitBurst: "100000000"}}
+      - kernel_argument: {name: sysctl.net.unix.max_dgram_qlen, value: "8192"}
 
   - id: logs-shipped
     title: The journal is sent to a remote log receiver

@@ -81,6 +81,7 @@ controls:
             - strongroom-open@.service
             - strongroom-partitions.service
             - strongroom-recovery.service
+            - strongroom-rotate.path
             - strongroom-rotate.service
             - strongroom-rotate.timer
             - strongroom-secrets@.service

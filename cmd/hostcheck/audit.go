@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"os"
 	"runtime/debug"
+	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -30,6 +31,10 @@ server's user, because the agent may not read the audit log; the agent exports i
 					log.Error("cannot write the use of a root token to the journal", "path", use.Path, "error", err)
 				}
 			}}
+			// The control audit-log-rotated sets the variable.
+			if keep, err := strconv.Atoi(os.Getenv("AUDIT_ROTATE_KEEP")); err == nil && keep > 0 {
+				w.Rotation = &logs.Rotation{Request: logs.RotationPath, Keep: keep}
+			}
 			if err := w.Run(cmd.Context()); err != nil {
 				return &exit{exitFail, err}
 			}

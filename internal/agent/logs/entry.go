@@ -43,11 +43,24 @@ type identity struct {
 
 func (i *identity) root() bool { return i != nil && slices.Contains(i.Policies, "root") }
 
-// A line without any of these strings is not about a root token. Searching for them saves parsing most lines; neither server escapes them.
-var (
-	rootWord   = []byte(`"root"`)
-	rootMaking = []byte(`"sys/generate-root`)
-)
+// mayConcernRoot saves the parsing of most lines. Neither server escapes the strings that it looks for.
+func mayConcernRoot(line []byte) bool {
+	// The patterns begin with a letter, because a search stops at each occurrence of its first byte.
+	if bytes.Contains(line, []byte(`generate-root`)) {
+		return true
+	}
+	for {
+		before, after, found := bytes.Cut(line, []byte(`root"`))
+		if !found {
+			return false
+		}
+		isNamespace := bytes.HasSuffix(before, []byte(`"id":"`)) // Nearly every entry names the root namespace.
+		if bytes.HasSuffix(before, []byte(`"`)) && !isNamespace {
+			return true
+		}
+		line = after
+	}
+}
 
 // rootPaths are where key holders generate a root token. OpenBao has had the second, which requires a login, since 2.6.
 var rootPaths = []string{"sys/generate-root/update", "sys/generate-root-token/update"}
@@ -62,7 +75,7 @@ func readEntry(line []byte) (use *RootUse, understood bool) {
 	if line[0] != '{' {
 		return nil, false
 	}
-	if !bytes.Contains(line, rootWord) && !bytes.Contains(line, rootMaking) {
+	if !mayConcernRoot(line) {
 		return nil, true
 	}
 	var e entry

@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/strictjson"
+	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 const (
@@ -20,6 +21,9 @@ const (
 	CountersPath = "/run/hostcheck-audit/seen.json"
 	// pollInterval is how often the audit log is read.
 	pollInterval = time.Second
+	// busyInterval replaces it after a read of at least busyLines, so that a rotation is asked for in time.
+	busyInterval = 100 * time.Millisecond
+	busyLines    = 50
 	// writeInterval is how often the counters are written if nothing has changed, to show that the watcher is running.
 	writeInterval = 10 * time.Second
 	// eventInterval is the interval between two events about uses: a root token that is used in a loop must not flood the journal.
@@ -67,7 +71,10 @@ type Watcher struct {
 	Event func(use RootUse, more int)
 	Log   *slog.Logger
 	Now   func() time.Time
+	// Rotation is nil on a host of an earlier release, which has only the timer.
+	Rotation *Rotation
 
+	lines     int // in the last read
 	follow    follower
 	counters  Counters
 	lastEvent time.Time // time of the last event
@@ -81,18 +88,17 @@ func (w *Watcher) Run(ctx context.Context) error {
 		return err
 	}
 	defer w.follow.close()
-	tick := time.NewTicker(pollInterval)
-	defer tick.Stop()
-	for {
+	for ctx.Err() == nil {
 		if err := w.poll(); err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
+		pause := pollInterval
+		if w.lines >= busyLines {
+			pause = busyInterval
 		}
+		_ = wait.Sleep(ctx, pause) // The end of the context is no failure.
 	}
+	return nil
 }
 
 func (w *Watcher) begin() error {
@@ -110,7 +116,9 @@ func (w *Watcher) begin() error {
 
 // poll reads the new lines, reports events, and writes the counters.
 func (w *Watcher) poll() error {
+	w.lines = 0
 	err := w.follow.lines(func(line []byte) {
+		w.lines++
 		if line == nil {
 			w.counters.Unreadable++
 			return
@@ -123,6 +131,11 @@ func (w *Watcher) poll() error {
 			w.count(*use)
 		}
 	})
+	if w.Rotation != nil && w.lines > 0 {
+		if err := w.Rotation.askIfDue(w.File, w.follow.at); err != nil {
+			w.Log.Warn("only the timer rotates the audit log", "error", err)
+		}
+	}
 	if w.more > 0 && w.Now().Sub(w.lastEvent) >= eventInterval {
 		w.emit(w.pending[0], w.more-1)
 	}

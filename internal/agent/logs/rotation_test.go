@@ -1,0 +1,56 @@
+package logs
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+func TestRotationIsDueWhenAFileOutgrowsItsShare(t *testing.T) {
+	const partition = 220 << 20 // A share is 15 MiB.
+	for name, c := range map[string]struct {
+		asked, end position
+		due        bool
+	}{
+		"a small file":            {end: position{1, 15 << 20}},
+		"a large file":            {end: position{1, 16 << 20}, due: true},
+		"just asked":              {asked: position{1, 16 << 20}, end: position{1, 16<<20 + 1000}},
+		"asked in vain":           {asked: position{1, 16 << 20}, end: position{1, 17 << 20}, due: true},
+		"the next file":           {asked: position{1, 16 << 20}, end: position{2, 16 << 20}, due: true},
+		"an inode that is reused": {asked: position{1, 90 << 20}, end: position{1, 16 << 20}, due: true},
+	} {
+		r := Rotation{Keep: 10, asked: c.asked}
+		if got := r.isDue(c.end, partition); got != c.due {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}
+
+func TestWatcherAsksForARotationAndOutlastsAFailedRequest(t *testing.T) {
+	m := newWatched(t)
+	const leavesNoShare = 1 << 50
+	m.w.Rotation = &Rotation{Request: m.path + "/no/such/place", Keep: leavesNoShare}
+	m.append(m.path, use("a"))
+	m.expect(1, 0, 0, "a+0")
+
+	m.w.Rotation.Request = m.path + ".rotate"
+	m.append(m.path, byOthers+"\n")
+	m.expect(1, 0, 0, "a+0")
+	must.NoError(t, os.Remove(m.w.Rotation.Request))
+}
+
+func TestRootNamespaceAloneIsNoReasonToParseAnEntry(t *testing.T) {
+	inRootNamespace := strings.NewReplacer(`"operation"`, `"namespace":{"id":"root"},"operation"`)
+	usual := []byte(inRootNamespace.Replace(byOthers))
+	if allocations := testing.AllocsPerRun(10, func() { readEntry(usual) }); allocations > 0 {
+		t.Errorf("a usual entry costs %.0f allocations", allocations)
+	}
+	// The policy comes before the namespace in one, and after it in the other.
+	for _, line := range []string{byRoot, handed} {
+		if use, _ := readEntry([]byte(inRootNamespace.Replace(line))); use == nil {
+			t.Errorf("the root token was not found in %s", line)
+		}
+	}
+}
