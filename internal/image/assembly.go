@@ -28,13 +28,12 @@ type Assembly struct {
 	log     *slog.Logger
 	box     *sandbox
 	cache   cache
-	lock    *lock.File // packages to install; nil until the archive was queried
-	newLock bool       // resolved by this bake, not read from LockFile
-	initrd  background // generates the initrd from BaseTree to Initrd
-	draft   background // builds the draft of the unified kernel image from Finalize to UnifiedKernel
-	hashing background // computes rawSum from Disk to Manifest
-	scan    background // looks for leaks from RootFilesystem to LeakGate
-	rawSum  string
+	lock    *lock.File  // packages to install; nil until the archive was queried
+	newLock bool        // resolved by this bake, not read from LockFile
+	initrd  background  // generates the initrd from BaseTree to Initrd
+	draft   background  // builds the draft of the unified kernel image from Finalize to UnifiedKernel
+	digests diskDigests // computed from Disk to Manifest
+	scan    background  // looks for leaks from RootFilesystem to LeakGate
 	result  Result
 	running sync.Mutex // steps do not overlap
 	done    string     // last completed step, other than the leak gate
@@ -150,7 +149,7 @@ func (a *Assembly) Result() Result { return a.result }
 // Close terminates all processes of the bake and frees its memory. It may be called at any time and more than once, and keeps published
 // artifacts.
 func (a *Assembly) Close() error {
-	a.hashing.stop()
+	a.digests.stop()
 	a.scan.stop()
 	a.draft.stop()
 	a.initrd.stop()

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/strongroom/strongroom/internal/image/installerfs"
 	"github.com/strongroom/strongroom/internal/image/netboot"
 	"github.com/strongroom/strongroom/internal/node/install"
@@ -26,11 +28,21 @@ const onScreen = "console=tty0 "
 // planInstaller writes the parts of a bundle that installs the image, and describes its unified kernel image. That
 // contains a small part of the image, and the digest of the disk that it downloads.
 func (a *Assembly) planInstaller(ctx context.Context) (uki, error) {
-	if err := a.packInstallerFiles(ctx); err != nil {
-		return uki{}, fmt.Errorf("cannot pack the installer: %w", err)
-	}
-	if err := a.packDisk(); err != nil {
-		return uki{}, fmt.Errorf("cannot compress the disk to install: %w", err)
+	var packing errgroup.Group
+	packing.Go(func() error {
+		if err := a.packInstallerFiles(ctx); err != nil {
+			return fmt.Errorf("cannot pack the installer: %w", err)
+		}
+		return nil
+	})
+	packing.Go(func() error {
+		if err := a.packDisk(); err != nil {
+			return fmt.Errorf("cannot compress the disk to install: %w", err)
+		}
+		return nil
+	})
+	if err := packing.Wait(); err != nil {
+		return uki{}, err
 	}
 	image, err := a.installed(ctx)
 	if err != nil {
@@ -116,13 +128,8 @@ func (a *Assembly) openInstalled() (*os.File, int64, error) {
 }
 
 func (a *Assembly) installed(ctx context.Context) (install.Image, error) {
-	f, size, err := a.openInstalled()
-	if err != nil {
-		return install.Image{}, err
-	}
-	defer f.Close()
-	sum, err := hashSparse(ctx, f, size)
-	return install.Image{SHA256: sum, Size: size, Disk: a.disk.size, Block: a.result.BlockSize}, err
+	sum, err := a.digests.content.get(ctx)
+	return install.Image{SHA256: sum, Size: a.disk.content, Disk: a.disk.size, Block: a.result.BlockSize}, err
 }
 
 // stageInstalled copies the disk to install into the bundle.
@@ -140,7 +147,7 @@ func (a *Assembly) stageInstalled(ctx context.Context, dir string) (netboot.File
 	if err := copySparse(ctx, out, in, size); err != nil {
 		return netboot.File{}, err
 	}
-	sum, err := hashSparse(ctx, out, size)
+	sum, err := a.digests.content.get(ctx)
 	if err != nil {
 		return netboot.File{}, err
 	}

@@ -100,10 +100,10 @@ func (a *Assembly) copyOut(ctx context.Context, name, dst string) (File, error) 
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() error { return copySparse(ctx, out, in, file.Size) })
 	group.Go(func() (err error) {
-		if name != diskName(FormatRaw) {
+		if name == diskName(FormatRaw) {
+			file.SHA256, err = a.digests.whole.get(ctx)
+		} else {
 			file.SHA256, err = hashSparse(ctx, in, file.Size)
-		} else if err = a.hashing.wait(ctx); err == nil {
-			file.SHA256 = a.rawSum
 		}
 		return err
 	})
@@ -111,23 +111,6 @@ func (a *Assembly) copyOut(ctx context.Context, name, dst string) (File, error) 
 		return File{}, err
 	}
 	return file, out.Close()
-}
-
-// startHashing starts to compute the digest of the raw disk, if that is an artifact. SHA-256 can neither skip the
-// disk's gigabytes of zeros nor use several processors, so the remaining steps run beside it.
-func (a *Assembly) startHashing(ctx context.Context) {
-	if !slices.Contains(a.spec.Formats, FormatRaw) {
-		return
-	}
-	a.hashing.start(ctx, func(ctx context.Context) error {
-		f, err := a.box.files.Open(diskName(FormatRaw))
-		if err != nil {
-			return err
-		}
-		defer f.Close()
-		a.rawSum, err = hashSparse(ctx, f, a.disk.size)
-		return err
-	})
 }
 
 // Publish renames the staging directory to the output directory.
