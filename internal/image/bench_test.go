@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/base/disk/verity"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/image"
@@ -25,6 +26,10 @@ import (
 
 // The bake of `make image`: the whole catalogue, Vault, hostcheck, raw and qcow2 published.
 func benchmarkSpec(b *testing.B, cache string) image.Spec {
+	return benchmarkSpecOf(b, cache, "vm", nil)
+}
+
+func benchmarkSpecOf(b *testing.B, cache, platform string, parameters map[string]string) image.Spec {
 	b.Helper()
 	vault := os.Getenv(servertest.Vault)
 	if vault == "" {
@@ -32,7 +37,8 @@ func benchmarkSpec(b *testing.B, cache string) image.Spec {
 	}
 	catalogue, err := hardening.Load()
 	must.NoError(b, err)
-	baseline, err := catalogue.Compile(control.Profile{Server: "vault", Platform: "vm", Layout: "sealed", Distribution: "debian/trixie"})
+	baseline, err := catalogue.Compile(control.Profile{Server: "vault", Platform: platform, Layout: "sealed",
+		Distribution: "debian/trixie", Parameters: parameters})
 	must.NoError(b, err)
 	tree, err := baseline.Overlay()
 	must.NoError(b, err)
@@ -45,6 +51,7 @@ func benchmarkSpec(b *testing.B, cache string) image.Spec {
 		DataSize:  2 << 30,
 		Epoch:     time.Unix(1735689600, 0),
 		OutputDir: filepath.Join(b.TempDir(), "image"), Replace: true, CacheDir: cache,
+		Profile: "vault/" + platform, Parameters: baseline.Profile.Parameters, Hardware: platform == "metal",
 	}
 }
 
@@ -100,7 +107,12 @@ func verityFloor(b *testing.B, baked image.Result) func() time.Duration {
 	disk, err := os.Open(filepath.Join(baked.Dir, "disk.raw"))
 	must.NoError(b, err)
 	defer disk.Close()
-	content, err := io.ReadAll(io.NewSectionReader(disk, baked.Partitions[1].Start, baked.Partitions[1].Size))
+	start := func(label string) int64 {
+		return baked.Partitions[slices.IndexFunc(baked.Partitions, func(p image.Partition) bool { return p.Label == label })].Start
+	}
+	// A slot is larger than its root.
+	header := must.Get(verity.ReadSuperblock(io.NewSectionReader(disk, start("strongroom-root-verity"), 1<<20)))
+	content, err := io.ReadAll(io.NewSectionReader(disk, start("strongroom-root"), header.DataSize()))
 	must.NoError(b, err)
 	dir, err := os.MkdirTemp("/dev/shm", "floor") // in memory, like the work directory of a bake
 	must.NoError(b, err)
@@ -112,13 +124,26 @@ func verityFloor(b *testing.B, baked image.Result) func() time.Duration {
 	}
 }
 
-// BenchmarkBakeWarm bakes again after a change to one file. The floor is the step that runs mksquashfs, and veritysetup
-// on the same root. Without the raw disk there is no digest of its gigabytes of zeros.
+// BenchmarkBakeWarm bakes again after a change to one file. Without the raw disk there is no digest of its gigabytes of
+// zeros.
 func BenchmarkBakeWarm(b *testing.B) {
 	spec := benchmarkSpec(b, b.TempDir())
+	rebake(b, "rebake after a change to one file", spec, spec.Formats, []string{image.FormatQCOW2})
+}
+
+// BenchmarkBakeMetal does the same with the image of a rack.
+func BenchmarkBakeMetal(b *testing.B) {
+	spec := benchmarkSpecOf(b, b.TempDir(), "metal", map[string]string{"slots": "2"})
+	spec.SlotSize = 1 << 30
+	spec.Netboot = image.Netboot{InstallDisk: "id:virtio-system", InstallURL: "https://images.example.net/"}
+	rebake(b, "rebake of vault/metal with two slots", spec, []string{image.FormatNetboot}, []string{image.FormatRaw, image.FormatNetboot})
+}
+
+// rebake measures each set of formats. The floor is the step that runs mksquashfs, and veritysetup on the same root.
+func rebake(b *testing.B, what string, spec image.Spec, sets ...[]string) {
 	veritysetup := verityFloor(b, bakeOnce(b, spec))
 	changes := 0
-	for _, formats := range [][]string{spec.Formats, {image.FormatQCOW2}} {
+	for _, formats := range sets {
 		spec.Formats = formats
 		b.Run(strings.Join(formats, "+"), func(b *testing.B) {
 			var ours, floor []time.Duration
@@ -131,7 +156,7 @@ func BenchmarkBakeWarm(b *testing.B) {
 				floor = append(floor, steps[squash].Duration+veritysetup())
 			}
 			benchtest.Report(b, benchtest.Row{
-				What: "rebake after a change to one file, " + strings.Join(formats, " and "), Took: benchtest.Median(ours),
+				What: what + ", " + strings.Join(formats, " and "), Took: benchtest.Median(ours),
 				Peer: "mksquashfs and veritysetup", PeerTook: benchtest.Median(floor), Goal: 3,
 			})
 		})

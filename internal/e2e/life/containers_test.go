@@ -16,7 +16,10 @@ import (
 
 func TestLifeOfAClusterInContainers(t *testing.T) { tellInContainers(t, life) }
 
-const dataMiB = 512
+const (
+	dataMiB      = 512
+	mostMachines = 7
+)
 
 // containers is a room in which each address has a container, which the machine with that address boots.
 type containers struct {
@@ -30,7 +33,7 @@ type containers struct {
 	fit func(*world.Node)
 }
 
-func tellInContainers(t *testing.T, chapters []chapter) {
+func tellInContainers(t testing.TB, chapters []chapter) {
 	nstest.NeedRoot(t)
 	server := servertest.Program(t)
 	programs := world.Build(t, "hostcheck", "imagebuild")
@@ -40,7 +43,7 @@ func tellInContainers(t *testing.T, chapters []chapter) {
 	w := world.New(t)
 	c := &containers{world: w, office: newOffice(t, programs, must.Get(os.Executable()), 2*world.Patience), nodes: map[string]*world.Node{},
 		image: w.NewImage(programs+"/hostcheck", server, map[string]string{"slots": "2", "server_linking": "dynamic"})}
-	for i := range 4 {
+	for i := range mostMachines {
 		c.nodes[c.address(i)] = w.NewNode(fmt.Sprint("prod-", i+1), c.address(i), c.image, dataMiB)
 	}
 	tell(c.office, c, chapters)

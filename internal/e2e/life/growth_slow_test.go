@@ -3,6 +3,7 @@
 package life
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -17,12 +18,19 @@ func TestMachinesComeAndGoInContainers(t *testing.T) {
 	})
 }
 
-func (s *story) grow() {
+// addMachine copies the last block of the inventory for a new machine.
+func (s *story) addMachine() {
+	next := len(s.machines)
+	lastName := fmt.Sprint("prod-", next)
 	text := s.alice.reads(inventory)
 	s.machines = append(s.machines, s.deliver())
-	block := withMachine(text[strings.Index(text, `machine "prod-3"`):], s.machines[2], s.machines[3])
-	block = strings.NewReplacer("prod-3", "prod-4", s.address(2), s.address(3)).Replace(block)
+	block := withMachine(text[strings.Index(text, `machine "`+lastName):], s.machines[next-1], s.machines[next])
+	block = strings.NewReplacer(lastName, fmt.Sprint("prod-", next+1), s.address(next-1), s.address(next)).Replace(block)
 	write(s.alice.path(inventory), []byte(text+block))
+}
+
+func (s *story) grow() {
+	s.addMachine()
 	s.alice.gets(waitsForPeople, up, "prod-4")
 	s.alice.sharesWith(s.bob)
 	s.bob.does(unseal)

@@ -23,7 +23,7 @@ type manual struct {
 var flagName = regexp.MustCompile(`\B--?[a-z][a-z-]*`)
 
 // readManual reads the start pages, and further ones.
-func readManual(t *testing.T, further ...string) manual {
+func readManual(t testing.TB, further ...string) manual {
 	var m manual
 	for _, name := range append(further, "docs/start/rack.md", "docs/start/keep.md") {
 		page := docstest.Page{Name: name, Text: string(must.Get(os.ReadFile(filepath.Join(tooltest.Root(t), name))))}

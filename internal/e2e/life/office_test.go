@@ -25,7 +25,7 @@ const (
 
 // office is what the people share: the installed programs, the manual, and a git repository.
 type office struct {
-	t           *testing.T
+	t           testing.TB
 	dir         string // stays if the test fails
 	server      string
 	environment []string
@@ -38,7 +38,7 @@ type office struct {
 }
 
 // newOffice installs the programs in a directory, the server and a Packer.
-func newOffice(t *testing.T, programs, packer string, patience time.Duration) *office {
+func newOffice(t testing.TB, programs, packer string, patience time.Duration) *office {
 	o := &office{t: t, dir: must.Get(os.MkdirTemp("", "life")), server: servertest.Program(t), patience: patience,
 		manual: readManual(t), began: time.Now()}
 	file := must.Get(os.Create(o.dir + "/transcript.log"))
