@@ -21,6 +21,7 @@ func workerCommand(name string, handlers func(context.Context, *slog.Logger) wor
 		Args:   cobra.NoArgs,
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			delayFirstCollection()
 			files := activation.Files(true)
 			if len(files) != 1 {
 				return &exit{exitUsage, fmt.Errorf("got no connection from systemd: start %s.socket instead", unit)}

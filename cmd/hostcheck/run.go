@@ -62,9 +62,8 @@ docs/reference/endpoints.md documents the endpoints, and docs/reference/metrics.
 }
 
 func runAgent(ctx context.Context) error {
-	// The live heap is small and each verification leaves megabytes of garbage: collecting twice as often saves 2 MiB of memory
-	// for some hundredths of a percent of a CPU.
-	debug.SetGCPercent(50)
+	// The live heap is small, and each verification leaves megabytes of garbage. So a few more megabytes save most collections.
+	debug.SetGCPercent(200)
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
 	watchdog, err := telemetry.Watchdog()
 	if err != nil {

@@ -216,7 +216,7 @@ func wantsColor(f *os.File) bool {
 	return err == nil
 }
 
-// delayFirstCollection spares most verifications the garbage collector. They allocate about 5 MiB within milliseconds, and
+// delayFirstCollection spares most verifications and workers the garbage collector. They allocate about 5 MiB within milliseconds, and
 // by default it would start at 4 MiB and take a tenth of that time. A host that needs a collection gets frequent ones.
 func delayFirstCollection() {
 	debug.SetGCPercent(300)

@@ -17,6 +17,10 @@ const (
 	// Constant notifications must not cost more than the periodic verification every ten seconds.
 	burst      = 4
 	burstEvery = 5 * time.Second
+	// Each second that a verification takes beyond slowVerification holds notifications back for restFactor seconds, so
+	// that a slow machine has time for its server. The periodic verification is never held back.
+	slowVerification = time.Second
+	restFactor       = 5
 )
 
 // announcements are the change notifications since the last verification.
@@ -25,6 +29,7 @@ type announcements struct {
 	sources []string       // before and during the last verification
 	missed  []watch.Source // during the last verification, which may have read the old state
 	limiter *rate.Limiter
+	rested  time.Time // before which no notification causes a verification
 }
 
 func newAnnouncements() announcements {
@@ -54,7 +59,7 @@ func (a *Agent) listen(ctx context.Context) {
 func (n *announcements) note(s watch.Source) (wait time.Duration, first bool) {
 	first = len(n.sources) == 0
 	if first {
-		wait = max(gather, n.limiter.Reserve().Delay())
+		wait = max(gather, n.limiter.Reserve().Delay(), time.Until(n.rested))
 	}
 	n.add(s)
 	return wait, first
@@ -65,6 +70,11 @@ func (n *announcements) add(s watch.Source) {
 		n.sources = append(n.sources, string(s))
 		slices.Sort(n.sources)
 	}
+}
+
+// restAfter is called at the end of a verification.
+func (n *announcements) restAfter(took time.Duration) {
+	n.rested = time.Now().Add(restFactor * (took - slowVerification))
 }
 
 // drain takes the notifications that came during a verification, which may or may not have seen the change.

@@ -97,6 +97,18 @@ func TestAnnouncements(t *testing.T) {
 		if n := len(looks) - before; n < 12 || n > 24 {
 			t.Errorf("%d looks in a minute of announcements", n)
 		}
+
+		// On a slow machine they must not make one verification follow the other.
+		const slow = 10 * time.Second
+		during = func() {
+			changed(watch.Systemd)
+			time.Sleep(slow)
+		}
+		before = len(looks)
+		time.Sleep(10 * (slow + a.Interval))
+		if n := len(looks) - before; n < 9 || n > 11 {
+			t.Errorf("%d slow looks in the time of ten", n)
+		}
 		cancel()
 		if err := <-done; err != nil {
 			t.Error(err)

@@ -133,7 +133,9 @@ func (a *Agent) open(ctx context.Context, gate, server Unit) time.Duration {
 func (a *Agent) verify(ctx context.Context, stage control.Stage) *report.Document {
 	limited, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
+	began := time.Now()
 	d, err := a.Verify(limited, stage)
+	a.restAfter(time.Since(began))
 	a.drain()
 	if err != nil {
 		a.Log.ErrorContext(ctx, "cannot verify the host", "stage", stage.String(), "error", err)

@@ -610,3 +610,14 @@ func TestTurn(t *testing.T) {
 		})
 	}
 }
+
+func TestWaitForKeyHoldersAsksSeldom(t *testing.T) {
+	own, _, id := pair(t)
+	own.answers["sys/health"] = fakeHealth(true, true)
+	own.answers["sys/seal-status"] = object{"type": "shamir"}
+	const paces = 50
+	j := joinerOf(t, own, id, func(o *Options) { o.Limits.Pace = o.Limits.Unseal / paces })
+	if err := j.Once(t.Context()); err == nil || own.count("sys/health") > paces/3 {
+		t.Errorf("got %v after %d requests", err, own.count("sys/health"))
+	}
+}

@@ -9,22 +9,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// nftables reports transactions that change a table, chain, rule or set.
-func nftables(ctx context.Context, ready, changed func()) error {
-	return messages(ctx, unix.NETLINK_NETFILTER, []uint32{unix.NFNLGRP_NFTABLES}, ready, changed)
-}
-
 // routes reports changes of links, addresses and routes.
 func routes(ctx context.Context, ready, changed func()) error {
 	return messages(ctx, unix.NETLINK_ROUTE, []uint32{
 		unix.RTNLGRP_LINK,
 		unix.RTNLGRP_IPV4_IFADDR, unix.RTNLGRP_IPV4_ROUTE,
 		unix.RTNLGRP_IPV6_IFADDR, unix.RTNLGRP_IPV6_ROUTE,
-	}, ready, changed)
+	}, ready, func([]netlink.Message) { changed() })
 }
 
-// messages reports every message of some netlink groups, without parsing it.
-func messages(ctx context.Context, family int, groups []uint32, ready, changed func()) error {
+// messages passes on the messages of some netlink groups, and nil if some were lost.
+func messages(ctx context.Context, family int, groups []uint32, ready func(), received func([]netlink.Message)) error {
 	conn, err := netlink.Dial(family, nil)
 	if err != nil {
 		return fmt.Errorf("cannot open netlink: %w", err)
@@ -39,11 +34,10 @@ func messages(ctx context.Context, family int, groups []uint32, ready, changed f
 	}
 	ready()
 	for {
-		_, err := conn.Receive()
-		// With ENOBUFS messages were lost, which means a change too.
+		batch, err := conn.Receive()
 		if err != nil && !errors.Is(err, unix.ENOBUFS) {
 			return fmt.Errorf("cannot read from netlink: %w", err)
 		}
-		changed()
+		received(batch)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 	"time"
 
@@ -47,16 +48,41 @@ func units(socket, own string) source {
 		}
 		ready()
 		mine := bus.ObjectPath(unitPaths + dbus.PathBusEscape(own))
+		known := states{}
 		for signal := range signals {
 			switch {
 			case signal.Name == changes && strings.HasPrefix(string(signal.Path), unitPaths) && signal.Path != mine:
-				changed()
+				if known.isNews(signal) {
+					changed()
+				}
 			case signal.Name == reloading && !begins(signal):
 				changed()
 			}
 		}
 		return errors.New("systemd has closed the connection")
 	}
+}
+
+// states has the last signal of each interface of each unit. When a query loads a unit, systemd repeats the states of all
+// units that it depends on. If those counted as changes, each verification would cause the next.
+type states map[string][]any
+
+// mostStates bounds them, because each request to the operator's API has a unit of its own.
+const mostStates = 512
+
+func (s states) isNews(signal *bus.Signal) bool {
+	if len(signal.Body) == 0 {
+		return true
+	}
+	key := fmt.Sprint(signal.Path, " ", signal.Body[0])
+	if reflect.DeepEqual(s[key], signal.Body) {
+		return false
+	}
+	if len(s) >= mostStates {
+		clear(s)
+	}
+	s[key] = signal.Body
+	return true
 }
 
 // begins reports whether a Reloading signal is the one at the start of a daemon-reload. Only the one at its end is a change.

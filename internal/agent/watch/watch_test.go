@@ -66,6 +66,14 @@ func still(t *testing.T, said <-chan Source) {
 	}
 }
 
+func expectSilence(t *testing.T, said <-chan Source) {
+	t.Helper()
+	time.Sleep(200 * time.Millisecond)
+	if len(said) > 0 {
+		t.Fatalf("heard of %d changes too many", len(said))
+	}
+}
+
 func needsRoot(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root: it mounts, and makes namespaces")
@@ -136,6 +144,21 @@ func TestNftables(t *testing.T) {
 		command(t, pid, "nft", change)
 		expect(t, said, some)
 		still(t, said)
+	}
+}
+
+func TestRenewalOfSetElementsIsNoChange(t *testing.T) {
+	pid := namespaces(t)
+	refill := func(elements string) { command(t, pid, "nft", "flush set inet t a; add element inet t "+elements) }
+	command(t, pid, "nft", "table inet t { set a { type inet_service; flags timeout; }; set b { type inet_service; flags timeout; }; }")
+	refill("a { 53 timeout 1h, 123 }")
+	said := hears(t, inside(pid, nftables))
+	refill("a { 53 timeout 1h, 123 }")
+	expectSilence(t, said)
+	for _, other := range []string{"a { 53, 123 }", "a { 53, 22 }", "a { 53 }", "b { 53 }"} {
+		refill(other)
+		expect(t, said, some)
+		expectSilence(t, said)
 	}
 }
 
@@ -266,6 +289,20 @@ func TestUnits(t *testing.T) {
 	}
 	systemd.Send("/org/freedesktop/systemd1", reloading, false)
 	expect(t, said, some)
+}
+
+func TestRepeatedStateOfAUnitIsNoChange(t *testing.T) {
+	socket := filepath.Join(t.TempDir(), "private")
+	systemd := hosttest.ServeSystemd(t, socket, nil)
+	said := hears(t, units(socket, "hostcheck.service"))
+	for _, state := range []string{"active", "active", "failed", "failed", "active"} {
+		systemd.Send(unitPaths+"var_2emount", changes, "org.freedesktop.systemd1.Unit",
+			map[string]bus.Variant{"ActiveState": bus.MakeVariant(state)}, []string{})
+	}
+	for range 3 {
+		expect(t, said, some)
+	}
+	expectSilence(t, said)
 }
 
 func TestUnitsOfBusySystemd(t *testing.T) {
