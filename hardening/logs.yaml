@@ -63,14 +63,11 @@ controls:
             }
       - unit_state: {name: strongroom-rotate.timer, state: active, wanted_by: timers.target}
       - unit_state: {name: strongroom-rotate.path, state: active, wanted_by: paths.target}
-      - file:
-          path: /usr/lib/systemd/system/hostcheck-audit.service.d/50-rotation.conf
-          mode: "0644"
-          uid: 0
-          gid: 0
-          content: |
-            [Service]
-            Environment=AUDIT_ROTATE_KEEP=${audit_rotate_keep}
+      - unit_property:
+          unit: hostcheck-audit.service
+          name: rotation
+          section: Service
+          properties: {Environment: "AUDIT_ROTATE_KEEP=${audit_rotate_keep}"}
       # The package's own timer rotates all logs of the distribution, daily and as root.
       - unit_state: {name: logrotate.timer, state: masked}
       - unit_state: {name: logrotate.service, state: masked}
