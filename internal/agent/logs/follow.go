@@ -108,12 +108,48 @@ func (f *follower) lines(each func(line []byte)) error {
 					next.Close()
 					return err
 				}
+				if between, itsInode := f.openSuccessor(); between != nil {
+					next.Close()
+					next, inode = between, itsInode
+				}
 			}
 			f.file.Close()
 		}
 		f.file, f.at, f.rest, f.long = next, position{Inode: inode}, nil, false
 	}
 }
+
+// openSuccessor returns the oldest readable rotated file that is newer than the open one, or nil. There is one if the log
+// was rotated twice since the last read.
+func (f *follower) openSuccessor() (file *os.File, inode uint64) {
+	own, err := f.file.Stat()
+	if err != nil {
+		return nil, 0
+	}
+	// One number is missing while logrotate renames the files.
+	for n, missing := 1, 0; missing < 2; n++ {
+		name := rotatedName(f.path, n)
+		info, err := os.Stat(name)
+		if err != nil {
+			missing++
+			continue
+		}
+		if os.SameFile(info, own) || info.ModTime().Before(own.ModTime()) {
+			break
+		}
+		older, itsInode, _, err := openLog(name)
+		if err != nil {
+			continue
+		}
+		if file != nil {
+			file.Close()
+		}
+		file, inode = older, itsInode
+	}
+	return file, inode
+}
+
+func rotatedName(path string, n int) string { return fmt.Sprint(path, ".", n) }
 
 // drain reads the open file up to its end.
 func (f *follower) drain(each func(line []byte)) error {

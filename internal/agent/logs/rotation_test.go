@@ -4,6 +4,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -53,4 +54,32 @@ func TestRootNamespaceAloneIsNoReasonToParseAnEntry(t *testing.T) {
 			t.Errorf("the root token was not found in %s", line)
 		}
 	}
+}
+
+func TestFileBetweenTwoQuickRotationsIsRead(t *testing.T) {
+	for _, keep := range []int{1, 10} {
+		m := newWatched(t)
+		m.append(m.path+".1", use("old"))
+		m.append(m.path, use("a"))
+		m.expect(1, 0, 0, "a+0")
+		for _, request := range []string{"b", "c"} {
+			for n := keep; n > 1; n-- {
+				_ = os.Rename(rotatedName(m.path, n-1), rotatedName(m.path, n)) // Most do not exist.
+			}
+			must.NoError(t, os.Rename(m.path, m.path+".1"))
+			m.append(m.path, use(request))
+		}
+		m.expect(3, 0, 0, "a+0")
+	}
+}
+
+func TestOlderFilesAreNotReadAfterTheLogWasDeleted(t *testing.T) {
+	m := newWatched(t)
+	m.append(m.path+".1", use("old"))
+	must.NoError(t, os.Chtimes(m.path+".1", time.Time{}, time.Now().Add(-time.Minute)))
+	m.append(m.path, use("a"))
+	m.expect(1, 0, 0, "a+0")
+	must.NoError(t, os.Remove(m.path))
+	m.append(m.path, use("b"))
+	m.expect(2, 0, 0, "a+0")
 }
