@@ -61,7 +61,8 @@ func (j *Joiner) removeAbsent(ctx context.Context, clusterID string, members []s
 		}
 		active := j.activeOf(ctx, clusterID, members)
 		if active == nil {
-			return ErrAlone
+			// This is not ErrAlone, with which the caller may destroy the data: the others may be holding an election.
+			return failed("try again", "the cluster no longer has an active node")
 		}
 		return j.through(active).tryRemoveAbsent(ctx, d, how)
 	})

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"errors"
 	"net/http"
 	"testing"
 	"time"
@@ -114,5 +115,16 @@ func TestNodeThatIsRetiredDuringAPassDoesNotJoin(t *testing.T) {
 	expectRefusal(t, j.Once(t.Context()), ByJoin, true, "was retired")
 	if own.count("sys/storage/raft/join") != 0 {
 		t.Error("the server was asked to join")
+	}
+}
+
+// With ErrAlone, a reset with --abandon destroys the data of a node that is still a voter.
+func TestNodeThatHasSeenAnActiveNodeIsNotAloneDuringAnElection(t *testing.T) {
+	own, leader, id := pair(t)
+	leader.after["sys/storage/raft/configuration"] = func() { leader.answers["sys/health"] = http.StatusBadGateway }
+
+	err := sealedMember(t, own, id).Quit(t.Context(), nil, Retirement{Wait: time.Second, Done: func(string) {}})
+	if err == nil || errors.Is(err, ErrAlone) {
+		t.Errorf("got %v", err)
 	}
 }
