@@ -273,7 +273,7 @@ controls:
 
               /usr/bin/hostcheck mr,
               ${server.audit}/ r,
-              ${server.audit}/audit.log{,.1} r,
+              ${server.audit}/audit.log{,.[0-9]*} r,
               /run/hostcheck-audit/ r,
               /run/hostcheck-audit/** rw,
               /etc/localtime r,

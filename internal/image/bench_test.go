@@ -136,7 +136,8 @@ func BenchmarkBakeMetal(b *testing.B) {
 	spec := benchmarkSpecOf(b, b.TempDir(), "metal", map[string]string{"slots": "2"})
 	spec.SlotSize = 1 << 30
 	spec.Netboot = image.Netboot{InstallDisk: "id:virtio-system", InstallURL: "https://images.example.net/"}
-	rebake(b, "rebake of vault/metal with two slots", spec, []string{image.FormatNetboot}, []string{image.FormatRaw, image.FormatNetboot})
+	rebake(b, "rebake of vault/metal with two slots", spec, []string{image.FormatQCOW2, image.FormatNetboot},
+		[]string{image.FormatRaw, image.FormatNetboot})
 }
 
 // rebake measures each set of formats. The floor is the step that runs mksquashfs, and veritysetup on the same root.

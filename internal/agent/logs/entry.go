@@ -54,7 +54,7 @@ func mayConcernRoot(line []byte) bool {
 		if !found {
 			return false
 		}
-		isNamespace := bytes.HasSuffix(before, []byte(`"id":"`)) // Nearly every entry names the root namespace.
+		isNamespace := bytes.HasSuffix(before, []byte(`id":"`)) // Nearly every entry has it as id and namespace_id.
 		if bytes.HasSuffix(before, []byte(`"`)) && !isNamespace {
 			return true
 		}

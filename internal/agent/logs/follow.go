@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"syscall"
 )
 
@@ -37,9 +38,12 @@ type follower struct {
 // file, since the follower is started before the server.
 func (f *follower) open(earlier *position) error {
 	if earlier != nil {
-		for _, name := range []string{f.path, f.path + ".1"} {
+		rotated, _ := filepath.Glob(f.path + ".[0-9]*") // The pattern is valid.
+		for _, name := range append([]string{f.path}, rotated...) {
 			file, inode, size, err := openLog(name)
-			if errors.Is(err, fs.ErrNotExist) {
+			// The AppArmor profile of an earlier release allows only the newest rotated file.
+			isForbidden := name != f.path && errors.Is(err, fs.ErrPermission)
+			if errors.Is(err, fs.ErrNotExist) || isForbidden {
 				continue
 			}
 			if err != nil {

@@ -43,7 +43,7 @@ func TestWatcherAsksForARotationAndOutlastsAFailedRequest(t *testing.T) {
 }
 
 func TestRootNamespaceAloneIsNoReasonToParseAnEntry(t *testing.T) {
-	inRootNamespace := strings.NewReplacer(`"operation"`, `"namespace":{"id":"root"},"operation"`)
+	inRootNamespace := strings.NewReplacer(`"operation"`, `"namespace":{"id":"root"},"namespace_id":"root","operation"`)
 	usual := []byte(inRootNamespace.Replace(byOthers))
 	if allocations := testing.AllocsPerRun(10, func() { readEntry(usual) }); allocations > 0 {
 		t.Errorf("a usual entry costs %.0f allocations", allocations)
@@ -82,4 +82,16 @@ func TestOlderFilesAreNotReadAfterTheLogWasDeleted(t *testing.T) {
 	must.NoError(t, os.Remove(m.path))
 	m.append(m.path, use("b"))
 	m.expect(2, 0, 0, "a+0")
+}
+
+func TestRestartedWatcherContinuesAfterSeveralRotations(t *testing.T) {
+	m := newWatched(t)
+	m.append(m.path, byOthers+"\n")
+	m.expect(0, 0, 0, "")
+	m.append(m.path, use("a"))
+	must.NoError(t, os.Rename(m.path, m.path+".2"))
+	m.append(m.path+".1", use("b"))
+	m.append(m.path, use("c"))
+	m.start()
+	m.expect(3, 0, 0, "a+0")
 }

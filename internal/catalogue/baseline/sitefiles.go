@@ -103,6 +103,8 @@ func (b *Baseline) yield(statements []statement) {
 			}
 		case *resource.Account:
 			b.yieldID(sites, r, statements)
+		case *resource.KernelArgument:
+			b.yieldTuning(r, statements)
 		}
 	}
 	for i, f := range b.static {
@@ -154,6 +156,20 @@ func (b *Baseline) yieldID(sites claims, account *resource.Account, statements [
 	}
 	b.noticeMove(at, fmt.Sprintf("the ID %d", account.UID), fmt.Sprintf("%d for the account %s", id, account.Name))
 	account.UID = id
+}
+
+// yieldTuning takes the site's value for an argument that sets a sysctl, because two values would fail both controls.
+func (b *Baseline) yieldTuning(ours *resource.KernelArgument, statements []statement) {
+	if !strings.HasPrefix(ours.Name, "sysctl.") {
+		return
+	}
+	for _, s := range statements {
+		theirs, isArgument := s.resource.(*resource.KernelArgument)
+		if s.site && isArgument && theirs.Name == ours.Name && theirs.Value != ours.Value {
+			b.noticeMove(s.place, ours.Name, "the value "+theirs.Value)
+			ours.Value = theirs.Value
+		}
+	}
 }
 
 // yieldRecoveryUnit renames the unit of the server's recovery mode, with its drop-ins, if a site has a unit of that name. The names of all other

@@ -310,3 +310,17 @@ func TestAnEarlierBaselineKeepsItsSiteParametersFromHostcheck(t *testing.T) {
 		}
 	}
 }
+
+func TestASiteKeepsItsLengthOfTheJournalsQueue(t *testing.T) {
+	const name = "sysctl.net.unix.max_dgram_qlen"
+	files := overlayContents(t, withResources(t, widest(), `kernel_argument: {name: `+name+`, value: "2048"}`))
+	var arguments []string
+	for _, content := range files {
+		if strings.HasPrefix(content, name) {
+			arguments = append(arguments, content)
+		}
+	}
+	if !slices.Equal(arguments, []string{name + "=2048\n"}) {
+		t.Errorf("the kernel gets %q", arguments)
+	}
+}

@@ -27,7 +27,7 @@ import (
 
 // busyScript prints for how many milliseconds the processor has worked. It stops what would run in some periods only.
 const busyScript = `
-systemctl stop hostcheck.service '*.timer'
+systemctl stop hostcheck.service '*.timer' strongroom-rotate.path
 exec 3<> <(:)
 while read -r up idle </proc/uptime; do
 	echo "bench: busy $((10 * (10#${up/./} - 10#${idle/./}))) ms" >/dev/console
@@ -43,8 +43,8 @@ func BenchmarkGuestCosts(b *testing.B) {
 		without string
 		change  func(*recipe)
 	}{
-		{"the kernel's arguments for memory", func(r *recipe) { r.forge = replaceArguments(memoryArguments, "") }},
-		{"AppArmor", func(r *recipe) { r.forge = replaceArguments(regexp.MustCompile(`^apparmor=1`), "apparmor=0") }},
+		{"the kernel's arguments for memory", func(r *recipe) { r.forge = replaceArguments(b, memoryArguments, "") }},
+		{"AppArmor", func(r *recipe) { r.forge = replaceArguments(b, regexp.MustCompile(`^apparmor=1`), "apparmor=0") }},
 		{"dm-crypt", func(r *recipe) { delete(r.parameters, "data_encryption") }},
 	}
 	whole := costsOf(b, gatelessRecipe("cost"))
@@ -68,9 +68,16 @@ func gatelessRecipe(name string) recipe {
 	}
 }
 
-func replaceArguments(old *regexp.Regexp, replacement string) func(overlay.Fragment) overlay.Fragment {
+func replaceArguments(b *testing.B, old *regexp.Regexp, replacement string) func(overlay.Fragment) overlay.Fragment {
+	var found bool
+	b.Cleanup(func() {
+		if !found {
+			b.Errorf("the image has no argument that matches %s", old)
+		}
+	})
 	return func(f overlay.Fragment) overlay.Fragment {
-		if strings.HasPrefix(f.Path, resource.CommandLineDir) {
+		if strings.HasPrefix(f.Path, resource.CommandLineDir) && old.Match(f.Content) {
+			found = true
 			f.Content = old.ReplaceAll(f.Content, []byte(replacement))
 		}
 		return f

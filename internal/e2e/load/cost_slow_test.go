@@ -20,6 +20,7 @@ import (
 const (
 	rounds      = 5
 	roundLength = 4 * time.Second
+	pause       = 500 * time.Millisecond // in which a cluster finishes the work of its round
 	costGoal    = 1.05
 )
 
@@ -43,7 +44,9 @@ func BenchmarkHardening(b *testing.B) {
 		must.NoError(b, os.Truncate(plainAudit, 0))
 		for range rounds {
 			own.add(loadtest.Run(b, nodes.root.URL, roundLength, request))
+			time.Sleep(pause)
 			peer.add(loadtest.Run(b, plain.URL, roundLength, theirs[i]))
+			time.Sleep(pause)
 		}
 		if nodes.root.Health(b, "") != http.StatusOK || plain.Health(b, "") != http.StatusOK {
 			b.Fatal("another node has become active, so requests were forwarded")
