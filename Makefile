@@ -159,8 +159,6 @@ REPORT    = tee $(RESULTS) | $(GO) run ./tools/testreport tools/allowed-skips
 # lint has run go vet already.
 QUICK     = $(PROOF) -json -vet=off -tags bake,boot -timeout 40m
 MACHINES := internal/e2e/boot
-# Benchmarks keep the processor that users get.
-test test-slow fixtures: export STRONGROOM_EMULATED_FEATURES := -avx2
 # Those that take minutes begin first, so that none of them is left to run alone. Packages that mostly wait for Raft
 # alternate with packages that bake.
 LONGEST  := ./internal/e2e/life ./internal/image ./internal/cluster ./internal/e2e/faults ./internal/e2e/mistakes ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \

@@ -9,10 +9,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 )
 
-// featuresVariable changes the features of an emulated amd64 processor, in the words of QEMU's -cpu. The tests switch AVX2
-// off, which is slow to emulate. That is not the default, because a user's programs may be compiled to need it.
-const featuresVariable = "STRONGROOM_EMULATED_FEATURES"
-
 // processorArguments chooses hardware virtualisation where it works, emulation elsewhere.
 func processorArguments(architecture string, emulated bool, cpus int) []string {
 	if !emulated {
@@ -25,11 +21,7 @@ func processorArguments(architecture string, emulated bool, cpus int) []string {
 	// -cx16: Linux 6.12 with cmpxchg16b oopses in the page allocator when QEMU 7.2 emulates
 	// it; without the flag the kernel takes the path that does not need it.
 	// -erms: the kernel clears and copies pages by `rep stosb` where it is fast. QEMU emulates that byte by byte.
-	model := "max,-cx16,-erms"
-	if features := os.Getenv(featuresVariable); features != "" {
-		model += "," + features
-	}
-	return []string{"-accel", "tcg", "-cpu", model, "-smp", strconv.Itoa(cpus)}
+	return []string{"-accel", "tcg", "-cpu", "max,-cx16,-erms", "-smp", strconv.Itoa(cpus)}
 }
 
 // Emulated reports whether QEMU emulates the processor of a machine, because it is not the host's own or KVM is missing. Seconds then become minutes.

@@ -64,12 +64,3 @@ func TestAccelerator(t *testing.T) {
 		t.Errorf("virtualisation with %q, want the configured processors", native)
 	}
 }
-
-func TestVariableChangesOnlyAnEmulatedProcessor(t *testing.T) {
-	t.Setenv(featuresVariable, "-avx2")
-	for _, emulated := range []bool{true, false} {
-		if line := strings.Join(processorArguments(AMD64, emulated, 1), " "); strings.Contains(line, ",-avx2 ") != emulated {
-			t.Errorf("emulated is %t, and QEMU gets %q", emulated, line)
-		}
-	}
-}
