@@ -114,7 +114,8 @@ func (f *follower) lines(each func(line []byte)) error {
 				}
 				if between, itsInode := f.openSuccessor(); between != nil {
 					next.Close()
-					next, inode = between, itsInode
+					next = between
+					inode = itsInode
 				}
 			}
 			f.file.Close()
@@ -148,7 +149,8 @@ func (f *follower) openSuccessor() (file *os.File, inode uint64) {
 		if file != nil {
 			file.Close()
 		}
-		file, inode = older, itsInode
+		file = older
+		inode = itsInode
 	}
 	return file, inode
 }
