@@ -159,8 +159,12 @@ func (s *Session) login(ctx context.Context, client *vault.Client, auth node.Aut
 	}
 	s.wait = now.Add(loginInterval)
 	s.last = s.tryLogin(ctx, client, auth)
-	if s.last == nil {
+	switch {
+	case s.last == nil:
 		s.wait = time.Time{}
+	case errors.Is(ctx.Err(), context.Canceled): // The caller has given up, which says nothing about the next login.
+		s.wait = time.Time{}
+		return context.Cause(ctx)
 	}
 	return s.last
 }

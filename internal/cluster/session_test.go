@@ -1,0 +1,52 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/vault"
+)
+
+// loginSession returns a session without a token, and a server that accepts every login.
+func loginSession(t *testing.T) (*Session, *vault.Client) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"auth": {"client_token": "example"}}`)
+	}))
+	t.Cleanup(server.Close)
+	auth := func() *node.Auth { return &node.Auth{Mount: "cert", Role: "node"} }
+	return NewSession(reference.Secret{}, auth, nil), vault.Over(&http.Transport{}, server.URL, time.Minute)
+}
+
+// A backup aborts its first attempt if the server is slow, and then tries again at once.
+func TestAbortedLoginDoesNotHoldUpTheNext(t *testing.T) {
+	session, server := loginSession(t)
+	reason := errors.New("the server is slow")
+	aborted, abort := context.WithCancelCause(t.Context())
+	abort(reason)
+	if err := session.Keep(aborted, server); !errors.Is(err, reason) || strings.Contains(err.Error(), "the role has to exist") {
+		t.Errorf("got %v, want only the reason of the abort", err)
+	}
+	must.NoError(t, session.Keep(t.Context(), server))
+	if !session.HasToken() {
+		t.Error("the second login has brought no token")
+	}
+}
+
+func TestLoginThatHasTimedOutIsNotRepeatedAtOnce(t *testing.T) {
+	session, server := loginSession(t)
+	expired, cancel := context.WithTimeout(t.Context(), 0)
+	defer cancel()
+	first := session.Keep(expired, server)
+	if second := session.Keep(t.Context(), server); first == nil || !errors.Is(second, first) {
+		t.Errorf("got %v and then %v, want the same error twice", first, second)
+	}
+}
