@@ -39,7 +39,7 @@ func (n Node) Bootstraps() bool {
 	runs := func(u operator.UnitStatus) bool {
 		return u.Name == "hostcheck-bootstrap.service" && u.State != "failed"
 	}
-	return n.Is(operator.ServerActive) && slices.ContainsFunc(n.Status.Units, runs)
+	return n.IsActive() && slices.ContainsFunc(n.Status.Units, runs)
 }
 
 // Unfetched returns the key holders whose shares are still on the nodes.

@@ -76,7 +76,10 @@ func (n Node) Host() string {
 func (n Node) Answers() bool { return n.Status != nil }
 
 // Serves reports whether the node's server is unsealed and knows an active node.
-func (n Node) Serves() bool { return n.Is(operator.ServerActive) || n.Is(operator.ServerStandby) }
+func (n Node) Serves() bool { return n.IsActive() || n.Is(operator.ServerStandby) }
+
+// IsActive reports whether the node's server leads the cluster.
+func (n Node) IsActive() bool { return n.Is(operator.ServerActive) }
 
 // Is reports whether the node's server is in a state, such as [operator.ServerActive].
 func (n Node) Is(state string) bool { return n.Answers() && n.Status.Server.State == state }

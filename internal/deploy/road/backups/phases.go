@@ -116,7 +116,7 @@ func (s *restorer) phaseOf(ctx context.Context, t target) (phase, error) {
 		return 0, fmt.Errorf("somebody else has initialised %s", t.Name)
 	case p.Restarted && seal.Sealed && shamir:
 		return awaitsHolders, nil
-	case p.Restarted && !seal.Sealed && isActive(t.Node):
+	case p.Restarted && !seal.Sealed && t.Node.IsActive():
 		return restored, nil
 	case p.Restarted:
 	case hasArchive:
@@ -131,7 +131,7 @@ func (s *restorer) phaseOf(ctx context.Context, t target) (phase, error) {
 			return temporarySealed, err
 		}
 		return uploaded, err
-	case !seal.Sealed && isActive(t.Node):
+	case !seal.Sealed && t.Node.IsActive():
 		return temporaryActive, nil
 	}
 	return 0, fmt.Errorf("the server of %s is %s, and not active yet", t.Name, t.Status.Server.State)

@@ -38,7 +38,7 @@ func (server findServer) rehearse(ctx context.Context, r *road.Run, v road.View)
 	}
 	person := holder.New(v.Session, r.Access.Identity(), r.Say)
 	defer person.Close()
-	active := v.Select(isActive)[0]
+	active := v.Select(road.Node.IsActive)[0]
 	o := rehearse.Options{
 		Archive: copyPath(r.Dir, newest), Passive: true, Shares: sharesOf(r, person), Directory: r.Dir.Path(scratchDir),
 		Node:    rehearse.Node{Room: int64(dataDisk(active).Size)},

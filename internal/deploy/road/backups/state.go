@@ -71,7 +71,7 @@ func learn(r *road.Run, v road.View) (knowledge, error) {
 		k.merge(&k.taken, reported.Taken)
 		k.merge(&k.fetched, reported.Fetched)
 		k.merge(&k.rehearsed, reported.Rehearsed)
-		if isActive(n) || k.settings == nil {
+		if n.IsActive() || k.settings == nil {
 			k.settings = reported
 			k.active = n
 		}

@@ -44,7 +44,7 @@ func takeAndSecure(ctx context.Context, r *road.Run, v road.View) error {
 	if err != nil {
 		return err
 	}
-	settings := v.Select(isActive)[0].Status.Backups
+	settings := v.Select(road.Node.IsActive)[0].Status.Backups
 	switch {
 	case settings == nil, slices.ContainsFunc(sinks, isStore):
 		return nil
@@ -56,14 +56,12 @@ func takeAndSecure(ctx context.Context, r *road.Run, v road.View) error {
 
 func isStore(sink string) bool { return !strings.HasPrefix(sink, "file:") }
 
-func isActive(n road.Node) bool { return n.Is(operator.ServerActive) }
-
 // withActiveNode calls do with a new view that has an active node, unless the cluster takes no backups.
 func withActiveNode(ctx context.Context, r *road.Run, do func(context.Context, *road.Run, road.View) error) error {
 	var v road.View
 	err := wait.Every(pace).For(electionTime).Retry(ctx, func() (err error) {
 		v, err = r.Observe(ctx)
-		if err == nil && !slices.ContainsFunc(v.Nodes, isActive) {
+		if err == nil && !slices.ContainsFunc(v.Nodes, road.Node.IsActive) {
 			return hints.With(errors.New("the cluster has no active node"), r.Dir.Command("status")+" says what to do")
 		}
 		return err
@@ -95,7 +93,7 @@ func take(ctx context.Context, r *road.Run, v road.View) error {
 
 // takeIntoSinks returns the names of the sinks that have the backup.
 func takeIntoSinks(ctx context.Context, r *road.Run, v road.View) (sinks []string, err error) {
-	active := v.Select(isActive)[0]
+	active := v.Select(road.Node.IsActive)[0]
 	result, err := client.Call[snapshot.Result](ctx, active.Node, operator.Snapshot, nil, client.Options{})
 	if lacksBlock(err) {
 		return nil, errNoBackups
@@ -139,7 +137,7 @@ func copyNewest(ctx context.Context, r *road.Run, v road.View) error {
 		return err
 	}
 	warn(r, copies.Report(ctx, answering(v), r.Dir.Path(CopiesDir), newest))
-	if settings := v.Select(isActive)[0].Status.Backups; settings != nil && !settings.InStore {
+	if settings := v.Select(road.Node.IsActive)[0].Status.Backups; settings != nil && !settings.InStore {
 		r.Say("Later backups lie only on the nodes until you fetch them, so run this daily: " + fetchCommand(r.Dir))
 	}
 	return nil

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/deploy/road"
@@ -207,7 +206,7 @@ func (u *up) inTurn(ctx context.Context, v road.View, nodes []road.Node, command
 
 func importance(n road.Node) int {
 	switch {
-	case n.Is(operator.ServerActive):
+	case n.IsActive():
 		return 2
 	case n.Serves():
 		return 1

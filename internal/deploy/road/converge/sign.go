@@ -24,8 +24,9 @@ func (u *up) planSignatures(ctx context.Context, v road.View) (certify.Signer, c
 	if err != nil {
 		return signer, certify.Plan{}, err
 	}
-	if !slices.ContainsFunc(certified, mayNeedSignature) { // Most runs need not ask each node for a signing request.
-		plan, err := signer.Plan(ctx, certify.Selection{Members: road.Clients(v.Nodes)})
+	// Most runs need to ask only the active node, about the intermediate CA.
+	if active := v.Select(road.Node.IsActive); len(active) > 0 && !slices.ContainsFunc(certified, mayNeedSignature) {
+		plan, err := signer.Plan(ctx, certify.Selection{Members: road.Clients(active)})
 		if err != nil || len(plan.Steps)+len(plan.Failures) == 0 {
 			return signer, plan, err
 		}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/node"
 )
@@ -80,7 +79,7 @@ func (p *planner) leastNeeded(machines []Machine) Machine {
 			first(!p.isCurrent(x), !p.isCurrent(y)),
 			len(b.neighbours(machines))-len(a.neighbours(machines)),
 			first(!keepsShares(x), !keepsShares(y)),
-			first(!x.Is(operator.ServerActive), !y.Is(operator.ServerActive)),
+			first(!x.IsActive(), !y.IsActive()),
 		)
 	})
 }
