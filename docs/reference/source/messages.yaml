@@ -61,6 +61,12 @@ console:
   - symptom: A kernel panic at every boot
     cause: The root file system differs from what was baked.
     remedy: Check the image with `imagebuild inspect`, and write it to the disk again.
+  - says: ["The node is not configured yet: …"]
+    from: [internal/catalogue/report]
+    cause: >-
+      `hostcheck configure` has failed, and with it the gate and the units that depend on it. That is normal on a first
+      boot, while the node waits for its certificate.
+    remedy: Follow the hint, unless `imagebuild up` or `rack up` is running, which signs the certificate.
   - says: ["cannot read node.hcl yet, retrying"]
     from: [internal/node/source]
     cause: The network or the server that provides node.hcl is not up.

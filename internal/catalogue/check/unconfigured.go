@@ -11,6 +11,15 @@ import (
 // ConfigureErrorPath contains the error of the last run of hostcheck configure. It does not exist after a run that has succeeded.
 const ConfigureErrorPath = "/run/hostcheck/configure-error"
 
+// notConfigured stands between an observation and the error of hostcheck configure.
+const notConfigured = ", because hostcheck configure has failed: "
+
+// ConfigureError returns the error of hostcheck configure that an observed value contains, or an empty string.
+func ConfigureError(got string) string {
+	_, reason, _ := strings.Cut(got, notConfigured)
+	return reason
+}
+
 // explainAbsent adds the error of hostcheck configure to the observation that one of its files is absent. Nobody can log in to read the journal,
 // so the report has to say what the node is waiting for.
 func explainAbsent(res control.Resource, obs []control.Observation, h host.Host) []control.Observation {
@@ -22,7 +31,7 @@ func explainAbsent(res control.Resource, obs []control.Observation, h host.Host)
 			continue
 		}
 		if reason, err := h.ReadFile(ConfigureErrorPath); err == nil {
-			obs[i].Got += ", because hostcheck configure has failed: " + strings.Join(strings.Fields(string(reason)), " ")
+			obs[i].Got += notConfigured + strings.Join(strings.Fields(string(reason)), " ")
 		}
 	}
 	return obs

@@ -36,8 +36,12 @@ func WriteText(w io.Writer, d *Document, o Options) error {
 	if len(bad) > 0 && !o.Brief {
 		t.heading("needs attention")
 	}
-	for _, c := range bad {
-		t.control(c)
+	if reason := configureError(bad); reason != "" && o.Brief {
+		t.unconfigured(reason, bad)
+	} else {
+		for _, c := range bad {
+			t.control(c)
+		}
 	}
 	if !o.Brief {
 		family := ""
@@ -142,6 +146,29 @@ func (t *text) control(c *Control) {
 	if c.needsAttention() && c.Fix != "" {
 		fmt.Fprintf(t, "%shint: %s\n", indent, page.Printable(c.Fix))
 	}
+}
+
+// configureError returns why the node is not configured, or an empty string.
+func configureError(controls []*Control) string {
+	for _, c := range controls {
+		for _, o := range c.Observations {
+			if reason := check.ConfigureError(o.Got); reason != "" {
+				return reason
+			}
+		}
+	}
+	return ""
+}
+
+// unconfigured writes the cause, and only the names of the controls. Two dozen of them fail on a node that merely waits for
+// its first certificate, and their hints would mislead.
+func (t *text) unconfigured(reason string, controls []*Control) {
+	var ids []string
+	for _, c := range controls {
+		ids = append(ids, c.ID)
+	}
+	fmt.Fprintf(t, "  The node is not configured yet: %s\n", page.Printable(reason))
+	fmt.Fprintf(t, "  Meanwhile, these controls do not pass: %s\n", strings.Join(printables(ids), ", "))
 }
 
 // coverage writes the results for the hardening guide on one line.

@@ -157,3 +157,23 @@ func TestReportSaysWhyTheNodeIsNotConfigured(t *testing.T) {
 		t.Errorf("the verdict of the host is %s", d.HostVerdict())
 	}
 }
+
+func TestConsoleOfAnUnconfiguredNodeShowsTheCauseInsteadOfItsConsequences(t *testing.T) {
+	b := checktest.Compile(t, checktest.Profile())
+	h := checktest.Node(t, b).Remove("/run/vault/vault.hcl").
+		File(check.ConfigureErrorPath, "the node waits for a \x1b[2Jcertificate\n  hint: sign it\n")
+	d := served(t, b, h, control.StageBoot, time.Now())
+
+	console := string(write(t, d, report.Text, report.Options{Brief: true}))
+	if strings.Count(console, "hint: ") != 1 || !strings.Contains(console, "hint: sign it") || strings.Contains(console, "\x1b") {
+		t.Errorf("the console must show the remedy of the cause, no other, and no escape sequence:\n%s", console)
+	}
+	for _, c := range d.Controls {
+		if c.Outcome == control.Fail && !strings.Contains(console, c.ID) {
+			t.Errorf("the console does not name the failed control %s:\n%s", c.ID, console)
+		}
+	}
+	if whole := string(write(t, d, report.Text, report.Options{})); !strings.Contains(whole, "want a configuration file") {
+		t.Errorf("the whole report lacks the details:\n%s", whole)
+	}
+}
