@@ -2,11 +2,9 @@ package holder
 
 import (
 	"bytes"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -72,9 +70,6 @@ func (h *Holder) Open(e keyshares.Envelope) ([]byte, error) {
 		return nil, err
 	}
 	o.secret, o.err = e.Decrypt(keys)
-	if o.err != nil && strings.Contains(o.err.Error(), x509.IncorrectPasswordError.Error()) { // age does not wrap it.
-		o.err = fmt.Errorf("the passphrase of %s is wrong", h.Identity)
-	}
 	h.opened[string(whole)] = o
 	return o.secret, o.err
 }

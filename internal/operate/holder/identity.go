@@ -3,6 +3,7 @@ package holder
 import (
 	"bytes"
 	"cmp"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -107,14 +108,14 @@ var errNoIdentity = hints.With(errors.New("it contains no private key that can d
 
 func (i *Identity) parse(file string, content []byte) ([]age.Identity, error) {
 	if bytes.HasPrefix(content, []byte("age-encryption.org/")) {
-		return i.parseEncrypted(file, bytes.NewReader(content))
+		return i.parseEncrypted(file, func() io.Reader { return bytes.NewReader(content) })
 	}
 	content, err := text.UTF8(content)
 	switch {
 	case err != nil:
 		return nil, errNoIdentity
 	case bytes.Contains(content, []byte(armor.Header)):
-		return i.parseEncrypted(file, armor.NewReader(bytes.NewReader(content)))
+		return i.parseEncrypted(file, func() io.Reader { return armor.NewReader(bytes.NewReader(content)) })
 	case bytes.Contains(content, []byte("PRIVATE KEY-----")):
 		key, err := i.parseSSH(file, content)
 		return []age.Identity{key}, err
@@ -145,20 +146,23 @@ func (i *Identity) parseLines(content []byte) ([]age.Identity, error) {
 	return all, nil
 }
 
-func (i *Identity) parseEncrypted(file string, encrypted io.Reader) ([]age.Identity, error) {
-	passphrase, err := i.passphrase(file)
+// parseEncrypted reads the file anew for each attempt.
+func (i *Identity) parseEncrypted(file string, encrypted func() io.Reader) ([]age.Identity, error) {
+	var decrypted io.Reader
+	_, err := i.passphrase(file, func(passphrase []byte) bool {
+		key, err := age.NewScryptIdentity(string(passphrase))
+		if err == nil {
+			decrypted, err = age.Decrypt(encrypted(), key)
+		}
+		return err == nil
+	})
+	if errors.Is(err, errWrongPassphrase) {
+		return nil, fmt.Errorf("%w, or the file is not an identity with a passphrase", err)
+	}
 	if err != nil {
 		return nil, err
 	}
-	key, err := age.NewScryptIdentity(string(passphrase))
-	if err != nil {
-		return nil, err
-	}
-	r, err := age.Decrypt(encrypted, key)
-	if err != nil {
-		return nil, errors.New("the passphrase is wrong, or the file is not an identity with a passphrase")
-	}
-	content, err := text.ReadAll(r, maxIdentity)
+	content, err := text.ReadAll(decrypted, maxIdentity)
 	if err != nil {
 		return nil, err
 	}
@@ -172,7 +176,12 @@ func (i *Identity) parseSSH(file string, content []byte) (age.Identity, error) {
 		if locked.PublicKey == nil {
 			return nil, hints.With(errors.New("it is in an old format"), "convert it with ssh-keygen -p -f "+file)
 		}
-		key, err = agessh.NewEncryptedSSHIdentity(locked.PublicKey, content, func() ([]byte, error) { return i.passphrase(file) })
+		opens := func(passphrase []byte) bool {
+			_, err := ssh.ParseRawPrivateKeyWithPassphrase(content, passphrase)
+			isWrong := len(passphrase) == 0 || errors.Is(err, x509.IncorrectPasswordError)
+			return !isWrong // age reports a key that is unusable for another reason.
+		}
+		key, err = agessh.NewEncryptedSSHIdentity(locked.PublicKey, content, func() ([]byte, error) { return i.passphrase(file, opens) })
 		if err != nil {
 			return nil, errNoIdentity
 		}
@@ -188,7 +197,23 @@ func (i *Identity) parseSSH(file string, content []byte) (age.Identity, error) {
 	return sshIdentity{key, signer.PublicKey()}, nil
 }
 
-func (i *Identity) passphrase(file string) ([]byte, error) {
-	answer, err := i.ui.RequestValue("", "Passphrase of "+file+":", true)
-	return []byte(answer), err
+// passphraseAttempts is the number that ssh allows.
+const passphraseAttempts = 3
+
+var errWrongPassphrase = errors.New("the passphrase is wrong")
+
+// passphrase asks until an answer opens the file.
+func (i *Identity) passphrase(file string, opens func(passphrase []byte) bool) ([]byte, error) {
+	prompt := "Passphrase of " + file + ":"
+	for range passphraseAttempts {
+		answer, err := i.ui.RequestValue("", prompt, true)
+		if err != nil {
+			return nil, err
+		}
+		if opens([]byte(answer)) {
+			return []byte(answer), nil
+		}
+		prompt = "That was wrong. Passphrase of " + file + ":"
+	}
+	return nil, errWrongPassphrase
 }

@@ -126,3 +126,30 @@ func TestAWrongIdentityOrHolderIsExplainedAndNeverQuoted(t *testing.T) {
 		check(err, want)
 	}
 }
+
+func TestMistypedPassphraseIsAskedForThreeTimes(t *testing.T) {
+	plain := must.Get(age.GenerateX25519Identity())
+	edwards := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	locked := must.Get(ssh.MarshalPrivateKeyWithPassphrase(edwards, "", []byte("sesame")))
+	for public, private := range map[string]string{
+		plain.Recipient().String(): withPassphrase(plain.String()),
+		string(ssh.MarshalAuthorizedKey(must.Get(ssh.NewPublicKey(edwards.Public())))): string(pem.EncodeToMemory(locked)),
+	} {
+		e := must.Get(keyshares.Envelope{Recipient: strings.TrimSpace(public)}.Encrypt([]byte("share")))
+		open := func(answers ...string) ([]byte, error) {
+			ui := &plugin.ClientUI{RequestValue: func(string, string, bool) (string, error) {
+				answer := answers[0]
+				answers = answers[1:]
+				return answer, nil
+			}}
+			h := Holder{Identity: NewIdentity(file(t, private), ui), opened: map[string]opening{}}
+			return h.Open(e)
+		}
+		if share, err := open("", "sesam", "sesame"); string(share) != "share" {
+			t.Errorf("%s: the third attempt has failed: %v", public, err)
+		}
+		if _, err := open("a", "b", "c", "sesame"); err == nil || !strings.Contains(err.Error(), "the passphrase is wrong") {
+			t.Errorf("%s: three wrong attempts give %v", public, err)
+		}
+	}
+}
