@@ -133,7 +133,7 @@ func (b *baker) programs(server image.Binary) ([]lock.Program, error) {
 	}
 	found, err := image.InspectBinariesFor(b.spec.Architecture, binaries)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", b.dir.Path(road.TemplateDir), err)
+		return nil, b.explainPrograms(err)
 	}
 	var programs []lock.Program
 	for _, f := range found {

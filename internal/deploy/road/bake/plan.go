@@ -90,7 +90,11 @@ func (b *baker) check(ctx context.Context) error {
 	_, noPacker := Tool(ctx, b.run, "packer")
 	_, wrongProfile := b.expected()
 	_, wrongPrograms := b.programs(image.Binary{Source: b.server.binary, SHA256: cmp.Or(b.fixes.server, b.server.pinned)})
-	return errors.Join(image.CheckHost(ctx, b.spec), noPacker, wrongProfile, wrongPrograms)
+	mistakes := errors.Join(noPacker, wrongProfile, wrongPrograms)
+	if mistakes == nil { // Otherwise Packer would repeat them.
+		mistakes = packerValidate(ctx, b.run)
+	}
+	return errors.Join(image.CheckHost(ctx, b.spec), mistakes)
 }
 
 func (b *baker) checkNew(ctx context.Context) error {
@@ -177,7 +181,7 @@ func (b *baker) keepSBOM() error {
 }
 
 func (b *baker) build(ctx context.Context, wanted road.Image) (rootHash string, err error) {
-	if err := Packer(ctx, b.run, "build", "-force", "-var", versionVariable+"="+wanted.Version, road.TemplateDir); err != nil {
+	if err := packerBuild(ctx, b.run, wanted.Version); err != nil {
 		return "", err
 	}
 	if _, err := b.reread(wanted.Inputs); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/image/lock"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
 func TestFirstBakePinsEverythingAndLaterPlansNeedNothing(t *testing.T) {
@@ -202,6 +203,33 @@ func TestCheckReportsAllMistakesBeforeAnythingIsMade(t *testing.T) {
 	t.Setenv("HASHICORP_RELEASES", b.vendor.URL())
 	wantText(t, b.try(), "no_such", "absent", "PATH contains no packer 1.12.0 or later")
 	wantEqual(t, "the number of files in image", len(must.Get(os.ReadDir(b.Dir.Path(road.TemplateDir)))), 1)
+}
+
+func TestPackerChecksTheTemplateBeforeTheLockChanges(t *testing.T) {
+	b := newBench(t)
+	first := b.up()
+	locked := b.read(LockFile)
+	b.write(packerDir+"/"+pluginAddress+"/in-use", "by another run")
+	b.debian = "1.0-2"
+	b.add(`pakages = ["curl"]`)
+	wantText(t, b.try(first), "Packer refuses", `pakages = ["curl"]`)
+	wantEqual(t, "the lock", b.read(LockFile), locked)
+	wantEqual(t, "the plugin of the bakes", b.read(packerDir+"/"+pluginAddress+"/in-use"), "by another run")
+}
+
+func TestMissingLocalServerIsExplainedToAColleague(t *testing.T) {
+	b := newBench(t)
+	path := b.install("vault", program(t, "own"))
+	b.draft(map[string][]string{"server-binary": {path}})
+	must.NoError(t, os.Remove(path))
+	wantText(t, b.try(), path, "hint: copy the program to that path")
+}
+
+func TestUnreachableMirrorIsNotBlamedOnTheVersion(t *testing.T) {
+	b := newBench(t)
+	b.edit(b.vendor.URL(), fmt.Sprint("https://127.0.0.1:", porttest.Reserve(t)))
+	_, err := Server(t.Context(), &b.Run)
+	wantText(t, err, "connection refused", "hint: check this computer's network")
 }
 
 func TestToolComesFromPathOrIsDownloadedAndVerified(t *testing.T) {

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -34,7 +36,7 @@ func (c *recipe) verifiedServer(ctx context.Context, r *road.Run) (path string, 
 		return "", err
 	}
 	if _, err := image.InspectBinariesFor(runtime.GOARCH, []image.Binary{server}); err != nil {
-		return "", fmt.Errorf("the server in %s: %w", c.server.pin.NameRange.Filename, err)
+		return "", c.explainPrograms(err)
 	}
 	return filepath.Abs(server.Source)
 }
@@ -52,11 +54,28 @@ func (c *recipe) fetchServer(ctx context.Context, r *road.Run, pinned, architect
 	r.Say(fmt.Sprintf("Getting and verifying %s %s.", c.server.product.Name, pinned))
 	found, err := download.Resolve(ctx, request)
 	if err != nil {
-		problem, _ := hints.Split(err.Error())
-		return image.Binary{}, "", hints.With(errors.New("get the server: "+problem),
-			"check the version in "+c.server.pin.NameRange.Filename+", or set a mirror there; a mirror without index.json needs an exact version")
+		return image.Binary{}, "", c.explainDownload(err)
 	}
 	return image.Binary{Source: found.Path, Path: c.server.product.Binary, SHA256: found.SHA256}, found.Version, nil
+}
+
+// explainDownload replaces the hints, which are written for Packer's data source.
+func (c *recipe) explainDownload(err error) error {
+	file := c.server.pin.NameRange.Filename
+	hint := "check the version in " + file + ", or set a mirror there; a mirror without index.json needs an exact version"
+	if _, hasNoConnection := errors.AsType[*net.OpError](err); hasNoConnection {
+		hint = "check this computer's network and HTTPS_PROXY, or set a mirror in " + file
+	}
+	problem, _ := hints.Split(err.Error())
+	return hints.With(errors.New("get the server: "+problem), hint)
+}
+
+// explainPrograms names the template. A colleague's computer may lack a program at the path that init was given.
+func (c *recipe) explainPrograms(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		err = hints.With(err, "copy the program to that path on this computer, or correct the path in the template")
+	}
+	return fmt.Errorf("%s: %w", c.server.pin.NameRange.Filename, err)
 }
 
 // request returns what the template's data source would download.

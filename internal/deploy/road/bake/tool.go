@@ -2,6 +2,7 @@ package bake
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -89,27 +90,64 @@ const (
 	pluginAddress = "github.com/strongroom/strongroom"
 )
 
-// Packer runs Packer in the directory, with this program as its plugin and with the private keys. It neither uses nor
-// changes the user's own plugins.
-func Packer(ctx context.Context, r *road.Run, arguments ...string) error {
-	program, err := Tool(ctx, r, "packer")
+// packerBuild bakes the template, with the private keys.
+func packerBuild(ctx context.Context, r *road.Run, version string) error {
+	packer, err := setUpPacker(ctx, r, r.Dir.Path(packerDir))
 	if err != nil {
 		return err
 	}
-	home, err := filepath.Abs(r.Dir.Path(packerDir))
+	packer.Arguments = []string{"build", "-force", "-var", versionVariable + "=" + version, road.TemplateDir}
+	packer.Keys = true
+	return r.Execute(ctx, packer)
+}
+
+// packerValidate finds the mistakes in the attributes that up does not read. It leaves [packerDir] alone, because a dry run
+// takes no lock, and another run may be baking.
+func packerValidate(ctx context.Context, r *road.Run) error {
+	cache := cacheDir(r.Dir, "")
+	if err := os.MkdirAll(cache, 0o755); err != nil {
+		return err
+	}
+	home, err := os.MkdirTemp(cache, "validate-")
 	if err != nil {
 		return err
+	}
+	defer os.RemoveAll(home)
+	packer, err := setUpPacker(ctx, r, home)
+	if err != nil {
+		return err
+	}
+	var printed strings.Builder
+	packer.Arguments = []string{"validate", road.TemplateDir}
+	packer.Environment = append(packer.Environment, "PKR_VAR_"+versionVariable+"=0") // The variable need not have a default.
+	packer.Result = &printed
+	packer.Log = &printed
+	err = r.Execute(ctx, packer)
+	if _, refuses := errors.AsType[*exec.ExitError](err); refuses {
+		return fmt.Errorf("%s: Packer refuses the template:\n%s", r.Dir, strings.TrimSpace(printed.String()))
+	}
+	return err
+}
+
+// setUpPacker returns a Packer that has this program as its plugin, in the directory home. It neither uses nor changes the
+// user's own plugins.
+func setUpPacker(ctx context.Context, r *road.Run, home string) (road.Command, error) {
+	program, err := Tool(ctx, r, "packer")
+	if err != nil {
+		return road.Command{}, err
+	}
+	home, err = filepath.Abs(home)
+	if err != nil {
+		return road.Command{}, err
 	}
 	packer := road.Command{Program: program, Environment: []string{
 		"PACKER_PLUGIN_PATH=" + home, "PACKER_CONFIG_DIR=" + home, "PACKER_NO_COLOR=1", noCheckpoint,
 		"STRONGROOM_CACHE=" + cacheDir(r.Dir, ""),
 	}}
 	if err := installPlugin(ctx, r, packer, filepath.Join(home, pluginAddress)); err != nil {
-		return fmt.Errorf("install imagebuild as Packer's plugin: %w", err)
+		return road.Command{}, fmt.Errorf("install imagebuild as Packer's plugin: %w", err)
 	}
-	packer.Arguments = arguments
-	packer.Keys = true
-	return r.Execute(ctx, packer)
+	return packer, nil
 }
 
 // installPlugin starts from nothing, so that neither another version nor half a copy can remain.
