@@ -42,7 +42,7 @@ func (t lineTerminal) Ask(prompt string, secret bool) (string, error) {
 		return "", err
 	}
 	defer term.Restore(t.fd, state)
-	fmt.Fprint(t.screen, page.Printable(prompt)+" ")
+	fmt.Fprint(t.screen, page.PrintableLines(prompt)+" ")
 	var line string
 	answered := make(chan struct{})
 	go func() {

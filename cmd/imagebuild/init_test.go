@@ -31,3 +31,8 @@ func TestIssuedKeyStaysOutOfTheEncryptedKeys(t *testing.T) {
 	must.NoError(t, os.WriteFile(keyfile.RecipientFile, nil, 0o644))
 	requireRefusal(t, newNodeCACommand(), "issue . --name alice --role admin --output backup.key.age --force", "in clear")
 }
+
+func TestInitNamesAStrayArgument(t *testing.T) {
+	t.Chdir(t.TempDir())
+	requireRefusal(t, newInitCommand(), "prod --subnet a b c", "needs its flag again")
+}

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -126,6 +127,8 @@ func explain(err error) error {
 	}
 	failed, _ := errors.AsType[*net.OpError](err)
 	switch {
+	case errors.Is(err, syscall.ENETUNREACH):
+		return hints.With(err, "connect this computer to the nodes' network, for example through your VPN")
 	case failed != nil && failed.Op == "dial":
 		return hints.With(err, "check that the node runs, that its node.hcl has an operator block, and that "+
 			"operator.clients contains this machine's address")

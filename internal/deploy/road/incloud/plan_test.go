@@ -117,6 +117,7 @@ func TestReaderPlansWithoutALoginOrAKey(t *testing.T) {
 	s.account.noLogin = errors.New("no credentials")
 	_, err := s.open().Locate(t.Context(), s.run)
 	expectError(t, err, "no credentials")
+	expectError(t, err, "pull the directory")
 
 	must.NoError(t, s.run.Dir.Note(func(r *road.Record) { r.Location = location }))
 	must.NoError(t, os.Remove(s.run.Dir.Path("keys/"+authority.RootKeyFile)))

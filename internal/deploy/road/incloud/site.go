@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 )
@@ -128,6 +129,9 @@ func (s *Site) survey(ctx context.Context, r *road.Run) (survey, error) {
 	seen, err := s.ask(ctx)
 	if err != nil {
 		seen, err = s.recall(err)
+	}
+	if err != nil && role != operator.Admin {
+		err = hints.With(err, "you need no login once an admin has run up and committed the result; then pull the directory")
 	}
 	if err != nil {
 		return survey{}, err

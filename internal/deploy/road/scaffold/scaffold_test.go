@@ -197,6 +197,19 @@ func TestWrongFlagsLeaveNothingBehind(t *testing.T) {
 	}
 }
 
+func TestOccupiedDirectoryGetsTheHintThatFitsIt(t *testing.T) {
+	for file, want := range map[string]string{
+		".git/HEAD":   "such as prod/cluster",
+		"keys/ca.pem": "run imagebuild up prod",
+	} {
+		newUser(t)
+		put(t, "prod/"+file, nil)
+		if _, err := Init(t.Context(), request("platform:lab")); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("with %s: got %v, want %q", file, err, want)
+		}
+	}
+}
+
 // script answers the questions that begin with its keys, and presses Enter at all others.
 type script struct {
 	answers map[string][]string

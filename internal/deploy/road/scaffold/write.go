@@ -31,10 +31,19 @@ func checkTarget(dir road.Directory) error {
 	}
 	entries, err := os.ReadDir(path)
 	if err != nil || len(entries) > 0 || !info.IsDir() {
-		return hints.With(fmt.Errorf("%s exists already, and init never overwrites anything", dir),
-			"name a new directory; to change a cluster, edit its files and run "+dir.Command("up"))
+		return hints.With(fmt.Errorf("%s exists already, and init never overwrites anything", dir), hintForOccupied(dir))
 	}
 	return atomicfile.CheckBeside(path)
+}
+
+func hintForOccupied(dir road.Directory) string {
+	if _, err := os.Stat(dir.Path(road.KeysDir)); err == nil {
+		return "name a new directory; to change a cluster, edit its files and run " + dir.Command("up")
+	}
+	if _, err := os.Stat(dir.Path(".git")); err == nil {
+		return "name a new directory in this repository, such as " + dir.Path("cluster")
+	}
+	return "name a new or an empty directory"
 }
 
 // write fills a hidden directory, and then gives it its name.
