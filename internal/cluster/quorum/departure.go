@@ -1,9 +1,9 @@
 package quorum
 
 import (
-	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"time"
@@ -171,7 +171,10 @@ func (d *Departure) take(ctx context.Context, s State) error {
 		if held.By != "" {
 			return LockedError(held.Holder + " is being removed by " + held.By)
 		}
-		return LockedError(held.Holder + " is " + cmp.Or(held.Does, "leaving"))
+		if held.Does != "" { // A node that has rebooted cannot release the lock, which may thus be months old.
+			return LockedError(fmt.Sprintf("%s is %s, or has finished and left the lock, which is then free within %s", held.Holder, held.Does, d.Expiry))
+		}
+		return LockedError(held.Holder + " is leaving")
 	}
 	return d.renew(ctx)
 }

@@ -132,6 +132,28 @@ func TestSimultaneousStopsKeepTheQuorum(t *testing.T) {
 	})
 }
 
+func TestLockOfAFinishedUpgradeIsNotTakenForARunningOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := quorumtest.New(three...)
+		upgrade := departure(c, "b")
+		upgrade.Does = "upgrading"
+		if err := upgrade.Run(t.Context(), nothing); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Hour)
+
+		later := departure(c, "c")
+		err := later.Run(t.Context(), nothing)
+		if err == nil || !strings.Contains(err.Error(), "b is upgrading, or has finished and left the lock, which is then free within 20s") {
+			t.Errorf("the first attempt gives %v", err)
+		}
+		time.Sleep(DefaultExpiry)
+		if err := later.Run(t.Context(), nothing); err != nil {
+			t.Errorf("the second attempt gives %v", err)
+		}
+	})
+}
+
 func TestHolderThatWasFrozenDoesNotAct(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := quorumtest.New(three...)
