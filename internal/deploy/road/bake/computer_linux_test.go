@@ -24,9 +24,9 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-// standInPacker derives the root hash from the version and from $HOST_TOOLS. It recognizes one mistyped attribute.
+// standInPacker derives the root hash from the version and from $HOST_TOOLS.
 const standInPacker = `#!/bin/sh -e
-[ "$1" != validate ] || ! grep -n pakages image/image.pkr.hcl || exit 1
+[ "$1" != validate ] || eval "$DURING_VALIDATION"
 [ "$1" = build ] || exit 0
 eval "$DURING_BAKE"
 mkdir -p out/image

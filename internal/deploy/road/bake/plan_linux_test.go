@@ -212,9 +212,17 @@ func TestPackerChecksTheTemplateBeforeTheLockChanges(t *testing.T) {
 	b.write(packerDir+"/"+pluginAddress+"/in-use", "by another run")
 	b.debian = "1.0-2"
 	b.add(`pakages = ["curl"]`)
+	t.Setenv("DURING_VALIDATION", "echo Error: Unsupported argument; grep pakages image/image.pkr.hcl; exit 1")
 	wantText(t, b.try(first), "Packer refuses", `pakages = ["curl"]`)
 	wantEqual(t, "the lock", b.read(LockFile), locked)
 	wantEqual(t, "the plugin of the bakes", b.read(packerDir+"/"+pluginAddress+"/in-use"), "by another run")
+}
+
+func TestObjectionThatTheBakeMayResolveOnlyWarns(t *testing.T) {
+	b := newBench(t)
+	t.Setenv("DURING_VALIDATION", `echo "Error: Bad source '<unknown>' in $PKR_VAR_image_version"; exit 1`)
+	b.up()
+	wantText(t, b.said.String(), "The bake may fail", "Bad source '<unknown>' in 1-")
 }
 
 func TestMissingLocalServerIsExplainedToAColleague(t *testing.T) {

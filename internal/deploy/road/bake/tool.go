@@ -119,15 +119,25 @@ func packerValidate(ctx context.Context, r *road.Run) error {
 	}
 	var printed strings.Builder
 	packer.Arguments = []string{"validate", road.TemplateDir}
-	packer.Environment = append(packer.Environment, "PKR_VAR_"+versionVariable+"=0") // The variable need not have a default.
+	packer.Environment = append(packer.Environment, "PKR_VAR_"+versionVariable+"="+r.Image.Version)
 	packer.Result = &printed
 	packer.Log = &printed
 	err = r.Execute(ctx, packer)
-	if _, refuses := errors.AsType[*exec.ExitError](err); refuses {
-		return fmt.Errorf("%s: Packer refuses the template:\n%s", r.Dir, strings.TrimSpace(printed.String()))
+	if _, objects := errors.AsType[*exec.ExitError](err); !objects {
+		return err
 	}
-	return err
+	objections := strings.TrimSpace(printed.String())
+	if unknownName.MatchString(objections) {
+		return hints.With(fmt.Errorf("%s: Packer refuses the template:\n%s", r.Dir, objections),
+			"docs/reference/builder.md lists the attributes and blocks")
+	}
+	r.Say("Warning: The bake may fail, unless Packer objects only to a value or a file that the bake itself provides:\n" + objections)
+	return nil
 }
+
+// unknownName matches the mistakes that are certain. Otherwise a validation can fail where a bake succeeds, because it has
+// neither the values of data sources nor the first lock.
+var unknownName = regexp.MustCompile(`(?m)^Error: Unsupported (argument|block type)$`)
 
 // setUpPacker returns a Packer that has this program as its plugin, in the directory home. It neither uses nor changes the
 // user's own plugins.
