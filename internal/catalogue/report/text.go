@@ -36,12 +36,17 @@ func WriteText(w io.Writer, d *Document, o Options) error {
 	if len(bad) > 0 && !o.Brief {
 		t.heading("needs attention")
 	}
-	if reason := configureError(bad); reason != "" && o.Brief {
-		t.unconfigured(reason, bad)
-	} else {
-		for _, c := range bad {
-			t.control(c)
+	reason := configureError(bad)
+	var consequences []string
+	for _, c := range bad {
+		if o.Brief && reason != "" && c.lacksOnlyConfiguration() {
+			consequences = append(consequences, c.ID)
+			continue
 		}
+		t.control(c)
+	}
+	if len(consequences) > 0 {
+		t.unconfigured(reason, consequences)
 	}
 	if !o.Brief {
 		family := ""
@@ -160,15 +165,20 @@ func configureError(controls []*Control) string {
 	return ""
 }
 
-// unconfigured writes the cause, and only the names of the controls. Two dozen of them fail on a node that merely waits for
-// its first certificate, and their hints would mislead.
-func (t *text) unconfigured(reason string, controls []*Control) {
-	var ids []string
-	for _, c := range controls {
-		ids = append(ids, c.ID)
-	}
+// lacksOnlyConfiguration reports whether all that a control objects to is the absence of files that are written at boot.
+func (c *Control) lacksOnlyConfiguration() bool {
+	return !slices.ContainsFunc(c.Observations, func(o Observation) bool {
+		objects := o.Outcome == control.Fail || o.Outcome == control.Unknown
+		lacksFile := strings.HasPrefix(o.Source, "/run/") && strings.HasPrefix(o.Got, "absent")
+		return objects && !lacksFile
+	})
+}
+
+// unconfigured writes the cause, and only the names of the controls that fail because of it. Their hints would mislead on a
+// node that merely waits for its first certificate.
+func (t *text) unconfigured(reason string, ids []string) {
+	fmt.Fprintf(t, "  These controls fail without a configuration: %s\n", strings.Join(printables(ids), ", "))
 	fmt.Fprintf(t, "  The node is not configured yet: %s\n", page.Printable(reason))
-	fmt.Fprintf(t, "  Meanwhile, these controls do not pass: %s\n", strings.Join(printables(ids), ", "))
 }
 
 // coverage writes the results for the hardening guide on one line.

@@ -177,3 +177,13 @@ func TestConsoleOfAnUnconfiguredNodeShowsTheCauseInsteadOfItsConsequences(t *tes
 		t.Errorf("the whole report lacks the details:\n%s", whole)
 	}
 }
+
+func TestConsoleOfAnUnconfiguredNodeShowsAnUnrelatedFailureInFull(t *testing.T) {
+	b := checktest.Compile(t, checktest.Profile())
+	h := checktest.Node(t, b).Remove("/run/vault/vault.hcl").File(check.ConfigureErrorPath, "the node waits\n").
+		File("/usr/lib/strongroom/logrotate.conf", "changed\n")
+	console := string(write(t, served(t, b, h, control.StageRun, time.Now()), report.Text, report.Options{Brief: true}))
+	if !strings.Contains(console, "/usr/lib/strongroom/logrotate.conf: want") || !strings.Contains(console, "not configured yet: the node waits") {
+		t.Errorf("the console lacks the changed file or the cause:\n%s", console)
+	}
+}
