@@ -34,5 +34,5 @@ func TestIssuedKeyStaysOutOfTheEncryptedKeys(t *testing.T) {
 
 func TestInitNamesAStrayArgument(t *testing.T) {
 	t.Chdir(t.TempDir())
-	requireRefusal(t, newInitCommand(), "prod --subnet a b c", "needs its flag again")
+	requireRefusal(t, newInitCommand(), "prod --subnet a b c", `unexpected argument "b"`)
 }

@@ -33,7 +33,7 @@ func platforms() []road.Platform {
 // oneDirectory validates the arguments of a command that takes the directory of a cluster.
 func oneDirectory(c *cobra.Command, args []string) error {
 	if len(args) > 1 {
-		return &usageError{c.CommandPath(), fmt.Errorf("name one directory, and not %d; a second value needs its flag again", len(args))}
+		return &usageError{c.CommandPath(), fmt.Errorf("unexpected argument %q: name one directory, and give each flag one value", args[1])}
 	}
 	if len(args) == 0 || args[0] == "" {
 		return &usageError{c.CommandPath(), errors.New("name one directory, such as prod")}

@@ -128,10 +128,7 @@ func (s *Site) survey(ctx context.Context, r *road.Run) (survey, error) {
 	defer cancel()
 	seen, err := s.ask(ctx)
 	if err != nil {
-		seen, err = s.recall(err)
-	}
-	if err != nil && role != operator.Admin {
-		err = hints.With(err, "you need no login once an admin has run up and committed the result; then pull the directory")
+		seen, err = s.recall(err, role)
 	}
 	if err != nil {
 		return survey{}, err
@@ -175,10 +172,16 @@ func (s *Site) ask(ctx context.Context) (seen survey, err error) {
 }
 
 // recall returns the cause as its error if the directory knows no machine.
-func (s *Site) recall(cause error) (survey, error) {
+func (s *Site) recall(cause error, role operator.Role) (survey, error) {
 	record, err := s.dir.Record()
-	if err != nil || len(record.Location.Nodes) == 0 {
-		return survey{}, cmp.Or(err, cause)
+	if err != nil {
+		return survey{}, err
+	}
+	if len(record.Location.Nodes) == 0 {
+		if s.noLogin != nil && role != operator.Admin {
+			cause = hints.With(cause, "you need no login once an admin has run up and committed the result; then pull the directory")
+		}
+		return survey{}, cause
 	}
 	seen := survey{offline: cause}
 	for _, address := range record.Location.Nodes {
