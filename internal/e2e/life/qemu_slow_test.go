@@ -67,10 +67,12 @@ func (*emulated) answers() string {
 	return fmt.Sprintf("--gateway %[1]s --dns %[1]s --ntp %[1]s", network.Gateway)
 }
 
-// adapt allows for the late heartbeats of an emulated leader, and for slow boots.
+// adapt allows for the late heartbeats of an emulated leader, and for slow boots. With a short log, a new member gets a
+// snapshot. Otherwise it would replay the log so slowly that Vault takes it for removed.
 func (*emulated) adapt(p *person) {
 	if !vm.KVMUsable() {
 		p.edits(inventory, `\nnode \{`, "\nnode {\n  raft { performance_multiplier = 10 }")
+		p.edits(inventory, `\nnode \{`, "\nnode {\n  server {\n    storage \"raft\" { trailing_logs = 64 }\n  }")
 		p.edits(template, `parameters = \{`, "parameters = {\n    trial_timeout = \"30m\"")
 	}
 }
