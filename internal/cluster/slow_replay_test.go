@@ -16,7 +16,9 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // slowCable leads the Raft traffic for a member as slowly as a slow machine digests it. Its address is the member's cluster_addr.
@@ -190,4 +192,70 @@ func slowReplayOf(t *testing.T, p product, before int) {
 		return err
 	})
 	eventually.Succeeds(t, "it still knows", waitLong, removed)
+}
+
+// Vault takes no key share once it has seemed removed, although the shares of the join may still unseal it for the time being.
+// A server that gets a snapshot instead of the log never seems removed, because a snapshot contains the current members.
+func TestSlowReplayWithKeyHolders(t *testing.T) {
+	forEachProduct(t, func(t *testing.T, p product) {
+		for name, isCompacted := range map[string]bool{"the whole log": false, "a snapshot": true} {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				slow, j := joinSlowlyWithShares(t, p, isCompacted)
+				slow.kill()
+				slow.start().answering()
+				_, rejection := slow.client("").Sys().Unseal(slow.w.key)
+				err := j.Once(t.Context())
+
+				if seemsRemoved := p.name == "vault" && !isCompacted; !seemsRemoved {
+					must.NoError(t, errors.Join(rejection, err))
+					return
+				}
+				if rejection == nil || !strings.Contains(rejection.Error(), "was removed") {
+					t.Errorf("the server answers a share with %v", rejection)
+				}
+				refusal, isRefused := errors.AsType[*Refusal](err)
+				if !isRefused || !refusal.Final || !strings.Contains(err.Error(), "accepts no key share") {
+					t.Errorf("got %v, want a final refusal", err)
+				}
+			})
+		}
+	})
+}
+
+// joinSlowlyWithShares returns a member that has been given its share, and whose first attempt to join has ended.
+func joinSlowlyWithShares(t *testing.T, p product, isCompacted bool) (*member, *Joiner) {
+	w := newWorld(t, p, false)
+	const shortLog = "trailing_logs = 10"
+	first := w.add("first").start(shortLog).answering()
+	first.initialize()
+	w.quickVoters(first)
+	// With a second voter, the cluster keeps its quorum while the slow member restarts.
+	second := w.add("second").start(shortLog).answering()
+	joinWithShare(t, second, second.identity(first))
+	must.NoError(t, first.root().Sys().Mount("kv", &api.MountInput{Type: "kv"}))
+	for i := range 150 {
+		must.Get(first.root().Logical().Write(fmt.Sprint("kv/", i), map[string]any{"v": strings.Repeat("x", 1000)}))
+	}
+	if isCompacted {
+		must.NoError(t, first.root().Sys().RaftSnapshot(io.Discard))
+	}
+
+	slow := w.add("slow")
+	id := slow.identity(first)
+	id.ClusterAddr = slowCable(t, slow, false)
+	return slow, joinWithShare(t, slow.start().answering(), id)
+}
+
+// joinWithShare accepts a refusal, because a server that seems removed may seal itself before or after its share is used.
+func joinWithShare(t *testing.T, m *member, id node.Identity) *Joiner {
+	j, _ := m.joiner(id, m.w.withRoot, func(o *Options) { o.Limits.Unseal = waitLong })
+	done := make(chan error, 1)
+	go func() { done <- j.Once(t.Context()) }()
+	eventually.True(t, m.id+" waits for key holders", waitLong, func() bool { return strings.Contains(j.Status().Reason, "key holders") })
+	m.unseal()
+	if err := <-done; err != nil {
+		t.Logf("the first join of %s: %v", m.id, err)
+	}
+	return j
 }

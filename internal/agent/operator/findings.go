@@ -34,6 +34,9 @@ func (s NodeStatus) Findings(now time.Time) []string {
 	if s.Server.Unseal != nil {
 		out = append(out, s.Server.Unseal.finding())
 	}
+	if s.Server.RefusesShares && s.Server.State != ServerRemoved {
+		add("the server has wrongly taken itself for removed, and cannot be unsealed after its next start: reset or replace the node now")
+	}
 	out = append(out, s.Shares.findings()...)
 	out = append(out, selfUnsealFindings(s.SelfUnseal)...)
 	if s.Slots != nil {

@@ -51,7 +51,8 @@ func awaitUnsealed(ctx context.Context, server *vault.Client) (Unsealing, error)
 		}
 	}
 	return Unsealing{}, hints.With(errors.New("the server has accepted enough shares, and is still sealed"),
-		"a new member first receives the cluster's data; watch imagebuild node status, and check that the members reach its cluster_addr")
+		"a new member first receives the cluster's data; watch imagebuild node status, and check that the members reach its cluster_addr; "+
+			"if it stays sealed, the holders give their shares again")
 }
 
 // ExplainRejection rewords the server's error after a share. It returns nil for nil.

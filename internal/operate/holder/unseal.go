@@ -146,6 +146,9 @@ func (u *Unsealer) target(ctx context.Context, m member) *Target {
 				t.Recipient = r
 			}
 		}
+	case state == operator.ServerRemoved:
+		t.Err = hints.With(errors.New("the server reports that it was removed from its cluster, and accepts no share"),
+			"an admin must reset or replace the node: docs/guides/members.md#a-member-reports-that-it-was-removed")
 	default:
 		t.Err = hints.With(fmt.Errorf("the server cannot take a share in the state %q", state), "imagebuild node status shows why")
 	}

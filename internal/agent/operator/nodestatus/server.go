@@ -62,6 +62,13 @@ func (r Reader) server(ctx context.Context, s *operator.NodeStatus) error {
 	default: // a standby keeps naming the last leader that it has had
 		s.Server.State, s.Server.Role, s.Server.Leader = operator.ServerLeaderless, "follower", ""
 	}
+	if health.RemovedFromCluster {
+		seal, err := client.SealStatus(ctx)
+		if err != nil {
+			return errors.New(vault.Reason(err))
+		}
+		s.Server.RefusesShares = seal.Type == "shamir"
+	}
 	takesShares := s.Server.State == operator.ServerSealed || s.Server.State == operator.ServerUninitialized
 	if takesShares && !unsealstate.Attempting(r.Root) {
 		s.Server.Unseal, err = awaitedShares(ctx, client)

@@ -25,7 +25,7 @@ func (u *up) awaitStep(skipsSilent func(road.View) bool) road.Step {
 		if !isEstablished(v) {
 			return u.waitForHolders(v)
 		}
-		if err := v.CheckUnlocked(u.Dir); err != nil {
+		if err := u.checkUnsealable(v); err != nil {
 			return err
 		}
 		return u.openLedger(ctx, v)
@@ -39,7 +39,7 @@ func (u *up) awaitAllStep() road.Step {
 		if err != nil {
 			return err
 		}
-		return cmp.Or(v.CheckUnlocked(u.Dir), u.checkUnsealed(v))
+		return cmp.Or(u.checkUnsealable(v), u.checkUnsealed(v))
 	}}
 }
 
@@ -50,7 +50,7 @@ func (u *up) awaitTitle() string {
 	return "Wait until the nodes are verified members, and fetch your key share if they have one."
 }
 
-// unsettled says what the nodes lack, unless that is only the shares of other holders, or a recovery key.
+// unsettled says what the nodes lack, unless that is only the shares of other holders, a recovery key or a replacement.
 func (u *up) unsettled(v road.View, skipsSilent bool) []string {
 	var reasons []string
 	if size := u.Site.Cluster().Size; len(v.Nodes) < size && !skipsSilent {
@@ -61,7 +61,7 @@ func (u *up) unsettled(v road.View, skipsSilent bool) []string {
 	for _, n := range v.Nodes {
 		waitsForOthers := n.Is(operator.ServerLeaderless) || n.Is(operator.ServerUninitialized)
 		switch {
-		case !v.Describes(n), lacks(v, n) == "", n.IsLocked():
+		case !v.Describes(n), lacks(v, n) == "", n.IsLocked(), isStranded(v, n):
 		case n.AwaitsHolders() && !u.attendant.owesShare(n):
 		case lacksQuorum && waitsForOthers:
 		case skipsSilent && !n.Answers():

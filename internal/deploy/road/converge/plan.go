@@ -79,7 +79,7 @@ func (u *up) plan(f facts) *plan {
 	}
 	givesDataUp := len(u.Wishes.Replace) > 0 || len(f.restore) > 0
 	if !givesDataUp {
-		f.work.Blocked = errors.Join(f.work.Blocked, f.view.CheckUnlocked(u.Dir))
+		f.work.Blocked = errors.Join(f.work.Blocked, u.checkUnsealable(f.view))
 	}
 	switch {
 	case len(f.restore) > 0:

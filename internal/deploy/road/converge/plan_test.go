@@ -52,6 +52,8 @@ var events = map[string]func(*up, *facts){
 	"silent":     func(_ *up, f *facts) { f.view = viewOf(silent, silent, silent) },
 	"locked":     func(_ *up, f *facts) { f.view = viewOf("active", "standby", "locked") },
 	"all-locked": func(_ *up, f *facts) { f.view = viewOf("locked", "locked", "locked") },
+	"stranded":   func(_ *up, f *facts) { f.view = viewOf("active", "standby", "removed") },
+	"doomed":     func(_ *up, f *facts) { f.view.Nodes[2].Status.Server.RefusesShares = true },
 	"dead":       func(_ *up, f *facts) { f.view = viewOf("active", "standby", silent) },
 	"unrecorded": func(_ *up, f *facts) { f.record = road.Record{} },
 	"config":     func(_ *up, f *facts) { f.otherConfig = f.view.Nodes },
@@ -108,6 +110,11 @@ func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
 		"dead overdue grow": "Bake Install Wait Copy",
 		"sealed overdue":    "Wait Copy",
 
+		"stranded":        "blocked",
+		"doomed image":    "blocked",
+		"stranded shrink": "blocked",
+		"stranded repair": "Bake Erase Wait blocked",
+
 		"locked image":       "blocked",
 		"all-locked":         "blocked",
 		"all-locked restore": "Restore",
@@ -152,6 +159,7 @@ func TestWaitEndsWhenOnlyOtherHoldersAreMissing(t *testing.T) {
 	}{
 		{states: "active standby standby"},
 		{states: "leaderless locked locked"},
+		{states: "active standby removed"},
 		{states: "active standby", waits: true},
 		{states: "active sealed sealed", waits: true},
 		{states: "active sealed sealed", shareGiven: true},

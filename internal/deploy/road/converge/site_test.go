@@ -69,6 +69,8 @@ func viewOf(states ...string) road.View {
 			n.Err = errors.New("no route")
 		case "locked":
 			n.Status.Binding = &binding.Status{Locked: true}
+		case operator.ServerRemoved:
+			n.Status.Server.RefusesShares = true
 		case operator.ServerSealed:
 			n.Status.Server.Unseal = &operator.UnsealStatus{Required: 2}
 		}

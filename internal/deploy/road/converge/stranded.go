@@ -1,0 +1,33 @@
+package converge
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+)
+
+// isStranded reports whether a member has wrongly taken itself for removed, and so will never accept a key share again. It
+// may serve until its next start.
+func isStranded(v road.View, n road.Node) bool {
+	if !n.Answers() || !n.Status.Server.RefusesShares {
+		return false
+	}
+	return slices.ContainsFunc(v.Members(), func(m operator.Member) bool { return m.NodeID == n.Status.NodeID })
+}
+
+// checkUnsealable returns an error if neither time nor key holders can bring a node of the directory back.
+func (u *up) checkUnsealable(v road.View) error {
+	problems := []error{v.CheckUnlocked(u.Dir)}
+	for _, n := range v.Select(v.Describes) {
+		if isStranded(v, n) {
+			problem := fmt.Errorf("the server of %s has taken itself for removed while it joined, and cannot be unsealed any more", n.Name)
+			problems = append(problems, hints.With(problem, "let it join anew with "+u.Dir.Command("up", "--replace-machine", n.Name)+
+				", and see docs/guides/members.md#a-member-reports-that-it-was-removed"))
+		}
+	}
+	return errors.Join(problems...)
+}
