@@ -202,22 +202,27 @@ func TestSlowReplayWithKeyHolders(t *testing.T) {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				slow, j := joinSlowlyWithShares(t, p, isCompacted)
+				time.Sleep(2 * time.Second) // The server reports the removal before it has stored it.
 				slow.kill()
 				slow.start().answering()
 				_, rejection := slow.client("").Sys().Unseal(slow.w.key)
-				err := j.Once(t.Context())
 
 				if seemsRemoved := p.name == "vault" && !isCompacted; !seemsRemoved {
-					must.NoError(t, errors.Join(rejection, err))
+					must.NoError(t, rejection)
+					eventually.Succeeds(t, "it is a member", waitLong, func() error { return j.Once(t.Context()) })
 					return
 				}
 				if rejection == nil || !strings.Contains(rejection.Error(), "was removed") {
 					t.Errorf("the server answers a share with %v", rejection)
 				}
-				refusal, isRefused := errors.AsType[*Refusal](err)
-				if !isRefused || !refusal.Final || !strings.Contains(err.Error(), "accepts no key share") {
-					t.Errorf("got %v, want a final refusal", err)
-				}
+				eventually.Succeeds(t, "the join is refused for good", waitLong, func() error {
+					err := j.Once(t.Context())
+					refusal, isRefused := errors.AsType[*Refusal](err)
+					if !isRefused || !refusal.Final || !strings.Contains(err.Error(), "accepts no key share") {
+						return fmt.Errorf("the join ends with %v", err)
+					}
+					return nil
+				})
 			})
 		}
 	})

@@ -197,6 +197,11 @@ joining node:
     cause: The node is no longer a member.
     remedy: >-
       [Start the node afresh](../guides/members.md#start-a-node-afresh).
+  - says: ["the server has taken itself for removed while it joined"]
+    from: [internal/cluster]
+    cause: The server was slow to replay the log, and now rejects every key share.
+    remedy: >-
+      [Reset or replace the node](../guides/members.md#a-member-reports-that-it-was-removed).
   - says: ["was a member since …, and its server has no data", "has a Raft log without its data"]
     from: [internal/cluster]
     cause: The node has lost its data.

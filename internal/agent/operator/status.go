@@ -109,7 +109,7 @@ type ServerStatus struct {
 	AppliedIndex   uint64 `json:"applied_index,omitempty"`
 	// Unseal is set while the server waits for key holders.
 	Unseal *UnsealStatus `json:"unseal,omitempty"`
-	// RefusesShares means that the server needs key shares at each start, and takes none because it has seemed removed once.
+	// RefusesShares means that the server needs key shares to start, and takes none because it has seemed removed once.
 	RefusesShares bool `json:"refuses_shares,omitempty"`
 }
 

@@ -146,7 +146,7 @@ func (u *Unsealer) target(ctx context.Context, m member) *Target {
 				t.Recipient = r
 			}
 		}
-	case state == operator.ServerRemoved:
+	case t.Status.Server.RefusesShares:
 		t.Err = hints.With(errors.New("the server reports that it was removed from its cluster, and accepts no share"),
 			"an admin must reset or replace the node: docs/guides/members.md#a-member-reports-that-it-was-removed")
 	default:

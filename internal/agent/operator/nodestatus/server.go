@@ -67,7 +67,7 @@ func (r Reader) server(ctx context.Context, s *operator.NodeStatus) error {
 		if err != nil {
 			return errors.New(vault.Reason(err))
 		}
-		s.Server.RefusesShares = seal.Type == "shamir"
+		s.Server.RefusesShares = seal.Type == "shamir" || seal.Migration
 	}
 	takesShares := s.Server.State == operator.ServerSealed || s.Server.State == operator.ServerUninitialized
 	if takesShares && !unsealstate.Attempting(r.Root) {

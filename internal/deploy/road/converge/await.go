@@ -59,7 +59,7 @@ func (u *up) unsettled(v road.View, skipsSilent bool) []string {
 	needsPeople := func(n road.Node) bool { return n.AwaitsHolders() || n.IsLocked() }
 	lacksQuorum := !v.Serves() && slices.ContainsFunc(v.Nodes, needsPeople)
 	for _, n := range v.Nodes {
-		waitsForOthers := n.Is(operator.ServerLeaderless) || n.Is(operator.ServerUninitialized)
+		waitsForOthers := n.Is(operator.ServerLeaderless) || n.Is(operator.ServerUninitialized) || n.Is(operator.ServerRemoved)
 		switch {
 		case !v.Describes(n), lacks(v, n) == "", n.IsLocked(), isStranded(v, n):
 		case n.AwaitsHolders() && !u.attendant.owesShare(n):

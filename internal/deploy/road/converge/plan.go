@@ -70,16 +70,20 @@ func (p *plan) checkUnedited(dir road.Directory) error {
 // plan decides on the steps and their order. It asks nobody.
 func (u *up) plan(f facts) *plan {
 	f.stale = errors.Join(f.stale, u.checkSeal(f.record))
-	for _, n := range f.view.Select(f.view.IsLeftOut) {
-		// The others must not block the replacement of the first.
-		isBeingHandled := len(u.Wishes.Replace) > 0 && len(f.work.Repair) == 0
-		if u.stays(f.view, n) && !isBeingHandled {
+	// Of several nodes that need a replacement, the others must not block that of the first.
+	isBeingHandled := len(u.Wishes.Replace) > 0 && len(f.work.Repair) == 0
+	for _, n := range f.view.Nodes {
+		switch {
+		case isBeingHandled, !u.stays(f.view, n):
+		case f.view.IsLeftOut(n):
 			f.work.Blocked = errors.Join(f.work.Blocked, u.Dir.LeftOut(n.Name))
+		case isStranded(f.view, n):
+			f.work.Blocked = errors.Join(f.work.Blocked, u.strandedError(n))
 		}
 	}
 	givesDataUp := len(u.Wishes.Replace) > 0 || len(f.restore) > 0
 	if !givesDataUp {
-		f.work.Blocked = errors.Join(f.work.Blocked, u.checkUnsealable(f.view))
+		f.work.Blocked = errors.Join(f.work.Blocked, f.view.CheckUnlocked(u.Dir))
 	}
 	switch {
 	case len(f.restore) > 0:

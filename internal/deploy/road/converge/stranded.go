@@ -19,14 +19,18 @@ func isStranded(v road.View, n road.Node) bool {
 	return slices.ContainsFunc(v.Members(), func(m operator.Member) bool { return m.NodeID == n.Status.NodeID })
 }
 
+func (u *up) strandedError(n road.Node) error {
+	problem := fmt.Errorf("the server of %s has wrongly taken itself for removed, and cannot be unsealed after any start", n.Name)
+	return hints.With(problem, "let it join anew with "+u.Dir.Command("up", "--replace-machine", n.Name)+
+		", and see docs/guides/members.md#a-member-reports-that-it-was-removed")
+}
+
 // checkUnsealable returns an error if neither time nor key holders can bring a node of the directory back.
 func (u *up) checkUnsealable(v road.View) error {
 	problems := []error{v.CheckUnlocked(u.Dir)}
 	for _, n := range v.Select(v.Describes) {
 		if isStranded(v, n) {
-			problem := fmt.Errorf("the server of %s has taken itself for removed while it joined, and cannot be unsealed any more", n.Name)
-			problems = append(problems, hints.With(problem, "let it join anew with "+u.Dir.Command("up", "--replace-machine", n.Name)+
-				", and see docs/guides/members.md#a-member-reports-that-it-was-removed"))
+			problems = append(problems, u.strandedError(n))
 		}
 	}
 	return errors.Join(problems...)
