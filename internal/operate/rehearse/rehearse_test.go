@@ -151,6 +151,7 @@ func TestRealVault(t *testing.T) {
 	block := transit(t)
 	seal := block("unseal")
 	b := backedUp(t, "vault", seal)
+	missing := filepath.Join(t.TempDir(), "missing")
 
 	for name, c := range map[string]struct {
 		change func(*Options)
@@ -159,11 +160,11 @@ func TestRealVault(t *testing.T) {
 		"another seal":       {func(o *Options) { o.Config = "" }, "needs the seal transit, but the temporary server has shamir"},
 		"a stranger":         {func(o *Options) { o.Identities = []age.Identity{stranger(t)} }, "cannot decrypt"},
 		"no identity":        {func(o *Options) { o.Identities = nil }, "is encrypted"},
-		"no program":         {func(o *Options) { o.Program = "/nonexistent" }, "cannot run /nonexistent"},
+		"no program":         {func(o *Options) { o.Program = missing }, "cannot run " + missing},
 		"a program":          {func(o *Options) { o.Program = "/bin/echo" }, "neither Vault nor OpenBao"},
-		"no archive":         {func(o *Options) { o.Archive = "/nonexistent" }, "no such file"},
+		"no archive":         {func(o *Options) { o.Archive = missing }, "no such file"},
 		"a configuration":    {func(o *Options) { o.Config = "nonsense {" }, "the temporary server has exited"},
-		"no room for a file": {func(o *Options) { o.Directory = "/nonexistent" }, "no such file"},
+		"no room for a file": {func(o *Options) { o.Directory = missing }, "no such file"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := b.options(t, seal)

@@ -64,9 +64,9 @@ func TestReadRefusesMissingEmptyAndDamagedFeeds(t *testing.T) {
 	flipped := []byte(string(archive))
 	flipped[60] ^= 0xff
 	for path, want := range map[string]string{
-		"/nonexistent/all.zip": "no such file",
-		t.TempDir():            "contains no records",
-		scantest.Zip(t):        "contains no records",
+		t.TempDir() + "/all.zip": "no such file",
+		t.TempDir():              "contains no records",
+		scantest.Zip(t):          "contains no records",
 		directory(t, map[string]string{"all.zip": ""}):                                  "all.zip: zip: not a valid zip file",
 		directory(t, map[string]string{"all.zip": string(archive[:len(archive)/2])}):    "all.zip: zip: not a valid zip file",
 		directory(t, map[string]string{"all.zip": string(flipped)}):                     "GO-1.json",
