@@ -45,7 +45,8 @@ func Unseal(ctx context.Context, server *vault.Client, share []byte, migrate boo
 const joinTime = 45 * time.Second
 
 func awaitUnsealed(ctx context.Context, server *vault.Client) (Unsealing, error) {
-	for range wait.Every(100 * time.Millisecond).For(joinTime).Attempts(ctx) {
+	// A server that is slow to replay the log needs its processor for that.
+	for range wait.Backoff(100*time.Millisecond, time.Second, 1.2).For(joinTime).Attempts(ctx) {
 		if u, err := ReadUnsealing(ctx, server); err == nil && !u.Sealed {
 			return u, nil
 		}

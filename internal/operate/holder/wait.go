@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
 // maxAttempts is how often one start of a server gets the share. A server forgets all shares after a wrong one, and if
@@ -93,7 +94,7 @@ func (u *Unsealer) Wait(ctx context.Context, first []*Target, pace time.Duration
 	for range wait.Every(pace).Delayed().Attempts(ctx) {
 		began := time.Now()
 		members, err := u.members(ctx)
-		rest := RestAfter(time.Since(began))
+		rest := client.RestAfter(time.Since(began))
 		var targets []*Target
 		for _, m := range members {
 			targets = append(targets, w.consider(ctx, m))
@@ -107,10 +108,6 @@ func (u *Unsealer) Wait(ctx context.Context, first []*Target, pace time.Duration
 	}
 	return last
 }
-
-// RestAfter returns the least pause after a look at the cluster that has taken some time. Each request starts a process on
-// the node, which a slow machine must not spend its time on.
-func RestAfter(look time.Duration) time.Duration { return min(4*look, 30*time.Second) }
 
 func (w *waiter) historyOf(s operator.NodeStatus) *history {
 	if w.starts[StartOf(s)] == nil {

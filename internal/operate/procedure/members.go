@@ -26,7 +26,7 @@ type Change = client.Outcome[messages.Outcome]
 type Runner struct {
 	Progress func(n *client.Node, sentence string)
 	Wait     time.Duration // for a node to serve again, which may need its key holders
-	Pace     time.Duration // between two surveys of that node
+	Pace     time.Duration // the least pause between two surveys of that node
 
 	brief bool // see [Runner.briefly]
 }
@@ -125,8 +125,16 @@ func (r Runner) ask(ctx context.Context, m Member, operation string, parameters 
 func (r Runner) await(ctx context.Context, n *client.Node, wanted func(messages.Survey) bool) (messages.Survey, error) {
 	var s messages.Survey
 	var unanswered error
+	var restTill time.Time
 	err := r.until(ctx, n, func() error {
+		if err := wait.Sleep(ctx, time.Until(restTill)); err != nil {
+			return err
+		}
+		began := time.Now()
 		s, unanswered = client.Call[messages.Survey](ctx, n, operator.Survey, nil, client.Options{})
+		if unanswered == nil { // A request that does not arrive costs the node nothing.
+			restTill = time.Now().Add(client.RestAfter(time.Since(began)))
+		}
 		if unanswered == nil && wanted(s) {
 			return nil
 		}

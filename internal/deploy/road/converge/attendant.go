@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 )
 
@@ -59,7 +60,7 @@ func (a *attendant) observe(ctx context.Context) (road.View, error) {
 func (a *attendant) observeLocked(ctx context.Context) (road.View, error) {
 	began := time.Now()
 	v, err := a.run.Observe(ctx)
-	a.restTill = time.Now().Add(holder.RestAfter(time.Since(began)))
+	a.restTill = time.Now().Add(client.RestAfter(time.Since(began)))
 	if err != nil {
 		return v, err
 	}
