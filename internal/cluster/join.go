@@ -100,7 +100,7 @@ func (j *Joiner) unseal(ctx context.Context, p *pass) (State, error) {
 		case own.removed && !p.staleRemoval:
 			err = j.removed(ctx, p, own)
 			return err != nil, err
-		case own.reportsRemoved && own.sealed && (own.seal == "shamir" || own.migration):
+		case own.sealed && own.refusesShares():
 			return true, refuse(resetHint, "the server has taken itself for removed while it joined (%s), and accepts no key share until the node is reset", slowReplay)
 		case !own.initialized && (p.own.initialized || own.seal == "shamir" || own.sealed):
 			// It was restarted before it had stored the join.

@@ -35,13 +35,15 @@ type Outlook struct {
 	Condition Condition
 	Seal      string // "shamir", "transit", …
 	ClusterID string // empty: sealed or redacted
+	// RefusesShares means that the server cannot be unsealed after its next start.
+	RefusesShares bool
 }
 
 // Look returns the state of the local server.
 func (j *Joiner) Look(ctx context.Context) Outlook {
 	unsealsItself := unsealstate.Attempting("/")
 	own, err := readState(ctx, j.server)
-	o := Outlook{Leaderless, own.seal, own.clusterID}
+	o := Outlook{Condition: Leaderless, Seal: own.seal, ClusterID: own.clusterID, RefusesShares: own.refusesShares()}
 	switch {
 	case err != nil:
 		o.Condition, o.Seal = Down, j.Identity.Seal

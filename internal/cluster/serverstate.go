@@ -34,6 +34,11 @@ func (s serverState) followsAnother(own node.Identity) bool {
 	return !s.active && s.leaderCluster != "" && strings.TrimSuffix(s.leaderCluster, "/") != strings.TrimSuffix(own.ClusterAddr, "/")
 }
 
+// refusesShares reports whether the server needs key shares to start, and takes none because it has seemed removed once.
+func (s serverState) refusesShares() bool {
+	return s.reportsRemoved && (s.seal == "shamir" || s.migration)
+}
+
 // readState reads the state of a server. The clock's difference is accurate to a second and the duration of the request.
 func readState(ctx context.Context, c *vault.Client) (serverState, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)

@@ -1,0 +1,42 @@
+package change
+
+import (
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/procedure"
+)
+
+func TestServerThatCouldNotBeUnsealedAgainIsStoppedOnlyIfAnAdminInsists(t *testing.T) {
+	// One answer serves for sys/health, sys/leader and sys/seal-status.
+	standby := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"initialized": true, "sealed": false, "standby": true, "ha_connection_healthy": true,
+			"leader_cluster_address": "https://other:8201", "type": "shamir", "removed_from_cluster": true}`)
+	}))
+	t.Cleanup(standby.Close)
+	s := newSlottedSite(t, 1)
+	m := s.machines[0]
+	m.running = true
+	m.node.Joiner = func() (*cluster.Joiner, error) {
+		return cluster.New(cluster.Options{Local: standby.URL, Transport: standby.Client().Transport,
+			Log: slog.New(slog.DiscardHandler)}), nil
+	}
+
+	const reason = "nobody could unseal it after a stop"
+	for _, op := range []string{operator.Restart, operator.Reboot} {
+		_, err := client.Call[messages.Outcome](t.Context(), s.Client(m.api, operator.Admin), op, messages.StopParameters{}, client.Options{})
+		if err == nil || operator.ErrorOf(err).Code != operator.Refused || !strings.Contains(err.Error(), reason) {
+			t.Errorf("%v: got %v, want a refusal", op, err)
+		}
+	}
+	s.expect(operator.Admin, procedure.Upgrade{}, reason, "")
+	s.expect(operator.Admin, procedure.Upgrade{RiskQuorum: true}, "upgraded, and permanent", "node-1")
+}
