@@ -25,7 +25,7 @@ func (u *up) awaitStep(skipsSilent func(road.View) bool) road.Step {
 		if !isEstablished(v) {
 			return u.waitForHolders(v)
 		}
-		if err := u.checkUnsealable(v); err != nil {
+		if err := u.checkNoneIsLost(v); err != nil {
 			return err
 		}
 		return u.openLedger(ctx, v)
@@ -39,7 +39,7 @@ func (u *up) awaitAllStep() road.Step {
 		if err != nil {
 			return err
 		}
-		return cmp.Or(u.checkUnsealable(v), u.checkUnsealed(v))
+		return cmp.Or(u.checkNoneIsLost(v), u.checkUnsealed(v))
 	}}
 }
 

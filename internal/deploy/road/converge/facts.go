@@ -55,7 +55,7 @@ func (u *up) look(ctx context.Context) (f facts, err error) {
 	if err != nil {
 		return f, err
 	}
-	f.view, err = u.attendant.observe(ctx)
+	f.view, err = observeWhole(ctx, u.attendant.observe)
 	if err != nil {
 		return f, err
 	}
@@ -96,6 +96,20 @@ func (u *up) look(ctx context.Context) (f facts, err error) {
 	}
 	f.backups, err = backups.Plan(ctx, u.Run, f.view)
 	return f, err
+}
+
+// observeWhole looks once more if a cluster that serves has left parts of its answers out, as a node does when it is busy
+// for a few seconds. Otherwise a dry run would report steps for a cluster that needs none.
+func observeWhole(ctx context.Context, observe func(context.Context) (road.View, error)) (road.View, error) {
+	v, err := observe(ctx)
+	if err != nil || !v.Serves() {
+		return v, err
+	}
+	hasGaps := func(n road.Node) bool { return n.Answers() && len(n.Status.Problems) > 0 }
+	if v.Members() == nil || slices.ContainsFunc(v.Nodes, hasGaps) {
+		return observe(ctx)
+	}
+	return v, nil
 }
 
 func (u *up) checkNames(v road.View) error {

@@ -188,6 +188,9 @@ func (u *up) planChange(f facts) *plan {
 	case grows, !established, endsHere && u.needsAttention(f):
 		p.add(waiting, u.awaitStep(func(road.View) bool { return false }))
 	}
+	if established && startsNothing { // No step explains a wait.
+		p.warnings = append(p.warnings, u.unsettled(f.view, false)...)
+	}
 	if !established {
 		p.add(applying, u.signStep([]string{"Sign the CA at which the nodes renew their certificates."}))
 	}

@@ -235,3 +235,13 @@ func TestNoNodeCountsAsAVoterWhileNobodyHasTheListOfMembers(t *testing.T) {
 		t.Errorf("the reasons to wait are %q", reasons)
 	}
 }
+
+func TestPlanSaysWhyItWaitsForAClusterThatServes(t *testing.T) {
+	u := newUp(t, "alice")
+	f := facts{view: viewOf("active", "standby", "standby"), record: road.Record{ClusterID: "id"}}
+	events["joining"](u, &f)
+	const want = "c: the node has joined, and has no vote yet"
+	if got := strings.Join(u.plan(f).shown().Warnings, "\n"); got != want {
+		t.Errorf("got the warnings %q, want %q", got, want)
+	}
+}

@@ -25,8 +25,8 @@ func (u *up) strandedError(n road.Node) error {
 		", and see docs/guides/members.md#a-member-reports-that-it-was-removed")
 }
 
-// checkUnsealable returns an error if neither time nor key holders can bring a node of the directory back.
-func (u *up) checkUnsealable(v road.View) error {
+// checkNoneIsLost returns an error if neither time nor key holders can bring a node of the directory back.
+func (u *up) checkNoneIsLost(v road.View) error {
 	problems := []error{v.CheckUnlocked(u.Dir)}
 	for _, n := range v.Select(v.Describes) {
 		if isStranded(v, n) {
