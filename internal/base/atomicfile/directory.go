@@ -4,6 +4,9 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"strings"
+	"time"
 )
 
 // RenameDirectory gives a complete directory its name. If there is one already, it fails with [fs.ErrExist], or with replace exchanges the two: then
@@ -47,4 +50,17 @@ func renameSteps(from, to string, exchange bool) error {
 		return errors.Join(err, os.Rename(aside, to))
 	}
 	return os.Rename(aside, from)
+}
+
+// RemoveAbandonedDirectories removes what killed processes have made with [os.MkdirTemp] and a prefix, if it is older than age.
+func RemoveAbandonedDirectories(dir, prefix string, age time.Duration) {
+	entries, _ := os.ReadDir(dir)
+	for _, entry := range entries {
+		if !entry.IsDir() || !strings.HasPrefix(entry.Name(), prefix) {
+			continue
+		}
+		if info, err := entry.Info(); err == nil && time.Since(info.ModTime()) > age {
+			_ = os.RemoveAll(filepath.Join(dir, entry.Name()))
+		}
+	}
 }

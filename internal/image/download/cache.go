@@ -69,14 +69,7 @@ func (c cache) publish(from, to string) error {
 }
 
 // sweep removes the temporary directories of killed builds. No download takes as long as a day.
-func (c cache) sweep() {
-	left, _ := filepath.Glob(filepath.Join(c.dir, partialPrefix+"*"))
-	for _, dir := range left {
-		if info, err := os.Lstat(dir); err == nil && time.Since(info.ModTime()) > 24*time.Hour {
-			_ = os.RemoveAll(dir)
-		}
-	}
-}
+func (c cache) sweep() { atomicfile.RemoveAbandonedDirectories(c.dir, partialPrefix, 24*time.Hour) }
 
 // digestOf is the SHA-256 of a file.
 func digestOf(path string) (string, error) {

@@ -3,8 +3,10 @@ package bake
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/deploy/road"
@@ -216,6 +218,30 @@ func TestPackerChecksTheTemplateBeforeTheLockChanges(t *testing.T) {
 	wantText(t, b.try(first), "Packer refuses", `pakages = ["curl"]`)
 	wantEqual(t, "the lock", b.read(LockFile), locked)
 	wantEqual(t, "the plugin of the bakes", b.read(packerDir+"/"+pluginAddress+"/in-use"), "by another run")
+}
+
+func TestValidationRemovesOnlyWhatAKilledOneHasLeft(t *testing.T) {
+	b := newBench(t)
+	yesterday := time.Now().Add(-24 * time.Hour)
+	folders := []struct {
+		name  string
+		made  time.Time
+		stays bool
+	}{
+		{validationPrefix + "killed", yesterday, false},
+		{validationPrefix + "running", time.Now(), true},
+		{"other", yesterday, true},
+	}
+	cache := cacheDir(b.Dir, "")
+	for _, f := range folders {
+		must.NoError(t, os.MkdirAll(filepath.Join(cache, f.name, "plugin"), 0o755))
+		must.NoError(t, os.Chtimes(filepath.Join(cache, f.name), f.made, f.made))
+	}
+	b.up()
+	for _, f := range folders {
+		_, err := os.Stat(filepath.Join(cache, f.name))
+		wantEqual(t, "whether "+f.name+" stays", err == nil, f.stays)
+	}
 }
 
 func TestObjectionThatTheBakeMayResolveOnlyWarns(t *testing.T) {

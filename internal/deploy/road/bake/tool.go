@@ -10,7 +10,9 @@ import (
 	"regexp"
 	"runtime"
 	"strings"
+	"time"
 
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/image/download"
@@ -88,6 +90,8 @@ func toolSource(dir road.Directory, name string) (download.Request, error) {
 const (
 	packerDir     = road.OutDir + "/packer"
 	pluginAddress = "github.com/strongroom/strongroom"
+	// validationPrefix begins the name of Packer's temporary home in the cache.
+	validationPrefix = ".packer-validate-"
 )
 
 // packerBuild bakes the template, with the private keys.
@@ -108,7 +112,8 @@ func packerValidate(ctx context.Context, r *road.Run) error {
 	if err := os.MkdirAll(cache, 0o755); err != nil {
 		return err
 	}
-	home, err := os.MkdirTemp(cache, "validate-")
+	atomicfile.RemoveAbandonedDirectories(cache, validationPrefix, time.Hour)
+	home, err := os.MkdirTemp(cache, validationPrefix)
 	if err != nil {
 		return err
 	}
