@@ -21,7 +21,8 @@ func processorArguments(architecture string, emulated bool, cpus int) []string {
 	// -cx16: Linux 6.12 with cmpxchg16b oopses in the page allocator when QEMU 7.2 emulates
 	// it; without the flag the kernel takes the path that does not need it.
 	// -erms: the kernel clears and copies pages by `rep stosb` where it is fast. QEMU emulates that byte by byte.
-	return []string{"-accel", "tcg", "-cpu", "max,-cx16,-erms", "-smp", strconv.Itoa(cpus)}
+	// family and model are the defaults of QEMU 7.2. With the defaults of QEMU 10.0, Linux reports a flaw of the processor.
+	return []string{"-accel", "tcg", "-cpu", "max,-cx16,-erms,family=15,model=107", "-smp", strconv.Itoa(cpus)}
 }
 
 // Emulated reports whether QEMU emulates the processor of a machine, because it is not the host's own or KVM is missing. Seconds then become minutes.
