@@ -220,7 +220,11 @@ func (a *Agent) loop(ctx context.Context, served <-chan error) error {
 			if a.Refused != nil {
 				a.Exporter.SetRefused(a.Refused())
 			}
-			schedule(a.tick(ctx))
+			began := time.Now()
+			pause := a.tick(ctx)
+			// The short pauses of a start must not take a slow machine's processor from its server.
+			rest := min(restFactor*time.Since(began), a.Interval)
+			schedule(max(pause, rest))
 			again()
 			a.lastTick.Store(time.Now().UnixNano())
 			a.notify("WATCHDOG=1\nSTATUS=" + a.status())

@@ -41,6 +41,8 @@ func (a *Agent) tick(ctx context.Context) time.Duration {
 		a.Journal.SetReported(last) // the gate has written it to the journal itself
 	}
 
+	// A second verification beside the gate's could make the gate miss its deadline on a slow machine.
+	gateRuns := gate.Active == "activating"
 	switch {
 	case serverErr == nil && server.running():
 		a.enter(running)
@@ -65,7 +67,7 @@ func (a *Agent) tick(ctx context.Context) time.Duration {
 		return a.Interval // until this node reboots
 	case open:
 		a.enter(opened)
-		if a.settling() {
+		if a.settling() || gateRuns {
 			return startInterval
 		}
 		a.verify(ctx, control.StageBoot)
@@ -73,6 +75,9 @@ func (a *Agent) tick(ctx context.Context) time.Duration {
 	}
 	a.enter(closed)
 	a.retryFailed(ctx)
+	if gateRuns {
+		return startInterval
+	}
 	if fresh && last != nil {
 		return a.Interval // the gate has just run
 	}

@@ -266,3 +266,52 @@ func TestStoppedVaultStaysStopped(t *testing.T) {
 		m.expect("Vault was not started", len(m.started) == 0)
 	})
 }
+
+func TestAgentDoesNotVerifyBesideTheGate(t *testing.T) {
+	for _, earlier := range []check.Verdict{check.Pass, check.Fail} {
+		synctest.Test(t, func(t *testing.T) {
+			m := newMachine(t)
+			m.gateSays(earlier)
+			m.tick()
+			time.Sleep(settleTime)
+
+			m.gate.Active = "activating"
+			m.expect("it looks again soon", m.tick() == startInterval)
+			m.expect("it neither verifies nor starts anything", len(m.judged) == 0 && len(m.started) == 0)
+			m.expect("the earlier verdict stands", m.agent.Exporter.GateOpen() == (earlier == check.Pass))
+
+			m.gate.Active = "failed"
+			m.tick()
+			m.expect("it verifies again when the gate has ended", len(m.judged) == 1)
+		})
+	}
+}
+
+func TestSlowNodeIsVerifiedLessOftenWhileItsServerStarts(t *testing.T) {
+	for took, wantPause := range map[time.Duration]time.Duration{
+		30 * time.Millisecond: settleInterval,
+		time.Second:           5 * time.Second,
+		20 * time.Second:      DefaultInterval,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m := newMachine(t)
+			m.gateSays(check.Pass)
+			m.vault.Active = "active"
+			a := m.agent
+			a.Interval = DefaultInterval
+			a.material = newRenewable("", "", a.Log, a.Exporter.SetTLSExpiry)
+			var starts []time.Time
+			a.Verify = func(_ context.Context, stage control.Stage) (*report.Document, error) {
+				starts = append(starts, time.Now())
+				time.Sleep(took)
+				return verdict(stage, check.Fail), nil // The server's port is not open yet.
+			}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			m.expect("the loop ends with its context", a.loop(ctx, nil) == nil)
+			if pause := starts[1].Sub(starts[0]) - took; pause != wantPause {
+				t.Errorf("after a verification of %s, the agent pauses for %s, want %s", took, pause, wantPause)
+			}
+		})
+	}
+}
