@@ -122,7 +122,7 @@ func (m *machine) tryToCertify(ctx context.Context, n *operator.NodeStatus) stri
 	signed, err := m.certify(ctx)
 	switch {
 	case err != nil:
-		return "cannot sign its certificate: " + err.Error()
+		return "cannot start the node with a certificate yet: " + err.Error()
 	case signed || n.ConfigureError == "":
 		return "the node is starting with its certificate"
 	}
@@ -150,6 +150,7 @@ func (m *machine) certify(ctx context.Context) (signed bool, err error) {
 				"if the name is right, run imagebuild certificate sign")
 		}
 	}
+	m.say("signing its certificate, and waiting for the node to start with it")
 	err = s.Grant(ctx, request)
 	return err == nil, err
 }

@@ -177,6 +177,9 @@ func TestUpAndReplaceSignForTheHolderOfTheTicket(t *testing.T) {
 	if first == "" || s.installed() != first {
 		t.Error("want one certificate from two runs")
 	}
+	if got := strings.Count(s.said.String(), "m1: signing its certificate"); got != 1 {
+		t.Errorf("the signing was announced %d times:\n%s", got, s.said.String())
+	}
 
 	must.NoError(t, s.Erase(t.Context(), Erasure{Name: "m1", Replace: true, Abandon: true, Confirm: func(string) error { return nil }}))
 	if s.installed() == "" || s.installed() == first {

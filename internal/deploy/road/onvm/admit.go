@@ -79,7 +79,7 @@ func (p *planner) admit(ctx context.Context, v road.View, m inventory.Machine) (
 		return "", p.noteStarted(m, n)
 	}
 	if err := p.live.certify(ctx, n, m); err != nil { // It may pass, because the node is still starting.
-		return "cannot sign its certificate: " + err.Error(), nil
+		return "cannot start the node with a certificate yet: " + err.Error(), nil
 	}
 	return "the node is starting with its certificate", nil
 }
