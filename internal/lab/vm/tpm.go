@@ -24,7 +24,16 @@ func NewTPM(dir string) (*TPM, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create a TPM: %w", err)
 	}
-	return &TPM{Dir: state}, nil
+	t := &TPM{Dir: state}
+	t.keepOneBank()
+	return t, nil
+}
+
+// keepOneBank leaves a new TPM only its SHA-256 bank. swtpm has four, and the firmware hashes all that it starts for each.
+func (t *TPM) keepOneBank() {
+	setup := exec.Command("swtpm_setup", "--tpm2", "--tpmstate", ".", "--pcr-banks", "sha256", "--config", os.DevNull)
+	setup.Dir = t.Dir
+	_ = setup.Run() // The program is optional, because it only saves time.
 }
 
 // start runs swtpm and returns QEMU's end of its control channel, a socket pair. swtpm exits with the QEMU that has used it, with this

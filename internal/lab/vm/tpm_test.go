@@ -5,8 +5,14 @@ import (
 	"errors"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/google/go-tpm/legacy/tpm2"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
 )
 
 // swtpm keeps its state over a restart, and exits when stopped.
@@ -39,6 +45,24 @@ func TestTPM(t *testing.T) {
 			t.Errorf("swtpm is still running: %v", err)
 		}
 		end.Close()
+	}
+}
+
+func TestNewTPMHasOnlyTheSHA256Bank(t *testing.T) {
+	ours, theirs, err := socketPair()
+	must.NoError(t, err)
+	defer ours.Close()
+	swtpm := exec.Command("swtpm", "chardev", "--tpm2", "--tpmstate", "dir=.", "--fd", "3", "--flags", "not-need-init,startup-clear")
+	swtpm.Dir = must.Get(NewTPM(t.TempDir())).Dir
+	swtpm.ExtraFiles = []*os.File{theirs}
+	proctest.Start(t, swtpm)
+	theirs.Close()
+
+	for _, bank := range []tpm2.Algorithm{tpm2.AlgSHA1, tpm2.AlgSHA256, tpm2.AlgSHA384, tpm2.AlgSHA512} {
+		_, err := tpm2.ReadPCR(ours, 0, bank)
+		if isActive := err == nil; isActive != (bank == tpm2.AlgSHA256) {
+			t.Errorf("reading the bank %s returns the error %v", bank, err)
+		}
 	}
 }
 
