@@ -25,15 +25,26 @@ func NewTPM(dir string) (*TPM, error) {
 		return nil, fmt.Errorf("create a TPM: %w", err)
 	}
 	t := &TPM{Dir: state}
-	t.keepOneBank()
+	if err := t.keepOneBank(); err != nil {
+		return nil, fmt.Errorf("create a TPM: %w", err)
+	}
 	return t, nil
 }
 
 // keepOneBank leaves a new TPM only its SHA-256 bank. swtpm has four, and the firmware hashes all that it starts for each.
-func (t *TPM) keepOneBank() {
-	setup := exec.Command("swtpm_setup", "--tpm2", "--tpmstate", ".", "--pcr-banks", "sha256", "--config", os.DevNull)
+func (t *TPM) keepOneBank() error {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	defer cancel()
+	setup := exec.CommandContext(ctx, "swtpm_setup", "--tpm2", "--tpmstate", ".", "--pcr-banks", "sha256", "--config", os.DevNull)
 	setup.Dir = t.Dir
-	_ = setup.Run() // The program is optional, because it only saves time.
+	if setup.Run() == nil {
+		return nil
+	}
+	// The program is optional, because it only saves time. swtpm makes its own state, unless it finds half of one.
+	if err := os.RemoveAll(t.Dir); err != nil {
+		return err
+	}
+	return os.Mkdir(t.Dir, 0o700)
 }
 
 // start runs swtpm and returns QEMU's end of its control channel, a socket pair. swtpm exits with the QEMU that has used it, with this

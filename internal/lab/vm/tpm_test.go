@@ -49,6 +49,9 @@ func TestTPM(t *testing.T) {
 }
 
 func TestNewTPMHasOnlyTheSHA256Bank(t *testing.T) {
+	if _, err := exec.LookPath("swtpm_setup"); err != nil {
+		t.Fatalf("%v; make deps installs it", err)
+	}
 	ours, theirs, err := socketPair()
 	must.NoError(t, err)
 	defer ours.Close()
@@ -63,6 +66,15 @@ func TestNewTPMHasOnlyTheSHA256Bank(t *testing.T) {
 		if isActive := err == nil; isActive != (bank == tpm2.AlgSHA256) {
 			t.Errorf("reading the bank %s returns the error %v", bank, err)
 		}
+	}
+}
+
+func TestFailedSetupLeavesTheTPMEmpty(t *testing.T) {
+	programs := t.TempDir()
+	must.NoError(t, os.WriteFile(filepath.Join(programs, "swtpm_setup"), []byte("#!/bin/sh\necho half >tpm2-00.permall; exit 1"), 0o755))
+	t.Setenv("PATH", programs)
+	if left := must.Get(os.ReadDir(must.Get(NewTPM(t.TempDir())).Dir)); len(left) > 0 {
+		t.Errorf("the TPM's state contains %v", left)
 	}
 }
 
