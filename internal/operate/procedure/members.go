@@ -131,8 +131,9 @@ func (r Runner) await(ctx context.Context, n *client.Node, wanted func(messages.
 			return err
 		}
 		began := time.Now()
+		wasSilent := unanswered != nil
 		s, unanswered = client.Call[messages.Survey](ctx, n, operator.Survey, nil, client.Options{})
-		if unanswered == nil { // A request that does not arrive costs the node nothing.
+		if unanswered == nil && !wasSilent { // Otherwise the time may have gone into connecting, which costs the node nothing.
 			restTill = time.Now().Add(client.RestAfter(time.Since(began)))
 		}
 		if unanswered == nil && wanted(s) {
