@@ -82,6 +82,9 @@ func (f *changeFlags) planFor(c *cobra.Command, nodes []*client.Node, action str
 			continue
 		}
 		plan.Step("%s %s.", action, describeMember(m))
+		if m.Result.LostByStop {
+			plan.Warn("On %s, %s. Leave this node out, and reset it.", m.Node.Address, messages.LostByStopReason)
+		}
 	}
 	if f.riskQuorum {
 		plan.Warn(quorumAtRisk)

@@ -35,15 +35,17 @@ type Outlook struct {
 	Condition Condition
 	Seal      string // "shamir", "transit", …
 	ClusterID string // empty: sealed or redacted
-	// RefusesShares means that the server cannot be unsealed after its next start.
-	RefusesShares bool
+	// LostByStop means that the server is unsealed, and could not be unsealed again. Without a leader it seems Removed, but
+	// its vote may be what the next election needs.
+	LostByStop bool
 }
 
 // Look returns the state of the local server.
 func (j *Joiner) Look(ctx context.Context) Outlook {
 	unsealsItself := unsealstate.Attempting("/")
 	own, err := readState(ctx, j.server)
-	o := Outlook{Condition: Leaderless, Seal: own.seal, ClusterID: own.clusterID, RefusesShares: own.refusesShares()}
+	o := Outlook{Condition: Leaderless, Seal: own.seal, ClusterID: own.clusterID}
+	o.LostByStop = !own.sealed && own.refusesShares()
 	switch {
 	case err != nil:
 		o.Condition, o.Seal = Down, j.Identity.Seal

@@ -160,6 +160,7 @@ func (n *Node) survey(ctx context.Context, call *worker.Call, p messages.SurveyP
 		s.ConfigDigest = j.Identity.ConfigDigest
 	}
 	s.AwaitsVerdicts = true
+	s.LostByStop = own.LostByStop
 	s.Credentials = new(credential.ReadState(n.Root))
 	var err error
 	if s.Slots, err = worker.SlotsAt(n.Root); err != nil {

@@ -79,13 +79,14 @@ func (o *operation) pause(ctx context.Context, does string, p messages.StopParam
 	if unconfigured != nil {
 		return nil, refused(unconfigured)
 	}
-	own := j.Look(ctx)
-	if own.RefusesShares && own.Condition.Serves() && !p.RiskQuorum {
+	switch own := j.Look(ctx); {
+	case own.LostByStop && !p.RiskQuorum:
 		return nil, operator.Errorf(operator.Refused,
-			"reset or replace the node instead: docs/guides/members.md#a-member-reports-that-it-was-removed",
-			"the server has wrongly taken itself for removed, so nobody could unseal it after a stop")
-	}
-	if own.Seal == "shamir" && own.Condition.Serves() && !unsealstate.Of(o.Root).IsReady() {
+			"run imagebuild node reset for it instead: docs/guides/members.md#a-member-reports-that-it-was-removed",
+			"%s", messages.LostByStopReason)
+	case own.LostByStop:
+		o.call.Progress("%s", messages.LostByStopReason)
+	case own.Seal == "shamir" && own.Condition.Serves() && !unsealstate.Of(o.Root).IsReady():
 		o.call.Progress("the seal is Shamir, so the key holders must unseal this node afterwards")
 	}
 	if p.RiskQuorum {

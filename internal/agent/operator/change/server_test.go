@@ -13,13 +13,19 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func TestServerThatCouldNotBeUnsealedAgainIsStoppedOnlyIfAnAdminInsists(t *testing.T) {
+	t.Run("as a standby", func(t *testing.T) { requireRefusedStops(t, true) })
+	t.Run("during an election", func(t *testing.T) { requireRefusedStops(t, false) })
+}
+
+func requireRefusedStops(t *testing.T, hasLeader bool) {
 	// One answer serves for sys/health, sys/leader and sys/seal-status.
 	standby := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, `{"initialized": true, "sealed": false, "standby": true, "ha_connection_healthy": true,
-			"leader_cluster_address": "https://other:8201", "type": "shamir", "removed_from_cluster": true}`)
+		fmt.Fprintf(w, `{"initialized": true, "sealed": false, "standby": true, "ha_connection_healthy": %t,
+			"leader_cluster_address": "https://other:8201", "type": "shamir", "removed_from_cluster": true}`, hasLeader)
 	}))
 	t.Cleanup(standby.Close)
 	s := newSlottedSite(t, 1)
@@ -30,7 +36,11 @@ func TestServerThatCouldNotBeUnsealedAgainIsStoppedOnlyIfAnAdminInsists(t *testi
 			Log: slog.New(slog.DiscardHandler)}), nil
 	}
 
-	const reason = "nobody could unseal it after a stop"
+	turns := must.Get(procedure.Turns(t.Context(), []*client.Node{s.Client(m.api, operator.Admin)}))
+	if !turns[0].Result.LostByStop {
+		t.Error("the survey does not tell the plan that a stop loses the server")
+	}
+	const reason = "nobody can unseal it after a stop"
 	for _, op := range []string{operator.Restart, operator.Reboot} {
 		_, err := client.Call[messages.Outcome](t.Context(), s.Client(m.api, operator.Admin), op, messages.StopParameters{}, client.Options{})
 		if err == nil || operator.ErrorOf(err).Code != operator.Refused || !strings.Contains(err.Error(), reason) {

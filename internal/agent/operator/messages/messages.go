@@ -41,6 +41,8 @@ type Survey struct {
 	Credentials *credential.State `json:"credentials,omitempty"`
 	// KeepsCopies says that the node knows [ResetParameters.KeepCopy], which an older hostcheck refuses.
 	KeepsCopies bool `json:"keeps_copies,omitempty"`
+	// LostByStop is as in [cluster.Outlook].
+	LostByStop bool `json:"lost_by_stop,omitempty"`
 	// Slots is nil on a node with one slot, and if SlotsProblem says why they cannot be read.
 	Slots        *operator.Slots `json:"slots,omitempty"`
 	SlotsProblem string          `json:"slots_problem,omitempty"`
@@ -51,6 +53,9 @@ type Survey struct {
 	// Running are the Raft addresses of the members whose servers respond to this node, also if they are sealed.
 	Running []string `json:"running,omitempty"`
 }
+
+// LostByStopReason explains [Survey.LostByStop].
+const LostByStopReason = "the server takes itself for removed, so nobody can unseal it after a stop"
 
 // StopParameters are those of every operation that may stop the server. Only an admin may set them.
 type StopParameters struct {
