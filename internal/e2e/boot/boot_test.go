@@ -49,7 +49,7 @@ func newAuthority(t testing.TB) *lab.Authority {
 }
 
 const (
-	bootTimeout    = 8 * time.Minute // emulated, a boot takes one or two on idle cores
+	bootTimeout    = 15 * time.Minute // emulated, a boot takes two minutes on fast cores, and over five on slow ones
 	refusalTimeout = 3 * time.Minute
 	patienceAfter  = 15 * time.Second // in which a server that must stay down would have come up
 )
