@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"log/slog"
 	"os"
 	"runtime/debug"
@@ -36,6 +37,31 @@ server's user, because the agent may not read the audit log; the agent exports i
 				w.Rotation = &logs.Rotation{Request: logs.RotationPath, Keep: keep}
 			}
 			if err := w.Run(cmd.Context()); err != nil {
+				return &exit{exitFail, err}
+			}
+			return nil
+		},
+	}
+}
+
+func auditRoomCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:   "audit-room LOGROTATE-CONFIG",
+		Short: "Keep large audit files from filling their partition (strongroom-rotate.service)",
+		Long: `audit-room deletes the oldest rotated audit files while less than a quarter of their partition is free, and the files
+hold more than logrotate is configured to keep. It runs as the server's user, before logrotate.`,
+		Args:   cobra.ExactArgs(1),
+		Hidden: true,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			retention, err := logs.ReadRetention(args[0])
+			if err != nil {
+				return &exit{exitFail, err}
+			}
+			deleted, err := retention.MakeRoom()
+			for _, name := range deleted {
+				fmt.Fprintf(cmd.OutOrStdout(), "Deleted %s to make room for new audit entries.\n", name)
+			}
+			if err != nil {
 				return &exit{exitFail, err}
 			}
 			return nil

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -18,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/internal/agent"
+	"github.com/strongroom/strongroom/internal/agent/logs"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 	"github.com/strongroom/strongroom/internal/testkit/loadtest"
@@ -62,6 +64,7 @@ func (r *room) endure(length time.Duration) *watch {
 	server := servertest.Product()
 	w := &watch{hardened: c, cursor: filepath.Join(r.t.TempDir(), "cursor"),
 		partitions: []*partition{{path: server.Audit}, {path: "/var"}, {path: server.Data}}}
+	r.leaveLargeFiles(c.nodes[0].Path(server.Audit))
 	w.countEntries()
 	before := w.entries
 
@@ -88,6 +91,14 @@ func (r *room) endure(length time.Duration) *watch {
 		}
 	}
 	return w
+}
+
+// leaveLargeFiles fills three quarters of an audit partition with what three late rotations leave.
+func (r *room) leaveLargeFiles(directory string) {
+	for n := range 3 {
+		name := fmt.Sprintf("%s/%s.%d", directory, logs.AuditFile, n+1)
+		must.NoError(r.t, os.WriteFile(name, make([]byte, 55<<20), 0o600))
+	}
 }
 
 // watch observes the active node. Each of its activities has its own fields.
