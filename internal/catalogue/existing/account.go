@@ -64,8 +64,8 @@ func capabilityNames(set uint64) []string {
 	return out
 }
 
-// auditReader is the unit of Strongroom's nodes that watches the audit log, which only the server's account can read.
-const auditReader = "hostcheck-audit.service"
+// fileKeeper matches the control groups in which Strongroom's nodes work on files that only the server's account can open.
+var fileKeeper = regexp.MustCompile(`/(hostcheck-audit|strongroom-rotate|hostcheck-raft@[^/]+)\.service$`)
 
 var unprivileged = check{
 	id: "server-unprivileged",
@@ -161,7 +161,7 @@ func (x *rights) runsAlone(processes []host.ProcessSummary) {
 	var others []string
 	for _, p := range processes {
 		sameUnit := (s.Unit != "" || s.Container != "") && p.ControlGroup == s.Process.ControlGroup
-		if p.UID == s.Process.UIDs[1] && !family[p.PID] && !sameUnit && !strings.HasSuffix(p.ControlGroup, "/"+auditReader) {
+		if p.UID == s.Process.UIDs[1] && !family[p.PID] && !sameUnit && !fileKeeper.MatchString(p.ControlGroup) {
 			others = append(others, fmt.Sprintf("%s (process %d)", p.Name, p.PID))
 		}
 	}

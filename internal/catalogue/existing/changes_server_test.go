@@ -47,6 +47,10 @@ var serverChanges = []change{
 	}, control.Fail, "setcap cap_ipc_lock+ep /usr/bin/vault"},
 	{"server-unprivileged", "CAP_SYS_ADMIN", func(m *machine) { m.process.CapPermitted = 1 << 21 }, control.Fail, "CapabilityBoundingSet=\n"},
 	{"server-unprivileged", "shared account", withProcess(host.ProcessSummary{PID: 5, Name: "nginx", UID: 998, ControlGroup: "/system.slice/nginx.service"}), control.Fail, "nginx (process 5)"},
+	{"server-unprivileged", "a node rotates its audit log", withProcess(host.ProcessSummary{PID: 5, Name: "logrotate", UID: 998,
+		ControlGroup: "/system.slice/strongroom-rotate.service"}), control.Pass, ""},
+	{"server-unprivileged", "a node reads its Raft data", withProcess(host.ProcessSummary{PID: 5, Name: "hostcheck", UID: 998,
+		ControlGroup: `/system.slice/system-hostcheck\x2draft.slice/hostcheck-raft@0-71-0.service`}), control.Pass, ""},
 	{"server-unprivileged", "stopped", stoppedServer, control.Pending, "needs a running server"},
 	{"server-unprivileged", "/proc denied", denied("Processes"), control.Unknown, "permission denied"},
 
