@@ -154,7 +154,8 @@ func TestProcessesAndTheirSecrets(t *testing.T) {
 	expect(t, p, one("/init.scope", "(vault)", 9, 8), control.Fail, "(vault)")
 	expect(t, p, one("/", "modprobe", 9, 1), control.Fail, "modprobe (process 9, uid 0, control group /)")
 	expect(t, p, one("/system.slice/gone.service", "a", 9, 1), control.Fail, "gone.service")
-	expect(t, p, one("/system.slice/unknown.service", "a", 9, 1), control.Fail, "unknown.service")
+	unknown := host.Unit{Name: "unknown.service", LoadState: "not-found"}
+	expect(t, p, one("/system.slice/unknown.service", "a", 9, 1).SetUnit(unknown), control.Fail, "unknown.service")
 	expect(t, p, one("/user.slice/b.scope", "a", 9, 1), control.Fail, "b.scope")
 	expect(t, p, one("/a.service", "a", 9, 1), control.Fail, "/a.service")
 	expect(t, p, one("/lxc/a.service", "a", 9, 1), control.Fail, "/lxc")

@@ -175,8 +175,9 @@ func (p *Processes) Verify(ctx context.Context, h host.Host, stage control.Stage
 			o.unknown(fmt.Sprintf("/proc/%d", proc.PID), want, errors.New(cmp.Or(proc.Unreadable, "no control group")))
 			continue
 		}
-		// A worker of the operator's API lives for one request, and may have begun or ended between the two lists.
-		if unit := unitOf(proc.ControlGroup); !loaded[unit] && workerInstance().MatchString(unit) {
+		// A service may have begun or ended between the two lists. Some live for only one request.
+		unit := unitOf(proc.ControlGroup)
+		if _, isListed := loaded[unit]; !isListed && strings.HasSuffix(unit, ".service") {
 			status, err := h.UnitStatus(ctx, unit)
 			if err != nil {
 				o.unknown("org.freedesktop.systemd1 "+unit, want, err)
@@ -192,8 +193,6 @@ func (p *Processes) Verify(ctx context.Context, h host.Host, stage control.Stage
 	o.check(source, want, joined(others, got), len(others) == 0)
 	return o.out
 }
-
-var workerInstance = lazy.Regexp(`^hostcheck-operator-[a-z]+@[^@]+\.service$`)
 
 func owned(p host.ProcessSummary, loaded map[string]bool) bool {
 	const kthreadd = 2

@@ -24,12 +24,13 @@ func TestUnitIsAllowedOnlyWhileItsSetHasElements(t *testing.T) {
 }
 
 func TestWorkerThatIsMissingFromTheListOfUnitsIsOwned(t *testing.T) {
-	const worker = "hostcheck-operator-status@3-412-801.service"
-	during := func(load string) *hosttest.Host {
-		return hosttest.New().SetUnits().SetUnit(host.Unit{Name: worker, LoadState: load}).SetProcesses(host.ProcessSummary{
-			PID: 9, Parent: 1, Name: "hostcheck", ControlGroup: "/system.slice/system-worker.slice/" + worker,
-		})
+	for _, worker := range []string{"hostcheck-operator-status@3-412-801.service", "hostcheck-raft@1-1103-0.service", "once.service"} {
+		during := func(load string) *hosttest.Host {
+			return hosttest.New().SetUnits().SetUnit(host.Unit{Name: worker, LoadState: load}).SetProcesses(host.ProcessSummary{
+				PID: 9, Parent: 1, Name: "hostcheck", ControlGroup: "/system.slice/system-worker.slice/" + worker,
+			})
+		}
+		expect(t, &resource.Processes{}, during("loaded"), control.Pass, "")
+		expect(t, &resource.Processes{}, during("not-found"), control.Fail, worker)
 	}
-	expect(t, &resource.Processes{}, during("loaded"), control.Pass, "")
-	expect(t, &resource.Processes{}, during("not-found"), control.Fail, worker)
 }
