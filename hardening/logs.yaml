@@ -13,8 +13,8 @@ parameters:
     least: 1
     most: 1000
     description: >
-      How many rotated audit log files are kept. Together with the current file they must fit on the audit
-      partition; the defaults fit on the smallest one (256 MiB).
+      The highest number of rotated audit log files that are kept. The oldest are deleted sooner if the audit partition
+      runs short of room. It must hold these files and two more; the defaults fit on the smallest one (256 MiB).
   - name: journal_size
     type: string
     default: 128M

@@ -48,8 +48,8 @@ func auditRoomCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "audit-room LOGROTATE-CONFIG",
 		Short: "Keep large audit files from filling their partition (strongroom-rotate.service)",
-		Long: `audit-room deletes the oldest rotated audit files while less than a quarter of their partition is free, and the files
-hold more than logrotate is configured to keep. It runs as the server's user, before logrotate.`,
+		Long: `audit-room deletes the oldest rotated audit files from a partition that is short of room. It runs as the server's
+user, before logrotate.`,
 		Args:   cobra.ExactArgs(1),
 		Hidden: true,
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 )
 
@@ -37,8 +38,7 @@ func ReadRetention(path string) (Retention, error) {
 	return Retention{File: match[1], Size: size * unit, Keep: keep}, nil
 }
 
-// MakeRoom deletes the oldest rotated files until a quarter of the partition is free, or until the files hold no more than
-// they are configured to. It returns their names.
+// MakeRoom deletes the oldest rotated files from a partition that is short of room, and returns their names.
 //
 // logrotate only counts files, and a late rotation leaves a large one. If such files filled the partition, the current file
 // could never reach the size of the next rotation.
@@ -47,31 +47,43 @@ func (r Retention) MakeRoom() (deleted []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	free := partition.Available
-	enough := partition.Size / 4
-	if free >= enough {
+	if !isShortOfRoom(partition) {
 		return nil, nil
 	}
 	files, err := r.newestFirst()
 	if err != nil {
 		return nil, err
 	}
+	// Without a current file, the server still writes to a rotated one.
+	if len(files) == 0 || files[0].name != r.File {
+		return nil, nil
+	}
 	var total uint64
 	for _, f := range files {
 		total += f.size
 	}
-	configured := r.Size * uint64(r.Keep+1)
-	// The server writes to the newest file, even if that has been renamed.
-	for oldest := len(files) - 1; oldest > 0 && total > configured && free < enough; oldest-- {
-		f := files[oldest]
+	for _, f := range slices.Backward(files[1:]) {
+		if !r.mustGo(f, total, partition) {
+			break
+		}
 		if err := os.Remove(f.name); err != nil {
 			return deleted, err
 		}
 		deleted = append(deleted, f.name)
 		total -= f.size
-		free += f.size
+		partition.Available += f.size
 	}
 	return deleted, nil
+}
+
+func isShortOfRoom(partition Audit) bool { return partition.Available < partition.Size/4 }
+
+// mustGo decides on the oldest file. total is the size of all audit files.
+func (r Retention) mustGo(oldest logFile, total uint64, partition Audit) bool {
+	isSurplus := total-oldest.size >= r.Size*uint64(r.Keep)
+	// A program that fills a shared file system must not displace the audit log.
+	blocksRotation := partition.Available < 2*r.Size && total > partition.Size/2
+	return isShortOfRoom(partition) && (isSurplus || blocksRotation)
 }
 
 type logFile struct {

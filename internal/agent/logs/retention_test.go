@@ -33,24 +33,26 @@ func TestRetentionIsReadFromTheRuleOfTheImage(t *testing.T) {
 	}
 }
 
-func TestOnlyFilesBeyondTheConfiguredAmountMakeRoom(t *testing.T) {
+func TestOldFilesGoOnlyIfTheyAreSurplusOrBlockTheRotation(t *testing.T) {
 	if !nstest.Inside(t) {
 		return
 	}
-	// Sizes are percent of the partition. The files are configured to hold 55.
+	// Sizes are percent of the partition. The files are configured to keep 50.
 	const percent = 64 << 10
 	type sizes = map[string]int
 	for name, c := range map[string]struct {
 		files   sizes
 		deleted string
 	}{
-		"large files with room to spare":  {sizes{"log": 5, "log.1": 35, "log.2": 35}, ""},
-		"large files on a full partition": {sizes{"log": 1, "log.1": 39, "log.2": 20, "log.9": 20, "log.10": 20}, "log.10 log.9"},
-		"one file that has taken all":     {sizes{"log": 0, "log.1": 100}, "log.1"},
-		"a file that is still open":       {sizes{"log.1": 95, "log.2": 5}, "log.2"},
-		"other files that have taken all": {sizes{"log": 5, "log.1": 50, "log.2.gz": 25, "other": 20}, ""},
-		"other files beside large ones":   {sizes{"log": 5, "log.1": 50, "log.2": 5, "other": 40}, "log.2"},
-		"files of an earlier image":       {sizes{"log": 5, "log.1": 45, "log.1000": 50}, "log.1000"},
+		"large files with room to spare":    {sizes{"log": 5, "log.1": 35, "log.2": 20, "log.3": 15}, ""},
+		"large files on a full partition":   {sizes{"log": 1, "log.1": 39, "log.2": 20, "log.9": 20, "log.10": 20}, "log.10 log.9"},
+		"one file with all the history":     {sizes{"log": 5, "log.1": 80}, ""},
+		"one file that has taken all":       {sizes{"log": 0, "log.1": 100}, "log.1"},
+		"a current file that has taken all": {sizes{"log": 100}, ""},
+		"a file that is still open":         {sizes{"log.1": 95, "log.2": 5}, ""},
+		"other files that have taken most":  {sizes{"log": 1, "log.1": 20, "log.2": 20, "log.3.gz": 25, "other": 34}, ""},
+		"other files beside large ones":     {sizes{"log": 1, "log.1": 27, "log.2": 27, "other": 45}, "log.2"},
+		"files of an earlier image":         {sizes{"log": 5, "log.1": 45, "log.1000": 50}, "log.1000"},
 	} {
 		dir := t.TempDir()
 		must.NoError(t, unix.Mount("audit", dir, "tmpfs", 0, "size=6400k"))

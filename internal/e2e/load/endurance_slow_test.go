@@ -30,17 +30,19 @@ import (
 
 func TestFullLoadLosesNoAuditEntryAndFillsNoPartition(t *testing.T) {
 	if r := newRoom(t); r != nil {
-		r.endure(90 * time.Second)
+		c := r.startHardened()
+		r.leaveLargeFiles(c.nodes[0].Path(servertest.Product().Audit))
+		r.endure(c, 90*time.Second)
 	}
 }
 
-// BenchmarkEndurance is the same for ten minutes. It also reports whether the agent has kept its interval.
+// BenchmarkEndurance sends the same load for ten minutes. It also reports whether the agent has kept its interval.
 func BenchmarkEndurance(b *testing.B) {
 	r := newRoom(b)
 	if r == nil {
 		return
 	}
-	w := r.endure(10 * time.Minute)
+	w := r.endure(r.startHardened(), 10*time.Minute)
 	benchtest.Report(b, benchtest.Row{What: "ten minutes of full load: the longest time between two checks", Took: w.longestGap,
 		Peer: "the agent's interval", PeerTook: agent.DefaultInterval, Goal: 1.1})
 	for _, p := range w.partitions {
@@ -57,14 +59,12 @@ const (
 )
 
 // endure sends eight reads for each write and login to nodes with the smallest partitions.
-func (r *room) endure(length time.Duration) *watch {
-	c := r.startHardened()
+func (r *room) endure(c hardened, length time.Duration) *watch {
 	work := loadtest.Prepare(r.t, c.root, 10*time.Second)
 	mix := append(slices.Repeat([]loadtest.Request{work.Read}, 8), work.Write, work.Login)
 	server := servertest.Product()
 	w := &watch{hardened: c, cursor: filepath.Join(r.t.TempDir(), "cursor"),
 		partitions: []*partition{{path: server.Audit}, {path: "/var"}, {path: server.Data}}}
-	r.leaveLargeFiles(c.nodes[0].Path(server.Audit))
 	w.countEntries()
 	before := w.entries
 
