@@ -51,6 +51,8 @@ var serverChanges = []change{
 		ControlGroup: "/system.slice/strongroom-rotate.service"}), control.Pass, ""},
 	{"server-unprivileged", "a node reads its Raft data", withProcess(host.ProcessSummary{PID: 5, Name: "hostcheck", UID: 998,
 		ControlGroup: `/system.slice/system-hostcheck\x2draft.slice/hostcheck-raft@0-71-0.service`}), control.Pass, ""},
+	{"server-unprivileged", "a user's unit with a node's name", withProcess(host.ProcessSummary{PID: 5, Name: "nc", UID: 998,
+		ControlGroup: "/user.slice/user-998.slice/user@998.service/app.slice/hostcheck-audit.service"}), control.Fail, "nc (process 5)"},
 	{"server-unprivileged", "stopped", stoppedServer, control.Pending, "needs a running server"},
 	{"server-unprivileged", "/proc denied", denied("Processes"), control.Unknown, "permission denied"},
 

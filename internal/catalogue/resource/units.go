@@ -175,17 +175,16 @@ func (p *Processes) Verify(ctx context.Context, h host.Host, stage control.Stage
 			o.unknown(fmt.Sprintf("/proc/%d", proc.PID), want, errors.New(cmp.Or(proc.Unreadable, "no control group")))
 			continue
 		}
-		// A service may have begun or ended between the two lists. Some live for only one request.
 		unit := unitOf(proc.ControlGroup)
-		if _, isListed := loaded[unit]; !isListed && strings.HasSuffix(unit, ".service") {
-			status, err := h.UnitStatus(ctx, unit)
+		isLoaded, isListed := loaded[unit]
+		if !isListed && strings.HasSuffix(unit, ".service") {
+			isLoaded, err = beganOrEnded(ctx, h, unit, proc.PID)
 			if err != nil {
 				o.unknown("org.freedesktop.systemd1 "+unit, want, err)
 				continue
 			}
-			loaded[unit] = status.LoadState == "loaded"
 		}
-		if !owned(proc, loaded) {
+		if !owned(proc, isLoaded) {
 			others = append(others, fmt.Sprintf("%s (process %d, uid %d, control group %s)", proc.Name, proc.PID, proc.UID, proc.ControlGroup))
 		}
 	}
@@ -194,14 +193,28 @@ func (p *Processes) Verify(ctx context.Context, h host.Host, stage control.Stage
 	return o.out
 }
 
-func owned(p host.ProcessSummary, loaded map[string]bool) bool {
+// beganOrEnded reports whether the list of units lacks a service only because it is older or newer than the list of processes.
+func beganOrEnded(ctx context.Context, h host.Host, unit string, pid int) (bool, error) {
+	status, err := h.UnitStatus(ctx, unit)
+	if err != nil || status.LoadState != "loaded" {
+		return false, err
+	}
+	if status.ActiveState != "inactive" {
+		return true, nil
+	}
+	// systemd loads any unit that it is asked about, so the process must have ended too.
+	_, err = h.Stat(fmt.Sprintf("/proc/%d", pid))
+	return err != nil, nil
+}
+
+func owned(p host.ProcessSummary, inLoadedUnit bool) bool {
 	const kthreadd = 2
 	switch unit := unitOf(p.ControlGroup); {
 	case unit == "init.scope":
 		// PID 1, and its child processes before they are moved to their unit, which systemd names "(vault)".
 		return p.PID == 1 || p.Parent == 1 && (p.Name == "systemd" || strings.HasPrefix(p.Name, "(") || strings.HasPrefix(p.Name, "sd-"))
 	case unit != "":
-		return loaded[unit] && strings.HasPrefix(p.ControlGroup, "/system.slice/")
+		return inLoadedUnit && strings.HasPrefix(p.ControlGroup, "/system.slice/")
 	default:
 		// Helpers that the kernel starts (modprobe, the program in core_pattern) are children of kthreadd and in no unit. No other
 		// process can have this parent, because PID 1 adopts orphans.

@@ -34,3 +34,14 @@ func TestWorkerThatIsMissingFromTheListOfUnitsIsOwned(t *testing.T) {
 		expect(t, &resource.Processes{}, during("not-found"), control.Fail, worker)
 	}
 }
+
+func TestProcessThatLivesOnInAnInactiveServiceIsNotOwned(t *testing.T) {
+	const unit = "modprobe@x.service"
+	in := func(state string) *hosttest.Host {
+		h := hosttest.New().SetUnits().SetUnit(host.Unit{Name: unit, LoadState: "loaded", ActiveState: state})
+		return h.SetProcesses(host.ProcessSummary{PID: 9, Parent: 1, Name: "nc", ControlGroup: "/system.slice/" + unit})
+	}
+	expect(t, &resource.Processes{}, in("inactive"), control.Pass, "")
+	expect(t, &resource.Processes{}, in("active").File("/proc/9/status", ""), control.Pass, "")
+	expect(t, &resource.Processes{}, in("inactive").File("/proc/9/status", ""), control.Fail, unit)
+}
