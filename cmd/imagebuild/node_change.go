@@ -83,7 +83,7 @@ func (f *changeFlags) planFor(c *cobra.Command, nodes []*client.Node, action str
 		}
 		plan.Step("%s %s.", action, describeMember(m))
 		if m.Result.LostByStop {
-			plan.Warn("On %s, %s. Leave this node out, and reset it.", m.Node.Address, messages.LostByStopReason)
+			plan.Warn("On %s, %s. Leave this node out, and reset it when the other members have a leader.", m.Node.Address, messages.LostByStopReason)
 		}
 	}
 	if f.riskQuorum {
