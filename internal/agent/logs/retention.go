@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strconv"
 )
 
@@ -47,6 +46,9 @@ func (r Retention) MakeRoom() (deleted []string, err error) {
 	if err != nil {
 		return nil, err
 	}
+	if r.Size >= partition.Size {
+		return nil, fmt.Errorf("%s is never rotated, because its partition holds only %d MiB: lower audit_rotate_size", r.File, partition.Size>>20)
+	}
 	if !isShortOfRoom(partition) {
 		return nil, nil
 	}
@@ -58,32 +60,43 @@ func (r Retention) MakeRoom() (deleted []string, err error) {
 	if len(files) == 0 || files[0].name != r.File {
 		return nil, nil
 	}
-	var total uint64
-	for _, f := range files {
-		total += f.size
-	}
-	for _, f := range slices.Backward(files[1:]) {
-		if !r.mustGo(f, total, partition) {
-			break
-		}
-		if err := os.Remove(f.name); err != nil {
+	for len(files) > 1 && r.oldestMustGo(files, partition) {
+		oldest := files[len(files)-1]
+		if err := os.Remove(oldest.name); err != nil {
 			return deleted, err
 		}
-		deleted = append(deleted, f.name)
-		total -= f.size
-		partition.Available += f.size
+		deleted = append(deleted, oldest.name)
+		files = files[:len(files)-1]
+		partition.Available += oldest.size
 	}
 	return deleted, nil
 }
 
 func isShortOfRoom(partition Audit) bool { return partition.Available < partition.Size/4 }
 
-// mustGo decides on the oldest file. total is the size of all audit files.
-func (r Retention) mustGo(oldest logFile, total uint64, partition Audit) bool {
-	isSurplus := total-oldest.size >= r.Size*uint64(r.Keep)
-	// A program that fills a shared file system must not displace the audit log.
-	blocksRotation := partition.Available < 2*r.Size && total > partition.Size/2
+func (r Retention) oldestMustGo(files []logFile, partition Audit) bool {
+	var total uint64
+	for _, f := range files {
+		total += f.size
+	}
+	isSurplus := total-files[len(files)-1].size >= r.Size*uint64(r.Keep)
+	// On a shared file system, another program may have taken the room.
+	takesMost := total > partition.Size/2
+	blocksRotation := takesMost && partition.Available <= r.roomUntilRotation(files)
 	return isShortOfRoom(partition) && (isSurplus || blocksRotation)
+}
+
+// roomUntilRotation returns how much the server writes until the next rotation, not counting one that is due now.
+func (r Retention) roomUntilRotation(files []logFile) uint64 {
+	room := r.Size
+	if current := files[0]; current.size < r.Size {
+		room -= current.size
+	}
+	// A rotation comes late. The newest entries are worth more than a reserve for that.
+	if rotated := files[1:]; len(rotated) > 1 {
+		room += r.Size / 2
+	}
+	return room
 }
 
 type logFile struct {

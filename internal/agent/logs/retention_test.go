@@ -52,6 +52,9 @@ func TestOldFilesGoOnlyIfTheyAreSurplusOrBlockTheRotation(t *testing.T) {
 		"a file that is still open":         {sizes{"log.1": 95, "log.2": 5}, ""},
 		"other files that have taken most":  {sizes{"log": 1, "log.1": 20, "log.2": 20, "log.3.gz": 25, "other": 34}, ""},
 		"other files beside large ones":     {sizes{"log": 1, "log.1": 27, "log.2": 27, "other": 45}, "log.2"},
+		"room for the next rotation":        {sizes{"log": 1, "log.1": 46, "log.2": 45}, ""},
+		"no room after this rotation":       {sizes{"log": 6, "log.1": 43, "log.2": 45}, "log.2"},
+		"the newest entries, and just room": {sizes{"log": 0, "log.1": 94}, ""},
 		"files of an earlier image":         {sizes{"log": 5, "log.1": 45, "log.1000": 50}, "log.1000"},
 	} {
 		dir := t.TempDir()
@@ -66,5 +69,12 @@ func TestOldFilesGoOnlyIfTheyAreSurplusOrBlockTheRotation(t *testing.T) {
 			t.Errorf("%s: deleted %q and left %v, %v", name, got, left, err)
 		}
 		must.NoError(t, unix.Unmount(dir, 0))
+	}
+}
+
+func TestSizeThatThePartitionCannotHoldIsReported(t *testing.T) {
+	_, err := logs.Retention{File: t.TempDir() + "/log", Size: 1 << 60, Keep: 10}.MakeRoom()
+	if err == nil || !strings.Contains(err.Error(), "audit_rotate_size") {
+		t.Errorf("got %v", err)
 	}
 }
