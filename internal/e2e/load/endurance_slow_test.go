@@ -77,6 +77,7 @@ func (r *room) endure(c hardened, length time.Duration) *watch {
 
 	entries := w.entries - before
 	r.t.Logf("%d requests have left %d entries in the journal, with a 99th percentile of %s", result.Requests, entries, result.P99)
+	r.t.Logf("the longest time between two checks was %s", w.longestGap)
 	if entries < 2*result.Requests {
 		r.t.Errorf("the journal lacks at least %d entries", 2*result.Requests-entries)
 	}

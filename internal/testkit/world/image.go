@@ -122,6 +122,14 @@ func (i *Image) CheckAllControls() {
 	i.Add(baseline.Path, must.Get(b.JSON()), 0o644)
 }
 
+// RotateAuditLog has the nodes rotate their audit files.
+func (i *Image) RotateAuditLog() {
+	put(i.directory, overlay.Symlink(units+"timers.target.wants/strongroom-rotate.timer", "../strongroom-rotate.timer"))
+	put(i.directory, overlay.Symlink(units+"paths.target.wants/strongroom-rotate.path", "../strongroom-rotate.path"))
+	// This sandbox has no /proc/sys, so the boot id cannot be mounted there.
+	put(i.directory, overlay.File(units+"strongroom-rotate.service.d/container.conf", "[Service]\n"))
+}
+
 func put(directory string, f overlay.Fragment) {
 	name := filepath.Join(directory, f.Path)
 	must.Do(os.MkdirAll(filepath.Dir(name), 0o755))

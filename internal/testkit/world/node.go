@@ -45,6 +45,7 @@ func (w *World) NewNode(name, address string, image *Image, dataMiB int) *Node {
 	_, own, _ := strings.Cut("\n"+string(groups), "\n0::")
 	n.cgroup, err = os.MkdirTemp(filepath.Join(n.directory, "cgroup", strings.TrimSpace(own)), "strongroom-test-")
 	must.Do(err)
+	must.Do(os.Chmod(n.cgroup, 0o755)) // Services of other accounts read it, as they do on a machine.
 	n.format(dataMiB)
 	w.t.Cleanup(func() {
 		n.Kill()
