@@ -84,10 +84,12 @@ func TestMachineIsCreatedWholeAndNeverAgain(t *testing.T) {
 }
 
 // resettingQEMU speaks the monitor's protocol. Its guest resets in the first boot, and runs on in the second.
+// The events delay its replies, so that it ends before the last one is read.
 const resettingQEMU = `#!/bin/sh
 exec <&3 >&3
 for id in 1 2; do
 	read -r command
+	yes '{"event": "RTC_CHANGE"}' | head -n 5000
 	echo '{"id": '$id', "return": {}}'
 done
 if mkdir "$0.booted"; then

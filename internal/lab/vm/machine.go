@@ -156,14 +156,12 @@ func Start(ctx context.Context, config Config) (_ *Machine, err error) {
 	// The monitor responds within milliseconds, or QEMU has rejected its arguments.
 	starting, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	stop := m.cancelOnExit(cancel)
-	defer stop()
 	if m.monitor, err = newMonitor(starting, control, m.event); err != nil {
-		return nil, m.explain(err)
+		return nil, m.explainStart(starting, err)
 	}
 	// The processors start only now, so that no event of the boot is missed.
 	if err := m.monitor.execute(starting, "cont", nil, nil); err != nil {
-		return nil, m.explain(err)
+		return nil, m.explainStart(starting, err)
 	}
 	m.started = time.Now()
 	config.Log.DebugContext(ctx, "machine started", "name", m.config.Name, "uuid", config.UUID, "console", m.console.log.Name(), "forwards", fmt.Sprint(m.forwards))
@@ -282,17 +280,13 @@ func (m *Machine) spawn(ctx context.Context, p platform, arguments []string) (co
 	return control, nil
 }
 
-// cancelOnExit calls cancel when QEMU exits, until the returned function is called.
-func (m *Machine) cancelOnExit(cancel context.CancelFunc) (stop func()) {
-	stopped := make(chan struct{})
-	go func() {
-		select {
-		case <-m.done:
-			cancel()
-		case <-stopped:
-		}
-	}()
-	return sync.OnceFunc(func() { close(stopped) })
+// explainStart waits for QEMU's exit, because its monitor closes before all of its complaint has arrived.
+func (m *Machine) explainStart(ctx context.Context, err error) error {
+	select {
+	case <-m.done:
+	case <-ctx.Done():
+	}
+	return m.explain(err)
 }
 
 // explain adds what QEMU wrote to stderr, if it has exited.
