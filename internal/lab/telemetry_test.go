@@ -133,9 +133,12 @@ func TestAwaitVerdictOfFailedBoot(t *testing.T) {
 	fake, node := fakeNode(t, func(int) {}, "")
 	const cause = "[ TIME ] Timed out waiting for device dev-disk-by\\x2dpartlabel-var.device."
 	fmt.Fprintf(fake.Console, "[\x1b[0;1;31m TIME \x1b[0m] Timed out waiting for device \x1b[0;1;39mdev-disk-by\\x2dpartlabel-var.device\x1b[0m.\n")
-	fmt.Fprintln(fake.Console, "[DEPEND] Dependency failed for local-fs.target - Local File Systems.")
+	// systemd 257 writes this colour with colons.
+	fmt.Fprintln(fake.Console, "[\x1b[0;1;38:5:185mDEPEND\x1b[0m] Dependency failed for local-fs.target - Local File Systems.")
 	fmt.Fprint(fake.Console, strings.Repeat("[  OK  ] Stopped something else.\n", 20))
-	_, _, err := node.AwaitVerdict(t.Context())
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	_, _, err := node.AwaitVerdict(ctx)
 	if !errors.Is(err, vm.ErrBootFailed) || !strings.Contains(err.Error(), cause) {
 		t.Errorf("error %v, want %q", err, cause)
 	}

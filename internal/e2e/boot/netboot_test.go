@@ -97,7 +97,7 @@ func serveBundle(t testing.TB, segment *network.Network, dir string, m netboot.M
 }
 
 // colors are the escape sequences of systemd's console output.
-var colors = regexp.MustCompile(`\x1b\[[0-9;]*m`)
+var colors = regexp.MustCompile(`\x1b\[[0-9;:]*m`)
 
 // awaitShown waits until the console has shown each text.
 func awaitShown(t testing.TB, node *lab.Node, timeout time.Duration, texts ...string) {

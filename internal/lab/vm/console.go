@@ -37,7 +37,7 @@ var (
 )
 
 // Firmware draws with terminal escapes, systemd colours its status.
-var terminalEscape = regexp.MustCompile(`\x1b(\[[0-9;?=]*[a-zA-Z]|\][^\a\x1b]*(\a|\x1b\\)|[()][A-Z0-9]|[=>78cM])|[\x00-\x08\x0b-\x1f\x7f]`)
+var terminalEscape = regexp.MustCompile(`\x1b(\[[0-?]*[ -/]*[@-~]|\][^\a\x1b]*(\a|\x1b\\)|[()][A-Z0-9]|[=>78cM])|[\x00-\x08\x0b-\x1f\x7f]`)
 
 func newConsole(path string, live io.Writer) (*console, error) {
 	log, err := os.OpenFile(path, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o600)
