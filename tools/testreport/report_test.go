@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -49,7 +50,7 @@ func TestReportOfRealRuns(t *testing.T) {
 		"another skip": {run: "Passes|NeedsRoot", err: "does not allow", shown: []string{
 			"NOT ALLOWED: needs root\n  sample TestNeedsRoot/inner\n",
 		}},
-		"a failure":       {run: "Passes|Fails", err: "have failed", shown: []string{"the cause", "\n  sample TestFails\n"}},
+		"a failure":       {run: "Passes|Fails", err: "have failed", shown: []string{"\n  sample TestFails\n    sample_test.go:9: the cause\n\n"}},
 		"a crash":         {run: "Passes|Exits", err: "have failed", shown: []string{"last words", "\n  sample TestExits\n"}},
 		"a compile error": {run: ".", source: "var _ = missing\n", err: "have failed", shown: []string{"undefined: missing"}},
 		"no test":         {run: "Nothing", err: "no test has run"},
@@ -73,6 +74,14 @@ func TestReportOfRealRuns(t *testing.T) {
 				t.Errorf("the output contains the log of a test that passed:\n%s", &out)
 			}
 		})
+	}
+}
+
+func TestExcerptKeepsTheBeginningOfTheMessagesOnly(t *testing.T) {
+	messages := []string{"    boot_test.go:7: no verdict\n", "        first failures\n"}
+	r := result{output: slices.Concat([]string{"level=INFO msg=booting\n"}, messages, slices.Repeat([]string{"        console\n"}, 500))}
+	if got := r.excerpt(); len(got) != excerptLines || !slices.Equal(got[:2], messages) {
+		t.Errorf("got %q, want %d lines that begin with %q", got, excerptLines, messages)
 	}
 }
 
