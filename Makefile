@@ -205,12 +205,14 @@ ONCE    := ./cmd/hostcheck ./internal/agent ./internal/agent/operator/change ./i
 .PHONY: bench
 bench: deps plugin ## measure checks, bakes, boots, rollouts and snapshots beside their peers and floors (BENCH=Bake for some)
 	@tools/build goss
-	@mkdir -p .build && rm -f '$(FIGURES)'
-	$(MEASURE) -tags bake -benchtime 3x $(filter-out $(ONCE),$(MEASURED))
-	$(MEASURE) -tags boot,slow -benchtime 1x $(ONCE)
+	@mkdir -p .build && rm -f '$(FIGURES)' '$(FIGURES).failed'
+	@# A failed benchmark neither stops the others nor hides the table.
+	$(MEASURE) -tags bake -benchtime 3x $(filter-out $(ONCE),$(MEASURED)) || touch '$(FIGURES).failed'
+	$(MEASURE) -tags boot,slow -benchtime 1x $(ONCE) || touch '$(FIGURES).failed'
 	@printf '\nmachine: %s, %s processors, %s\n\n' "$$(awk -F': ' '/model name/ { print $$2; exit }' /proc/cpuinfo)" "$$(nproc)" \
 		"$$(awk '/MemTotal/ { printf "%.0f GiB of memory", $$2 / 1048576 }' /proc/meminfo)"
 	@[[ ! -e '$(FIGURES)' ]] || cat '$(FIGURES)'
+	@[[ ! -e '$(FIGURES).failed' ]] || { echo 'A benchmark has failed. Look for FAIL above.' >&2; exit 1; }
 
 ##@ Maintenance
 

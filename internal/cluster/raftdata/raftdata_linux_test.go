@@ -205,7 +205,7 @@ func FuzzDatabase(f *testing.F) {
 }
 
 func BenchmarkDatabase(b *testing.B) {
-	benchtest.Growth(b, "entries in a page of the Raft log", 100, func(b *testing.B, size int) func() {
+	benchtest.Growth(b, "read %d entries in a page of the Raft log", 100, func(b *testing.B, size int) func() {
 		file := bytes.NewReader(database(size))
 		return func() {
 			if err := readDatabase(file, new(State), readLog); err != nil {

@@ -49,7 +49,7 @@ func BenchmarkScanBesideGrype(b *testing.B) {
 	grype := scantest.NewGrype(b, advisories...)
 	var own, peer []time.Duration
 	var report *Report
-	for range 3 {
+	for b.Loop() {
 		own = append(own, benchtest.Time(func() {
 			report = mustScan(b, file, o)
 			written(b, WriteText, report)
