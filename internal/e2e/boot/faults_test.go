@@ -83,6 +83,12 @@ var consequences = map[string]string{
 // checks nothing, and it has no TPM.
 var lacking = []string{"data-encrypted", "firmware-secure-boot-on", "firmware-tpm-present"}
 
+// failsOnce makes the first start of a unit fail.
+func failsOnce(unit string) overlay.Fragment {
+	return overlay.File("/usr/lib/systemd/system/"+unit+".d/zz-fault.conf",
+		"[Service]\nExecStartPre=+/usr/bin/sh -c '! mkdir /run/failed-%n 2>/dev/null'\n")
+}
+
 func sysctlFault(name, value string) overlay.Fragment {
 	return overlay.File("/usr/lib/sysctl.d/zz-fault-"+name+".conf", name+" = "+value+"\n")
 }
@@ -98,7 +104,8 @@ func TestBootWithManyFaults(t *testing.T) {
 	if len(faults) < 15 {
 		t.Fatalf("only %d faults", len(faults))
 	}
-	var drift []overlay.Fragment
+	// The node has no verdict at all unless it tries these two again.
+	drift := []overlay.Fragment{failsOnce("strongroom-partitions.service"), failsOnce("systemd-repart.service")}
 	for _, id := range slices.Sorted(maps.Keys(faults)) {
 		drift = append(drift, faults[id]...)
 	}
