@@ -46,20 +46,6 @@ func (r *result) reason() string {
 	return last
 }
 
-const excerptLines = 10
-
-// excerpt returns the first lines of a test's messages. The summary repeats them, because CI may keep only the end of a log.
-func (r *result) excerpt() []string {
-	var lines []string
-	for _, line := range r.output {
-		continues := len(lines) > 0 && strings.HasPrefix(line, "        ")
-		if continues || logged.MatchString(line) {
-			lines = append(lines, line)
-		}
-	}
-	return lines[:min(len(lines), excerptLines)]
-}
-
 // follow reads events to their end, and prints each package when it has ended. It returns every package and test.
 func follow(out io.Writer, in io.Reader) ([]*result, error) {
 	var all []*result

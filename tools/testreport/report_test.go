@@ -77,11 +77,21 @@ func TestReportOfRealRuns(t *testing.T) {
 	}
 }
 
-func TestExcerptKeepsTheBeginningOfTheMessagesOnly(t *testing.T) {
-	messages := []string{"    boot_test.go:7: no verdict\n", "        first failures\n"}
-	r := result{output: slices.Concat([]string{"level=INFO msg=booting\n"}, messages, slices.Repeat([]string{"        console\n"}, 500))}
-	if got := r.excerpt(); len(got) != excerptLines || !slices.Equal(got[:2], messages) {
-		t.Errorf("got %q, want %d lines that begin with %q", got, excerptLines, messages)
+func TestExcerptIsShortAndHasTheCause(t *testing.T) {
+	cause := []string{"    boot_test.go:7: no verdict\n", "        the cause\n"}
+	progress := slices.Repeat([]string{"level=INFO msg=booting\n", "    boot_test.go:5: progress\n"}, 50)
+	console := append([]string{"    boot_test.go:9: console:\n"}, slices.Repeat([]string{"        started\n"}, 500)...)
+	for name, output := range map[string][]string{
+		"it comes first":  slices.Concat(cause, slices.Repeat(console, 9)),
+		"it comes last":   slices.Concat(progress, cause),
+		"a dump follows":  slices.Concat(progress, cause, console),
+		"it is a panic":   slices.Concat(progress, []string{"panic: the cause\n"}, slices.Repeat([]string{"\ttesting.go:12 +0x1\n"}, 9)),
+		"its line is cut": {"    boot_test.go:7: the cause", strings.Repeat("x", 9000), "\n"},
+	} {
+		got := (&result{output: output}).excerpt()
+		if !strings.Contains(got, "the cause") || !strings.HasSuffix(got, "\n") || len(got) > 1000 {
+			t.Errorf("%s: the excerpt is %q", name, got)
+		}
 	}
 }
 

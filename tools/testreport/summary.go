@@ -50,7 +50,7 @@ func report(out io.Writer, events io.Reader, allowedFile string) error {
 	if len(failed) > 0 {
 		fmt.Fprintln(out, "\nFailed:")
 		for _, r := range failed {
-			fmt.Fprintf(out, "  %s\n%s", r, strings.Join(r.excerpt(), ""))
+			fmt.Fprintf(out, "  %s\n%s", r, r.excerpt())
 		}
 	}
 	fmt.Fprintf(out, "\n%d tests passed, %d were skipped.\n", len(passed), skipped)
