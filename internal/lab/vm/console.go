@@ -30,8 +30,8 @@ const (
 )
 
 var (
-	// systemd's status of a unit that failed or timed out, and of those that depend on it.
-	failureLine = regexp.MustCompile(`^\[(FAILED| TIME |DEPEND)\] `)
+	// systemd's status of a unit that failed or timed out. The many units that depend on it would hide the next cause.
+	failureLine = regexp.MustCompile(`^\[(FAILED| TIME )\] `)
 	// systemd does not start these targets again by itself.
 	lostLine = regexp.MustCompile(`^\[DEPEND\] Dependency failed for (local-fs|sysinit|basic|multi-user)\.target\b`)
 )
