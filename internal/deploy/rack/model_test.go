@@ -506,7 +506,10 @@ func (b modelBMC) PowerOn(ctx context.Context) error {
 	})
 }
 
+// PowerOff takes time, as it does with a real BMC. Otherwise the machine could be on again, within one instant of the
+// simulated clock, before the server has handled the last message of its installer.
 func (b modelBMC) PowerOff(ctx context.Context) error {
+	defer time.Sleep(time.Microsecond)
 	return b.request(ctx, func() error {
 		h := b.host
 		if h.cut == nil {
