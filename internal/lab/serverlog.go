@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/disk/gpt"
@@ -35,11 +34,13 @@ const (
 // failingServer returns the server's unit if the console shows that it restarts in a loop. systemd reports only the first failure there, but
 // the gate runs again before every attempt.
 func (n *Node) failingServer() (unit string) {
+	console, err := text.ReadFile(n.ConsoleLog())
+	if err != nil || bytes.Count(console, []byte(gatePassed)) <= failedStarts {
+		return ""
+	}
+	plain := vm.PlainText(console)
 	for _, p := range server.Products {
-		if !slices.ContainsFunc(n.Failures(), func(line string) bool { return strings.Contains(line, "Failed to start "+p.Unit) }) {
-			continue
-		}
-		if console, err := text.ReadFile(n.ConsoleLog()); err == nil && bytes.Count(console, []byte(gatePassed)) > failedStarts {
+		if strings.Contains(plain, "Failed to start "+p.Unit) {
 			return p.Unit
 		}
 	}

@@ -19,6 +19,7 @@ func TestFailingServer(t *testing.T) {
 		"second attempt":     {gate + failed("vault.service") + gate, ""},
 		"third attempt":      {gate + failed("vault.service") + gate + gate, "vault.service"},
 		"after consequences": {strings.Repeat("[DEPEND] Dependency failed for x.service.\n", 9) + gate + failed("vault.service") + gate + gate, "vault.service"},
+		"after other units":  {strings.Repeat(failed("x.service"), 9) + gate + failed("vault.service") + gate + gate, "vault.service"},
 		"OpenBao":            {gate + failed("openbao.service") + gate + gate, "openbao.service"},
 		"another unit fails": {failed("chrony.service") + strings.Repeat(gate, 3), ""},
 	} {

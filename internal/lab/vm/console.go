@@ -59,7 +59,7 @@ func (c *console) Write(p []byte) (int, error) {
 		part, after, ended := bytes.Cut(rest, []byte("\n"))
 		rest = after
 		if c.line = append(c.line, part...); ended || len(c.line) > maxLineLength {
-			if text := plainText(c.line); text != "" {
+			if text := PlainText(c.line); text != "" {
 				c.keep(text)
 			}
 			c.line = c.line[:0]
@@ -98,7 +98,7 @@ func (c *console) Tail() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	tail := slices.Clone(c.tail)
-	if text := plainText(c.line); text != "" {
+	if text := PlainText(c.line); text != "" {
 		tail = append(tail, text)
 	}
 	return tail
@@ -110,6 +110,7 @@ func (c *console) Close() error {
 	return c.log.Close()
 }
 
-func plainText(line []byte) string {
-	return strings.TrimSpace(terminalEscape.ReplaceAllString(strings.ToValidUTF8(string(line), ""), ""))
+// PlainText returns the output of a console without its terminal escapes.
+func PlainText(output []byte) string {
+	return strings.TrimSpace(terminalEscape.ReplaceAllString(strings.ToValidUTF8(string(output), ""), ""))
 }

@@ -441,12 +441,9 @@ func (m *Machine) BootFailure() error {
 	return nil
 }
 
-// Failures are the first lines by which systemd reported a failure on the console.
-func (m *Machine) Failures() []string { return m.console.Failures() }
-
 // WithConsole adds the first failures and the last lines of the console to an error: the reason is often there.
 func (m *Machine) WithConsole(err error) error {
-	if failures := m.Failures(); len(failures) > 0 {
+	if failures := m.console.Failures(); len(failures) > 0 {
 		err = fmt.Errorf("%w\nfirst failures on the console:\n  %s", err, strings.Join(failures, "\n  "))
 	}
 	return fmt.Errorf("%w\nlast lines of the console:\n  %s", err, strings.Join(m.console.Tail(), "\n  "))
