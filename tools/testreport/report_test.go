@@ -50,8 +50,12 @@ func TestReportOfRealRuns(t *testing.T) {
 		"another skip": {run: "Passes|NeedsRoot", err: "does not allow", shown: []string{
 			"NOT ALLOWED: needs root\n  sample TestNeedsRoot/inner\n",
 		}},
-		"a failure":       {run: "Passes|Fails", err: "have failed", shown: []string{"\n  sample TestFails\n    sample_test.go:9: the cause\n\n"}},
-		"a crash":         {run: "Passes|Exits", err: "have failed", shown: []string{"last words", "\n  sample TestExits\n"}},
+		"a failure": {run: "Passes|Fails", err: "have failed", shown: []string{
+			"the cause\n--- FAIL: TestFails", "\n  sample TestFails\n    sample_test.go:9: the cause\n\n",
+		}},
+		"a crash": {run: "Passes|Exits", err: "have failed", shown: []string{
+			"=== sample TestExits\n    sample_test.go:10: last words", "\n  sample TestExits\n",
+		}},
 		"a compile error": {run: ".", source: "var _ = missing\n", err: "have failed", shown: []string{"undefined: missing"}},
 		"no test":         {run: "Nothing", err: "no test has run"},
 	} {
