@@ -325,7 +325,7 @@ var mistakes = map[string]func(*play){
 		c.abandon = false
 		if p.oneIn(2) { // It has a checkout of its own.
 			second.inventory.Path = filepath.Join(p.dir, "second", "rack.hcl")
-			_ = os.CopyFS(filepath.Join(p.dir, "second", "rack.state"), os.DirFS(filepath.Join(p.dir, "rack.state")))
+			p.copyState(filepath.Join(p.dir, "rack.state"), filepath.Join(p.dir, "second", "rack.state"))
 		}
 		p.meanwhile = func() {
 			time.Sleep(delay)
@@ -475,7 +475,7 @@ func (p *play) execute(d *desk, c command) error {
 		}
 		d.stop = func() {
 			if d.killed = p.kills; d.killed {
-				_ = os.CopyFS(state+".killed", os.DirFS(state))
+				p.copyState(state, state+".killed")
 			}
 			cancel()
 		}
@@ -513,6 +513,22 @@ func (p *play) execute(d *desk, c command) error {
 		p.checkSuccess(d, c.verb, meant, disks, former)
 	}
 	return err
+}
+
+// copyState copies rack.state, if it exists. It begins again if the running command renames or removes a file meanwhile.
+func (p *play) copyState(from, to string) {
+	if _, err := os.Stat(from); errors.Is(err, os.ErrNotExist) {
+		return
+	}
+	err := os.CopyFS(to, os.DirFS(from))
+	for errors.Is(err, os.ErrNotExist) {
+		if err = os.RemoveAll(to); err == nil {
+			err = os.CopyFS(to, os.DirFS(from))
+		}
+	}
+	if err != nil {
+		p.t.Errorf("cannot copy the records: %v", err)
+	}
 }
 
 func (p *play) checkSuccess(d *desk, verb, meant string, disks []*platter, former string) {
