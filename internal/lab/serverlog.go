@@ -24,7 +24,7 @@ var ErrServerFails = errors.New("the server does not start")
 const (
 	// gatePassed is what the gate writes to the console before each start of the server.
 	gatePassed = "verdict PASS at stage boot"
-	// failedStarts is how often the server may fail. Once can be a timeout on a busy host.
+	// failedStarts is the number of failures that count as a loop. A single one can be a timeout on a busy host.
 	failedStarts = 2
 
 	journalPartition = "strongroom-var"
