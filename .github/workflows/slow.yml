@@ -32,8 +32,8 @@ jobs:
       matrix:
         area: ${{ fromJSON(needs.areas.outputs.names) }}
     runs-on: ubuntu-24.04
-    # A new machine compiles Packer, Vault and the area's tools first.
-    timeout-minutes: 120
+    # A new machine compiles Packer, Vault and the area's tools first. The time limit in tools/slow must expire before this one.
+    timeout-minutes: 360
     # As in check.yml, the tests expect Debian 12 and root, and the job has no secrets.
     container:
       image: buildpack-deps:bookworm

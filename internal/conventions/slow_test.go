@@ -7,6 +7,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // selection is what one area runs in one package.
@@ -14,6 +19,7 @@ type selection struct {
 	area    string
 	dir     string
 	pattern *regexp.Regexp
+	limit   time.Duration
 }
 
 // selections runs every area with echo in the place of go test.
@@ -27,7 +33,13 @@ func selections(t *testing.T) []selection {
 	for line := range strings.Lines(out) {
 		words := strings.Fields(line)
 		pattern := words[slices.Index(words, "-run")+1]
-		all = append(all, selection{area: words[0], dir: filepath.Clean(words[len(words)-1]), pattern: regexp.MustCompile(pattern)})
+		limit := words[slices.Index(words, "-timeout")+1]
+		all = append(all, selection{
+			area:    words[0],
+			dir:     filepath.Clean(words[len(words)-1]),
+			pattern: regexp.MustCompile(pattern),
+			limit:   must.Get(time.ParseDuration(limit)),
+		})
 	}
 	return all
 }
@@ -100,6 +112,24 @@ func TestAreasNameOnlyTestsThatExist(t *testing.T) {
 			if !slices.Contains(existing, name) {
 				t.Errorf("the area %s names %s, which is not a test of %s", s.area, name, s.dir)
 			}
+		}
+	}
+}
+
+// A job that GitHub ends shows no stacks of the test that hangs.
+func TestTheWeeklyJobOutlastsTheTimeLimitOfItsTests(t *testing.T) {
+	const setUp = 30 * time.Minute
+	var workflow struct {
+		Jobs map[string]struct {
+			Minutes int `yaml:"timeout-minutes"`
+		}
+	}
+	source := must.Get(os.ReadFile("../../.github/workflows/slow.yml"))
+	must.NoError(t, yaml.Unmarshal(source, &workflow))
+	job := time.Duration(workflow.Jobs["test"].Minutes) * time.Minute
+	for _, s := range selections(t) {
+		if needed := setUp + s.limit; job < needed {
+			t.Fatalf("slow.yml ends the job after %s, but the area %s may need %s: raise timeout-minutes", job, s.area, needed)
 		}
 	}
 }
