@@ -197,17 +197,17 @@ fuzz: ## a million executions of every parser's fuzz target, one after the other
 
 BENCH   ?= .
 FIGURES := $(CURDIR)/.build/figures.md
-MEASURE  = $(COMPLETE); STRONGROOM_FIGURES='$(FIGURES)' GOSS="$$(tools/build --path goss)" $(PROOF) -run '^$$' -bench '$(value BENCH)' -p 1 -v -timeout 90m
+MEASURE  = $(COMPLETE); STRONGROOM_FIGURES='$(FIGURES).new' GOSS="$$(tools/build --path goss)" $(PROOF) -run '^$$' -bench '$(value BENCH)' -p 1 -v
 # Packages with benchmarks; those that take minutes run once.
 MEASURED = $(sort $(patsubst %/,./%,$(dir $(shell grep -rl --include='*_test.go' '^func Benchmark' cmd internal))))
 ONCE    := ./cmd/hostcheck ./internal/agent ./internal/agent/operator/change ./internal/operate/restore ./internal/cluster/snapshot ./internal/e2e/boot ./internal/e2e/life ./internal/e2e/load ./internal/e2e/operations ./internal/node/slotwriter
 
-# go test succeeds without a benchmark, and the last table would be lost. What follows a slash selects parts of a benchmark.
+# go test succeeds without a benchmark. What follows a slash selects parts of a benchmark.
 .PHONY: bench-pattern
 bench-pattern:
 	@pattern='$(value BENCH)'; \
 		names=$$(grep -rhoP --include='*_test.go' '^func \KBenchmark\w+' cmd internal | sort -u); \
-		grep -qP -- "$${pattern%%/*}" <<<"$$names" && exit; \
+		[[ -n $$pattern ]] && grep -qP -- "$${pattern%%/*}" <<<"$$names" && exit; \
 		echo "BENCH=$$pattern matches no benchmark" >&2; \
 		echo 'hint: the benchmarks are' $$names >&2; \
 		exit 64
@@ -215,13 +215,14 @@ bench-pattern:
 .PHONY: bench
 bench: bench-pattern deps plugin ## measure checks, bakes, boots, rollouts and snapshots beside their peers and floors (BENCH=Bake for some)
 	@tools/build goss
-	@mkdir -p .build && rm -f '$(FIGURES)' '$(FIGURES).failed'
+	@mkdir -p .build && rm -f '$(FIGURES).new' '$(FIGURES).failed'
 	@# A failed benchmark neither stops the others nor hides the table.
 	$(MEASURE) -tags bake -benchtime 3x $(filter-out $(ONCE),$(MEASURED)) || touch '$(FIGURES).failed'
 	$(MEASURE) -tags boot,slow -benchtime 1x $(ONCE) || touch '$(FIGURES).failed'
 	@printf '\nmachine: %s, %s processors, %s\n\n' "$$(awk -F': ' '/model name/ { print $$2; exit }' /proc/cpuinfo)" "$$(nproc)" \
 		"$$(awk '/MemTotal/ { printf "%.0f GiB of memory", $$2 / 1048576 }' /proc/meminfo)"
-	@[[ ! -e '$(FIGURES)' ]] || cat '$(FIGURES)'
+	@# A run without figures leaves the last table alone.
+	@if [[ -s '$(FIGURES).new' ]]; then mv '$(FIGURES).new' '$(FIGURES)' && cat '$(FIGURES)'; fi
 	@[[ ! -e '$(FIGURES).failed' ]] || { echo 'A benchmark has failed. Look for FAIL above.' >&2; exit 1; }
 
 ##@ Maintenance
