@@ -129,7 +129,7 @@ func TestTheWeeklyJobOutlastsTheTimeLimitOfItsTests(t *testing.T) {
 	job := time.Duration(workflow.Jobs["test"].Minutes) * time.Minute
 	for _, s := range selections(t) {
 		if needed := setUp + s.limit; job < needed {
-			t.Fatalf("slow.yml ends the job after %s, but the area %s may need %s: raise timeout-minutes", job, s.area, needed)
+			t.Fatalf("slow.yml ends the job after %s, but the area %s may need %s: change its limit, or that of tools/slow", job, s.area, needed)
 		}
 	}
 }
