@@ -88,6 +88,7 @@ func TestMemberFactsNeedAToken(t *testing.T) {
 	}{
 		{host.ErrNoToken, control.Pending, "no agent token is configured"},
 		{fmt.Errorf("asked: %w", host.ErrSealed), control.Pending, "the server is not unsealed"},
+		{host.ErrSearching, control.Pending, "the search for root tokens is still running"},
 		{fmt.Errorf("sys/audit: HTTP status 403: permission denied"), control.Unknown, "permission denied"},
 	} {
 		h := checktest.Node(t, b)

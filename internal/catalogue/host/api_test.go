@@ -28,10 +28,11 @@ func (s secret) Reveal() []byte { return []byte(s) }
 
 // vault is a server that knows the few paths which the agent asks.
 type vault struct {
-	mu       sync.Mutex
-	answers  map[string]string // by path, after its namespace; "400 {…}" is another status
-	asked    []string
-	refusals int // that the client has reported
+	mu        sync.Mutex
+	answers   map[string]string // by path, after its namespace; "400 {…}" is another status
+	asked     []string
+	refusals  int               // that the client has reported
+	onRequest func(path string) // may be nil
 }
 
 func (v *vault) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -43,6 +44,9 @@ func (v *vault) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		path += " " + strings.Split(string(b), `"`)[3]
 	}
 	v.asked = append(v.asked, path)
+	if v.onRequest != nil {
+		v.onRequest(path)
+	}
 	if want := map[bool]string{true: "", false: "hvs.agent"}[path == "sys/seal-status" || path == "sys/leader"]; r.Header.Get("X-Vault-Token") != want {
 		http.Error(w, `{"errors":["another token"]}`, http.StatusForbidden)
 		return

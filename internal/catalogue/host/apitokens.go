@@ -19,7 +19,7 @@ import (
 const (
 	// maxTokens bounds the tokens that are looked up one by one.
 	maxTokens = 5000
-	// lookupTime bounds the lookups of one run; the next one continues.
+	// lookupTime bounds the lookups of one run of an API that is not sparing.
 	lookupTime = 10 * time.Second
 	// requestBytes and accessorBytes are about what a request, and an accessor in a list, add to the audit log.
 	requestBytes, accessorBytes = 3000, 80
@@ -43,12 +43,13 @@ type rootToken struct {
 
 // rootSearch is the state of the search for root tokens.
 type rootSearch struct {
-	mu      sync.Mutex
-	notRoot map[[sha256.Size]byte]bool // accessors of valid tokens without the root policy, which never changes
-	left    []accessor                 // listed, and not looked up yet
-	roots   []rootToken
-	count   int
-	cost    int // bytes of audit log that the search has caused
+	mu           sync.Mutex
+	notRoot      map[[sha256.Size]byte]bool // accessors of valid tokens without the root policy, which never changes
+	left         []accessor                 // listed, and not looked up yet
+	roots        []rootToken
+	count        int
+	cost         int  // bytes of audit log that the search has caused
+	inBackground bool // a goroutine looks up what is left
 	schedule
 }
 
@@ -62,7 +63,13 @@ func (a *API) tokens(ctx context.Context) (Tokens, error) {
 	if err := a.listTokens(ctx); err != nil {
 		return Tokens{}, err
 	}
-	return a.lookUpTokens(ctx)
+	if err := a.lookUpFor(ctx, lookupTime); err != nil {
+		return Tokens{}, err
+	}
+	if left := len(a.search.left); left > 0 {
+		return Tokens{}, fmt.Errorf("%d of %d tokens are not looked up yet", left, a.search.count)
+	}
+	return a.search.found(), nil
 }
 
 // listTokens begins a search: it lists the tokens of all namespaces. Each token is looked up once in its life.
@@ -104,30 +111,42 @@ func (a *API) listTokens(ctx context.Context) error {
 	return nil
 }
 
-// lookUpTokens continues a search. What does not fit into one run is left for the next, and until then the result is an error.
-func (a *API) lookUpTokens(ctx context.Context) (Tokens, error) {
-	s := &a.search
-	for began := time.Now(); len(s.left) > 0; s.left = s.left[1:] {
-		if time.Since(began) > lookupTime {
-			return Tokens{}, fmt.Errorf("%d of %d tokens are not looked up yet", len(s.left), s.count)
-		}
-		token := s.left[0]
-		name, root, err := a.lookUp(ctx, token)
-		s.cost += requestBytes
-		switch {
-		case errors.Is(err, errExpired):
-			s.count--
-		case err != nil:
-			return Tokens{}, err
-		case root:
-			s.roots = append(s.roots, rootToken{token, token.namespace + name})
-		default:
-			s.notRoot[token.digest()] = true
+// lookUpFor continues a search until it is complete, or until the time is over.
+func (a *API) lookUpFor(ctx context.Context, limit time.Duration) error {
+	began := a.now()
+	for len(a.search.left) > 0 && a.now().Sub(began) <= limit {
+		if err := a.lookUpNext(ctx); err != nil {
+			return err
 		}
 	}
-	s.left = nil
-	return Tokens{Count: s.count, Roots: s.rootNames()}, nil
+	return nil
 }
+
+// lookUpNext looks up the first token that is left. After an error, that token is still left.
+func (a *API) lookUpNext(ctx context.Context) error {
+	s := &a.search
+	token := s.left[0]
+	name, root, err := a.lookUp(ctx, token)
+	s.cost += requestBytes
+	switch {
+	case errors.Is(err, errExpired):
+		s.count--
+	case err != nil:
+		return err
+	case root:
+		s.roots = append(s.roots, rootToken{token, token.namespace + name})
+	default:
+		s.notRoot[token.digest()] = true
+	}
+	s.left = s.left[1:]
+	if len(s.left) == 0 {
+		s.left = nil // frees the list
+	}
+	return nil
+}
+
+// found returns what the search has found so far.
+func (s *rootSearch) found() Tokens { return Tokens{Count: s.count, Roots: s.rootNames()} }
 
 func (s *rootSearch) rootNames() []string {
 	names := []string{}

@@ -19,6 +19,8 @@ const (
 	assumedTokens = 100_000
 	// maxRechecks bounds the root tokens that are looked up again between two searches.
 	maxRechecks = 5
+	// tokensQuestion names the result of the search among the answers that are reused.
+	tokensQuestion = "Tokens"
 )
 
 // schedule decides when a sparing API searches for root tokens.
@@ -27,24 +29,32 @@ type schedule struct {
 	listed  time.Time // when the last search began; zero: there was none in this term
 	created int       // root tokens that the server had created by then
 	failure error     // why the tokens could not be listed
+	result  *Tokens   // the last answer in this term; nil: there was none, or it was an error
 }
 
 // tokensOfActive leaves the search to the active node. Only that node can ask how many tokens there are, and a list
 // of 100,000 of them is an entry of 8 MB in the audit log.
 func (a *API) tokensOfActive(ctx context.Context) (Tokens, error) {
-	const question = "Tokens"
 	l, err := a.leadership(ctx)
 	if err != nil {
 		return Tokens{}, err
 	}
 	if l.standby() || l.Since != a.search.term { // another server may have created a root token
 		a.search.schedule = schedule{term: l.Since}
-		a.answers.forget(question)
+		a.search.left = nil
+		a.answers.forget(tokensQuestion)
 	}
 	if l.standby() {
 		return Tokens{}, ErrStandby
 	}
-	return spared(question, func(a *API, ctx context.Context) (Tokens, error) { return a.searchWhenDue(ctx, l) })(a, ctx)
+	search := func(a *API, ctx context.Context) (Tokens, error) { return a.searchWhenDue(ctx, l) }
+	tokens, err := spared(tokensQuestion, search)(a, ctx)
+	if err != nil {
+		a.search.result = nil
+		return Tokens{}, err
+	}
+	a.search.result = &tokens
+	return tokens, nil
 }
 
 // searchWhenDue begins a search when the server has created a root token, or when the last search has paid for its
@@ -80,7 +90,7 @@ func (a *API) searchWhenDue(ctx context.Context, l leadership) (Tokens, error) {
 	if s.failure != nil {
 		return Tokens{}, s.failure
 	}
-	return a.lookUpTokens(ctx)
+	return a.continueSearch(ctx)
 }
 
 // mostTokens estimates the number of tokens from above, without listing them; -1: unknown.

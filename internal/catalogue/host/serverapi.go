@@ -66,10 +66,11 @@ func (d AuditDevice) Discards() bool {
 
 // Reasons why the API was not asked. Its facts have not come yet then, and that is no failure.
 var (
-	ErrNoToken = errors.New("no agent token is configured")
-	ErrSealed  = errors.New("the server is not unsealed")
-	ErrStandby = errors.New("this node is a standby, and the active node searches for root tokens")
-	ErrLoading = errors.New("the server has just become active, and may still be loading its tokens")
+	ErrNoToken   = errors.New("no agent token is configured")
+	ErrSealed    = errors.New("the server is not unsealed")
+	ErrStandby   = errors.New("this node is a standby, and the active node searches for root tokens")
+	ErrLoading   = errors.New("the server has just become active, and may still be loading its tokens")
+	ErrSearching = errors.New("the search for root tokens is still running")
 )
 
 // AuditDevices answers ErrNotRunning.

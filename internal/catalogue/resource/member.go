@@ -10,7 +10,7 @@ import (
 // apiError records why a value could not be read from the server's API: pending if there is no token or the server is sealed, unknown for
 // any other error, such as a rejected token.
 func (o *observe) apiError(source, want string, err error) {
-	for _, reason := range []error{host.ErrNoToken, host.ErrSealed, host.ErrStandby, host.ErrLoading} {
+	for _, reason := range []error{host.ErrNoToken, host.ErrSealed, host.ErrStandby, host.ErrLoading, host.ErrSearching} {
 		if errors.Is(err, reason) {
 			o.add(source, want, reason.Error(), control.Pending, nil)
 			return

@@ -75,6 +75,7 @@ var errorKinds = map[string]error{
 	"sealed":      host.ErrSealed,
 	"standby":     host.ErrStandby,
 	"loading":     host.ErrLoading,
+	"searching":   host.ErrSearching,
 }
 
 func recordError(err error) *recordedError {
