@@ -521,9 +521,10 @@ func (p *play) copyState(from, to string) {
 		return
 	}
 	err := os.CopyFS(to, os.DirFS(from))
-	for errors.Is(err, os.ErrNotExist) {
-		if err = os.RemoveAll(to); err == nil {
-			err = os.CopyFS(to, os.DirFS(from))
+	if errors.Is(err, os.ErrNotExist) {
+		err = os.RemoveAll(to)
+		if err == nil {
+			p.copyState(from, to)
 		}
 	}
 	if err != nil {
