@@ -222,8 +222,11 @@ func (a *Agent) loop(ctx context.Context, served <-chan error) error {
 			}
 			began := time.Now()
 			pause := a.tick(ctx)
-			// The short pauses of a start must not take a slow machine's processor from its server.
-			rest := min(restFactor*time.Since(began), a.Interval)
+			took := time.Since(began)
+			// The interval counts from the start of a verification.
+			pause = min(pause, a.Interval-took)
+			// Short pauses must not take a slow machine's processor from its server.
+			rest := min(restFactor*took, a.Interval)
 			schedule(max(pause, rest))
 			again()
 			a.lastTick.Store(time.Now().UnixNano())

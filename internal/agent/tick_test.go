@@ -288,30 +288,49 @@ func TestAgentDoesNotVerifyBesideTheGate(t *testing.T) {
 }
 
 func TestSlowNodeIsVerifiedLessOftenWhileItsServerStarts(t *testing.T) {
-	for took, wantPause := range map[time.Duration]time.Duration{
+	for took, want := range map[time.Duration]time.Duration{
 		30 * time.Millisecond: settleInterval,
 		time.Second:           5 * time.Second,
 		20 * time.Second:      DefaultInterval,
 	} {
-		synctest.Test(t, func(t *testing.T) {
-			m := newMachine(t)
-			m.gateSays(check.Pass)
-			m.vault.Active = "active"
-			a := m.agent
-			a.Interval = DefaultInterval
-			a.material = newRenewable("", "", a.Log, a.Exporter.SetTLSExpiry)
-			var starts []time.Time
-			a.Verify = func(_ context.Context, stage control.Stage) (*report.Document, error) {
-				starts = append(starts, time.Now())
-				time.Sleep(took)
-				return verdict(stage, check.Fail), nil // The server's port is not open yet.
-			}
-			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-			defer cancel()
-			m.expect("the loop ends with its context", a.loop(ctx, nil) == nil)
-			if pause := starts[1].Sub(starts[0]) - took; pause != wantPause {
-				t.Errorf("after a verification of %s, the agent pauses for %s, want %s", took, pause, wantPause)
-			}
-		})
+		// The verification fails because the server's port is not open yet.
+		if pause := pauseAfter(t, took, check.Fail); pause != want {
+			t.Errorf("after a verification of %s, the agent pauses for %s, want %s", took, pause, want)
+		}
 	}
+}
+
+func TestVerificationsKeepTheirIntervalUnlessTheNodeNeedsARest(t *testing.T) {
+	for took, want := range map[time.Duration]time.Duration{
+		30 * time.Millisecond: DefaultInterval - 30*time.Millisecond,
+		time.Second:           DefaultInterval - time.Second,
+		20 * time.Second:      DefaultInterval,
+	} {
+		if pause := pauseAfter(t, took, check.Pass); pause != want {
+			t.Errorf("after a verification of %s, the agent pauses for %s, want %s", took, pause, want)
+		}
+	}
+}
+
+// pauseAfter returns how long the agent pauses after its first verification of a running server.
+func pauseAfter(t *testing.T, took time.Duration, result check.Verdict) (pause time.Duration) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMachine(t)
+		m.gateSays(check.Pass)
+		m.vault.Active = "active"
+		a := m.agent
+		a.Interval = DefaultInterval
+		a.material = newRenewable("", "", a.Log, a.Exporter.SetTLSExpiry)
+		var starts []time.Time
+		a.Verify = func(_ context.Context, stage control.Stage) (*report.Document, error) {
+			starts = append(starts, time.Now())
+			time.Sleep(took)
+			return verdict(stage, result), nil
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		m.expect("the loop ends with its context", a.loop(ctx, nil) == nil)
+		pause = starts[1].Sub(starts[0]) - took
+	})
+	return pause
 }
