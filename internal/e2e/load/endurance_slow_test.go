@@ -49,6 +49,7 @@ func BenchmarkEndurance(b *testing.B) {
 		benchtest.Report(b, benchtest.Row{What: "ten minutes of full load: the most in " + p.path, Bytes: p.mostUsed,
 			Peer: "the partition", PeerBytes: p.size, Goal: alertLevel})
 	}
+	b.Logf("the full journal keeps the entries of %d requests", w.auditEntries()/2)
 }
 
 const (
@@ -138,10 +139,13 @@ func (w *watch) start(ctx context.Context) (stop func()) {
 }
 
 // countEntries reads the new entries before the journal's size limit displaces them.
-func (w *watch) countEntries() {
+func (w *watch) countEntries() { w.entries += w.auditEntries("--cursor-file=" + w.cursor) }
+
+// auditEntries counts the audit entries in the journal that journalctl's options select.
+func (w *watch) auditEntries(options ...string) int {
 	tag := servertest.Product().ID + "-audit"
-	lines := w.nodes[0].Journal("--cursor-file="+w.cursor, "--output=cat", "--output-fields=SYSLOG_IDENTIFIER", "--identifier="+tag)
-	w.entries += strings.Count(lines, tag+"\n")
+	options = append(options, "--output=cat", "--output-fields=SYSLOG_IDENTIFIER", "--identifier="+tag)
+	return strings.Count(w.nodes[0].Journal(options...), tag+"\n")
 }
 
 func (w *watch) measurePartitions() {
