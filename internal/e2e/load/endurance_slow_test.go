@@ -57,6 +57,9 @@ const (
 	alertLevel = 0.9
 	// stall is how long journald stands still now and then, as it does while it waits for a slow disk.
 	stall = time.Second
+	// checkSampling is how often the time of the last check is read. Of two checks within that time, only the second is
+	// seen, so a gap can appear longer by as much.
+	checkSampling = 500 * time.Millisecond
 )
 
 // endure sends eight reads for each write and login to nodes with the smallest partitions.
@@ -130,7 +133,7 @@ func (w *watch) start(ctx context.Context) (stop func()) {
 	}
 	repeat(time.Second, w.countEntries)
 	repeat(50*time.Millisecond, w.measurePartitions)
-	repeat(3*time.Second, w.noteCheck)
+	repeat(checkSampling, w.noteCheck)
 	repeat(30*time.Second, func() { w.nodes[0].Freeze("systemd-journald.service", stall) })
 	return func() {
 		cancel()
