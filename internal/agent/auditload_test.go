@@ -191,11 +191,22 @@ func (c *auditedCluster) grown() int64 {
 
 func TestAgentFindsRootTokenAndNoticesItsRevocation(t *testing.T) {
 	c := newAuditedCluster(t, 1, 50)
-	if got := c.run(time.Minute); got[0] != control.Fail {
+	// A search takes real time, which the simulated clock does not leave it.
+	outcomeAfter := func(d time.Duration) control.Outcome {
+		got := c.run(d)[0]
+		eventually.True(t, "the search has ended", time.Minute, func() bool {
+			if got == control.Pending {
+				got = c.verify(c.agents[0].api, control.StageMember)
+			}
+			return got != control.Pending
+		})
+		return got
+	}
+	if got := outcomeAfter(time.Minute); got != control.Fail {
 		t.Errorf("with the root token: %s", got)
 	}
 	c.servers[0].Write(t, "auth/token/revoke-self", nil, nil)
-	if got := c.run(6 * time.Minute); got[0] != control.Pass {
+	if got := outcomeAfter(6 * time.Minute); got != control.Pass {
 		t.Errorf("after its revocation: %s", got)
 	}
 }

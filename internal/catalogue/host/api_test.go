@@ -36,17 +36,17 @@ type vault struct {
 }
 
 func (v *vault) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
 	path := r.Header.Get("X-Vault-Namespace") + strings.TrimPrefix(r.URL.Path, "/v1/")
 	if strings.HasSuffix(path, "auth/token/lookup-accessor") {
 		b, _ := io.ReadAll(r.Body)
 		path += " " + strings.Split(string(b), `"`)[3]
 	}
-	v.asked = append(v.asked, path)
 	if v.onRequest != nil {
 		v.onRequest(path)
 	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.asked = append(v.asked, path)
 	if want := map[bool]string{true: "", false: "hvs.agent"}[path == "sys/seal-status" || path == "sys/leader"]; r.Header.Get("X-Vault-Token") != want {
 		http.Error(w, `{"errors":["another token"]}`, http.StatusForbidden)
 		return

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -12,22 +13,36 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
-// lookupTakes is how far each lookup of a busy server advances the agent's clock.
-const lookupTakes = 100 * time.Millisecond
+const (
+	lookupOf = "auth/token/lookup-accessor "
+	// lookupTakes is how far each lookup of a busy server advances the agent's clock.
+	lookupTakes = 100 * time.Millisecond
+)
 
-// busy is an agent whose server is slow to look up tokens.
+// busy is an agent whose server has 50 tokens, and is slow to look them up.
 type busy struct {
 	*agent
 	lookups atomic.Int64
 	skipped atomic.Int64 // time that passed between the checks
+	// The lookup of the last token waits until release is called.
+	waiting atomic.Int64
+	release func()
 }
 
 func newBusy(t *testing.T) *busy {
 	b := &busy{agent: newAgent(t)}
 	b.open = member(t, b.vault, "hvs.agent", b.clock)
+	b.tokens(50)
+	released := make(chan struct{})
+	b.release = sync.OnceFunc(func() { close(released) })
+	t.Cleanup(b.release)
 	b.onRequest = func(path string) {
-		if strings.HasPrefix(path, "auth/token/lookup-accessor") {
+		if strings.HasPrefix(path, lookupOf) {
 			b.lookups.Add(1)
+		}
+		if path == lookupOf+"a49" {
+			b.waiting.Add(1)
+			<-released
 		}
 	}
 	return b
@@ -37,11 +52,29 @@ func (b *busy) clock() time.Time {
 	return b.now.Add(time.Duration(b.lookups.Load())*lookupTakes + time.Duration(b.skipped.Load()))
 }
 
+func (b *busy) makeRoot(accessor string) {
+	b.answer(lookupOf+accessor, `{"data":{"policies":["root"],"display_name":"`+accessor+`"}}`)
+}
+
 func (b *busy) check() (host.Tokens, error) { return b.open().Tokens(b.t.Context()) }
 
-func (b *busy) awaitLookups(n int64) {
+func (b *busy) expectSearching() {
 	b.t.Helper()
-	eventually.True(b.t, "the tokens are looked up", time.Minute, func() bool { return b.lookups.Load() >= n })
+	if tokens, err := b.check(); !errors.Is(err, host.ErrSearching) {
+		b.t.Fatalf("got %+v, %v, want a search that is still running", tokens, err)
+	}
+}
+
+func (b *busy) expectRoots(roots ...string) {
+	b.t.Helper()
+	if tokens, err := b.check(); err != nil || !slices.Equal(tokens.Roots, roots) {
+		b.t.Fatalf("got %+v, %v, want the root tokens %q", tokens, err, roots)
+	}
+}
+
+func (b *busy) awaitLastLookup() {
+	b.t.Helper()
+	eventually.True(b.t, "the search reaches the last token", time.Minute, func() bool { return b.waiting.Load() > 0 })
 }
 
 // awaitResult repeats the check without letting time pass, so a reused answer cannot satisfy it.
@@ -53,13 +86,12 @@ func (b *busy) awaitResult(count int, roots ...string) {
 	})
 }
 
-func TestLongSearchGoesOnWithoutHoldingUpTheCheck(t *testing.T) {
+func TestLongSearchGoesOnWithoutHoldingUpTheChecks(t *testing.T) {
 	b := newBusy(t)
-	b.tokens(50)
-	if tokens, err := b.check(); !errors.Is(err, host.ErrSearching) {
-		t.Fatalf("the check waited for five seconds of lookups: %+v, %v", tokens, err)
-	}
-	b.awaitLookups(50)
+	b.expectSearching()
+	b.awaitLastLookup()
+	b.expectSearching()
+	b.release()
 	b.awaitResult(50)
 	b.expectAsked("auth/token/accessors", 1, 1)
 	if n := b.lookups.Load(); n != 50 {
@@ -67,75 +99,67 @@ func TestLongSearchGoesOnWithoutHoldingUpTheCheck(t *testing.T) {
 	}
 }
 
-func TestLongSearchKeepsTheLastResultUntilItHasANewOne(t *testing.T) {
+func TestLongSearchDoesNotKeepAnEarlierPass(t *testing.T) {
 	b := newBusy(t)
 	b.tokens(1)
-	b.awaitResult(1)
+	b.expectRoots()
 
 	b.tokens(50)
-	b.answer("auth/token/lookup-accessor a49", `{"data":{"policies":["root"],"display_name":"late"}}`)
+	b.makeRoot("a49")
 	b.skipped.Add(int64(time.Hour))
-	if tokens, err := b.check(); err != nil || tokens.Count != 1 {
-		t.Fatalf("during the search: %+v, %v", tokens, err)
-	}
-	b.awaitResult(50, "late")
+	b.expectSearching()
+	b.release()
+	b.awaitResult(50, "a49")
 }
 
-func TestLongSearchReportsARootTokenBeforeItEnds(t *testing.T) {
+func TestLongSearchReportsEachRootTokenBeforeItEnds(t *testing.T) {
 	b := newBusy(t)
-	b.tokens(50)
-	b.answer("auth/token/lookup-accessor a0", `{"data":{"policies":["root"],"display_name":"early"}}`)
-	if tokens, err := b.check(); err != nil || !slices.Equal(tokens.Roots, []string{"early"}) {
-		t.Errorf("%+v, %v", tokens, err)
-	}
-	b.awaitLookups(50)
+	b.makeRoot("a0")
+	b.makeRoot("a20")
+	b.expectRoots("a0")
+	b.awaitLastLookup()
+	b.expectRoots("a0", "a20")
 }
 
-func TestLongSearchThatFailsDoesNotKeepPassing(t *testing.T) {
+func TestKnownRootTokenIsReportedDuringTheNextSearch(t *testing.T) {
 	b := newBusy(t)
+	b.release()
 	b.tokens(1)
-	b.awaitResult(1)
+	b.answer("auth/token/accessors", `{"data":{"keys":["a20"]}}`)
+	b.makeRoot("a20")
+	b.expectRoots("a20")
 
 	b.tokens(50)
-	b.answer("auth/token/lookup-accessor a30", `500 {"errors":["storage is broken"]}`)
+	b.makeRoot("a20")
 	b.skipped.Add(int64(time.Hour))
+	b.expectRoots("a20")
+	b.awaitResult(50, "a20")
+}
+
+func TestLongSearchReportsAFailedLookupAndContinuesAfterIt(t *testing.T) {
+	b := newBusy(t)
+	b.release()
+	b.answer(lookupOf+"a30", `500 {"errors":["storage is broken"]}`)
+	b.expectSearching()
 	eventually.True(t, "a check reports the failure", time.Minute, func() bool {
 		_, err := b.check()
 		return err != nil && strings.Contains(err.Error(), "storage is broken")
 	})
+	b.expectAsked(lookupOf+"a30", 1, 1)
 
 	b.tokens(50)
+	b.skipped.Add(int64(time.Minute))
 	b.awaitResult(50)
 }
 
-func TestResultOfAnotherTermIsNotKeptDuringASearch(t *testing.T) {
+func TestLookupOfAnEarlierSearchDoesNotCountForTheNextOne(t *testing.T) {
 	b := newBusy(t)
-	b.tokens(1)
-	b.awaitResult(1)
+	b.expectSearching()
+	b.awaitLastLookup()
 
-	b.tokens(50)
+	b.answer("auth/token/accessors", `{"data":{"keys":["a0","one"]}}`)
 	b.activeSince(b.now.Add(-2 * time.Minute))
-	if tokens, err := b.check(); !errors.Is(err, host.ErrSearching) {
-		t.Errorf("%+v, %v", tokens, err)
-	}
-	b.awaitResult(50)
-}
-
-func TestResultFromBeforeAnUnknownOneIsNotKeptDuringASearch(t *testing.T) {
-	b := newBusy(t)
-	b.tokens(1)
-	b.awaitResult(1)
-
-	b.metrics(100_000, "")
-	b.skipped.Add(int64(time.Hour))
-	if tokens, err := b.check(); err == nil {
-		t.Fatalf("with too many tokens: %+v", tokens)
-	}
-
-	b.metrics(50, "")
-	b.tokens(50)
-	if tokens, err := b.check(); !errors.Is(err, host.ErrSearching) {
-		t.Errorf("%+v, %v", tokens, err)
-	}
-	b.awaitResult(50)
+	b.expectSearching()
+	b.release()
+	b.awaitResult(2, "root")
 }

@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// checkPatience is how long a check of a sparing API waits for lookups. The agent notices no drift while it waits.
+// checkPatience is how long a check of a sparing API begins further lookups. The agent notices no drift meanwhile.
 const checkPatience = 250 * time.Millisecond
 
 // continueSearch looks up the tokens that are left, and leaves a long search to a goroutine. Until that search ends, it
-// returns the root tokens that were found so far, or else the result from before it. The caller holds the lock.
+// returns the root tokens that were found so far, or else [ErrSearching]. The caller holds the lock.
 func (a *API) continueSearch(ctx context.Context) (Tokens, error) {
 	s := &a.search
 	if !s.inBackground {
@@ -17,39 +17,46 @@ func (a *API) continueSearch(ctx context.Context) (Tokens, error) {
 			return Tokens{}, err
 		}
 	}
-	found := s.found()
-	if len(s.left) == 0 {
-		return found, nil
-	}
-	if !s.inBackground {
+	isComplete := len(s.left) == 0
+	if !isComplete && !s.inBackground {
 		s.inBackground = true
-		go a.finishSearch(context.WithoutCancel(ctx))
+		go a.finishSearch(context.WithoutCancel(ctx), s.left[0])
 	}
-	switch {
-	case len(found.Roots) > 0:
-		return found, nil
-	case s.result != nil:
-		return *s.result, nil
+	if !isComplete && len(s.roots) == 0 {
+		return Tokens{}, ErrSearching
 	}
-	return Tokens{}, ErrSearching
+	return s.found(), nil
 }
 
-// finishSearch ends when no token is left, or at the first error. It takes the lock for one lookup at a time, so that a
-// check can begin a new search or end this one.
-func (a *API) finishSearch(ctx context.Context) {
-	for a.advanceSearch(ctx) {
+// finishSearch ends when no token is left, or at the first error. It does not hold the lock during a request, so that
+// no check waits for it.
+func (a *API) finishSearch(ctx context.Context, token accessor) {
+	for goesOn := true; goesOn; {
+		token, goesOn = a.advanceSearch(a.lookUp(ctx, token))
 	}
 }
 
-// advanceSearch looks up one token, and reports whether the search goes on.
-func (a *API) advanceSearch(ctx context.Context) bool {
+// advanceSearch records a lookup of the goroutine, and returns the token to look up next.
+func (a *API) advanceSearch(l lookup) (next accessor, goesOn bool) {
 	s := &a.search
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.left) > 0 && a.lookUpNext(ctx) == nil {
-		return true
+	// A check may have ended the search during the request, or begun another one.
+	isWanted := len(s.left) > 0 && s.left[0] == l.token
+	if isWanted {
+		if err := s.record(l); err != nil {
+			a.answers.set(tokensQuestion, Tokens{}, err, a.now())
+			s.inBackground = false
+			return accessor{}, false
+		}
 	}
-	s.inBackground = false
-	a.answers.forget(tokensQuestion) // The next check reports the result, or repeats the lookup that failed.
-	return false
+	isComplete := len(s.left) == 0
+	if isComplete || l.isRoot {
+		a.answers.forget(tokensQuestion) // The next check reports the news.
+	}
+	if isComplete {
+		s.inBackground = false
+		return accessor{}, false
+	}
+	return s.left[0], true
 }

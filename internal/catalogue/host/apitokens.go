@@ -100,11 +100,18 @@ func (a *API) listTokens(ctx context.Context) error {
 		}
 	}
 	known := s.notRoot
+	wasRoot := map[accessor]bool{}
+	for _, root := range s.roots {
+		wasRoot[root.accessor] = true
+	}
 	s.notRoot, s.left, s.roots, s.count = map[[sha256.Size]byte]bool{}, nil, nil, len(all)
 	for _, token := range all {
-		if known[token.digest()] {
+		switch {
+		case known[token.digest()]:
 			s.notRoot[token.digest()] = true
-		} else {
+		case wasRoot[token]: // It comes first, so that a long search does not hide it.
+			s.left = slices.Insert(s.left, 0, token)
+		default:
 			s.left = append(s.left, token)
 		}
 	}
@@ -115,28 +122,26 @@ func (a *API) listTokens(ctx context.Context) error {
 func (a *API) lookUpFor(ctx context.Context, limit time.Duration) error {
 	began := a.now()
 	for len(a.search.left) > 0 && a.now().Sub(began) <= limit {
-		if err := a.lookUpNext(ctx); err != nil {
+		l := a.lookUp(ctx, a.search.left[0])
+		if err := a.search.record(l); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// lookUpNext looks up the first token that is left. After an error, that token is still left.
-func (a *API) lookUpNext(ctx context.Context) error {
-	s := &a.search
-	token := s.left[0]
-	name, root, err := a.lookUp(ctx, token)
+// record takes the lookup of the first token that is left. After an error, that token is still left.
+func (s *rootSearch) record(l lookup) error {
 	s.cost += requestBytes
 	switch {
-	case errors.Is(err, errExpired):
+	case errors.Is(l.err, errExpired):
 		s.count--
-	case err != nil:
-		return err
-	case root:
-		s.roots = append(s.roots, rootToken{token, token.namespace + name})
+	case l.err != nil:
+		return l.err
+	case l.isRoot:
+		s.roots = append(s.roots, rootToken{l.token, l.token.namespace + l.name})
 	default:
-		s.notRoot[token.digest()] = true
+		s.notRoot[l.token.digest()] = true
 	}
 	s.left = s.left[1:]
 	if len(s.left) == 0 {
@@ -157,7 +162,15 @@ func (s *rootSearch) rootNames() []string {
 	return names
 }
 
-func (a *API) lookUp(ctx context.Context, token accessor) (name string, root bool, err error) {
+// lookup is what the server has answered about a token.
+type lookup struct {
+	token  accessor
+	name   string
+	isRoot bool
+	err    error
+}
+
+func (a *API) lookUp(ctx context.Context, token accessor) lookup {
 	var out struct {
 		Data struct {
 			Policies []string `json:"policies"`
@@ -165,13 +178,14 @@ func (a *API) lookUp(ctx context.Context, token accessor) (name string, root boo
 			Name     string   `json:"display_name"`
 		} `json:"data"`
 	}
-	err = a.client.Do(ctx, vault.Request{Method: http.MethodPost, Path: "auth/token/lookup-accessor", Token: a.secret(), Namespace: token.namespace,
+	err := a.client.Do(ctx, vault.Request{Method: http.MethodPost, Path: "auth/token/lookup-accessor", Token: a.secret(), Namespace: token.namespace,
 		Body: map[string]string{"accessor": token.value}}, &out)
 	if err != nil {
 		if strings.Contains(vault.Reason(err), "invalid accessor") {
 			err = errExpired
 		}
-		return "", false, inNamespace(token.namespace, err)
+		return lookup{token: token, err: inNamespace(token.namespace, err)}
 	}
-	return out.Data.Name, slices.Contains(out.Data.Policies, "root") || slices.Contains(out.Data.Identity, "root"), nil
+	isRoot := slices.Contains(out.Data.Policies, "root") || slices.Contains(out.Data.Identity, "root")
+	return lookup{token: token, name: out.Data.Name, isRoot: isRoot}
 }

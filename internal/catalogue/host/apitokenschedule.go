@@ -29,7 +29,6 @@ type schedule struct {
 	listed  time.Time // when the last search began; zero: there was none in this term
 	created int       // root tokens that the server had created by then
 	failure error     // why the tokens could not be listed
-	result  *Tokens   // the last answer in this term; nil: there was none, or it was an error
 }
 
 // tokensOfActive leaves the search to the active node. Only that node can ask how many tokens there are, and a list
@@ -47,14 +46,7 @@ func (a *API) tokensOfActive(ctx context.Context) (Tokens, error) {
 	if l.standby() {
 		return Tokens{}, ErrStandby
 	}
-	search := func(a *API, ctx context.Context) (Tokens, error) { return a.searchWhenDue(ctx, l) }
-	tokens, err := spared(tokensQuestion, search)(a, ctx)
-	if err != nil {
-		a.search.result = nil
-		return Tokens{}, err
-	}
-	a.search.result = &tokens
-	return tokens, nil
+	return spared(tokensQuestion, func(a *API, ctx context.Context) (Tokens, error) { return a.searchWhenDue(ctx, l) })(a, ctx)
 }
 
 // searchWhenDue begins a search when the server has created a root token, or when the last search has paid for its
@@ -112,7 +104,7 @@ func (a *API) mostTokens(l leadership, counts tokenCounts) (int, error) {
 func (a *API) dropRevokedRoots(ctx context.Context) error {
 	s := &a.search
 	for i, left := 0, maxRechecks; i < len(s.roots) && left > 0; left-- {
-		switch _, _, err := a.lookUp(ctx, s.roots[i].accessor); {
+		switch err := a.lookUp(ctx, s.roots[i].accessor).err; {
 		case errors.Is(err, errExpired):
 			s.roots, s.count = slices.Delete(s.roots, i, i+1), s.count-1
 		case err != nil:
