@@ -74,6 +74,7 @@ func runAgent(ctx context.Context) error {
 	credentials := os.Getenv("CREDENTIALS_DIRECTORY")
 	session := agent.NewSession(credentials, node.IdentityPath, log)
 	serverAPI, member := agent.NewMember(credentials, serverAddr, session, log)
+	serverAPI.SearchInBackground()
 	// Memory and digests are shared by all runs, so that not every run queries the server and reads each file again.
 	reads, paths := &agent.Reads{}, watch.NewPaths()
 	options := host.LiveOptions{API: serverAPI, Memory: &host.Memory{}, Digests: &host.Digests{}, Read: reads.Add}

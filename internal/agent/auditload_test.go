@@ -112,6 +112,7 @@ func (c *auditedCluster) startAgent(s *servertest.Server, id node.Identity, cred
 	session := cluster.NewSession(reference.Secret{}, func() *node.Auth { return &node.Auth{Method: "cert", Mount: "cert", Role: "strongroom-node"} }, certificateOf(credentials))
 	session.Now = c.now
 	api, member := NewMember(credentials, s.URL, session, log)
+	api.SearchInBackground()
 	o := JoinOptions(id, servertest.Product(), s.URL, credentials, session, log)
 	passes := func(context.Context) error { return nil }
 	o.CheckBoot, o.CheckRun, o.Report, o.Restart = passes, passes, func(cluster.Status) {}, nil

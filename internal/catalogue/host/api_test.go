@@ -90,7 +90,10 @@ func apiOf(t *testing.T, v *vault, token string, now func() time.Time) *host.API
 // member gives hosts that ask a server, a new one for each run. With a clock their API is a sparing one.
 func member(t *testing.T, v *vault, token string, now func() time.Time) func() *host.LiveHost {
 	t.Helper()
-	api := apiOf(t, v, token, now)
+	return hostsOf(t, apiOf(t, v, token, now))
+}
+
+func hostsOf(t *testing.T, api *host.API) func() *host.LiveHost {
 	return func() *host.LiveHost {
 		h, err := host.Live(host.LiveOptions{Root: t.TempDir(), API: api})
 		if err != nil {

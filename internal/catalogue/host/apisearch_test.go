@@ -22,6 +22,7 @@ const (
 // busy is an agent whose server has 50 tokens, and is slow to look them up.
 type busy struct {
 	*agent
+	api     *host.API
 	lookups atomic.Int64
 	skipped atomic.Int64 // time that passed between the checks
 	// The lookup of the last token waits until release is called.
@@ -30,8 +31,16 @@ type busy struct {
 }
 
 func newBusy(t *testing.T) *busy {
+	b := newBusyCommand(t)
+	b.api.SearchInBackground()
+	return b
+}
+
+// newBusyCommand returns one that ends after its check, as hostcheck verify does.
+func newBusyCommand(t *testing.T) *busy {
 	b := &busy{agent: newAgent(t)}
-	b.open = member(t, b.vault, "hvs.agent", b.clock)
+	b.api = apiOf(t, b.vault, "hvs.agent", b.clock)
+	b.open = hostsOf(t, b.api)
 	b.tokens(50)
 	released := make(chan struct{})
 	b.release = sync.OnceFunc(func() { close(released) })
@@ -145,7 +154,6 @@ func TestLongSearchReportsAFailedLookupAndContinuesAfterIt(t *testing.T) {
 		_, err := b.check()
 		return err != nil && strings.Contains(err.Error(), "storage is broken")
 	})
-	b.expectAsked(lookupOf+"a30", 1, 1)
 
 	b.tokens(50)
 	b.skipped.Add(int64(time.Minute))
@@ -162,4 +170,51 @@ func TestLookupOfAnEarlierSearchDoesNotCountForTheNextOne(t *testing.T) {
 	b.expectSearching()
 	b.release()
 	b.awaitResult(2, "root")
+}
+
+func TestLongSearchRepeatsALookupThatFailedOnceAtTheNextCheck(t *testing.T) {
+	b := newBusy(t)
+	b.answer(lookupOf+"a49", `500 {"errors":["storage is broken"]}`)
+	b.expectSearching()
+	b.awaitLastLookup()
+	b.skipped.Add(int64(3 * time.Minute))
+	b.release()
+	eventually.True(t, "a check repeats the lookup", time.Minute, func() bool {
+		_, _ = b.check()
+		return b.waiting.Load() > 1
+	})
+}
+
+func TestKnownRootTokenIsReportedWhenARunningSearchBeginsAgain(t *testing.T) {
+	b := newBusy(t)
+	b.makeRoot("a20")
+	b.expectSearching()
+	b.awaitLastLookup()
+	b.metrics(50, "prod_token_create_root 1\n")
+	b.expectRoots("a20")
+	b.expectAsked("auth/token/accessors", 2, 2)
+}
+
+func TestCommandThatEndsAfterItsCheckWaitsForTheSearch(t *testing.T) {
+	b := newBusyCommand(t)
+	b.release()
+	b.makeRoot("a49")
+	b.expectRoots("a49")
+}
+
+func TestCommandWhoseSearchTakesTooLongIsUnknown(t *testing.T) {
+	b := newBusyCommand(t)
+	b.release()
+	b.tokens(200)
+	if tokens, err := b.check(); err == nil || !strings.Contains(err.Error(), "of 200 tokens are not looked up yet") {
+		t.Errorf("%+v, %v", tokens, err)
+	}
+}
+
+func TestLookupWithoutDataDoesNotClearAToken(t *testing.T) {
+	a := newAgent(t)
+	a.answer(lookupOf+"one", `{}`)
+	if tokens, err := a.run(0); err == nil {
+		t.Errorf("%+v", tokens)
+	}
 }

@@ -5,8 +5,12 @@ import (
 	"time"
 )
 
-// checkPatience is how long a check of a sparing API begins further lookups. The agent notices no drift meanwhile.
+// checkPatience is how long a check of the agent begins further lookups. The agent notices no drift meanwhile.
 const checkPatience = 250 * time.Millisecond
+
+// SearchInBackground lets a long search for root tokens go on between the checks of a sparing API. Call it before the
+// first check, and only in a program that repeats its checks.
+func (a *API) SearchInBackground() { a.search.mayUseBackground = true }
 
 // continueSearch looks up the tokens that are left, and leaves a long search to a goroutine. Until that search ends, it
 // returns the root tokens that were found so far, or else [ErrSearching]. The caller holds the lock.
@@ -43,19 +47,15 @@ func (a *API) advanceSearch(l lookup) (next accessor, goesOn bool) {
 	defer s.mu.Unlock()
 	// A check may have ended the search during the request, or begun another one.
 	isWanted := len(s.left) > 0 && s.left[0] == l.token
+	var err error
 	if isWanted {
-		if err := s.record(l); err != nil {
-			a.answers.set(tokensQuestion, Tokens{}, err, a.now())
-			s.inBackground = false
-			return accessor{}, false
-		}
+		err = s.record(l)
 	}
-	isComplete := len(s.left) == 0
-	if isComplete || l.isRoot {
-		a.answers.forget(tokensQuestion) // The next check reports the news.
+	s.inBackground = err == nil && len(s.left) > 0
+	if l.isRoot || !s.inBackground {
+		a.answers.forget(tokensQuestion) // The next check reports the news, or repeats the lookup that failed.
 	}
-	if isComplete {
-		s.inBackground = false
+	if !s.inBackground {
 		return accessor{}, false
 	}
 	return s.left[0], true

@@ -19,7 +19,7 @@ import (
 const (
 	// maxTokens bounds the tokens that are looked up one by one.
 	maxTokens = 5000
-	// lookupTime bounds the lookups of one run of an API that is not sparing.
+	// lookupTime bounds the lookups of a run that waits for its search.
 	lookupTime = 10 * time.Second
 	// requestBytes and accessorBytes are about what a request, and an accessor in a list, add to the audit log.
 	requestBytes, accessorBytes = 3000, 80
@@ -43,13 +43,14 @@ type rootToken struct {
 
 // rootSearch is the state of the search for root tokens.
 type rootSearch struct {
-	mu           sync.Mutex
-	notRoot      map[[sha256.Size]byte]bool // accessors of valid tokens without the root policy, which never changes
-	left         []accessor                 // listed, and not looked up yet
-	roots        []rootToken
-	count        int
-	cost         int  // bytes of audit log that the search has caused
-	inBackground bool // a goroutine looks up what is left
+	mu               sync.Mutex
+	notRoot          map[[sha256.Size]byte]bool // accessors of valid tokens without the root policy, which never changes
+	left             []accessor                 // listed, and not looked up yet
+	roots            []rootToken
+	count            int
+	cost             int // bytes of audit log that the search has caused
+	mayUseBackground bool
+	inBackground     bool // a goroutine looks up what is left
 	schedule
 }
 
@@ -63,6 +64,11 @@ func (a *API) tokens(ctx context.Context) (Tokens, error) {
 	if err := a.listTokens(ctx); err != nil {
 		return Tokens{}, err
 	}
+	return a.awaitSearch(ctx)
+}
+
+// awaitSearch looks up the tokens that are left. If they do not fit into one run, the result is an error.
+func (a *API) awaitSearch(ctx context.Context) (Tokens, error) {
 	if err := a.lookUpFor(ctx, lookupTime); err != nil {
 		return Tokens{}, err
 	}
@@ -100,17 +106,18 @@ func (a *API) listTokens(ctx context.Context) error {
 		}
 	}
 	known := s.notRoot
-	wasRoot := map[accessor]bool{}
+	knownRoots := map[accessor]rootToken{}
 	for _, root := range s.roots {
-		wasRoot[root.accessor] = true
+		knownRoots[root.accessor] = root
 	}
 	s.notRoot, s.left, s.roots, s.count = map[[sha256.Size]byte]bool{}, nil, nil, len(all)
 	for _, token := range all {
+		root, isRoot := knownRoots[token]
 		switch {
 		case known[token.digest()]:
 			s.notRoot[token.digest()] = true
-		case wasRoot[token]: // It comes first, so that a long search does not hide it.
-			s.left = slices.Insert(s.left, 0, token)
+		case isRoot:
+			s.roots = append(s.roots, root)
 		default:
 			s.left = append(s.left, token)
 		}
@@ -172,7 +179,7 @@ type lookup struct {
 
 func (a *API) lookUp(ctx context.Context, token accessor) lookup {
 	var out struct {
-		Data struct {
+		Data *struct {
 			Policies []string `json:"policies"`
 			Identity []string `json:"identity_policies"`
 			Name     string   `json:"display_name"`
@@ -185,6 +192,9 @@ func (a *API) lookUp(ctx context.Context, token accessor) lookup {
 			err = errExpired
 		}
 		return lookup{token: token, err: inNamespace(token.namespace, err)}
+	}
+	if out.Data == nil {
+		return lookup{token: token, err: inNamespace(token.namespace, errors.New("the server has answered the lookup of a token without data"))}
 	}
 	isRoot := slices.Contains(out.Data.Policies, "root") || slices.Contains(out.Data.Identity, "root")
 	return lookup{token: token, name: out.Data.Name, isRoot: isRoot}

@@ -82,7 +82,10 @@ func (a *API) searchWhenDue(ctx context.Context, l leadership) (Tokens, error) {
 	if s.failure != nil {
 		return Tokens{}, s.failure
 	}
-	return a.continueSearch(ctx)
+	if s.mayUseBackground {
+		return a.continueSearch(ctx)
+	}
+	return a.awaitSearch(ctx)
 }
 
 // mostTokens estimates the number of tokens from above, without listing them; -1: unknown.

@@ -64,7 +64,7 @@ func (d AuditDevice) Discards() bool {
 	return d.Type == "file" && (strings.EqualFold(file, "discard") || path.Clean(file) == "/dev/null")
 }
 
-// Reasons why the API was not asked. Its facts have not come yet then, and that is no failure.
+// Reasons why a fact of the API is not available yet, or not on this node. None of them is a failure.
 var (
 	ErrNoToken   = errors.New("no agent token is configured")
 	ErrSealed    = errors.New("the server is not unsealed")
