@@ -92,6 +92,9 @@ func (s Signer) Plan(ctx context.Context, selection Selection) (Plan, error) {
 	return p, ctx.Err()
 }
 
+// FoundNoServer reports whether the intermediate CA could not be checked because no node has reported a server that serves.
+func (p *Plan) FoundNoServer() bool { return errors.Is(errors.Join(p.Failures...), errNoServer) }
+
 // startsCluster reports whether a bootstrap is to be expected. Otherwise a server that is sealed or not initialised waits
 // for people, as does the single node with which a restore begins.
 func (p *Plan) startsCluster() bool {
@@ -124,8 +127,8 @@ func (p *Plan) addNode(o client.Outcome[Request]) {
 	}
 }
 
-// Apply signs the keys and the names that the plan has shown. It waits for a cluster that starts with these certificates.
-// The error includes the plan's failures.
+// Apply signs the keys and the names that the plan has shown. It waits for a cluster that starts with these certificates,
+// or that has answered the plan. The error includes the plan's failures.
 func (s Signer) Apply(ctx context.Context, p Plan, patience time.Duration) error {
 	errs := slices.Clone(p.Failures)
 	for _, r := range p.requests {
@@ -137,7 +140,9 @@ func (s Signer) Apply(ctx context.Context, p Plan, patience time.Duration) error
 		return errors.Join(errs...)
 	}
 	t := *p.intermediate
-	if allSigned := len(p.requests) > 0 && len(errs) == 0; allSigned {
+	allSigned := len(p.requests) > 0 && len(errs) == 0
+	servedBefore := t.planned != ""
+	if allSigned || servedBefore {
 		t.patience = patience
 	}
 	switch err := s.keepIntermediate(ctx, p.members, t); {

@@ -132,6 +132,7 @@ func TestIntermediateInARealServer(t *testing.T) {
 	run("logins must not overlap", testOverlapIsRefused)
 	run("it loses no name that a node needs", testFewerNames)
 	run("an interruption does no harm", testInterruptions)
+	run("a server that misses an answer is waited for", testMissedAnswer)
 	run("it is replaced before it expires", testExpiry)
 	run("it is checked through a member that was not selected", testNewNodesJoin)
 	run("the root changes only for all nodes", testNewRoot)
@@ -224,6 +225,21 @@ func testInterruptions(s *site, m *machine) {
 		s.wantSteps("Sign an intermediate CA")
 		s.wantRenewal(m)
 	}
+}
+
+func testMissedAnswer(s *site, m *machine) {
+	must.NoError(s.t, roles.SetIssuingDomains(s.t.Context(), s.asRoot(), []string{"other.test"}))
+	plan := must.Get(s.Plan(s.t.Context(), s.selection()))
+
+	m.setServer(operator.ServerUnknown)
+	defer m.setServer(operator.ServerActive)
+	if missed := must.Get(s.Plan(s.t.Context(), s.selection())); plan.FoundNoServer() || !missed.FoundNoServer() {
+		s.t.Errorf("the failures are %v with an answer, and %v without", plan.Failures, missed.Failures)
+	}
+	patient := s.Signer
+	patient.Say = func(string) { m.setServer(operator.ServerActive) }
+	must.NoError(s.t, patient.Apply(s.t.Context(), plan, time.Minute))
+	s.wantSteps("")
 }
 
 func testExpiry(s *site, m *machine) {

@@ -78,7 +78,7 @@ func (s *site) add(names ...string) *machine {
 		m.status = operator.NodeStatus{APIAddr: s.server.URL, Server: operator.ServerStatus{State: operator.ServerActive}}
 	}
 	m.Node = s.api.Start(fmt.Sprint("n", len(s.machines)), worker.Handlers{
-		operator.Status:             func(context.Context, *worker.Call) (any, error) { return m.status, nil },
+		operator.Status:             func(context.Context, *worker.Call) (any, error) { return m.reported(), nil },
 		operator.RequestCertificate: func(context.Context, *worker.Call) (any, error) { return m.offered(), nil },
 		operator.InstallCertificate: worker.Handle(
 			func(_ context.Context, _ *worker.Call, p messages.InstallParameters) (messages.Outcome, error) {
@@ -89,6 +89,18 @@ func (s *site) add(names ...string) *machine {
 	m.Endorse(nil, nil)
 	s.machines = append(s.machines, m)
 	return m
+}
+
+func (m *machine) reported() operator.NodeStatus {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.status
+}
+
+func (m *machine) setServer(state string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.status.Server.State = state
 }
 
 func (m *machine) offered() messages.SigningRequest {

@@ -50,6 +50,8 @@ func (u *up) awaitTitle() string {
 	return "Wait until the nodes are verified members, and fetch your key share if they have one."
 }
 
+const noneServes = "no node serves"
+
 // unsettled says what the nodes lack, unless that is only the shares of other holders, a recovery key or a replacement.
 func (u *up) unsettled(v road.View, skipsSilent bool) []string {
 	var reasons []string
@@ -70,7 +72,7 @@ func (u *up) unsettled(v road.View, skipsSilent bool) []string {
 		}
 	}
 	if len(reasons) == 0 && !v.Serves() && !lacksQuorum {
-		reasons = append(reasons, "no node serves")
+		reasons = append(reasons, noneServes)
 	}
 	return reasons
 }

@@ -192,7 +192,7 @@ func (u *up) planChange(f facts) *plan {
 		p.warnings = append(p.warnings, u.unsettled(f.view, false)...)
 	}
 	if !established {
-		p.add(applying, u.signStep([]string{"Sign the CA at which the nodes renew their certificates."}))
+		p.add(applying, u.signAfterStartStep())
 	}
 	if established && !endsHere && !u.isMoving(f) {
 		p.add(tending, backups.BeforeChange(u.Run))

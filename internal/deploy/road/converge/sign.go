@@ -69,3 +69,27 @@ func (u *up) signStep(sentences []string) road.Step {
 		return signer.Apply(ctx, plan, u.Wishes.Timeout)
 	}}
 }
+
+// signAfterStartStep follows the wait for a cluster. A node that has just started can be too busy to answer, which shows
+// neither a failure nor that nothing is due.
+func (u *up) signAfterStartStep() road.Step {
+	return road.Step{Title: "Sign the CA at which the nodes renew their certificates.", Do: func(ctx context.Context) error {
+		var signer certify.Signer
+		var plan certify.Plan
+		var planErr error
+		_, err := u.await(ctx, func(v road.View) []string {
+			if !v.Serves() {
+				return []string{noneServes}
+			}
+			signer, plan, planErr = u.planSignatures(ctx, v)
+			if planErr == nil && plan.FoundNoServer() {
+				return []string{noneServes}
+			}
+			return nil
+		})
+		if err := cmp.Or(err, planErr); err != nil {
+			return err
+		}
+		return signer.Apply(ctx, plan, u.Wishes.Timeout)
+	}}
+}
