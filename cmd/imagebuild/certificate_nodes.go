@@ -43,7 +43,7 @@ certificate prints its key on its console. Pass at least the first 24 digits wit
 	c.Flags().StringSliceVar(&f.names, "add-name", nil, "add a `NAME` or an address that node.hcl does not contain yet; repeatable")
 	c.Flags().StringVar(&f.signer.Mount, "mount", "cert", "`PATH` of the cert auth method, as in the auth block of node.hcl")
 	c.Flags().StringVar(&f.signer.Address, "address", "", "reach the server's API at this `URL`, and not at a node's host")
-	commandline.Timeout(c, &f.timeout, 5*time.Minute, "wait this `TIME` for the cluster to answer, or to start with its new certificates")
+	commandline.Timeout(c, &f.timeout, 5*time.Minute, "wait this `TIME` for the cluster to start with its new certificates")
 	return commandline.Changes(c, commandline.Change{
 		What:       "the certificates of nodes and the cluster's intermediate CA, where they are missing or expire",
 		Unattended: commandline.Refuses,

@@ -211,6 +211,14 @@ func TestCommandWhoseSearchTakesTooLongIsUnknown(t *testing.T) {
 	}
 }
 
+func TestCommandWhoseSearchTakesTooLongReportsWhatItHasFound(t *testing.T) {
+	b := newBusyCommand(t)
+	b.release()
+	b.tokens(200)
+	b.makeRoot("a20")
+	b.expectRoots("a20")
+}
+
 func TestLookupWithoutDataDoesNotClearAToken(t *testing.T) {
 	a := newAgent(t)
 	a.answer(lookupOf+"one", `{}`)

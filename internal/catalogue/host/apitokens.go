@@ -67,12 +67,13 @@ func (a *API) tokens(ctx context.Context) (Tokens, error) {
 	return a.awaitSearch(ctx)
 }
 
-// awaitSearch looks up the tokens that are left. If they do not fit into one run, the result is an error.
+// awaitSearch looks up the tokens that are left. If they do not fit into one run and none was a root token, the result
+// is an error.
 func (a *API) awaitSearch(ctx context.Context) (Tokens, error) {
 	if err := a.lookUpFor(ctx, lookupTime); err != nil {
 		return Tokens{}, err
 	}
-	if left := len(a.search.left); left > 0 {
+	if left := len(a.search.left); left > 0 && len(a.search.roots) == 0 {
 		return Tokens{}, fmt.Errorf("%d of %d tokens are not looked up yet", left, a.search.count)
 	}
 	return a.search.found(), nil

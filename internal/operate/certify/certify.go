@@ -128,7 +128,7 @@ func (p *Plan) addNode(o client.Outcome[Request]) {
 }
 
 // Apply signs the keys and the names that the plan has shown. It waits for a cluster that starts with these certificates,
-// or that has answered the plan. The error includes the plan's failures.
+// and for a server that has answered the plan and now misses an answer. The error includes the plan's failures.
 func (s Signer) Apply(ctx context.Context, p Plan, patience time.Duration) error {
 	errs := slices.Clone(p.Failures)
 	for _, r := range p.requests {
@@ -144,6 +144,7 @@ func (s Signer) Apply(ctx context.Context, p Plan, patience time.Duration) error
 	servedBefore := t.planned != ""
 	if allSigned || servedBefore {
 		t.patience = patience
+		t.awaitsOnlyAnswer = !allSigned
 	}
 	switch err := s.keepIntermediate(ctx, p.members, t); {
 	case errors.Is(err, errDormant) && !t.awaitsStart:

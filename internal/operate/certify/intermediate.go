@@ -155,6 +155,8 @@ type terms struct {
 	patience    time.Duration
 	awaitsStart bool   // also wait for servers that are sealed or not initialised
 	planned     string // the reason that a plan has checked against the members
+	// awaitsOnlyAnswer ends the wait at any error other than a missing answer.
+	awaitsOnlyAnswer bool
 }
 
 func (s Signer) keepIntermediate(ctx context.Context, nodes []*client.Node, t terms) error {
@@ -179,7 +181,8 @@ func (s Signer) awaitCluster(ctx context.Context, nodes []*client.Node, t terms)
 	for attempt := range wait.Every(pace).For(t.patience).Attempts(ctx) {
 		api, reason, err = s.examineIntermediate(ctx, nodes)
 		needsPeople := errors.Is(err, errDormant) && !t.awaitsStart
-		if err == nil || needsPeople || errors.Is(err, roles.ErrNodeAsPerson) || attempt.Last() {
+		isFinal := errors.Is(err, roles.ErrNodeAsPerson) || t.awaitsOnlyAnswer && !errors.Is(err, errNoServer)
+		if err == nil || needsPeople || isFinal || attempt.Last() {
 			break
 		}
 		if obstacle, _ := hints.Split(err.Error()); obstacle != said {

@@ -231,13 +231,17 @@ func testMissedAnswer(s *site, m *machine) {
 	must.NoError(s.t, roles.SetIssuingDomains(s.t.Context(), s.asRoot(), []string{"other.test"}))
 	plan := must.Get(s.Plan(s.t.Context(), s.selection()))
 
-	m.setServer(operator.ServerUnknown)
+	patient := s.Signer
+	patient.Say = func(string) { m.setServer(operator.ServerActive) }
 	defer m.setServer(operator.ServerActive)
+
+	m.setServer(operator.ServerSealed)
+	wantError(s.t, patient.Apply(s.t.Context(), plan, time.Minute), errDormant.Error())
+
+	m.setServer(operator.ServerUnknown)
 	if missed := must.Get(s.Plan(s.t.Context(), s.selection())); plan.FoundNoServer() || !missed.FoundNoServer() {
 		s.t.Errorf("the failures are %v with an answer, and %v without", plan.Failures, missed.Failures)
 	}
-	patient := s.Signer
-	patient.Say = func(string) { m.setServer(operator.ServerActive) }
 	must.NoError(s.t, patient.Apply(s.t.Context(), plan, time.Minute))
 	s.wantSteps("")
 }
