@@ -1,6 +1,7 @@
 package supervisor
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"errors"
@@ -21,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/drill"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // The test program is the supervisor too, of a lab without machines.
@@ -240,6 +242,35 @@ func TestTerminated(t *testing.T) {
 		_, err := os.Stat(dir)
 		return errors.Is(err, fs.ErrNotExist)
 	})
+	requireGone(t, dir)
+}
+
+// The test is a supervisor that loses the processor between the removal of its lock file and that of its directory.
+func TestDownWaitsUntilTheDirectoryIsRemoved(t *testing.T) {
+	dir := labDir(t)
+	s := must.Get(lockState(dir))
+	listener := must.Get(s.listen())
+	defer listener.Close()
+	var supervisor sync.WaitGroup
+	defer supervisor.Wait()
+	supervisor.Go(func() {
+		defer s.lock.Close()
+		conn, err := listener.Accept()
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		defer conn.Close()
+		err = errors.Join(receive(bufio.NewReader(conn), &request{}), s.clear(), os.Remove(s.lock.Name()))
+		err = errors.Join(err, newReplyWriter(conn).send(Reply{Done: true}))
+		time.Sleep(200 * time.Millisecond)
+		if err := errors.Join(err, os.Remove(dir)); err != nil {
+			t.Error(err)
+		}
+	})
+	if err := TakeDown(t.Context(), dir); err != nil {
+		t.Error(err)
+	}
 	requireGone(t, dir)
 }
 
