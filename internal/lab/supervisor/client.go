@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net"
 	"os"
 	"os/exec"
@@ -95,42 +94,31 @@ func Do(ctx context.Context, dir string, verb Verb, node string, progress io.Wri
 
 // TakeDown terminates a lab, or removes the files of a crashed one, and waits until they are removed.
 func TakeDown(ctx context.Context, dir string) error {
-	// A supervisor removes its lock file before its directory, and releases the lock last. So the file is opened first.
-	lock, err := os.Open(filepath.Join(dir, lockName))
-	if errors.Is(err, fs.ErrNotExist) {
-		return ErrNoLab
-	}
-	if err != nil {
-		return fmt.Errorf("open the lab's lock: %w", err)
-	}
-	defer lock.Close()
-	if _, err := Do(ctx, dir, Down, "", io.Discard); err != nil && !errors.Is(err, ErrNoLab) {
+	_, err := Do(ctx, dir, Down, "", io.Discard)
+	requested := err == nil || hasHungUp(err)
+	if !requested && !errors.Is(err, ErrNoLab) {
 		return err
 	}
-	if err := awaitRelease(ctx, lock); err != nil {
-		return err
-	}
-	if err := Clean(dir); !errors.Is(err, ErrNoLab) {
-		return err
-	}
-	return nil
-}
-
-// awaitRelease waits until no supervisor holds the lock.
-func awaitRelease(ctx context.Context, lock *os.File) error {
 	deadline := time.Now().Add(downTimeout)
 	for range wait.Every(20 * time.Millisecond).Attempts(ctx) {
-		switch err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); {
-		case err == nil:
-			return syscall.Flock(int(lock.Fd()), syscall.LOCK_UN)
-		case !errors.Is(err, syscall.EWOULDBLOCK):
-			return fmt.Errorf("test the lab's lock: %w", err)
+		var running *RunningError
+		switch err := Clean(dir); {
+		case requested && errors.Is(err, ErrNoLab):
+			// The supervisor removes its lock file first. The directory may be gone by now, or belong to a new lab.
+			syscall.Rmdir(dir)
+			return nil
+		case !errors.As(err, &running):
+			return err
 		case time.Now().After(deadline):
-			dir := filepath.Dir(lock.Name())
-			return fmt.Errorf("take the lab down: timeout: %w", &RunningError{dir, lockOwner(dir)})
+			return fmt.Errorf("take the lab down: timeout: %w", err)
 		}
 	}
 	return context.Cause(ctx)
+}
+
+// hasHungUp reports whether the supervisor closed the connection without a reply, as it does when it ends.
+func hasHungUp(err error) bool {
+	return errors.Is(err, io.EOF) || errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET)
 }
 
 // readReplies writes progress messages to the writer, and returns the last reply.

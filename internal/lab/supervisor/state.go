@@ -159,9 +159,18 @@ func (s *state) clear() error {
 func (s *state) remove() error {
 	err := s.clear()
 	if err == nil {
-		err = errors.Join(os.Remove(s.lock.Name()), os.Remove(s.dir))
+		err = errors.Join(os.Remove(s.lock.Name()), s.removeDirectory())
 	}
 	return errors.Join(err, s.lock.Close())
+}
+
+// removeDirectory accepts that another process is faster: once the lock file is gone, it can remove the directory or lock it anew.
+func (s *state) removeDirectory() error {
+	err := os.Remove(s.dir)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTEMPTY) {
+		return nil
+	}
+	return err
 }
 
 // Clean removes the files of a crashed lab. It fails with a RunningError when a lab is up, and with ErrNoLab when there are none.

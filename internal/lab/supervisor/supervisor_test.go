@@ -246,32 +246,47 @@ func TestTerminated(t *testing.T) {
 }
 
 // The test is a supervisor that loses the processor between the removal of its lock file and that of its directory.
-func TestDownWaitsUntilTheDirectoryIsRemoved(t *testing.T) {
+func TestDownLeavesNoEmptyDirectory(t *testing.T) {
+	dir := labDir(t)
+	s := must.Get(lockState(dir))
+	defer s.lock.Close()
+	listener := must.Get(s.listen())
+	defer listener.Close()
+	go func() {
+		conn := must.Get(listener.Accept())
+		defer conn.Close()
+		must.Do(receive(bufio.NewReader(conn), &request{}))
+		must.Do(s.clear())
+		must.Do(os.Remove(s.lock.Name()))
+		must.Do(newReplyWriter(conn).send(Reply{Done: true}))
+	}()
+	must.NoError(t, TakeDown(t.Context(), dir))
+	requireGone(t, dir)
+}
+
+// The test is a supervisor that another down has just ended, so that it does not answer.
+func TestDownSucceedsIfTheSupervisorEndsWithoutAnAnswer(t *testing.T) {
 	dir := labDir(t)
 	s := must.Get(lockState(dir))
 	listener := must.Get(s.listen())
 	defer listener.Close()
-	var supervisor sync.WaitGroup
-	defer supervisor.Wait()
-	supervisor.Go(func() {
-		defer s.lock.Close()
-		conn, err := listener.Accept()
-		if err != nil {
-			t.Error(err)
-			return
-		}
-		defer conn.Close()
-		err = errors.Join(receive(bufio.NewReader(conn), &request{}), s.clear(), os.Remove(s.lock.Name()))
-		err = errors.Join(err, newReplyWriter(conn).send(Reply{Done: true}))
-		time.Sleep(200 * time.Millisecond)
-		if err := errors.Join(err, os.Remove(dir)); err != nil {
-			t.Error(err)
-		}
-	})
-	if err := TakeDown(t.Context(), dir); err != nil {
-		t.Error(err)
-	}
+	go func() {
+		must.Get(listener.Accept()).Close()
+		must.Do(s.remove())
+	}()
+	must.NoError(t, TakeDown(t.Context(), dir))
 	requireGone(t, dir)
+}
+
+func TestDownEndsALabWhoseLockFileWasDeleted(t *testing.T) {
+	dir := labDir(t)
+	bringUp(t, dir)
+	must.NoError(t, os.Remove(filepath.Join(dir, lockName)))
+	must.NoError(t, TakeDown(t.Context(), dir))
+	eventually.True(t, "the lab is down", 10*time.Second, func() bool {
+		_, err := Do(t.Context(), dir, Status, "", io.Discard)
+		return errors.Is(err, ErrNoLab)
+	})
 }
 
 // Ctrl-C during up takes everything down before up returns.
