@@ -197,8 +197,7 @@ func TestBootNetbootForeignDisk(t *testing.T) {
 	disk.Serial = "data"
 	before := digestOf(t, disk)
 	node := start(t, vm.Config{Network: netSegment(t, dir, m, debianIPXE(t), nil), UUID: vm.NewUUID(), Extra: []*vm.Disk{disk}})
-	const partitionWait = 10 * time.Minute // The node waits that long before it gives the server up.
-	awaitShown(t, node, bootTimeout+partitionWait, "data disk: /dev/vda is not modified: it has data: ext4", "Dependency failed for vault.service")
+	awaitShown(t, node, bootTimeout, "data disk: /dev/vda is not modified: it has data: ext4", "Dependency failed for vault.service")
 	if ports, err := node.Scan(t.Context(), []int{lab.PortAPI, lab.PortRaft}); err != nil || len(ports.Open) > 0 {
 		t.Errorf("open ports %+v, error %v: the server is running", ports, err)
 	}
