@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -66,5 +67,14 @@ func TestOverlayHasOneServer(t *testing.T) {
 				t.Error("nothing starts the server")
 			}
 		})
+	}
+}
+
+// A start that is killed begins again with the gate, which gives a slow machine even more work.
+func TestServersHaveTimeToStartOnAnOverloadedHost(t *testing.T) {
+	for _, file := range []string{"vault/usr/lib/systemd/system/vault.service", "openbao/usr/lib/systemd/system/openbao.service"} {
+		if limit := timeSetting(t, file, "TimeoutStartSec"); limit < 5*time.Minute {
+			t.Errorf("%s ends a start after %s, want at least five minutes", file, limit)
+		}
 	}
 }

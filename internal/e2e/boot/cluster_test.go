@@ -28,7 +28,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/vmlimit"
 )
 
-const clusterTimeout = 25 * time.Minute // emulated, three nodes on two cores
+const clusterTimeout = 35 * time.Minute // Four emulated nodes on two slow cores have needed 24 minutes to form a cluster.
 
 // newCluster prepares a cluster that ends with the test. It takes the place of every machine that the tests may run at once.
 func newCluster(t testing.TB, o lab.ClusterOptions) *lab.Cluster {
