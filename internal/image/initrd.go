@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"slices"
@@ -70,6 +71,17 @@ func verityHash(s Spec) string {
 	return "softdep dm-verity pre: " + strings.Join(architectures[s.Architecture].sha256, " ") + "\n"
 }
 
+const timeoutsFile = "/usr/lib/systemd/system.conf.d/60-strongroom.conf"
+
+// initrdTimeouts double systemd's defaults, which an overloaded host exceeds while it searches for the root. The initrd never tries again. They
+// end before the limit of [restartUnits], so that the console names what is missing.
+const initrdTimeouts = "[Manager]\nDefaultDeviceTimeoutSec=3min\nDefaultTimeoutStartSec=3min\n"
+
+// initrdSettings returns the content of the files that only the initrd has, by their paths.
+func initrdSettings(s Spec) map[string]string {
+	return map[string]string{verityHashFile: verityHash(s), timeoutsFile: initrdTimeouts}
+}
+
 // driversOf returns the kernel modules of the initrd.
 func driversOf(s Spec) string {
 	return strings.Join(slices.Concat(initrdDrivers, architectures[s.Architecture].sha256), " ")
@@ -100,7 +112,7 @@ const initrdDir = "initrd-tree" // in the work directory
 
 // initrdName returns the name of the initrd in the cache, from everything that determines it.
 func (a *Assembly) initrdName() string {
-	return "initrd-" + digestOf([]string{a.result.BaseKey, configOf(a.spec), initrdLibraries(a.spec), strings.Join(modulesOf(a.spec), " "), driversOf(a.spec), strings.Join(initrdPrograms, " "), initrdRelease, verityHash(a.spec), strings.Join(initrdExcluded, " "), strings.Join(initrdScripts, " ")}) + ".img"
+	return "initrd-" + digestOf([]string{a.result.BaseKey, configOf(a.spec), initrdLibraries(a.spec), strings.Join(modulesOf(a.spec), " "), driversOf(a.spec), strings.Join(initrdPrograms, " "), initrdRelease, fmt.Sprint(initrdSettings(a.spec)), strings.Join(initrdExcluded, " "), strings.Join(initrdScripts, " ")}) + ".img"
 }
 
 // startInitrd takes the initrd from the cache, or starts to generate it in a copy of the base tree, because overlay and provisioners change the
@@ -144,9 +156,13 @@ func (a *Assembly) makeInitrd(ctx context.Context) error {
 	if err := a.box.run(a.box.chroot(ctx, initrdDir, "cp", "/usr/lib/os-release", initrdRelease)); err != nil {
 		return err
 	}
-	if err := a.box.install(ctx, initrdDir, verityHashFile, []byte(verityHash(a.spec))); err != nil {
-		return err
+	settings := initrdSettings(a.spec)
+	for name, content := range settings {
+		if err := a.box.install(ctx, initrdDir, name, []byte(content)); err != nil {
+			return err
+		}
 	}
+	installed := slices.Concat(initrdPrograms, []string{initrdRelease}, slices.Sorted(maps.Keys(settings)))
 	if err := a.box.files.WriteFile(path.Join(initrdDir, "tmp/dracut.conf"), []byte(configOf(a.spec)), 0o644); err != nil {
 		return err
 	}
@@ -155,7 +171,7 @@ func (a *Assembly) makeInitrd(ctx context.Context) error {
 	}
 	cmd := a.box.chroot(ctx, initrdDir, "dracut", "--conf=/tmp/dracut.conf", "--confdir=/tmp/dracut.conf.d", "--kver="+release,
 		"--no-hostonly", "--modules="+strings.Join(modulesOf(a.spec), " "), "--drivers="+driversOf(a.spec),
-		"--install="+strings.Join(initrdPrograms, " ")+" "+initrdRelease+" "+verityHashFile,
+		"--install="+strings.Join(installed, " "),
 		"--install-optional="+initrdLibraries(a.spec), "--compress=zstd -3 -T0 -q", "--force", "/tmp/initrd.img")
 	cmd.Env = append(cmd.Env, fmt.Sprintf("SOURCE_DATE_EPOCH=%d", a.spec.Epoch.Unix()))
 	if err := a.box.run(cmd); err != nil {
