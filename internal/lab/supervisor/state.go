@@ -159,14 +159,14 @@ func (s *state) clear() error {
 func (s *state) remove() error {
 	err := s.clear()
 	if err == nil {
-		err = errors.Join(os.Remove(s.lock.Name()), s.removeDirectory())
+		err = errors.Join(os.Remove(s.lock.Name()), removeEmpty(s.dir))
 	}
 	return errors.Join(err, s.lock.Close())
 }
 
-// removeDirectory accepts that another process is faster: once the lock file is gone, it can remove the directory or lock it anew.
-func (s *state) removeDirectory() error {
-	err := os.Remove(s.dir)
+// removeEmpty removes a lab's directory whose lock file is gone. It accepts that another process has removed it or locked it anew.
+func removeEmpty(dir string) error {
+	err := os.Remove(dir)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTEMPTY) {
 		return nil
 	}
