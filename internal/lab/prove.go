@@ -3,7 +3,6 @@ package lab
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -96,11 +95,8 @@ func Prove(ctx context.Context, o Options) (*Proof, error) {
 	bootCtx, cancel = node.unlessServerFails(bootCtx)
 	defer cancel()
 	document, body, err := node.AwaitVerdict(bootCtx)
-	if errors.Is(err, ErrServerFails) {
-		return proof, node.explainServer(ctx, dir)
-	}
 	if err != nil {
-		return proof, err
+		return proof, node.explainServer(ctx, dir, err)
 	}
 	proof.Report = document
 	step("boot to verdict")

@@ -20,6 +20,9 @@ import (
 // AgentRole is the role of the cert auth method with which the agents log in.
 const AgentRole = "strongroom-node"
 
+// requestTimeout is short, because the servers are asked in turn, and one that is silent delays the others.
+const requestTimeout = 5 * time.Second
+
 // Peer is one server of the Raft configuration.
 type Peer struct {
 	NodeID  string `json:"node_id"`

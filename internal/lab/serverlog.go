@@ -31,20 +31,25 @@ const (
 	serverLogLines   = 12
 )
 
-// failingServer returns the server's unit if the console shows that it restarts in a loop. systemd reports only the first failure there, but
-// the gate runs again before every attempt.
-func (n *Node) failingServer() (unit string) {
+// failedServer returns the server's unit if the console shows that a start has failed, and whether it restarts in a loop. systemd reports only
+// the first failure there, but the gate runs again before every attempt.
+func (n *Node) failedServer() (unit string, loops bool) {
 	console, err := text.ReadFile(n.ConsoleLog())
-	if err != nil || bytes.Count(console, []byte(gatePassed)) <= failedStarts {
-		return ""
+	if err != nil {
+		return "", false
+	}
+	// The console is read twice a second, and only a second attempt makes it worth cleaning.
+	attempts := bytes.Count(console, []byte(gatePassed))
+	if attempts < 2 {
+		return "", false
 	}
 	plain := vm.PlainText(console)
 	for _, p := range server.Products {
 		if strings.Contains(plain, "Failed to start "+p.Unit) {
-			return p.Unit
+			return p.Unit, attempts > failedStarts
 		}
 	}
-	return ""
+	return "", false
 }
 
 // unlessServerFails returns a context that ends with [ErrServerFails] when the server restarts in a loop. That is final only for a node
@@ -53,7 +58,7 @@ func (n *Node) unlessServerFails(ctx context.Context) (context.Context, context.
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
 		for range wait.Every(pollInterval).Attempts(ctx) {
-			if n.failingServer() != "" {
+			if _, loops := n.failedServer(); loops {
 				cancel(ErrServerFails)
 				return
 			}
@@ -62,10 +67,22 @@ func (n *Node) unlessServerFails(ctx context.Context) (context.Context, context.
 	return ctx, func() { cancel(nil) }
 }
 
-// explainServer shuts the node down, and returns [ErrServerFails] with the end of the server's log: a node has no shell, and keeps that log off
-// its console. It puts its files in dir.
-func (n *Node) explainServer(ctx context.Context, dir string) error {
-	unit := n.failingServer()
+// explainServer adds the server's log to the error of a wait for the verdict, if the server has failed. One that hangs may fail only once before
+// the time is up.
+func (n *Node) explainServer(ctx context.Context, dir string, err error) error {
+	unit, _ := n.failedServer()
+	switch {
+	case errors.Is(err, ErrServerFails):
+		return n.withServerLog(ctx, dir, unit, fmt.Errorf("%w: %s restarts in a loop", ErrServerFails, unit))
+	case errors.Is(err, context.DeadlineExceeded) && unit != "":
+		return n.withServerLog(ctx, dir, unit, fmt.Errorf("%w\n%s has failed to start", err, unit))
+	}
+	return err
+}
+
+// withServerLog shuts the node down, and adds the end of the server's log to an error: a node has no shell, and keeps that log off its console.
+// It puts its files in dir.
+func (n *Node) withServerLog(ctx context.Context, dir, unit string, failure error) error {
 	stopCtx, cancel := context.WithTimeout(ctx, PowerOffTimeout)
 	defer cancel()
 	var log string
@@ -74,9 +91,9 @@ func (n *Node) explainServer(ctx context.Context, dir string) error {
 		log, err = unitLog(ctx, n.Config().Disk, unit, dir)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %s restarts in a loop, and its log cannot be read: %w", ErrServerFails, unit, err)
+		return fmt.Errorf("%w, and its log cannot be read: %w", failure, err)
 	}
-	return fmt.Errorf("%w: %s restarts in a loop\nlast lines of its log:\n  %s", ErrServerFails, unit, strings.ReplaceAll(log, "\n", "\n  "))
+	return fmt.Errorf("%w\nlast lines of its log:\n  %s", failure, strings.ReplaceAll(log, "\n", "\n  "))
 }
 
 // unitLog reads the last lines of a unit from the journal on the disk of a stopped node. Nothing is mounted, so it needs no root.

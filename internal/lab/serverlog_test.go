@@ -1,19 +1,23 @@
 package lab
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
+	"github.com/strongroom/strongroom/internal/lab/vm"
 )
 
+const gate = "[   76.999635] hostcheck[507]: verdict PASS at stage boot: 151 pass, 4 fail\n"
+
+func failed(unit string) string {
+	return "[\x1b[0;1;31mFAILED\x1b[0m] Failed to start \x1b[0;1;39m" + unit + "\x1b[0m - Something.\n"
+}
+
 func TestFailingServer(t *testing.T) {
-	const gate = "[   76.999635] hostcheck[507]: verdict PASS at stage boot: 151 pass, 4 fail\n"
-	failed := func(unit string) string {
-		return "[\x1b[0;1;31mFAILED\x1b[0m] Failed to start \x1b[0;1;39m" + unit + "\x1b[0m - Something.\n"
-	}
 	for name, c := range map[string]struct{ console, want string }{
 		"starts":             {gate, ""},
 		"second attempt":     {gate + failed("vault.service") + gate, ""},
@@ -26,8 +30,9 @@ func TestFailingServer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			fake, node := fakeNode(t, func(int) {}, answer("boot", check.Pass))
 			fmt.Fprint(fake.Console, c.console)
-			if got := node.failingServer(); got != c.want {
-				t.Fatalf("failing server %q, want %q", got, c.want)
+			unit, loops := node.failedServer()
+			if loops != (c.want != "") || loops && unit != c.want {
+				t.Fatalf("the unit is %q and loops is %t; want a loop of %q", unit, loops, c.want)
 			}
 			if c.want == "" {
 				return
@@ -36,6 +41,29 @@ func TestFailingServer(t *testing.T) {
 			defer cancel()
 			if _, _, err := node.AwaitVerdict(ctx); !errors.Is(err, ErrServerFails) {
 				t.Errorf("the wait ends with %v", err)
+			}
+		})
+	}
+}
+
+func TestATimeoutNamesAServerThatHasFailedOnce(t *testing.T) {
+	const named = "vault.service has failed to start"
+	for name, c := range map[string]struct {
+		console string
+		err     error
+		want    bool
+	}{
+		"the server has failed":       {gate + failed("vault.service") + gate, context.DeadlineExceeded, true},
+		"its first start has not":     {gate, context.DeadlineExceeded, false},
+		"the user has ended the wait": {gate + failed("vault.service") + gate, context.Canceled, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			fake, node := fakeNode(t, func(int) {}, "")
+			fmt.Fprint(fake.Console, c.console)
+			fake.Stop(vm.Shutdown{Guest: true, Reason: "guest-reset"}) // It has no disk with a log.
+			err := node.explainServer(t.Context(), t.TempDir(), c.err)
+			if !errors.Is(err, c.err) || strings.Contains(err.Error(), named) != c.want {
+				t.Errorf("error %v; want %v, and that it contains %q is %t", err, c.err, named, c.want)
 			}
 		})
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"text/tabwriter"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 )
@@ -55,6 +56,9 @@ const (
 	StateRunning = "running"
 	stateCut     = "cut"
 )
+
+// statusTimeout limits the requests for one node's report and metrics together.
+const statusTimeout = 20 * time.Second
 
 // Status queries every node.
 func (c *Cluster) Status(ctx context.Context) Status {
@@ -111,7 +115,7 @@ func (m *Member) status(ctx context.Context) NodeStatus {
 		s.State = StateRunning
 	}
 	if !n.IsCut() {
-		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+		ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 		defer cancel()
 		if newer, _, err := n.Report(ctx); err == nil {
 			document = newer

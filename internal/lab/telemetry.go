@@ -79,15 +79,19 @@ func StartMachine(ctx context.Context, authority *Authority, config NodeConfig) 
 	return &Node{machine, services, authority.ClientTLS()}, nil
 }
 
-// requestTimeout allows for a TLS handshake on an emulated processor.
-const requestTimeout = 5 * time.Second
+const (
+	// handshakeTimeout allows for an emulated processor. It is how long it takes to notice that a node does not listen.
+	handshakeTimeout = 5 * time.Second
+	// responseTimeout limits a whole request. Asking a busy node again would only add to its work.
+	responseTimeout = time.Minute
+)
 
 // Trust returns the TLS configuration with which the node's certificate is verified.
 func (n *Node) Trust() *tls.Config { return n.trust }
 
 // Client returns a client with connections of its own. One that was opened before the guest had an address never completes its handshake.
 func (n *Node) Client() *http.Client {
-	return &http.Client{Timeout: requestTimeout, Transport: &http.Transport{TLSClientConfig: n.trust, TLSHandshakeTimeout: requestTimeout}}
+	return &http.Client{Timeout: responseTimeout, Transport: &http.Transport{TLSClientConfig: n.trust, TLSHandshakeTimeout: handshakeTimeout}}
 }
 
 func (n *Node) request(ctx context.Context, guestPort int, path string) (*http.Request, error) {
@@ -96,18 +100,12 @@ func (n *Node) request(ctx context.Context, guestPort int, path string) (*http.R
 
 // Get reads a page from a guest port over HTTPS. A status other than 200 is no error.
 func (n *Node) Get(ctx context.Context, guestPort int, path string) (status int, body []byte, err error) {
-	return n.GetWithin(ctx, requestTimeout, guestPort, path)
-}
-
-// GetWithin is [Node.Get] with another time limit.
-func (n *Node) GetWithin(ctx context.Context, timeout time.Duration, guestPort int, path string) (status int, body []byte, err error) {
 	request, err := n.request(ctx, guestPort, path)
 	if err != nil {
 		return 0, nil, err
 	}
 	client := n.Client()
 	defer client.CloseIdleConnections()
-	client.Timeout = timeout
 	response, err := client.Do(request)
 	if err != nil {
 		return 0, nil, err

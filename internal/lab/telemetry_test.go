@@ -86,6 +86,16 @@ func TestAwaitVerdict(t *testing.T) {
 	}
 }
 
+// A reader that gave up early would ask again, and so keep the node too busy to answer.
+func TestABusyNodeMayTakeLongerForItsReportThanForAHandshake(t *testing.T) {
+	t.Parallel()
+	_, node := fakeNode(t, func(int) { time.Sleep(handshakeTimeout + time.Second) }, answer("run", check.Pass))
+	document, _, err := node.Report(t.Context())
+	if err != nil || document.Verdict != check.Pass {
+		t.Errorf("report %+v, error %v; want the verdict pass", document, err)
+	}
+}
+
 // Without a verdict the error has the last response, and the end of the console.
 func TestAwaitVerdictFails(t *testing.T) {
 	for name, c := range map[string]struct {
@@ -125,6 +135,18 @@ func TestAwaitVerdictOfStoppedMachine(t *testing.T) {
 	_, _, err := node.AwaitVerdict(t.Context())
 	if !errors.Is(err, vm.ErrStopped) || !strings.Contains(err.Error(), "guest-reset") {
 		t.Errorf("error %v, want that the guest reset itself", err)
+	}
+}
+
+// Without slots, an initrd that has not found the root stays idle for ever.
+func TestAwaitVerdictEndsWhenTheInitrdHasFailed(t *testing.T) {
+	fake, node := fakeNode(t, func(int) {}, "")
+	fmt.Fprintln(fake.Console, "[DEPEND] Dependency failed for initrd-root-fs.target - Initrd Root File System.")
+	fmt.Fprintln(fake.Console, "[  OK  ] Reached target initrd.target - Initrd Default Target.")
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	defer cancel()
+	if _, _, err := node.AwaitVerdict(ctx); !errors.Is(err, vm.ErrBootFailed) {
+		t.Errorf("error %v, want a failed boot", err)
 	}
 }
 

@@ -26,8 +26,7 @@ func requireAttested(t *testing.T, node *lab.Node, imageDir string) {
 	defer cancel()
 	nonce := make(attest.Hex, 32)
 	rand.Read(nonce)
-	// The first request starts a service, for which the agent waits longer than requestTimeout.
-	status, body, err := node.GetWithin(ctx, time.Minute, lab.PortTelemetry, "/attest?nonce="+nonce.String())
+	status, body, err := node.Get(ctx, lab.PortTelemetry, "/attest?nonce="+nonce.String())
 	if err != nil || status != http.StatusOK {
 		t.Fatalf("/attest: status %d, error %v: %s", status, err, body)
 	}

@@ -118,7 +118,7 @@ func TestBootOutlastsAnOutage(t *testing.T) {
 			}
 		}
 		for path, want := range map[string]int{"/livez": http.StatusOK, "/healthz": http.StatusNotImplemented} { // the server is not initialized
-			if status, body, err := booted.GetWithin(t.Context(), time.Minute, lab.PortTelemetry, path); status != want {
+			if status, body, err := booted.Get(t.Context(), lab.PortTelemetry, path); status != want {
 				t.Errorf("%s: %s: status %d, %s, error %v", boot, path, status, body, err)
 			}
 		}

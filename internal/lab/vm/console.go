@@ -33,7 +33,7 @@ var (
 	// systemd's status of a unit that failed or timed out. The many units that depend on it would hide the next cause.
 	failureLine = regexp.MustCompile(`^\[(FAILED| TIME )\] `)
 	// systemd does not start these targets again by itself.
-	lostLine = regexp.MustCompile(`^\[DEPEND\] Dependency failed for (local-fs|sysinit|basic|multi-user)\.target\b`)
+	lostLine = regexp.MustCompile(`^\[DEPEND\] Dependency failed for (initrd-root-fs|local-fs|sysinit|basic|multi-user)\.target\b`)
 )
 
 // Firmware draws with terminal escapes, systemd colours its status.
