@@ -17,7 +17,7 @@ import (
 // BenchmarkMistake measures the edit loop: from `packer build` until it names the control that a provisioner has broken.
 func BenchmarkMistake(b *testing.B) {
 	w := plugintest.New(b)
-	dir := w.Template(b, fmt.Sprintf("vault { binary = %q }", os.Getenv(servertest.Vault)),
+	dir := w.Template(b, fmt.Sprintf("data_partition_size = \"4GiB\"\nvault { binary = %q }", os.Getenv(servertest.Vault)),
 		`provisioner "shell" { inline = ["echo '/dev/vdb none swap sw 0 0' >>/etc/fstab"] }`)
 	build := func() {
 		if out, err := w.Command(b, dir, "build", ".").CombinedOutput(); err == nil || !strings.Contains(string(out), "memory-swap-off") {

@@ -172,6 +172,10 @@ func Run(t testing.TB, cmd *exec.Cmd) (string, int) {
 // Template writes test.pkr.hcl with a source strongroom-image, and returns its directory.
 func (w Workbench) Template(t testing.TB, source, build string) string {
 	t.Helper()
+	// With the default size, computing the checksum of the empty space takes most of a bake.
+	if !strings.Contains(source, "data_partition_size") {
+		source += "\n  data_partition_size = \"64MiB\""
+	}
 	return Write(t, fmt.Sprintf(`
 source "strongroom-image" "test" {
   image_name       = "test"
