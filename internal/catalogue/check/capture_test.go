@@ -40,7 +40,7 @@ func TestEveryCheckCanFailOnARecordedNode(t *testing.T) {
 	}
 	now := checktest.Compile(t, recorded.Profile)
 	if digest, err := now.Digest(); err != nil || digest != digestOf(t, recorded) {
-		t.Errorf("the recording is older than the catalogue, so it says nothing about what is new: make fixtures (%v)", err)
+		t.Fatalf("the recording is older than the catalogue, so it says nothing about what is new: make fixtures (%v)", err)
 	}
 	total := proof{}
 	for _, c := range recorded.Controls {
