@@ -18,9 +18,34 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 var allThree = []string{"node-1", "node-2", "node-3"}
+
+// TestClusterOfThree forms a cluster beside a fourth node that fails a must control. One of the three is then replaced, and loses
+// its power while it joins. Last, the cluster loses its quorum and is recovered.
+func TestClusterOfThree(t *testing.T) {
+	unfit := map[string]string{"node-4": variant(t, "unfit", sysctlFault("fs.protected_fifos", "0"))}
+	ctx, c := proveCluster(t, allThree, unfit)
+
+	t.Run("a node that fails is no member, and says why", func(t *testing.T) {
+		outsider := c.Node("node-4")
+		document, _, err := outsider.Report(ctx)
+		must.NoError(t, err)
+		requireOnlyFailure(t, document, "links-protected")
+		requireClosedGateInMetrics(t, outsider)
+		requireVaultDown(t, outsider)
+		requirePeers(t, ctx, c, allThree...)
+	})
+	t.Run("a node whose gate is closed shows its logs", func(t *testing.T) {
+		requireDiagnosis(t, ctx, adminOf(t, c).nodes[3], "links-protected")
+		requireUndisturbed(t, c.Node("node-4"), "vault")
+	})
+	must.NoError(t, c.Kill("node-4")) // The others need its share of the processors.
+	t.Run("a node is replaced, and its power is cut while it joins", func(t *testing.T) { replaceAndCut(t, ctx, c, "node-3", "join", allThree) })
+	t.Run("a lost quorum is recovered, and a member is reset", func(t *testing.T) { loseQuorumAndRecover(t, t.Context(), c) })
+}
 
 // readyCluster boots three nodes and waits until all are ready. The context limits the whole test.
 func readyCluster(t *testing.T) (context.Context, *lab.Cluster) {

@@ -5,12 +5,15 @@ package boot
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
+	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 const (
@@ -98,7 +101,7 @@ func argumentFault(word string) overlay.Fragment {
 }
 
 // TestBootWithManyFaults boots one image with all faults at once. The report names each of them and no other
-// control, and Vault stays down.
+// control, Vault stays down, and the metrics and the operator's API tell why.
 func TestBootWithManyFaults(t *testing.T) {
 	t.Parallel()
 	if len(faults) < 15 {
@@ -110,7 +113,7 @@ func TestBootWithManyFaults(t *testing.T) {
 		drift = append(drift, faults[id]...)
 	}
 	disk := variant(t, "faults", drift...)
-	node := start(t, vm.Config{Disk: newDisk(t, disk), UUID: vm.NewUUID(), Extra: []*vm.Disk{swapDisk(t)}})
+	node, api := startOperated(t, vm.Config{Disk: newDisk(t, disk), UUID: vm.NewUUID(), Extra: []*vm.Disk{swapDisk(t)}})
 	document := verdictOf(t, node)
 	if document.Verdict != check.Fail || document.Stage != control.StageBoot {
 		t.Errorf("verdict %s at stage %s, want fail at stage boot", document.Verdict, document.Stage)
@@ -129,4 +132,17 @@ func TestBootWithManyFaults(t *testing.T) {
 	}
 	requireVaultDown(t, node)
 	identities.record(t, document)
+	requireClosedGateInMetrics(t, node)
+	requireGateLog(t, t.Context(), api, "links-protected")
+}
+
+func requireClosedGateInMetrics(t *testing.T, node *lab.Node) {
+	t.Helper()
+	metrics, err := node.Metrics(t.Context())
+	must.NoError(t, err)
+	for _, want := range []string{`hostcheck_verdict{hostcheck_verdict="fail"} 1`, "hostcheck_gate_open 0"} {
+		if !strings.Contains(string(metrics), want) {
+			t.Errorf("the metrics lack %s", want)
+		}
+	}
 }

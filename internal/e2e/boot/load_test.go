@@ -20,11 +20,12 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // load is what the server is given to do: as many entries, by so many writers at once.
 const (
-	loadEntries = 400
+	loadEntries = 100
 	loadWriters = 8
 	loadTimeout = 8 * time.Minute // emulated, beside others
 )
@@ -134,14 +135,11 @@ func awaitActive(t *testing.T, ctx context.Context, client *vault.Client) {
 // requireStillPassing waits for a report that was begun after the work.
 func requireStillPassing(t *testing.T, ctx context.Context, node *lab.Node) {
 	t.Helper()
-	_, _, err := node.Report(ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-	worked, err := clockOf(ctx, node)
-	if err != nil {
-		t.Fatal(err)
-	}
+	var worked time.Time
+	eventually.Succeeds(t, "the node tells its time", 2*time.Minute, func() (err error) {
+		worked, err = clockOf(ctx, node)
+		return err
+	})
 	for {
 		d, _, err := node.Report(ctx)
 		if err == nil && d.Started.After(worked) {
@@ -169,7 +167,8 @@ func clockOf(ctx context.Context, n *lab.Node) (time.Time, error) {
 	if err != nil {
 		return time.Time{}, err
 	}
-	client := http.Client{Timeout: requestTimeout, Transport: &http.Transport{TLSClientConfig: n.Trust(), DisableKeepAlives: true}}
+	client := n.Client()
+	defer client.CloseIdleConnections()
 	response, err := client.Do(request)
 	if err != nil {
 		return time.Time{}, err

@@ -3,6 +3,8 @@
 package boot
 
 import (
+	"context"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -10,11 +12,13 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
@@ -94,4 +98,20 @@ func TestBootOperations(t *testing.T) {
 		}
 	})
 	requireUndisturbed(t, c.Node("node-1"), "vault")
+}
+
+// requireDiagnosis asks a node for all that a reader may see. The log of its gate must contain a text.
+func requireDiagnosis(t *testing.T, ctx context.Context, n *client.Node, text string) {
+	t.Helper()
+	requireGateLog(t, ctx, n, text)
+	var log strings.Builder
+	collect := client.Options{Item: func(item json.RawMessage) error { log.Write(item); return nil }, Data: &log}
+	if support, err := client.Call[diagnose.SupportResult](ctx, n, operator.Support, nil, collect); err != nil ||
+		len(support.Problems) > 0 || !strings.Contains(log.String(), `"report.json"`) {
+		t.Errorf("support: %d bytes, %+v, %v", log.Len(), support, err)
+	}
+	probe, err := client.Call[diagnose.ProbeResult](ctx, n, operator.Probe, nil, client.Options{})
+	if err != nil || !slices.ContainsFunc(probe.Attempts, func(a diagnose.Attempt) bool { return a.Step == "tls" && a.Problem == "" }) {
+		t.Errorf("probe: %+v, %v", probe, err)
+	}
 }

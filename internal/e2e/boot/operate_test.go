@@ -7,20 +7,20 @@ import (
 	"encoding/json"
 	"errors"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
-	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
-	"github.com/strongroom/strongroom/internal/testkit/eventually"
-	"github.com/strongroom/strongroom/internal/testkit/testsuite"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // admin operates the nodes of a cluster with [ClusterOptions.Operator].
@@ -28,11 +28,6 @@ type admin struct {
 	procedure.Runner
 	nodes   []*client.Node
 	session *client.Session
-}
-
-func adminOf(t *testing.T, c *lab.Cluster) admin {
-	t.Helper()
-	return adminWith(t, c.Access())
 }
 
 func adminWith(t testing.TB, access lab.Access) admin {
@@ -55,30 +50,22 @@ func adminWith(t testing.TB, access lab.Access) admin {
 	return admin{procedure.Runner{Progress: progress, Wait: 5 * time.Minute, Pace: 3 * time.Second}, nodes, session}
 }
 
-func requireChanged(t *testing.T, changes ...procedure.Change) {
+// startOperated boots a node with the operator's API, and returns an admin's client for it.
+func startOperated(t *testing.T, config vm.Config) (*lab.Node, *client.Node) {
 	t.Helper()
-	for _, c := range changes {
-		if c.Err != nil {
-			t.Fatalf("%s: %v", c.Node.Address, c.Err)
-		}
-		t.Logf("%s: %+v", c.Node.Address, c.Result)
+	segment, lease := newSegment(t)
+	access := lab.Access{
+		Authority: newAuthority(t), Hosts: []string{lease.Host()},
+		Proxy: must.Get(segment.Proxy()), Operators: must.Get(lab.NewOperators(operator.DefaultPort)),
 	}
+	config.Network = segment
+	config.Credentials = must.Get(access.Authority.Credentials(lab.IdentityOf(lease, lab.Services{}, lab.OperatorBlock())))
+	config.Credentials = append(config.Credentials, vm.Credential{Name: node.CredentialOperatorCA, Value: reference.NewSecret(access.Operators.CA)})
+	return startAs(t, access.Authority, config), adminWith(t, access).nodes[0]
 }
 
-// recover plans and executes a recovery, as soon as none of the nodes sees an active node that is gone.
-func (a admin) recover(t *testing.T, ctx context.Context, nodes []*client.Node, wish procedure.Wish) {
-	t.Helper()
-	var plan procedure.Plan
-	eventually.Succeeds(t, "a recovery can be planned", 2*time.Minute, func() (err error) {
-		plan, err = procedure.NewPlan(procedure.SurveyAll(ctx, nodes, messages.SurveyParameters{Raft: true}), wish)
-		return err
-	})
-	t.Log(plan.Steps())
-	requireChanged(t, a.Recover(ctx, plan)...)
-}
-
-// requireDiagnosis asks a node for all that a reader may see. The log of its gate must contain a text.
-func requireDiagnosis(t *testing.T, ctx context.Context, n *client.Node, text string) {
+// requireGateLog asks a node for its status and for the log of its gate, which must contain a text.
+func requireGateLog(t *testing.T, ctx context.Context, n *client.Node, text string) {
 	t.Helper()
 	if _, err := client.Status(ctx, n); err != nil {
 		t.Errorf("status: %v", err)
@@ -89,56 +76,4 @@ func requireDiagnosis(t *testing.T, ctx context.Context, n *client.Node, text st
 	if _, err := client.Call[json.RawMessage](ctx, n, operator.Logs, query, collect); err != nil || !strings.Contains(log.String(), text) {
 		t.Errorf("logs: %v; want %q in %s", err, text, &log)
 	}
-	if !testsuite.Slow { // an emulated node needs a minute for the rest
-		return
-	}
-	log.Reset()
-	collect.Data = &log
-	if support, err := client.Call[diagnose.SupportResult](ctx, n, operator.Support, nil, collect); err != nil ||
-		len(support.Problems) > 0 || !strings.Contains(log.String(), `"report.json"`) {
-		t.Errorf("support: %d bytes, %+v, %v", log.Len(), support, err)
-	}
-	probe, err := client.Call[diagnose.ProbeResult](ctx, n, operator.Probe, nil, client.Options{})
-	if err != nil || !slices.ContainsFunc(probe.Attempts, func(a diagnose.Attempt) bool { return a.Step == "tls" && a.Problem == "" }) {
-		t.Errorf("probe: %+v, %v", probe, err)
-	}
-}
-
-// loseQuorumAndRecover kills two of three members and recovers the third. One of the two then returns, is kept down,
-// and joins again after a reset.
-func loseQuorumAndRecover(t *testing.T, ctx context.Context, c *lab.Cluster) {
-	a := adminOf(t, c)
-	for _, name := range []string{"node-1", "node-3"} {
-		requireUndisturbed(t, c.Node(name), "vault")
-		if err := c.Kill(name); err != nil {
-			t.Fatal(err)
-		}
-	}
-	a.recover(t, ctx, a.nodes[1:2], procedure.Wish{Action: messages.SetPeers})
-	if secret, err := clientOf(t, c, "node-2").Logical().ReadWithContext(ctx, "proof/entry"); err != nil || secret == nil {
-		t.Fatalf("after the recovery: read %+v, %v", secret, err)
-	}
-	requirePeers(t, ctx, c, "node-2")
-
-	if err := c.SwitchOn(ctx, "node-1"); err != nil {
-		t.Fatal(err)
-	}
-	var returned procedure.Member
-	eventually.Succeeds(t, "the returning member is held", 8*time.Minute, func() error {
-		time.Sleep(a.Pace)
-		if returned = procedure.SurveyAll(ctx, a.nodes[:1], messages.SurveyParameters{})[0]; returned.Result.Held {
-			return nil
-		}
-		return errors.Join(returned.Err, errors.New("it is not"))
-	})
-	reset := a.Reset(ctx, returned, messages.ResetParameters{})
-	if requireChanged(t, reset); reset.Result.NodeID == returned.Result.NodeID {
-		t.Error("the node has kept its id")
-	}
-	if err := c.AwaitMembers(ctx, "node-1", "node-2"); err != nil {
-		t.Fatal(err)
-	}
-	requirePeers(t, ctx, c, "node-1", "node-2")
-	requireUndisturbed(t, c.Node("node-1"), "vault")
-	requireUndisturbed(t, c.Node("node-2"), "vault")
 }

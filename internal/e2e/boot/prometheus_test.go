@@ -3,6 +3,7 @@
 package boot
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -80,4 +81,24 @@ func verdictsOf(address string) map[string]string {
 		verdicts[r.Metric["job"]] = r.Metric["hostcheck_verdict"]
 	}
 	return verdicts
+}
+
+// requireCleanMetrics gives the pages of every node to promtool.
+func requireCleanMetrics(t *testing.T, ctx context.Context, c *lab.Cluster) {
+	t.Helper()
+	program, err := exec.LookPath("promtool")
+	if err != nil {
+		t.Skip("SKIPPED, NOTHING WAS PROVEN: needs Debian's package prometheus (make deps)")
+	}
+	for _, m := range c.Members() {
+		status, page, err := m.Running().Get(ctx, c.Services().Telemetry, "/metrics")
+		if err != nil || status != http.StatusOK {
+			t.Fatalf("%s: status %d, %v", m.Name(), status, err)
+		}
+		check := exec.CommandContext(ctx, program, "check", "metrics")
+		check.Stdin = bytes.NewReader(page)
+		if output, err := check.CombinedOutput(); err != nil || len(bytes.TrimSpace(output)) > 0 {
+			t.Errorf("promtool of %s: %v: %s", m.Name(), err, output)
+		}
+	}
 }
