@@ -24,32 +24,27 @@ var ErrServerFails = errors.New("the server does not start")
 const (
 	// gatePassed is what the gate writes to the console before each start of the server.
 	gatePassed = "verdict PASS at stage boot"
-	// failedStarts is the number of failures that count as a loop. A single one can be a timeout on a busy host.
-	failedStarts = 2
+	// attemptsOfALoop have begun when the server has failed twice. A single failure can be a timeout on a busy host.
+	attemptsOfALoop = 3
 
 	journalPartition = "strongroom-var"
 	serverLogLines   = 12
 )
 
-// failedServer returns the server's unit if the console shows that a start has failed, and whether it restarts in a loop. systemd reports only
-// the first failure there, but the gate runs again before every attempt.
-func (n *Node) failedServer() (unit string, loops bool) {
+// failedServer returns the server's unit if the console shows that it has failed to start, and that at least so many attempts have begun.
+// systemd reports only the first failure there, but the gate runs again before every attempt.
+func (n *Node) failedServer(attempts int) (unit string) {
 	console, err := text.ReadFile(n.ConsoleLog())
-	if err != nil {
-		return "", false
-	}
-	// The console is read twice a second, and only a second attempt makes it worth cleaning.
-	attempts := bytes.Count(console, []byte(gatePassed))
-	if attempts < 2 {
-		return "", false
+	if err != nil || bytes.Count(console, []byte(gatePassed)) < attempts {
+		return ""
 	}
 	plain := vm.PlainText(console)
 	for _, p := range server.Products {
 		if strings.Contains(plain, "Failed to start "+p.Unit) {
-			return p.Unit, attempts > failedStarts
+			return p.Unit
 		}
 	}
-	return "", false
+	return ""
 }
 
 // unlessServerFails returns a context that ends with [ErrServerFails] when the server restarts in a loop. That is final only for a node
@@ -58,7 +53,7 @@ func (n *Node) unlessServerFails(ctx context.Context) (context.Context, context.
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
 		for range wait.Every(pollInterval).Attempts(ctx) {
-			if _, loops := n.failedServer(); loops {
+			if n.failedServer(attemptsOfALoop) != "" {
 				cancel(ErrServerFails)
 				return
 			}
@@ -67,10 +62,10 @@ func (n *Node) unlessServerFails(ctx context.Context) (context.Context, context.
 	return ctx, func() { cancel(nil) }
 }
 
-// explainServer adds the server's log to the error of a wait for the verdict, if the server has failed. One that hangs may fail only once before
-// the time is up.
+// explainServer adds the server's log to the error of a wait for the verdict, if the server has failed. A server that hangs may fail only
+// once before the time is up.
 func (n *Node) explainServer(ctx context.Context, dir string, err error) error {
-	unit, _ := n.failedServer()
+	unit := n.failedServer(1)
 	switch {
 	case errors.Is(err, ErrServerFails):
 		return n.withServerLog(ctx, dir, unit, fmt.Errorf("%w: %s restarts in a loop", ErrServerFails, unit))

@@ -30,9 +30,8 @@ func TestFailingServer(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			fake, node := fakeNode(t, func(int) {}, answer("boot", check.Pass))
 			fmt.Fprint(fake.Console, c.console)
-			unit, loops := node.failedServer()
-			if loops != (c.want != "") || loops && unit != c.want {
-				t.Fatalf("the unit is %q and loops is %t; want a loop of %q", unit, loops, c.want)
+			if got := node.failedServer(attemptsOfALoop); got != c.want {
+				t.Fatalf("failing server %q, want %q", got, c.want)
 			}
 			if c.want == "" {
 				return
@@ -54,7 +53,8 @@ func TestATimeoutNamesAServerThatHasFailedOnce(t *testing.T) {
 		want    bool
 	}{
 		"the server has failed":       {gate + failed("vault.service") + gate, context.DeadlineExceeded, true},
-		"its first start has not":     {gate, context.DeadlineExceeded, false},
+		"no second attempt has begun": {gate + failed("vault.service"), context.DeadlineExceeded, true},
+		"the first start still runs":  {gate, context.DeadlineExceeded, false},
 		"the user has ended the wait": {gate + failed("vault.service") + gate, context.Canceled, false},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -105,7 +105,8 @@ func TakeDown(ctx context.Context, dir string) error {
 		switch err := Clean(dir); {
 		case requested && errors.Is(err, ErrNoLab):
 			// The supervisor removes its lock file first. The directory may be gone by now, or belong to a new lab.
-			return removeEmpty(dir)
+			removeIfEmpty(dir)
+			return nil
 		case !errors.As(err, &running):
 			return err
 		case time.Now().After(deadline):

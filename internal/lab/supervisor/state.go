@@ -159,18 +159,16 @@ func (s *state) clear() error {
 func (s *state) remove() error {
 	err := s.clear()
 	if err == nil {
-		err = errors.Join(os.Remove(s.lock.Name()), removeEmpty(s.dir))
+		err = os.Remove(s.lock.Name())
+		removeIfEmpty(s.dir)
 	}
 	return errors.Join(err, s.lock.Close())
 }
 
-// removeEmpty removes a lab's directory whose lock file is gone. It accepts that another process has removed it or locked it anew.
-func removeEmpty(dir string) error {
-	err := os.Remove(dir)
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTEMPTY) {
-		return nil
-	}
-	return err
+// removeIfEmpty removes a lab's directory whose files are gone. It does no harm if the directory stays: it may be the user's link or mount point,
+// or another lab may have locked it anew. os.Remove would delete a link.
+func removeIfEmpty(dir string) {
+	_ = syscall.Rmdir(dir)
 }
 
 // Clean removes the files of a crashed lab. It fails with a RunningError when a lab is up, and with ErrNoLab when there are none.

@@ -289,6 +289,17 @@ func TestDownEndsALabWhoseLockFileWasDeleted(t *testing.T) {
 	})
 }
 
+func TestDownKeepsALinkToTheDirectoryAndEmptiesItsTarget(t *testing.T) {
+	target := t.TempDir()
+	link := filepath.Join(t.TempDir(), "lab")
+	must.NoError(t, os.Symlink(target, link))
+	bringUp(t, link)
+	must.NoError(t, TakeDown(t.Context(), link))
+	if entries, err := os.ReadDir(link); err != nil || len(entries) > 0 {
+		t.Errorf("the link leads to %v, %v; want an empty directory", entries, err)
+	}
+}
+
 // Ctrl-C during up takes everything down before up returns.
 func TestInterruptedUp(t *testing.T) {
 	dir := labDir(t)
