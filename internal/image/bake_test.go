@@ -324,7 +324,7 @@ func checkInitrd(t *testing.T, initrd []byte) {
 			found[name] = true
 		}
 	}
-	for _, name := range []string{"systemd", "systemd-veritysetup", "mount", "losetup", "modprobe", "initrd-release", "strongroom-verity.conf", "60-strongroom.conf"} {
+	for _, name := range []string{"systemd", "systemd-veritysetup", "mount", "losetup", "modprobe", "initrd-release", "strongroom-verity.conf", path.Base(timeoutsFile)} {
 		if !found[name] {
 			t.Errorf("the initrd has no %s", name)
 		}

@@ -71,10 +71,10 @@ func verityHash(s Spec) string {
 	return "softdep dm-verity pre: " + strings.Join(architectures[s.Architecture].sha256, " ") + "\n"
 }
 
-const timeoutsFile = "/usr/lib/systemd/system.conf.d/60-strongroom.conf"
+const timeoutsFile = "/usr/lib/systemd/system.conf.d/60-strongroom-timeouts.conf"
 
-// initrdTimeouts double systemd's defaults, which an overloaded host exceeds while it searches for the root. The initrd never tries again. They
-// end before the limit of [restartUnits], so that the console names what is missing.
+// initrdTimeouts double systemd's defaults, which an overloaded host exceeds while it searches for the root. The initrd never tries again. The
+// timeouts end before the limit of [restartUnits], so that the console names what is missing.
 const initrdTimeouts = "[Manager]\nDefaultDeviceTimeoutSec=3min\nDefaultTimeoutStartSec=3min\n"
 
 // initrdSettings returns the content of the files that only the initrd has, by their paths.
