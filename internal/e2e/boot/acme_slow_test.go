@@ -81,6 +81,7 @@ func awaitReason(t *testing.T, n *lab.Node, text string) {
 			return err
 		}
 		client := n.Client()
+		client.Timeout = requestTimeout // Without TLS, no handshake ends a connection that was opened too early.
 		defer client.CloseIdleConnections()
 		document, body, err := new(report.Poller).Fetch(client, request)
 		if err == nil && !strings.Contains(string(body), text) {

@@ -58,7 +58,7 @@ func logCluster(t testing.TB, c *lab.Cluster) {
 	t.Logf("the lab:\n%s", table.String())
 	for _, m := range c.Members() {
 		if n := m.Running(); n != nil && !n.IsCut() {
-			_, body, err := n.Get(ctx, c.Services().Telemetry, "/healthz")
+			_, body, err := n.Get(context.Background(), c.Services().Telemetry, "/healthz")
 			t.Logf("%s: /healthz: %s %v", m.Name(), bytes.TrimSpace(body), err)
 		}
 		text, _ := os.ReadFile(m.ConsoleLog())

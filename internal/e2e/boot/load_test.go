@@ -21,14 +21,21 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
-// load is what the server is given to do: as many entries, by so many writers at once.
 const (
-	loadEntries = 100
 	loadWriters = 8
 	loadTimeout = 8 * time.Minute // emulated, beside others
 )
+
+// loadEntries is how many entries the server gets. TestBootShipsLogs needs the larger number to rotate the audit log.
+func loadEntries() int {
+	if testsuite.Slow {
+		return 400
+	}
+	return 100
+}
 
 // underLoad initialises and unseals the server, audits to a file and to the journal, writes and reads
 // entries, uses the example plugin if the image has it, takes a snapshot, and asks the node whether it is still what was baked.
@@ -45,7 +52,7 @@ func underLoad(t *testing.T, node *lab.Node) {
 	}
 	started := time.Now()
 	writeAndRead(t, ctx, client)
-	t.Logf("%d entries written and read in %.1f s", loadEntries, time.Since(started).Seconds())
+	t.Logf("%d entries written and read in %.1f s", loadEntries(), time.Since(started).Seconds())
 
 	if plugin, baked := bakedExample(t, ctx, node); baked {
 		useExample(t, ctx, client, plugin)
@@ -61,7 +68,7 @@ func underLoad(t *testing.T, node *lab.Node) {
 	if err := client.Sys().RaftSnapshotWithContext(ctx, &snapshot); err != nil {
 		t.Fatalf("snapshot: %v", err)
 	}
-	if !bytes.HasPrefix(snapshot.Bytes(), []byte{0x1f, 0x8b}) || snapshot.Len() < loadEntries {
+	if !bytes.HasPrefix(snapshot.Bytes(), []byte{0x1f, 0x8b}) || snapshot.Len() < loadEntries() {
 		t.Fatalf("the snapshot has %d bytes and begins with %x", snapshot.Len(), snapshot.Bytes()[:min(4, snapshot.Len())])
 	}
 	t.Logf("snapshot of %d bytes", snapshot.Len())
@@ -86,7 +93,7 @@ func unsealed(t *testing.T, ctx context.Context, node *lab.Node) *vault.Client {
 
 func writeAndRead(t *testing.T, ctx context.Context, client *vault.Client) {
 	t.Helper()
-	values := make([]string, loadEntries)
+	values := make([]string, loadEntries())
 	for i := range values {
 		values[i] = rand.Text() + strings.Repeat("x", 1024)
 	}

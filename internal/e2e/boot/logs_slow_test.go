@@ -59,7 +59,7 @@ func TestBootShipsLogs(t *testing.T) {
 	underLoad(t, node)
 
 	await(t, node, "the audit log at the receiver", func() bool {
-		return strings.Contains(received(t, "SYSLOG_IDENTIFIER=vault"), `load/data/entry/399`)
+		return strings.Contains(received(t, "SYSLOG_IDENTIFIER=vault"), fmt.Sprint("load/data/entry/", loadEntries()-1))
 	})
 	await(t, node, "the use of a root token at the receiver", func() bool {
 		for line := range strings.Lines(received(t, "MESSAGE_ID=e1a7c40d5b7f4c0f8d3b6a92f0c85e77")) {
@@ -88,7 +88,7 @@ func TestBootShipsLogs(t *testing.T) {
 		return value
 	}
 	await(t, node, "the node's metrics", func() bool {
-		return figure("hostcheck_root_token_uses_total") > loadEntries && figure("hostcheck_audit_unreadable_lines_total") == 0 &&
+		return figure("hostcheck_root_token_uses_total") > float64(loadEntries()) && figure("hostcheck_audit_unreadable_lines_total") == 0 &&
 			figure("hostcheck_journal_newest_timestamp_seconds")-figure("hostcheck_journal_shipped_timestamp_seconds") < 60 &&
 			figure("hostcheck_audit_filesystem_avail_bytes") > 0 && figure("hostcheck_audit_file_written_timestamp_seconds") > 0
 	})
