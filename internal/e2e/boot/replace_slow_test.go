@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // replaceAndCut replaces a node, kills it as soon as its join has come to a state, and lets it boot again. It must become a
@@ -88,15 +89,20 @@ func (r replacement) requireMember(t *testing.T, ctx context.Context, c *lab.Clu
 func awaitMember(t *testing.T, ctx context.Context, c *lab.Cluster, m *lab.Member) (torn string) {
 	t.Helper()
 	said := ""
-	for deadline := time.Now().Add(c.Options().Timeout); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(clusterPollInterval) {
-		switch said = sayOf(ctx, c, m.Name()); {
-		case strings.HasPrefix(said, "ready: "):
-			return ""
-		case strings.HasPrefix(said, "refused: ") && strings.Contains(said, "lost power during a join"):
-			return said
-		}
+	isReady := func() bool { return strings.HasPrefix(said, "ready: ") }
+	isTorn := func() bool {
+		return strings.HasPrefix(said, "refused: ") && strings.Contains(said, "lost power during a join")
 	}
-	t.Fatalf("%s is no member: %q", m.Name(), said)
+	eventually.Every(clusterPollInterval, c.Options().Timeout, func() bool {
+		said = sayOf(ctx, c, m.Name())
+		return isReady() || isTorn() || ctx.Err() != nil
+	})
+	if isTorn() {
+		return said
+	}
+	if !isReady() {
+		t.Fatalf("%s is no member: %q", m.Name(), said)
+	}
 	return ""
 }
 
