@@ -43,7 +43,12 @@ func TestClusterOfThree(t *testing.T) {
 		requireUndisturbed(t, c.Node("node-4"), "vault")
 	})
 	must.NoError(t, c.Kill("node-4")) // The others need its share of the processors.
-	t.Run("a node is replaced, and its power is cut while it joins", func(t *testing.T) { replaceAndCut(t, ctx, c, "node-3", "join", allThree) })
+	t.Run("a node is replaced, and its power is cut while it joins", func(t *testing.T) {
+		// Forming the cluster may have used most of the first limit, and two more boots follow.
+		ctx, cancel := context.WithTimeout(t.Context(), clusterTimeout)
+		defer cancel()
+		replaceAndCut(t, ctx, c, "node-3", "join", allThree)
+	})
 	t.Run("a lost quorum is recovered, and a member is reset", func(t *testing.T) { loseQuorumAndRecover(t, t.Context(), c) })
 }
 
