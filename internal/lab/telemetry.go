@@ -82,7 +82,7 @@ func StartMachine(ctx context.Context, authority *Authority, config NodeConfig) 
 const (
 	// handshakeTimeout allows for an emulated processor. It is how long it takes to notice that a node does not listen.
 	handshakeTimeout = 5 * time.Second
-	// responseTimeout limits a whole request. It leaves it to the node's own limits to end a slow one, because asking again adds to its work.
+	// responseTimeout limits a whole request. It is long, because asking a busy node again adds to its work.
 	responseTimeout = time.Minute
 )
 
