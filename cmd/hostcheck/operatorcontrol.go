@@ -81,7 +81,7 @@ func returnCommand() *cobra.Command {
 			log := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
 			held, err := nodeToChange(log).HoldIfLeftOut(ctx)
 			if err != nil { // a doubt must not keep a member down
-				log.Warn("cannot check whether the cluster was recovered without this node", "error", err)
+				log.Warn("cannot check whether the cluster was recovered without this node, so its server starts", "error", err)
 			} else if held {
 				fmt.Println("the cluster has gone on without this node, so its server stays down: run imagebuild node reset")
 			}

@@ -40,6 +40,7 @@ type checked struct {
 	client  *vault.Client
 	state   serverState
 	problem *problem
+	slow    bool // it has accepted the connection, and has not answered in time
 }
 
 // expectation is what a candidate has to match. Empty fields match everything.
@@ -54,6 +55,7 @@ type expectation struct {
 // the clocks agree, the server is unsealed, of the same cluster, with the same seal type, and not newer.
 func check(ctx context.Context, c candidate, own expectation) checked {
 	var best checked
+	var slow bool
 	furthest := unreachable
 	own.via.first(c, func(r route) attempt {
 		ctx := ctx
@@ -63,12 +65,14 @@ func check(ctx context.Context, c candidate, own expectation) checked {
 			defer cancel()
 		}
 		p, result := checkRoute(ctx, r, own)
+		slow = slow || p.slow
 		if result > furthest || result == furthest && r.address == c.address {
 			best, furthest = p, result
 		}
 		return result
 	})
 	best.candidate = c
+	best.slow = slow && furthest != admitted
 	return best
 }
 
@@ -82,7 +86,7 @@ func checkRoute(ctx context.Context, r route, own expectation) (checked, attempt
 	}
 	verifies := !r.unverified && r.transport == nil
 	if verifies {
-		p.problem = checkTLS(ctx, at, vault.TLS(certificates.Pool([]byte(r.ca)), r.serverName))
+		p.problem, p.slow = checkTLS(ctx, at, vault.TLS(certificates.Pool([]byte(r.ca)), r.serverName))
 	}
 	if p.problem != nil {
 		return p, unreachable
@@ -93,6 +97,7 @@ func checkRoute(ctx context.Context, r route, own expectation) (checked, attempt
 		return p, turnedAway
 	case err != nil:
 		p.problem = &problem{"does not respond as Vault: " + vault.Reason(err), "check that this is the address of the API", false}
+		p.slow = verifies && timedOut(err) // Only checkTLS shows that there was a connection.
 		return p, unreachable
 	}
 	p.problem = p.state.compare(own)
@@ -132,13 +137,13 @@ func (s serverState) compare(own expectation) *problem {
 	return nil
 }
 
-// checkTLS connects by TCP and then by TLS, so that the error names which of them failed.
-func checkTLS(ctx context.Context, at string, config *tls.Config) *problem {
+// checkTLS connects by TCP and then by TLS, so that the error names which of them failed. slow means that the handshake timed out.
+func checkTLS(ctx context.Context, at string, config *tls.Config) (_ *problem, slow bool) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	conn, p := dial(ctx, at)
 	if p != nil {
-		return p
+		return p, false
 	}
 	defer conn.Close()
 	if config.ServerName == "" {
@@ -146,14 +151,23 @@ func checkTLS(ctx context.Context, at string, config *tls.Config) *problem {
 	}
 	err := tls.Client(conn, config).HandshakeContext(ctx)
 	if err == nil || vault.TurnedAway(err) { // the request shows whether a client certificate helps
-		return nil
+		return nil, false
 	}
+	return handshakeProblem(err, config.ServerName), timedOut(err)
+}
+
+func timedOut(err error) bool {
+	e, ok := errors.AsType[net.Error](err)
+	return ok && e.Timeout()
+}
+
+func handshakeProblem(err error, serverName string) *problem {
 	var unknown x509.UnknownAuthorityError
 	var name x509.HostnameError
 	var invalid x509.CertificateInvalidError
 	switch {
 	case errors.As(err, &name):
-		return &problem{fmt.Sprintf("has a certificate that is not valid for %s", config.ServerName) + names(name.Certificate),
+		return &problem{fmt.Sprintf("has a certificate that is not valid for %s", serverName) + names(name.Certificate),
 			"issue it with that name, or set server_name in node.hcl to a name that it has", true}
 	case errors.As(err, &unknown):
 		return &problem{"has a certificate of an unknown CA", "add the CA to strongroom.tls.ca, or to leader.ca in node.hcl", true}

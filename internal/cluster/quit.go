@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/vault"
@@ -95,26 +94,4 @@ func (j *Joiner) tryRemoveAbsent(ctx context.Context, d *quorum.Departure, how R
 	d.API = activeNode{j}
 	d.Tolerate = own.Healthy
 	return j.depart(ctx, d, remove)
-}
-
-// WentOnWithout returns the members of this node's cluster if it has an active node that does not list this node. It
-// returns nil in case of any doubt. members are as for [Joiner.ActiveNode].
-func (j *Joiner) WentOnWithout(ctx context.Context, members []string) (ids []string) {
-	clusterID, _, err := FormerMember(j.StateDir, j.Identity.NodeID)
-	if err != nil || clusterID == "" {
-		return nil
-	}
-	for _, active := range j.actives(ctx, members) {
-		if active.state.clusterID != clusterID {
-			continue
-		}
-		s, err := j.through(active).members(ctx)
-		for _, m := range s.Members {
-			ids = append(ids, m.ID)
-		}
-		if err != nil || slices.Contains(ids, j.Identity.NodeID) {
-			return nil
-		}
-	}
-	return ids
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -10,6 +11,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/vault"
@@ -29,6 +31,7 @@ type routes struct {
 type link struct {
 	unverified bool              // see [Joiner.serving]
 	transport  http.RoundTripper // see [Options.Transport]
+	patience   time.Duration     // for reading the server's state; zero: queryTimeout
 }
 
 // route is an address of a member, and the certificate to present there.
@@ -102,7 +105,7 @@ func (r routes) turnedAwayProblem(err error) *problem {
 // read reads the state of the server.
 func (r route) read(ctx context.Context) (*vault.Client, serverState, error) {
 	client := r.client(r.certificate)
-	state, err := readState(ctx, client)
+	state, err := readStateWithin(ctx, client, cmp.Or(r.patience, queryTimeout))
 	return client, state, err
 }
 

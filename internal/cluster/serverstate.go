@@ -41,7 +41,11 @@ func (s serverState) refusesShares() bool {
 
 // readState reads the state of a server. The clock's difference is accurate to a second and the duration of the request.
 func readState(ctx context.Context, c *vault.Client) (serverState, error) {
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	return readStateWithin(ctx, c, queryTimeout)
+}
+
+func readStateWithin(ctx context.Context, c *vault.Client, limit time.Duration) (serverState, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	before := time.Now()
 	h, err := c.Health(ctx)

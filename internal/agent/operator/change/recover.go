@@ -172,7 +172,10 @@ func (n *Node) HoldIfLeftOut(ctx context.Context) (bool, error) {
 	if err != nil || len(data.Members) < 2 {
 		return false, err
 	}
-	now := j.WentOnWithout(ctx, addresses(data))
+	now, err := j.WentOnWithout(ctx, addresses(data))
+	if err != nil {
+		return false, err
+	}
 	if now == nil || !data.Quorum(func(id string) bool { return !slices.Contains(now, id) }) {
 		return false, nil
 	}

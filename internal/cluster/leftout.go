@@ -1,0 +1,74 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/vault"
+)
+
+// returnTries is how often a returning member asks. It is small, because the cluster may be waiting for this member's vote.
+const returnTries = 3
+
+// WentOnWithout returns the members of this node's cluster if it has an active node that does not list this node. It
+// returns nil if this node is listed, or if it finds no active node. An error means that the answer is unknown, although
+// a server is there. members are as for [Joiner.ActiveNode].
+func (j *Joiner) WentOnWithout(ctx context.Context, members []string) (ids []string, _ error) {
+	clusterID, _, err := FormerMember(j.StateDir, j.Identity.NodeID)
+	if err != nil || clusterID == "" {
+		return nil, err
+	}
+	if !j.Session.Possible() {
+		return nil, ErrNoToken
+	}
+	err = wait.Every(5*j.Limits.Pace).Jittered().Times(returnTries).Retry(ctx, func() (err error) {
+		ids, err = j.askWhetherLeftOut(ctx, clusterID, members)
+		return err
+	})
+	return ids, err
+}
+
+// askWhetherLeftOut is one attempt of [Joiner.WentOnWithout].
+func (j *Joiner) askWhetherLeftOut(ctx context.Context, clusterID string, members []string) (ids []string, _ error) {
+	found, slow := j.search(ctx, members)
+	for _, c := range found {
+		if !c.state.active || c.state.clusterID != clusterID {
+			continue
+		}
+		listed, err := j.listedBy(ctx, c)
+		if err != nil {
+			return nil, fmt.Errorf("cannot ask the active node %s: %w", c.address, err)
+		}
+		if slices.Contains(listed, j.Identity.NodeID) {
+			return nil, nil
+		}
+		ids = append(ids, listed...)
+	}
+	if ids != nil {
+		return ids, nil
+	}
+	if len(slow) > 0 {
+		return nil, fmt.Errorf("%s accepts connections, but does not answer in time", slow[0].address)
+	}
+	return nil, ctx.Err()
+}
+
+// listedBy returns the ids in an active node's Raft configuration. Unlike [Joiner.members], it waits for a slow login,
+// repeats a failed one at once, and does not depend on autopilot.
+func (j *Joiner) listedBy(ctx context.Context, active *checked) (ids []string, _ error) {
+	client := j.clientOf(active)
+	j.Session.skipPause()
+	if err := j.Session.Keep(ctx, client); err != nil && !j.Session.HasToken() {
+		return nil, err
+	}
+	listed, err := client.RaftConfiguration(ctx, j.Session.Reveal())
+	if err != nil {
+		return nil, failed(tokenHint(err), "cannot list the members: %s", vault.Reason(err))
+	}
+	for _, m := range listed {
+		ids = append(ids, m.ID)
+	}
+	return ids, nil
+}

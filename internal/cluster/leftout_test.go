@@ -1,0 +1,155 @@
+package cluster
+
+import (
+	"context"
+	"crypto/tls"
+	"maps"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+const membersPath = "sys/storage/raft/configuration"
+
+func onlyMember(id string) object {
+	return object{"data": object{"config": object{"servers": []object{{"node_id": id, "address": "10.0.0.2:8201", "voter": true}}}}}
+}
+
+func loggedIn() object { return object{"auth": object{"client_token": "hvs.agent"}} }
+
+func healthOfOurCluster() object {
+	health := fakeHealth(true, false)
+	health["cluster_id"] = "ours"
+	return health
+}
+
+// late returns an answer that always takes some time.
+func late(delay time.Duration, answer object) func() object {
+	return func() object {
+		time.Sleep(delay)
+		return answer
+	}
+}
+
+// returning returns a member whose server is down, and the node b, which was recovered without it.
+func returning(t *testing.T) (*Joiner, *fake) {
+	own, recovered, id := pair(t)
+	own.answers["sys/health"] = http.StatusBadGateway
+	recovered.answers["sys/health"] = healthOfOurCluster()
+	recovered.answers["auth/cert/login"] = loggedIn()
+	recovered.answers[membersPath] = onlyMember("b")
+	recovered.answers["sys/storage/raft/autopilot/state"] = threeAlive()
+	j := joinerOf(t, own, id, func(o *Options) {
+		o.Session = NewSession(reference.Secret{}, func() *node.Auth { return &node.Auth{Mount: "cert"} }, nil)
+		o.Certificate = func() (*tls.Certificate, error) { return &tls.Certificate{}, nil }
+	})
+	j.markMember(serverState{clusterID: "ours"})
+	return j, recovered
+}
+
+func TestReturningMemberLearnsFromABusyNodeThatItWasLeftOut(t *testing.T) {
+	t.Parallel()
+	stall := sync.OnceValue(late(searchTimeout+slowSearchTimeout+time.Second, healthOfOurCluster()))
+	for name, answers := range map[string]object{
+		"it answers at once":        {},
+		"it always answers late":    {"sys/health": late(queryTimeout+100*time.Millisecond, healthOfOurCluster())},
+		"the first login fails":     {"auth/cert/login": []any{refusal("context deadline exceeded"), loggedIn()}},
+		"it stalls for a while":     {"sys/health": stall},
+		"the login takes long":      {"auth/cert/login": late(queryTimeout+time.Second, loggedIn())},
+		"the first list fails":      {membersPath: []any{refusal("context deadline exceeded"), onlyMember("b")}},
+		"autopilot has not started": {"sys/storage/raft/autopilot/state": "autopilot is not running"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			j, recovered := returning(t)
+			maps.Copy(recovered.answers, answers)
+
+			ids, err := j.WentOnWithout(t.Context(), nil)
+			if err != nil || !slices.Equal(ids, []string{"b"}) {
+				t.Errorf("got %q and %v, want the member b", ids, err)
+			}
+		})
+	}
+}
+
+// After a power cut, every member starts beside servers that are sealed, and none may wait for the others.
+func TestReturningMemberAsksOnceIfTheAnswerIsClear(t *testing.T) {
+	for name, answers := range map[string]object{
+		"it is listed":              {membersPath: onlyMember("node-1")},
+		"the other node is sealed":  {"sys/health": fakeHealth(true, true)},
+		"another cluster is active": {"sys/health": fakeHealth(true, false)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			j, other := returning(t)
+			maps.Copy(other.answers, answers)
+
+			ids, err := j.WentOnWithout(t.Context(), nil)
+			if asked := other.count("sys/health"); ids != nil || err != nil || asked != 1 {
+				t.Errorf("got %q and %v after %d requests", ids, err, asked)
+			}
+		})
+	}
+}
+
+func TestReturningMemberReportsThatItMayNotAsk(t *testing.T) {
+	for path, want := range map[string]string{"auth/cert/login": "cannot log in", membersPath: "cannot list the members"} {
+		j, other := returning(t)
+		other.answer(path, http.StatusForbidden)
+
+		ids, err := j.WentOnWithout(t.Context(), nil)
+		if ids != nil || err == nil || !strings.Contains(err.Error(), want) || other.count(path) != returnTries {
+			t.Errorf("got %q and %v after %d requests, want %q", ids, err, other.count(path), want)
+		}
+	}
+}
+
+// frozenServer returns a server whose kernel accepts connections, and that never answers.
+func frozenServer(t *testing.T) node.Leader {
+	listener := must.Get(net.Listen("tcp", "127.0.0.1:0"))
+	t.Cleanup(func() { listener.Close() })
+	return node.Leader{Address: "https://" + listener.Addr().String()}
+}
+
+func TestReturningMemberNamesAServerThatNeverAnswers(t *testing.T) {
+	t.Parallel()
+	frozen := frozenServer(t)
+	j, _ := returning(t)
+	j.Identity.Join.Leaders = []node.Leader{frozen}
+	ctx, cancel := context.WithTimeout(t.Context(), searchTimeout)
+	defer cancel()
+
+	ids, err := j.WentOnWithout(ctx, nil)
+	if ids != nil || err == nil || !strings.Contains(err.Error(), frozen.Address) {
+		t.Errorf("got %q and %v, want an error with the server's address", ids, err)
+	}
+}
+
+// A recovery beside an active node that it has missed would make a second cluster.
+func TestSearchFindsAnActiveNodeThatAnswersLate(t *testing.T) {
+	t.Parallel()
+	j, busy := returning(t)
+	busy.answer("sys/health", late(searchTimeout+100*time.Millisecond, healthOfOurCluster()))
+
+	if active, _ := j.ActiveNode(t.Context(), nil); active == "" {
+		t.Error("the search has found no active node")
+	}
+}
+
+func TestSearchSeesAnElectionThatEndsWhileItWaitsForAFrozenServer(t *testing.T) {
+	t.Parallel()
+	j, elected := returning(t)
+	j.Identity.Join.Leaders = append(j.Identity.Join.Leaders, frozenServer(t))
+	elected.answer("sys/leader", []any{object{}, elected.answers["sys/leader"]})
+
+	if active, _ := j.ActiveNode(t.Context(), nil); active == "" {
+		t.Error("the search has found no active node")
+	}
+}

@@ -1,0 +1,177 @@
+package cluster
+
+import (
+	"context"
+	"net"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// searchTimeout is how long a search for the active node waits for a first answer. It is short, because a
+// recovery waits for it while the cluster is down.
+const searchTimeout = 3 * time.Second
+
+// slowSearchTimeout is for a second look at the servers that were too slow for the first.
+const slowSearchTimeout = 15 * time.Second
+
+// actives returns the servers that report themselves as active. What a standby says is no evidence, since it names the
+// last active node for ever. members are as for [Joiner.servers].
+func (j *Joiner) actives(ctx context.Context, members []string) []*checked {
+	return onlyActive(j.servers(ctx, members))
+}
+
+func onlyActive(servers []*checked) []*checked {
+	return slices.DeleteFunc(slices.Clone(servers), func(c *checked) bool { return !c.state.active })
+}
+
+// apiOf returns the address of a member's API, which has the port of this node's, or "".
+func (j *Joiner) apiOf(member string) string {
+	api, invalid := url.Parse(j.Identity.APIAddr)
+	host, _, err := net.SplitHostPort(member)
+	if invalid != nil || err != nil {
+		return ""
+	}
+	return "https://" + strings.TrimSuffix(net.JoinHostPort(host, api.Port()), ":")
+}
+
+// servers returns the initialized servers that respond, and do not report another cluster's name. members are cluster
+// addresses, as host:port, that are tried in addition to the join block.
+func (j *Joiner) servers(ctx context.Context, members []string) []*checked {
+	found, _ := j.search(ctx, members)
+	return found
+}
+
+// search is [Joiner.servers], and also returns the candidates that were too slow to answer. Any of those may be active, so
+// they get more time unless another server is active.
+func (j *Joiner) search(ctx context.Context, members []string) (found []*checked, slow []candidate) {
+	found, slow = j.probe(ctx, j.placesToSearch(ctx, members), searchTimeout)
+	if len(slow) == 0 || len(onlyActive(found)) > 0 {
+		return found, slow
+	}
+	late, stillSlow := j.probe(ctx, slow, slowSearchTimeout)
+	if !over(ctx) { // Otherwise the second look may not even have connected.
+		slow = stillSlow
+	}
+	refresh(ctx, found)
+	return append(found, late...), slow
+}
+
+// refresh asks servers again, because they may have held an election since. One that is silent keeps its earlier answer.
+func refresh(ctx context.Context, servers []*checked) {
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
+	defer cancel()
+	var probes sync.WaitGroup
+	for _, c := range servers {
+		probes.Go(func() {
+			if state, err := readState(ctx, c.client); err == nil {
+				c.state = state
+			}
+		})
+	}
+	probes.Wait()
+}
+
+// placesToSearch returns the addresses of the join block, of the last known active node, and of the members.
+func (j *Joiner) placesToSearch(ctx context.Context, members []string) []candidate {
+	candidates, _ := find(ctx, j.Identity, j.Resolver, j.Discover)
+	add := func(address string) {
+		if !slices.ContainsFunc(candidates, func(c candidate) bool { return c.address == address }) {
+			c := candidate{address: address, serverName: j.Identity.Join.ServerName, ca: j.Identity.CA}
+			candidates = append(candidates, c)
+		}
+	}
+	if own, err := readState(ctx, j.server); err == nil && own.leader != "" {
+		add(own.leader)
+	}
+	for _, member := range members[:min(len(members), maxCandidates)] {
+		if address := j.apiOf(member); address != "" {
+			add(address)
+		}
+	}
+	return candidates
+}
+
+// probe checks all candidates at once. Its results are those of [Joiner.search].
+func (j *Joiner) probe(ctx context.Context, candidates []candidate, limit time.Duration) (found []*checked, slow []candidate) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	via := j.routes()
+	via.patience = limit
+	all := make([]*checked, len(candidates))
+	var probes sync.WaitGroup
+	for i, c := range candidates {
+		probes.Go(func() { all[i] = new(check(ctx, c, expectation{via: via})) })
+	}
+	probes.Wait()
+	for _, c := range all {
+		isForeign := c.state.clusterName != "" && c.state.clusterName != j.Identity.ClusterName
+		switch {
+		case c.slow:
+			slow = append(slow, c.candidate)
+		case c.state.initialized && !isForeign:
+			found = append(found, c)
+		}
+	}
+	return found, slow
+}
+
+// ActiveNode returns the cluster address of an active node that this node can see, as host:port. If there is none, it
+// returns those members whose servers respond all the same. members are the cluster addresses in the node's Raft
+// configuration.
+func (j *Joiner) ActiveNode(ctx context.Context, members []string) (active string, running []string) {
+	own, err := readState(ctx, j.server)
+	if err == nil && (own.active || own.reportsConnection && own.healthy && own.followsAnother(j.Identity)) {
+		return RaftAddress(own.leaderCluster), nil
+	}
+	for _, c := range j.servers(ctx, members) {
+		if c.state.active {
+			return RaftAddress(c.state.leaderCluster), nil
+		}
+		for _, member := range members {
+			if j.apiOf(member) == c.address && !c.state.removed {
+				running = append(running, member)
+			}
+		}
+	}
+	return "", running
+}
+
+// serving returns those members whose servers are active, or have a connection to an active node. It accepts any
+// certificate, since expired certificates or a new CA are why a node has to ask in this way. The answer must therefore
+// only confirm what the node has learned from a source that it trusts.
+func (j *Joiner) serving(ctx context.Context, members []string) []string {
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
+	defer cancel()
+	via := j.routes()
+	via.unverified = true
+	serves := make([]string, len(members))
+	var probes sync.WaitGroup
+	for i, member := range members {
+		probes.Go(func() {
+			c := check(ctx, candidate{address: j.apiOf(member)}, expectation{via: via})
+			s := c.state
+			follows := !s.active && s.leaderCluster != "" && s.healthy && !s.removed
+			if follows && !s.reportsConnection {
+				follows = c.client.Forwards(ctx)
+			}
+			if s.active || follows {
+				serves[i] = member
+			}
+		})
+	}
+	probes.Wait()
+	return slices.DeleteFunc(serves, func(member string) bool { return member == "" })
+}
+
+// RaftAddress returns a cluster_addr as the Raft configuration contains it.
+func RaftAddress(clusterAddr string) string {
+	return strings.TrimPrefix(strings.TrimSuffix(clusterAddr, "/"), "https://")
+}
+
+// through returns a joiner that sends its requests to another server, for a node whose own cannot forward them.
+func (j *Joiner) through(active *checked) *Joiner {
+	return &Joiner{Options: j.Options, server: j.clientOf(active), marks: j.marks}
+}
