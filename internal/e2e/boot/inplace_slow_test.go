@@ -16,13 +16,11 @@ import (
 	"filippo.io/age"
 	vault "github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/image/statement"
 	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	nodeslot "github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/operate/client"
@@ -203,16 +201,8 @@ type slotMachine struct {
 
 func newSlotMachine(t *testing.T, dir string) *slotMachine {
 	t.Helper()
-	cable, err := network.New(testLog())
-	must.NoError(t, err)
-	t.Cleanup(func() { cable.Close() })
-	lease, err := cable.Lease(vm.DefaultName, lab.PortAPI)
-	must.NoError(t, err)
-	access := lab.Access{Authority: newAuthority(t), Hosts: []string{lease.Host()}}
-	access.Proxy, err = cable.Proxy()
-	must.NoError(t, err)
-	access.Operators, err = lab.NewOperators(operator.DefaultPort)
-	must.NoError(t, err)
+	cable, lease := newSegment(t)
+	access := newAccess(t, cable, lease)
 	tpm, err := vm.NewTPM(t.TempDir())
 	must.NoError(t, err)
 	recipient, err := age.GenerateX25519Identity()

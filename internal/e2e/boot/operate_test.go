@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -50,14 +51,20 @@ func adminWith(t testing.TB, access lab.Access) admin {
 	return admin{procedure.Runner{Progress: progress, Wait: 5 * time.Minute, Pace: 3 * time.Second}, nodes, session}
 }
 
+// newAccess makes the CAs and the proxy by which operators reach a single node.
+func newAccess(t testing.TB, segment *network.Network, lease *network.Lease) lab.Access {
+	t.Helper()
+	return lab.Access{
+		Authority: newAuthority(t), Hosts: []string{lease.Host()},
+		Proxy: must.Get(segment.Proxy()), Operators: must.Get(lab.NewOperators(operator.DefaultPort)),
+	}
+}
+
 // startOperated boots a node with the operator's API, and returns an admin's client for it.
 func startOperated(t *testing.T, config vm.Config) (*lab.Node, *client.Node) {
 	t.Helper()
 	segment, lease := newSegment(t)
-	access := lab.Access{
-		Authority: newAuthority(t), Hosts: []string{lease.Host()},
-		Proxy: must.Get(segment.Proxy()), Operators: must.Get(lab.NewOperators(operator.DefaultPort)),
-	}
+	access := newAccess(t, segment, lease)
 	config.Network = segment
 	config.Credentials = must.Get(access.Authority.Credentials(lab.IdentityOf(lease, lab.Services{}, lab.OperatorBlock())))
 	config.Credentials = append(config.Credentials, vm.Credential{Name: node.CredentialOperatorCA, Value: reference.NewSecret(access.Operators.CA)})

@@ -16,7 +16,6 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/seed"
@@ -48,11 +47,8 @@ type seededMachine struct {
 // newSeededMachine calls prepare, which may be nil, before it writes the seed.
 func newSeededMachine(t testing.TB, dir string, prepare func(*seededMachine)) *seededMachine {
 	t.Helper()
-	cable := must.Get(network.New(testLog()))
-	t.Cleanup(func() { cable.Close() })
-	lease := must.Get(cable.Lease(vm.DefaultName, lab.PortAPI))
-	access := lab.Access{Authority: newAuthority(t), Hosts: []string{lease.Host()},
-		Proxy: must.Get(cable.Proxy()), Operators: must.Get(lab.NewOperators(operator.DefaultPort))}
+	cable, lease := newSegment(t)
+	access := newAccess(t, cable, lease)
 	recipient := must.Get(age.GenerateX25519Identity()).Recipient()
 	m := &seededMachine{
 		config: vm.Config{Disk: newDisk(t, filepath.Join(dir, "disk.raw")), Network: cable, UUID: vm.NewUUID(),

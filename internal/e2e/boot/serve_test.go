@@ -34,7 +34,7 @@ func serve(t *testing.T, segment *network.Network, authority *lab.Authority, han
 	t.Cleanup(func() { server.Close() })
 }
 
-func newSegment(t *testing.T) (*network.Network, *network.Lease) {
+func newSegment(t testing.TB) (*network.Network, *network.Lease) {
 	t.Helper()
 	segment, err := network.New(testLog())
 	if err != nil {
