@@ -175,9 +175,13 @@ func TestMembersThatReturnAfterARecoveryFormNoSecondCluster(t *testing.T) {
 	must.NoError(s.t, s.servers[survivor].Read(t.Context(), "strongroom/data/proof", token, nil))
 	s.requireError(s.Reset(t.Context(), s.survey(false)[survivor], messages.ResetParameters{}).Err, operator.Refused, "last copy")
 
+	// The recovered node is too busy to answer the first question of the returning members.
+	var stall sync.WaitGroup
+	stall.Go(func() { s.machines[survivor].Freeze(servertest.Product().Unit, 15*time.Second) })
 	for _, i := range dead {
 		s.machines[i].Start()
 	}
+	stall.Wait()
 	for _, i := range dead {
 		eventually.Succeeds(s.t, "the gate keeps the server down", world.Patience, func() error {
 			if !strings.Contains(s.machines[i].Journal("--unit=hostcheck-gate.service"), "node-not-held") {
