@@ -153,3 +153,17 @@ func TestSearchSeesAnElectionThatEndsWhileItWaitsForAFrozenServer(t *testing.T) 
 		t.Error("the search has found no active node")
 	}
 }
+
+// A recovery refuses to leave out a member that runs, because it may wake up and overwrite the recovered node.
+func TestSearchCountsAFrozenMemberAsRunning(t *testing.T) {
+	t.Parallel()
+	j, _ := returning(t)
+	j.Identity.Join.Leaders = nil
+	j.Identity.APIAddr = frozenServer(t).Address // The members' APIs have this port.
+	const frozen, off = "127.0.0.1:8201", "127.0.0.2:8201"
+
+	active, running := j.ActiveNode(t.Context(), []string{frozen, off})
+	if active != "" || !slices.Equal(running, []string{frozen}) {
+		t.Errorf("got the active node %q and the running members %q", active, running)
+	}
+}

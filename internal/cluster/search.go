@@ -18,9 +18,10 @@ const searchTimeout = 3 * time.Second
 const slowSearchTimeout = 15 * time.Second
 
 // actives returns the servers that report themselves as active. What a standby says is no evidence, since it names the
-// last active node for ever. members are as for [Joiner.servers].
+// last active node for ever. members are as for [Joiner.search].
 func (j *Joiner) actives(ctx context.Context, members []string) []*checked {
-	return onlyActive(j.servers(ctx, members))
+	found, _ := j.search(ctx, members)
+	return onlyActive(found)
 }
 
 func onlyActive(servers []*checked) []*checked {
@@ -37,14 +38,10 @@ func (j *Joiner) apiOf(member string) string {
 	return "https://" + strings.TrimSuffix(net.JoinHostPort(host, api.Port()), ":")
 }
 
-// servers returns the initialized servers that respond, and do not report another cluster's name. members are cluster
+// search returns the initialized servers that respond, and do not report another cluster's name. members are cluster
 // addresses, as host:port, that are tried in addition to the join block.
-func (j *Joiner) servers(ctx context.Context, members []string) []*checked {
-	found, _ := j.search(ctx, members)
-	return found
-}
-
-// search is [Joiner.servers], and also returns the candidates that were too slow to answer. Any of those may be active, so
+//
+// It also returns the candidates that accept a connection, but are too slow to answer. Any of those may be active, so
 // they get more time unless another server is active.
 func (j *Joiner) search(ctx context.Context, members []string) (found []*checked, slow []candidate) {
 	found, slow = j.probe(ctx, j.placesToSearch(ctx, members), searchTimeout)
@@ -119,21 +116,27 @@ func (j *Joiner) probe(ctx context.Context, candidates []candidate, limit time.D
 }
 
 // ActiveNode returns the cluster address of an active node that this node can see, as host:port. If there is none, it
-// returns those members whose servers respond all the same. members are the cluster addresses in the node's Raft
-// configuration.
+// returns those members whose servers run all the same, even if they hang. members are the cluster addresses in the
+// node's Raft configuration.
 func (j *Joiner) ActiveNode(ctx context.Context, members []string) (active string, running []string) {
 	own, err := readState(ctx, j.server)
 	if err == nil && (own.active || own.reportsConnection && own.healthy && own.followsAnother(j.Identity)) {
 		return RaftAddress(own.leaderCluster), nil
 	}
-	for _, c := range j.servers(ctx, members) {
+	found, slow := j.search(ctx, members)
+	runs := map[string]bool{} // by the address of the API
+	for _, c := range found {
 		if c.state.active {
 			return RaftAddress(c.state.leaderCluster), nil
 		}
-		for _, member := range members {
-			if j.apiOf(member) == c.address && !c.state.removed {
-				running = append(running, member)
-			}
+		runs[c.address] = !c.state.removed
+	}
+	for _, c := range slow {
+		runs[c.address] = true
+	}
+	for _, member := range members {
+		if runs[j.apiOf(member)] {
+			running = append(running, member)
 		}
 	}
 	return "", running

@@ -50,7 +50,7 @@ type Survey struct {
 	Raft    raftdata.State `json:"raft,omitzero"`
 	Problem string         `json:"problem,omitempty"`     // why the Raft data cannot be read
 	Leader  string         `json:"active_node,omitempty"` // Raft address of an active node that this node can see
-	// Running are the Raft addresses of the members whose servers respond to this node, also if they are sealed.
+	// Running are the Raft addresses of the members whose servers this node can see, even if they are sealed or hang.
 	Running []string `json:"running,omitempty"`
 }
 
