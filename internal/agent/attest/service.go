@@ -14,7 +14,8 @@ import (
 // Socket is the socket of hostcheck-attest.service, which serves the agent: the agent itself has no access to the TPM.
 const Socket = "/run/hostcheck/attest"
 
-// timeout bounds one request. A discrete TPM takes about a second to create the key and sign.
+// timeout bounds a request without a deadline, and fits into the agent's time for a page. A discrete TPM takes about a second
+// to create the key and sign.
 const timeout = 12 * time.Second
 
 // challengeTimeout is longer, because a discrete TPM can take minutes to derive an RSA key.
@@ -42,9 +43,14 @@ type Service struct {
 	Identify func(*Challenge) (Identity, error)
 }
 
-// Request requests an attestation of a report from the service at a socket, and returns the document unparsed.
+// Request requests an attestation of a report from the service at a socket, and returns the document unparsed. If the
+// context has a deadline, it waits until then, because the service may have to start or to finish another request first.
 func Request(ctx context.Context, socket string, nonce Hex, report []byte) ([]byte, error) {
-	r, err := exchange(ctx, socket, timeout, request{Nonce: nonce, Report: report})
+	limit := timeout
+	if deadline, ok := ctx.Deadline(); ok {
+		limit = time.Until(deadline)
+	}
+	r, err := exchange(ctx, socket, limit, request{Nonce: nonce, Report: report})
 	return r.Document, err
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -109,5 +110,30 @@ func TestServeIdentifiesTheTPM(t *testing.T) {
 				t.Errorf("got %v, want %q", err, want)
 			}
 		}
+	}
+}
+
+// systemd starts the service for the first request, which can take long on a busy node.
+func TestRequestWaitsForASlowServiceOnlyIfItsCallerHasTime(t *testing.T) {
+	t.Parallel()
+	l, path := listen(t)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	answered := make(chan error, 1)
+	go func() {
+		_, err := attest.Request(ctx, path, nonce, nil)
+		answered <- err
+	}()
+
+	_, err := attest.Request(t.Context(), path, nonce, nil)
+	if !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("without a deadline: got %v, want a timeout", err)
+	}
+	time.Sleep(time.Second)
+	go func() {
+		_ = attest.Serve(ctx, l, time.Hour, attest.Service{Attest: func(attest.Hex, []byte) ([]byte, error) { return nil, nil }})
+	}()
+	if err := <-answered; err != nil {
+		t.Errorf("with a deadline of a minute: %v", err)
 	}
 }
