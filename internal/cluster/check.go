@@ -40,7 +40,8 @@ type checked struct {
 	client  *vault.Client
 	state   serverState
 	problem *problem
-	slow    bool // it has accepted the connection, and has not answered in time
+	// unclear means that something has accepted the connection, but its state is unknown.
+	unclear bool
 }
 
 // expectation is what a candidate has to match. Empty fields match everything.
@@ -55,7 +56,7 @@ type expectation struct {
 // the clocks agree, the server is unsealed, of the same cluster, with the same seal type, and not newer.
 func check(ctx context.Context, c candidate, own expectation) checked {
 	var best checked
-	var slow bool
+	var unclear bool
 	furthest := unreachable
 	own.via.first(c, func(r route) attempt {
 		ctx := ctx
@@ -65,14 +66,14 @@ func check(ctx context.Context, c candidate, own expectation) checked {
 			defer cancel()
 		}
 		p, result := checkRoute(ctx, r, own)
-		slow = slow || p.slow
+		unclear = unclear || p.unclear
 		if result > furthest || result == furthest && r.address == c.address {
 			best, furthest = p, result
 		}
 		return result
 	})
 	best.candidate = c
-	best.slow = slow && furthest != admitted
+	best.unclear = unclear && furthest != admitted
 	return best
 }
 
@@ -86,7 +87,7 @@ func checkRoute(ctx context.Context, r route, own expectation) (checked, attempt
 	}
 	verifies := !r.unverified && r.transport == nil
 	if verifies {
-		p.problem, p.slow = checkTLS(ctx, at, vault.TLS(certificates.Pool([]byte(r.ca)), r.serverName))
+		p.problem, p.unclear = checkTLS(ctx, at, vault.TLS(certificates.Pool([]byte(r.ca)), r.serverName))
 	}
 	if p.problem != nil {
 		return p, unreachable
@@ -97,9 +98,9 @@ func checkRoute(ctx context.Context, r route, own expectation) (checked, attempt
 		return p, turnedAway
 	case err != nil:
 		p.problem = &problem{"does not respond as Vault: " + vault.Reason(err), "check that this is the address of the API", false}
-		p.slow = verifies && timedOut(err) // Only checkTLS shows that there was a connection.
 		return p, unreachable
 	}
+	p.unclear = false
 	p.problem = p.state.compare(own)
 	return p, admitted
 }
@@ -137,8 +138,8 @@ func (s serverState) compare(own expectation) *problem {
 	return nil
 }
 
-// checkTLS connects by TCP and then by TLS, so that the error names which of them failed. slow means that the handshake timed out.
-func checkTLS(ctx context.Context, at string, config *tls.Config) (_ *problem, slow bool) {
+// checkTLS connects by TCP and then by TLS, so that the error names which of them failed.
+func checkTLS(ctx context.Context, at string, config *tls.Config) (_ *problem, connected bool) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	conn, p := dial(ctx, at)
@@ -151,14 +152,9 @@ func checkTLS(ctx context.Context, at string, config *tls.Config) (_ *problem, s
 	}
 	err := tls.Client(conn, config).HandshakeContext(ctx)
 	if err == nil || vault.TurnedAway(err) { // the request shows whether a client certificate helps
-		return nil, false
+		return nil, true
 	}
-	return handshakeProblem(err, config.ServerName), timedOut(err)
-}
-
-func timedOut(err error) bool {
-	e, ok := errors.AsType[net.Error](err)
-	return ok && e.Timeout()
+	return handshakeProblem(err, config.ServerName), true
 }
 
 func handshakeProblem(err error, serverName string) *problem {

@@ -23,20 +23,27 @@ func (j *Joiner) WentOnWithout(ctx context.Context, members []string) (ids []str
 	if !j.Session.Possible() {
 		return nil, ErrNoToken
 	}
-	err = wait.Every(5*j.Limits.Pace).Jittered().Times(returnTries).Retry(ctx, func() (err error) {
-		ids, err = j.askWhetherLeftOut(ctx, clusterID, members)
-		return err
+	var failure error // of the last request to an active node
+	err = wait.Every(5*j.Limits.Pace).Jittered().Times(returnTries).Retry(ctx, func() error {
+		found, unclear := j.search(ctx, members)
+		actives := slices.DeleteFunc(onlyActive(found), func(c *checked) bool { return c.state.clusterID != clusterID })
+		switch {
+		case len(actives) > 0:
+			ids, failure = j.listedWithoutThisNode(ctx, actives)
+			return failure
+		case failure != nil: // That node may be elected again.
+			return failure
+		case len(unclear) > 0:
+			return fmt.Errorf("%s may be active, but %s", unclear[0].address, unclear[0].problem.text)
+		}
+		return ctx.Err()
 	})
 	return ids, err
 }
 
-// askWhetherLeftOut is one attempt of [Joiner.WentOnWithout].
-func (j *Joiner) askWhetherLeftOut(ctx context.Context, clusterID string, members []string) (ids []string, _ error) {
-	found, slow := j.search(ctx, members)
-	for _, c := range found {
-		if !c.state.active || c.state.clusterID != clusterID {
-			continue
-		}
+// listedWithoutThisNode returns the ids that the active nodes list, or nil if this node is among them.
+func (j *Joiner) listedWithoutThisNode(ctx context.Context, actives []*checked) (ids []string, _ error) {
+	for _, c := range actives {
 		listed, err := j.listedBy(ctx, c)
 		if err != nil {
 			return nil, fmt.Errorf("cannot ask the active node %s: %w", c.address, err)
@@ -46,13 +53,7 @@ func (j *Joiner) askWhetherLeftOut(ctx context.Context, clusterID string, member
 		}
 		ids = append(ids, listed...)
 	}
-	if ids != nil {
-		return ids, nil
-	}
-	if len(slow) > 0 {
-		return nil, fmt.Errorf("%s accepts connections, but does not answer in time", slow[0].address)
-	}
-	return nil, ctx.Err()
+	return ids, nil
 }
 
 // listedBy returns the ids in an active node's Raft configuration. Unlike [Joiner.members], it waits for a slow login,
@@ -65,7 +66,7 @@ func (j *Joiner) listedBy(ctx context.Context, active *checked) (ids []string, _
 	}
 	listed, err := client.RaftConfiguration(ctx, j.Session.Reveal())
 	if err != nil {
-		return nil, failed(tokenHint(err), "cannot list the members: %s", vault.Reason(err))
+		return nil, fmt.Errorf("cannot list the members: %s", vault.Reason(err))
 	}
 	for _, m := range listed {
 		ids = append(ids, m.ID)

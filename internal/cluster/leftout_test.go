@@ -14,6 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -59,12 +60,17 @@ func TestReturningMemberLearnsFromABusyNodeThatItWasLeftOut(t *testing.T) {
 	t.Parallel()
 	stall := sync.OnceValue(late(searchTimeout+slowSearchTimeout+time.Second, healthOfOurCluster()))
 	for name, answers := range map[string]object{
-		"it answers at once":        {},
-		"it always answers late":    {"sys/health": late(queryTimeout+100*time.Millisecond, healthOfOurCluster())},
-		"the first login fails":     {"auth/cert/login": []any{refusal("context deadline exceeded"), loggedIn()}},
-		"it stalls for a while":     {"sys/health": stall},
-		"the login takes long":      {"auth/cert/login": late(queryTimeout+time.Second, loggedIn())},
-		"the first list fails":      {membersPath: []any{refusal("context deadline exceeded"), onlyMember("b")}},
+		"it answers at once":           {},
+		"it always answers late":       {"sys/health": late(queryTimeout+100*time.Millisecond, healthOfOurCluster())},
+		"the first login fails":        {"auth/cert/login": []any{refusal("context deadline exceeded"), loggedIn()}},
+		"it stalls for a while":        {"sys/health": stall},
+		"the login takes long":         {"auth/cert/login": late(queryTimeout+time.Second, loggedIn())},
+		"the first list fails":         {membersPath: []any{refusal("context deadline exceeded"), onlyMember("b")}},
+		"the first answer is an error": {"sys/health": []any{http.StatusInternalServerError, healthOfOurCluster()}},
+		"it is elected again": {
+			membersPath:  []any{refusal("leadership lost"), onlyMember("b")},
+			"sys/leader": []any{object{"is_self": true}, object{}, object{"is_self": true}},
+		},
 		"autopilot has not started": {"sys/storage/raft/autopilot/state": "autopilot is not running"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -108,6 +114,16 @@ func TestReturningMemberReportsThatItMayNotAsk(t *testing.T) {
 		if ids != nil || err == nil || !strings.Contains(err.Error(), want) || other.count(path) != returnTries {
 			t.Errorf("got %q and %v after %d requests, want %q", ids, err, other.count(path), want)
 		}
+	}
+}
+
+func TestReturningMemberReportsACAThatHasChangedWhileItWasOff(t *testing.T) {
+	j, _ := returning(t)
+	j.Identity.CA = string(certtest.NewCA(t, certtest.Today()).PEM)
+
+	ids, err := j.WentOnWithout(t.Context(), nil)
+	if ids != nil || err == nil || !strings.Contains(err.Error(), "unknown CA") {
+		t.Errorf("got %q and %v", ids, err)
 	}
 }
 

@@ -14,7 +14,7 @@ import (
 // recovery waits for it while the cluster is down.
 const searchTimeout = 3 * time.Second
 
-// slowSearchTimeout is for a second look at the servers that were too slow for the first.
+// slowSearchTimeout is for a second look at the servers whose state has remained unclear.
 const slowSearchTimeout = 15 * time.Second
 
 // actives returns the servers that report themselves as active. What a standby says is no evidence, since it names the
@@ -41,19 +41,23 @@ func (j *Joiner) apiOf(member string) string {
 // search returns the initialized servers that respond, and do not report another cluster's name. members are cluster
 // addresses, as host:port, that are tried in addition to the join block.
 //
-// It also returns the candidates that accept a connection, but are too slow to answer. Any of those may be active, so
-// they get more time unless another server is active.
-func (j *Joiner) search(ctx context.Context, members []string) (found []*checked, slow []candidate) {
-	found, slow = j.probe(ctx, j.placesToSearch(ctx, members), searchTimeout)
-	if len(slow) == 0 || len(onlyActive(found)) > 0 {
-		return found, slow
+// It also returns the candidates that accept a connection, but give no usable answer. Any of those may be active, so
+// they get a second, longer look unless another server is active.
+func (j *Joiner) search(ctx context.Context, members []string) (found, unclear []*checked) {
+	found, unclear = j.probe(ctx, j.placesToSearch(ctx, members), searchTimeout)
+	if len(unclear) == 0 || len(onlyActive(found)) > 0 {
+		return found, unclear
 	}
-	late, stillSlow := j.probe(ctx, slow, slowSearchTimeout)
+	var again []candidate
+	for _, c := range unclear {
+		again = append(again, c.candidate)
+	}
+	late, stillUnclear := j.probe(ctx, again, slowSearchTimeout)
 	if !over(ctx) { // Otherwise the second look may not even have connected.
-		slow = stillSlow
+		unclear = stillUnclear
 	}
 	refresh(ctx, found)
-	return append(found, late...), slow
+	return append(found, late...), unclear
 }
 
 // refresh asks servers again, because they may have held an election since. One that is silent keeps its earlier answer.
@@ -92,7 +96,7 @@ func (j *Joiner) placesToSearch(ctx context.Context, members []string) []candida
 }
 
 // probe checks all candidates at once. Its results are those of [Joiner.search].
-func (j *Joiner) probe(ctx context.Context, candidates []candidate, limit time.Duration) (found []*checked, slow []candidate) {
+func (j *Joiner) probe(ctx context.Context, candidates []candidate, limit time.Duration) (found, unclear []*checked) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	via := j.routes()
@@ -106,13 +110,13 @@ func (j *Joiner) probe(ctx context.Context, candidates []candidate, limit time.D
 	for _, c := range all {
 		isForeign := c.state.clusterName != "" && c.state.clusterName != j.Identity.ClusterName
 		switch {
-		case c.slow:
-			slow = append(slow, c.candidate)
+		case c.unclear:
+			unclear = append(unclear, c)
 		case c.state.initialized && !isForeign:
 			found = append(found, c)
 		}
 	}
-	return found, slow
+	return found, unclear
 }
 
 // ActiveNode returns the cluster address of an active node that this node can see, as host:port. If there is none, it
@@ -123,7 +127,7 @@ func (j *Joiner) ActiveNode(ctx context.Context, members []string) (active strin
 	if err == nil && (own.active || own.reportsConnection && own.healthy && own.followsAnother(j.Identity)) {
 		return RaftAddress(own.leaderCluster), nil
 	}
-	found, slow := j.search(ctx, members)
+	found, unclear := j.search(ctx, members)
 	runs := map[string]bool{} // by the address of the API
 	for _, c := range found {
 		if c.state.active {
@@ -131,8 +135,8 @@ func (j *Joiner) ActiveNode(ctx context.Context, members []string) (active strin
 		}
 		runs[c.address] = !c.state.removed
 	}
-	for _, c := range slow {
-		runs[c.address] = true
+	for _, c := range unclear {
+		runs[c.address] = !c.problem.final // With a foreign certificate, another machine has the address by now.
 	}
 	for _, member := range members {
 		if runs[j.apiOf(member)] {
