@@ -300,8 +300,8 @@ rollout:
     cause: >-
       The message names the [obstacle](../concepts/membership.md#a-node-that-could-not-become-active) and its remedy.
     remedy: Remove the obstacle. If it is meant, tolerate its kind both in node.hcl and with `--tolerate`.
-  - says: ["keeps key shares"]
-    from: [internal/operate/rollout]
+  - says: ["keeps the key shares of"]
+    from: [internal/cluster/quorum]
     cause: >-
       A machine that is to be replaced keeps shares that their owners have not fetched. The rollout cannot know this of
       a member whose agent is silent.

@@ -20,6 +20,8 @@ const DefaultExpiry = 20 * time.Second
 const (
 	// rollCallTimeout is twice the time after which autopilot itself reports a silent member.
 	rollCallTimeout = 20 * time.Second
+	// rollCallLife is how long a roll call counts. It is the interval of autopilot's records.
+	rollCallLife = 2 * time.Second
 	// releaseTimeout bounds the release of the lock, which is also done after an interruption.
 	releaseTimeout = 5 * time.Second
 )
@@ -39,6 +41,9 @@ type Departure struct {
 	By       string // who acts for it; empty: its own node
 	Does     string // "restarting", for a member that will return; empty: it leaves
 	Tolerate bool   // as in [State.CanLose]
+	Keep     int    // as in [State.CanGiveUp]
+	// Inspect is called under the lock, and asks the member's node what its disk holds; nil: the disk is not destroyed.
+	Inspect func(context.Context) (Holdings, error)
 	// StepDown is called under the lock if the member is the active node, and returns when another node is active.
 	StepDown func(context.Context) error
 	// Require is a further condition for each state of the cluster; nil: none.
@@ -53,7 +58,7 @@ type Departure struct {
 }
 
 // Run makes one attempt: it takes the lock, waits for fresh evidence that the cluster can lose the member, and calls act, which removes or stops it.
-// The context of act ends with the lock. An error of Run's own is an [UnsafeError], a [LockedError] or a [RequestError].
+// The context of act ends with the lock. An error of Run's own is an [UnsafeError], a [LossError], a [LockedError] or a [RequestError].
 func (d *Departure) Run(ctx context.Context, act func(context.Context) error) error {
 	s, err := Look(ctx, d.API)
 	if err != nil {
@@ -65,7 +70,11 @@ func (d *Departure) Run(ctx context.Context, act func(context.Context) error) er
 	if err := d.take(ctx, s); err != nil {
 		return err
 	}
-	if err = d.callRoll(ctx); err == nil {
+	err = d.callRoll(ctx)
+	if err == nil {
+		err = d.checkHoldings(ctx)
+	}
+	if err == nil {
 		// This write fails if the lock has expired meanwhile and somebody else has taken it.
 		err = d.renew(ctx)
 	}
@@ -81,7 +90,31 @@ func (d *Departure) Run(ctx context.Context, act func(context.Context) error) er
 	return act(limited)
 }
 
-func (d *Departure) allows(s State) error {
+// checkHoldings follows the step-down, because the active node may make key shares and backups until then.
+func (d *Departure) checkHoldings(ctx context.Context) error {
+	if d.Inspect == nil {
+		return nil
+	}
+	called := time.Now()
+	holdings, err := d.Inspect(ctx)
+	if err != nil {
+		return err
+	}
+	if time.Since(called) > rollCallLife { // An unreachable node has held the inspection up.
+		if err := d.callRoll(ctx); err != nil {
+			return err
+		}
+	}
+	s, err := Look(ctx, d.API)
+	if err != nil {
+		return err
+	}
+	return d.allowsWith(s, holdings)
+}
+
+func (d *Departure) allows(s State) error { return d.allowsWith(s, Holdings{}) }
+
+func (d *Departure) allowsWith(s State, holdings Holdings) error {
 	if d.Require != nil {
 		if err := d.Require(s); err != nil {
 			return err
@@ -93,6 +126,11 @@ func (d *Departure) allows(s State) error {
 	if staysListed && mayBePromoted {
 		// Autopilot goes on calling a stopped server healthy for some seconds, and may make it a voter meanwhile.
 		return s.canMissOneMoreVoter(d.Member)
+	}
+	if !staysListed {
+		if err := s.CanGiveUp(d.Member, d.Keep, holdings); err != nil {
+			return err
+		}
 	}
 	return s.CanLose(d.Member, d.Tolerate)
 }

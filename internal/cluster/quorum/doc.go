@@ -5,6 +5,7 @@
 //  2. A remaining voter counts only if the active node has heard from it after the lock was taken. Autopilot's own verdict is not enough,
 //     because it calls a dead member healthy for about ten seconds.
 //  3. The voters that count must be a quorum of those that remain.
+//  4. A member that will not return must also pass [State.CanGiveUp].
 //
 // Nothing here compares the clocks of two machines.
 package quorum

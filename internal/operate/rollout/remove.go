@@ -49,8 +49,9 @@ type departureMethod func(ctx context.Context, underLock func(context.Context) e
 // depart makes one attempt to call act under the lock, when the cluster can lose a member and that is not active.
 func (r *run) depart(ctx context.Context, c Cluster, old Member, attempt departureMethod, act step) (waitsFor string, err error) {
 	d := &r.departure
-	// The spare of a single node does not give it a failure tolerance, which it did not have before either.
-	d.Member, d.Tolerate = old.ID, old.Healthy && r.Size > 1
+	d.Member = old.ID
+	d.Keep = r.keeps(old)
+	d.Inspect = func(ctx context.Context) (quorum.Holdings, error) { return r.Target.holdings(ctx, r.Cluster, old) }
 	d.StepDown = func(ctx context.Context) error { return r.stepDown(ctx, old) }
 	d.Require = func(s quorum.State) error {
 		if len(s.Members) != len(c.Members) {
@@ -84,6 +85,19 @@ func (r *run) depart(ctx context.Context, c Cluster, old Member, attempt departu
 		return "", err
 	}
 	return err.Error(), nil
+}
+
+// keeps returns the number of healthy members that must remain without old, as [quorum.State.CanGiveUp] takes it.
+func (r *run) keeps(old Member) int {
+	switch {
+	case !old.serves():
+		return 0
+	case r.Add != nil: // The successor has joined already.
+		return r.Size
+	case r.Size == 2: // That may be what is left of three, so it is no wish for a single copy.
+		return 0
+	}
+	return r.Size - 1
 }
 
 // stepDown is handOver for a limited number of times.

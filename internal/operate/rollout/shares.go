@@ -6,15 +6,14 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/node/preflight"
 )
 
@@ -32,29 +31,35 @@ type shareReader interface {
 // SparesShares returns an error if a machine that is to be replaced may keep the only copy of a key share. A member whose
 // agent is silent cannot be asked, and must remain replaceable.
 func (t Target) SparesShares(ctx context.Context, api API, c Cluster) error {
-	agents, ok := api.(shareReader)
-	if !ok || t.tolerates(LostShares) {
-		return nil
-	}
 	order := c.Order(t)
 	if len(order) > 0 && !order[0].serves() { // The shares on other machines are no reason to keep a dead member.
 		order = order[:1]
 	}
 	for _, m := range order {
-		isEarlierRelease := len(m.Profile.Parameters) > 0 && !preflight.KnowsHolders(m.Profile.Parameters)
-		if m.NodeID == "" || isEarlierRelease {
-			continue
-		}
-		owners, err := agents.shareOwners(ctx, m.Host)
+		holdings, err := t.holdings(ctx, api, m)
 		if err != nil {
-			return unanswered{fmt.Errorf("cannot tell whether %s keeps key shares (--tolerate shares skips this): %w", m.ID, err)}
+			return err
 		}
-		if len(owners) > 0 {
-			return hints.With(fmt.Errorf("%s keeps key shares that would be lost with its machine, for %s", m.ID, strings.Join(owners, ", ")),
-				"have their owners run imagebuild shares fetch, or move them to your computer with imagebuild shares discard")
+		if err := holdings.Check(); err != nil {
+			return fmt.Errorf("%s: %w", m.ID, err)
 		}
 	}
 	return nil
+}
+
+// holdings finds only key shares, because a rollout reads the agents' metrics, and not the operator's API.
+func (t Target) holdings(ctx context.Context, api API, m Member) (quorum.Holdings, error) {
+	agents, canAsk := api.(shareReader)
+	isEarlierRelease := len(m.Profile.Parameters) > 0 && !preflight.KnowsHolders(m.Profile.Parameters)
+	if !canAsk || t.tolerates(LostShares) || m.NodeID == "" || isEarlierRelease {
+		return quorum.Holdings{}, nil
+	}
+	owners, err := agents.shareOwners(ctx, m.Host)
+	if err != nil {
+		err = fmt.Errorf("cannot tell whether %s keeps key shares (--tolerate shares skips this): %w", m.ID, err)
+		return quorum.Holdings{}, unanswered{err}
+	}
+	return quorum.Holdings{ShareOwners: owners}, nil
 }
 
 func (s *Source) shareOwners(ctx context.Context, host string) ([]string, error) {

@@ -30,7 +30,7 @@ func (k keeping) shareOwners(_ context.Context, host string) ([]string, error) {
 }
 
 func TestRolloutSparesAMachineWithUnfetchedShares(t *testing.T) {
-	const refusal = "n1 keeps key shares that would be lost with its machine, for carol"
+	const refusal = "n1: it keeps the key shares of carol"
 	for name, c := range map[string]struct {
 		keeping
 		tolerate         []string
