@@ -1,20 +1,17 @@
 package rack
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"slices"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/deploy/redfish"
+	"github.com/strongroom/strongroom/internal/operate/removal"
 )
 
 const abandonHint = "only if the whole cluster is given up, or is beyond repair, --abandon erases the machine without it"
@@ -22,7 +19,8 @@ const abandonHint = "only if the whole cluster is given up, or is beyond repair,
 // departure is how a member leaves its cluster. It is stopped first and removed later, each under the rule and the lock
 // that every departure uses, so that it can return if its disk turns out to be the wrong one.
 type departure struct {
-	quorum.Departure
+	*quorum.Departure
+	removal removal.Removal
 	machine *machine
 	// beforeStop is set if the others are a quorum only after the removal, as in a cluster of two.
 	beforeStop bool
@@ -32,6 +30,13 @@ type departure struct {
 // departure returns how the machine leaves its cluster, or nil if it is not a member or the cluster is not to be asked.
 // It is an error if the cluster cannot lose the machine now, or cannot be asked.
 func (m *machine) departure(ctx context.Context, e Erasure) (*departure, error) {
+	holdings, err := m.holdings(ctx, e)
+	if err != nil {
+		return nil, err
+	}
+	if err := holdings.Check(); err != nil {
+		return nil, err
+	}
 	if e.Abandon {
 		return nil, nil
 	}
@@ -51,14 +56,12 @@ func (m *machine) departure(ctx context.Context, e Erasure) (*departure, error) 
 		return nil, err
 	}
 	d := &departure{machine: m, beforeStop: !m.off() && !survivesStop(state, member.ID)}
-	d.Departure = quorum.Departure{API: api, Member: member.ID, By: "imagebuild rack", Expiry: quorum.DefaultExpiry,
-		Pace: min(m.rack.Limits.Pace, time.Second/2), Log: slog.New(slog.DiscardHandler)}
-	d.StepDown = func(ctx context.Context) error {
-		m.say("it is the active node: stepping down")
-		return quorum.HandOver(ctx, api, d.Member, d.Pace)
-	}
-	if err := d.canLose(state); err != nil {
-		return nil, hints.With(err, "try again when the other members are healthy; "+abandonHint)
+	d.removal = removal.Removal{API: api, By: "imagebuild rack", Keep: m.keeps(e), Say: m.say,
+		Pace: m.rack.Limits.Pace, Timeout: m.rack.Limits.Quorum}
+	d.removal.Inspect = func(ctx context.Context) (quorum.Holdings, error) { return m.freshHoldings(ctx, e) }
+	d.Departure = d.removal.Departure(member.ID)
+	if err := state.CanGiveUp(member.ID, d.Keep, holdings); err != nil {
+		return nil, hints.With(err, removal.IncompleteHint+"; "+abandonHint)
 	}
 	return d, nil
 }
@@ -183,17 +186,9 @@ func survivesStop(state quorum.State, id string) bool {
 	return healthyOthers > voters/2
 }
 
-// canLose is the rule of a retirement: a healthy member stays while the cluster tolerates no failure. Two members never
-// tolerate one, so that is not asked of them.
-func (d *departure) canLose(state quorum.State) error {
-	member, _ := state.Find(d.Member)
-	tolerate := member.Healthy && len(state.Members) > 2
-	return state.CanLose(d.Member, tolerate)
-}
-
-// canStop is canLose for a member that is stopped, and still counts as a voter.
+// canStop is the further condition for a member that is stopped, and still counts as a voter.
 func (d *departure) canStop(state quorum.State) error {
-	if err := cmp.Or(d.canLose(state), d.machine.checkDoubtfulCut(state)); err != nil {
+	if err := d.machine.checkDoubtfulCut(state); err != nil {
 		return err
 	}
 	if !survivesStop(state, d.Member) {
@@ -221,7 +216,8 @@ func (m *machine) stop(ctx context.Context, leaving *departure) error {
 		}
 		return nil
 	}
-	err := leaving.retry(ctx, leaving.canStop, func() error { return leaving.Run(ctx, cut) })
+	leaving.Require = leaving.canStop
+	err := leaving.removal.Retry(ctx, func() error { return leaving.Run(ctx, cut) })
 	if err != nil {
 		return fmt.Errorf("cannot stop its member, so the machine is untouched: %w", err)
 	}
@@ -245,7 +241,8 @@ func (d *departure) remove(ctx context.Context) error {
 		m.say("removing the member " + d.Member + " from the cluster")
 		return nil
 	}
-	err = d.retry(ctx, d.canLose, func() error { return d.Remove(ctx, note) })
+	d.Require = nil
+	err = d.removal.Retry(ctx, func() error { return d.Remove(ctx, note) })
 	if err == nil {
 		d.removed = true
 		return m.noteErasing(false)
@@ -264,24 +261,4 @@ func (d *departure) stillMember(ctx context.Context) bool {
 	state, err := quorum.Look(ctx, d.API)
 	_, found := state.Find(d.Member)
 	return err == nil && found
-}
-
-// retry repeats an attempt to depart until the limit. Each attempt needs fresh evidence that the cluster meets the rule.
-func (d *departure) retry(ctx context.Context, rule func(quorum.State) error, attempt func() error) error {
-	d.Require = rule
-	limits := d.machine.rack.Limits
-	var err error
-	for range wait.Every(limits.Pace).For(limits.Quorum).Attempts(ctx) {
-		if err != nil {
-			d.machine.say("waiting: " + err.Error())
-		}
-		err = attempt()
-		if err == nil {
-			return nil
-		}
-		if quorum.NoAccess(err) {
-			return hints.With(err, "use a token with the policy of a rollout, which docs/guides/upgrades.md shows")
-		}
-	}
-	return err
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/node/install"
+	"github.com/strongroom/strongroom/internal/operate/removal"
 )
 
 // Erasure describes "erase" or "replace".
@@ -17,6 +18,10 @@ type Erasure struct {
 	Name    string
 	Replace bool // install the machine again, and wait until it is a verified member
 	Abandon bool // do not ask the cluster, and do not remove the member
+	// Keep is the number of healthy members that must remain. If it is 0, the inventory decides.
+	Keep int
+	// RisksBackup erases the machine even if it has the only copy of the newest backup.
+	RisksBackup bool
 	// Confirm gets a printable description of what will happen, after all checks and before any change.
 	Confirm func(description string) error
 }
@@ -35,9 +40,6 @@ func (r *Rack) Erase(ctx context.Context, e Erasure) error {
 
 func (m *machine) erase(ctx context.Context, e Erasure) error {
 	if err := m.checkErasure(e); err != nil {
-		return err
-	}
-	if err := m.checkSharesWithoutAgent(ctx); err != nil {
 		return err
 	}
 	k, err := m.kitFor(ctx, e)
@@ -75,7 +77,7 @@ func (m *machine) erase(ctx context.Context, e Erasure) error {
 
 // checkErasure returns why the machine must not or cannot be taken through the installer.
 func (m *machine) checkErasure(e Erasure) error {
-	if err := cmp.Or(m.recordErr, m.bmcErr, m.checkIdentity(), m.checkOwnRecord(), m.checkPowerCut(), m.checkSharesFetched()); err != nil {
+	if err := cmp.Or(m.recordErr, m.bmcErr, m.checkIdentity(), m.checkOwnRecord(), m.checkPowerCut()); err != nil {
 		return err
 	}
 	// A node that refuses the connection can be replaced. An address that cannot be tried would fail the new node too.
@@ -187,6 +189,9 @@ func (v *visit) describe(e Erasure, leaving *departure) string {
 	default:
 		text += fmt.Sprintf("When the installer has checked the disk, the member %s is removed from the cluster %s, "+
 			"which can lose it.", leaving.Member, m.Config.ClusterName)
+	}
+	if leaving != nil && leaving.Keep == 1 {
+		text += "\n" + removal.OneCopyWarning
 	}
 	if v.enrolFirst {
 		text += "\nThe firmware gets the image's certificate before the disk can be checked, which locks encrypted data."

@@ -3,6 +3,7 @@ package rack
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
@@ -30,4 +31,23 @@ func TestEraseSparesAMachineWithUnfetchedShares(t *testing.T) {
 	wantError(t, s.Erase(t.Context(), Erasure{Name: "m3", Confirm: yes}), "key shares of bob")
 	api.Stop()
 	must.NoError(t, s.Erase(t.Context(), Erasure{Name: "m3", Confirm: yes}))
+}
+
+func TestEraseSparesSharesThatWereMadeAfterTheQuestion(t *testing.T) {
+	t.Parallel()
+	s, c := newCluster(t)
+	status := s.machines[2].node()
+	c.After = func(string) error { // The first write takes the lock.
+		status.Shares.Outstanding = []operator.OutstandingShare{{Owner: "carol", Kind: keyshares.UnsealKey}}
+		return nil
+	}
+	wantError(t, s.Erase(t.Context(), Erasure{Name: "m3", Confirm: yes}), "key shares of carol", "untouched")
+}
+
+func TestEraseSparesTheOnlyCopyOfTheNewestBackupUnlessItIsAbandoned(t *testing.T) {
+	t.Parallel()
+	s, _ := newCluster(t)
+	s.machines[2].node().Backups = &operator.BackupStatus{Taken: operator.BackupEvent{At: time.Now()}}
+	wantError(t, s.Erase(t.Context(), Erasure{Name: "m3", Confirm: yes}), "only copy of the newest backup", "snapshot fetch")
+	must.NoError(t, s.Erase(t.Context(), Erasure{Name: "m3", Abandon: true, Confirm: yes}))
 }

@@ -317,6 +317,10 @@ var mistakes = map[string]func(*play){
 			p.desk.cluster = ""
 		}
 	},
+	"repeated replacements": func(p *play) {
+		p.holdersAway = true
+		p.command = command{verb: "replace", name: p.machines[p.a].Name}
+	},
 	"wrong cluster": func(p *play) { p.desk.cluster = "wrong" },
 	"interruption":  func(p *play) { p.desk.stepsLeft = 1 + p.IntN(50) },
 	"killed":        func(p *play) { p.desk.stepsLeft, p.kills = 1+p.IntN(50), true },
@@ -393,6 +397,9 @@ func (p *play) run() (succeeded bool) {
 	err := p.execute(&p.desk, p.command)
 	<-second
 	succeeded = err == nil
+	if p.holdersAway {
+		p.giveUpTheOthers()
+	}
 	if next, found := p.nextCommand(err); found {
 		err = p.execute(&p.desk, next)
 	}
@@ -431,6 +438,24 @@ func (p *play) run() (succeeded bool) {
 	p.running.Wait()
 	must.NoError(p.t, os.RemoveAll(p.dir))
 	return succeeded
+}
+
+// giveUpTheOthers goes on from machine to machine, although no successor has joined. Then the key holders return.
+func (p *play) giveUpTheOthers() {
+	for _, i := range p.Perm(len(p.machines)) {
+		if i != p.a {
+			verb := []string{"replace", "replace", "erase"}[p.IntN(3)]
+			_ = p.execute(&p.desk, command{verb: verb, name: p.machines[i].Name})
+		}
+	}
+	p.locked(func() {
+		awaitsSuccessor := p.hostOf(p.command.name) != nil && !p.hostOf(p.command.name).disk.joined
+		missing := len(p.machines) - len(p.raft.Servers)
+		if awaitsSuccessor && missing > 1 && !p.troubled {
+			p.harm(harmCopies, "%d healthy members were given up, and none has a successor", missing)
+		}
+		p.holdersAway = false
+	})
 }
 
 var replaceHint = regexp.MustCompile(`imagebuild rack replace ([a-z0-9-]+)`)

@@ -39,6 +39,7 @@ const (
 	harmPower    = "power"
 	harmSuccess  = "false success"
 	harmMember   = "member lost"
+	harmCopies   = "too few copies"
 	harmRefusal  = "needless failure"
 )
 
@@ -55,6 +56,7 @@ type world struct {
 	names    map[string]string // of the members' machines, by node id
 	server   *server           // that has the installers' port
 
+	holdersAway                    bool // new nodes stay sealed, and do not join
 	ignoresHTTPBoot                bool // all firmware does
 	earlierNodes, earlierInstaller bool
 	targets                        []string // the machines that an operator means to erase
@@ -219,7 +221,7 @@ func (w *world) join(d *platter) (done bool) {
 		w.harm(harmCluster, "the new node of %s initialises a cluster", d.name)
 		return true
 	}
-	if !w.hasQuorum() {
+	if !w.hasQuorum() || w.holdersAway {
 		return false
 	}
 	w.raft.Servers = slices.DeleteFunc(w.raft.Servers, func(s quorumtest.Server) bool {
@@ -452,6 +454,9 @@ func (d *desk) Write(ctx context.Context, path string, body, out any) error {
 			id := body.(map[string]string)["server_id"]
 			if d.note("%s is removed", id); !slices.Contains(d.targets, d.names[id]) {
 				d.harm(harmMember, "nobody meant %s", id)
+			}
+			if len(d.raft.Servers) == 2 && len(d.inventory.Machines) > 2 {
+				d.harm(harmCopies, "without %s, one disk has the only copy of the data", id)
 			}
 		}
 		err := d.raft.Write(ctx, path, body, out)

@@ -90,6 +90,9 @@ type Step struct {
 	Do func(context.Context) error
 	// NeedsImage has the image baked first if this computer lacks it.
 	NeedsImage bool
+	// Replaces marks the steps that destroy a machine and start its successor. up puts a backup before them, and decides
+	// whether they run before or after the other steps of [Work.Add].
+	Replaces bool
 }
 
 // Pending is the error of a step that cannot go on until people have acted. Nothing has failed.

@@ -15,6 +15,7 @@ func TestMachinesComeAndGoInContainers(t *testing.T) {
 		{"a fourth machine", (*story).grow},
 		{"three machines again", (*story).shrink},
 		{"a dead machine", (*story).exchangeDeadMachine},
+		{"two replacements in a row", (*story).replaceInARow},
 	})
 }
 
@@ -50,5 +51,15 @@ func (s *story) exchangeDeadMachine() {
 	s.alice.gets(waitsForPeople, up+" --replace-machine prod-2")
 	s.alice.sharesWith(s.carol)
 	s.carol.does(unseal)
+	s.completes(s.alice)
+}
+
+// replaceInARow begins with the founder, which has taken the backups so far.
+func (s *story) replaceInARow() {
+	s.alice.gets(waitsForPeople, up+" --replace-machine prod-1", "Take a backup before the change", "Copied and verified")
+	s.alice.gets(waitsForPeople, up+" --replace-machine prod-3", "must unseal prod-1.", "serves with 2 of 3 nodes",
+		"imagebuild up prod --replace-machine prod-3")
+	s.alice.sharesWith(s.bob)
+	s.bob.does(unseal)
 	s.completes(s.alice)
 }

@@ -83,11 +83,16 @@ func lacks(v road.View, n road.Node) string {
 	if own := n.Lacks(); own != "" {
 		return own
 	}
-	counts := func(m operator.Member) bool { return m.NodeID == n.Status.NodeID && (m.Voter || n.MayBeSpare()) }
-	if !slices.ContainsFunc(v.Members(), counts) {
+	if !isFullMember(v, n) {
 		return "the cluster does not list the node as a voter yet"
 	}
 	return ""
+}
+
+// isFullMember reports whether a node serves, and the cluster lists it as a voter or a spare.
+func isFullMember(v road.View, n road.Node) bool {
+	counts := func(m operator.Member) bool { return m.NodeID == n.Status.NodeID && (m.Voter || n.MayBeSpare()) }
+	return n.Serves() && slices.ContainsFunc(v.Members(), counts)
 }
 
 // awaitService waits until a node serves, also for its key holders.

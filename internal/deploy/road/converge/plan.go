@@ -8,6 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/backups"
+	"github.com/strongroom/strongroom/internal/operate/removal"
 )
 
 // reach is how much a step does, which decides what it requires.
@@ -113,7 +114,7 @@ func (u *up) planRevival(f facts, blocked error) *plan {
 	}
 	if len(f.work.Repair) > 0 && isEstablished(f.view) && f.stale == nil {
 		p.fulfilsWishes = true
-		p.add(applying, f.work.Repair...)
+		u.addMachines(p, f, f.work.Repair)
 		p.prependBake(f)
 	}
 	if blocked == nil || len(p.steps) > 0 || u.attendant.hasWork(f.view) {
@@ -168,7 +169,7 @@ func (u *up) planChange(f facts) *plan {
 		p.add(applying, reload...)
 		reload = nil
 	}
-	p.add(applying, f.work.Add...)
+	u.addMachines(p, f, f.work.Add)
 
 	// The wait for a dead machine does not end. A rollout may be what repairs the backups, and takes its own.
 	startsNothing := !grows && len(f.work.Revive) == 0 && len(rollout) == 0
@@ -196,6 +197,9 @@ func (u *up) planChange(f facts) *plan {
 	}
 	if established && !endsHere && !u.isMoving(f) {
 		p.add(tending, backups.BeforeChange(u.Run))
+	}
+	if shrinksInPlace && u.Site.Cluster().Size == 1 {
+		p.warnings = append(p.warnings, removal.OneCopyWarning)
 	}
 	// A changed node.hcl may need the new image.
 	p.add(applying, slices.Concat(u.removals(f), rollout, reload)...)

@@ -14,6 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
+var erase = road.Step{Title: "Erase", NeedsImage: true, Replaces: true}
+
 // A situation is a healthy cluster on a computer without the image, after some of these events.
 var events = map[string]func(*up, *facts){
 	"new": func(_ *up, f *facts) {
@@ -64,7 +66,9 @@ var events = map[string]func(*up, *facts){
 	"failing":    func(_ *up, f *facts) { f.view.Nodes[1].Status.Verdict.Verdict = "fail" },
 	"stale":      func(_ *up, f *facts) { f.stale = errors.New("outdated") },
 	"blocked":    func(_ *up, f *facts) { f.work.Blocked = errors.New("no BMC") },
-	"repair":     func(_ *up, f *facts) { f.work.Repair = []road.Step{{Title: "Erase", NeedsImage: true}} },
+	"repair":     func(_ *up, f *facts) { f.work.Repair = []road.Step{erase} },
+	"erase":      func(_ *up, f *facts) { f.work.Add = append(f.work.Add, erase) },
+	"replace-c":  func(u *up, _ *facts) { u.Wishes.Replace = []string{"c"} },
 	"overdue":    func(_ *up, f *facts) { f.backups = named("Copy") },
 	"joining":    func(_ *up, f *facts) { f.view.Nodes[2].Status.Server.Role = "non-voter" },
 	"unlisted": func(_ *up, f *facts) {
@@ -101,7 +105,7 @@ func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
 
 		"unlisted":             "Wait",
 		"blocked overdue":      "Copy blocked",
-		"blocked repair":       "Bake Erase Wait blocked",
+		"blocked repair":       "Bake Take Erase Wait blocked",
 		"blocked repair stale": "blocked",
 		"blocked repair off":   "Switch Wait blocked",
 		"joining shrink":       "Wait Take Remove",
@@ -113,9 +117,18 @@ func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
 
 		"stranded":                       "blocked",
 		"doomed image":                   "blocked",
-		"doomed replace-b repair config": "Bake Erase Wait blocked",
+		"doomed replace-b repair config": "Bake Take Erase Wait blocked",
 		"stranded shrink":                "blocked",
-		"stranded repair":                "Bake Erase Wait blocked",
+		"stranded repair":                "Bake Take Erase Wait blocked",
+
+		"replace-b erase":                 "Bake Take Erase Wait",
+		"replace-b erase cloud":           "Bake Take Erase Wait",
+		"replace-b erase sealed":          "Bake Wait Take Erase Wait",
+		"replace-b repair sealed blocked": "Bake Wait Take Erase Wait blocked",
+		"replace-b repair recovered":      "Bake Take Erase Wait blocked",
+		"replace-c erase failing":         "Bake Take Erase Wait",
+		"replace-c grow erase":            "Bake Install Wait Take Erase Wait",
+		"replace-c grow erase dead":       "Bake Take Erase Install Wait",
 
 		"locked image":       "blocked",
 		"all-locked":         "blocked",

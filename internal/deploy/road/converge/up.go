@@ -147,12 +147,14 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 			return err
 		}
 	}
-	if p.fulfilsWishes && len(u.Wishes.Replace) > 0 && u.Wishes.Restore == "" {
-		u.mayHaveReplaced = true
-	}
+	replaces := p.fulfilsWishes && len(u.Wishes.Replace) > 0 && u.Wishes.Restore == ""
+	replacesFrom := slices.IndexFunc(p.steps, func(s step) bool { return s.Replaces }) // -1: an earlier run may have begun
 	stop := u.attendant.stay(ctx)
 	defer stop()
 	for i, s := range p.steps {
+		if replaces && i >= replacesFrom {
+			u.mayHaveReplaced = true
+		}
 		began := time.Now()
 		u.Say(fmt.Sprintf("[%d/%d] %s", i+1, len(p.steps), s.Title))
 		if err := u.do(ctx, p, s); err != nil {

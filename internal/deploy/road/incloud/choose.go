@@ -120,8 +120,8 @@ func (p *planner) spreadSteps() []road.Step {
 	}
 	m := p.leastNeeded(crowd)
 	title := fmt.Sprintf("Take %s out of the cluster, destroy it, and start a machine in another zone.", m.Name)
-	return []road.Step{{Title: title, Do: func(ctx context.Context) error {
-		if err := p.depart(ctx, m, p.cluster.Size); err != nil {
+	return []road.Step{{Title: title, Replaces: true, Do: func(ctx context.Context) error {
+		if err := p.depart(ctx, m, p.cluster.Size-1); err != nil {
 			return err
 		}
 		if err := p.note(ctx, func(n *notes) { n.Spread = p.wanted }); err != nil {

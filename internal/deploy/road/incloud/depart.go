@@ -4,16 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"slices"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/operate/removal"
 )
 
 // departureObstacle returns why the machines that should go must stay, or nil.
@@ -46,7 +44,7 @@ func (p *planner) departureTitle(m Machine) string {
 func (p *planner) removals(machines []Machine) []road.Step {
 	var steps []road.Step
 	for _, m := range machines {
-		remove := func(ctx context.Context) error { return p.depart(ctx, m, p.cluster.Size+1) }
+		remove := func(ctx context.Context) error { return p.depart(ctx, m, p.cluster.Size) }
 		steps = append(steps, road.Step{Title: p.departureTitle(m), Do: remove})
 	}
 	return steps
@@ -56,18 +54,18 @@ func (p *planner) replacements(machines []Machine) []road.Step {
 	var steps []road.Step
 	for _, m := range machines {
 		replace := func(ctx context.Context) error {
-			if err := p.depart(ctx, m, p.cluster.Size); err != nil {
+			if err := p.depart(ctx, m, p.cluster.Size-1); err != nil {
 				return err
 			}
 			return p.refill(ctx)
 		}
-		steps = append(steps, road.Step{Title: p.departureTitle(m) + " Start another machine in its place.", Do: replace})
+		steps = append(steps, road.Step{Title: p.departureTitle(m) + " Start another machine in its place.", Replaces: true, Do: replace})
 	}
 	return steps
 }
 
-// depart destroys a machine after its node has left the cluster.
-func (p *planner) depart(ctx context.Context, m Machine, leastMembers int) error {
+// depart destroys a machine after its node has left the cluster. keep is as in [quorum.State.CanGiveUp].
+func (p *planner) depart(ctx context.Context, m Machine, keep int) error {
 	if m.ID == "" {
 		return hints.With(fmt.Errorf("the cloud is still creating %s", m.Name), "wait for it, or delete it in the cloud's console")
 	}
@@ -82,17 +80,21 @@ func (p *planner) depart(ctx context.Context, m Machine, leastMembers int) error
 	if err != nil {
 		return err
 	}
+	r := p.run.Removal(m.Name, m.Address, keep, p.run.Observe)
 	cameBack := v.Serves() && !p.view.Serves()
 	switch {
 	case cameBack:
 		return errors.New("the cluster has begun to serve since the plan was made, so no machine is destroyed")
 	case p.wanted.Restore, p.neverStarted(p.view) && p.neverStarted(v):
-		return p.destroy(ctx, m)
-	case keepsShares(m.node(v)):
+		err = r.CheckDisk(ctx)
+	default:
+		err = p.removeMember(ctx, r, m.hosts)
+	}
+	_, wouldLose := errors.AsType[*quorum.LossError](err)
+	if wouldLose && keepsShares(m.node(v)) {
 		return &road.Pending{Tasks: v.Tasks(p.dir)}
 	}
-	rule := func(s quorum.State, leaver quorum.Member) error { return canSpare(s, leaver, leastMembers) }
-	if err := p.removeMember(ctx, m.hosts, rule); err != nil {
+	if err != nil {
 		return fmt.Errorf("%s is untouched, because it cannot leave the cluster: %w", m.Name, err)
 	}
 	return p.destroy(ctx, m)
@@ -104,32 +106,9 @@ func (m Machine) hosts(member quorum.Member) bool {
 	return m.runs(member.ID) || (member.Healthy && host == m.Address)
 }
 
-// canSpare keeps a healthy member until the cluster is complete, so that the next machine waits for the last one's successor.
-func canSpare(s quorum.State, leaver quorum.Member, leastMembers int) error {
-	if !leaver.Healthy {
-		return nil
-	}
-	if len(s.Members) < leastMembers {
-		return fmt.Errorf("the cluster has %d of %d members", len(s.Members), leastMembers)
-	}
-	for _, other := range s.Members {
-		isSettled := other.Healthy && (other.Voter || other.Spare())
-		if other.ID != leaver.ID && !isSettled {
-			return fmt.Errorf("%s is not a healthy voter", other.ID)
-		}
-	}
-	return nil
-}
-
 // orphanSteps removes the members whose machines were destroyed or erased. Autopilot would count them as voters for a day.
 func (p *planner) orphanSteps() []road.Step {
 	if p.seen.offline != nil {
-		return nil
-	}
-	isDead := func(_ quorum.State, leaver quorum.Member) error {
-		if leaver.Healthy {
-			return fmt.Errorf("%s is still healthy", leaver.ID)
-		}
 		return nil
 	}
 	var steps []road.Step
@@ -143,50 +122,22 @@ func (p *planner) orphanSteps() []road.Step {
 		steps = append(steps, road.Step{
 			Title: fmt.Sprintf("Remove the member %s, whose machine is gone or was erased.", id),
 			Do: func(ctx context.Context) error {
-				return p.removeMember(ctx, func(m quorum.Member) bool { return m.ID == id }, isDead)
+				r := p.run.Removal(id, member.Host, p.cluster.Size, p.run.Observe)
+				r.OnlyDead = true
+				r.Inspect = nil // Another machine may have the address by now.
+				return p.removeMember(ctx, r, func(m quorum.Member) bool { return m.ID == id })
 			},
 		})
 	}
 	return steps
 }
 
-// removeMember returns when the cluster lists no member that leaves. It uses the lock and the evidence of every departure,
-// and a further rule.
-func (p *planner) removeMember(ctx context.Context, leaves func(quorum.Member) bool, rule func(quorum.State, quorum.Member) error) error {
+func (p *planner) removeMember(ctx context.Context, r removal.Removal, leaves func(quorum.Member) bool) error {
 	login, err := p.run.Login(ctx, road.RolloutLogin)
 	if err != nil {
 		return err
 	}
 	defer login.Close()
-	d := quorum.Departure{
-		API: login.Client, By: "imagebuild up", Expiry: quorum.DefaultExpiry, Pace: time.Second / 2, Log: slog.New(slog.DiscardHandler),
-	}
-	d.StepDown = func(ctx context.Context) error { return quorum.HandOver(ctx, d.API, d.Member, d.Pace) }
-	d.Require = func(s quorum.State) error {
-		leaver, _ := s.Find(d.Member)
-		return rule(s, leaver)
-	}
-	attempt := func() error {
-		state, err := quorum.Look(ctx, d.API)
-		for _, member := range state.Members {
-			if err == nil && leaves(member) {
-				d.Member = member.ID
-				d.Tolerate = member.Healthy
-				err = d.Remove(ctx, func(context.Context) error { return nil })
-			}
-		}
-		return err
-	}
-	said := ""
-	for range wait.Every(pace).For(p.run.Wishes.Timeout).Attempts(ctx) {
-		err = attempt()
-		if err == nil || quorum.NoAccess(err) {
-			break
-		}
-		if err.Error() != said {
-			said = err.Error()
-			p.run.Say("Waiting: " + said)
-		}
-	}
-	return err
+	r.API = login.Client
+	return r.Run(ctx, leaves)
 }

@@ -170,6 +170,7 @@ func (p *planner) planMachines(work *road.Work) {
 	if len(work.Prepare)+len(work.Add) == 0 {
 		work.Add = p.spreadSteps()
 	}
+	start.Replaces = len(work.Add) > 0 // It waits for the successors.
 	isStarting := p.wanted.Bootstrap && p.allAreSilent()
 	if len(work.Add) > 0 || p.grows() || isStarting {
 		work.Add = append(work.Add, start)

@@ -51,7 +51,7 @@ func (s site) Plan(ctx context.Context, r *road.Run, v road.View) (road.Work, er
 		err := p.planRestore(ctx)
 		return p.work, err
 	}
-	p.planReplacements() // It comes first, because the wait for another silent node may not end.
+	p.planReplacements()
 	if err := p.planMissing(ctx, p.missing()); err != nil {
 		return road.Work{}, err
 	}
@@ -185,7 +185,7 @@ func (p *planner) planReplacements() {
 	}
 	if len(names) == 1 {
 		title := fmt.Sprintf("Remove %s from the cluster, ERASE ITS DISK with its audit log, and install it again.", names[0])
-		p.work.Repair = []road.Step{p.eraseStep(title, rack.Erasure{Name: names[0], Replace: true})}
+		p.work.Repair = []road.Step{p.eraseStep(title, rack.Erasure{Name: names[0], Replace: true, Keep: p.Cluster().Size - 1})}
 		p.work.Add = append(p.work.Add, p.work.Repair...)
 	}
 }

@@ -91,7 +91,7 @@ func (p *planner) planRemovals() {
 	p.block(err)
 	for _, m := range former {
 		title := fmt.Sprintf("Remove %s from the cluster, ERASE ITS DISK with its audit log, and switch it off.", m.Name)
-		step := p.eraseStep(title, rack.Erasure{Name: m.Name}, former...)
+		step := p.eraseStep(title, rack.Erasure{Name: m.Name, Keep: p.Cluster().Size}, former...)
 		step.Check = withHint(step.Check, "if the machine is gone for good, delete "+p.blockPath(m.Name))
 		p.work.Remove = append(p.work.Remove, step)
 	}

@@ -64,12 +64,13 @@ func (p *planner) installStep(names []string) road.Step {
 
 // eraseStep does what imagebuild rack erase or rack replace does.
 func (p *planner) eraseStep(title string, e rack.Erasure, former ...inventory.Machine) road.Step {
+	e.RisksBackup = p.run.Wishes.RisksBackup()
 	e.Confirm = func(description string) error {
 		p.run.Say(description)
 		return nil
 	}
 	check := func(ctx context.Context) error { return p.checkInstallation(ctx, []string{e.Name}, former...) }
-	return road.Step{Title: title, NeedsImage: true, Check: check, Do: func(ctx context.Context) error {
+	return road.Step{Title: title, NeedsImage: true, Replaces: e.Replace, Check: check, Do: func(ctx context.Context) error {
 		hardware, err := p.rack(true, former...)
 		if err != nil {
 			return err

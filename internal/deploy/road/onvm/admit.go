@@ -15,13 +15,13 @@ import (
 // pace is slow, because each look starts a process on a node that is busy booting.
 const pace = 3 * time.Second
 
-func (p *planner) admitStep() road.Step {
-	return road.Step{Title: fmt.Sprintf("Wait for the nodes of %s, and sign their first certificates.", namesOf(p.awaited)), Do: p.admitAll}
+func (p *planner) admitStep(awaited ...inventory.Machine) road.Step {
+	return road.Step{Title: fmt.Sprintf("Wait for the nodes of %s, and sign their first certificates.", namesOf(awaited)),
+		Do: func(ctx context.Context) error { return p.admitAll(ctx, awaited) }}
 }
 
 // admitAll begins its time limit anew with each node that has started.
-func (p *planner) admitAll(ctx context.Context) error {
-	left := p.awaited
+func (p *planner) admitAll(ctx context.Context, left []inventory.Machine) error {
 	said := map[string]string{}
 	progressed := time.Now()
 	for range wait.Every(pace).Attempts(ctx) {

@@ -20,16 +20,18 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/authority"
 )
 
-func (p *planner) createStep() road.Step {
+func (p *planner) createStep(missing ...inventory.Machine) road.Step {
 	title := "Create the machines of %s, each with a signed seed."
-	if p.states[p.missing[0].Address] == Unknown {
+	if p.states[missing[0].Address] == Unknown {
 		title = "Write the disk, the signed seeds and the hypervisor's commands for %s."
 	}
-	return road.Step{Title: fmt.Sprintf(title, namesOf(p.missing)), NeedsImage: true, Check: p.checkCreation, Do: p.createMissing}
+	return road.Step{Title: fmt.Sprintf(title, namesOf(missing)), NeedsImage: true,
+		Check: func(ctx context.Context) error { return p.checkCreation(ctx, missing) },
+		Do:    func(ctx context.Context) error { return p.createMissing(ctx, missing) }}
 }
 
 // checkCreation finds what would keep a new node from starting, or from getting its certificate.
-func (p *planner) checkCreation(ctx context.Context) error {
+func (p *planner) checkCreation(ctx context.Context, missing []inventory.Machine) error {
 	root, err := authority.OpenRoot(p.wanted.ClusterCA)
 	if err != nil {
 		return err
@@ -39,7 +41,7 @@ func (p *planner) checkCreation(ctx context.Context) error {
 		return err
 	}
 	problems := []error{p.hypervisor.Check(ctx), seed.CheckSigner(key, p.image.Parameters)}
-	for _, m := range p.missing {
+	for _, m := range missing {
 		files, err := p.wanted.SeedFiles(&m)
 		if err != nil {
 			problems = append(problems, err)
@@ -55,15 +57,16 @@ func (p *planner) checkCreation(ctx context.Context) error {
 	return errors.Join(problems...)
 }
 
-func (p *planner) createMissing(ctx context.Context) error {
-	if err := p.checkNoMembers(ctx); err != nil {
+func (p *planner) createMissing(ctx context.Context, missing []inventory.Machine) error {
+	p.tasks = nil // The machines of earlier steps have started.
+	if err := p.checkNoMembers(ctx, missing); err != nil {
 		return err
 	}
 	if err := p.destroyPredecessors(ctx); err != nil {
 		return err
 	}
-	nobodyHasCommands := slices.ContainsFunc(p.missing, func(m inventory.Machine) bool { return p.known[m.Address].Ticket == "" })
-	for _, m := range p.missing {
+	nobodyHasCommands := slices.ContainsFunc(missing, func(m inventory.Machine) bool { return p.known[m.Address].Ticket == "" })
+	for _, m := range missing {
 		if err := p.create(ctx, m); err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
@@ -93,15 +96,20 @@ func (p *planner) handOver() error {
 }
 
 // checkNoMembers asks the cluster itself, because the records of this copy of the directory may be outdated.
-func (p *planner) checkNoMembers(ctx context.Context) error {
+func (p *planner) checkNoMembers(ctx context.Context, missing []inventory.Machine) error {
 	if !p.existed || p.isRestore() {
 		return nil
 	}
-	members, err := p.live.members(ctx)
+	api, logout, err := p.live.login(ctx)
 	if err != nil {
 		return err
 	}
-	for _, m := range p.missing {
+	defer logout()
+	members, err := listMembers(ctx, api)
+	if err != nil {
+		return err
+	}
+	for _, m := range missing {
 		if _, isMember := memberOf(members, m); isMember {
 			return hints.With(fmt.Errorf("%s is a member that does not answer", m.Name), "switch its machine on; "+p.replaceHint(m))
 		}

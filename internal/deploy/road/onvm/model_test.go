@@ -23,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/disk/volume"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 	"github.com/strongroom/strongroom/internal/deploy/road"
@@ -47,18 +48,21 @@ type model struct {
 	opened  *Site
 	seedKey crypto.Signer
 	// automatic makes the model the hypervisor. Otherwise there are scripts.
-	automatic bool
-	guests    map[string]*guest // by label, which is also the node's id
-	raft      *quorumtest.Cluster
-	printed   strings.Builder
-	attended  bool
-	restarts  int // of each machine, which then never answers
+	automatic   bool
+	guests      map[string]*guest // by label, which is also the node's id
+	raft        *quorumtest.Cluster
+	printed     strings.Builder
+	attended    bool
+	holdersAway bool // new nodes stay sealed, and do not join
+	restarts    int  // of each machine, which then never answers
 }
 
 type guest struct {
 	Machine
 	files          map[string][]byte
 	off, certified bool
+	shares         []operator.OutstandingShare
+	backups        *operator.BackupStatus
 }
 
 func (g *guest) bootstraps() bool { return bytes.Contains(g.files[seed.Config], []byte("bootstrap {")) }
@@ -266,18 +270,22 @@ type modelCluster struct {
 func (c modelCluster) observe(ctx context.Context) (road.View, error) {
 	v := road.View{Location: must.Get(c.site.Locate(ctx, nil))}
 	for _, address := range v.Location.Nodes {
-		n := road.Node{Node: &client.Node{Address: address + ":9811"}}
-		switch g := c.at(address); {
-		case g == nil || g.off || c.restarts > 0:
-			n.Err = errors.New("no route")
-		case !g.certified && g.ticket() != v.Location.Tickets[address]:
-			n.Err = &operator.Error{Message: "unknown node"}
-		default:
-			n.Status = c.status(ctx, g)
-		}
-		v.Nodes = append(v.Nodes, n)
+		v.Nodes = append(v.Nodes, must.Get(c.ask(ctx, v, address)))
 	}
 	return v, nil
+}
+
+func (c modelCluster) ask(ctx context.Context, v road.View, address string) (road.Node, error) {
+	n := road.Node{Node: &client.Node{Address: address + ":9811"}}
+	switch g := c.at(address); {
+	case g == nil || g.off || c.restarts > 0:
+		n.Err = errors.New("no route")
+	case !g.certified && g.ticket() != v.Location.Tickets[address]:
+		n.Err = &operator.Error{Message: "unknown node"}
+	default:
+		n.Status = c.status(ctx, g)
+	}
+	return n, nil
 }
 
 func (c modelCluster) status(ctx context.Context, g *guest) *operator.NodeStatus {
@@ -285,6 +293,8 @@ func (c modelCluster) status(ctx context.Context, g *guest) *operator.NodeStatus
 	if !g.certified {
 		return s
 	}
+	s.Shares.Outstanding = g.shares
+	s.Backups = g.backups
 	s.Certificate = &operator.Validity{}
 	s.ConfigDigest = node.Digest(g.files[seed.Config])
 	s.Server.State = operator.ServerUninitialized
@@ -303,7 +313,7 @@ func (c modelCluster) certify(_ context.Context, n road.Node, _ inventory.Machin
 		c.t.Fatalf("%s founds a second cluster", g.Label)
 	case g.bootstraps():
 		c.raft = quorumtest.New(g.Address)
-	case c.raft != nil:
+	case c.raft != nil && !c.holdersAway:
 		c.raft.Servers = append(c.raft.Servers, quorumtest.Server{ID: g.Address})
 	}
 	return nil
@@ -313,8 +323,8 @@ func (c modelCluster) members(ctx context.Context) ([]operator.Member, error) {
 	return listMembers(ctx, c.raft)
 }
 
-func (c modelCluster) remove(ctx context.Context, m Machine) error {
-	return removeMember(ctx, c.raft, m)
+func (c modelCluster) login(context.Context) (quorum.API, func(), error) {
+	return c.raft, func() {}, nil
 }
 
 func requireError(t *testing.T, err error, text string) {

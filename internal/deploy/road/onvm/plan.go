@@ -56,10 +56,10 @@ func (s *Site) Plan(ctx context.Context, r *road.Run, v road.View) (road.Work, e
 		p.planRemovals()
 	}
 	if len(p.missing) > 0 {
-		p.work.Add = append(p.work.Add, p.createStep())
+		p.work.Add = append(p.work.Add, p.createStep(p.missing...))
 	}
 	if len(p.awaited) > 0 {
-		p.work.Add = append(p.work.Add, p.admitStep())
+		p.work.Add = append(p.work.Add, p.admitStep(p.awaited...))
 	}
 	p.planGone()
 	return p.work, nil

@@ -30,7 +30,7 @@ func (p *planner) planRemovals() {
 		name := r.Name + " at " + r.Address
 		names = append(names, name)
 		p.work.Remove = append(p.work.Remove, road.Step{Title: "Remove " + name + " from the cluster.",
-			Do: func(ctx context.Context) error { return p.leave(ctx, r.Machine) }})
+			Do: func(ctx context.Context) error { return p.leave(ctx, r.Machine, p.Cluster().Size) }})
 	}
 	if len(former) > 0 {
 		title := fmt.Sprintf("GIVE UP THE DISKS of %s with their audit logs.", strings.Join(names, ", "))
@@ -54,7 +54,7 @@ func (p *planner) planMove(r record) {
 		return
 	}
 	title := fmt.Sprintf("Give up the machine of %s at %s, whose node has never started.", r.Name, r.Address)
-	p.work.Add = append(p.work.Add, road.Step{Title: title, Do: func(context.Context) error { return p.giveUp(r.Machine) }})
+	p.work.Add = append(p.work.Add, p.giveUpStep(title, r.Machine, p.Cluster().Size))
 }
 
 // runs also compares the address, because a reset gives a node another id.

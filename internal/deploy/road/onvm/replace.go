@@ -27,15 +27,17 @@ func (p *planner) planReplacement(m inventory.Machine) {
 		return
 	}
 	title := fmt.Sprintf("Remove %s from the cluster, and GIVE UP ITS DISK with its audit log.", m.Name)
-	p.work.Add = append(p.work.Add, road.Step{Title: title, Do: func(ctx context.Context) error {
-		old := p.present(m)
-		if err := p.leave(ctx, old); err != nil {
-			return err
-		}
-		return p.giveUp(old)
-	}})
-	p.missing = append(p.missing, m)
-	p.awaited = append(p.awaited, m)
+	giveUp := p.giveUpStep(title, p.present(m), p.Cluster().Size-1)
+	if !p.existed { // The machines of a first start are created together.
+		p.work.Add = append(p.work.Add, giveUp)
+		p.missing = append(p.missing, m)
+		p.awaited = append(p.awaited, m)
+		return
+	}
+	for _, step := range []road.Step{giveUp, p.createStep(m), p.admitStep(m)} {
+		step.Replaces = true
+		p.work.Add = append(p.work.Add, step)
+	}
 }
 
 // present describes the machine that has the address of m now, even if it has no record.
@@ -51,21 +53,6 @@ func (p *planner) present(m inventory.Machine) Machine {
 		old.NodeID = n.Status.NodeID
 	}
 	return old
-}
-
-// leave takes a machine's node out of the cluster, if there is one by now.
-func (p *planner) leave(ctx context.Context, m Machine) error {
-	v, err := p.live.observe(ctx)
-	if err != nil {
-		return err
-	}
-	if !p.existed && !v.Serves() {
-		return nil
-	}
-	if err := p.live.remove(ctx, m); err != nil {
-		return fmt.Errorf("cannot remove %s from the cluster, so its machine is untouched: %w", m.Name, err)
-	}
-	return nil
 }
 
 // giveUp frees a machine's address for a successor.

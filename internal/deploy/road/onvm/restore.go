@@ -1,13 +1,11 @@
 package onvm
 
 import (
-	"context"
 	"fmt"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
-	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/backups"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/client"
@@ -77,5 +75,5 @@ func (p *planner) mayExist(m inventory.Machine) bool {
 
 func (p *planner) planGivingUp(old Machine) {
 	title := fmt.Sprintf("GIVE UP THE DISK of %s, which may hold newer data than the archive.", old.Name)
-	p.work.Add = append(p.work.Add, road.Step{Title: title, Do: func(context.Context) error { return p.giveUp(old) }})
+	p.work.Add = append(p.work.Add, p.giveUpStep(title, old, 0))
 }

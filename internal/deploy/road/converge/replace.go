@@ -1,0 +1,82 @@
+package converge
+
+import (
+	"context"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/backups"
+	"github.com/strongroom/strongroom/internal/operate/removal"
+)
+
+// addMachines adds a platform's steps that start and replace machines. A replacement is a removal, so it follows a backup.
+// A working member goes last, when all other machines are members. Any other machine goes first, because its replacement
+// is a repair, and the wait for a second broken machine would not end.
+func (u *up) addMachines(p *plan, f facts, steps []road.Step) {
+	var replacement, others []road.Step
+	for _, s := range steps {
+		if s.Replaces {
+			replacement = append(replacement, s)
+		} else {
+			others = append(others, s)
+		}
+	}
+	if len(replacement) == 0 || !isEstablished(f.view) {
+		p.add(applying, steps...)
+		return
+	}
+	isWorkingMember := func(n road.Node) bool { return slices.Contains(u.Wishes.Replace, n.Name) && n.Serves() }
+	if !slices.ContainsFunc(f.view.Nodes, isWorkingMember) {
+		u.addAfterBackup(p, f, replacement)
+		p.add(applying, others...)
+		return
+	}
+	p.add(applying, others...)
+	if len(others) > 0 || len(u.absentees(f.view)) > 0 {
+		p.add(waiting, u.awaitOthersStep(len(f.work.Revive) > 0))
+	}
+	u.addAfterBackup(p, f, replacement)
+	if u.Site.Cluster().Size == 2 {
+		p.warnings = append(p.warnings, removal.OneCopyWarning)
+	}
+}
+
+func (u *up) addAfterBackup(p *plan, f facts, steps []road.Step) {
+	if !u.isMoving(f) {
+		p.add(tending, backups.BeforeChange(u.Run))
+	}
+	p.add(applying, steps...)
+}
+
+// absentees returns the nodes that stay, and do not keep the data now. A member that only fails its verification keeps it,
+// and may be the next one to be replaced.
+func (u *up) absentees(v road.View) []road.Node {
+	return v.Select(func(n road.Node) bool { return u.stays(v, n) && !isFullMember(v, n) })
+}
+
+// awaitOthersStep precedes the replacement of a working member. It does not wait for a broken machine, for which the
+// removal itself then refuses.
+func (u *up) awaitOthersStep(someAreBooting bool) road.Step {
+	reasonsToWait := func(v road.View) []string {
+		var reasons []string
+		for _, n := range u.absentees(v) {
+			needsOtherHolders := n.AwaitsHolders() && !u.attendant.owesShare(n)
+			mayBeDead := !n.Answers() && !someAreBooting
+			isBroken := mayBeDead || n.IsLocked() || isStranded(v, n)
+			if !needsOtherHolders && !isBroken {
+				reasons = append(reasons, n.Name+": "+lacks(v, n))
+			}
+		}
+		return reasons
+	}
+	return road.Step{Title: "Wait until the other machines are unsealed members.", Do: func(ctx context.Context) error {
+		v, err := u.await(ctx, reasonsToWait)
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(u.absentees(v), road.Node.AwaitsHolders) {
+			return u.waitForHolders(v)
+		}
+		return nil
+	}}
+}

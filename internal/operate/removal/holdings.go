@@ -1,0 +1,88 @@
+package removal
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+)
+
+// Survey is what the nodes have just answered. A status is nil if its node is unreachable.
+type Survey struct {
+	Node   *client.Node         // of the machine that is to be destroyed
+	Status *operator.NodeStatus // of that node
+	Others []*operator.NodeStatus
+	// RisksBackup means that the admin has accepted the loss of the machine's backups.
+	RisksBackup bool
+}
+
+// Holdings returns what would be lost with the machine's disk. A node that cannot say must remain replaceable.
+func (s Survey) Holdings(ctx context.Context, say func(string)) quorum.Holdings {
+	var h quorum.Holdings
+	if s.Status == nil {
+		return h
+	}
+	owners, err := s.shareOwners(ctx)
+	if err != nil {
+		say("warning: cannot tell whether it keeps key shares: " + operator.ErrorOf(err).Message)
+	}
+	h.ShareOwners = owners
+	if !s.RisksBackup && s.keepsOnlyCopy() {
+		h.Backup = s.Status.Backups.Taken.At
+	}
+	return h
+}
+
+// shareOwners leaves tokens out, because the holders can generate another one.
+func (s Survey) shareOwners(ctx context.Context) ([]string, error) {
+	var owners []string
+	for _, kept := range s.Status.Shares.Outstanding {
+		if kept.Kind == keyshares.UnsealKey || kept.Kind == keyshares.RecoveryKey {
+			owners = append(owners, kept.Owner)
+		}
+	}
+	ofAgent := func(problem string) bool { return strings.HasPrefix(problem, "agent: ") }
+	statusListsShares := !slices.ContainsFunc(s.Status.Problems, ofAgent)
+	if statusListsShares || s.Node == nil {
+		return owners, nil
+	}
+	all, err := holder.Outstanding(ctx, []*client.Node{s.Node})
+	for _, kept := range all {
+		if kept.IsShare() {
+			owners = append(owners, kept.Owner())
+		}
+	}
+	return owners, err
+}
+
+// keepsOnlyCopy reports whether no store, no admin and no other node has the machine's last backup, or a later one.
+func (s Survey) keepsOnlyCopy() bool {
+	own := s.Status.Backups
+	if own == nil {
+		return false
+	}
+	storeHasIt := own.InStore && !own.Failing
+	if storeHasIt {
+		return false
+	}
+	elsewhere := []operator.BackupEvent{own.Fetched}
+	for _, other := range s.Others {
+		if other != nil && other.Backups != nil {
+			elsewhere = append(elsewhere, other.Backups.Taken, other.Backups.Fetched)
+		}
+	}
+	var newest time.Time
+	for _, event := range elsewhere {
+		if snapshot.Supersedes(event.At, newest) {
+			newest = event.At
+		}
+	}
+	return snapshot.Supersedes(own.Taken.At, newest)
+}
