@@ -1,29 +1,20 @@
 package road
 
 import (
-	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"sync"
 
-	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/strictjson"
-	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/base/stored"
 )
 
 // RecordFile is the name of the [Record] in a directory.
 const RecordFile = "up.state"
 
-const (
-	recordSchema  = "strongroom.up-state/v1"
-	maxRecordSize = 64 << 10
-)
+var recordFormat = stored.Format[Record]{Schema: "strongroom.up-state/v1", Identity: []string{"root_hash"}}
 
 // Record is what up has last seen. It contains no secret and no setting, and a cluster that serves gives all of it back.
 type Record struct {
-	Schema string `json:"schema"`
 	// ClusterID shows that the cluster exists, even while all its nodes are silent.
 	ClusterID string `json:"cluster_id,omitempty"`
 	// Seal is the [Cluster.Seal] of the last version of the directory that the nodes ran.
@@ -37,19 +28,9 @@ type Record struct {
 
 // Record reads the record. It is zero if there is none.
 func (d Directory) Record() (Record, error) {
-	var r Record
-	content, err := text.ReadFileUpTo(d.Path(RecordFile), maxRecordSize)
-	if errors.Is(err, fs.ErrNotExist) {
-		return r, nil
-	}
-	if err == nil {
-		err = strictjson.Extensible(content, &r)
-	}
-	if err == nil && r.Schema != recordSchema {
-		err = fmt.Errorf("its schema is %q instead of %q", r.Schema, recordSchema)
-	}
-	if err != nil {
-		return Record{}, hints.With(fmt.Errorf("read %s: %w", d.Path(RecordFile), err),
+	r, err := recordFormat.ReadFile(d.Path(RecordFile))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return Record{}, stored.IfDamaged(err,
 			"restore the file from version control; after a conflict, keep the version with the higher revision")
 	}
 	return r, nil
@@ -66,10 +47,5 @@ func (d Directory) Note(change func(*Record)) error {
 		return err
 	}
 	change(&r)
-	r.Schema = recordSchema
-	content, err := json.MarshalIndent(r, "", "  ")
-	if err != nil {
-		return err
-	}
-	return atomicfile.WriteFile(d.Path(RecordFile), append(content, '\n'), 0o644, atomicfile.Durable)
+	return recordFormat.WriteFile(d.Path(RecordFile), r, 0o644)
 }
