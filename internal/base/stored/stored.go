@@ -34,24 +34,38 @@ type Format[T any] struct {
 	// them changes does not inherit unknown fields. An element of a list that has none of them keeps its unknown fields
 	// only while it is unchanged.
 	Identity []string
+	// Implicit leaves the schema out of version 1, because a released reader would fail on that field. T may then be a
+	// list or a map. Later versions must be objects that state their schema.
+	Implicit bool
+	// Secret keeps errors from quoting the content.
+	Secret bool
 }
 
 // Decode reads a document.
 func (f Format[T]) Decode(content []byte) (T, error) {
 	var value, zero T
+	err := f.Check(schemaOf(content))
+	if err == nil {
+		err = strictjson.Extensible(content, &value)
+	}
+	if err == nil {
+		return value, nil
+	}
+	if f.Secret && !errors.Is(err, ErrNewer) {
+		return zero, fmt.Errorf("it is damaged, or is not in the format %s", f.Schema)
+	}
+	return zero, err
+}
+
+// schemaOf returns "" if the content states no schema.
+func schemaOf(content []byte) string {
 	var header struct {
 		Schema string `json:"schema"`
 	}
-	if err := strictjson.Extensible(content, &header); err != nil {
-		return zero, err
+	if strictjson.Extensible(content, &header) != nil {
+		return ""
 	}
-	if err := f.Check(header.Schema); err != nil {
-		return zero, err
-	}
-	if err := strictjson.Extensible(content, &value); err != nil {
-		return zero, err
-	}
-	return value, nil
+	return header.Schema
 }
 
 // Check returns an error unless a document that states this schema can be read.
@@ -62,7 +76,7 @@ func (f Format[T]) Check(schema string) error {
 	name, version := split(schema)
 	ownName, ownVersion := split(f.Schema)
 	if name != ownName || version < 1 {
-		return fmt.Errorf("its schema is %q instead of %q", schema, f.Schema)
+		return fmt.Errorf("its schema is %.64q instead of %q", schema, f.Schema)
 	}
 	if version > ownVersion {
 		return hints.With(fmt.Errorf("%w: its schema is %q, and this release reads up to %q", ErrNewer, schema, f.Schema),
@@ -92,13 +106,16 @@ func (f Format[T]) Encode(value T, previous []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	fields, isObject := parseObject(content)
-	if !isObject {
-		return nil, fmt.Errorf("the content of %s is not a JSON object", f.Schema)
+	if !f.Implicit {
+		fields, isObject := parseObject(content)
+		if !isObject {
+			return nil, fmt.Errorf("the content of %s is not a JSON object", f.Schema)
+		}
+		document := append(object{{schemaField, quote(f.Schema)}}, fields.without(schemaField)...)
+		content = document.encode()
 	}
-	document := append(object{{schemaField, quote(f.Schema)}}, fields.without(schemaField)...)
 	var indented bytes.Buffer
-	if err := json.Indent(&indented, document.encode(), "", "  "); err != nil {
+	if err := json.Indent(&indented, content, "", "  "); err != nil {
 		return nil, err
 	}
 	return append(indented.Bytes(), '\n'), nil

@@ -92,6 +92,24 @@ func TestNewerFileIsNeitherReadNorReplaced(t *testing.T) {
 	}
 }
 
+func TestImplicitVersionIsNotWritten(t *testing.T) {
+	list := stored.Format[[]machine]{Schema: "strongroom.test/v1", Implicit: true}
+	content, err := list.Encode([]machine{{ID: "a"}}, []byte(`[{"id":"a","x":1}]`))
+	if got := strings.Join(strings.Fields(string(content)), ""); got != `[{"id":"a","x":1}]` {
+		t.Errorf("got %s, %v", got, err)
+	}
+	if _, err := list.Decode([]byte(`{"schema":"strongroom.test/v2"}`)); !errors.Is(err, stored.ErrNewer) {
+		t.Errorf("a later version: got %v", err)
+	}
+}
+
+func TestErrorsDoNotQuoteASecret(t *testing.T) {
+	secret := stored.Format[state]{Schema: format.Schema, Secret: true}
+	if _, err := secret.Decode([]byte(`{"count":4711.5}`)); err == nil || strings.Contains(err.Error(), "4711") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func FuzzRewriteStoresTheValue(f *testing.F) {
 	for _, c := range rewrites {
 		f.Add([]byte(c.previous))
