@@ -106,15 +106,23 @@ func (r *run) until(ctx context.Context, look func(context.Context, Cluster) (wa
 }
 
 func (r *run) untilWithin(ctx context.Context, limit time.Duration, look func(context.Context, Cluster) (string, error)) error {
+	return r.poll(ctx, limit, func(ctx context.Context) (string, error) {
+		c, err := lookExcept(ctx, r.Cluster, r.Target.Foreign)
+		if err != nil {
+			return err.Error(), nil
+		}
+		return look(ctx, c)
+	})
+}
+
+// poll calls try until that returns nothing to wait for.
+func (r *run) poll(ctx context.Context, limit time.Duration, try func(context.Context) (waitsFor string, err error)) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("timed out after %s", limit))
 	defer cancel()
 	last := ""
 	for range wait.Every(r.Interval).Attempts(ctx) {
-		c, err := lookExcept(ctx, r.Cluster, r.Target.Foreign)
-		var waits string
-		if err != nil {
-			waits = err.Error()
-		} else if waits, err = look(ctx, c); err != nil || waits == "" {
+		waits, err := try(ctx)
+		if err != nil || waits == "" {
 			return err
 		}
 		// After the timeout the previous reason is more useful than a cancelled request.

@@ -11,39 +11,58 @@ import (
 )
 
 // begin waits until no other rollout is running, decides the intended size of the cluster, and records it.
-func (r *run) begin(ctx context.Context) error {
+func (r *run) begin(ctx context.Context) error { return r.poll(ctx, r.Timeout, r.tryToBegin) }
+
+// tryToBegin looks at the members after it has read the record, and before it writes it. The write fails if another rollout
+// has run in between, so the size never comes from the middle of that one.
+func (r *run) tryToBegin(ctx context.Context) (waitsFor string, _ error) {
 	key := &r.record.key
-	return r.until(ctx, func(ctx context.Context, c Cluster) (string, error) {
-		err := key.Read(ctx)
-		if err == nil {
-			if other := key.Value.Runner; other != "" && other != r.name && time.Since(key.Since()) < quorum.DefaultExpiry {
-				return other + " is running, or has just been interrupted", nil
-			}
-			r.continues = r.continues || key.Value.Size > 0 && key.Value.Runner != r.name
-			p := r.plan(c, key.Value)
-			if p.Adoption, err = r.adoptionOf(ctx, c, p.Adoption); err != nil {
-				return waitIfUnanswered(err)
-			}
-			err = key.Write(ctx, p)
-		}
-		switch {
-		case err == nil:
-			r.record.now, r.record.stored = key.Value, true
-			return "", nil
-		case !quorum.NoAccess(err):
-			return err.Error(), nil
-		case r.Adopt:
-			return "", hints.With(fmt.Errorf("members without an agent cannot be replaced without a record: %w", err),
-				"create the engine strongroom/ and the policy strongroom-rollout with imagebuild roles install")
-		}
-		r.Print(fmt.Sprintf("warning: %v; another run will not know the intended size unless it has --size (docs/guides/upgrades.md)", err))
-		if r.Size == 0 && len(c.Members)%2 == 0 {
-			// Without a record this is the only trace of a run that has lost a member.
-			return "", hints.With(errors.New(members(len(c.Members))+", an even number: an earlier rollout may have removed one"), "pass the intended number with --size")
-		}
-		r.record.now = r.plan(c, progress{})
-		return "", nil
-	})
+	unread := key.Read(ctx)
+	earlier := key.Value
+	isOwn := earlier.Runner == r.name // The response to the last attempt was lost.
+	isHeld := earlier.Runner != "" && !isOwn && time.Since(key.Since()) < quorum.DefaultExpiry
+	if unread == nil && isHeld {
+		return earlier.Runner + " is running, or has just been interrupted", nil
+	}
+	c, err := lookExcept(ctx, r.Cluster, r.Target.Foreign)
+	if err != nil {
+		return err.Error(), nil
+	}
+	if unread != nil {
+		return r.beginWithoutRecord(c, unread)
+	}
+	if !isOwn {
+		r.continues = earlier.Size > 0
+	}
+	p := r.plan(c, earlier)
+	p.Adoption, err = r.adoptionOf(ctx, c, p.Adoption)
+	if err != nil {
+		return waitIfUnanswered(err)
+	}
+	if err := key.Write(ctx, p); err != nil {
+		return r.beginWithoutRecord(c, err)
+	}
+	r.record.now = key.Value
+	r.record.stored = true
+	return "", nil
+}
+
+// beginWithoutRecord follows a failed request for the record. It begins only if the token has no access to that.
+func (r *run) beginWithoutRecord(c Cluster, failure error) (waitsFor string, _ error) {
+	if !quorum.NoAccess(failure) {
+		return failure.Error(), nil
+	}
+	if r.Adopt {
+		return "", hints.With(fmt.Errorf("members without an agent cannot be replaced without a record: %w", failure),
+			"create the engine strongroom/ and the policy strongroom-rollout with imagebuild roles install")
+	}
+	r.Print(fmt.Sprintf("warning: %v; another run will not know the intended size unless it has --size (docs/guides/upgrades.md)", failure))
+	if r.Size == 0 && len(c.Members)%2 == 0 {
+		// Without a record this is the only trace of a run that has lost a member.
+		return "", hints.With(errors.New(members(len(c.Members))+", an even number: an earlier rollout may have removed one"), "pass the intended number with --size")
+	}
+	r.record.now = r.plan(c, progress{})
+	return "", nil
 }
 
 // waitIfUnanswered turns an error into a reason to wait, if a request may succeed later.

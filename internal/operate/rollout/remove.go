@@ -62,6 +62,9 @@ func (r *run) depart(ctx context.Context, c Cluster, old Member, attempt departu
 			return errors.New(old.ID + " has come back")
 		}
 		for _, m := range s.Members {
+			if _, known := c.find(m.ID); !known {
+				return errors.New(m.ID + " has joined, so the next step has to be chosen again")
+			}
 			if old.serves() && m.ID != old.ID && !((m.Voter || m.Spare()) && m.Healthy) {
 				return errors.New(m.ID + " is not a healthy voter")
 			}
