@@ -67,7 +67,7 @@ func (d *Departure) Run(ctx context.Context, act func(context.Context) error) er
 	if err := d.allows(s); err != nil {
 		return err
 	}
-	if err := d.take(ctx, s); err != nil {
+	if err := d.take(ctx); err != nil {
 		return err
 	}
 	err = d.callRoll(ctx)
@@ -196,7 +196,7 @@ func (d *Departure) await(ctx context.Context, look func(s State, asked time.Tim
 }
 
 // take takes the lock if it is free.
-func (d *Departure) take(ctx context.Context, s State) error {
+func (d *Departure) take(ctx context.Context) error {
 	if d.Unlocked {
 		return nil
 	}
@@ -204,17 +204,33 @@ func (d *Departure) take(ctx context.Context, s State) error {
 	if err := d.key.Read(ctx); err != nil {
 		return err
 	}
-	held := d.key.Value
-	if _, isMember := s.Find(held.Holder); isMember && held != d.own() && time.Since(d.key.Since()) < d.Expiry {
-		if held.By != "" {
-			return LockedError(held.Holder + " is being removed by " + held.By)
-		}
-		if held.Does != "" { // A node that has rebooted cannot release the lock, which may thus be months old.
-			return LockedError(fmt.Sprintf("%s is %s, or has finished and left the lock, which is then free within %s", held.Holder, held.Does, d.Expiry))
-		}
-		return LockedError(held.Holder + " is leaving")
+	if err := d.checkFree(ctx); err != nil {
+		return err
 	}
 	return d.renew(ctx)
+}
+
+// checkFree lists the members after the lock was read, because its holder may have joined since an earlier look.
+func (d *Departure) checkFree(ctx context.Context) error {
+	held := d.key.Value
+	hasExpired := time.Since(d.key.Since()) >= d.Expiry
+	if held.Holder == "" || held == d.own() || hasExpired {
+		return nil
+	}
+	s, err := Look(ctx, d.API)
+	if err != nil {
+		return err
+	}
+	_, isMember := s.Find(held.Holder)
+	switch {
+	case !isMember:
+		return nil
+	case held.By != "":
+		return LockedError(held.Holder + " is being removed by " + held.By)
+	case held.Does != "": // A node that has rebooted cannot release the lock, which may thus be months old.
+		return LockedError(fmt.Sprintf("%s is %s, or has finished and left the lock, which is then free within %s", held.Holder, held.Does, d.Expiry))
+	}
+	return LockedError(held.Holder + " is leaving")
 }
 
 func (d *Departure) own() lock { return lock{d.Member, d.By, d.Does} }
