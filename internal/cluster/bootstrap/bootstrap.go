@@ -125,7 +125,8 @@ func Run(ctx context.Context, o Options) error {
 	return err
 }
 
-func (r *run) all(ctx context.Context) error {
+// load reads the progress, and returns an error unless this node has to begin or continue.
+func (r *run) load() error {
 	var err error
 	if r.state, err = readProgress(r.Directory); err != nil {
 		return err
@@ -136,6 +137,21 @@ func (r *run) all(ctx context.Context) error {
 	if r.state != nil && r.state.NodeID != r.Identity.NodeID {
 		return hints.With(fmt.Errorf("the bootstrap was started by a node with another id (%s)", r.state.NodeID),
 			"run imagebuild node reset for this node, or wipe its data partitions and start again")
+	}
+	return nil
+}
+
+func (r *run) all(ctx context.Context) error {
+	if err := r.load(); err != nil { // A node that has finished needs no lock.
+		return err
+	}
+	unlock, err := cluster.Lock(r.LockPath)
+	if err != nil {
+		return hints.With(fmt.Errorf("another process is joining or bootstrapping this node: %w", err), "wait until it has finished")
+	}
+	defer unlock()
+	if err := r.load(); err != nil { // The previous holder may have gone on meanwhile.
+		return err
 	}
 	for _, s := range steps {
 		if r.state != nil && r.state.done(s.name) {

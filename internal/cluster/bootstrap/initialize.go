@@ -45,11 +45,6 @@ type initResponse struct {
 // initialize has the local server initialise the cluster, after it has checked that the cluster does not exist. The server returns the keys
 // only once, so they are encrypted and saved before anything else happens.
 func (r *run) initialize(ctx context.Context) error {
-	unlock, err := cluster.Lock(r.LockPath)
-	if err != nil {
-		return hints.With(fmt.Errorf("another process is joining or bootstrapping this node: %w", err), "wait until it has finished")
-	}
-	defer unlock()
 	own, err := r.awaitServer(ctx)
 	if err != nil {
 		return err
