@@ -28,14 +28,14 @@ var ownWaiting = map[string]string{
 	"cmd/hostcheck.pause":                     "it is the timer of a wait.Schedule",
 }
 
-func TestProductWaitsWithPackageWait(t *testing.T) {
-	found := map[string]bool{}
+// eachProductFile visits the Go files of the two programs.
+func eachProductFile(t *testing.T, visit func(name string, file *ast.File)) {
 	check := func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
 		forTests := strings.HasSuffix(name, "test") || entry.Name() == "testdata" || name == "internal/testkit" || name == "internal/e2e"
-		if entry.IsDir() && (forTests || name == "internal/base/wait") {
+		if entry.IsDir() && forTests {
 			return fs.SkipDir
 		}
 		if !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
@@ -44,6 +44,22 @@ func TestProductWaitsWithPackageWait(t *testing.T) {
 		file, err := parser.ParseFile(token.NewFileSet(), "../../"+name, nil, parser.SkipObjectResolution)
 		if err != nil {
 			return err
+		}
+		visit(name, file)
+		return nil
+	}
+	for _, top := range []string{"cmd", "internal"} {
+		if err := fs.WalkDir(os.DirFS("../.."), top, check); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestProductWaitsWithPackageWait(t *testing.T) {
+	found := map[string]bool{}
+	eachProductFile(t, func(name string, file *ast.File) {
+		if path.Dir(name) == "internal/base/wait" {
+			return
 		}
 		for _, declaration := range file.Decls {
 			function, ok := declaration.(*ast.FuncDecl)
@@ -56,13 +72,7 @@ func TestProductWaitsWithPackageWait(t *testing.T) {
 				t.Errorf("%s: %s waits by hand: use internal/base/wait, or add the reason to ownWaiting", name, function.Name)
 			}
 		}
-		return nil
-	}
-	for _, top := range []string{"cmd", "internal"} {
-		if err := fs.WalkDir(os.DirFS("../.."), top, check); err != nil {
-			t.Fatal(err)
-		}
-	}
+	})
 	for key := range ownWaiting {
 		if !found[key] {
 			t.Errorf("%s no longer waits by hand: remove it from ownWaiting", key)

@@ -7,7 +7,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -20,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/emptyrack"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/vault/variables"
 )
 
 // RackShell is a command that runs beside a simulated rack.
@@ -67,7 +67,7 @@ func (s RackShell) Run(ctx context.Context) error {
 		filepath.Join(dir, "rack.hcl"), filepath.Base(s.Command[0]))
 	cmd := exec.CommandContext(ctx, s.Command[0], s.Command[1:]...)
 	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = dir, s.Stdin, s.Stdout, s.Stderr
-	cmd.Env = s.environment(cmd.Environ(), rack.Machines[0])
+	cmd.Env = s.environment(rack.Machines[0])
 	// An interactive shell ignores SIGTERM.
 	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGHUP) }, 10*time.Second
 	return cmd.Run()
@@ -102,11 +102,8 @@ func (s *RackShell) fitImage(ctx context.Context) error {
 }
 
 // environment points imagebuild and the Vault CLI at the rack, and drops what refers to the world outside.
-func (s RackShell) environment(inherited []string, first *emptyrack.Machine) []string {
-	kept := slices.DeleteFunc(inherited, func(variable string) bool {
-		name, _, _ := strings.Cut(strings.ToUpper(variable), "=")
-		return strings.HasPrefix(name, "VAULT_") || strings.HasPrefix(name, "BAO_") || strings.HasSuffix(name, "_PROXY")
-	})
+func (s RackShell) environment(first *emptyrack.Machine) []string {
+	kept := variables.WithoutProxies(variables.WithoutVault(os.Environ()))
 	if self, err := os.Executable(); err == nil {
 		kept = append(kept, "PATH="+filepath.Dir(self)+":"+os.Getenv("PATH"))
 	}

@@ -13,10 +13,12 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/apiclient"
 	"github.com/strongroom/strongroom/internal/base/freeport"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/vault/variables"
 )
 
 // Transit is a Vault server on the host that provides the transit seal. Its storage is in memory: when it ends, the cluster can no longer be
@@ -78,6 +80,7 @@ listener "tcp" {
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	t.cancel = cancel
 	cmd := exec.CommandContext(running, program, "server", "-config="+filepath.Join(dir, "server.hcl"))
+	cmd.Env = variables.ForServer(os.Environ(), configuration)
 	cmd.Stdout, cmd.Stderr = t.output, t.output
 	starting, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
@@ -106,18 +109,11 @@ listener "tcp" {
 
 // NewClient makes a client without a token.
 func NewClient(address string, trust *tls.Config) (*vault.Client, error) {
-	config := vault.DefaultConfig()
-	config.Address = address
-	config.HttpClient = &http.Client{Transport: &http.Transport{TLSClientConfig: trust}}
-	config.Timeout = time.Minute
-	config.MaxRetries = 0
-	client, err := vault.NewClient(config)
+	client, err := apiclient.New(address, &http.Transport{TLSClientConfig: trust})
 	if err != nil {
 		return nil, err
 	}
-	// VAULT_TOKEN and VAULT_NAMESPACE are for the user's own Vault.
-	client.ClearToken()
-	client.ClearNamespace()
+	client.SetClientTimeout(time.Minute)
 	return client, nil
 }
 

@@ -16,6 +16,7 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/apiclient"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/signature"
 )
@@ -81,7 +82,7 @@ func readTransit(reference string) (client *vault.Client, mount, name string, ke
 	if err != nil {
 		return nil, "", "", nil, err
 	}
-	if client, err = vault.NewClient(nil); err != nil {
+	if client, err = apiclient.FromEnvironment(nil); err != nil {
 		return nil, "", "", nil, fmt.Errorf("cannot read the key %s: %w", reference, err)
 	}
 	client.SetClientTimeout(transitTimeout)

@@ -12,6 +12,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/vault/variables"
 )
 
 // Command is a program that a step runs. It runs in the cluster's directory, and cannot ask questions.
@@ -40,7 +42,7 @@ func (r *Run) Execute(ctx context.Context, c Command) error {
 		return err
 	}
 	// The user's shell may be logged in to another cluster.
-	inherited := slices.DeleteFunc(os.Environ(), isServerVariable)
+	inherited := variables.WithoutVault(os.Environ())
 	environment := slices.Concat(inherited, own)
 	if c.Login != "" {
 		login, err := r.Login(ctx, c.Login)
@@ -77,10 +79,6 @@ func (r *Run) Login(ctx context.Context, role string) (*Login, error) {
 		return nil, err
 	}
 	return r.Access.Login(ctx, v, role)
-}
-
-func isServerVariable(variable string) bool {
-	return strings.HasPrefix(variable, "VAULT_") || strings.HasPrefix(variable, "BAO_")
 }
 
 var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)

@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/vault/variables"
 )
 
 const (
@@ -165,7 +166,7 @@ func quote(value string) string { return "'" + strings.ReplaceAll(value, "'", `'
 // writeEnvironment overrides whatever could lead a command of the page to a real cluster, or send a real token here.
 func (s *Session) writeEnvironment() error {
 	access := s.site.Access()
-	script := "unset VAULT_AGENT_ADDR VAULT_NAMESPACE VAULT_TLS_SERVER_NAME VAULT_CAPATH VAULT_CACERT_BYTES VAULT_FORMAT\n"
+	script := "unset VAULT_FORMAT " + strings.Join(variables.OfConnection(), " ") + "\n"
 	for _, v := range [][2]string{
 		{"VAULT_ADDR", url(access.Hosts[0], access.Services.API)}, {"VAULT_PROXY_ADDR", access.Proxy}, {"VAULT_TOKEN", "none"},
 		{"VAULT_CACERT", filepath.Join(s.dir, "ca.pem")},

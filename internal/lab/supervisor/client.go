@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/vault/variables"
 )
 
 // downTimeout is enough, since machines are killed and not shut down.
@@ -38,6 +39,8 @@ func Up(ctx context.Context, command []string, dir string, o lab.ClusterOptions,
 	}
 	defer conn.Close()
 	cmd := exec.Command(command[0], command[1:]...)
+	// It outlives this command, so it must not keep a token.
+	cmd.Env = variables.OnlyLicense(os.Environ())
 	cmd.ExtraFiles = []*os.File{theirs}                  // inherited
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // gets no signals of the terminal
 	err = cmd.Start()

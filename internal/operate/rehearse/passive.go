@@ -57,7 +57,7 @@ func (r *run) takeData(ctx context.Context) (raftdata.Keys, error) {
 	if err := r.upload(ctx, nil); err != nil {
 		return none, ofArchive(err)
 	}
-	r.server.forget()
+	r.server.client.ClearToken()
 	if err := r.server.halt(); err != nil {
 		return none, ofArchive(err)
 	}

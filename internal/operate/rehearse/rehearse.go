@@ -41,7 +41,7 @@ type Options struct {
 	Passive bool
 	// Shares returns the shares at hand that belong to the restored data. It requires Passive, and may be nil.
 	Shares      func(cluster string, data raftdata.Keys) ([]messages.Share, error)
-	Environment []string // of the server; nil: that of this process
+	Environment []string // from which the server gets what its seal needs; nil: that of this process
 }
 
 // Run restores the archive. If the result has a time, it belongs beside the archive, also with an error: then the archive could not be restored. A result
@@ -269,7 +269,7 @@ func (r *run) restore(ctx context.Context) error {
 
 // unseal enters the cluster's unseal keys. The server has sealed itself, but keeps the key threshold of the temporary cluster until it restarts.
 func (r *run) unseal(ctx context.Context) error {
-	r.server.forget() // the token belonged to the overwritten cluster
+	r.server.client.ClearToken() // the token belonged to the overwritten cluster
 	if err := r.server.restart(ctx); err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,8 +18,10 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/apiclient"
 	"github.com/strongroom/strongroom/internal/base/freeport"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/vault/variables"
 )
 
 // server is a temporary server: a process that listens on loopback only, with storage that stop deletes.
@@ -38,7 +41,9 @@ type server struct {
 
 // product detects Vault or OpenBao by the output of the version command: "Vault v1.21.1 (…)", "OpenBao v2.6.0 …".
 func product(ctx context.Context, program string) (id string, err error) {
-	out, err := exec.CommandContext(ctx, program, "version").Output()
+	cmd := exec.CommandContext(ctx, program, "version")
+	cmd.Env = variables.WithoutVault(os.Environ())
+	out, err := cmd.Output()
 	if err != nil {
 		return "", fmt.Errorf("cannot run %s: %w", program, err)
 	}
@@ -66,11 +71,10 @@ func (s *server) start(ctx context.Context, dir string) (err error) {
 	if err := os.MkdirAll(s.scratch(), 0o700); err != nil {
 		return err
 	}
-	if s.client, err = api.NewClient(&api.Config{}); err != nil {
+	s.client, err = apiclient.New("", &http.Transport{}) // Each launch sets the address.
+	if err != nil {
 		return err
 	}
-	s.client.SetMaxRetries(0)
-	s.forget()
 	return s.launch(ctx)
 }
 
@@ -125,7 +129,8 @@ func (s *server) launchAt(ctx context.Context, address string) error {
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	cmd := exec.CommandContext(running, s.program, "server", "-config="+filepath.Join(s.dir, configFile))
 	cmd.Env = s.environment
-	cmd.Env = append(cmd.Environ(), "TMPDIR="+s.scratch(), "TMP="+s.scratch()) // the second is for Windows
+	cmd.Env = variables.ForServer(cmd.Environ(), s.more)
+	cmd.Env = append(cmd.Env, "TMPDIR="+s.scratch(), "TMP="+s.scratch()) // the second is for Windows
 	cmd.Stdout, cmd.Stderr = &s.log, &s.log
 	if err := startConfined(cmd); err != nil {
 		cancel()
@@ -183,12 +188,6 @@ func (s *server) alive(ctx context.Context) (context.Context, context.CancelFunc
 		}
 	}()
 	return ctx, func() { cancel(nil) }
-}
-
-// forget removes token and namespace from the client, which it may also have from the user's environment.
-func (s *server) forget() {
-	s.client.ClearToken()
-	s.client.ClearNamespace()
 }
 
 // stop stops the server and deletes its storage.

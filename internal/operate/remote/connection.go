@@ -12,11 +12,12 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/base/apiclient"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 )
 
-// Connection states how to reach a cluster.
+// Connection states how to reach a cluster. The environment has no influence on it, unless it is from [ReadEnvironment].
 type Connection struct {
 	Address   string // of a member or of the load balancer
 	Token     string
@@ -50,9 +51,9 @@ func ReadEnvironment(needs Needs) (Connection, error) {
 		}
 		token = savedToken()
 	}
-	config := api.DefaultConfig()
-	if config.Error != nil {
-		return Connection{}, fmt.Errorf("connect to the cluster: %w", config.Error)
+	config, err := apiclient.ReadEnvironment()
+	if err != nil {
+		return Connection{}, fmt.Errorf("connect to the cluster: %w", err)
 	}
 	transport, ok := config.HttpClient.Transport.(*http.Transport)
 	if !ok {
@@ -103,21 +104,29 @@ func (c Connection) Name() string {
 // Open returns Vault's own client for [NewClient], and the name of the cluster at that client's address, which
 // VAULT_AGENT_ADDR overrides. Call it once for a connection. It does not connect.
 func (c Connection) Open() (client *api.Client, name string, err error) {
-	config := cmp.Or(c.config, &api.Config{})
-	config.Address = c.Address
-	transport := c.Transport.Clone()
-	config.HttpClient = &http.Client{
-		Transport: transport,
-		// Vault's client follows one redirect by itself, and refuses a redirect from HTTPS to HTTP.
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	if c.config == nil {
+		client, err = apiclient.New(c.Address, EitherName(c.Transport.Clone(), c.Name()))
+	} else {
+		client, err = c.openWithEnvironment()
 	}
-	client, err = api.NewClient(config) // It sets the transport's dialer for a Unix socket.
 	if err != nil {
 		return nil, "", fmt.Errorf("connect to the cluster: %w", err)
 	}
 	client.SetToken(c.Token)
 	client.SetNamespace(c.Namespace)
 	c.Address = client.Address()
-	config.HttpClient.Transport = EitherName(transport, c.Name())
 	return client, c.Name(), nil
+}
+
+func (c Connection) openWithEnvironment() (*api.Client, error) {
+	transport := c.Transport.Clone()
+	c.config.Address = c.Address
+	c.config.HttpClient = apiclient.Over(transport)
+	client, err := apiclient.FromEnvironment(c.config) // It sets the transport's dialer for a Unix socket.
+	if err != nil {
+		return nil, err
+	}
+	c.Address = client.Address()
+	c.config.HttpClient.Transport = EitherName(transport, c.Name())
+	return client, nil
 }

@@ -131,7 +131,7 @@ func requestToken(ctx context.Context, api *remote.Client, endpoint string, requ
 		return "", err
 	}
 	if response.Auth.Token == "" {
-		return "", fmt.Errorf("%s has returned no token, as it does with VAULT_WRAP_TTL or a second factor", endpoint)
+		return "", fmt.Errorf("%s has returned no token, as it does with a second factor", endpoint)
 	}
 	return response.Auth.Token, nil
 }

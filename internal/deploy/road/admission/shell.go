@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/vault/variables"
 )
 
 // BreakGlassVariable names the file that rekey and generate-root take as --login.
@@ -25,12 +26,7 @@ type Shell struct {
 
 // Superseded returns the variables that could lead a command or a token to another cluster.
 func Superseded() []string {
-	all := []string{client.ContextVariable, BreakGlassVariable}
-	for _, name := range []string{"ADDR", "AGENT_ADDR", "TOKEN", "NAMESPACE", "CACERT", "CACERT_BYTES", "CAPATH",
-		"CLIENT_CERT", "CLIENT_KEY", "TLS_SERVER_NAME", "SKIP_VERIFY", "PROXY_ADDR", "HTTP_PROXY"} {
-		all = append(all, "VAULT_"+name, "BAO_"+name)
-	}
-	return all
+	return append([]string{client.ContextVariable, BreakGlassVariable}, variables.OfConnection()...)
 }
 
 // Shell returns as much as the person's role and the cluster's state allow, also with an error.

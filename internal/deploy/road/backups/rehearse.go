@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"filippo.io/age"
@@ -22,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/rehearse"
 	"github.com/strongroom/strongroom/internal/operate/restore"
+	"github.com/strongroom/strongroom/internal/vault/variables"
 )
 
 // scratchDir contains the storage of the temporary server, which the cluster's seal protects.
@@ -55,7 +55,7 @@ func (server findServer) rehearse(ctx context.Context, r *road.Run, v road.View)
 	var login []string
 	o.Config, login, err = cloudSeal(ctx, r, active, newest)
 	warn(r, err)
-	o.Environment = append(slices.DeleteFunc(os.Environ(), configuresServer), login...)
+	o.Environment = append(variables.OnlyLicense(os.Environ()), login...)
 	// A run that was killed has left its storage.
 	if err := errors.Join(os.RemoveAll(o.Directory), os.MkdirAll(o.Directory, 0o700)); err != nil {
 		return err
@@ -89,12 +89,6 @@ func checkNoFailure(r *road.Run, v road.View) error {
 	repeat := road.Task{Text: "An earlier rehearsal has FAILED, and this one has stayed sealed, so the backups may still be unusable. " +
 		"An admin must rehearse with enough shares, or with the seal's key: docs/guides/rehearse.md"}
 	return &road.Pending{Tasks: append(v.HolderTasks(r.Dir, r.Site.Cluster()), repeat)}
-}
-
-// configuresServer reports whether a variable of the user's shell could change the server's storage or seal.
-func configuresServer(variable string) bool {
-	isLicense := strings.HasPrefix(variable, "VAULT_LICENSE")
-	return !isLicense && (strings.HasPrefix(variable, "VAULT_") || strings.HasPrefix(variable, "BAO_"))
 }
 
 // sharesOf never fails, because an admin need not be a key holder.

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/image/download"
 	"github.com/strongroom/strongroom/internal/vault/release"
+	"github.com/strongroom/strongroom/internal/vault/variables"
 )
 
 type tool struct {
@@ -63,7 +64,7 @@ var printedVersion = regexp.MustCompile(`\d+\.\d+\.\d+`)
 // isTooOld is false for a program that does not say, because its own errors explain more.
 func (t tool) isTooOld(ctx context.Context, path string) bool {
 	command := exec.CommandContext(ctx, path, "version")
-	command.Env = append(os.Environ(), noCheckpoint)
+	command.Env = append(variables.WithoutVault(os.Environ()), noCheckpoint)
 	printed, _ := command.Output()
 	version, known := release.Parse(string(printedVersion.Find(printed)))
 	return known && version.Before(t.oldest)
