@@ -69,12 +69,14 @@ func (l *ledger) get() entry {
 	return l.key.Value
 }
 
-// lock takes the lock, and renews it until close. It fails if another run has applied a directory since the ledger was read.
+// lock takes the lock, and renews it until close. It fails if another run has held the lock since the ledger was read,
+// because a replacement, for example, outdates a plan without a new revision.
 func (l *ledger) lock(ctx context.Context, person string, say func(string), lost func(error)) error {
 	if l.release != nil {
 		return nil
 	}
 	planned := l.key.Value.Revision
+	firstRead := l.key.Since()
 	if err := l.awaitFree(ctx, say); err != nil {
 		return err
 	}
@@ -83,11 +85,12 @@ func (l *ledger) lock(ctx context.Context, person string, say func(string), lost
 	mine.Holder = person
 	mine.Nodes = l.nodes
 	err := quorum.ErrChanged
-	if mine.Revision == planned {
+	isUntouched := mine.Revision == planned && l.key.Since().Equal(firstRead)
+	if isUntouched {
 		err = l.key.Write(ctx, mine)
 	}
 	if errors.Is(err, quorum.ErrChanged) {
-		return hints.With(errors.New("another imagebuild up has begun since the plan was made"), "run the command again")
+		return hints.With(errors.New("another imagebuild up has run since the plan was made"), "run the command again")
 	}
 	if err != nil {
 		return err
