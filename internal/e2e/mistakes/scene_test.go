@@ -194,9 +194,29 @@ func (s *scene) stageOutage() {
 	_, err := s.run(s.t.Context(), command{verb: recovers, session: s.Session(s.entries())})
 	must.NoError(s.t, err)
 	s.writeSome()
+	s.stageComeback()
+}
+
+// stageComeback switches on the members that the recovery has left out. They must end up with their servers down.
+func (s *scene) stageComeback() {
+	recovered := s.running()
+	if s.Comeback != besideRecovered {
+		s.await("the recovered members serve", s.allServe)
+		s.power(false, recovered...)
+	}
 	s.power(true, s.Off...)
+	if s.Comeback == beforeRecovered {
+		s.awaitNodes()
+		time.Sleep(30 * time.Second) // Nobody can tell them about the recovery yet, so they elect a leader.
+	}
+	if s.Comeback != besideRecovered {
+		s.power(true, recovered...)
+	}
 	s.awaitNodes()
-	time.Sleep(10 * time.Second) // Each asks the active node whether it is still a member.
+	s.await("only the recovered members serve", func() bool {
+		return slices.Equal(s.inCondition(cluster.Active, cluster.Standby), recovered) && len(s.inCondition(cluster.Down)) == len(s.Off)
+	})
+	s.writeSome()
 }
 
 // awaitNodes waits until the operator's API of each running member answers from a configured node.

@@ -16,6 +16,15 @@ const (
 	wasRebuilt history = "was recovered while members were off, which have returned"
 )
 
+// comeback is how the members return that a recovery has left out.
+type comeback string
+
+const (
+	besideRecovered comeback = "while the recovered members serve"
+	withRecovered   comeback = "after a power cut, together with the recovered members"
+	beforeRecovered comeback = "after a power cut, before the recovered members"
+)
+
 // verb is a command of imagebuild node.
 type verb string
 
@@ -71,7 +80,8 @@ type story struct {
 	Off      []int // they are off during the command, or during the earlier recovery
 	CutOff   int   // the other members cannot reach it
 	Broken   int   // its server does not start
-	Namesake bool  // the stranger's cluster has the same name
+	Comeback comeback
+	Namesake bool // the stranger's cluster has the same name
 
 	Verb    verb
 	Mistake mistake
@@ -160,6 +170,9 @@ func draw(seed uint64) story {
 		for i := range s.Delays {
 			s.Delays[i] = time.Duration(random.Int64N(int64(pick(random, 100*time.Millisecond, 20*time.Second))))
 		}
+	}
+	if s.History == wasRebuilt {
+		s.Comeback = pick(random, besideRecovered, withRecovered, beforeRecovered)
 	}
 	return s
 }
