@@ -220,7 +220,7 @@ controls:
 
               # Its report, and its own captures.
               /run/hostcheck/** rw,
-              /run/hostcheck/join.lock k,
+              /run/hostcheck/{join,operation,recoveries}.lock k,
               /var/lib/hostcheck/** rw,
 
               /run/systemd/private rw,

@@ -103,7 +103,7 @@ controls:
               /run/hostcheck-unseal/state.json r,
               /run/systemd/private rw,
               /run/hostcheck/{configure-error,node.json,report.json,tls/tls.crt} r,
-              /var/lib/hostcheck/{members.json,node-id,slots/state.json} r,
+              /var/lib/hostcheck/{members.json,node-id,recoveries.json,slots/state.json} r,
               # The addresses of the network ports.
               /sys/class/net/ r,
               /sys/devices/**/net/*/{address,bonding_slave/perm_hwaddr} r,

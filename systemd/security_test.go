@@ -278,11 +278,10 @@ var exposures = []remaining{
 		"IPAddressDeny=":     "connects to the stores in node.hcl; nftables restricts the destinations",
 		"PrivateTmp=":        withoutTmp,
 	}), "RestrictAddressFamilies=~AF_NETLINK", "CapabilityBoundingSet=~CAP_NET_ADMIN")},
-	{"hostcheck-return.service", "off", hostcheckBar, 2.0, without(with(everyService, ofHostcheck, map[string]string{
-		"User=/DynamicUser=": "reads files of hostcheck configure that only root can read; it has no capabilities",
-		"IPAddressDeny=":     "connects to the servers of the cluster; nftables restricts the destinations",
-		"PrivateTmp=":        withoutTmp,
-	}), "RestrictAddressFamilies=~AF_NETLINK", "CapabilityBoundingSet=~CAP_NET_ADMIN")},
+	{"hostcheck-return.service", "off", hostcheckBar, 2.2, with(everyService, ofHostcheck, map[string]string{
+		"IPAddressDeny=": "connects to the servers of the cluster; nftables restricts the destinations",
+		"PrivateTmp=":    withoutTmp,
+	})},
 	{"hostcheck-raft@1.service", "off", hostcheckBar, 0.4, map[string]string{
 		"RootDirectory=/RootImage=":        everyService["RootDirectory=/RootImage="],
 		"DeviceAllow=":                     everyService["DeviceAllow="],

@@ -13,9 +13,11 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/agent/operator/change"
+	"github.com/strongroom/strongroom/internal/agent/operator/nodestatus"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/node/configure"
 )
 
 // changeCommands are the hidden commands of the units that change a node.
@@ -37,6 +39,7 @@ func changeCommands() []*cobra.Command {
 func nodeToChange(log *slog.Logger) *change.Node {
 	return &change.Node{
 		Root: "/", Server: thisNode(log).server, Units: &agent.Systemd{}, Limits: change.DefaultLimits,
+		Firewall: configure.Nftables{}, AgentPort: thisNode(log).agentPort,
 		Data: func(ctx context.Context, q raftdata.Request) (raftdata.State, error) {
 			return raftdata.Call(ctx, raftdata.Socket, q)
 		},
@@ -66,6 +69,11 @@ func raftCommand() *cobra.Command {
 	}
 }
 
+func watchRecoveries(ctx context.Context, log *slog.Logger) {
+	members := func() []string { return nodestatus.MemberHosts("/") }
+	(&change.RecoveryWatch{Node: nodeToChange(log), Members: members, Log: log}).Run(ctx)
+}
+
 // returnTime is below the unit's TimeoutStartSec=.
 const returnTime = 30 * time.Second
 
@@ -81,9 +89,10 @@ func returnCommand() *cobra.Command {
 			log := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
 			held, err := nodeToChange(log).HoldIfLeftOut(ctx)
 			if err != nil { // a doubt must not keep a member down
-				log.Warn("cannot check whether the cluster was recovered without this node, so its server starts", "error", err)
-			} else if held {
-				fmt.Println("the cluster has gone on without this node, so its server stays down: run imagebuild node reset")
+				log.Warn("cannot apply the record of recoveries before the server starts", "error", err)
+			}
+			if held {
+				fmt.Println("the cluster has gone on without this node, so its server stays down: run imagebuild node recover")
 			}
 			return nil
 		},

@@ -29,6 +29,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/discover"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
@@ -86,6 +87,7 @@ func runAgent(ctx context.Context) error {
 	exporter.ExportShares(keyshares.Kept("/").List)
 	exporter.ExportSelfUnseal(func() *unsealstate.State { return unsealstate.Of("/") })
 	informOperators(ctx, exporter, serverAddr, session, log)
+	go watchRecoveries(ctx, log)
 	err = agent.Run(ctx, agent.Options{
 		Verify: func(ctx context.Context, stage control.Stage) (*report.Document, error) {
 			h, err := host.Live(options)
@@ -116,6 +118,7 @@ func runAgent(ctx context.Context) error {
 		Credentials:   credentials,
 		TLS:           agent.DefaultTLS,
 		Listen:        ":" + own.agentPort,
+		Peers:         telemetry.Peers{Record: leftout.Path, IsOnlyPeer: configure.Nftables{}.IsOnlyPeer},
 		ReportPath:    telemetry.ReportPath,
 		Snapshots:     snapshot.ResultPath,
 		Refused:       outbound.Refused,

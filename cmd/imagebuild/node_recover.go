@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
@@ -133,7 +134,7 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 	if err := printSurvivors(&survivors, members); err != nil {
 		return err
 	}
-	plan, err := f.plan(members, nodes, kept)
+	plan, err := f.plan(c, members, nodes, kept)
 	if err != nil {
 		fmt.Fprint(out, &survivors)
 		return err
@@ -181,7 +182,7 @@ func (f *recoverFlags) kept(c *cobra.Command) (*client.Node, error) {
 	return nodes[0], nil
 }
 
-func (f *recoverFlags) plan(members []procedure.Member, selected []*client.Node, kept *client.Node) (procedure.Plan, error) {
+func (f *recoverFlags) plan(c *cobra.Command, members []procedure.Member, selected []*client.Node, kept *client.Node) (procedure.Plan, error) {
 	wish := procedure.Wish{Action: messages.SetPeers, Copy: f.copy, NoCopy: f.noCopy}
 	if len(f.named) > 0 {
 		for _, n := range selected {
@@ -199,6 +200,12 @@ func (f *recoverFlags) plan(members []procedure.Member, selected []*client.Node,
 	if kept != nil {
 		wish.Keep = kept.Address
 	}
+	session, err := f.session(c)
+	if err != nil {
+		return procedure.Plan{}, err
+	}
+	wish.Recoveries = session.Recoveries()
+	wish.Shares, _ = holder.New(session, nil, nil).Folder.List() // The shares that can be read are evidence enough.
 	return procedure.NewPlan(members, wish)
 }
 

@@ -77,7 +77,7 @@ func (f *unsealFlags) enterDirectory(c *cobra.Command) (*road.Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := r.Access.Connect(r.Site.Cluster(), location); err != nil {
+	if _, err := r.Connect(location); err != nil {
 		return nil, err
 	}
 	if r.Site.Cluster().Adopted {

@@ -72,6 +72,7 @@ type Options struct {
 	ServerAddr  string // URL of the local server's API
 	Root        string // of the files with end dates, "/" on a node; empty: there is no list of what expires
 	Interval    time.Duration
+	Peers       telemetry.Peers // zero: the port does nothing for the other members
 	// Refused reads the firewall's counter of refused outbound packets; nil: not exported.
 	Refused func() (packets uint64, known bool)
 	// Reveal opens or closes the firewall for hide_uninitialised, and reports whether it did; nil: nothing is hidden.
@@ -138,7 +139,8 @@ func Run(ctx context.Context, o Options) error {
 	}
 	probe := newServerProbe(o.Server, o.ServerAddr, *a.material.current.Load(), o.Log)
 	a.lastTick.Store(time.Now().UnixNano())
-	endpoint := telemetry.NewServer(o.Exporter.Handler(telemetry.Probes{Alive: a.alive, Server: probe.check, ServerMetrics: o.ServerMetrics, Attest: o.Attest}, &a.access, o.Log), o.Log)
+	handler := o.Exporter.Handler(telemetry.Probes{Alive: a.alive, Server: probe.check, ServerMetrics: o.ServerMetrics, Attest: o.Attest}, &a.access, o.Log)
+	endpoint := telemetry.NewServer(o.Peers.Serve(handler), o.Log)
 	served := make(chan error, 1)
 	go func() { served <- endpoint.Serve(telemetry.Limit(listener, a.access.TLS(a.material.serverTLS()))) }()
 	o.Log.Info("serving telemetry", "address", listener.Addr().String(), "tls", a.material.serverTLS() != nil)

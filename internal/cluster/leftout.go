@@ -5,16 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
-// returnTries is how often a returning member asks. It is small, because the cluster may be waiting for this member's vote.
-const returnTries = 3
-
 // WentOnWithout returns the members of this node's cluster if it has an active node that does not list this node. It
-// returns nil if this node is listed, or if it finds no active node. An error means that the answer is unknown, although
-// a server is there. members are as for [Joiner.ActiveNode].
+// returns nil if this node is listed, or if it finds no active node. It is for nodes that cannot reach the other
+// [Agents]. members are as for [Joiner.ActiveNode].
 func (j *Joiner) WentOnWithout(ctx context.Context, members []string) (ids []string, _ error) {
 	clusterID, _, err := FormerMember(j.StateDir, j.Identity.NodeID)
 	if err != nil || clusterID == "" {
@@ -23,22 +19,9 @@ func (j *Joiner) WentOnWithout(ctx context.Context, members []string) (ids []str
 	if !j.Session.Possible() {
 		return nil, ErrNoToken
 	}
-	var failure error // of the last request to an active node
-	err = wait.Every(5*j.Limits.Pace).Jittered().Times(returnTries).Retry(ctx, func() error {
-		found, unclear := j.search(ctx, members)
-		actives := slices.DeleteFunc(onlyActive(found), func(c *checked) bool { return c.state.clusterID != clusterID })
-		switch {
-		case len(actives) > 0:
-			ids, failure = j.listedWithoutThisNode(ctx, actives)
-			return failure
-		case failure != nil: // That node may be elected again.
-			return failure
-		case len(unclear) > 0:
-			return fmt.Errorf("%s may be active, but %s", unclear[0].address, unclear[0].problem.text)
-		}
-		return ctx.Err()
-	})
-	return ids, err
+	found, _ := j.probe(ctx, j.placesToSearch(ctx, members), searchTimeout)
+	actives := slices.DeleteFunc(onlyActive(found), func(c *checked) bool { return c.state.clusterID != clusterID })
+	return j.listedWithoutThisNode(ctx, actives)
 }
 
 // listedWithoutThisNode returns the ids that the active nodes list, or nil if this node is among them.
@@ -57,10 +40,9 @@ func (j *Joiner) listedWithoutThisNode(ctx context.Context, actives []*checked) 
 }
 
 // listedBy returns the ids in an active node's Raft configuration. Unlike [Joiner.members], it waits for a slow login,
-// repeats a failed one at once, and does not depend on autopilot.
+// and does not depend on autopilot.
 func (j *Joiner) listedBy(ctx context.Context, active *checked) (ids []string, _ error) {
 	client := j.clientOf(active)
-	j.Session.skipPause()
 	if err := j.Session.Keep(ctx, client); err != nil && !j.Session.HasToken() {
 		return nil, err
 	}

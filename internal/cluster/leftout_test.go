@@ -1,20 +1,17 @@
 package cluster
 
 import (
-	"context"
 	"crypto/tls"
 	"maps"
 	"net"
 	"net/http"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
-	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -56,21 +53,11 @@ func returning(t *testing.T) (*Joiner, *fake) {
 	return j, recovered
 }
 
-func TestReturningMemberLearnsFromABusyNodeThatItWasLeftOut(t *testing.T) {
+func TestReturningMemberLearnsFromTheActiveNodeThatItWasLeftOut(t *testing.T) {
 	t.Parallel()
-	stall := sync.OnceValue(late(searchTimeout+slowSearchTimeout+time.Second, healthOfOurCluster()))
 	for name, answers := range map[string]object{
-		"it answers at once":           {},
-		"it always answers late":       {"sys/health": late(queryTimeout+100*time.Millisecond, healthOfOurCluster())},
-		"the first login fails":        {"auth/cert/login": []any{refusal("context deadline exceeded"), loggedIn()}},
-		"it stalls for a while":        {"sys/health": stall},
-		"the login takes long":         {"auth/cert/login": late(queryTimeout+time.Second, loggedIn())},
-		"the first list fails":         {membersPath: []any{refusal("context deadline exceeded"), onlyMember("b")}},
-		"the first answer is an error": {"sys/health": []any{http.StatusInternalServerError, healthOfOurCluster()}},
-		"it is elected again": {
-			membersPath:  []any{refusal("leadership lost"), onlyMember("b")},
-			"sys/leader": []any{object{"is_self": true}, object{}, object{"is_self": true}},
-		},
+		"it answers at once":        {},
+		"the login takes long":      {"auth/cert/login": late(queryTimeout+time.Second, loggedIn())},
 		"autopilot has not started": {"sys/storage/raft/autopilot/state": "autopilot is not running"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -111,19 +98,9 @@ func TestReturningMemberReportsThatItMayNotAsk(t *testing.T) {
 		other.answer(path, http.StatusForbidden)
 
 		ids, err := j.WentOnWithout(t.Context(), nil)
-		if ids != nil || err == nil || !strings.Contains(err.Error(), want) || other.count(path) != returnTries {
+		if ids != nil || err == nil || !strings.Contains(err.Error(), want) || other.count(path) != 1 {
 			t.Errorf("got %q and %v after %d requests, want %q", ids, err, other.count(path), want)
 		}
-	}
-}
-
-func TestReturningMemberReportsACAThatHasChangedWhileItWasOff(t *testing.T) {
-	j, _ := returning(t)
-	j.Identity.CA = string(certtest.NewCA(t, certtest.Today()).PEM)
-
-	ids, err := j.WentOnWithout(t.Context(), nil)
-	if ids != nil || err == nil || !strings.Contains(err.Error(), "unknown CA") {
-		t.Errorf("got %q and %v", ids, err)
 	}
 }
 
@@ -132,20 +109,6 @@ func frozenServer(t *testing.T) node.Leader {
 	listener := must.Get(net.Listen("tcp", "127.0.0.1:0"))
 	t.Cleanup(func() { listener.Close() })
 	return node.Leader{Address: "https://" + listener.Addr().String()}
-}
-
-func TestReturningMemberNamesAServerThatNeverAnswers(t *testing.T) {
-	t.Parallel()
-	frozen := frozenServer(t)
-	j, _ := returning(t)
-	j.Identity.Join.Leaders = []node.Leader{frozen}
-	ctx, cancel := context.WithTimeout(t.Context(), searchTimeout)
-	defer cancel()
-
-	ids, err := j.WentOnWithout(ctx, nil)
-	if ids != nil || err == nil || !strings.Contains(err.Error(), frozen.Address) {
-		t.Errorf("got %q and %v, want an error with the server's address", ids, err)
-	}
 }
 
 // A recovery beside an active node that it has missed would make a second cluster.

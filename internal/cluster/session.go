@@ -134,13 +134,6 @@ func (s *Session) Doubt() {
 	}
 }
 
-// skipPause lets the next Keep log in, even if a login has just failed.
-func (s *Session) skipPause() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.wait = time.Time{}
-}
-
 // retryAt returns when to repeat a login or a renewal that has failed. Only refusals slow that down: they are in the audit log, and last until
 // somebody changes something.
 func (s *Session) retryAt(err error, usual time.Duration) time.Time {

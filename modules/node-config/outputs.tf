@@ -74,8 +74,8 @@ output "clients" {
 }
 
 output "member_ports" {
-  description = "The TCP ports between the members: the API, Raft, and the join behind a restricted API."
-  value       = [8200, 8201, 8220]
+  description = "The TCP ports between the members: the API, Raft, the join behind a restricted API, and the agent."
+  value       = [8200, 8201, 8220, 9810]
 }
 
 output "ingress" {

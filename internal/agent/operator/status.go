@@ -5,6 +5,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
+	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/node/binding"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 )
@@ -34,6 +35,8 @@ type NodeStatus struct {
 	Join        *JoinStatus  `json:"join,omitempty"`
 	Members     *Members     `json:"members,omitempty"`
 	Slots       *Slots       `json:"slots,omitempty"`
+	// Recoveries is the node's record of the members that recoveries have left out.
+	Recoveries leftout.Record `json:"recoveries,omitempty"`
 	// Expiry lists everything with an end date. Nodes of earlier releases report neither it nor Shares.
 	Expiry []expiry.Entry `json:"expiry,omitempty"`
 	Shares SharesStatus   `json:"shares,omitzero"`

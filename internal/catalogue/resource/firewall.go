@@ -37,6 +37,8 @@ type Opening struct {
 	Ports string `yaml:"ports" json:"ports,omitempty"`
 	// Peer is the name of a set, an address or a CIDR; empty means any peer.
 	Peer string `yaml:"peer" json:"peer,omitempty"`
+	// Except is the name of a set whose addresses are not allowed, although they are in the set Peer.
+	Except string `yaml:"except" json:"except,omitempty"`
 	// Peers allows each address or CIDR of the list; an empty list allows none.
 	Peers *[]string `yaml:"peers" json:"peers,omitempty"`
 	// Unrestricted allows the connection only while the filter does not restrict its port.
@@ -78,6 +80,7 @@ func (f *Firewall) Validate() error {
 		_, isPrefix := parsePeer(o.Peer)
 		r.that(o.Protocol == "tcp" || o.Protocol == "udp" || o.Protocol == "" && isSet, "protocol %q is neither tcp nor udp", o.Protocol)
 		r.that(o.Ports == "" || slices.Contains(f.PortSets, o.Ports), "ports %q is not one of port_sets", o.Ports)
+		r.that(o.Except == "" || isSet && slices.Contains(f.Sets, o.Except), "except %q and peer %q must both be among sets", o.Except, o.Peer)
 		r.that(o.Ports == "" || o.Port == 0, "port and ports cannot be combined")
 		r.that(o.Protocol == "" || o.Ports != "" || o.Port > 0 && o.Port < 65536, "port %d is not between 1 and 65535", o.Port)
 		r.that(o.Protocol != "" || o.Port == 0 && o.Source == 0 && o.Ports == "", "port requires protocol")
@@ -166,6 +169,10 @@ func (f *Firewall) rules(openings []Opening, side string) []string {
 			out = append(out, "ip "+side+" "+shortPrefix(prefix)+" "+ports)
 		case literal:
 			out = append(out, "ip6 "+side+" "+shortPrefix(prefix)+" "+ports)
+		case o.Except != "":
+			out = append(out,
+				fmt.Sprintf("ip %[1]s @%[2]s4 ip %[1]s != @%[3]s4 %[4]s", side, o.Peer, o.Except, ports),
+				fmt.Sprintf("ip6 %[1]s @%[2]s6 ip6 %[1]s != @%[3]s6 %[4]s", side, o.Peer, o.Except, ports))
 		default:
 			out = append(out,
 				"ip "+side+" @"+o.Peer+"4 "+ports,

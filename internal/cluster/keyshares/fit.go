@@ -24,7 +24,7 @@ func (e Envelope) Fits(cluster string, data raftdata.Keys) error {
 				"the seal was changed and changed back, pass --share FILE --unchecked")
 	case e.Ceremony == data.Rekey:
 		return nil
-	case e.Ceremony != "" && (e.Replaces == data.Rekey || data.Rekey == ""):
+	case e.IsLaterThan(data):
 		return hints.With(fmt.Errorf("%s is from %s, and this node's data requires the older shares of %s", e, Origin(e.Ceremony), Origin(data.Rekey)),
 			"that rekey was not finished, this node has missed it, or an older backup was restored: ask the earlier holders")
 	case e.Ceremony != "":
@@ -33,6 +33,11 @@ func (e Envelope) Fits(cluster string, data raftdata.Keys) error {
 	}
 	return hints.With(fmt.Errorf("%s is from %s, and a rekey has replaced it: this node's data requires the shares of %s",
 		e, Origin(e.Ceremony), Origin(data.Rekey)), fetchHint)
+}
+
+// IsLaterThan reports whether the share is known to come from a rekey that a server's data does not contain.
+func (e Envelope) IsLaterThan(data raftdata.Keys) bool {
+	return e.Ceremony != "" && (e.Replaces == data.Rekey || data.Rekey == "")
 }
 
 const fetchHint = "if you are still a holder, get your new share with imagebuild shares fetch"

@@ -6,13 +6,27 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/leftout"
 )
 
-// The members that a recovery has left out still have their data and their old list. Once they are unsealed, they can form
-// a second cluster.
-
-// IsLeftOut reports whether a sealed node was a member, and the cluster now serves without it.
+// IsLeftOut reports whether the cluster has gone on without a node that still has its data. Such nodes could form a second
+// cluster. A node that does not answer is recognised by its address.
 func (v View) IsLeftOut(n Node) bool {
+	if !n.Answers() {
+		return n.Node != nil && v.IsLeftOutAt(n.Host())
+	}
+	return v.Recoveries.Excludes(n.Status.NodeID) || v.servesWithout(n)
+}
+
+// IsLeftOutAt reports whether a recovery has left out the last node that is known to have had one of these hosts.
+func (v View) IsLeftOutAt(hosts ...string) bool {
+	return slices.ContainsFunc(v.Recoveries.Addresses(), func(address string) bool {
+		return slices.Contains(hosts, leftout.Host(address))
+	})
+}
+
+// servesWithout finds a sealed member of which there is no record: it was removed, or left out by an earlier release.
+func (v View) servesWithout(n Node) bool {
 	if !n.AwaitsHolders() || n.Status.Members == nil || v.Members() == nil {
 		return false
 	}
@@ -24,4 +38,16 @@ func (v View) IsLeftOut(n Node) bool {
 func (d Directory) LeftOut(name string) error {
 	return hints.With(fmt.Errorf("%s is not a member, and could form a second cluster with the data on its disk", name),
 		"do not unseal it, and erase it with "+d.Command("up", "--replace-machine", name))
+}
+
+// LeftOutWrites says how to save what only such a machine has stored.
+const LeftOutWrites = "Its disk may contain writes that the cluster lacks: docs/guides/recover-quorum.md#bring-back-a-member-that-was-left-out"
+
+// NoteRecoveries adds to the directory's record of recoveries, so that the other copies of the directory get it too.
+func (d Directory) NoteRecoveries(seen leftout.Record) error {
+	known, err := d.Record()
+	if err != nil || known.Recoveries.Merge(seen).Equal(known.Recoveries) {
+		return err
+	}
+	return d.Note(func(r *Record) { r.Recoveries = r.Recoveries.Merge(seen) })
 }

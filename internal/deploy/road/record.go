@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/strongroom/strongroom/internal/base/stored"
+	"github.com/strongroom/strongroom/internal/cluster/leftout"
 )
 
 // RecordFile is the name of the [Record] in a directory.
@@ -24,6 +25,8 @@ type Record struct {
 	Image    Image `json:"image,omitzero"`
 	// Location serves people who cannot ask the platform.
 	Location Location `json:"location,omitzero"`
+	// Recoveries keeps the machines that a recovery has left out from being started or unsealed while the others are off.
+	Recoveries leftout.Record `json:"recoveries,omitempty"`
 }
 
 // Record reads the record. It is zero if there is none.

@@ -68,7 +68,7 @@ func (v View) Tasks(dir Directory) []Task {
 		tasks = append(tasks, Task{owner + " must fetch their key share, with their own copy of the directory.", unseal})
 	}
 	for _, n := range v.Select(v.IsLeftOut) {
-		text := n.Name + " is no longer a member. Do not unseal it, because it could form a second cluster."
+		text := n.Name + " is no longer a member. Do not unseal it, because it could form a second cluster. " + LeftOutWrites
 		tasks = append(tasks, Task{text, []string{dir.Command("up", "--replace-machine", n.Name)}})
 	}
 	sealed := v.Select(func(n Node) bool { return n.AwaitsHolders() && !v.IsLeftOut(n) })

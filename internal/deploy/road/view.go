@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
@@ -18,6 +19,8 @@ type View struct {
 	Session *client.Session
 	// Nodes are those of the location, and the members that they name.
 	Nodes []Node
+	// Recoveries merges the records of the nodes, of this computer and of the directory.
+	Recoveries leftout.Record
 }
 
 // Node is a machine that is a member, or is to become one.
@@ -27,6 +30,17 @@ type Node struct {
 	// Status is nil if Err says why the node could not be asked.
 	Status *operator.NodeStatus
 	Err    error
+}
+
+// Connect opens this person's session, which then also knows the directory's record of recoveries.
+func (r *Run) Connect(location Location) (*client.Session, error) {
+	session, err := r.Access.Connect(r.Site.Cluster(), location)
+	if err != nil {
+		return nil, err
+	}
+	record, _ := r.Dir.Record() // up and status report a damaged file. The nodes have their own records.
+	session.LearnRecoveries(record.Recoveries)
+	return session, nil
 }
 
 // Observe asks all nodes for their status.
@@ -39,7 +53,7 @@ func (r *Run) Observe(ctx context.Context) (View, error) {
 	if len(location.Nodes) == 0 {
 		return v, nil
 	}
-	v.Session, err = r.Access.Connect(r.Site.Cluster(), location)
+	v.Session, err = r.Connect(location)
 	if err != nil {
 		return View{}, err
 	}
@@ -55,6 +69,7 @@ func (r *Run) Observe(ctx context.Context) (View, error) {
 	if err != nil {
 		return View{}, err
 	}
+	v.Recoveries = v.Session.Recoveries()
 	for _, o := range outcomes {
 		n := Node{Node: o.Node, Err: o.Err}
 		n.Name = cmp.Or(location.Names[n.Address], location.Names[n.Host()], n.Host())

@@ -120,6 +120,9 @@ func (b *boot) serverAPI(r *http.Request) (*http.Response, error) {
 		return nil, silence(r.Context())
 	}
 	defer s.mu.Unlock()
+	if r.URL.Port() == agentPort {
+		return to.agentAPI(r)
+	}
 	if to.server == nil {
 		return nil, &net.OpError{Op: "dial", Err: errors.New("connection refused")}
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
@@ -60,6 +62,8 @@ type boot struct {
 	node     *change.Node
 	handlers worker.Handlers
 	requests uint64
+	fenced   []netip.Addr // may not connect to the Raft port
+	hasAgent bool
 }
 
 var errPowerCut = errors.New("the power is cut")
@@ -111,6 +115,7 @@ func (m *machine) powerOn() {
 		time.Sleep(bootTime)
 		if b := m.begin(attempt); b != nil && b.finishTrial() {
 			_ = b.Run(b.ctx, b.node.Server.Unit) // The gate may be closed.
+			b.runAgent()
 		}
 	})
 }
@@ -126,6 +131,7 @@ func (m *machine) begin(attempt int) *boot {
 	b.ctx, b.end = context.WithCancel(context.Background())
 	b.node = &change.Node{
 		Root: m.root, Server: server.Products[0], Units: b, Data: b.raftData, Joiner: b.joiner, Limits: change.DefaultLimits,
+		Firewall: b, AgentPort: agentPort,
 		Connect: func(_ context.Context, e link.Endpoint) link.Link { return m.site.connect(m, e) },
 		Reached: func(string) error { return b.locked(func() error { return nil }) },
 	}
@@ -174,13 +180,14 @@ func (b *boot) joiner() (j *cluster.Joiner, _ error) {
 }
 
 func (b *boot) status(context.Context, *worker.Call, struct{}) (s operator.NodeStatus, _ error) {
-	err := b.locked(func() error {
+	err := b.locked(func() (err error) {
 		s = operator.NodeStatus{Node: b.here(), Cluster: b.clusterName, Members: &operator.Members{Current: b.follows()}}
 		for _, p := range b.data.members {
 			host, _, _ := net.SplitHostPort(p.Address)
 			s.Members.List = append(s.Members.List, operator.Member{NodeID: p.ID, Host: host, Voter: !p.NonVoter})
 		}
-		return nil
+		s.Recoveries, err = leftout.Read(b.path(leftout.Path))
+		return err
 	})
 	return s, err
 }
@@ -193,6 +200,7 @@ func (b *boot) raftData(_ context.Context, q raftdata.Request) (s raftdata.State
 		}
 		switch q.Step {
 		case raftdata.Recover:
+			b.site.recovered = true
 			b.copies = append(b.copies, b.data)
 			b.data.leftOut = b.inspect().Leaving(q.Peers)
 			b.data.peers = q.Peers
@@ -295,7 +303,7 @@ func (b *boot) Stop(_ context.Context, unit string) error {
 	}
 	return b.locked(func() error {
 		for _, leader := range b.site.machines {
-			if !leader.isLeader() {
+			if !leader.isLeader() || b.isLeftOut() {
 				continue
 			}
 			// No check can exclude an election between a recovery's search for an active node and its stop. The recovery

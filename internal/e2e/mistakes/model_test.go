@@ -36,6 +36,7 @@ type model struct {
 	ids           int                  // how many node ids were made
 	validCerts    bool
 	loginsExpired bool
+	recovered     bool // any machine
 	lapses        []string
 	keys          *ledger // nil: the story has no key holders, and the model unseals in their place
 }

@@ -84,7 +84,7 @@ func (s *scene) recover(ctx context.Context, r procedure.Runner, c command, node
 	if err != nil {
 		return nil, err
 	}
-	wish := procedure.Wish{Action: messages.SetPeers, Keep: c.keep}
+	wish := procedure.Wish{Action: messages.SetPeers, Keep: c.keep, Recoveries: c.session.Recoveries()}
 	if c.node != "" {
 		wish.Only = []string{nodes[0].Address}
 	}

@@ -109,7 +109,7 @@ func (m *machine) peers() []*machine {
 		isMember := to.takesPart() && to.data.cluster == m.data.cluster &&
 			(raftdata.State{Members: m.data.members}).Member(to.id).Address == to.raftAddress()
 		established := m.server.connections[to.server] && m.connected(to)
-		if to == m || isMember && (m.reaches(to) || established) {
+		if to == m || isMember && (m.reaches(to) && !to.fences(m) || established) {
 			found = append(found, to)
 		}
 	}

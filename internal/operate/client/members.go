@@ -66,7 +66,11 @@ func (s *Session) Including(ctx context.Context, nodes []*Node) ([]*Node, error)
 
 // Status requests the status of a node.
 func Status(ctx context.Context, n *Node) (operator.NodeStatus, error) {
-	return Call[operator.NodeStatus](ctx, n, operator.Status, nil, Options{})
+	status, err := Call[operator.NodeStatus](ctx, n, operator.Status, nil, Options{})
+	if err == nil {
+		n.learnRecoveries(status)
+	}
+	return status, err
 }
 
 // reconcile adds the members that the context lacks. If a leader has confirmed a list, only such lists count, and

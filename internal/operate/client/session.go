@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
+	"github.com/strongroom/strongroom/internal/cluster/leftout"
 )
 
 // Session is the use of one context. It saves what it learns about the nodes in the context file.
@@ -34,6 +35,8 @@ type Session struct {
 	context *Context
 	nodes   map[string]*Node // by address
 	noticed map[string]bool
+
+	recoveries leftout.Record
 
 	expectedKeys []string          // the beginnings of fingerprints
 	tickets      map[string]string // fingerprints, by address

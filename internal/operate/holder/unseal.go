@@ -130,9 +130,14 @@ func isUnsealed(s operator.NodeStatus) bool {
 	return slices.Contains([]string{operator.ServerActive, operator.ServerStandby, operator.ServerLeaderless}, s.Server.State)
 }
 
+var errLeftOut = hints.With(errors.New("a recovery has left this node out, so it gets no share"),
+	"when the recovered node is active, an admin lets this node join anew with imagebuild node recover")
+
 func (u *Unsealer) target(ctx context.Context, m member) *Target {
 	t := &Target{Node: m.Node, Status: m.Result, Err: m.Err}
 	switch state := t.Status.Server.State; {
+	case u.Session.Recoveries().Excludes(t.Status.NodeID):
+		t.Err = errLeftOut
 	case t.Err != nil, isUnsealed(t.Status) && !u.Stays && !u.wouldEnrol(t.Status):
 	case state == operator.ServerSealed, isUnsealed(t.Status):
 		t.Err = u.prepare(ctx, t)

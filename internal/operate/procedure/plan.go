@@ -8,6 +8,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 )
 
@@ -20,6 +22,10 @@ type Wish struct {
 	Action messages.Action // SetPeers, RecoveryMode or Undo
 	Copy   string          // for Undo, the name of the copy; empty: the newest one
 	NoCopy bool
+
+	// Recoveries and Shares are what the admin's computer knows, beyond the nodes that answer.
+	Recoveries leftout.Record
+	Shares     []keyshares.Envelope
 }
 
 // Plan is a recovery, in the order of its steps.

@@ -71,6 +71,7 @@ func (p *Plan) rebuild(members, answered []Member) error {
 		err = p.keepAll(kept, survivors)
 	} else {
 		p.keepOne(kept, answered)
+		p.warnOfMissedRekey(kept, answered)
 	}
 	if err != nil {
 		return err
@@ -93,6 +94,9 @@ func (p *Plan) choose(answered, survivors []Member) (Member, error) {
 		if !found || !usable(kept) {
 			return Member{}, fmt.Errorf("%s does not answer, or has no usable Raft data", p.Keep)
 		}
+		if p.isLeftOut(kept) {
+			p.warn("An earlier recovery has left %s out. The cluster goes on without everything that was written since then.", p.Keep)
+		}
 		return kept, nil
 	}
 	wasReturning := func(m Member) bool {
@@ -106,8 +110,15 @@ func (p *Plan) choose(answered, survivors []Member) (Member, error) {
 		return Member{}, hints.With(errors.New("no node that has answered has usable Raft data"),
 			"restore a backup into a new cluster: docs/guides/restore.md")
 	}
-	return survivors[0], nil
+	best, found := first(survivors, func(m Member) bool { return !p.isLeftOut(m) })
+	if !found {
+		return Member{}, hints.With(errors.New("an earlier recovery has left out every node that answers with usable data"),
+			"start the recovered node; if it is lost, restore a backup, or give up the writes since that recovery with --keep "+survivors[0].Node.Address)
+	}
+	return best, nil
 }
+
+func (p *Plan) isLeftOut(m Member) bool { return p.Recoveries.Excludes(m.Result.NodeID) }
 
 // keepAll keeps every survivor that the best one lists.
 func (p *Plan) keepAll(best Member, survivors []Member) error {

@@ -97,7 +97,9 @@ func (v *recovery) start(ctx context.Context, m Member) Change {
 func (v *recovery) setPeers(ctx context.Context) bool {
 	return v.record(eachOf(ctx, v.Plan.Recover, func(ctx context.Context, m Member) Change {
 		p := messages.RecoverParameters{Action: v.Action, Peers: v.Peers, Copy: v.Copy, NoCopy: v.NoCopy, Seen: v.seen(m)}
-		return v.ask(ctx, m, operator.Recover, p)
+		c := v.ask(ctx, m, operator.Recover, p)
+		_, _ = client.Status(ctx, m.Node) // This computer learns who is left out, or else does so with the next command.
+		return c
 	}))
 }
 

@@ -59,7 +59,7 @@ run "the_security_group_follows_node_hcl" {
       ]) == toset([
       "tcp/443 10.0.0.0/16 pl-0123abcd", "tcp/8443 10.0.0.0/16 pl-0123abcd", "tcp/636 10.4.0.7/32",
       "udp/636 10.4.0.7/32", "tcp/19532 10.7.0.0/24", "tcp/8200 10.1.0.0/24", "tcp/8201 10.1.0.0/24",
-      "tcp/8220 10.1.0.0/24", "tcp/53 10.0.0.0/16 pl-0123abcd", "udp/53 10.0.0.0/16 pl-0123abcd",
+      "tcp/8220 10.1.0.0/24", "tcp/9810 10.1.0.0/24", "tcp/53 10.0.0.0/16 pl-0123abcd", "udp/53 10.0.0.0/16 pl-0123abcd",
     ])
     error_message = "The outbound rules differ from the destinations of node.hcl."
   }

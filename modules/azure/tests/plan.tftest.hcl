@@ -137,7 +137,7 @@ run "the_settings_reach_the_machines_and_the_firewall" {
       for rule in azurerm_network_security_group.node.security_rule :
       join(" ", rule.destination_port_ranges) => rule.source_address_prefixes if rule.priority < 200
       }) == jsonencode({
-      8200 = ["10.2.0.0/16", "10.8.0.1/32"], "8200 8201 8220" = ["10.1.0.0/24"],
+      8200 = ["10.2.0.0/16", "10.8.0.1/32"], "8200 8201 8220 9810" = ["10.1.0.0/24"],
       9810 = ["10.8.0.1/32", "10.9.0.0/24"], 9811 = ["10.8.0.1/32"],
     })
     error_message = "The members, the operators or the monitoring cannot reach a port that they need."

@@ -82,7 +82,7 @@ run "the_settings_reach_the_machines_and_the_firewall" {
 
   assert {
     condition = (
-      join(" ", one(google_compute_firewall.members.allow).ports) == "8200 8201 8220" &&
+      join(" ", one(google_compute_firewall.members.allow).ports) == "8200 8201 8220 9810" &&
       google_compute_firewall.members.project == "network-1"
     )
     error_message = "The members cannot reach each other."

@@ -77,7 +77,10 @@ type Node struct {
 	Joiner func() (*cluster.Joiner, error)
 	// Connect opens a new connection; nil: [link.Connect].
 	Connect func(context.Context, link.Endpoint) link.Link
-	Limits  Limits
+	// Firewall and AgentPort are only for [Node.HoldIfLeftOut] and [RecoveryWatch].
+	Firewall  Firewall
+	AgentPort string
+	Limits    Limits
 	// Reached is called between two changes. An error ends the operation there, like a power cut. It is nil outside
 	// tests.
 	Reached func(point string) error
@@ -171,6 +174,9 @@ func (n *Node) survey(ctx context.Context, call *worker.Call, p messages.SurveyP
 	}
 	if s.Raft, err = n.inspect(ctx); err != nil {
 		s.Problem = err.Error()
+	}
+	if read, err := n.Data(ctx, raftdata.Request{Step: raftdata.ReadKeys}); err == nil {
+		s.Keys = read.Keys
 	}
 	if unconfigured == nil {
 		s.Leader, s.Running = j.ActiveNode(ctx, addresses(s.Raft))

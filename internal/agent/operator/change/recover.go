@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 )
@@ -47,7 +49,7 @@ func (o *operation) recover(ctx context.Context, p messages.RecoverParameters) (
 	case messages.Undo:
 		return o.undo(ctx, p, data)
 	}
-	own := raftdata.Peer{ID: j.Identity.NodeID, Address: cluster.RaftAddress(j.Identity.ClusterAddr)}
+	own := ownPeer(j)
 	isOwn := func(peer raftdata.Peer) bool { return peer.ID == own.ID && peer.Address == own.Address }
 	switch {
 	case unreadable != nil:
@@ -61,7 +63,7 @@ func (o *operation) recover(ctx context.Context, p messages.RecoverParameters) (
 		return "", operator.Errorf(operator.Refused, "run the recovery again",
 			"the peers do not include this node, which is %s at %s", own.ID, own.Address)
 	}
-	return o.setPeers(ctx, p)
+	return o.setPeers(ctx, p, data)
 }
 
 // discard deletes the copies, unless an interrupted undo has left the node nothing else.
@@ -117,7 +119,15 @@ func (o *operation) starting(ctx context.Context) step {
 	return step{"start the server", func() error { return o.start(ctx) }}
 }
 
-func (o *operation) setPeers(ctx context.Context, p messages.RecoverParameters) (string, error) {
+func (o *operation) setPeers(ctx context.Context, p messages.RecoverParameters, data raftdata.State) (string, error) {
+	record := o.recording(ctx, func(r leftout.Record) leftout.Record {
+		members := data.Members
+		// An admin who only reads the copy that a reset has kept must not stop the cluster that has gone on since.
+		if isFromBeforeReset := !data.Lists(o.call.Node.NodeID); isFromBeforeReset {
+			members = nil
+		}
+		return r.Recovered(o.call.Node.NodeID, members, p.Peers, time.Now())
+	})
 	var after raftdata.State
 	write := step{"recover the Raft data", func() (err error) {
 		after, err = o.Data(ctx, raftdata.Request{Step: raftdata.Recover, Peers: p.Peers, NoCopy: p.NoCopy})
@@ -140,7 +150,7 @@ func (o *operation) setPeers(ctx context.Context, p messages.RecoverParameters) 
 			return nil
 		}
 	}
-	if err := o.steps(append(o.holding(ctx), write, o.releasing(), start)...); err != nil {
+	if err := o.steps(append(o.holding(ctx), record, write, o.releasing(), start)...); err != nil {
 		return "", err
 	}
 	return fmt.Sprintf("wrote peers.json at index %d, and started the server%s", after.Last.Index, mode), nil
@@ -152,32 +162,14 @@ func (o *operation) undo(ctx context.Context, p messages.RecoverParameters, data
 	if err != nil {
 		return "", refused(err)
 	}
-	restore := step{"restore the copy", func() error {
-		_, err := o.Data(ctx, raftdata.Request{Step: raftdata.Undo, Copy: chosen.Name, NoCopy: p.NoCopy})
+	var restored raftdata.State
+	restore := step{"restore the copy", func() (err error) {
+		restored, err = o.Data(ctx, raftdata.Request{Step: raftdata.Undo, Copy: chosen.Name, NoCopy: p.NoCopy})
 		return err
 	}}
-	err = o.steps(append(o.holding(ctx), restore, o.releasing(), o.starting(ctx))...)
+	record := o.recording(ctx, func(r leftout.Record) leftout.Record {
+		return r.Undone(o.call.Node.NodeID, restored.Members, time.Now())
+	})
+	err = o.steps(append(o.holding(ctx), restore, record, o.releasing(), o.starting(ctx))...)
 	return "returned to the copy " + chosen.Name + " of the Raft data", err
-}
-
-// HoldIfLeftOut closes the gate of a member that returns after its cluster was recovered without it. Its Raft
-// configuration still lists the others that were left out. If they are a quorum, they would elect a leader of their
-// own, and that leader would overwrite the recovered node. It reports whether it has closed the gate.
-func (n *Node) HoldIfLeftOut(ctx context.Context) (bool, error) {
-	j, err := n.Joiner()
-	if err != nil || n.has(node.HeldPath) {
-		return false, nil // the gate is closed anyway
-	}
-	data, err := n.inspect(ctx)
-	if err != nil || len(data.Members) < 2 {
-		return false, err
-	}
-	now, err := j.WentOnWithout(ctx, addresses(data))
-	if err != nil {
-		return false, err
-	}
-	if now == nil || !data.Quorum(func(id string) bool { return !slices.Contains(now, id) }) {
-		return false, nil
-	}
-	return true, n.mark(node.HeldPath)
 }

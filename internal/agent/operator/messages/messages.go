@@ -47,6 +47,8 @@ type Survey struct {
 	Slots        *operator.Slots `json:"slots,omitempty"`
 	SlotsProblem string          `json:"slots_problem,omitempty"`
 
+	// Keys is set together with Raft, except by nodes of earlier releases.
+	Keys    raftdata.Keys  `json:"keys,omitzero"`
 	Raft    raftdata.State `json:"raft,omitzero"`
 	Problem string         `json:"problem,omitempty"`     // why the Raft data cannot be read
 	Leader  string         `json:"active_node,omitempty"` // Raft address of an active node that this node can see

@@ -138,6 +138,14 @@ func (in *Informant) readMembers(ctx context.Context, within time.Duration) {
 	}
 }
 
+// MemberHosts returns the hosts of the members that the agent has last seen.
+func MemberHosts(root string) (hosts []string) {
+	for _, m := range lastMembers(root) {
+		hosts = append(hosts, m.Host)
+	}
+	return hosts
+}
+
 func lastMembers(root string) (members []operator.Member) {
 	content, _ := text.ReadFileUpTo(filepath.Join(root, membersPath), maxAnswer)
 	if json.Unmarshal(content, &members) != nil {

@@ -28,6 +28,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
+	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -57,6 +58,7 @@ func (r Reader) Handle(ctx context.Context, call *worker.Call, _ struct{}) (oper
 	}{
 		{"node.hcl", r.configuration}, {"gate", r.gate}, {"agent", r.agent}, {"units", r.units},
 		{"server", r.server}, {"certificate", r.certificate}, {"disks", r.disks}, {"slots", r.slots},
+		{"recoveries", r.recoveries},
 	}
 	problems := make([]string, len(parts))
 	var wg sync.WaitGroup
@@ -160,6 +162,11 @@ func (r Reader) certificate(_ context.Context, s *operator.NodeStatus) error {
 
 func (r Reader) slots(_ context.Context, s *operator.NodeStatus) (err error) {
 	s.Slots, err = worker.SlotsAt(r.Root)
+	return err
+}
+
+func (r Reader) recoveries(_ context.Context, s *operator.NodeStatus) (err error) {
+	s.Recoveries, err = leftout.Read(r.path(leftout.Path))
 	return err
 }
 

@@ -62,6 +62,11 @@ func (u *up) look(ctx context.Context) (f facts, err error) {
 	if err := u.checkNames(f.view); err != nil {
 		return f, err
 	}
+	if !u.DryRun && u.isAdmin() {
+		if err := u.Dir.NoteRecoveries(f.view.Recoveries); err != nil {
+			return f, err
+		}
+	}
 	f.restore, err = u.lookAtRestore(ctx, f.view)
 	if err != nil {
 		return f, err

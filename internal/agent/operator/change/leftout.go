@@ -1,0 +1,165 @@
+package change
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/netip"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/filelock"
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/leftout"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/node"
+)
+
+// Firewall keeps the members that a recovery has left out away from the server.
+type Firewall interface {
+	// CanFence is false on a host of an earlier release, which does not reach the other agents either.
+	CanFence() bool
+	// Fence closes the Raft port to exactly these addresses.
+	Fence([]netip.Addr) error
+	// IsPeer reports whether an address may be that of a member.
+	IsPeer(netip.Addr) bool
+}
+
+const (
+	// recordLockPath is locked while the record of recoveries, or the firewall's copy of it, is changed.
+	recordLockPath = "/run/hostcheck/recoveries.lock"
+	recordLockWait = 20 * time.Second
+	lookupTime     = 3 * time.Second
+)
+
+func (n *Node) lockRecord(ctx context.Context) (*os.File, error) {
+	lock, err := os.OpenFile(n.path(recordLockPath), os.O_CREATE|os.O_RDWR, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	err = wait.Every(n.Limits.Pace).For(recordLockWait).Retry(context.WithoutCancel(ctx), func() error { return filelock.Try(lock) })
+	if err != nil {
+		lock.Close()
+		return nil, fmt.Errorf("lock %s: %w", recordLockPath, err)
+	}
+	return lock, nil
+}
+
+// recording is the step that adds this node's decision to its record. The firewall follows before the server starts.
+func (o *operation) recording(ctx context.Context, decide func(leftout.Record) leftout.Record) step {
+	return step{"record the members", func() error {
+		lock, err := o.lockRecord(ctx)
+		if errors.Is(err, fs.ErrPermission) {
+			o.call.Progress("this host's AppArmor profile is too old to record who is left out: keep those members switched off")
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		defer lock.Close()
+		_, err = leftout.Update(o.path(leftout.Path), decide)
+		return err
+	}}
+}
+
+// learn merges another record into this node's, and closes the Raft port accordingly. present are nodes whose addresses
+// are current. With an error, it still returns what it knows.
+func (n *Node) learn(ctx context.Context, other leftout.Record, present ...raftdata.Peer) (leftout.Record, error) {
+	merge := func(own leftout.Record) leftout.Record { return own.Merge(other).Seen(present...) }
+	lock, err := n.lockRecord(ctx)
+	if err != nil {
+		own, _ := leftout.Read(n.path(leftout.Path)) // One error is enough.
+		return merge(own), err
+	}
+	defer lock.Close()
+	record, err := leftout.Update(n.path(leftout.Path), merge)
+	if len(record) == 0 {
+		return nil, err
+	}
+	return record, errors.Join(err, n.fence(ctx, record))
+}
+
+func (n *Node) fence(ctx context.Context, record leftout.Record) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lookupTime)
+	defer cancel()
+	var all []netip.Addr
+	var errs []error
+	for _, address := range record.Addresses() {
+		found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", leftout.Host(address))
+		if err != nil {
+			errs = append(errs, fmt.Errorf("cannot close the Raft port to %s: %w", address, err))
+		}
+		all = append(all, found...)
+	}
+	return errors.Join(append(errs, n.Firewall.Fence(all))...)
+}
+
+func ownPeer(j *cluster.Joiner) raftdata.Peer {
+	return raftdata.Peer{ID: j.Identity.NodeID, Address: cluster.RaftAddress(j.Identity.ClusterAddr)}
+}
+
+// HoldIfLeftOut runs before each start of the server. It closes the Raft port to the members that recoveries have left
+// out, and closes the gate if this node is one of them. It reports whether it has closed the gate, also with an error.
+func (n *Node) HoldIfLeftOut(ctx context.Context) (bool, error) {
+	j, err := n.Joiner()
+	if err != nil || n.has(node.HeldPath) {
+		return false, nil // The gate is closed anyway.
+	}
+	isLeftOut, err := n.isLeftOut(ctx, j)
+	if !isLeftOut {
+		return false, err
+	}
+	if err := n.mark(node.HeldPath); err != nil {
+		return false, err
+	}
+	return true, err
+}
+
+func (n *Node) isLeftOut(ctx context.Context, j *cluster.Joiner) (bool, error) {
+	own := ownPeer(j)
+	data, unreadable := n.inspect(ctx)
+	if !n.Firewall.CanFence() {
+		unlisted, err := isUnlisted(ctx, j, data)
+		return unlisted, errors.Join(unreadable, err)
+	}
+	// The port is closed first, so that it does not depend on any answer. The second call reports a failure.
+	_, _ = n.learn(ctx, n.earlierRecord(own.ID, data), own)
+
+	agents := j.Agents(ctx, n.AgentPort, n.Firewall.IsPeer)
+	defer agents.Close()
+	others, answered := agents.Recoveries(ctx, addresses(data))
+	record, err := n.learn(ctx, others, own)
+	if answered || record.Excludes(own.ID) {
+		return record.Excludes(own.ID), errors.Join(unreadable, err)
+	}
+	unlisted, unknown := isUnlisted(ctx, j, data)
+	return unlisted, errors.Join(unreadable, err, unknown)
+}
+
+// earlierRecord returns the members that this node has left out under a release that kept their ids with the Raft data.
+func (n *Node) earlierRecord(own string, data raftdata.State) leftout.Record {
+	if n.has(leftout.Path) {
+		return nil
+	}
+	record := leftout.Record{}
+	for id := range data.LeftOut {
+		if _, parted := data.PartedFrom(id); parted {
+			record[id] = leftout.Decision{LeftOut: true, By: own}
+		}
+	}
+	return record
+}
+
+// isUnlisted is all that a node can find out if it reaches no other agent. It reports whether an active node lacks this
+// node, and so many others that they could elect a leader of their own.
+func isUnlisted(ctx context.Context, j *cluster.Joiner, data raftdata.State) (bool, error) {
+	if len(data.Members) < 2 {
+		return false, nil
+	}
+	listed, err := j.WentOnWithout(ctx, addresses(data))
+	return listed != nil && data.Quorum(func(id string) bool { return !slices.Contains(listed, id) }), err
+}
