@@ -103,9 +103,12 @@ func (f *unsealFlags) withoutUnstarted(targets []*holder.Target) []*holder.Targe
 		return targets
 	}
 	members := map[string]bool{}
+	recoveries := f.unsealer.Session.Recoveries()
 	for _, t := range targets {
 		for _, m := range cmp.Or(t.Status.Members, &operator.Members{}).List {
-			members[m.Host] = true
+			if !recoveries.Excludes(m.NodeID) {
+				members[m.Host] = true
+			}
 		}
 	}
 	var started []*holder.Target

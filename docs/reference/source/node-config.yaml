@@ -43,7 +43,7 @@ node cluster:
 
 node firewall:
   api_clients: These addresses may reach the server's API.
-  cluster_peers: These are the other members. The API and Raft are open in both directions.
+  cluster_peers: These are the other members. The API, Raft and the agent's `/recoveries` are open in both directions.
   monitoring: These addresses may reach the agent's port, 9810 by default.
   load_balancers: These addresses may reach the API and the agent's port.
   log_receivers: The node may send its journal to these addresses, at the image's `log_port`.

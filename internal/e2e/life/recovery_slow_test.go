@@ -1,0 +1,63 @@
+//go:build slow
+
+package life
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/testkit/eventually"
+)
+
+func TestPowerCutsAfterARecoveryInContainers(t *testing.T) {
+	tellInContainers(t, []chapter{
+		{"the directory", (*story).describe},
+		{"the first start", (*story).start},
+		{"a recovery", (*story).recoverFirstNode},
+		{"a power cut, and the admin who has recovered", (*story).losePowerAndKnow},
+		{"a power cut, and an admin who has not heard of it", (*story).losePowerUnaware},
+		{"three members again", (*story).bringBackLeftOut},
+	})
+}
+
+const recovery = "imagebuild node recover --yes"
+
+func (s *story) recoverFirstNode() {
+	s.manual = readManual(s.t, "docs/guides/emergencies.md")
+	s.alice.sharesWith(s.bob, s.carol)
+	shell := s.alice.logsIn()
+	s.writer.pause()
+	time.Sleep(time.Second) // A recovery loses a write that has not reached the first node yet.
+	s.machines[1].cutPower()
+	s.machines[2].cutPower()
+	eventually.True(s.t, "the first node is recovered", s.patience, func() bool { return shell.begins(recovery).awaitEnd() == 0 })
+	s.alice.does(unseal)
+	s.bob.does(unseal)
+	s.writer.resume()
+}
+
+func (s *story) losePowerAndKnow() {
+	s.machines[0].cutPower()
+	s.alice.gets(waitsForPeople, up, "Switch prod-1 on.", "--replace-machine prod-2", "--replace-machine prod-3")
+	s.bob.does(unseal)
+	if !strings.Contains(s.alice.reads("prod/up.state"), `"left_out": true`) {
+		s.t.Error("the directory does not record the recovery")
+	}
+}
+
+func (s *story) losePowerUnaware() {
+	s.machines[0].cutPower()
+	s.carol.gets(waitsForPeople, up, "Switch prod-1, prod-2, prod-3 on.", "prod-2 is no longer a member", "must unseal prod-1.")
+	s.bob.gets(refused, unseal, "a recovery has left this node out")
+}
+
+// bringBackLeftOut also shows that the Raft port opens for the successors.
+func (s *story) bringBackLeftOut() {
+	s.alice.gets(waitsForPeople, up+" --replace-machine prod-2", "may contain writes")
+	s.bob.does(unseal + " --node " + s.address(1))
+	s.alice.logsIn().does(recovery, "set the data aside")
+	s.alice.gets(waitsForPeople, up)
+	s.bob.does(unseal)
+	s.completes(s.alice)
+}
