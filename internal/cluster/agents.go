@@ -88,7 +88,8 @@ func (a *Agents) clientFor(c candidate) *http.Client {
 	if transport == nil {
 		transport = &http.Transport{DialContext: a.dialer.DialContext, TLSClientConfig: vault.TLS(certificates.Pool([]byte(c.ca)), c.serverName)}
 	}
-	a.clients[c] = &http.Client{Transport: transport, Timeout: agentTimeout}
+	noRedirect := func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	a.clients[c] = &http.Client{Transport: transport, Timeout: agentTimeout, CheckRedirect: noRedirect}
 	return a.clients[c]
 }
 

@@ -58,12 +58,13 @@ func (u *up) unsettled(v road.View, skipsSilent bool) []string {
 	if size := u.Site.Cluster().Size; len(v.Nodes) < size && !skipsSilent {
 		reasons = append(reasons, fmt.Sprintf("%d of %d machines have started", len(v.Nodes), size))
 	}
-	needsPeople := func(n road.Node) bool { return n.AwaitsHolders() || n.IsLocked() }
+	needsPeople := func(n road.Node) bool { return n.AwaitsHolders() && !v.IsLeftOut(n) || n.IsLocked() }
 	lacksQuorum := !v.Serves() && slices.ContainsFunc(v.Nodes, needsPeople)
 	for _, n := range v.Nodes {
 		waitsForOthers := n.Is(operator.ServerLeaderless) || n.Is(operator.ServerUninitialized) || n.Is(operator.ServerRemoved)
 		switch {
 		case !v.Describes(n), lacks(v, n) == "", n.IsLocked(), isStranded(v, n):
+		case n.Answers() && v.IsLeftOut(n):
 		case n.AwaitsHolders() && !u.attendant.owesShare(n):
 		case lacksQuorum && waitsForOthers:
 		case skipsSilent && !n.Answers():

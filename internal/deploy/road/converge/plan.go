@@ -76,7 +76,7 @@ func (u *up) plan(f facts) *plan {
 	for _, n := range f.view.Nodes {
 		switch {
 		case isBeingHandled, !u.stays(f.view, n):
-		case f.view.IsLeftOut(n):
+		case n.Answers() && f.view.IsLeftOut(n): // The platform knows whether an unreachable machine still has its data.
 			f.work.Blocked = errors.Join(f.work.Blocked, u.Dir.LeftOut(n.Name))
 		case isStranded(f.view, n):
 			f.work.Blocked = errors.Join(f.work.Blocked, u.strandedError(n))

@@ -25,6 +25,11 @@ func (u *up) addMachines(p *plan, f facts, steps []road.Step) {
 		p.add(applying, steps...)
 		return
 	}
+	for _, n := range f.view.Select(f.view.IsLeftOut) {
+		if slices.Contains(u.Wishes.Replace, n.Name) {
+			p.warnings = append(p.warnings, "The cluster has gone on without "+n.Name+". "+road.LeftOutWrites)
+		}
+	}
 	isWorkingMember := func(n road.Node) bool { return slices.Contains(u.Wishes.Replace, n.Name) && n.Serves() }
 	if !slices.ContainsFunc(f.view.Nodes, isWorkingMember) {
 		u.addAfterBackup(p, f, replacement)
@@ -62,7 +67,7 @@ func (u *up) awaitOthersStep(someAreBooting bool) road.Step {
 		for _, n := range u.absentees(v) {
 			needsOtherHolders := n.AwaitsHolders() && !u.attendant.owesShare(n)
 			mayBeDead := !n.Answers() && !someAreBooting
-			isBroken := mayBeDead || n.IsLocked() || isStranded(v, n)
+			isBroken := mayBeDead || n.IsLocked() || isStranded(v, n) || v.IsLeftOut(n)
 			if !needsOtherHolders && !isBroken {
 				reasons = append(reasons, n.Name+": "+lacks(v, n))
 			}

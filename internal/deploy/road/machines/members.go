@@ -15,9 +15,12 @@ import (
 // Runs reports whether a member is the node of one of some machines.
 func Runs(member operator.Member, among ...inventory.Machine) bool {
 	return slices.ContainsFunc(among, func(m inventory.Machine) bool {
-		return m.Address == member.Host || node.Host(m.Config.ClusterAddr) == member.Host
+		return slices.Contains(Hosts(m), member.Host)
 	})
 }
+
+// Hosts returns the hosts under which the cluster may list a machine.
+func Hosts(m inventory.Machine) []string { return []string{m.Address, node.Host(m.Config.ClusterAddr)} }
 
 // CheckMembers returns an error for each member that is neither in the inventory nor about to be removed.
 func (s *Site) CheckMembers(v road.View, isFormer func(operator.Member) bool) error {

@@ -101,7 +101,7 @@ func (p *planner) planMissing(ctx context.Context, names []string) error {
 		case rack.Blocked:
 			p.block(hints.With(fmt.Errorf("%s: %s", s.Name, p.inOwnTerms(s.Detail)), p.adviceIfDead(s.Name)))
 		case rack.PowerOn:
-			if p.servesWithout(s.Name) {
+			if p.isLeftOut(s.Name) {
 				p.block(hints.With(p.run.Dir.LeftOut(s.Name), "if it has never joined, switch it on yourself instead"))
 				continue
 			}
@@ -127,11 +127,12 @@ func (p *planner) planMissing(ctx context.Context, names []string) error {
 	return p.checkNotLost(len(off) + len(starting))
 }
 
-// servesWithout reports whether a leader lists the members, and a machine is not among them.
-func (p *planner) servesWithout(name string) bool {
+// isLeftOut reports whether a recovery has left a machine out, or a leader does not list it.
+func (p *planner) isLeftOut(name string) bool {
 	named, _ := p.Written.Select(name) // The name comes from there.
 	isListed := slices.ContainsFunc(p.view.Members(), func(member operator.Member) bool { return machines.Runs(member, *named[0]) })
-	return p.view.Members() != nil && !isListed
+	isUnlisted := p.view.Members() != nil && !isListed
+	return isUnlisted || p.view.IsLeftOutAt(machines.Hosts(*named[0])...)
 }
 
 // adviceIfDead is empty unless the cluster serves without a machine that was installed.

@@ -30,6 +30,7 @@ type planner struct {
 	work             road.Work
 	missing, awaited []inventory.Machine
 	gone             []inventory.Machine // members that the hypervisor no longer has
+	leftOut          []inventory.Machine // by a recovery; they are not switched on
 	// tasks are what the steps have left to a person so far.
 	tasks []road.Task
 }
@@ -65,10 +66,13 @@ func (s *Site) Plan(ctx context.Context, r *road.Run, v road.View) (road.Work, e
 	return p.work, nil
 }
 
-// planGone comes last, because a machine that is gone is the only obstacle that lets the replacement of another go on.
+// planGone comes last, because a machine that is gone or left out is the only obstacle that lets the replacement of another go on.
 func (p *planner) planGone() {
 	if p.work.Blocked == nil && len(p.run.Wishes.Replace) > 0 {
 		p.work.Repair = p.work.Add
+	}
+	for _, m := range p.leftOut {
+		p.work.Blocked = errors.Join(p.work.Blocked, p.run.Dir.LeftOut(m.Name))
 	}
 	for _, m := range p.gone {
 		p.block(fmt.Errorf("the machine of %s is gone", m.Name), p.replaceHint(m))
@@ -148,6 +152,10 @@ func (p *planner) planInventory() {
 func (p *planner) planMachine(m inventory.Machine) {
 	r := p.known[m.Address]
 	n := nodeAt(p.view, m.Address)
+	if r.hasStarted() && !n.Answers() && p.view.IsLeftOutAt(machines.Hosts(m)...) {
+		p.leftOut = append(p.leftOut, m)
+		return
+	}
 	p.revive(r)
 	switch {
 	case r.Label != "" && r.MAC != m.MAC:
@@ -222,7 +230,7 @@ func (p *planner) purposeOf(m inventory.Machine) purpose {
 }
 
 func (p *planner) revive(r record) {
-	if p.states[r.Address] != Off {
+	if p.states[r.Address] != Off || p.view.IsLeftOutAt(r.Address) {
 		return
 	}
 	p.work.Revive = append(p.work.Revive, road.Step{Title: "Switch " + r.Name + " on.", Check: p.hypervisor.Check,

@@ -27,7 +27,7 @@ func (s *survey) lookAtNodes() {
 		s.ask(upIsRunning)
 	}
 	s.Tasks = append(s.Tasks, s.view.HolderTasks(s.run.Dir, cluster)...)
-	shouldAnswer := func(n road.Node) bool { return isSilent(n) && !s.isOldServer(n) }
+	shouldAnswer := func(n road.Node) bool { return isSilent(n) && !s.isOldServer(n) && !s.view.IsLeftOut(n) }
 	if silent := s.view.Select(shouldAnswer); len(silent) > 0 {
 		s.ask(fmt.Sprintf("Check the power of %s, and the network from here. For %s, %s.", list(silent), silent[0].Name, silent[0].Lacks()), s.up())
 	} else if s.State == Silent {
@@ -105,7 +105,7 @@ func (s *survey) reportFindings() {
 
 // findings returns those of node status, without what the key holders' tasks say already.
 func (s *survey) findings(n road.Node) []string {
-	if n.IsLocked() {
+	if n.IsLocked() || s.view.IsLeftOut(n) {
 		return nil
 	}
 	status := *n.Status
