@@ -87,9 +87,24 @@ func best(answers []answer, order ordering) Match {
 		}
 	}
 	if precise.State == Undetermined && others.State == Affected {
-		return others
+		return others.withKnownFix(answers, order)
 	}
-	return precise
+	return precise.withKnownFix(answers, order)
+}
+
+// lacksFix reports whether a version may be affected, and no later version is named that is not.
+func (m Match) lacksFix() bool { return m.State != Unaffected && m.Fixed == "" && m.Last == "" }
+
+// withKnownFix adds the fix that an outranked answer names. The databases learn of a fix at different times.
+func (m Match) withKnownFix(answers []answer, order ordering) Match {
+	if !m.lacksFix() {
+		return m
+	}
+	for _, a := range answers {
+		m.Fixed = order.later(m.Fixed, a.Fixed)
+		m.Last = order.later(m.Last, a.Last)
+	}
+	return m
 }
 
 // answers returns an answer for each record that names the package.
@@ -167,7 +182,7 @@ func (v Installed) matchEntry(a affected, byCommit bool) Match {
 		}
 	}
 	if m.State != Affected && v.listedIn(a) {
-		return Match{State: Affected}
+		return Match{State: Affected, Fixed: m.Fixed}
 	}
 	return m
 }

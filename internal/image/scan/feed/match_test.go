@@ -114,6 +114,38 @@ func TestAnnouncementYieldsToTheRecordOfTheFlaw(t *testing.T) {
 	}
 }
 
+func TestOpenRecordHidesNoFix(t *testing.T) {
+	const commit = "0.0.0-20260325142553-0123456789ab"
+	vault := Package{Go, "github.com/hashicorp/vault"}
+	server := func(version string) Server { return Server{Installed{Package: vault, Version: version}, "vault"} }
+	library := func(version string) Installed { return Installed{Package: openssl, Version: version} }
+	openInDebian := record(t, "DEBIAN-CVE-2099-1", openssl, "introduced=0", "")
+	announced := record(t, "DSA-1-1", openssl, "introduced=0 fixed=3.0-1", "")
+	openInBitnami := record(t, "BIT-1", Package{Bitnami, "vault"}, "introduced=0", "")
+	inText := record(t, "GHSA-1", vault, "introduced=0", "")
+	inText.fixedReleases = []string{"2.0.4", "1.21.9"}
+	for i, c := range []struct {
+		match       func([]*Record) Match
+		open, other *Record
+		want        string
+	}{
+		{library("2.0-1").Match, openInDebian, announced, "affected 3.0-1"},
+		{library("2.0-1").Match, openInDebian, record(t, "DLA-1-1", openssl, "introduced=0 fixed=2.0-2", ""), "affected 2.0-2"},
+		{library("3.0-1").Match, openInDebian, announced, "affected"}, // a new bake would change nothing
+		{server("v2.0.1").Match, openInBitnami, record(t, "GO-1", vault, "introduced=0 fixed="+commit, ""), "affected " + commit},
+		{server("v2.0.1").Match, openInBitnami, inText, "affected 2.0.4"},
+		{server("v1.21.1").Match, openInBitnami, inText, "affected 2.0.4"},
+		{server("v1.21.1+ent").Match, openInBitnami, inText, "affected 1.21.9"},
+		{server("v2.0.4").Match, openInBitnami, inText, "affected"},
+	} {
+		for _, records := range [][]*Record{{c.open, c.other}, {c.other, c.open}} {
+			if got := describe(c.match(records)); got != c.want {
+				t.Errorf("case %d: got %s, want %s", i, got, c.want)
+			}
+		}
+	}
+}
+
 func TestVulnerabilitiesPreferCVEs(t *testing.T) {
 	for want, r := range map[string]Record{
 		"CVE-1":       {ID: "DEBIAN-CVE-1"},

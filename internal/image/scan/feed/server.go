@@ -52,7 +52,36 @@ func (s Server) Match(records []*Record) Match {
 			answers[i].Match = s.withBackports(a.Match, records)
 		}
 	}
-	return best(answers, goOrder)
+	m := best(answers, goOrder)
+	if m.lacksFix() {
+		m.Fixed = s.listedUpgrade(records)
+	}
+	return m
+}
+
+// listedFixes returns the latest release that the vendor's texts list as fixed, and the latest on the server's line.
+func (s Server) listedFixes(records []*Record) (latest, backport string) {
+	for _, r := range records {
+		for _, version := range r.fixedReleases {
+			latest = goOrder.later(latest, version)
+			if s.onOwnLine(version) {
+				backport = goOrder.later(backport, version)
+			}
+		}
+	}
+	return latest, backport
+}
+
+// listedUpgrade returns the listed fix that the server lacks, or "". Only Vault Enterprise gets backports.
+func (s Server) listedUpgrade(records []*Record) string {
+	fix, backport := s.listedFixes(records)
+	if s.enterprise() {
+		fix = cmp.Or(backport, fix)
+	}
+	if s.Product != "vault" || goOrder.compare(s.Version, fix) >= 0 {
+		return ""
+	}
+	return fix
 }
 
 // onOwnLine reports whether a version has the server's major and minor number.
@@ -73,16 +102,7 @@ func (s Server) missesOwnLine(m Match) bool {
 
 // withBackports corrects what one record says about Vault Enterprise by the releases that the vendor lists as fixed.
 func (s Server) withBackports(m Match, records []*Record) Match {
-	listed := false
-	backport := ""
-	for _, r := range records {
-		for _, version := range r.fixedReleases {
-			listed = true
-			if s.onOwnLine(version) {
-				backport = goOrder.later(backport, version)
-			}
-		}
-	}
+	latest, backport := s.listedFixes(records)
 	lacksBackport := backport != "" && goOrder.compare(s.Version, backport) < 0
 	switch {
 	case lacksBackport && m.State == Unaffected: // the text and the ranges disagree
@@ -92,7 +112,7 @@ func (s Server) withBackports(m Match, records []*Record) Match {
 		return Match{State: m.State, Fixed: backport}
 	case backport != "":
 		return Match{}
-	case !listed:
+	case latest == "":
 		m.State = Undetermined
 	}
 	return m
