@@ -170,6 +170,10 @@ func (r reader) readConfig(ctx context.Context, address string) (*configuration,
 	if !strings.HasPrefix(address, "https://") && strings.HasPrefix(r.Address, "https://") {
 		return nil, errors.New("the member's address is not an https URL")
 	}
+	// Such an address would lead to whatever listens on or beside the workstation.
+	if announcesUnreachable(address) && !announcesUnreachable(r.Address) {
+		return nil, errors.New("the member's address is valid only on its own machine or link")
+	}
 	timeout := memberTimeout
 	if address == r.Address {
 		timeout = requestTimeout

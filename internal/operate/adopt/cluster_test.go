@@ -13,7 +13,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
-	"github.com/strongroom/strongroom/internal/testkit/porttest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
@@ -42,7 +41,7 @@ storage "raft" {
   node_id                = "%[1]s"
   performance_multiplier = 2
   retry_join {
-    leader_api_addr     = "https://127.0.0.1:%[2]d"
+    leader_api_addr     = "https://10.1.2.1:%[2]d"
     leader_ca_cert_file = "%[4]s/ca.pem"
   }
 }
@@ -54,17 +53,20 @@ func TestRunningClusterIsAdopted(t *testing.T) {
 	for _, variable := range serversAtHand() {
 		t.Run(variable, func(t *testing.T) {
 			t.Parallel()
-			adoptRunningCluster(t, newSite(t, variable))
+			servertest.Binary(t, variable)
+			if nstest.Inside(t) {
+				adoptRunningCluster(t, newSite(t, variable))
+			}
 		})
 	}
 }
 
 func adoptRunningCluster(t *testing.T, s *site) {
-	apiPort := porttest.Reserve(t)
-	clusterPort := porttest.Reserve(t)
+	const apiPort, clusterPort = 9200, 9300
+	addMemberHosts(t)
 	s.write("plugins/acme-1", "not run")
 	var files, addresses []string
-	for _, host := range []string{"127.0.0.1", "127.0.0.2"} {
+	for _, host := range memberHosts {
 		s.write(host+"/.keep", "")
 		file := s.write(host+".hcl", fmt.Sprintf(handBuilt, host, apiPort, clusterPort, s.dir))
 		// The server gets a /var/log of its own, as an old member on which the audit directory was created.
@@ -103,7 +105,7 @@ func adoptRunningCluster(t *testing.T, s *site) {
 		}
 		plan := mustPlan(t, Input{Cluster: c})
 		isCompared := len(c.members) == 2 && c.members[1].config != nil // OpenBao's standbys serve reads
-		knowsStandby := s.isOpenBao && isCompared || strings.Contains(everything(plan), "standbys at 127.0.0.2")
+		knowsStandby := s.isOpenBao && isCompared || strings.Contains(everything(plan), "standbys at 10.1.2.2")
 		if find(plan, Blocker, "autopilot") != nil || !knowsStandby {
 			return errors.New(table(plan))
 		}

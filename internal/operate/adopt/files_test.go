@@ -146,7 +146,7 @@ var configurations = map[string]struct {
 		`server_name = "unseal.example.net"`, `namespace = "ops/"`,
 	}, allows: "10.3.0.9/32:8200"},
 	"development.hcl": {asks: "api_addr cluster.name join.leader.address", contains: []string{"The listener at /run/vault.sock"},
-		blockers: "listener.tcp.telemetry.unauthenticated_metrics_access listener.tcp.tls_disable log_level raw_storage_endpoint storage.file"},
+		blockers: "api_addr listener.tcp.telemetry.unauthenticated_metrics_access listener.tcp.tls_disable log_level raw_storage_endpoint storage.file"},
 	"kubernetes.hcl": {blockers: "api_port service_registration.kubernetes", asks: "api_addr cluster.name join.auto_join tls.ca tls.cert tls.key"},
 	"changing-seal.hcl": {blockers: "seal", asks: "cluster.name seal.access_key seal.secret_key",
 		contains: []string{`kms_key_id = "alias/new"`}, lacks: []string{"alias/old"}},
@@ -466,7 +466,7 @@ func TestAListenerKeepsRejectingRequestsThatBypassItsProxy(t *testing.T) {
 
 func TestTheTypeOfABlockCanBeASetting(t *testing.T) {
 	p, err := planOf(t, `storage "raft" { path = "/data" }
-		listener "public" { type = "tcp" max_request_size = 1000 }
+		listener "public" { type = "tcp" address = "0.0.0.0:8200" max_request_size = 1000 }
 		user_lockout { type = "ldap" lockout_threshold = 3 }`, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -131,13 +131,19 @@ func (p *planner) port(parameter, port, usual string) string {
 	return port
 }
 
-// announced takes api_addr and cluster_addr, also from where old configurations have them.
-func (p *planner) announced() (apiAddr, clusterAddr string) {
-	apiAddr, clusterAddr = p.old.top.take("api_addr"), p.old.top.take("cluster_addr")
-	for _, s := range slices.Concat(p.old.all("ha_storage"), p.old.all("storage")) {
+// takeAnnounced takes api_addr and cluster_addr, also from where old configurations have them.
+func (c *configuration) takeAnnounced() (apiAddr, clusterAddr string) {
+	apiAddr, clusterAddr = c.top.take("api_addr"), c.top.take("cluster_addr")
+	for _, s := range slices.Concat(c.all("ha_storage"), c.all("storage")) {
 		apiAddr = cmp.Or(apiAddr, s.take("redirect_addr"), s.take("advertise_addr"))
 		clusterAddr = cmp.Or(clusterAddr, s.take("cluster_addr"))
 	}
+	return apiAddr, clusterAddr
+}
+
+// announced takes the addresses that the adopted member announces.
+func (p *planner) announced() (apiAddr, clusterAddr string) {
+	apiAddr, clusterAddr = p.old.takeAnnounced()
 	if c := p.in.Cluster; c != nil { // the environment can replace both
 		for _, m := range c.members {
 			if m.Active && !strings.Contains(apiAddr, "{{") {

@@ -106,7 +106,7 @@ func (p *planner) translate() error {
 	// The order is that of node.hcl. The last two steps depend on all others.
 	for _, step := range []func(){
 		p.clusterName, p.listeners, p.join, p.storage, p.seals, p.license, p.certificates, p.roles, p.audit, p.plugins,
-		p.leases, p.nodeDefaults, p.members, p.serverSettings, p.firewall,
+		p.leases, p.nodeDefaults, p.members, p.reach, p.serverSettings, p.firewall,
 	} {
 		step()
 	}

@@ -34,7 +34,7 @@ type site struct {
 func newSite(t *testing.T, variable string) *site {
 	s := &site{t: t, program: servertest.Binary(t, variable), dir: t.TempDir(), isOpenBao: variable == servertest.OpenBao}
 	ca := certtest.NewCA(t, certtest.Today())
-	cert, key := ca.Issue(certtest.Today(), "127.0.0.1", "127.0.0.2")
+	cert, key := ca.Issue(certtest.Today(), "127.0.0.1", "127.0.0.2", memberHosts[0], memberHosts[1])
 	s.write("tls/tls.crt", string(cert))
 	s.write("tls/tls.key", string(key))
 	s.write("ca.pem", string(ca.PEM))
