@@ -2,6 +2,8 @@ package existing
 
 import (
 	"fmt"
+	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
@@ -18,19 +20,34 @@ var inboundDenied = check{
 			return
 		}
 		var found verdicts
-		for _, at := range f.outside {
-			f.tryInbound(&found, at, nft.Packet{Hook: "input", Interface: at.name, Destination: at.address.Addr()})
-			for _, bridge := range f.guests { // Linux answers at each of its addresses on every interface.
-				if routable(at.address.Addr(), bridge.address.Addr()) {
-					f.tryInbound(&found, at, nft.Packet{Hook: "input", Interface: at.name, Destination: bridge.address.Addr()})
-				}
-			}
-		}
+		f.intoHost(&found)
 		r.reportVerdicts("input", found, func() []string { return r.inboundFix(f.rules) })
 		r.portsReviewed(f.rules)
 		f.intoGuests()
 		f.publishedPorts()
 	},
+}
+
+// intoHost tries each of the host's addresses on every interface, because Linux answers at all of them there.
+func (f *firewall) intoHost(found *verdicts) {
+	var addresses []netip.Addr
+	for _, own := range slices.Concat(f.outside, f.guests, f.virtual) {
+		addresses = append(addresses, own.address.Addr())
+	}
+	keys := f.rules.DestinationKeys(addresses)
+	for _, at := range f.outside {
+		here := at.address.Addr()
+		f.tryInbound(found, at, nft.Packet{Hook: "input", Interface: at.name, Destination: here})
+		tried := map[string]bool{keys[here]: true}
+		for _, other := range addresses {
+			if other.Is4() != here.Is4() || !other.IsGlobalUnicast() || tried[keys[other]] {
+				continue
+			}
+			tried[keys[other]] = true
+			side := reachable{at.name + " to " + other.String(), at.address}
+			f.tryInbound(found, side, nft.Packet{Hook: "input", Interface: at.name, Destination: other})
+		}
+	}
 }
 
 var outboundDenied = check{

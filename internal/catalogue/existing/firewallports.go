@@ -25,27 +25,34 @@ func (p probe) on(packet nft.Packet) nft.Packet {
 	return packet
 }
 
-// probesFor combines the unused ports with all source ports, since a client can choose its own.
-func probesFor(rules nft.Ruleset, used []uint16) []probe {
-	var out []probe
+// chooseProbes combines the destination ports with all source ports, since a client can choose its own.
+func (f *firewall) chooseProbes(used []uint16) {
 	for _, protocol := range protocols {
-		targets := unusedPorts(rules.DestinationPorts(protocol), used)
-		for _, from := range sourcePorts(rules.SourcePorts(protocol)) {
-			for _, to := range targets {
-				out = append(out, probe{protocol, from, to})
-			}
+		sources := sourcePorts(f.rules.SourceClasses(protocol))
+		classes := f.rules.DestinationClasses(protocol)
+		unused := distinctPorts(unusedPorts(f.rules.DestinationPorts(protocol), used), classes)
+		f.probes = append(f.probes, combine(protocol, sources, unused)...)
+		f.services = append(f.services, servicesOf(protocol, classes, unused, sources))
+	}
+}
+
+func combine(protocol string, sources, destinations []uint16) []probe {
+	var out []probe
+	for _, from := range sources {
+		for _, to := range destinations {
+			out = append(out, probe{protocol, from, to})
 		}
 	}
 	return out
 }
 
-// sourcePorts returns ports inside and outside each range that the rules name.
-func sourcePorts(named []nft.Ports) []uint16 {
-	ports := []uint16{nft.EphemeralPort, 1}
-	for _, r := range named {
-		ports = append(ports, max(r.First, 1), max(r.Last+1, 1))
+// sourcePorts returns a port of each class.
+func sourcePorts(classes nft.PortClasses) []uint16 {
+	ports := []uint16{nft.EphemeralPort}
+	for _, c := range classes.All {
+		ports = append(ports, c.First)
 	}
-	return distinctPorts(ports, named)
+	return distinctPorts(ports, classes)
 }
 
 // unusedPorts returns ports so close together that each range which is too wide for a service contains one. They avoid the
@@ -66,22 +73,16 @@ func unusedPorts(named []nft.Ports, used []uint16) []uint16 {
 			ports = append(ports, uint16(port))
 		}
 	}
-	return distinctPorts(ports, named)
+	return ports
 }
 
-// distinctPorts keeps one of the ports that lie in the same named ranges, because no rule tells them apart.
-func distinctPorts(ports []uint16, named []nft.Ports) []uint16 {
+// distinctPorts keeps the first port of each class.
+func distinctPorts(ports []uint16, classes nft.PortClasses) []uint16 {
 	var out []uint16
-	seen := map[string]bool{}
+	seen := map[nft.PortClass]bool{}
 	for _, port := range ports {
-		inside := make([]byte, len(named))
-		for i, r := range named {
-			if r.Contains(port) {
-				inside[i] = 1
-			}
-		}
-		if !seen[string(inside)] {
-			seen[string(inside)] = true
+		if class := classes.Of(port); !seen[class] {
+			seen[class] = true
 			out = append(out, port)
 		}
 	}

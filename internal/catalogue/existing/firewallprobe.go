@@ -3,6 +3,7 @@ package existing
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"maps"
 	"net/netip"
 	"slices"
@@ -18,11 +19,14 @@ type firewall struct {
 	rules     nft.Ruleset
 	evaluator *nft.Evaluator
 	probes    []probe
+	services  [][]servicePorts // of each protocol
+	stateful  bool             // A verdict can depend on earlier packets.
 }
 
 // The limits between an exception and the lack of a default.
 const (
 	mostServicePorts  = 4096     // in one range, such as mosh's or the node ports of Kubernetes
+	mostOpenPorts     = 5000     // of one protocol: such a range, and room for smaller ones
 	mostNamedMachines = 7        // consecutive addresses, as the members of a cluster have them
 	mostNamedShare    = 1.0 / 16 // of all addresses
 )
@@ -36,8 +40,9 @@ func (r *run) firewall() (*firewall, error) {
 	if err != nil {
 		return nil, err
 	}
-	probes := probesFor(rules, append(r.serverPorts(), r.sshPorts()...))
-	return &firewall{run: r, network: n, rules: rules, evaluator: rules.Evaluator(), probes: probes}, nil
+	f := &firewall{run: r, network: n, rules: rules, evaluator: rules.Evaluator(), stateful: rules.DependsOnEarlierPackets()}
+	f.chooseProbes(append(r.serverPorts(), r.sshPorts()...))
+	return f, nil
 }
 
 func prefix(text string) nft.Addresses { return nft.Network(netip.MustParsePrefix(text)) }
@@ -145,39 +150,86 @@ func networksIn(peers nft.Addresses, own netip.Prefix) []crowd {
 	return out
 }
 
+// traffic stands for the connections between one address and all its peers.
+type traffic struct {
+	side   string     // the interface, as a report names it
+	packet nft.Packet // without ports, and without the peer's address
+	peers  nft.Addresses
+	crowds func(nft.Addresses) []crowd
+}
+
 // tryInbound tries a packet without a source from all peers. Single machines may be allowed every port, but no network.
 func (f *firewall) tryInbound(found *verdicts, at reachable, packet nft.Packet) {
 	crowds := func(peers nft.Addresses) []crowd { return networksIn(peers, at.address) }
-	peers := f.peersOf(packet.Destination)
-	for _, p := range f.probes {
-		f.try(found, at.name, p.on(packet), peers, crowds)
-	}
+	f.tryPorts(found, traffic{oneLine(at.name), packet, f.peersOf(packet.Destination), crowds})
 }
 
 // tryOutbound tries a packet without a destination to all peers. A list of networks is a limit, even without ports.
 func (f *firewall) tryOutbound(found *verdicts, at reachable, packet nft.Packet) {
-	for _, p := range f.probes {
-		if p.from == nft.EphemeralPort {
-			f.try(found, at.name, p.on(packet), f.peersOf(packet.Source), everybody)
+	f.tryPorts(found, traffic{oneLine(at.name), packet, f.peersOf(packet.Source), everybody})
+}
+
+// tryPorts ends with the plainest way in which it finds the rules open.
+func (f *firewall) tryPorts(found *verdicts, t traffic) {
+	open := false
+	for packet := range f.packets(t, f.probes) {
+		if open && packet.Persistent {
+			break
+		}
+		if f.try(found, t, packet) {
+			open = true
+		}
+	}
+	if open {
+		return
+	}
+	for _, services := range f.services {
+		f.tryServices(found, t, services)
+	}
+}
+
+// packets yields the first packet of each probe, and then the persistent ones.
+func (f *firewall) packets(t traffic, probes []probe) iter.Seq[nft.Packet] {
+	outbound := t.packet.Source.IsValid()
+	return func(yield func(nft.Packet) bool) {
+		for _, persistent := range slices.Compact([]bool{false, f.stateful}) {
+			t.packet.Persistent = persistent
+			for _, p := range probes {
+				if outbound && p.from != nft.EphemeralPort {
+					continue
+				}
+				if !yield(p.on(t.packet)) {
+					return
+				}
+			}
 		}
 	}
 }
 
-func (f *firewall) try(found *verdicts, side string, packet nft.Packet, peers nft.Addresses, crowds func(nft.Addresses) []crowd) {
+// try reports whether the rules accept a packet for a crowd.
+func (f *firewall) try(found *verdicts, t traffic, packet nft.Packet) bool {
 	note := func(sides *sidesByRule, c crowd) {
-		sides.add(f.evaluator.Decide(packet.With(c.example)).Rule, fmt.Sprintf("%s on %s", c.name, oneLine(side)))
+		side := fmt.Sprintf("%s on %s", c.name, t.side)
+		if packet.Persistent {
+			side += " after earlier packets"
+		}
+		sides.add(f.evaluator.Decide(packet.With(c.example)).Rule, side)
 	}
-	survey := f.evaluator.Survey(packet, peers)
-	accepted, undecided := crowds(survey.Accepted), crowds(survey.Undecided)
+	survey := f.evaluator.Survey(packet, t.peers)
+	accepted, undecided := t.crowds(survey.Accepted), t.crowds(survey.Undecided)
 	for _, c := range accepted {
 		note(&found.accepted, c)
 	}
 	for _, c := range undecided {
 		note(&found.undecided, c)
 	}
-	if len(accepted) > 0 || len(undecided) > 0 {
-		return
+	if len(accepted) == 0 && len(undecided) == 0 && !packet.Persistent {
+		found.noteDenial(survey)
 	}
+	return len(accepted) > 0
+}
+
+func (found *verdicts) noteDenial(survey nft.Survey) {
 	if survey.DroppedBy != "" {
 		found.denied = appendNew(found.denied, survey.DroppedBy)
 	}

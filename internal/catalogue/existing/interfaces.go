@@ -27,6 +27,7 @@ type reachable struct {
 type network struct {
 	outside []reachable // where other machines reach the host
 	guests  []reachable // where its own containers and virtual machines do
+	virtual []reachable // on interfaces where nothing arrives
 	routes  []route
 	links   map[string]netconf.Link // empty without netlink
 }
@@ -67,7 +68,6 @@ func (n *network) readLinks(h host.Host) ([]reachable, error) {
 		return nil, err
 	}
 	var out []reachable
-	var virtual []netip.Prefix
 	for _, l := range links {
 		n.links[l.Name] = l
 		for _, r := range l.Routes {
@@ -77,14 +77,15 @@ func (n *network) readLinks(h host.Host) ([]reachable, error) {
 			switch {
 			case l.Master != "" && a.Addr().IsLinkLocalUnicast(): // The bridge or the bond receives the packets of its port.
 			case l.Name == "lo" || l.Kind == "dummy":
-				virtual = append(virtual, a)
+				n.virtual = append(n.virtual, reachable{l.Name, a})
 			default:
 				out = append(out, reachable{l.Name, a})
 			}
 		}
 	}
 	// Nothing arrives on these interfaces. Their addresses, such as a load balancer's, are reached through an uplink.
-	for _, a := range virtual {
+	for _, v := range n.virtual {
+		a := v.address
 		for _, r := range n.routes {
 			if r.to.Bits() == 0 && r.to.Contains(a.Addr()) && a.Addr().IsGlobalUnicast() {
 				out = append(out, reachable{r.name, a})

@@ -149,6 +149,23 @@ func TestFirewallsAreExaminedFromEverySide(t *testing.T) {
 	}
 }
 
+func TestRulesThatOnlyLookClosedLetRealPacketsIn(t *testing.T) {
+	t.Parallel()
+	m := start(t, buildHostcheck(t), withoutServer, "unsound")
+	m.echo("", unusedPort)
+	for script, says := range map[string]string{
+		"only 'tcp dport { 7000-10000, 20000-23000 } accept'":                   "6002 open tcp ports",
+		"only 'meta l4proto tcp limit rate over 1/hour burst 1 packets accept'": "after earlier packets",
+		`only; nft 'add set inet filter seen { type ipv4_addr; flags dynamic; }
+			add rule inet filter input ip saddr @seen accept
+			add rule inet filter input update @seen { ip saddr }'`: "@seen accept",
+	} {
+		m.run(script)
+		requireOutcome(t, m.verify(), "firewall-inbound", control.Fail, says)
+		m.requireArrival(origins[0], "tcp", unusedPort, true)
+	}
+}
+
 // The ways between the machine lan and a container.
 var (
 	intoContainer  = origin{"lan", "203.0.113.3", "172.17.0.2"}

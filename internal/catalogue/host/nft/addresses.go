@@ -50,6 +50,11 @@ func addressesOf(ranges ...Range) Addresses {
 // IsEmpty reports whether the set contains no address.
 func (a Addresses) IsEmpty() bool { return len(a.bounds) == 0 }
 
+// Contains reports whether an address is in the set.
+func (a Addresses) Contains(address netip.Addr) bool {
+	return !a.Intersect(addressesOf(Range{address, address})).IsEmpty()
+}
+
 // First returns the lowest address of a set that is not empty.
 func (a Addresses) First() netip.Addr { return a.bounds[0] }
 

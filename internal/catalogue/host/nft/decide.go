@@ -138,7 +138,8 @@ func (v *Evaluator) baseChains(p Packet, types ...string) []baseChain {
 func (v *Evaluator) evaluation(base baseChain, p Packet, peers Addresses) *evaluation {
 	e := &evaluation{
 		table: base.table, packet: p.fieldsIn(base.chain), peerField: p.family() + " saddr", peers: peers,
-		translates: base.chain.Type == "nat", done: map[string]outcomes{}, doubts: map[string]bool{}, sets: v.sets,
+		translates: base.chain.Type == "nat", done: map[string]outcomes{}, doubts: map[string]bool{},
+		Evaluator: v, persistent: p.Persistent,
 	}
 	if p.Source.IsValid() {
 		e.peerField = p.family() + " daddr"

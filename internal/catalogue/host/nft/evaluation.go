@@ -27,9 +27,10 @@ func (o outcomes) add(end string, peers Addresses, rule string) {
 
 // evaluation runs the chains of one table, for all peers at once.
 type evaluation struct {
+	*Evaluator
 	table      Table
-	sets       map[setName]Addresses
 	packet     fields
+	persistent bool
 	peerField  string // the field that varies: "ip saddr"
 	peers      Addresses
 	translates bool                // The base chain is one of NAT.
@@ -48,7 +49,7 @@ func (e *evaluation) where(c Chain, what string) string {
 }
 
 func (e *evaluation) chain(c Chain) outcomes {
-	out := e.rules(c, c.Rules)
+	out := e.rules(c, e.relevantRules(c))
 	out.add("return", out["continue"].peers, "")
 	delete(out, "continue")
 	return out

@@ -13,7 +13,12 @@ type Evaluator struct {
 	tables        []Table
 	changedFields []string
 	sets          map[setName]Addresses
+	filled        map[objectName]truth
+	indexes       map[objectName]portIndex
 }
+
+// objectName identifies a chain or a set.
+type objectName struct{ family, table, name string }
 
 type setName struct{ family, table, name, field string }
 
@@ -28,7 +33,10 @@ func (r Ruleset) Evaluator() *Evaluator {
 		}
 		out.Tables = append(out.Tables, t)
 	}
-	return &Evaluator{tables: out.Tables, changedFields: out.changedFields(), sets: map[setName]Addresses{}}
+	return &Evaluator{
+		tables: out.Tables, changedFields: out.changedFields(), filled: out.filledSets(),
+		sets: map[setName]Addresses{}, indexes: map[objectName]portIndex{},
+	}
 }
 
 // ban matches a rule that denies an address or a network. Its parts are the address and the texts around it.

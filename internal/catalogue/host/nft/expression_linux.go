@@ -27,6 +27,7 @@ var newExpression = map[string]func() expr.Any{
 	"cmp":       func() expr.Any { return &expr.Cmp{} },
 	"range":     func() expr.Any { return &expr.Range{} },
 	"lookup":    func() expr.Any { return &expr.Lookup{} },
+	"dynset":    func() expr.Any { return &expr.Dynset{} },
 	"limit":     func() expr.Any { return &expr.Limit{} },
 	"log":       func() expr.Any { return &expr.Log{} },
 	"counter":   func() expr.Any { return &expr.Counter{} },

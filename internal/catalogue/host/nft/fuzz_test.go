@@ -62,6 +62,7 @@ func FuzzDecide(f *testing.F) {
 			{Name: "c", Rules: []string{rule, "jump c"}},
 		}}}}
 		r.DestinationPorts("tcp")
+		r.SourceClasses("tcp")
 		if d := r.Evaluator().Decide(packet); d.Rule == "" {
 			t.Fatalf("%s, but no rule decides", d.Verdict)
 		}

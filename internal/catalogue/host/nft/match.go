@@ -44,8 +44,7 @@ func (e *evaluation) match(rule string) (branches []branch, sure bool) {
 	m := matcher{words: tokens, evaluation: e, matching: e.peers}
 	result := yes
 	for len(m.words) > 0 {
-		switch m.words[0] {
-		case "accept", "drop", "reject", "return", "continue", "jump", "goto", "dnat":
+		if isVerdictWord(m.first()) {
 			if m.peek("reject", "with", "tcp", "reset") && e.packet.lacks("tcp flags") { // it implies that the packet is TCP
 				return nil, true
 			}
@@ -58,6 +57,10 @@ func (e *evaluation) match(rule string) (branches []branch, sure bool) {
 		}
 	}
 	return m.branches, result == yes
+}
+
+func isVerdictWord(word string) bool {
+	return slices.Contains([]string{"accept", "drop", "reject", "return", "continue", "jump", "goto", "dnat"}, word)
 }
 
 // reversePathFilter matches the rule with which firewalld and others drop forged sources. A Packet is not forged.
@@ -106,12 +109,17 @@ func (m *matcher) next() truth {
 		for len(m.words) > 0 && m.take() != "burst" {
 		}
 		m.skip(2)
-		return truthOf(!over)
+		return m.testRate(truthOf(!over))
 	}
 	for !strings.HasSuffix(word, ")") && len(m.words) > 0 {
 		word += " " + m.take()
 	}
-	if slices.Contains(unreadTranslations, word) {
+	switch {
+	case word == "unknown(match limit)":
+		return m.testRate(yes)
+	case word == "unknown(match recent hits)":
+		return m.testRate(no)
+	case slices.Contains(unreadTranslations, word):
 		m.branch("dnat to unknown")
 		return maybe
 	}
@@ -133,7 +141,6 @@ var knownResults = map[string]truth{
 	"target AUDIT": yes, "target CHECKSUM": yes, "target CLASSIFY": yes, "target CONNMARK": yes, "target CONNSECMARK": yes,
 	"target CT": yes, "target DSCP": yes, "target LOG": yes, "target MARK": yes, "target NFLOG": yes, "target SECMARK": yes,
 	"target SET": yes, "target TCPMSS": yes, "target TRACE": yes,
-	"match limit": yes, "match recent hits": no,
 	"match frag": no, "match rt": no, // IPv6 extension headers
 }
 
@@ -162,6 +169,13 @@ func (m *matcher) test(name string, t dataType) truth {
 	}
 	operand := m.first()
 	elements, isSet := m.operand()
+	if enters := m.entersSet(op, operand); enters != no && !m.packet.lacks(name) {
+		isSender := name == m.peerField && strings.HasSuffix(name, " saddr")
+		if enters == yes && isSender {
+			return truthOf(op != "!=")
+		}
+		return maybe
+	}
 	if name == m.peerField && mask == "" {
 		if isMap {
 			return m.mapPeers(elements, t)

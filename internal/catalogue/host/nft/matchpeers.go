@@ -53,9 +53,13 @@ func (m *matcher) testConcatenation(first string) truth {
 	if !ok {
 		return maybe
 	}
+	operand := m.first()
 	elements, _ := m.operand()
 	if slices.ContainsFunc(names, m.packet.lacks) {
 		return no
+	}
+	if m.entersSet("", operand) != no {
+		return maybe
 	}
 	var peers []string
 	for _, e := range elements {

@@ -19,6 +19,7 @@ type Packet struct {
 	SourcePort  uint16         // 0 stands for EphemeralPort
 	Port        uint16         // destination
 	Original    netip.AddrPort // the host's own address and port, if NAT has replaced them by the destination
+	Persistent  bool           // Its sender has sent other packets before, as many as help it through.
 }
 
 // EphemeralPort is a source port that a kernel may choose.

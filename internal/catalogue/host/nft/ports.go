@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
-	"strings"
 )
 
 // Ports is a range of ports. It contains its first and its last port.
@@ -13,9 +12,6 @@ type Ports struct{ First, Last uint16 }
 
 // Contains reports whether a port is in the range.
 func (p Ports) Contains(port uint16) bool { return p.First <= port && port <= p.Last }
-
-// SourcePorts lists the source ports of a protocol that any rule names.
-func (r Ruleset) SourcePorts(protocol string) []Ports { return r.ports(protocol, "sport", "sport") }
 
 // DestinationPorts lists the destination ports of a protocol that any rule names.
 func (r Ruleset) DestinationPorts(protocol string) []Ports {
@@ -29,63 +25,34 @@ func (r Ruleset) TranslatedPorts(protocol string) []Ports {
 
 // ports lists the ports of one side in the rules that contain any of some texts.
 func (r Ruleset) ports(protocol, side string, texts ...string) []Ports {
-	var out []Ports
-	for _, t := range r.Tables {
-		e := &evaluation{table: t}
-		for _, c := range t.Chains {
-			for _, rule := range c.Rules {
-				if slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(rule, text) }) {
-					out = append(out, e.portsIn(rule, protocol, side)...)
-				}
-			}
-		}
-	}
+	out := slices.Concat(r.portGroups(protocol, side, texts...)...)
 	slices.SortFunc(out, func(a, b Ports) int { return cmp.Or(cmp.Compare(a.First, b.First), cmp.Compare(a.Last, b.Last)) })
 	return slices.Compact(out)
 }
 
-func (e *evaluation) portsIn(rule, protocol, side string) []Ports {
-	tokens, _ := ruleTokens(rule)
-	m := matcher{words: tokens, evaluation: e}
-	var out []Ports
-	for len(m.words) > 0 {
-		first, _, isField := m.field()
-		if !isField {
-			m.take()
+// portGroups is ports with the ranges together that a test treats alike.
+func (r Ruleset) portGroups(protocol, side string, texts ...string) [][]Ports {
+	var out [][]Ports
+	for _, c := range r.comparisons(texts, protocol+" "+side, "th "+side) {
+		if c.op != "&" {
+			out = append(out, c.ports())
 			continue
 		}
-		names, _ := m.joinedFields(first)
-		if column := max(slices.Index(names, protocol+" "+side), slices.Index(names, "th "+side)); column >= 0 {
-			out = append(out, m.comparedPorts(column)...)
+		const block = 4096 // A mask may tell any blocks of ports apart.
+		for last := block - 1; last < math.MaxUint16; last += block {
+			out = append(out, []Ports{{0, uint16(last)}})
 		}
 	}
 	return out
 }
 
-// comparedPorts reads the rest of a test, in which a port is one of the concatenated fields or the only field.
-func (m *matcher) comparedPorts(column int) []Ports {
+// ports returns the ranges among the values.
+func (c comparison) ports() []Ports {
 	var out []Ports
-	op := m.first()
-	switch {
-	case op == "&": // A mask may tell any blocks of ports apart.
-		const block = 4096
-		for last := block - 1; last < math.MaxUint16; last += block {
-			out = append(out, Ports{0, uint16(last)})
-		}
-		return out
-	case op == "vmap" || slices.Contains(operators, op):
-		m.take()
-	}
-	elements, _ := m.operand()
-	for _, element := range elements {
-		key, _, _ := strings.Cut(element, " : ")
-		values := strings.Split(key, " . ")
-		if column >= len(values) {
-			continue
-		}
-		if i, ok := typePort.interval(values[column]); ok {
+	for _, value := range c.values {
+		if i, ok := typePort.interval(value); ok {
 			named := Ports{binary.BigEndian.Uint16(i.lo), binary.BigEndian.Uint16(i.hi)}
-			out = append(out, named.after(op))
+			out = append(out, named.after(c.op))
 		}
 	}
 	return out

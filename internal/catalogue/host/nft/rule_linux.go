@@ -132,6 +132,8 @@ func (d *ruleDecoder) expression(e expression) {
 		d.inRange(x.Register, x.Op, interval{x.FromData, x.ToData})
 	case *expr.Lookup:
 		d.lookup(x)
+	case *expr.Dynset:
+		d.dynset(x)
 	case *expr.Limit:
 		d.add(limitText(x))
 	case *expr.Log:
@@ -514,6 +516,18 @@ func (d *ruleDecoder) lookup(x *expr.Lookup) {
 	if len(set.foreign) != 0 {
 		d.unknown("set elements")
 	}
+}
+
+// dynset reads "add @seen { ip saddr }" as far as an evaluation needs it: the set, and the field that is added.
+func (d *ruleDecoder) dynset(x *expr.Dynset) {
+	text := "dynset " + x.SetName
+	adds := x.Operation == unix.NFT_DYNSET_OP_ADD || x.Operation == unix.NFT_DYNSET_OP_UPDATE
+	if key, ok := d.registers[x.SrcRegKey]; ok && adds && len(key.fields) == 1 && key.mask == nil {
+		key.used = true
+		text += " " + key.fields[0].name
+	}
+	d.unknown(text)
+	d.clear()
 }
 
 // verdictMap reads "tcp dport vmap { 22 : accept }". What it cannot read must not look like a mere test.
