@@ -190,6 +190,14 @@ checks:
     rationale: >-
       Anyone who can read the file, its backup or a bug report has the credentials of the seal or the storage.
 
+  - id: unseal-keys-absent
+    title: No file contains unseal keys, recovery keys or a root token
+    severity: must
+    guide: [B16]
+    rationale: >-
+      Keys that are stored beside the data undo its encryption, for anyone who gets the disk or a backup. A root token
+      bypasses every policy.
+
   - id: tls-strong
     title: Old TLS versions and weak cipher suites are disabled
     severity: must

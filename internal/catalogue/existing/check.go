@@ -34,7 +34,8 @@ var checks = []*check{
 	&notSwapped, &noCoreDumps, &noCrashKernel,
 	&singleTenant, &inboundDenied, &outboundDenied,
 	&rootTokens, &lockout, &auditDevices, &logsManaged, &historiesClean, &supported, &restarted, &clockSynchronised,
-	&storageClosed, &noPlainSecrets, &strongTLS, &pluginsProtected, &oneConfiguration, &filesClosed, &argumentsClean, &shortLeases,
+	&storageClosed, &noPlainSecrets, &keysAbsent,
+	&strongTLS, &pluginsProtected, &oneConfiguration, &filesClosed, &argumentsClean, &shortLeases,
 	&noRemoteLogin, &loginsHardened, &sandboxed, &confined, &limited, &lockingDecided, &ownPartition, &strictTemplates,
 }
 

@@ -163,7 +163,7 @@ func both(changes ...func(*machine)) func(*machine) {
 	}
 }
 
-var changes = slices.Concat(serverChanges, startChanges, hostChanges, settingChanges)
+var changes = slices.Concat(serverChanges, startChanges, hostChanges, settingChanges, keyChanges)
 
 func coreLimit(pattern string) func(*machine) {
 	return func(m *machine) {

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/catalogue/host/keysearch"
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 )
@@ -68,6 +69,9 @@ type Host interface {
 	// OpenFiles lists the open files below a directory with their processes; for a mount point, the open files of
 	// its file system.
 	OpenFiles(dir string) ([]OpenFile, error)
+	// ServerKeys searches files for unseal keys, recovery keys and root tokens. It is one call, so that a recording contains
+	// neither the content nor the names of the other files.
+	ServerKeys(ctx context.Context, scope keysearch.Scope) (keysearch.Result, error)
 	// Links lists the network interfaces with their addresses and routes, over netlink.
 	Links() ([]netconf.Link, error)
 	// Clock gives the synchronisation state of the system clock.

@@ -37,6 +37,9 @@ func (c *Chunk) First() bool { return c.At == 0 }
 // Last reports whether the file ends with the chunk.
 func (c *Chunk) Last() bool { return c.tail == 0 }
 
+// lineAt returns the number of the line at an offset of the data.
+func (c *Chunk) lineAt(at int) int { return c.lines + bytes.Count(c.Data[:at], []byte("\n")) + 1 }
+
 // Buffers are the memory of chunks, which is used again.
 type Buffers struct {
 	Size int // of a chunk; well above MostBefore+MostAfter

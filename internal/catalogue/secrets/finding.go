@@ -1,7 +1,6 @@
 package secrets
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/pbkdf2"
 	"crypto/sha256"
@@ -55,7 +54,7 @@ func (c *Chunk) Candidate(h Hit) Candidate {
 	f.Kind, f.Reason, f.Fix = h.Rule.Kind, h.Rule.Reason, fixOf(h.Rule.Kind)
 	f.Fingerprint = fingerprint(f.Path, f.Kind, h.Secret)
 	if c.File.Text {
-		f.Line = c.lines + bytes.Count(c.Data[:h.From], []byte("\n")) + 1
+		f.Line = c.lineAt(h.From)
 	}
 	return Candidate{Finding: f, to: c.At + int64(h.To), rank: h.Rule.Rank}
 }

@@ -56,7 +56,8 @@ var (
 	// Service, batch, recovery tokens of Vault and OpenBao, and the short forms from before 1.10.
 	vaultToken = pattern(`\b(?:hv[sbr]\.[A-Za-z0-9_-]{20,}|[sbr]\.[A-Za-z0-9]{24,})`)
 	// key = "value" of HCL and JSON, key=value of environments, by the name of the key.
-	assignment = pattern(`(?i)([a-z0-9_.-]*(?:passw(?:or)?d|passphrase|secret|secret_?(?:access_?)?key|token|api_?key|access_?key|private_?key)s?"?\s*[:=]\s*)("[^"\n]+"|[^\s"',;{}\[\]]{8,})`)
+	assignment = pattern(`(?i)([a-z0-9_.-]*(?:passw(?:or)?d|passphrase|secret|secret_?(?:access_?)?key|token|api_?key|access_?key|private_?key|` +
+		`(?:unseal|recovery)_?key[_0-9]*)s?"?\s*[:=]\s*)("[^"\n]+"|[^\s"',;{}\[\]]{8,})`)
 	// key=value and "key":"value" in a line of a log.
 	loggedValue = pattern(`(?i)((?:passw(?:or)?d|passphrase|secret|token|(?:secret|api|access|private)_?key)(?:=|"\s*:\s*))` +
 		`("[^"\n]+"|[^\s"',;{}\[\]]{8,})`)

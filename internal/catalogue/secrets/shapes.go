@@ -33,7 +33,11 @@ var shapes = []shape{
 		"AGE-SECRET-KEY-1\n", followed(isWord, 40)},
 	{"vault-token", "a token of Vault or OpenBao",
 		"hvs.\nhvb.\nhvr.\n", apart(followed(isBase64URL, 20))},
-	{"unseal-key", "an unseal key of Vault or OpenBao",
+	{"vault-token", "a token of Vault or OpenBao",
+		"Root Token\nRoot token\nroot token\nroot_token\nroot-token\nROOT_TOKEN\nrootToken\nRootToken\n", namedRootToken},
+	{unsealKeyKind, "an unseal key of Vault or OpenBao",
+		"unseal\nUnseal\nUNSEAL\nrecovery\nRecovery\nRECOVERY\nkeys_base64\n", namedKey},
+	{unsealKeyKind, "an unseal key of Vault or OpenBao",
 		"\"unseal_keys_b64\"\n\"recovery_keys_b64\"\nUnseal Key \nRecovery Key \n", unsealKey},
 	{"aws-access-token", "an access key of AWS",
 		"AKIA\nASIA\n", apart(accessKey)},
@@ -155,17 +159,6 @@ func pemPrivateKey(b []byte, at, end int) bool {
 		}
 	}
 	return run(rest, 0, 16, isBase64) == 16
-}
-
-// unsealKey requires what `operator init` prints: "Unseal Key 1: …", or its JSON.
-func unsealKey(b []byte, at, end int) bool {
-	if b[at] == '"' {
-		end += run(b, end, 64, func(c byte) bool { return strings.IndexByte(" :[\"\r\n\t", c) >= 0 })
-		return run(b, end, 40, isBase64) == 40
-	}
-	digits := run(b, end, 3, func(c byte) bool { return c >= '0' && c <= '9' })
-	end += digits
-	return digits > 0 && bytes.HasPrefix(b[end:], []byte(": ")) && run(b, end+2, 40, isBase64) == 40
 }
 
 // accessKey requires 16 characters. Keys in the documentation of AWS end with EXAMPLE.

@@ -60,7 +60,8 @@ func findings(d *report.Document, f func(id string, o report.Observation)) {
 			expected := c.ID == "root-tokens-none" && o.Outcome == control.Fail || c.ID == "logs-managed" && o.Source == "logs"
 			// What a crash leaves behind depends on a setting of the machine's kernel.
 			shared := slices.Contains(ofTheMachine, c.ID) || c.ID == "core-dumps-off" && o.Source == "core_pattern"
-			if (o.Outcome == control.Fail || o.Outcome == control.Unknown) && !expected && !shared {
+			ofTheTest := c.ID == "unseal-keys-absent" && strings.HasPrefix(o.Source, "/.test/")
+			if (o.Outcome == control.Fail || o.Outcome == control.Unknown) && !expected && !shared && !ofTheTest {
 				f(c.ID, o)
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/keysearch"
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 )
@@ -195,6 +196,11 @@ func (r *Recorder) SELinuxPermissive(label string) (bool, error) {
 
 // Links implements [host.Host].
 func (r *Recorder) Links() ([]netconf.Link, error) { return recorded(r, "Links", "", r.host.Links) }
+
+// ServerKeys implements [host.Host]. A run searches once, so the scope is not recorded.
+func (r *Recorder) ServerKeys(ctx context.Context, scope keysearch.Scope) (keysearch.Result, error) {
+	return recorded(r, "ServerKeys", "", func() (keysearch.Result, error) { return r.host.ServerKeys(ctx, scope) })
+}
 
 // Clock implements [host.Host].
 func (r *Recorder) Clock() (host.Clock, error) { return recorded(r, "Clock", "", r.host.Clock) }

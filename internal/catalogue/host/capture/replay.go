@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/strictjson"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/host/keysearch"
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
 	"github.com/strongroom/strongroom/internal/catalogue/netconf"
 )
@@ -351,6 +352,11 @@ func (r *Recording) SELinuxPermissive(label string) (bool, error) {
 
 // Links implements [host.Host].
 func (r *Recording) Links() ([]netconf.Link, error) { return replayed[[]netconf.Link](r, "Links", "") }
+
+// ServerKeys implements [host.Host].
+func (r *Recording) ServerKeys(context.Context, keysearch.Scope) (keysearch.Result, error) {
+	return replayed[keysearch.Result](r, "ServerKeys", "")
+}
 
 // Clock implements [host.Host].
 func (r *Recording) Clock() (host.Clock, error) { return replayed[host.Clock](r, "Clock", "") }
