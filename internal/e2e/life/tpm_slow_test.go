@@ -54,10 +54,8 @@ func (s *story) fitTPMs() {
 	policies := must.Get(key.Sign([]measure.PhaseValue{measuredImage()}))
 	c.fit = func(n *world.Node) {
 		firmware := attesttest.Firmware{Signer: signerOf(road.Directory(s.alice.path("prod"))).Raw}
-		tpm := tpmtest.Start(s.t)
-		tpm.Use(func(conn io.ReadWriter) {
-			n.AttachTPM(tpm, attesttest.Boot(s.t, conn, firmware).EventLog, policies)
-		})
+		boot := func(tpm io.ReadWriter) []byte { return attesttest.Boot(s.t, tpm, firmware).EventLog }
+		n.AttachTPM(tpmtest.Start(s.t), boot, policies)
 	}
 }
 

@@ -1,6 +1,7 @@
 package vm
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -58,6 +59,7 @@ func (t *TPM) start(ctx context.Context) (end *os.File, stop func(), err error) 
 	ctx, terminate := context.WithCancel(ctx)
 	cmd := exec.CommandContext(ctx, "swtpm", "socket", "--tpm2", "--terminate",
 		"--tpmstate", "dir=.,mode=0600", "--ctrl", "type=unixio,clientfd=3")
+	cmd.Args = append(cmd.Args, withoutAutoShutdown(ctx)...)
 	cmd.Dir = t.Dir // as an option, its name could hold no commas
 	cmd.ExtraFiles = []*os.File{theirs}
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // lets it finish writing its state
@@ -72,6 +74,16 @@ func (t *TPM) start(ctx context.Context) (end *os.File, stop func(), err error) 
 		return nil, nil, fmt.Errorf("start swtpm: %w", err)
 	}
 	return ours, func() { terminate(); <-ended }, nil
+}
+
+// withoutAutoShutdown returns the options with which only the guest shuts the TPM down, so that killing a machine is a
+// power cut for its TPM too. swtpm 0.7 neither has nor needs them.
+func withoutAutoShutdown(ctx context.Context) []string {
+	capabilities, err := exec.CommandContext(ctx, "swtpm", "socket", "--print-capabilities").Output()
+	if err != nil || !bytes.Contains(capabilities, []byte(`"flags-opt-disable-auto-shutdown"`)) {
+		return nil
+	}
+	return []string{"--flags", "disable-auto-shutdown"}
 }
 
 // socketPairFiles makes a socket pair for two child processes.

@@ -36,8 +36,17 @@ const inner = "swtpm"
 // Start starts a new TPM, which runs until the test ends.
 func Start(t testing.TB) *TPM {
 	t.Helper()
+	return StartFrom(t, nil)
+}
+
+// StartFrom is like [Start], but continues with the content of another TPM's state file unless that is nil.
+func StartFrom(t testing.TB, state []byte) *TPM {
+	t.Helper()
 	directory := must.Get(os.MkdirTemp("", "tpm")) // The name of a test may be too long for a socket.
 	t.Cleanup(func() { _ = os.RemoveAll(directory) })
+	if state != nil {
+		must.Do(os.WriteFile(filepath.Join(directory, "tpm2-00.permall"), state, 0o600))
+	}
 	m := &TPM{Directory: directory, t: t}
 	m.start()
 	listener := must.Get(net.ListenUnix("unix", &net.UnixAddr{Net: "unix", Name: m.socket()}))
@@ -65,10 +74,17 @@ func (m *TPM) socket() string { return filepath.Join(m.Directory, Socket) }
 // Device returns the value for systemd's option --tpm2-device.
 func (m *TPM) Device() string { return "swtpm:path=" + m.socket() }
 
-// Reboot resets the PCRs. The keys stay.
+// Reboot shuts the TPM down in order, and resets the PCRs. The keys stay.
 func (m *TPM) Reboot() {
 	m.Use(func(tpm io.ReadWriter) { must.Do(tpm2.Shutdown(tpm, tpm2.StartupClear)) })
 	m.process.Stop(syscall.SIGTERM)
+	m.start()
+}
+
+// CutPower resets the PCRs without TPM2_Shutdown. The TPM counts a failure if it has used an object that is protected
+// against dictionary attacks since its start.
+func (m *TPM) CutPower() {
+	m.process.Stop(syscall.SIGKILL)
 	m.start()
 }
 

@@ -30,8 +30,9 @@ type Node struct {
 	directory string
 	cgroup    string
 
-	mu  sync.Mutex
-	off chan struct{} // closed when the machine has lost its power; nil: it is off
+	mu       sync.Mutex
+	off      chan struct{} // closed when the machine has lost its power; nil: it is off
+	startTPM func()        // nil: it has none
 }
 
 // NewNode plugs in a machine with an empty disk, whose data partition has this size. It needs root.
@@ -77,10 +78,14 @@ func (n *Node) Provide(credentials map[string][]byte) {
 func (n *Node) Start() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.off == nil {
-		n.off = make(chan struct{})
-		go n.run(n.off)
+	if n.off != nil {
+		return
 	}
+	if n.startTPM != nil {
+		n.startTPM()
+	}
+	n.off = make(chan struct{})
+	go n.run(n.off)
 }
 
 // run boots the machine until it loses its power.

@@ -1,6 +1,7 @@
 package world
 
 import (
+	"io"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -26,9 +27,18 @@ func (w *World) UseSelfUnseal(i *Image) {
 	i.Add(units+"service.d/tpm.conf", []byte("[Service]\nEnvironment=SYSTEMD_TPM2_DEVICE=swtpm:path=/dev/tpmrm0\n"), 0o644)
 }
 
-// AttachTPM gives the machine a TPM from its next boot on, with the firmware's log and the image's signed policies. The
-// TPM keeps its PCRs when the machine reboots.
-func (n *Node) AttachTPM(tpm *tpmtest.TPM, eventLog, policies []byte) {
+// AttachTPM gives the machine a TPM from its next start on, with the image's signed policies. The TPM loses its power
+// with the machine, and keeps its PCRs when the machine reboots. firmware extends the PCRs, and returns its event log.
+func (n *Node) AttachTPM(tpm *tpmtest.TPM, firmware func(io.ReadWriter) []byte, policies []byte) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.startTPM = func() {
+		tpm.CutPower()
+		tpm.Use(func(conn io.ReadWriter) { n.provideTPM(tpm, firmware(conn), policies) })
+	}
+}
+
+func (n *Node) provideTPM(tpm *tpmtest.TPM, eventLog, policies []byte) {
 	directory := filepath.Join(n.directory, "tpm")
 	socket := filepath.Join(tpm.Directory, tpmtest.Socket)
 	must.Do(os.RemoveAll(directory))
