@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
@@ -21,7 +22,7 @@ import (
 type Keeper struct {
 	Root   string // "/" on a node
 	Data   raftdata.Directory
-	Device string // for systemd's option --tpm2-device
+	Device string // "auto" or "swtpm:path=SOCKET", as for systemd's option --tpm2-device
 	Log    *slog.Logger
 }
 
@@ -61,6 +62,9 @@ func (k *Keeper) Remember(ctx context.Context, rekey, holder string, encoded []b
 	}
 	m, err := k.load(ctx)
 	defer m.wipe()
+	if errors.Is(err, stored.ErrNewer) {
+		return none, hints.With(err, "upgrade the node, or run imagebuild shares forget for it first")
+	}
 	if err != nil {
 		k.Log.Warn("replacing shares that cannot be read", "error", err)
 	}
@@ -145,6 +149,9 @@ func (k *Keeper) review(ctx context.Context) (*memory, unsealstate.State) {
 	m, err := k.load(ctx)
 	if err != nil {
 		return unreadable(err)
+	}
+	if err := k.migrate(ctx, m); err != nil { // The next review tries again.
+		k.Log.Warn("cannot migrate the remembered shares", "error", err)
 	}
 	if m.promote(data) {
 		if err := k.save(ctx, m); err != nil { // The file still contains both sets.

@@ -65,15 +65,15 @@ func TestOnlyTheEnrolledMachineWithAnImageForSharesUnseals(t *testing.T) {
 	enrolled := must.Get(os.ReadFile(m.path(PoliciesPath)))
 	for _, b := range []boot{{db: "Secure Boot is off"}, {added: "init=/bin/sh"}, {image: "same maker", plain: true}} {
 		m.boot(b)
-		m.requireNoShare("systemd-creds")
+		m.requireNoShare(tpmRefuses)
 	}
 	m.write(PoliciesPath, enrolled) // The signatures are public, so any image can present them.
-	m.requireNoShare("systemd-creds")
+	m.requireNoShare(tpmRefuses)
 
 	other := emptyMachine(t)
 	m.boot(boot{})
 	m.Device = other.Device
-	m.requireNoShare("systemd-creds")
+	m.requireNoShare(tpmRefuses)
 	m.Device = m.tpm.Device()
 
 	m.write(smbiosPath, []byte("\x0b\x05\x00io.systemd.credential:tmpfiles.extra=x\x00"))
@@ -207,18 +207,18 @@ func TestSharesFollowOnlyAnAnnouncedChange(t *testing.T) {
 	m.boot(boot{db: "Secure Boot is off"})
 	m.enrol("another rekey", m.shares[:1])
 	m.boot(boot{db: "Secure Boot is off", image: "an imitation"})
-	m.requireNoShare("systemd-creds")
+	m.requireNoShare(tpmRefuses)
 
 	m.boot(boot{db: "new"})
 	must.NoError(t, m.Rebind(t.Context(), UsualPCRs))
 	m.boot(boot{})
-	m.requireNoShare("systemd-creds")
+	m.requireNoShare(tpmRefuses)
 
 	m.boot(boot{db: "new"})
 	must.NoError(t, m.Rebind(t.Context(), UsualPCRs, sameCodePCRs))
 	m.boot(boot{db: "a stranger's"})
 	must.NoError(t, m.DropInterim())
-	m.requireNoShare("systemd-creds")
+	m.requireNoShare(tpmRefuses)
 	m.boot(boot{db: "new", image: "the next one"})
 	m.requireUnseals()
 }
@@ -252,7 +252,7 @@ func TestEditedFileCannotWeakenTheNextSealing(t *testing.T) {
 	m.enrol("", m.shares[:2])
 	m.boot(boot{db: "Secure Boot is off"})
 	m.restart()
-	m.requireNoShare("systemd-creds")
+	m.requireNoShare(tpmRefuses)
 }
 
 func TestSealIsRecordedWhileAnEnrolmentWaitsForTheTPM(t *testing.T) {

@@ -24,6 +24,8 @@ import (
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
+const tpmRefuses = "the TPM does not release the shares"
+
 // machine has a real server, a software TPM and the real systemd-creds.
 type machine struct {
 	*Keeper
@@ -48,11 +50,17 @@ var policyKey = sync.OnceValue(func() measure.PolicyKey {
 
 var policyKeyWithShares = sync.OnceValue(func() measure.PolicyKey { return must.Get(policyKey().WithShares()) })
 
-func emptyMachine(t *testing.T) *machine {
+func machineWith(t *testing.T, tpm *tpmtest.TPM) *machine {
 	nstest.NeedRoot(t)
-	m := &machine{t: t, tpm: tpmtest.Start(t), config: servertest.Config{NodeID: rand.Text(), Data: t.TempDir(), Storage: "performance_multiplier = 1"}}
+	m := &machine{t: t, tpm: tpm, config: servertest.Config{NodeID: rand.Text(), Data: t.TempDir(), Storage: "performance_multiplier = 1"}}
 	m.Keeper = &Keeper{Root: t.TempDir(), Data: raftdata.Directory{Path: m.config.Data, Now: time.Now}, Device: m.tpm.Device(),
 		Log: slog.New(slog.NewTextHandler(t.Output(), nil))}
+	must.Do(os.MkdirAll(m.path(unsealstate.Directory), 0o755))
+	return m
+}
+
+func emptyMachine(t *testing.T) *machine {
+	m := machineWith(t, tpmtest.Start(t))
 	m.boot(boot{})
 	m.restart()
 	return m
@@ -86,18 +94,24 @@ func (m *machine) write(name string, content []byte) {
 	must.Do(os.WriteFile(m.path(name), content, 0o644))
 }
 
-func (m *machine) boot(b boot) {
-	m.tpm.Reboot()
+// measure returns the value of PCR 11.
+func (m *machine) measure(b boot) measure.Digest {
 	m.tpm.Measure(4, "image "+b.image)
 	m.tpm.Measure(7, "db "+b.db)
 	if b.added != "" {
 		m.tpm.Measure(12, b.added)
 	}
+	return m.tpm.Measure(11, "image "+b.image)
+}
+
+// boot always follows a power cut.
+func (m *machine) boot(b boot) {
+	m.tpm.CutPower()
 	key := policyKeyWithShares()
 	if b.plain {
 		key = policyKey()
 	}
-	ready := measure.PhaseValue{Phase: "ready", SHA256: m.tpm.Measure(11, "image "+b.image)}
+	ready := measure.PhaseValue{Phase: "ready", SHA256: m.measure(b)}
 	m.write(PoliciesPath, must.Get(key.Sign([]measure.PhaseValue{ready})))
 }
 

@@ -1,29 +1,17 @@
 package remembered
 
 import (
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 )
 
-const schema = "strongroom.remembered-shares/v1"
-
-// record is the content of [raftdata.SharesFile].
-type record struct {
-	Schema string `json:"schema"`
-	// Bindings all contain the same [memory]. There are two while a change of the firmware is announced.
-	Bindings []binding `json:"bindings"`
-}
-
-type binding struct {
-	PCRs   string `json:"pcrs"`
-	Sealed string `json:"sealed"`
-}
+var memoryFormat = stored.Format[memory]{Schema: "strongroom.sealed-shares/v1"}
 
 // memory is what the TPM protects.
 type memory struct {
@@ -33,7 +21,8 @@ type memory struct {
 	Next      set    `json:"next,omitempty"`
 	NextRekey string `json:"next_rekey,omitempty"`
 
-	pcrs []string // of the bindings that open now
+	pcrs   []string // of the bindings that open now
+	loaded []byte   // their content, with the fields that this release does not know
 }
 
 type set []share
@@ -71,6 +60,7 @@ func (s set) wipe() {
 func (m *memory) wipe() {
 	m.Proven.wipe()
 	m.Next.wipe()
+	clear(m.loaded)
 }
 
 // promote replaces the proven shares as soon as the next ones open the data, and reports whether it has.
@@ -84,77 +74,21 @@ func (m *memory) promote(data raftdata.Barrier) bool {
 	return true
 }
 
-// readRecord returns nil if the node remembers nothing.
-func (k *Keeper) readRecord() (*record, error) {
-	content, err := k.Data.ReadShares()
-	if err != nil || content == nil {
-		return nil, err
+// decode fills in the fields from what was loaded. Unlike [stored.Format.Decode], it leaves no copy that is not wiped,
+// and its errors quote nothing.
+func (m *memory) decode() error {
+	unknownFormat := errors.New("the sealed shares have an unknown format")
+	var header struct {
+		Schema string `json:"schema"`
 	}
-	var r record
-	if json.Unmarshal(content, &r) != nil || r.Schema != schema || len(r.Bindings) == 0 {
-		return nil, fmt.Errorf("the file %s is damaged, or is of a later release", raftdata.SharesFile)
+	if json.Unmarshal(m.loaded, &header) != nil {
+		return unknownFormat
 	}
-	for _, b := range r.Bindings {
-		if err := checkPCRs(b.PCRs); err != nil {
-			return nil, fmt.Errorf("the file %s: %w", raftdata.SharesFile, err)
-		}
+	if err := memoryFormat.Check(header.Schema); err != nil {
+		return fmt.Errorf("read the sealed shares: %w", err)
 	}
-	return &r, nil
-}
-
-func (k *Keeper) writeRecord(r *record) error {
-	content, err := json.Marshal(r)
-	if err != nil {
-		return err
+	if json.Unmarshal(m.loaded, m) != nil {
+		return unknownFormat
 	}
-	return k.Data.WriteShares(content)
-}
-
-// load returns an empty memory if the node remembers nothing, and also together with an error.
-func (k *Keeper) load(ctx context.Context) (*memory, error) {
-	m := &memory{}
-	r, err := k.readRecord()
-	if r == nil {
-		return m, err
-	}
-	if err := k.checkSMBIOS(); err != nil {
-		return m, err
-	}
-	var refusal error
-	for _, b := range r.Bindings {
-		plain, err := k.unseal(ctx, b.Sealed)
-		if err != nil {
-			refusal = err
-			continue
-		}
-		m.wipe()
-		err = json.Unmarshal(plain, m)
-		clear(plain)
-		if err != nil { // It could quote a share.
-			return &memory{}, errors.New("the sealed shares have an unknown format")
-		}
-		m.pcrs = append(m.pcrs, b.PCRs)
-	}
-	if len(m.pcrs) == 0 {
-		return m, refusal
-	}
-	return m, nil
-}
-
-// save keeps only the bindings that have opened, so that shares never follow a changed machine without [Keeper.Rebind].
-func (k *Keeper) save(ctx context.Context, m *memory) error {
-	plain, err := json.Marshal(m)
-	if err != nil {
-		return err
-	}
-	defer clear(plain)
-	r := &record{Schema: schema}
-	for _, pcrs := range m.pcrs {
-		sealed, err := k.seal(ctx, plain, pcrs)
-		if err != nil {
-			return err
-		}
-		r.Bindings = append(r.Bindings, binding{pcrs, sealed})
-	}
-	return k.writeRecord(r)
+	return nil
 }

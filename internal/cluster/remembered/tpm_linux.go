@@ -3,128 +3,137 @@ package remembered
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
-	"os/exec"
+	"io"
 	"strings"
-	"time"
 
-	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/google/go-tpm/tpm2"
+	"github.com/google/go-tpm/tpm2/transport"
+	"github.com/google/go-tpm/tpmutil"
 )
-
-// UsualPCRs are the state and the keys of Secure Boot, and the additions to the signed image. The signed policy for
-// PCR 11 always applies too.
-const UsualPCRs = "7+12"
-
-// sameCodePCRs pin the programs that boot instead of the keys, while a change of the firmware is announced.
-const sameCodePCRs = "2+4+12"
-
-// checkPCRs keeps whoever can edit the data partition from choosing what the shares are sealed to next. Under weaker
-// conditions any system could imitate the image.
-func checkPCRs(pcrs string) error {
-	if pcrs != UsualPCRs && pcrs != sameCodePCRs {
-		return fmt.Errorf("the PCRs %.40q do not protect key shares", pcrs)
-	}
-	return nil
-}
 
 const (
-	// PoliciesPath is where systemd puts the section .pcrsig of the kernel image, which Secure Boot has verified.
-	PoliciesPath = "/run/systemd/tpm2-pcr-signature.json"
-	program      = "/usr/bin/systemd-creds"
-	// tpmTime allows for a discrete TPM that first derives its storage key.
-	tpmTime = time.Minute
+	nonceSize      = 16
+	sessionKeyBits = 128
 )
 
-// seal binds bytes to the present values of PCRs, and reads them back.
-func (k *Keeper) seal(ctx context.Context, plain []byte, pcrs string) (string, error) {
-	if err := checkPCRs(pcrs); err != nil {
-		return "", err
-	}
-	key, err := k.policyKey()
-	if err != nil {
-		return "", err
-	}
-	defer key.Close()
-	// Without the host's key, which would lie on the unencrypted /var. The timestamp is fixed, because the clock may be
-	// wrong after a power cut.
-	sealed, err := k.creds(ctx, plain, key, "encrypt", "--with-key=tpm2-with-public-key", "--tpm2-pcrs="+pcrs,
-		"--tpm2-public-key=/proc/self/fd/3", "--tpm2-public-key-pcrs=11", "--timestamp=@1")
-	if err != nil {
-		return "", fmt.Errorf("the TPM does not seal the shares: %w", err)
-	}
-	again, err := k.unseal(ctx, string(sealed))
-	defer clear(again)
-	if err == nil && !bytes.Equal(again, plain) {
-		err = errors.New("they have changed")
-	}
-	if err != nil {
-		return "", fmt.Errorf("the TPM does not return the shares that it has just sealed: %w", err)
-	}
-	return string(sealed), nil
+// sealedKey is a key that one TPM releases under a [policy].
+//
+// The object and its parent are exempt from the protection against dictionary attacks (NoDA). There is no password to
+// guess, and a TPM counts a power cut as a wrong guess once a protected object has been used.
+type sealedKey struct {
+	Parent  []byte `json:"parent"`  // the name of the storage key
+	Public  []byte `json:"public"`  // TPMT_PUBLIC
+	Private []byte `json:"private"` // encrypted by the storage key
 }
 
-// unseal tries twice, because a TPM also refuses if any PCR changes in the meantime.
-func (k *Keeper) unseal(ctx context.Context, sealed string) (plain []byte, err error) {
-	for range 2 {
-		plain, err = k.creds(ctx, []byte(sealed), nil, "decrypt", "--newline=no", "--tpm2-signature="+k.path(PoliciesPath))
-		if err == nil {
-			break
+// useTPM calls a function with the open device. The kernel limits the time of each command.
+func (k *Keeper) useTPM(ctx context.Context, use func(io.ReadWriter) error) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	path := "/dev/tpmrm0"
+	if socket, isSoftware := strings.CutPrefix(k.Device, "swtpm:path="); isSoftware {
+		path = socket
+	}
+	device, err := tpmutil.OpenTPM(path)
+	if err != nil {
+		return fmt.Errorf("open the TPM: %w", err)
+	}
+	defer device.Close()
+	return use(device)
+}
+
+// storageKey is the TCG's standard storage root key. The TPM derives it again for each use, so nothing is stored there.
+type storageKey struct {
+	tpm    transport.TPM
+	handle tpm2.NamedHandle
+	// salt keeps the key of a session from whoever listens on the TPM's bus.
+	salt tpm2.AuthOption
+}
+
+func (k *Keeper) useStorageKey(ctx context.Context, use func(storageKey) error) error {
+	return k.useTPM(ctx, func(device io.ReadWriter) error {
+		tpm := transport.FromReadWriter(device)
+		created, err := tpm2.CreatePrimary{PrimaryHandle: tpm2.TPMRHOwner, InPublic: tpm2.New2B(tpm2.ECCSRKTemplate)}.Execute(tpm)
+		if err != nil {
+			return fmt.Errorf("derive the storage key: %w", err)
 		}
-	}
-	return plain, err
-}
-
-// creds runs systemd-creds as a filter. extra becomes its descriptor 3, and may be nil.
-func (k *Keeper) creds(ctx context.Context, input []byte, extra *os.File, arguments ...string) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, tpmTime)
-	defer cancel()
-	command := exec.CommandContext(ctx, program, append(arguments, "--name=strongroom.shares", "--tpm2-device="+k.Device, "-", "-")...)
-	var complaints strings.Builder
-	command.Stdin = bytes.NewReader(input)
-	command.Stderr = &complaints
-	command.ExtraFiles = []*os.File{extra}
-	output, err := command.Output()
-	if err != nil {
-		clear(output)
-		lines := strings.Split(strings.TrimSpace(complaints.String()), "\n")
-		return nil, fmt.Errorf("systemd-creds: %w: %.300s", err, lines[len(lines)-1])
-	}
-	return output, nil
-}
-
-// policyKey returns a pipe with the public key that signs only the images with self_unseal.
-func (k *Keeper) policyKey() (*os.File, error) {
-	var banks map[string][]struct {
-		Key string `json:"strongroom_unseal_key"`
-	}
-	content, err := text.ReadFile(k.path(PoliciesPath))
-	if err == nil {
-		err = json.Unmarshal(bytes.TrimRight(content, "\x00"), &banks)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read the image's signed policies: %w", err)
-	}
-	for _, policy := range banks["sha256"] {
-		if policy.Key != "" {
-			return pipeWith(policy.Key)
+		defer flush(tpm, created.ObjectHandle)
+		public, err := created.OutPublic.Contents()
+		if err != nil {
+			return fmt.Errorf("decode the storage key: %w", err)
 		}
-	}
-	return nil, hints.With(errors.New("the image has no signed policy for key shares"), `bake it with the parameter self_unseal = "tpm"`)
+		name, err := tpm2.ObjectName(public)
+		if err != nil {
+			return fmt.Errorf("decode the storage key: %w", err)
+		}
+		handle := tpm2.NamedHandle{Handle: created.ObjectHandle, Name: *name}
+		return use(storageKey{tpm, handle, tpm2.Salted(created.ObjectHandle, *public)})
+	})
 }
 
-func pipeWith(content string) (*os.File, error) {
-	r, w, err := os.Pipe()
+// flush ignores errors, because the kernel frees everything when the device is closed.
+func flush(tpm transport.TPM, handle tpm2.TPMHandle) {
+	_, _ = tpm2.FlushContext{FlushHandle: handle}.Execute(tpm)
+}
+
+func (s storageKey) seal(key []byte, p policy) (sealedKey, error) {
+	digest, err := p.digest(s.tpm)
+	if err != nil {
+		return sealedKey{}, err
+	}
+	session := tpm2.HMAC(tpm2.TPMAlgSHA256, nonceSize, s.salt, tpm2.AESEncryption(sessionKeyBits, tpm2.EncryptIn))
+	secret := &tpm2.TPMSSensitiveCreate{Data: tpm2.NewTPMUSensitiveCreate(&tpm2.TPM2BSensitiveData{Buffer: key})}
+	created, err := tpm2.Create{
+		ParentHandle: tpm2.AuthHandle{Handle: s.handle.Handle, Name: s.handle.Name, Auth: session},
+		InSensitive:  tpm2.TPM2BSensitiveCreate{Sensitive: secret},
+		InPublic: tpm2.New2B(tpm2.TPMTPublic{
+			Type:    tpm2.TPMAlgKeyedHash,
+			NameAlg: tpm2.TPMAlgSHA256,
+			// Without UserWithAuth, only the policy opens the object.
+			ObjectAttributes: tpm2.TPMAObject{FixedTPM: true, FixedParent: true, AdminWithPolicy: true, NoDA: true},
+			AuthPolicy:       tpm2.TPM2BDigest{Buffer: digest},
+		}),
+	}.Execute(s.tpm)
+	if err != nil {
+		return sealedKey{}, err
+	}
+	return sealedKey{s.handle.Name.Buffer, created.OutPublic.Bytes(), created.OutPrivate.Buffer}, nil
+}
+
+func (s storageKey) load(sealed sealedKey) (*tpm2.LoadResponse, error) {
+	if !bytes.Equal(sealed.Parent, s.handle.Name.Buffer) {
+		return nil, errors.New("it has been replaced or cleared")
+	}
+	return tpm2.Load{
+		ParentHandle: s.handle,
+		InPublic:     tpm2.BytesAs2B[tpm2.TPMTPublic](sealed.Public),
+		InPrivate:    tpm2.TPM2BPrivate{Buffer: sealed.Private},
+	}.Execute(s.tpm)
+}
+
+func (s storageKey) unseal(sealed sealedKey, p policy) ([]byte, error) {
+	object, err := s.load(sealed)
 	if err != nil {
 		return nil, err
 	}
-	defer w.Close()
-	if _, err := w.WriteString(content); err != nil {
-		r.Close()
+	defer flush(s.tpm, object.ObjectHandle)
+	session, _, err := tpm2.PolicySession(s.tpm, tpm2.TPMAlgSHA256, nonceSize, s.salt, tpm2.AESEncryption(sessionKeyBits, tpm2.EncryptOut))
+	if err != nil {
+		return nil, fmt.Errorf("start a session: %w", err)
+	}
+	defer flush(s.tpm, session.Handle())
+	if err := p.satisfy(s.tpm, session.Handle()); err != nil {
 		return nil, err
 	}
-	return r, nil
+	released, err := tpm2.Unseal{ItemHandle: tpm2.AuthHandle{Handle: object.ObjectHandle, Name: object.Name, Auth: session}}.Execute(s.tpm)
+	if errors.Is(err, tpm2.TPMRCPolicyFail) {
+		return nil, fmt.Errorf("one of the PCRs %v or the image's policy key has changed", p.pcrs)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return released.OutData.Buffer, nil
 }

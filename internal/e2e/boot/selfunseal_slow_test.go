@@ -25,7 +25,7 @@ const (
 	tpmRefuses     = "Failed to unseal secret using TPM2"
 	// askForShares does as root what an image without self_unseal has no unit for.
 	askForShares = `
-sed 's/.*"sealed":"//; s/".*//; s/\\n//g' /var/lib/vault/remembered-shares |
+sed '/"sealed":/!d; s/.*"sealed": *"//; s/".*//; s/\\n//g' /var/lib/vault/remembered-shares |
 	systemd-creds decrypt --name=strongroom.shares --tpm2-signature=/run/systemd/tpm2-pcr-signature.json - - >/dev/null
 echo "systemd-creds has ended with status $?"
 `
@@ -128,6 +128,13 @@ func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
 		config := m.config
 		config.SecureBoot = nil
 		staysLocked(t, config, tpmRefuses)
+	})
+	t.Run("more power cuts than the TPM allows wrong passwords", func(t *testing.T) {
+		for range 4 {
+			n := m.boot(t, m.config)
+			awaitShown(t, n, bootTimeout, sharesReleased)
+			must.NoError(t, n.Kill())
+		}
 	})
 	t.Run("the unchanged node afterwards", unsealsItself)
 
