@@ -141,5 +141,5 @@ first node that fails. It does not need the root CA, restarts no server, and req
 		},
 	}
 	f.register(c)
-	return commandline.Changes(c, commandline.Change{What: "the certificates of nodes: renews them", Unattended: commandline.Acts})
+	return commandline.Changes(c, commandline.Change{What: "the certificates of nodes: renews them", Unattended: commandline.ActsWithoutTerminal})
 }

@@ -117,6 +117,22 @@ func TestWithoutATerminalCommandsActOrRefuseAsReleased(t *testing.T) {
 	}
 }
 
+func TestScriptOnATerminalIsAskedOnlyByCommandsThatAlwaysAsked(t *testing.T) {
+	_, changes := watchedNode(t)
+	for line, asks := range map[string]bool{
+		"node restart --all":           false,
+		"node upgrade --all --forget":  false,
+		"node forget-images --all":     true,
+		"node recover --generate-root": true,
+	} {
+		_, screen := commandtest.Session(t, process(line), "no\n")
+		changed := changes.Swap(0) > 0
+		if changed == asks || strings.Contains(screen, commandtest.Question) != asks {
+			t.Errorf("%s: changed: %t\n%s", line, changed, screen)
+		}
+	}
+}
+
 func TestRolloutAsksBeforeItRuns(t *testing.T) {
 	port := liveNode(t)
 	line := fmt.Sprintf("rollout %s --replace-all --api-port %s --agent-port %[2]s -- false", imageOf(t, strings.Repeat("b", 64)), port)

@@ -19,7 +19,7 @@ func changeCommands() []*cobra.Command {
 	return []*cobra.Command{
 		newNodeRestartCommand(), newNodeRebootCommand(), newNodeReloadCommand(), newNodeRecoverCommand(), newNodeResetCommand(),
 		newNodeUpgradeCommand(), newNodeCancelUpgradeCommand(), newNodeForgetImagesCommand(), newNodeFirmwareCommand(),
-		commandline.OldCommand(newSnapshotTakeCommand("snapshot"), "snapshot take"),
+		commandline.OldCommand(newSnapshotTakeCommand("snapshot", commandline.Acts), "snapshot take"),
 	}
 }
 

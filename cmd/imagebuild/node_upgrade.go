@@ -143,7 +143,7 @@ func slotCommand(what string, run func(*changeFlags, *cobra.Command, []*client.N
 		}
 		return run(&f, c, nodes)
 	}
-	return commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Acts})
+	return commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.ActsWithoutTerminal})
 }
 
 func (f *changeFlags) cancelUpgrade(c *cobra.Command, nodes []*client.Node) error {

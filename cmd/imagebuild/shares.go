@@ -65,7 +65,7 @@ node deletes its copy. Back the file up together with your key. You can interrup
 	f.register(c)
 	f.registerNodes(c)
 	f.registerIdentity(c)
-	return commandline.Changes(c, commandline.Change{What: "the nodes: moves your secrets to this computer", Unattended: commandline.Acts})
+	return commandline.Changes(c, commandline.Change{What: "the nodes: moves your secrets to this computer", Unattended: commandline.ActsWithoutTerminal})
 }
 
 func fetchShares(c *cobra.Command, out io.Writer, h *holder.Holder, kept []holder.Kept, allAnswered bool) error {

@@ -23,7 +23,7 @@ operator's machine. docs/guides/backup.md and docs/guides/restore.md describe th
 		SuggestFor: []string{"backup"},
 		RunE:       func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	c.AddCommand(newSnapshotTakeCommand("take"), newSnapshotFetchCommand(), newSnapshotListCommand(),
+	c.AddCommand(newSnapshotTakeCommand("take", commandline.ActsWithoutTerminal), newSnapshotFetchCommand(), newSnapshotListCommand(),
 		newSnapshotVerifyCommand(), newSnapshotRestoreCommand(), newSnapshotRehearseCommand())
 	return c
 }

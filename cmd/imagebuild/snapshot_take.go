@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 )
 
-func newSnapshotTakeCommand(name string) *cobra.Command {
+func newSnapshotTakeCommand(name string, unattended commandline.Unattended) *cobra.Command {
 	var f changeFlags
 	c := &cobra.Command{
 		Use:   name,
@@ -58,7 +58,7 @@ machine. The command uses the context of "imagebuild node", and requires the rol
 	f.register(c)
 	return commandline.Changes(c, commandline.Change{
 		What:       "the cluster's backups: adds one to every sink, and deletes those that have expired",
-		Unattended: commandline.Acts,
+		Unattended: unattended,
 	})
 }
 

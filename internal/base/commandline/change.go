@@ -2,16 +2,22 @@ package commandline
 
 import "github.com/spf13/cobra"
 
-// Unattended is what a changing command does if it has neither a terminal nor --yes. Scripts rely on it, so it never
+// Unattended is what a changing command does in a script that does not pass --yes. Scripts rely on it, so it never
 // changes once the command is released.
 type Unattended string
 
-// The behaviours without a terminal.
+// The behaviours in a script. Acts and Previews are for the commands that were released without a question, and apply
+// even if the script has a terminal.
 const (
-	Refuses  Unattended = ""         // unless standard input contains the line "yes"
-	Acts     Unattended = "acts"     // without making a plan
-	Previews Unattended = "previews" // as with --dry-run
+	Refuses             Unattended = ""                        // unless standard input contains the line "yes"
+	Acts                Unattended = "acts"                    // without making a plan
+	Previews            Unattended = "previews"                // as with --dry-run
+	ActsWithoutTerminal Unattended = "acts without a terminal" // and asks on any terminal
 )
+
+func (u Unattended) acts() bool { return u == Acts || u == ActsWithoutTerminal }
+
+func (u Unattended) asksScripts() bool { return u == Refuses || u == ActsWithoutTerminal }
 
 // Change describes a command that changes a cluster or a machine.
 type Change struct {
@@ -50,6 +56,10 @@ func (c Change) noteOnAsking() string {
 	case c.RunByUnit:
 		return "; the command never asks, because systemd runs it"
 	case c.Unattended == Acts:
+		return "; implied in a script"
+	case c.Unattended == Previews:
+		return "; required in a script"
+	case c.Unattended == ActsWithoutTerminal:
 		return "; implied without a terminal"
 	}
 	return "; required without a terminal"

@@ -20,9 +20,10 @@ var ErrPreviewed = errors.New("only the plan was printed")
 // Confirm returns nil if a command that was declared with [Changes] may make its changes. The command must return any
 // other result, which it may wrap. makePlan must change nothing, and is called only if the plan is needed.
 func Confirm(c *cobra.Command, makePlan func() (Plan, error)) error {
-	attended := MayAsk(c) && isTerminal(c.InOrStdin())
 	unattended := Unattended(c.Annotations[unattendedKey])
-	if !attended && unattended == Acts && !DryRun(c) {
+	onTerminal := MayAsk(c) && isTerminal(c.InOrStdin())
+	attended := onTerminal && (unattended.asksScripts() || wasTyped())
+	if !attended && unattended.acts() && !DryRun(c) {
 		return nil
 	}
 	plan, err := makePlan()

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -34,8 +35,19 @@ func Terminal(t testing.TB) (master, slave *os.File) {
 // Question is how a command asks.
 const Question = "Type yes to continue: "
 
-// Answer runs a program on a terminal, and presses keys when it asks. Outputs that are set stay redirected.
+// Answer is [Session] for a command that a person types: a shell with job control starts it.
 func Answer(t testing.TB, cmd *exec.Cmd, keys string) (code int, screen string) {
+	t.Helper()
+	asJob := []string{"sh", "-mc", `"$@"; exit`, "sh"}
+	underItsName := []string{"bash", "-c", `exec -a "$0" "$@"`, cmd.Args[0], cmd.Path}
+	cmd.Args = slices.Concat(asJob, underItsName, cmd.Args[1:])
+	cmd.Path = "/bin/sh"
+	return Session(t, cmd, keys)
+}
+
+// Session runs a program on a terminal of its own, as "ssh -t" does, and presses keys when it asks. Outputs that are set
+// stay redirected.
+func Session(t testing.TB, cmd *exec.Cmd, keys string) (code int, screen string) {
 	t.Helper()
 	master, slave := Terminal(t)
 	cmd.Stdin = slave
