@@ -87,6 +87,7 @@ func (f *nodeCheckFlags) target(c *cobra.Command) (image preflight.Image, err er
 		}
 		image.Parameters, image.Assumed = b.Profile.Parameters, !c.Flags().Changed("set")
 		image.Installed = b.Profile.Layout == distribution.Installed
+		image.SinkVolume = preflight.SinkVolumeIn(b.Controls)
 		image.Server, err = server.Find(b.Profile.Server)
 		return image, err
 	}

@@ -14,6 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/image/statement"
+	"github.com/strongroom/strongroom/internal/node/preflight"
 )
 
 // Architectures of images, as in the manifest.
@@ -42,6 +44,7 @@ type Image struct {
 	MemoryLock  bool
 	Parameters  map[string]string // of the bake
 	Unknown     bool
+	SinkVolume  bool // as in [preflight.Image]
 }
 
 // CheckDiskSize reports a root disk that is smaller than the image. The size is in GiB, and 0 for that of the image.
@@ -107,6 +110,7 @@ func ParseManifest(text []byte, dir, format string) (Image, error) {
 		return Image{}, fmt.Errorf("the image is for disks with blocks of %d bytes, and a cloud's disks have 512: bake it without block_size", m.BlockSize)
 	}
 	image := Image{Name: m.Name, Version: m.Version, Profile: m.Profile, RootHash: m.RootHash, MemoryLock: m.Parameters["memory_lock"] == "on", Parameters: m.Parameters}
+	image.SinkVolume = preflight.SinkVolumeOfBake(filepath.Join(dir, statement.ReportName), m.Parameters)
 	switch m.Architecture {
 	case "": // manifests of the first versions
 		image.Architecture = AMD64

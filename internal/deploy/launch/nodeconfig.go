@@ -47,7 +47,7 @@ func fitNodeConfig(name string, content []byte, image Image) error {
 	}
 	// The template may be for a cluster that exists, whose nodes ignore the bootstrap block.
 	past := []preflight.Moment{preflight.Bootstrap}
-	result, err := preflight.Check(name, content, preflight.Image{Server: product, Parameters: image.Parameters, Past: past})
+	result, err := preflight.Check(name, content, preflight.Image{Server: product, Parameters: image.Parameters, Past: past, SinkVolume: image.SinkVolume})
 	if err != nil || result.Valid {
 		return err
 	}

@@ -27,6 +27,8 @@ type Image struct {
 	Assumed bool
 	// Installed means that the host is not an immutable node.
 	Installed bool
+	// SinkVolume means that the image may mount a volume at [node.BootstrapDirectory] itself.
+	SinkVolume bool
 	// Past are the moments that the nodes have behind them, whose rules do not apply.
 	Past []Moment
 	// Lenient are the moments that the nodes may not go through, whose refusals are only notices.
@@ -146,6 +148,7 @@ func (i Image) node(config *node.Config, baked render.Baked) Node {
 		OwnsNetwork: !i.Installed, Encrypts: i.Parameters["data_encryption"] == "tpm",
 	}
 	n.HasNoShell = !i.Installed
+	n.sinkVolume = i.SinkVolume
 	n.ServesShares = config != nil && config.Operator != nil && KnowsHolders(i.Parameters)
 	if i.Server.ID == "openbao" {
 		n.IsOpenBao = true

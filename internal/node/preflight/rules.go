@@ -45,6 +45,8 @@ type Node struct {
 	// Encrypts means that the node encrypts its data partitions.
 	Encrypts bool
 	Now      time.Time
+
+	sinkVolume bool // see [Image.SinkVolume]
 }
 
 // rules are all refusals that follow from node.hcl and the image. What follows from node.hcl alone is in [node.Parse].

@@ -28,8 +28,8 @@ func (n Node) checkSecretsAreReachable() error {
 		case directory != "" && !n.mayHaveVolume(directory):
 			errs = append(errs, hints.With(
 				fmt.Errorf("%s: nobody could read the sink %s, which is on the node's own disk", secret.What, secret.Sink.Name()),
-				fetchHint+", or a volume that the image mounts below "+node.BootstrapDirectory+
-					"; if the cluster exists already, remove the bootstrap block"))
+				fetchHint+", or a volume that the image mounts at "+node.BootstrapDirectory+
+					", and name the bake's directory with --image; if the cluster exists already, remove the bootstrap block"))
 		}
 	}
 	return errors.Join(errs...)
@@ -49,7 +49,7 @@ func (n Node) mayHaveVolume(directory string) bool {
 	if n.IsVolume != nil {
 		return n.IsVolume(directory)
 	}
-	return directory != node.BootstrapDirectory
+	return n.sinkVolume || directory != node.BootstrapDirectory
 }
 
 // volumeNotices announces what only the node can check.

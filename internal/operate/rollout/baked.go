@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/sbom"
+	"github.com/strongroom/strongroom/internal/image/statement"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/vault/release"
@@ -43,6 +44,7 @@ type manifest struct {
 type Baked struct {
 	Target
 	NodeConfigs []NodeConfig
+	sinkVolume  bool
 }
 
 // NodeConfig is a node.hcl that has been read. It may have been a pipe, which cannot be read again.
@@ -79,6 +81,7 @@ func ReadBaked(name string, configs []string) (Baked, error) {
 		t.NodeConfigs = append(t.NodeConfigs, NodeConfig{config, content})
 	}
 	dir := filepath.Dir(name)
+	t.sinkVolume = preflight.SinkVolumeOfBake(filepath.Join(dir, statement.ReportName), m.Parameters)
 	t.Release = releaseInSBOM(filepath.Join(dir, sbom.CycloneDXName), t.Server, m.Binaries)
 	return t, addProof(&t.Target, filepath.Join(dir, proofName))
 }
@@ -87,7 +90,7 @@ func ReadBaked(name string, configs []string) (Baked, error) {
 func (b Baked) Image() (preflight.Image, error) {
 	product, err := server.Find(b.Server)
 	version, _ := release.Parse(b.Release)
-	return preflight.Image{Server: product, Parameters: b.Parameters, Release: version}, err
+	return preflight.Image{Server: product, Parameters: b.Parameters, Release: version, SinkVolume: b.sinkVolume}, err
 }
 
 // readNodeConfig reads a node.hcl. A wrong file would make every node look outdated. Package preflight checks its content.

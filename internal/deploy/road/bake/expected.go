@@ -67,5 +67,8 @@ func (c *recipe) expected() (preflight.Image, error) {
 		return preflight.Image{}, fmt.Errorf("%s: %w", c.dir.Path(road.TemplateDir), err)
 	}
 	version, _ := release.Parse(c.server.version())
-	return preflight.Image{Server: c.server.product, Parameters: compiled.Profile.Parameters, Release: version}, nil
+	return preflight.Image{
+		Server: c.server.product, Parameters: compiled.Profile.Parameters, Release: version,
+		SinkVolume: preflight.SinkVolumeIn(compiled.Controls),
+	}, nil
 }
