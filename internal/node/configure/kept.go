@@ -8,11 +8,14 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/stored"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/slot"
@@ -33,6 +36,31 @@ type kept struct {
 	Voucher *voucher.Voucher `json:"voucher,omitempty"`
 }
 
+var keptFormat = stored.Format[kept]{Schema: "strongroom.kept-config/v1", Identity: []string{"content"}}
+
+// errMayWithdrawAccess means that neither file is safe: the kept one may be planted, and the source's may grant too much.
+var errMayWithdrawAccess = errors.New("an earlier release may have kept it, and the source's node.hcl would undo its changes")
+
+// readKept returns nil if there is no file, or with an error.
+func readKept(root string) (*kept, error) {
+	content, err := text.ReadFileUpTo(filepath.Join(root, node.KeptConfigPath), maxJSON)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	k, err := keptFormat.Decode(content)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read %s: %w", node.KeptConfigPath, err)
+	}
+	return &k, nil
+}
+
+func (k kept) write(root string) error {
+	return keptFormat.WriteFile(filepath.Join(root, node.KeptConfigPath), k, 0o600)
+}
+
 func (k kept) purpose() voucher.Purpose {
 	if k.Sent {
 		return voucher.Sent
@@ -43,7 +71,7 @@ func (k kept) purpose() voucher.Purpose {
 // keptInsteadOf returns the node.hcl that replaces the source's, or nil. It deletes one that was kept for another
 // source. An error says why the node cannot verify the file, which stays where it is, because it may be genuine.
 func (o Options) keptInsteadOf(ctx context.Context, e examiner) (*kept, error) {
-	k, err := readJSON[kept](o.Root, node.KeptConfigPath)
+	k, err := readKept(o.Root)
 	if k == nil {
 		return nil, err
 	}
@@ -65,6 +93,9 @@ func (o Options) keptInsteadOf(ctx context.Context, e examiner) (*kept, error) {
 	default:
 		if err := e.checkVoucher(*k); err != nil {
 			o.holdRevocations(ctx, k.Content) // They only take access away.
+			if o.mayWithdrawAccess(*k, e.found) {
+				return nil, fmt.Errorf("%w; %w", err, errMayWithdrawAccess)
+			}
 			return nil, err
 		}
 		o.holdRevocations(ctx, e.found.Content) // A voucher does not name the source, whose revocations may be newer.
@@ -80,7 +111,7 @@ func (o Options) keptInsteadOf(ctx context.Context, e examiner) (*kept, error) {
 // keep writes the file with the tags of today's credentials.
 func (o Options) keep(k *kept) error {
 	k.Tags = o.tags(*k)
-	return writeJSON(o.Root, node.KeptConfigPath, k)
+	return k.write(o.Root)
 }
 
 // ignoreKept lets the node go on with the source's node.hcl, or returns an error if it must not. why says what is wrong
@@ -96,6 +127,12 @@ func (o Options) ignoreKept(ctx context.Context, why error) error {
 		// The previous image may be using the file, and the source's node.hcl may even name another seal.
 		return hints.With(fmt.Errorf("this image cannot verify %s: %s", node.KeptConfigPath, reason),
 			"when the node has fallen back, "+node.KeptRemedy+"; then upgrade with --retry")
+	}
+	if errors.Is(why, stored.ErrNewer) {
+		return hints.With(errors.New(reason), "upgrade the node again, or discard the file with imagebuild node reload --from-source")
+	}
+	if errors.Is(why, errMayWithdrawAccess) {
+		return hints.With(fmt.Errorf("cannot verify %s: %s", node.KeptConfigPath, reason), node.KeptRemedy)
 	}
 	o.Log.ErrorContext(ctx, "the node ignores "+node.KeptConfigPath+", and uses the source's node.hcl", "reason", reason)
 	return nil
@@ -131,7 +168,7 @@ func (o Options) markIgnored(ctx context.Context, ignored bool) {
 
 // keepsOtherThan reports whether there is a kept file with another content.
 func (o Options) keepsOtherThan(document []byte) bool {
-	k, damage := readJSON[kept](o.Root, node.KeptConfigPath)
+	k, damage := readKept(o.Root)
 	return damage != nil || k != nil && !bytes.Equal(k.Content, document)
 }
 

@@ -23,8 +23,8 @@ import (
 
 const operatedConfig = config + operatorBlock
 
-// widened admits another address to the operator's API.
-var widened = strings.Replace(operatedConfig, "192.0.2.9", "198.51.100.66", 1)
+// widened admits further addresses to the operator's API.
+var widened = strings.Replace(operatedConfig, "192.0.2.9", "192.0.2.8/30", 1)
 
 // plant writes a kept file for the source. Without further fields, it is as the release 14af6f49 wrote it.
 func (m *operated) plant(source, content string, sent bool, more map[string]any) {
@@ -62,8 +62,8 @@ func TestKeptFileWithoutEvidenceCountsOnlyIfItGrantsNothing(t *testing.T) {
 		"the web UI":                              {operatedConfig + "server { max_lease_ttl = \"2h\" }", operatedConfig + "server {\nui = true\nmax_lease_ttl = \"2h\"\n}", true},
 		"a comment":                               {operatedConfig, "# note\n" + operatedConfig, true},
 		"a further revocation":                    {operatedConfig, edited(`"00:AB:cd"`, `"77", "00:AB:cd"`), true},
-		"a narrower firewall":                     {edited("192.0.2.7", "192.0.2.0/24"), operatedConfig, false},
-		"fewer clients of the operator's API":     {edited("192.0.2.9", "192.0.2.0/24"), operatedConfig, false},
+		"a narrower firewall":                     {edited("192.0.2.7", "192.0.2.0/24"), operatedConfig, true},
+		"fewer clients of the operator's API":     {edited("192.0.2.9", "192.0.2.0/24"), operatedConfig, true},
 		"other timeouts of Raft":                  {operatedConfig, operatedConfig + "raft { performance_multiplier = 4 }\n", true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -82,11 +82,61 @@ func TestKeptFileWithoutEvidenceCountsOnlyIfItGrantsNothing(t *testing.T) {
 	}
 }
 
+func TestBootNeverUndoesWhatWasSentToAnEarlierRelease(t *testing.T) {
+	wide := edit(operatedConfig, `"192.0.2.7"`, `"192.0.2.7", "10.7.0.0/16"`)
+	for name, c := range map[string]struct {
+		source, sent string
+		starts       bool
+	}{
+		"a removed network":         {wide, operatedConfig, true},
+		"a removed operator":        {widened, operatedConfig, true},
+		"a closed public API":       {edit(operatedConfig, "firewall {", "firewall {\npublic_api = true"), operatedConfig, true},
+		"a replaced network":        {wide, edit(wide, "10.7.", "10.8."), false},
+		"a removal and an addition": {wide, widened, false},
+		"shorter leases":            {operatedConfig, operatedConfig + "server { max_lease_ttl = \"2h\" }\n", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newOperated(t)
+			m.provide(node.CredentialConfig, c.source)
+			must.NoError(t, m.boot())
+			m.plant(c.source, c.sent, true, nil)
+			if !c.starts {
+				m.expectServerDown(node.KeptRemedy)
+				m.reload(c.sent, configure.Terms{})
+			}
+			m.expectBootWith(c.sent)
+		})
+	}
+}
+
+func TestKeptFileOfALaterVersionKeepsTheServerDownUntilItIsDiscarded(t *testing.T) {
+	m := newOperated(t)
+	must.NoError(t, m.boot())
+	put(t, m.Root, node.KeptConfigPath, `{"schema":"strongroom.kept-config/v999"}`)
+	m.expectServerDown("newer release")
+	trial := must.Get(configure.BeginTrial(m.Root, nil, true))
+	must.Get(configure.Run(t.Context(), m.Options))
+	must.NoError(t, trial.Accept())
+	m.expectBootWith(operatedConfig)
+}
+
+// expectServerDown boots the node, and expects only the operator's API to run.
+func (m *operated) expectServerDown(reason string) {
+	m.t.Helper()
+	if err := m.boot(); err == nil || !strings.Contains(err.Error(), reason) {
+		m.t.Fatalf("the boot ends with %v, want %q", err, reason)
+	}
+	if _, err := os.Stat(m.Root + m.Server.Config); err == nil {
+		m.t.Error("the server can start")
+	}
+	m.api()
+}
+
 func TestFileWithoutEvidenceDoesNotLetStandbysAnswerReads(t *testing.T) {
 	m := newOperated(t)
 	m.Server = openbao
 	must.NoError(m.t, m.boot())
-	m.plant(operatedConfig, operatedConfig+"raft { standby_reads = true }\n", true, nil)
+	m.plant(operatedConfig, operatedConfig+"raft { standby_reads = true }\n", false, nil)
 	m.expectBootWith(operatedConfig)
 }
 

@@ -1,33 +1,85 @@
 package configure
 
 import (
+	"net/netip"
 	"reflect"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/source"
+	"github.com/strongroom/strongroom/internal/node/voucher"
 )
 
-// grantsNothing reports whether the file differs from the source's only in ways that give nobody access: in comments,
-// in the timeouts of Raft, in [harmlessSettings], and by further revocations.
+// grantsNothing reports whether the file differs from the source's only in ways that give nobody access: by further
+// revocations, and as [grantsNoMore] allows.
 func (o Options) grantsNothing(k kept, found source.Document) bool {
-	base, invalid := o.parse(found)
-	if invalid != nil {
-		return false
-	}
-	other, invalid := o.parse(source.Document{Source: found.Source, Content: k.Content})
-	if invalid != nil || base.Operator == nil || other.Operator == nil {
+	base, other, valid := o.parseBoth(k, found)
+	if !valid || base.Operator == nil || other.Operator == nil {
 		return false
 	}
 	isLifted := func(serial string) bool { return !slices.Contains(other.Operator.Revoked, serial) }
-	if slices.ContainsFunc(base.Operator.Revoked, isLifted) {
+	return !slices.ContainsFunc(base.Operator.Revoked, isLifted) && grantsNoMore(other, base)
+}
+
+// mayWithdrawAccess reports whether an admin may have sent the file to a release that kept no evidence, in order to take
+// away something that the source's file grants. Revocations do not count, because they are held in any case.
+func (o Options) mayWithdrawAccess(k kept, found source.Document) bool {
+	_, attached := voucher.Detach(k.Content)
+	claimsEvidence := len(k.Tags) > 0 || k.Voucher != nil || attached != nil
+	if !k.Sent || claimsEvidence {
 		return false
 	}
-	base.Server, other.Server = essenceOf(base.Server), essenceOf(other.Server)
-	other.Raft.PerformanceMultiplier = base.Raft.PerformanceMultiplier
-	other.Operator.Revoked = base.Operator.Revoked
-	return reflect.DeepEqual(base, other)
+	base, other, valid := o.parseBoth(k, found)
+	if !valid || base.Operator == nil { // Without the operator's API, nobody can have sent a file.
+		return false
+	}
+	return other.Operator == nil || !grantsNoMore(base, other)
+}
+
+func (o Options) parseBoth(k kept, found source.Document) (ofSource, ofKept *node.Config, valid bool) {
+	ofSource, sourceErr := o.parse(found)
+	ofKept, keptErr := o.parse(source.Document{Source: found.Source, Content: k.Content})
+	return ofSource, ofKept, sourceErr == nil && keptErr == nil
+}
+
+// grantsNoMore reports whether c differs from limit only by admitting fewer addresses, in the timeouts of Raft, in
+// [harmlessSettings], and in revocations. Both need an operator block, and are unusable afterwards.
+func grantsNoMore(c, limit *node.Config) bool {
+	if c.Firewall.PublicAPI && !limit.Firewall.PublicAPI {
+		return false
+	}
+	allowed := inboundLists(limit)
+	for i, list := range inboundLists(c) {
+		if !covers(*allowed[i], *list) {
+			return false
+		}
+		*list = *allowed[i]
+	}
+	c.Firewall.PublicAPI = limit.Firewall.PublicAPI
+	c.Raft.PerformanceMultiplier = limit.Raft.PerformanceMultiplier
+	c.Operator.Revoked = limit.Operator.Revoked
+	c.Server = essenceOf(c.Server)
+	limit.Server = essenceOf(limit.Server)
+	return reflect.DeepEqual(c, limit)
+}
+
+// inboundLists leaves out egress and the receivers of logs: a planted file could silence a serving node by them.
+func inboundLists(c *node.Config) []*node.Networks {
+	f := &c.Firewall
+	return []*node.Networks{&f.APIClients, &f.LoadBalancers, &f.ClusterPeers, &f.Monitoring, &f.ACMEServers, &c.Operator.Clients}
+}
+
+// covers reports whether each inner network lies within an outer one.
+func covers(outer, inner node.Networks) bool {
+	candidates := outer.Prefixes()
+	for _, network := range inner.Prefixes() {
+		contains := func(p netip.Prefix) bool { return p.Bits() <= network.Bits() && p.Contains(network.Addr()) }
+		if !slices.ContainsFunc(candidates, contains) {
+			return false
+		}
+	}
+	return true
 }
 
 // harmlessSettings are the settings of the server block that decide neither who may do what, nor where data goes.

@@ -256,7 +256,7 @@ func TestReloadChecksAFileAlthoughTheNodeIsNotConfigured(t *testing.T) {
 		"another cluster":               {file: other, want: `belongs to "test"`},
 		"another cluster, without data": {file: other, terms: configure.Terms{NoData: true}},
 		"another cluster after a reset": {file: other, reset: true},
-		"another client":                {file: widened, terms: configure.Terms{Client: netip.MustParseAddr("192.0.2.9")}, want: "shut out this client"},
+		"another client":                {file: edit(operatedConfig, "192.0.2.9", "198.51.100.66"), terms: configure.Terms{Client: netip.MustParseAddr("192.0.2.9")}, want: "shut out this client"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newOperated(t)
