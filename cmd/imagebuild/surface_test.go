@@ -18,6 +18,12 @@ func TestSurfaceOfCommands(t *testing.T) {
 	surface.Keep(t, "commands-imagebuild", surface.Commands(newRootCommand()))
 }
 
+func TestSurfaceOfPlans(t *testing.T) {
+	all := surface.Promises{}
+	surface.Fields(all, "strongroom.rollout-plan/v1", reflect.TypeFor[rolloutPlan](), "json")
+	surface.Keep(t, "plans", all)
+}
+
 func TestSurfaceOfExitCodes(t *testing.T) {
 	all := surface.Promises{}
 	for _, call := range []string{"", "--version", "controls", "bogus", "controls --bogus", "report /nowhere.json", "lock /nowhere/strongroom.lock"} {

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -10,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/stored"
 )
 
 // DefaultStateDir is the directory on the data partition that holds the node's id and the marks.
@@ -37,6 +36,8 @@ const (
 	maxMark     = 4 << 10
 )
 
+var markFormat = stored.Format[mark]{Schema: "strongroom.mark/v1", Identity: []string{"node_id"}}
+
 // read returns nil when there is no such mark.
 func (m marks) read(name string) (*mark, error) {
 	f, err := os.Open(filepath.Join(m.dir, name))
@@ -55,17 +56,13 @@ func (m marks) read(name string) (*mark, error) {
 }
 
 func parseMark(path string, b []byte) (*mark, error) {
-	var out mark
-	if err := json.Unmarshal(b, &out); err != nil {
+	out, err := markFormat.Decode(b)
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return &out, nil
 }
 
 func (m marks) write(name string, content mark) error {
-	return atomicfile.Write(filepath.Join(m.dir, name), 0o644, func(w io.Writer) error {
-		e := json.NewEncoder(w)
-		e.SetIndent("", "  ")
-		return e.Encode(content)
-	}, atomicfile.Durable)
+	return markFormat.WriteFile(filepath.Join(m.dir, name), content, 0o644)
 }

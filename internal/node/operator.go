@@ -2,12 +2,12 @@ package node
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"math/big"
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/node/hclfile"
 )
 
@@ -70,10 +70,13 @@ type OperatorSettings struct {
 	ClusterCA string `json:"cluster_ca,omitempty"`
 }
 
+// OperatorSettingsFormat is the format of [OperatorSettingsFile].
+var OperatorSettingsFormat = stored.Format[OperatorSettings]{Schema: "strongroom.operator-settings/v1"}
+
 // ParseOperatorSettings reads [OperatorSettingsFile].
 func ParseOperatorSettings(content []byte) (OperatorSettings, error) {
-	var s OperatorSettings
-	if err := json.Unmarshal(content, &s); err != nil {
+	s, err := OperatorSettingsFormat.Decode(content)
+	if err != nil {
 		return s, err
 	}
 	if s.CA == "" || len(s.Block.Clients) == 0 || slices.ContainsFunc(s.Block.Clients, func(text string) bool {

@@ -140,6 +140,15 @@ func (f Format[T]) keepUnknown(content, previous []byte) ([]byte, error) {
 	return merger{f.Identity}.merge(previous, known, content), nil
 }
 
+// Unknown returns the content if it has fields that T lacks, and otherwise "". A value that is copied elsewhere carries
+// the result to [Format.Encode], and still equals a value that was never stored.
+func (f Format[T]) Unknown(content []byte) string {
+	if strictjson.Document(content, new(T)) == nil {
+		return ""
+	}
+	return string(content)
+}
+
 // ReadFile reads the document in a file of at most [text.MaxFile] bytes. Errors name the file.
 func (f Format[T]) ReadFile(path string) (T, error) {
 	content, err := text.ReadFile(path)

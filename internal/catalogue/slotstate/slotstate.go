@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/strictjson"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/vault/release"
 )
 
@@ -68,13 +68,16 @@ type State struct {
 	NewestServer string `json:"newest_server,omitempty"`
 }
 
+// Format is the format of the file.
+var Format = stored.Format[State]{Schema: "strongroom.slots/v1", Identity: []string{"root_hash"}}
+
 // Parse reads the file.
 func Parse(content []byte) (State, error) {
-	var s State
 	if len(content) > MaxSize {
-		return s, fmt.Errorf("%s is larger than %d bytes", Path, MaxSize)
+		return State{}, fmt.Errorf("%s is larger than %d bytes", Path, MaxSize)
 	}
-	if err := strictjson.Extensible(content, &s); err != nil {
+	s, err := Format.Decode(content)
+	if err != nil {
 		return State{}, fmt.Errorf("%s: %w", Path, err)
 	}
 	if _, ok := release.Parse(s.NewestServer); !ok && s.NewestServer != "" {

@@ -1,8 +1,6 @@
 package bootstrap
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -12,7 +10,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/stored"
+	"github.com/strongroom/strongroom/internal/base/text"
 )
 
 // Step is a completed step.
@@ -86,23 +85,25 @@ func readProgress(dir string) (*progress, error) {
 	return parseProgress(b)
 }
 
+var progressFormat = stored.Format[progress]{Schema: "strongroom.bootstrap-progress/v1", Implicit: true}
+
 func parseProgress(b []byte) (*progress, error) {
-	d := json.NewDecoder(bytes.NewReader(b))
-	d.DisallowUnknownFields()
-	var p progress
-	if err := d.Decode(&p); err != nil {
-		return nil, hints.With(fmt.Errorf("cannot read the progress of the bootstrap: %w", err), progressFile+" is damaged, or was written by another version of hostcheck")
+	p, err := progressFormat.Decode(b)
+	if err != nil {
+		return nil, stored.IfDamaged(fmt.Errorf("cannot read the progress of the bootstrap: %w", err), progressFile+" is damaged")
 	}
 	return &p, nil
 }
 
 // save writes the progress durably.
 func (r *run) save() error {
-	b, err := json.MarshalIndent(r.state, "", "  ")
+	path := filepath.Join(r.Directory, progressFile)
+	previous, _ := text.ReadFileUpTo(path, maxProgress) // The run has begun by reading it.
+	b, err := progressFormat.Encode(*r.state, previous)
 	if err != nil {
 		return err
 	}
-	return writeDurably(filepath.Join(r.Directory, progressFile), append(b, '\n'))
+	return writeDurably(path, b)
 }
 
 // writeDurably writes a file that survives a power failure and that only root can read.

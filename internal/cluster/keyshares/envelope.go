@@ -3,18 +3,19 @@ package keyshares
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/names"
-	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/base/stored"
 )
 
 // EnvelopeSchema is the schema of an [Envelope].
 const EnvelopeSchema = "strongroom.envelope/v1"
+
+var envelopeFormat = stored.Format[Envelope]{Schema: EnvelopeSchema, Secret: true}
 
 // MaxEnvelope is the maximum size of an [Envelope] in JSON.
 const MaxEnvelope = 256 << 10
@@ -54,17 +55,21 @@ type Envelope struct {
 	// Check is the SHA-256 of the secret's [Receipt].
 	Check string `json:"check,omitempty"`
 
-	File string `json:"-"` // that it was read from
+	File    string `json:"-"` // that it was read from
+	unknown string // see [stored.Format.Unknown]
 }
 
 // ParseEnvelope reads an envelope, as any editor or shell may have saved it. Its error quotes nothing of the content,
 // which may be a share in the clear.
 func ParseEnvelope(content []byte) (Envelope, error) {
-	var e Envelope
-	content, err := text.UTF8(content)
-	if err != nil || json.Unmarshal(content, &e) != nil {
+	e, err := envelopeFormat.Decode(content)
+	if errors.Is(err, stored.ErrNewer) {
+		return Envelope{}, err
+	}
+	if err != nil {
 		return Envelope{}, errors.New("it is not an encrypted share in JSON, or it is incomplete")
 	}
+	e.unknown = envelopeFormat.Unknown(content)
 	return e, e.Validate()
 }
 
@@ -81,8 +86,7 @@ func (e Envelope) Validate() error {
 
 // Bytes returns the envelope as a file.
 func (e Envelope) Bytes() ([]byte, error) {
-	b, err := json.MarshalIndent(e, "", "  ")
-	return append(b, '\n'), err
+	return envelopeFormat.Encode(e, []byte(e.unknown))
 }
 
 // IsShare reports whether the secret is a key share, and not a token.

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"path/filepath"
 )
@@ -20,6 +21,9 @@ func (f File) Copy(ctx context.Context, m Manifest, download func(io.Writer) err
 	}
 	// The directory collects from several sinks, whose sequence numbers cannot be compared.
 	m.History = History{}
+	if err := manifestFormat.Check(m.Schema); err != nil {
+		return fmt.Errorf("cannot copy %s: %w", m.Archive, err)
+	}
 	manifest, err := m.encode()
 	if err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
 )
 
@@ -37,6 +38,19 @@ type Manifest struct {
 	// Audit are the devices that the active node of OpenBao declared. Earlier releases did not record them.
 	Audit auditdevice.Table `json:"audit_devices,omitempty"`
 	History
+
+	unknown string // see [stored.Format.Unknown]
+}
+
+// manifestFields lacks the method UnmarshalJSON.
+type manifestFields Manifest
+
+var manifestFormat = stored.Format[manifestFields]{Schema: Schema}
+
+// UnmarshalJSON remembers unknown fields for a copy of the archive, also if the manifest is part of a node's answer.
+func (m *Manifest) UnmarshalJSON(content []byte) error {
+	m.unknown = manifestFormat.Unknown(content)
+	return json.Unmarshal(content, (*manifestFields)(m))
 }
 
 // Sum is a size and a checksum.
@@ -105,7 +119,11 @@ func takenAt(cluster, archive string) (time.Time, bool) {
 func ParseManifest(content []byte, archive string) (Manifest, error) {
 	var m Manifest
 	d := json.NewDecoder(bytes.NewReader(content))
-	if err := d.Decode(&m); err != nil {
+	err := d.Decode(&m)
+	if newer := manifestFormat.Check(m.Schema); errors.Is(newer, stored.ErrNewer) {
+		err = newer
+	}
+	if err != nil {
 		return m, fmt.Errorf("cannot read the manifest of %s: %w", archive, err)
 	}
 	switch {
@@ -122,8 +140,7 @@ func ParseManifest(content []byte, archive string) (Manifest, error) {
 }
 
 func (m Manifest) encode() ([]byte, error) {
-	b, err := json.MarshalIndent(m, "", "  ")
-	return append(b, '\n'), err
+	return manifestFormat.Encode(manifestFields(m), []byte(m.unknown))
 }
 
 // IsNamedAfter reports whether an archive carries a cluster's name.

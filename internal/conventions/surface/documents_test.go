@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/conventions/surface"
 	"github.com/strongroom/strongroom/internal/deploy/installer"
 	"github.com/strongroom/strongroom/internal/deploy/rack"
+	"github.com/strongroom/strongroom/internal/deploy/road/overview"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/inspect"
 	"github.com/strongroom/strongroom/internal/image/lock"
@@ -58,6 +59,7 @@ func TestSurfaceOfDocuments(t *testing.T) {
 		"strongroom.node-check/v1 file":     preflight.Result{},
 		"strongroom.rack-plan/v1 machine":   rack.Step{},
 		"strongroom.rack-status/v1 machine": rack.Status{},
+		overview.Schema:                     overview.Report{},
 	} {
 		all[schema] = "document"
 		surface.Fields(all, schema, reflect.TypeOf(document), "json")
@@ -95,6 +97,26 @@ func TestSurfaceOfMessages(t *testing.T) {
 		"download parameters": messages.DownloadParameters{},
 		"record parameters":   messages.RecordParameters{},
 		"outcome":             messages.Outcome{},
+		"downloaded":          messages.Downloaded{},
+		"attest parameters":   messages.AttestParameters{},
+		"attestation":         messages.Attestation{},
+		"identify parameters": messages.IdentifyParameters{},
+		"announce parameters": messages.AnnounceParameters{},
+		"escrow":              messages.Escrow{},
+		"unlock parameters":   messages.UnlockParameters{},
+		"signing request":     messages.SigningRequest{},
+		"install parameters":  messages.InstallParameters{},
+		"seal parameters":     messages.SealParameters{},
+		"seal":                messages.Seal{},
+		"receipt parameters":  messages.ReceiptParameters{},
+		"unseal parameters":   messages.UnsealParameters{},
+		"ceremony parameters": messages.CeremonyParameters{},
+		"convene parameters":  messages.ConveneParameters{},
+		"approve parameters":  messages.ApproveParameters{},
+		"challenge":           messages.Challenge{},
+		"verdict":             messages.Verdict{},
+		"connect parameters":  messages.ConnectParameters{},
+		"remember parameters": messages.RememberParameters{},
 		"installer message":   install.Message{},
 		"installer reply":     install.Reply{},
 	} {

@@ -2,7 +2,7 @@ package rack
 
 import (
 	"cmp"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -11,11 +11,14 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node/install"
 )
 
 const erasureSchema = "strongroom.erasure/v1"
+
+var erasureFormat = stored.Format[erasureRecord]{Schema: erasureSchema}
 
 // erasureRecord says how a disk was erased, for whoever must account for it. It contains no secret.
 type erasureRecord struct {
@@ -31,6 +34,8 @@ type erasureRecord struct {
 	Begun    time.Time        `json:"begun,omitzero"`
 	Finished time.Time        `json:"finished,omitzero"`
 	Result   *install.Erasure `json:"result,omitempty"` // The installers of earlier images report none.
+
+	content []byte // that was read
 }
 
 // erasurePath is the path of a record in rack.state/erasures. The suffix is a time, [unfinished], or both.
@@ -45,11 +50,12 @@ const (
 
 // unfinishedErasure returns an empty record if there is none that can be read.
 func (m *machine) unfinishedErasure() erasureRecord {
-	var r erasureRecord
-	content, err := text.ReadFileUpTo(m.erasurePath(unfinished), 2*install.MaxMessage)
-	if err != nil || json.Unmarshal(content, &r) != nil {
+	content, _ := text.ReadFileUpTo(m.erasurePath(unfinished), 2*install.MaxMessage)
+	r, err := erasureFormat.Decode(content)
+	if err != nil {
 		return erasureRecord{}
 	}
+	r.content = content
 	return r
 }
 
@@ -74,12 +80,16 @@ func (v *visit) erasureOf(f install.Finding) erasureRecord {
 // noteErasureBegun records an erasure before the installer may begin it. An unfinished record that may be about another
 // disk is kept, because that disk may still contain secrets.
 func (v *visit) noteErasureBegun(f install.Finding) error {
+	if _, err := erasureFormat.ReadFile(v.erasurePath(unfinished)); errors.Is(err, stored.ErrNewer) {
+		return err
+	}
 	r := v.erasureOf(f)
 	r.Begun = time.Now().UTC()
 	earlier := v.unfinishedErasure()
 	switch sameDisk := len(r.DiskIDs) > 0 && slices.Equal(r.DiskIDs, earlier.DiskIDs); {
 	case sameDisk:
 		r.NodeID = cmp.Or(r.NodeID, earlier.NodeID) // The disk no longer shows its node.
+		r.content = earlier.content
 	case earlier.Schema != "":
 		path := v.erasurePath(unfinished + "_" + earlier.Begun.Format(erasureTime))
 		if err := earlier.write(path); err != nil {
@@ -113,8 +123,8 @@ func (v *visit) noteErasureFinished(m install.Message) {
 }
 
 func (r erasureRecord) marshal() []byte {
-	content, _ := json.MarshalIndent(r, "", "  ") // It contains only text, numbers and times.
-	return append(content, '\n')
+	content, _ := erasureFormat.Encode(r, r.content) // It contains only text, numbers and times.
+	return content
 }
 
 func (r erasureRecord) write(path string) error {

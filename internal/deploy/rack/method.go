@@ -2,16 +2,14 @@ package rack
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/deploy/redfish"
 )
 
@@ -107,6 +105,8 @@ type experience struct {
 	Ignored []string `json:"ignored,omitempty"` // accepted by the BMC, and not booted; the latest last
 }
 
+var experienceFormat = stored.Format[experience]{Schema: "strongroom.rack-boot/v1", Identity: []string{"mac"}}
+
 func (e experience) rank(b bootMethod) int {
 	if b.id == e.Worked {
 		return -1
@@ -120,9 +120,8 @@ func (m *machine) experiencePath() string {
 
 // readExperience ignores a file that is damaged or describes other hardware, which costs only time.
 func (m *machine) readExperience() experience {
-	var e experience
-	content, err := text.ReadFileUpTo(m.experiencePath(), 4<<10)
-	if err != nil || json.Unmarshal(content, &e) != nil || e.MAC != m.MAC {
+	e, err := experienceFormat.ReadFile(m.experiencePath())
+	if err != nil || e.MAC != m.MAC {
 		return experience{MAC: m.MAC}
 	}
 	return e
@@ -142,10 +141,9 @@ func (m *machine) noteMethod(worked bool) {
 		e.Worked = ""
 		e.Ignored = append(e.Ignored, id)
 	}
-	content, _ := json.MarshalIndent(e, "", "  ") // It contains only text.
 	err := os.MkdirAll(filepath.Dir(m.experiencePath()), 0o755)
 	if err == nil {
-		err = atomicfile.WriteFile(m.experiencePath(), append(content, '\n'), 0o644)
+		err = experienceFormat.WriteFile(m.experiencePath(), e, 0o644)
 	}
 	if err != nil {
 		m.say("warning: cannot record the boot method: " + err.Error())

@@ -1,7 +1,6 @@
 package rack
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,9 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/strictjson"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 )
@@ -47,6 +44,8 @@ type record struct {
 	// Leaving says that the member's removal was requested, and may not have happened.
 	Leaving bool `json:"leaving,omitempty"`
 }
+
+var recordFormat = stored.Format[record]{Schema: "strongroom.rack-machine/v1"}
 
 // proven reports whether the hardware itself has confirmed the record. Otherwise the MAC address is only what some
 // inventory said when a node answered.
@@ -82,7 +81,11 @@ func readFormerRecords(inv *inventory.Inventory) ([]formerRecord, error) {
 			continue
 		}
 		path := filepath.Join(dir, file.Name())
-		if r, err := readRecord(path); err == nil { // Any other file is none of ours.
+		r, err := readRecord(path)
+		if errors.Is(err, stored.ErrNewer) {
+			return nil, err
+		}
+		if err == nil { // Any other file is none of ours.
 			formers = append(formers, formerRecord{r, path})
 		}
 	}
@@ -95,13 +98,13 @@ func readRecord(path string) (r record, err error) {
 		return record{}, nil
 	}
 	if err == nil {
-		err = strictjson.Extensible(content, &r)
+		r, err = recordFormat.Decode(content)
 	}
 	if err == nil && !slices.Contains([]stage{started, delivered, installed, erasing}, r.Stage) {
 		err = fmt.Errorf("unknown stage %q", r.Stage)
 	}
 	if err != nil {
-		return record{}, hints.With(fmt.Errorf("cannot read %s: %w", path, err),
+		return record{}, stored.IfDamaged(fmt.Errorf("cannot read %s: %w", path, err),
 			"restore the file, or delete it; without it, an empty disk of this machine gets the secrets again")
 	}
 	return r, nil
@@ -125,8 +128,7 @@ func (m *machine) change(edit func(*record) error) error {
 	if after.Stage == "" {
 		err = os.Remove(m.recordPath)
 	} else if err = os.MkdirAll(filepath.Dir(m.recordPath), 0o755); err == nil {
-		content, _ := json.MarshalIndent(after, "", "  ") // It contains only text and a time.
-		err = atomicfile.WriteFile(m.recordPath, append(content, '\n'), 0o644, atomicfile.Durable)
+		err = recordFormat.WriteFile(m.recordPath, after, 0o644)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot record the machine's state: %w", err)

@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/keystore"
@@ -92,15 +93,16 @@ func (o Options) chooseCredentials(ctx context.Context, e examiner) (examiner, e
 // waitsFor reports whether a doubt keeps the server down, instead of letting it use the source's value. That is so if
 // the doubt may pass, or if the previous image may not have it.
 func (o Options) waitsFor(doubt error) bool {
-	return errors.Is(doubt, keystore.ErrLocked) || errors.Is(doubt, errNoOperatorsCA) || o.imageIsOnTrial()
+	mayPass := errors.Is(doubt, keystore.ErrLocked) || errors.Is(doubt, errNoOperatorsCA) || errors.Is(doubt, stored.ErrNewer)
+	return mayPass || o.imageIsOnTrial()
 }
 
 // selectStored verifies the stored changes, and leaves out those that the source has superseded. Outside a trial it
 // also brings the store up to date.
 func (o Options) selectStored(ctx context.Context, e examiner) selection {
-	stored, unreadable := readChanges(o.Root)
-	s := selection{changes: stored.with(o.digestOfNextBoot(e)), doubts: map[string]error{}}
-	if len(stored.Current.ByName) == 0 && stored.NextWith == "" {
+	record, unreadable := readChanges(o.Root)
+	s := selection{changes: record.with(o.digestOfNextBoot(e)), doubts: map[string]error{}}
+	if len(record.Current.ByName) == 0 && record.NextWith == "" {
 		for _, name := range listedChanges(o.Root) {
 			s.doubts[name] = cmp.Or(unreadable, errors.New("the node's store has lost it"))
 		}
@@ -122,7 +124,7 @@ func (o Options) selectStored(ctx context.Context, e examiner) selection {
 			s.ByName[name] = c
 		}
 	}
-	if !o.trying() && !reflect.DeepEqual(stored, storedChanges{Current: s.changes}) {
+	if !o.trying() && !reflect.DeepEqual(record, storedChanges{Current: s.changes}) {
 		if err := s.save(o.Root); err != nil { // A full disk must not keep the node down.
 			o.Log.WarnContext(ctx, "cannot update the record of changed credentials", "error", err)
 		}
@@ -133,7 +135,7 @@ func (o Options) selectStored(ctx context.Context, e examiner) selection {
 // digestOfNextBoot names the node.hcl that the last reload has left in force.
 func (o Options) digestOfNextBoot(e examiner) string {
 	found := node.Digest(e.found.Content)
-	if k, _ := readJSON[kept](o.Root, node.KeptConfigPath); k != nil && k.Instead == found {
+	if k, _ := readKept(o.Root); k != nil && k.Instead == found {
 		return node.Digest(k.Content)
 	}
 	return found

@@ -1,12 +1,13 @@
 package configure
 
 import (
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"maps"
+	"path/filepath"
 	"slices"
 
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/seed"
@@ -57,27 +58,21 @@ func (s storedChanges) with(configDigest string) changes {
 	return s.Current.clone()
 }
 
+var (
+	changesFormat = stored.Format[storedChanges]{Schema: "strongroom.credentials/v1", Identity: []string{"value"}, Secret: true}
+	namesFormat   = stored.Format[[]string]{Schema: "strongroom.credential-names/v1", Implicit: true}
+)
+
 func readChanges(root string) (storedChanges, error) {
-	var s storedChanges
-	content, err := keystore.Store{Root: root}.Read(credentialsSecret)
+	s, err := keystore.Load(keystore.Store{Root: root}, credentialsSecret, changesFormat)
 	if errors.Is(err, fs.ErrNotExist) {
 		return s, nil
 	}
-	if err != nil {
-		return s, err
-	}
-	if json.Unmarshal(content, &s) != nil { // Its error could quote a value.
-		return storedChanges{}, errors.New("the record of changed credentials is damaged")
-	}
-	return s, nil
+	return s, err
 }
 
 func (s storedChanges) write(root string) error {
-	content, err := json.Marshal(s)
-	if err != nil {
-		return err
-	}
-	return keystore.Store{Root: root}.Write(credentialsSecret, content)
+	return keystore.Save(keystore.Store{Root: root}, credentialsSecret, changesFormat, s)
 }
 
 // save makes these the only changes that the node keeps.
@@ -95,14 +90,11 @@ func (c changes) saveNames(root string) error {
 	if len(c.ByName) == 0 {
 		return removeDurably(root, credential.NamesPath)
 	}
-	return writeJSON(root, credential.NamesPath, c.names())
+	return namesFormat.WriteFile(filepath.Join(root, credential.NamesPath), c.names(), 0o600)
 }
 
 // listedChanges returns the names that the store should contain.
 func listedChanges(root string) []string {
-	names, _ := readJSON[[]string](root, credential.NamesPath)
-	if names == nil {
-		return nil
-	}
-	return slices.DeleteFunc(*names, func(name string) bool { return !slices.Contains(seed.Credentials(), name) })
+	names, _ := namesFormat.ReadFile(filepath.Join(root, credential.NamesPath))
+	return slices.DeleteFunc(names, func(name string) bool { return !slices.Contains(seed.Credentials(), name) })
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -84,7 +83,7 @@ func (o Options) applyOperator(ctx context.Context, block *node.Operator, cluste
 func (o Options) startOperator(ctx context.Context, s node.OperatorSettings) error {
 	s.Port = o.Baked.OperatorPort
 	s.Block.Revoked = withSerials(s.Block.Revoked, o.heldRevocations())
-	settings, err := json.Marshal(s)
+	settings, err := o.encodeOperator(s)
 	if err != nil {
 		return err
 	}
@@ -174,6 +173,17 @@ func (o Options) lastOperator() (node.OperatorSettings, bool) {
 	return node.OperatorSettings{}, false
 }
 
+// encodeOperator keeps the unknown fields of the last settings. It replaces settings of a later version, because they
+// follow from node.hcl, and because nobody could repair a node without the API.
+func (o Options) encodeOperator(s node.OperatorSettings) ([]byte, error) {
+	for _, previous := range o.readOperator(node.OperatorSettingsFile) {
+		if content, err := node.OperatorSettingsFormat.Encode(s, previous); err == nil {
+			return content, nil
+		}
+	}
+	return node.OperatorSettingsFormat.Encode(s, nil)
+}
+
 // readOperator returns the copies of a file that can be read, the service's first.
 func (o Options) readOperator(name string) (copies [][]byte) {
 	for _, dir := range []string{node.OperatorDirectory, operatorState} {
@@ -227,7 +237,7 @@ func (o Options) renewOperator(ctx context.Context, config *node.Config, m refer
 	} else {
 		err = fmt.Errorf("operator: ca: the last CA certificates stay in use: %w", err)
 	}
-	settings, encodeErr := json.Marshal(last)
+	settings, encodeErr := o.encodeOperator(last)
 	if encodeErr != nil {
 		return encodeErr
 	}

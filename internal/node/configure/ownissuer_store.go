@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/filelock"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/node/keyring"
 	"github.com/strongroom/strongroom/internal/node/keystore"
@@ -49,6 +50,9 @@ func (o Options) readKeyring(ctx context.Context) (keyring.Keyring, error) {
 	if err == nil {
 		ring, err = keyring.Decode(content)
 	}
+	if errors.Is(err, stored.ErrNewer) {
+		return keyring.Keyring{}, fmt.Errorf("cannot read the node's key: %w", err)
+	}
 	if err != nil {
 		o.Log.ErrorContext(ctx, "the node's stored key is damaged, so it makes a new one", "error", err)
 		return keyring.Keyring{}, nil
@@ -57,9 +61,11 @@ func (o Options) readKeyring(ctx context.Context) (keyring.Keyring, error) {
 }
 
 func (o Options) writeKeyring(ring keyring.Keyring) error {
-	content, err := ring.Encode()
+	store := keystore.Store{Root: o.Root}
+	previous, _ := store.Read(keyring.Secret) // A damaged keyring is replaced.
+	content, err := ring.Replace(previous)
 	if err == nil {
-		err = keystore.Store{Root: o.Root}.Write(keyring.Secret, content.Reveal())
+		err = store.Write(keyring.Secret, content.Reveal())
 	}
 	if err != nil {
 		return fmt.Errorf("cannot keep the node's key: %w", err)

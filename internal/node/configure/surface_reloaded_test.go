@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // releasedNode has the state partition of a node of the release 14af6f49, to which an admin has sent a node.hcl that
@@ -31,6 +32,24 @@ func TestOldKeptConfigStaysInUse(t *testing.T) {
 	}
 	if document, _ := configure.Current(m.Root); !strings.Contains(string(document), "ui = true") {
 		t.Errorf("the node uses:%s", document)
+	}
+}
+
+func TestOldTagsProveTheKeptFileAndTheCredentials(t *testing.T) {
+	m := newOperated(t)
+	must.NoError(t, os.CopyFS(m.Root+"/var/lib/hostcheck", os.DirFS(surface.Directory(t, "cbeeee6f/reloaded/state"))))
+	m.provide(node.CredentialConfig, string(surface.Data(t, "cbeeee6f/reloaded/node.hcl")))
+	m.provide(node.CredentialToken, "source")
+	m.provide("strongroom.seal.token", "the key of the samples' tags")
+	const settings = "var/lib/hostcheck/operator/settings.json"
+	put(t, m.Root, settings, edit(read(t, m.Root, settings), "{", `{"of_a_later_release":1,`))
+
+	m.expectTokenAtBoot("changed")
+	if document, _ := configure.Current(m.Root); !strings.Contains(string(document), "198.51.100.66") {
+		t.Errorf("the node uses:%s", document)
+	}
+	if now := read(t, m.Root, settings); !strings.Contains(now, "of_a_later_release") || !strings.Contains(now, "schema") {
+		t.Errorf("the operator's settings are %s", now)
 	}
 }
 

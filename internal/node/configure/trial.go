@@ -117,7 +117,7 @@ func (t *Trial) Accept() error {
 func (t *Trial) acceptConfig(recorded *Trial) error {
 	switch {
 	case t.Sent != nil && node.Digest(t.Sent) != recorded.Source:
-		return writeJSON(t.root, node.KeptConfigPath, recorded.keptSent())
+		return recorded.keptSent().write(t.root)
 	case t.Sent != nil || recorded.FromSource:
 		return removeDurably(t.root, node.KeptConfigPath)
 	}

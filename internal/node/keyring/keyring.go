@@ -5,12 +5,12 @@ package keyring
 import (
 	"crypto"
 	"crypto/x509"
-	"encoding/json"
 	"encoding/pem"
 	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
@@ -31,7 +31,9 @@ type Keyring struct {
 	Next crypto.Signer
 }
 
-type stored struct {
+var format = stored.Format[document]{Schema: "strongroom.keyring/v1", Identity: []string{"chain"}, Secret: true}
+
+type document struct {
 	Pairs []storedPair `json:"pairs"`
 	Next  []byte       `json:"next,omitempty"`
 }
@@ -42,9 +44,12 @@ type storedPair struct {
 	Required []string `json:"required"`
 }
 
-// Encode returns the content of the file.
-func (k Keyring) Encode() (reference.Secret, error) {
-	var s stored
+// Encode returns the content of a new file.
+func (k Keyring) Encode() (reference.Secret, error) { return k.Replace(nil) }
+
+// Replace returns the content of the file, with the unknown fields of its previous content.
+func (k Keyring) Replace(previous []byte) (reference.Secret, error) {
+	var s document
 	for _, p := range k.Pairs {
 		s.Pairs = append(s.Pairs, storedPair{p.PEM(), p.Key.Reveal(), p.required})
 	}
@@ -55,7 +60,7 @@ func (k Keyring) Encode() (reference.Secret, error) {
 		}
 		s.Next = next
 	}
-	content, err := json.Marshal(s)
+	content, err := format.Encode(s, previous)
 	if err != nil {
 		return reference.Secret{}, err
 	}
@@ -67,9 +72,9 @@ func Decode(content []byte) (Keyring, error) {
 	if err := checkSize(content); err != nil {
 		return Keyring{}, err
 	}
-	var s stored
-	if json.Unmarshal(content, &s) != nil {
-		return Keyring{}, errors.New("the keyring is not valid JSON") // The error could quote a key.
+	s, err := format.Decode(content)
+	if err != nil {
+		return Keyring{}, fmt.Errorf("the keyring: %w", err)
 	}
 	var k Keyring
 	for _, p := range s.Pairs {
@@ -82,7 +87,6 @@ func Decode(content []byte) (Keyring, error) {
 	if s.Next == nil {
 		return k, nil
 	}
-	var err error
 	k.Next, err = decodeKey(s.Next)
 	return k, err
 }

@@ -57,6 +57,9 @@ func (s Store) Read(name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := refuseNewer(path); err != nil {
+		return nil, err
+	}
 	content, err := text.ReadFileUpTo(path, MaxSize+overhead)
 	if err == nil && k != nil {
 		content, err = k.decrypt(name, content)
@@ -71,6 +74,9 @@ func (s Store) Read(name string) ([]byte, error) {
 func (s Store) Write(name string, content []byte) error {
 	path, k, err := s.locate(name)
 	if err != nil {
+		return err
+	}
+	if err := refuseNewer(path); err != nil {
 		return err
 	}
 	if len(content) > MaxSize {

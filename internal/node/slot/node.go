@@ -2,7 +2,6 @@ package slot
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -118,12 +117,8 @@ func (s *step) write(what string, do func() error) (err error) {
 }
 
 func (s *step) save() error {
-	content, err := json.Marshal(s.state)
-	if err != nil {
-		return err
-	}
 	return s.write("write "+slotstate.Path, func() error {
-		return atomicfile.WriteFile(s.path(slotstate.Path), append(content, '\n'), 0o644, atomicfile.Durable)
+		return slotstate.Format.WriteFile(s.path(slotstate.Path), s.state, 0o644)
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 )
 
@@ -38,6 +39,12 @@ func (n Node) Start(log *slog.Logger, now time.Time) error {
 		return err
 	}
 	defer s.lock.Close()
+	if errors.Is(s.damage, stored.ErrNewer) {
+		setAside := func() error { return os.Rename(s.path(slotstate.Path), s.path(slotstate.Path+".newer")) }
+		if err := s.write("set "+slotstate.Path+" aside", setAside); err != nil {
+			return err
+		}
+	}
 	if s.damage != nil {
 		// A permanent image must not stay down for this. Accept refuses a trial, because its record is gone.
 		log.Warn("the record of upgrades is damaged, and begins anew", "error", s.damage)

@@ -3,13 +3,11 @@ package source
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"os"
 
-	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/disk/volume"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/credential"
@@ -90,18 +88,10 @@ func (s *Sources) keepSecrets(store keystore.Store, files map[string][]byte) err
 	for name := range digests {
 		values[name] = files[name]
 	}
-	content, err := json.Marshal(values)
-	if err != nil {
+	if err := keystore.Save(store, seedSecret, secretsFormat, values); err != nil {
 		return err
 	}
-	if err := store.Write(seedSecret, content); err != nil {
-		return err
-	}
-	list, err := json.Marshal(digests)
-	if err != nil {
-		return err
-	}
-	if err := atomicfile.WriteFile(s.path(MovedPath), list, 0o600, atomicfile.Durable); err != nil {
+	if err := digestsFormat.WriteFile(s.path(MovedPath), digests, 0o600); err != nil {
 		return err
 	}
 	if !maps.EqualFunc(s.storedSecrets(), values, bytes.Equal) || !maps.Equal(s.movedDigests(), digests) {

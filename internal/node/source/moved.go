@@ -2,7 +2,6 @@ package source
 
 import (
 	"crypto"
-	"encoding/json"
 	"maps"
 	"os"
 	"path/filepath"
@@ -10,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
-	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/seed"
@@ -24,6 +23,11 @@ const (
 	// MovedPath contains the digests of these secrets, with which the seed's signature can be verified while the store
 	// is locked. The signature covers them, so the file needs no protection.
 	MovedPath = "/var/lib/hostcheck/seed-digests.json"
+)
+
+var (
+	secretsFormat = stored.Format[credential.Values]{Schema: "strongroom.seed-secrets/v1", Implicit: true, Secret: true}
+	digestsFormat = stored.Format[map[string]string]{Schema: "strongroom.seed-digests/v1", Implicit: true}
 )
 
 // SeedSecrets names secret credentials of the seed on the node's own disk.
@@ -101,9 +105,8 @@ func digestsOf(files map[string][]byte) map[string]string {
 
 // movedDigests accepts only digests of secrets, so that the file cannot hide node.hcl or a CA.
 func (s *Sources) movedDigests() map[string]string {
-	var moved map[string]string
-	content, err := text.ReadFile(s.path(MovedPath))
-	if err != nil || json.Unmarshal(content, &moved) != nil {
+	moved, err := digestsFormat.ReadFile(s.path(MovedPath))
+	if err != nil {
 		return nil
 	}
 	maps.DeleteFunc(moved, func(name, sum string) bool {
@@ -115,10 +118,6 @@ func (s *Sources) movedDigests() map[string]string {
 
 // storedSecrets returns nil if the store does not give them.
 func (s *Sources) storedSecrets() credential.Values {
-	var stored credential.Values
-	content, err := keystore.Store{Root: s.Root}.Read(seedSecret)
-	if err != nil || json.Unmarshal(content, &stored) != nil {
-		return nil
-	}
-	return stored
+	values, _ := keystore.Load(keystore.Store{Root: s.Root}, seedSecret, secretsFormat)
+	return values
 }

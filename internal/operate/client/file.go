@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/filelock"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/base/wait"
 )
@@ -34,6 +35,7 @@ const (
 
 // File is the content of a context file.
 type File struct {
+	Schema   string              `yaml:"schema,omitempty"`
 	Current  string              `yaml:"current,omitempty"`
 	Contexts map[string]*Context `yaml:"contexts"`
 }
@@ -94,11 +96,18 @@ func Load(path string) (*File, error) {
 	return f, nil
 }
 
+// fileFormat serves only to check the version, because the file is YAML.
+var fileFormat = stored.Format[File]{Schema: "strongroom.contexts/v1", Implicit: true}
+
 func parse(content []byte) (*File, error) {
 	f := &File{}
 	decoder := yaml.NewDecoder(bytes.NewReader(content))
 	decoder.KnownFields(true) // a misspelt key would be lost when the file is saved
-	if err := decoder.Decode(f); err != nil && !errors.Is(err, io.EOF) {
+	err := decoder.Decode(f)
+	if err := fileFormat.Check(f.Schema); err != nil { // A later version explains the unknown keys.
+		return nil, err
+	}
+	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
 	if f.Contexts == nil {

@@ -1,15 +1,11 @@
 package holder
 
 import (
-	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"path/filepath"
 
-	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
 )
 
@@ -22,6 +18,8 @@ type knownMachine struct {
 
 // knownMachines are indexed by the fingerprints of the nodes' keys.
 type knownMachines map[string]knownMachine
+
+var knownFormat = stored.Format[knownMachines]{Schema: "strongroom.known-machines/v1", Implicit: true}
 
 // check detects a copy of a node's disk in another machine, since the node's own key and its id are on that disk.
 func (all knownMachines) check(r *Recipient) error {
@@ -54,13 +52,9 @@ func compare(before, now appraise.Machine) error {
 func (h *Holder) knownPath() string { return filepath.Join(string(h.Folder), "known-machines") }
 
 func (h *Holder) knownMachines() (knownMachines, error) {
-	var known knownMachines
-	content, err := text.ReadFile(h.knownPath())
-	if err == nil {
-		err = json.Unmarshal(content, &known)
-	}
+	known, err := knownFormat.ReadFile(h.knownPath())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, hints.With(fmt.Errorf("read %s: %w", h.knownPath(), err), "restore the file, or delete it to trust the machines anew")
+		return nil, stored.IfDamaged(err, "restore the file, or delete it to trust the machines anew")
 	}
 	if known == nil {
 		known = knownMachines{}
@@ -88,12 +82,8 @@ func (h *Holder) record(r *Recipient) error {
 		return nil
 	}
 	known[r.Key] = now
-	content, err := json.MarshalIndent(known, "", "  ")
-	if err != nil {
-		return err
-	}
 	if err := h.Folder.Make(); err != nil {
 		return err
 	}
-	return atomicfile.WriteFile(h.knownPath(), append(content, '\n'), 0o600, atomicfile.Durable)
+	return knownFormat.WriteFile(h.knownPath(), known, 0o600)
 }

@@ -1,7 +1,6 @@
 package archivist
 
 import (
-	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -10,7 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
-	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
@@ -28,6 +27,8 @@ const (
 	rehearsedFile = "/var/lib/hostcheck/backups/rehearsed.json"
 	maxEvent      = 4 << 10
 )
+
+var eventFormat = stored.Format[operator.BackupEvent]{Schema: "strongroom.backup-event/v1"}
 
 // Status returns nil if node.hcl has no snapshot block.
 func (m Memory) Status(block *node.Snapshot) *operator.BackupStatus {
@@ -65,11 +66,8 @@ func (m Memory) NoteRun(r snapshot.Result) error {
 
 // read returns no event for a damaged file, which the next event replaces.
 func (m Memory) read(file string) operator.BackupEvent {
-	var e operator.BackupEvent
-	content, err := text.ReadFileUpTo(filepath.Join(m.Root, file), maxEvent)
-	if err != nil || json.Unmarshal(content, &e) != nil {
-		return operator.BackupEvent{}
-	}
+	content, _ := text.ReadFileUpTo(filepath.Join(m.Root, file), maxEvent)
+	e, _ := eventFormat.Decode(content)
 	return e
 }
 
@@ -79,13 +77,9 @@ func (m Memory) note(file string, e operator.BackupEvent) error {
 	if e.At.IsZero() || e == known || isOutdated {
 		return nil
 	}
-	content, err := json.Marshal(e)
-	if err != nil {
-		return err
-	}
 	path := filepath.Join(m.Root, file)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	return atomicfile.WriteFile(path, content, 0o600, atomicfile.Durable)
+	return eventFormat.WriteFile(path, e, 0o600)
 }

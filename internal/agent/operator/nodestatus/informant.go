@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/archivist"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
-	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/expiry"
@@ -131,8 +131,7 @@ func (in *Informant) readMembers(ctx context.Context, within time.Duration) {
 		in.members = append(in.members, operator.Member{NodeID: s.ID, Host: host, Voter: s.Voter})
 	}
 	if !slices.Equal(in.members, lastMembers(in.Root)) {
-		content, _ := json.Marshal(in.members)
-		if err := atomicfile.WriteFile(filepath.Join(in.Root, membersPath), content, 0o644); err != nil {
+		if err := membersFormat.WriteFile(filepath.Join(in.Root, membersPath), in.members, 0o644); err != nil {
 			in.Log.Warn("cannot keep the list of members", "error", err)
 		}
 	}
@@ -146,11 +145,12 @@ func MemberHosts(root string) (hosts []string) {
 	return hosts
 }
 
-func lastMembers(root string) (members []operator.Member) {
+var membersFormat = stored.Format[[]operator.Member]{Schema: "strongroom.members/v1", Identity: []string{"node_id"}, Implicit: true}
+
+// lastMembers returns nil if the list cannot be read.
+func lastMembers(root string) []operator.Member {
 	content, _ := text.ReadFileUpTo(filepath.Join(root, membersPath), maxAnswer)
-	if json.Unmarshal(content, &members) != nil {
-		return nil
-	}
+	members, _ := membersFormat.Decode(content)
 	return members
 }
 

@@ -1,14 +1,14 @@
 package rebind
 
 import (
-	"encoding/json"
-	"io"
 	"os"
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/stored"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node/binding"
 )
 
@@ -23,6 +23,8 @@ type record struct {
 	Authorities []string `json:"authorities,omitempty"`
 }
 
+var recordFormat = stored.Format[record]{Schema: "strongroom.announcement/v1"}
+
 func (r *record) interimPCRs() string {
 	if r.AnyCode {
 		return anyCodePCRs
@@ -32,8 +34,17 @@ func (r *record) interimPCRs() string {
 
 func (p partition) recordPath() string { return filepath.Join(p.directory, ".strongroom-announcement") }
 
-// readRecord returns nil unless this program has written the file. The directory belongs to the server's account.
+// readRecord returns nil if there is none that can be read.
 func (p partition) readRecord() *record {
+	r, err := recordFormat.Decode(p.recordContent())
+	if err != nil {
+		return nil
+	}
+	return &r
+}
+
+// recordContent returns nil unless this program has written the file. The directory belongs to the server's account.
+func (p partition) recordContent() []byte {
 	if !p.mounted { // The directory is then a part of /var.
 		return nil
 	}
@@ -46,15 +57,15 @@ func (p partition) readRecord() *record {
 	if unix.Fstat(int(file.Fd()), &info) != nil || int(info.Uid) != os.Geteuid() {
 		return nil
 	}
-	var r record
-	if json.NewDecoder(io.LimitReader(file, maxRecord)).Decode(&r) != nil {
+	content, err := text.ReadAll(file, maxRecord)
+	if err != nil {
 		return nil
 	}
-	return &r
+	return content
 }
 
 func (r *record) writeTo(p partition) error {
-	content, err := json.Marshal(r)
+	content, err := recordFormat.Encode(*r, p.recordContent())
 	if err != nil {
 		return err
 	}

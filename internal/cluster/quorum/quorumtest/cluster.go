@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -80,8 +81,11 @@ func (c *Cluster) Server(id string) *Server {
 func (c *Cluster) Key(path string) string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return string(c.keys[path].data)
+	return schemaField.ReplaceAllString(string(c.keys[path].data), "{")
 }
+
+// schemaField is left out of what [Cluster.Key] returns.
+var schemaField = regexp.MustCompile(`^\{"schema":"[^"]*",?`)
 
 // Read serves the Raft configuration, the state of autopilot and the keys.
 func (c *Cluster) Read(ctx context.Context, path string, out any) error {

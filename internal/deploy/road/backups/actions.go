@@ -100,7 +100,7 @@ func (s *restorer) restart(ctx context.Context, _ road.View, t target) error {
 	if err := t.change(ctx, operator.Restart, messages.StopParameters{RiskQuorum: true}); err != nil {
 		return err
 	}
-	s.progress = progress{Archive: s.progress.Archive, NodeID: s.progress.NodeID, Restarted: true}
+	s.progress = progress{Archive: s.progress.Archive, NodeID: s.progress.NodeID, Restarted: true, content: s.progress.content}
 	return s.progress.save(s.Run)
 }
 

@@ -1,11 +1,10 @@
 package backups
 
 import (
-	"encoding/json"
 	"fmt"
 	"os"
 
-	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 )
 
@@ -22,7 +21,11 @@ type progress struct {
 	Digest    string `json:"digest,omitempty"`
 	// Restarted means that the server has started anew with the archive's data.
 	Restarted bool `json:"restarted,omitempty"`
+
+	content string // that was read
 }
+
+var progressFormat = stored.Format[progress]{Schema: "strongroom.restore-progress/v1", Secret: true}
 
 // Restoring reports whether an interrupted restore must be finished first.
 func Restoring(dir road.Directory) bool {
@@ -36,14 +39,19 @@ func readProgress(r *road.Run) (progress, error) {
 		return p, nil
 	}
 	content, err := r.Access.ReadSecret(ProgressFile)
-	if err == nil && json.Unmarshal(content, &p) != nil {
-		err = hints.With(fmt.Errorf("%s is damaged", r.Dir.Path(ProgressFile)), "delete it, and run the command again")
+	if err != nil {
+		return p, err
 	}
-	return p, err
+	p, err = progressFormat.Decode(content)
+	if err != nil {
+		return p, stored.IfDamaged(fmt.Errorf("read %s: %w", r.Dir.Path(ProgressFile), err), "delete it, and run the command again")
+	}
+	p.content = string(content)
+	return p, nil
 }
 
 func (p progress) save(r *road.Run) error {
-	content, err := json.Marshal(p)
+	content, err := progressFormat.Encode(p, []byte(p.content))
 	if err != nil {
 		return err
 	}

@@ -2,14 +2,12 @@ package incloud
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/strictjson"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
 )
 
@@ -21,6 +19,8 @@ const (
 
 	notesSchema = "strongroom.cloud-state/v1"
 )
+
+var notesFormat = stored.Format[notes]{Schema: notesSchema}
 
 // notes say what up has done in the account. They contain no secret. If they are lost, up repeats the steps.
 type notes struct {
@@ -39,6 +39,8 @@ type notes struct {
 	NodeConfig string `json:"node_config,omitempty"` // of new machines
 	// FirstConfig is the node.hcl of the bootstrap or of the last restore.
 	FirstConfig string `json:"first_node_config,omitempty"`
+
+	content string // that was read
 }
 
 // target is everything that determines an apply.
@@ -60,13 +62,12 @@ func parseNotes(content []byte) (notes, error) {
 	if content == nil {
 		return n, nil
 	}
-	err := strictjson.Extensible(content, &n)
-	if err == nil && n.Schema != notesSchema {
-		err = fmt.Errorf("its schema is %.64q instead of %q", n.Schema, notesSchema)
-	}
+	n, err := notesFormat.Decode(content)
 	if err != nil {
-		return notes{}, hints.With(err, "restore its previous version, or use the release of imagebuild that wrote it")
+		return notes{}, stored.IfDamaged(err, "restore its previous version")
 	}
+	n.Schema = notesSchema
+	n.content = string(content)
 	return n, nil
 }
 
@@ -113,13 +114,13 @@ func (s *Site) note(ctx context.Context, change func(*notes)) error {
 }
 
 func (s *Site) copyNotes(n notes) error {
-	if copied, _ := s.copiedNotes(); copied == n || n.Schema == "" { // A damaged copy is replaced.
+	if copied, _ := s.copiedNotes(); copied.content == string(n.bytes()) || n.Schema == "" { // A damaged copy is replaced.
 		return nil
 	}
 	return atomicfile.WriteFile(s.dir.Path(NotesObject), n.bytes(), 0o644)
 }
 
 func (n notes) bytes() []byte {
-	content, _ := json.MarshalIndent(n, "", "  ") // Its fields are plain data.
-	return append(content, '\n')
+	content, _ := notesFormat.Encode(n, []byte(n.content)) // Its fields are plain data.
+	return content
 }

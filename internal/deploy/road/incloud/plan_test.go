@@ -1,6 +1,7 @@
 package incloud
 
 import (
+	"bytes"
 	"crypto/tls"
 	"errors"
 	"os"
@@ -189,7 +190,7 @@ func FuzzRootAndNotes(f *testing.F) {
 	f.Fuzz(func(t *testing.T, content []byte) {
 		_ = newRoot().add(RootFile, content)
 		n, err := parseNotes(content)
-		if err == nil && content != nil && must.Get(parseNotes(n.bytes())) != n {
+		if err == nil && content != nil && !bytes.Equal(must.Get(parseNotes(n.bytes())).bytes(), n.bytes()) {
 			t.Error("the notes change when they are written")
 		}
 	})

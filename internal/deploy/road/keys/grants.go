@@ -2,7 +2,6 @@ package keys
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -13,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/names"
-	"github.com/strongroom/strongroom/internal/base/strictjson"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/operate/holder"
@@ -21,13 +20,14 @@ import (
 
 const (
 	grantsFile    = road.KeysDir + "/grants.json"
-	grantsSchema  = "strongroom.grants/v1"
 	maxGrantsSize = 1 << 20
 )
 
+// grantsFormat also states the version of the directory's layout, because no command opens a directory without this file.
+var grantsFormat = stored.Format[grants]{Schema: "strongroom.grants/v1", Identity: []string{"key", "serial"}}
+
 // grants records what was given to whom, so that a plan needs no private key.
 type grants struct {
-	Schema string `json:"schema"`
 	// Directory tells this directory and its copies from others whose cluster has the same name.
 	Directory string  `json:"directory"`
 	People    []Grant `json:"people"`
@@ -35,6 +35,8 @@ type grants struct {
 	Withdrawn []certificate `json:"withdrawn,omitempty"`
 	// KeyExposed means that a key which is no longer an admin's has had the present directory key.
 	KeyExposed bool `json:"key_exposed,omitempty"`
+
+	content []byte // that was read
 }
 
 // Grant describes the encrypted file of one person.
@@ -62,19 +64,17 @@ func readGrants(dir road.Directory) (*grants, error) {
 	}
 	g, err := parseGrants(content)
 	if err != nil {
-		return nil, hints.With(fmt.Errorf("read %s: %w", dir.Path(grantsFile), err), "restore the file from version control")
+		return nil, stored.IfDamaged(fmt.Errorf("read %s: %w", dir.Path(grantsFile), err), "restore the file from version control")
 	}
 	return g, nil
 }
 
 func parseGrants(content []byte) (*grants, error) {
-	var g grants
-	if err := strictjson.Extensible(content, &g); err != nil {
+	g, err := grantsFormat.Decode(content)
+	if err != nil {
 		return nil, err
 	}
-	if g.Schema != grantsSchema {
-		return nil, fmt.Errorf("its schema is %q instead of %q", g.Schema, grantsSchema)
-	}
+	g.content = content
 	if !names.IsName(g.Directory) {
 		return nil, errors.New("the name of the directory is invalid")
 	}
@@ -89,8 +89,7 @@ func parseGrants(content []byte) (*grants, error) {
 func (g *grants) encode() ([]byte, error) {
 	slices.SortFunc(g.People, func(a, b Grant) int { return strings.Compare(a.Name, b.Name) })
 	g.Withdrawn = slices.DeleteFunc(g.Withdrawn, certificate.hasExpired)
-	content, err := json.MarshalIndent(g, "", "  ")
-	return append(content, '\n'), err
+	return grantsFormat.Encode(*g, g.content)
 }
 
 // of returns the grant with a name, which is zero if there is none.

@@ -11,7 +11,7 @@ import (
 
 func FuzzParseGrants(f *testing.F) {
 	for _, name := range []string{"alice", "../../alice"} {
-		f.Add(must.Get((&grants{Schema: grantsSchema, Directory: "prod", People: []Grant{
+		f.Add(must.Get((&grants{Directory: "prod", People: []Grant{
 			{Person: Person{Name: name, Role: operator.Admin}, Context: name},
 		}}).encode()))
 	}

@@ -1,7 +1,6 @@
 package onvm
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -12,9 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/strictjson"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 )
@@ -62,9 +59,10 @@ func (all records) sorted() []record {
 }
 
 type recordDocument struct {
-	Schema   string   `json:"schema"`
 	Machines []record `json:"machines"`
 }
+
+var recordFormat = stored.Format[recordDocument]{Schema: recordSchema, Identity: []string{"address", "label"}}
 
 // recordFile is a path. The lock of the directory keeps other writers out.
 type recordFile string
@@ -79,7 +77,7 @@ func (f recordFile) read() (records, error) {
 	}
 	all, err := parseRecords(content)
 	if err != nil {
-		return nil, hints.With(fmt.Errorf("read %s: %w", f, err), "restore the file from version control")
+		return nil, stored.IfDamaged(fmt.Errorf("read %s: %w", f, err), "restore the file from version control")
 	}
 	return all, nil
 }
@@ -88,12 +86,9 @@ func (f recordFile) read() (records, error) {
 var validLabel = regexp.MustCompile(`^([a-z0-9][a-z0-9-]*)?$`)
 
 func parseRecords(content []byte) (records, error) {
-	var document recordDocument
-	if err := strictjson.Extensible(content, &document); err != nil {
+	document, err := recordFormat.Decode(content)
+	if err != nil {
 		return nil, err
-	}
-	if document.Schema != recordSchema {
-		return nil, fmt.Errorf("its schema is %q instead of %q", document.Schema, recordSchema)
 	}
 	all := records{}
 	for _, r := range document.Machines {
@@ -111,14 +106,10 @@ func parseRecords(content []byte) (records, error) {
 }
 
 func (f recordFile) write(all records) error {
-	content, err := json.MarshalIndent(recordDocument{recordSchema, all.sorted()}, "", "  ")
-	if err != nil {
-		return err
-	}
 	if err := os.MkdirAll(filepath.Dir(string(f)), 0o700); err != nil {
 		return err
 	}
-	return atomicfile.WriteFile(string(f), append(content, '\n'), 0o644, atomicfile.Durable)
+	return recordFormat.WriteFile(string(f), recordDocument{all.sorted()}, 0o644)
 }
 
 // Recorded returns the machines in a file of records.

@@ -1,0 +1,13 @@
+package surface_test
+
+import (
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/conventions/surface"
+	"github.com/strongroom/strongroom/internal/deploy/road/overview"
+)
+
+func TestOldStatusKeepsItsFields(t *testing.T) {
+	const sample = "cbeeee6f/output/status.json"
+	surface.Whole(t, sample, surface.Value[overview.Report](t, sample))
+}

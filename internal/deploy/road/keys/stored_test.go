@@ -1,0 +1,17 @@
+package keys
+
+import (
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/conventions/surface"
+)
+
+func TestOldGrantsAreRewrittenWhole(t *testing.T) {
+	surface.Stored(t, "cbeeee6f/directories/vm/keys/grants.json", grantsFormat, func(content []byte) ([]byte, error) {
+		g, err := parseGrants(content)
+		if err != nil {
+			return nil, err
+		}
+		return g.encode()
+	})
+}
