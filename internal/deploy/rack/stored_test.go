@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/conventions/surface"
+	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 )
 
 func TestOldRecordIsRewrittenWhole(t *testing.T) {
@@ -23,8 +24,7 @@ func TestOldRecordIsRewrittenWhole(t *testing.T) {
 func TestOldBootMethodsAndErasuresAreReadWhole(t *testing.T) {
 	const state = "cbeeee6f/rack.state"
 	m := &machine{recordPath: filepath.Join(surface.Directory(t, state), "vault-1.json")}
-	m.Name = "vault-1"
-	m.MAC = "52:54:00:00:00:01"
+	m.Machine = &inventory.Machine{Name: "vault-1", MAC: "52:54:00:00:00:01"}
 	surface.Whole(t, state+"/boot/vault-1.json", m.readExperience())
 	surface.Whole(t, state+"/erasures/vault-1_unfinished.json", m.unfinishedErasure())
 }
