@@ -59,10 +59,9 @@ type machine struct {
 	node      *operator.NodeStatus // nil with nodeErr
 	nodeErr   error
 
-	verified  bool // this run has seen it as a verified member
-	trial     trial
-	recording sync.Mutex
-	said      sync.Map
+	verified bool // this run has seen it as a verified member
+	trial    trial
+	said     sync.Map
 }
 
 // observe looks at the named machines, or at all. It changes nothing. The caller calls done, which logs out of the

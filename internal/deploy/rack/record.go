@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/folderlock"
 	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
@@ -112,8 +113,8 @@ func readRecord(path string) (r record, err error) {
 
 // change applies edit to the machine's record as it is on the disk. A record without a stage is deleted.
 func (m *machine) change(edit func(*record) error) error {
-	m.recording.Lock()
-	defer m.recording.Unlock()
+	inventoryDir := filepath.Dir(filepath.Dir(m.recordPath)) // rack.state may not exist yet.
+	defer folderlock.Lock(inventoryDir)()
 	before, err := readRecord(m.recordPath)
 	if err != nil {
 		return err

@@ -3,7 +3,6 @@ package client
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -13,18 +12,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
-	"syscall"
-	"time"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/base/filelock"
+	"github.com/strongroom/strongroom/internal/base/folderlock"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
 // The environment variables that select the file and the context in it.
@@ -129,7 +124,7 @@ func Update(path string, change func(*File) error) error {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
 	}
-	defer lockFolder(filepath.Dir(path))()
+	defer folderlock.Lock(filepath.Dir(path))() // A lost update could lose the key of a node.
 	f, err := Load(path)
 	if err != nil {
 		return err
@@ -151,27 +146,6 @@ func Update(path string, change func(*File) error) error {
 		return err
 	}
 	return atomicfile.WriteFile(path, content, 0o600, atomicfile.Durable)
-}
-
-var updating sync.Mutex
-
-// lockFolder keeps one update from undoing another, which could lose the key of a node. It gives up on other processes
-// where the system has no such locks, or if one of them hangs.
-func lockFolder(path string) (unlock func()) {
-	updating.Lock()
-	folder, err := os.Open(path)
-	if err != nil {
-		return updating.Unlock
-	}
-	for range wait.Every(10 * time.Millisecond).For(5 * time.Second).Attempts(context.Background()) {
-		if !errors.Is(filelock.Try(folder), syscall.EWOULDBLOCK) {
-			break
-		}
-	}
-	return func() {
-		folder.Close()
-		updating.Unlock()
-	}
 }
 
 // Names lists the contexts in order.
