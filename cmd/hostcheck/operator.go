@@ -78,7 +78,13 @@ func statusWorkerCommand() *cobra.Command {
 }
 
 // informOperators has the agent export the metrics of the operator's API, and tell the status what only it knows.
-func informOperators(ctx context.Context, e *telemetry.Exporter, addr string, token *cluster.Session, log *slog.Logger) {
+func informOperators(ctx context.Context, e *telemetry.Exporter, own baked, token *cluster.Session, log *slog.Logger) {
 	e.ExportOperator(operator.CountersPath)
-	go (&nodestatus.Informant{Root: "/", ServerAddr: addr, Exporter: e, Token: token.Reveal, Log: log}).Run(ctx)
+	addr := own.serverAddr()
+	keys := nodestatus.NewKeyWatch("/", addr, own.readTear, log)
+	if own.servesHolders {
+		e.ExportTear(keys.Last)
+	}
+	go keys.Run(ctx)
+	go (&nodestatus.Informant{Root: "/", ServerAddr: addr, Exporter: e, Token: token.Reveal, Keys: keys, Log: log}).Run(ctx)
 }

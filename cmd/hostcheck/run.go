@@ -86,8 +86,8 @@ func runAgent(ctx context.Context) error {
 	exporter := telemetry.NewExporter(telemetry.Build{Version: programVersion, Revision: revision()})
 	exporter.ExportShares(keyshares.Kept("/").List)
 	exporter.ExportSelfUnseal(func() *unsealstate.State { return unsealstate.Of("/") })
-	informOperators(ctx, exporter, serverAddr, session, log)
 	go watchRecoveries(ctx, log)
+	informOperators(ctx, exporter, own, session, log)
 	err = agent.Run(ctx, agent.Options{
 		Verify: func(ctx context.Context, stage control.Stage) (*report.Document, error) {
 			h, err := host.Live(options)
@@ -105,6 +105,7 @@ func runAgent(ctx context.Context) error {
 		},
 		Watch:         func(ctx context.Context, l watch.Listener) { watch.Run(ctx, ownUnit, paths, l, log) },
 		Root:          "/",
+		Tear:          own.readTear,
 		Member:        member,
 		Session:       session,
 		Identity:      node.IdentityPath,

@@ -22,7 +22,8 @@ func newRekeyCommand() *cobra.Command {
 		Short: "Change the key holders or the threshold",
 		Long: `rekey replaces the unseal keys, or the recovery keys of a cluster with auto-unseal. An admin starts it. Enough of the
 present holders approve it, one after the other. Enough of the new holders then run approve too, which proves that they
-can decrypt their new shares. The old shares stay valid until then, whatever interrupts the rekey.
+can decrypt their new shares. The old shares stay valid until the last proof. A crash within that proof can tear the
+rekey, so it waits until a new backup is off the nodes.
 
 Older backups still need the older shares. See docs/guides/key-holders.md.`,
 		Example: `  imagebuild rekey start --holder alice --holder bob --holder dave=dave.pub --login glass.pem
@@ -97,7 +98,7 @@ func (f *ceremonyFlags) meet(c *cobra.Command, p keyshares.Purpose, act func(*ho
 		defer logout()
 	}
 	if err := m.Read(c.Context()); err != nil {
-		return err
+		return errors.Join(m.Tear().Err(), err)
 	}
 	if err := act(m); err != nil {
 		return err
@@ -199,6 +200,7 @@ break-glass login. Without one, and with OpenBao 2.5, run "imagebuild node recov
 func newApproveCommand(p keyshares.Purpose) *cobra.Command {
 	var f ceremonyFlags
 	var id string
+	var withoutBackup bool
 	c := &cobra.Command{
 		Use:   "approve",
 		Short: "Take part with your key share",
@@ -223,6 +225,7 @@ waits for. It checks the node as unseal does. You can run it twice. The command 
 				if err := commandline.ConfirmPlan(c, approvalPlan(m)); err != nil {
 					return err
 				}
+				m.WithoutBackup = withoutBackup
 				return m.Approve(c.Context())
 			})
 		},
@@ -230,6 +233,9 @@ waits for. It checks the node as unseal does. You can run it twice. The command 
 	f.register(c)
 	f.registerShare(c)
 	c.Flags().StringVar(&id, "id", "", "refuse unless the running "+p.Noun()+" has this `ID`")
+	if p == keyshares.Rekey {
+		c.Flags().BoolVar(&withoutBackup, "without-backup", false, "give the last proof even if no new backup is off the nodes")
+	}
 	return commandline.Changes(c, commandline.Change{What: "the cluster: gives your key share for the " + p.Noun(), Unattended: commandline.Refuses})
 }
 
@@ -238,16 +244,19 @@ func newCeremonyStatusCommand(p keyshares.Purpose) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "status",
 		Short:   "Show who has taken part, and who is still needed",
-		Long:    "status describes the running " + p.Noun() + ", and says which shares are valid. It requires the role holder.",
+		Long:    "status describes the running " + p.Noun() + ", and says which shares are valid. It fails after a torn rekey.\nIt requires the role holder.",
 		Example: "  imagebuild " + string(p) + " status",
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return f.meet(c, p, func(m *holder.Meeting) error {
+			var torn error
+			err := f.meet(c, p, func(m *holder.Meeting) error {
+				torn = m.Tear().Err()
 				if m.Running != nil && m.Running.Stage != keyshares.Foreign && *f.format != commandline.JSON {
 					fmt.Fprint(c.OutOrStdout(), startedBy(m.Running), describeRoster(m, m.Running.For))
 				}
 				return nil
 			})
+			return errors.Join(torn, err)
 		},
 	}
 	f.register(c)

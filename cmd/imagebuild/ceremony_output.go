@@ -56,6 +56,9 @@ func ceremonyPlan(m *holder.Meeting, roster keyshares.Roster) commandline.Plan {
 	if roster.Threshold == len(roster.Holders) {
 		plan.Warn("Every share will be required, so the loss of one cannot be repaired.")
 	}
+	if !m.Seal.HoldsLastProof {
+		plan.Warn("The active node is of an earlier release, which does not notice a torn rekey. Take and fetch a backup before the last proof.")
+	}
 	if missed := missedBy(m); missed != "" {
 		plan.Warn("%s", missed)
 	}
@@ -81,6 +84,9 @@ func approvalPlan(m *holder.Meeting) commandline.Plan {
 	if !proves && m.Purpose == keyshares.Rekey {
 		plan.Step("If yours is the last approval and you get a new share, save and prove that share.")
 	}
+	if m.Purpose == keyshares.Rekey && m.Seal.HoldsLastProof && !m.Tear().Exists() {
+		plan.Step("If yours is the last proof, first copy a new backup to this computer, unless an object store has it.")
+	}
 	for _, e := range m.Enrolled {
 		if e.Err != nil {
 			plan.Warn("%s will no longer unseal itself: %s", e.Node.Address, operator.ErrorOf(e.Err).Message)
@@ -93,7 +99,11 @@ func approvalPlan(m *holder.Meeting) commandline.Plan {
 
 func printCeremony(c *cobra.Command, format string, m *holder.Meeting) error {
 	if format == commandline.JSON {
-		return commandline.WriteJSON(c.OutOrStdout(), map[string]any{"ceremony": m.Running, "valid_shares": m.Valid()})
+		state := map[string]any{"ceremony": m.Running, "valid_shares": m.Valid()}
+		if m.Tear().Exists() {
+			state["torn_rekey"] = m.Tear()
+		}
+		return commandline.WriteJSON(c.OutOrStdout(), state)
 	}
 	_, err := fmt.Fprintln(c.OutOrStdout(), page.PrintableLines(strings.TrimSpace(nextStep(m))))
 	return err
@@ -103,6 +113,8 @@ func printCeremony(c *cobra.Command, format string, m *holder.Meeting) error {
 func nextStep(m *holder.Meeting) string {
 	r := m.Running
 	switch {
+	case r == nil && m.Tear().Exists():
+		return fmt.Sprintf("No %s is running. The last rekey was torn.", m.Purpose.Noun())
 	case r == nil && m.Valid() == nil:
 		return fmt.Sprintf("No %s is running. The node cannot say which shares are valid.", m.Purpose.Noun())
 	case r == nil:

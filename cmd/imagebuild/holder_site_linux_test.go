@@ -51,6 +51,7 @@ type holderSite struct {
 	status  operator.NodeStatus
 	earlier bool // the node has no operations for holders
 	session *cluster.Session
+	backups *node.Snapshot
 	printed strings.Builder
 }
 
@@ -113,7 +114,7 @@ func (s *holderSite) serve(ctx context.Context, call *worker.Call) (any, error) 
 func (s *holderSite) joiner() (*cluster.Joiner, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	id := node.Identity{NodeID: "first", ClusterName: s.status.Cluster, CA: string(s.config.CA)}
+	id := node.Identity{NodeID: "first", ClusterName: s.status.Cluster, CA: string(s.config.CA), Snapshot: s.backups}
 	return cluster.New(cluster.Options{Identity: id, Local: s.status.APIAddr, Session: s.session, Log: slog.New(slog.DiscardHandler)}), nil
 }
 

@@ -736,6 +736,18 @@ tests:
           - exp_labels: {severity: warning, instance: n1, owner: bob, kind: unseal}
             exp_annotations: {summary: "bob has not fetched a secret (unseal) from n1", description: "This node may have the only copy, so do not replace it. The owner runs imagebuild shares fetch: docs/guides/key-holders.md."}
 
+  # A torn rekey, and a node that has looked in the middle of a whole one.
+  - interval: 30s
+    input_series:
+      - {series: 'hostcheck_rekey_torn{instance="n1"}', values: '0 0 1x10'}
+      - {series: 'hostcheck_rekey_torn{instance="n2"}', values: '0 0 0 0 1 0x10'}
+    alert_rule_test:
+      - alertname: StrongroomRekeyTorn
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: n1}
+            exp_annotations: {summary: "n1 has only a part of a rekey", description: "Do not restart or seal any server. imagebuild node status names the repair, or the backup to restore: docs/guides/key-holders.md#a-torn-rekey."}
+
   # A rekey by other means on one node, and another node that nobody enrols.
   - interval: 1m
     input_series:

@@ -183,6 +183,13 @@ groups:
         annotations:
           summary: "The date of {{ $labels.name }} on {{ $labels.instance }} is unknown"
           description: "The node cannot read it. A fallback like that would fail when it is needed. imagebuild node status --expiry shows the reason."
+      - alert: StrongroomRekeyTorn
+        expr: hostcheck_rekey_torn == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has only a part of a rekey"
+          description: "Do not restart or seal any server. imagebuild node status names the repair, or the backup to restore: docs/guides/key-holders.md#a-torn-rekey."
       - alert: StrongroomSharesOutstanding
         expr: hostcheck_shares_outstanding > 0
         for: 1h

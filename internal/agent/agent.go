@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -83,6 +84,8 @@ type Options struct {
 	BootTimes func(ctx context.Context, unit string) (boottime.Boot, error)
 	// Withdraw calls stop if the cluster can lose this node; nil: cluster.Joiner.Withdraw, which asks the other members.
 	Withdraw func(ctx context.Context, id node.Identity, done func(string), stop func(context.Context) error) error
+	// Tear says whether a rekey was torn; nil: it is not checked.
+	Tear func(context.Context) (raftdata.Tear, error)
 	// Attest attests a report with the TPM; nil: /attest is not available.
 	Attest func(ctx context.Context, nonce attest.Hex, report []byte) ([]byte, error)
 	// Watch reports changes of the host until the context ends; nil: only the periodic verification finds them.

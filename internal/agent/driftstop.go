@@ -78,6 +78,9 @@ func (a *Agent) stopOnDrift(ctx context.Context, d *report.Document) {
 func (a *Agent) withdraw(ctx context.Context, why error) {
 	id, err := ReadIdentity(a.Identity)
 	if err == nil {
+		err = a.checkKeys(ctx)
+	}
+	if err == nil {
 		err = a.Withdraw(ctx, id, func(did string) { a.Log.InfoContext(ctx, did) }, func(ctx context.Context) error {
 			// The mark first: without it, a stopped server looks as if an operator had stopped it.
 			if err := os.WriteFile(a.driftMark(), []byte(why.Error()+"\n"), 0o600); err != nil {
@@ -96,6 +99,15 @@ func (a *Agent) withdraw(ctx context.Context, why error) {
 	case a.driftStop.lastError.changed(err.Error()):
 		a.Log.ErrorContext(ctx, "cannot stop the server in spite of drift (on_drift = stop)", "server", a.Server.Name, "reason", why, "error", err)
 	}
+}
+
+// checkKeys returns an error after a torn rekey. A drift that keeps the keys from being read does not prevent the stop.
+func (a *Agent) checkKeys(ctx context.Context) error {
+	if a.Tear == nil {
+		return nil
+	}
+	tear, _ := a.Tear(ctx)
+	return tear.CheckStop()
 }
 
 // withdrawFromCluster is the default of Options.Withdraw.

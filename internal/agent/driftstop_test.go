@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -114,5 +115,18 @@ func TestExpiredWaiverStopsNoServer(t *testing.T) {
 		m.waiver, m.host = &report.Waiver{Expires: time.Now()}, check.Fail
 		m.tickFor(10 * time.Minute)
 		m.expect("the server runs on", len(m.stopped) == 0 && m.agent.Exporter.GateOpen())
+	})
+}
+
+func TestDriftStopsNoServerAfterATornRekey(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := drifting(t, true)
+		m.agent.Tear = func(context.Context) (raftdata.Tear, error) { return raftdata.Tear{Damage: raftdata.NoShares}, nil }
+		m.agent.Withdraw = func(ctx context.Context, _ node.Identity, _ func(string), stop func(context.Context) error) error {
+			return stop(ctx)
+		}
+		m.host = check.Fail
+		m.tickFor(10 * time.Minute)
+		m.expect("the server runs on, and the log says why", len(m.stopped) == 0 && strings.Contains(m.log.String(), "was torn"))
 	})
 }

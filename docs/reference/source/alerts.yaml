@@ -25,6 +25,7 @@ nodes:
     A node can no longer [unseal itself](../guides/self-unseal.md#if-a-node-is-not-ready), after a rekey by other means or a change of its TPM.
   StrongroomNodeNotEnrolled: >-
     The image lets a node unseal itself, and too few key holders have [enrolled](../guides/self-unseal.md#enrol-the-nodes) it.
+  StrongroomRekeyTorn: A node has noticed a [torn rekey](../guides/key-holders.md#a-torn-rekey).
   StrongroomSharesOutstanding: >-
     A node keeps a key share or a token that its owner has not [fetched](../guides/key-holders.md#fetch-your-share).
   StrongroomRoleLacksCA: A [login role](../guides/roles.md#change-the-ca-of-the-roles) lacks one of a node's CAs.

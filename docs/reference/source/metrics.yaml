@@ -25,6 +25,7 @@ node:
     `license`, `waiver`, `software` or `other`.
   hostcheck_self_unseal: >-
     Only images with `self_unseal` have it. The guide lists [the conditions](../guides/self-unseal.md#if-a-node-is-not-ready).
+  hostcheck_rekey_torn: It is absent while the node cannot check for a [torn rekey](../guides/key-holders.md#a-torn-rekey).
   hostcheck_shares_outstanding: >-
     `kind` is `unseal`, `recovery`, `wrapping-token`, `root-token`, or `unreadable` for a damaged file.
   hostcheck_tls_expiry_timestamp_seconds:

@@ -2,6 +2,7 @@ package operator
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,7 +22,7 @@ func (s NodeStatus) Findings(now time.Time) []string {
 	if s.IsLocked() { // Much else fails then, and its remedies would mislead.
 		return []string{s.LockedFinding()}
 	}
-	out := append(s.bindingFindings(), s.Notices...)
+	out := slices.Concat(s.tearFindings(), s.bindingFindings(), s.Notices)
 	add := func(format string, args ...any) { out = append(out, fmt.Sprintf(format, args...)) }
 	if s.ConfigureError != "" {
 		add("hostcheck configure has failed: %s", strings.Join(strings.Fields(s.ConfigureError), " "))

@@ -42,6 +42,9 @@ const (
 	Approve  = "approve"  // passes a share to it
 	Remember = "remember" // seals a share to the node's TPM
 	Forget   = "forget"   // destroys the shares that the node remembers
+
+	RekeyBackup = "rekey-backup" // returns the backup that precedes the last proof, encrypted as it is stored
+	ExpectRekey = "expect-rekey" // tells a member of the last proof, and where that backup is
 )
 
 // The names of the operations on the sinks of backups.
@@ -101,6 +104,8 @@ func Operations() []Operation {
 		{Approve, Holder, Changes, "control", time.Hour},
 		{Remember, Holder, Changes, "remember", 5 * time.Minute},
 		{Forget, Holder, Changes, "control", 5 * time.Minute},
+		{RekeyBackup, Holder, Reads, "archive", 3 * time.Hour},
+		{ExpectRekey, Holder, Changes, "control", time.Minute},
 
 		{Snapshot, Operator, Changes, "control", 3 * time.Hour},
 		{Restart, Operator, Changes, "control", 15 * time.Minute},

@@ -6,6 +6,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node/binding"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 )
@@ -128,6 +129,7 @@ type UnsealStatus struct {
 type SharesStatus struct {
 	Outstanding []OutstandingShare `json:"outstanding,omitempty"`
 	Ceremonies  []CeremonyStatus   `json:"ceremonies,omitempty"`
+	Tear        raftdata.Tear      `json:"torn_rekey,omitzero"`
 }
 
 // OutstandingShare is an encrypted share or token that its owner has not fetched.

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/cloud/lifecycle"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/conventions/surface"
 )
@@ -34,6 +35,7 @@ func everything() *telemetry.Exporter {
 	e.SetStorage(everyDisk)
 	e.SetExpiring(someDates)
 	e.ExportShares(someShares)
+	e.ExportTear(func() (raftdata.Tear, error) { return raftdata.Tear{}, nil })
 	e.ExportSelfUnseal(func() *unsealstate.State { return &unsealstate.State{Condition: unsealstate.Ready} })
 	e.SetRefused(3, true)
 	e.ExportOperator("testdata/operator-counters.json")

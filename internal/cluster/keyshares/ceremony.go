@@ -56,6 +56,17 @@ type Ceremony struct {
 	// For are the holders of the new shares, or the one person who gets the root token.
 	For   Roster `json:"for,omitzero"`
 	Tally Tally  `json:"tally"` // of this stage
+	// Backup is set once the last proof of a rekey has been offered, unless the node takes no backups.
+	Backup *Backup `json:"backup,omitempty"`
+	// Held means that the node has not used the share of this request, which would have been the last proof.
+	Held bool `json:"held,omitempty"`
+}
+
+// Backup is the last backup that the old shares of a rekey open.
+type Backup struct {
+	Archive string `json:"archive,omitempty"`
+	Sink    string `json:"sink,omitempty"`    // an object store, if one has the archive
+	Problem string `json:"problem,omitempty"` // why no sink has it
 }
 
 // InTheWay is the error of a request that cannot be served while the ceremony exists.

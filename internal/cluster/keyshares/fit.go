@@ -1,6 +1,7 @@
 package keyshares
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -18,6 +19,10 @@ func (e Envelope) Fits(cluster string, data raftdata.Keys) error {
 			"select the share's cluster with --context; if its backup was restored here, pass --share FILE --unchecked")
 	case data.Digest == "": // The node cannot say what it requires.
 		return nil
+	case data.Tear.Damage == raftdata.NoShares:
+		return hints.With(errors.New(data.Tear.Problem()), data.Tear.RemedyForAbsentMember())
+	case data.Tear.Exists() && data.Tear.Rekey == "":
+		return hints.With(errors.New(data.Tear.Problem()), "pass your share of that rekey with --share FILE --unchecked, or type it with --share -")
 	case e.Ceremony == data.Rekey && comparable && e.Storage != data.Digest:
 		return hints.With(fmt.Errorf("%s seems to belong to another cluster that is also called %q", e, cluster),
 			"use the share of the cluster whose data this node has; if that is this share, and the root key was rotated or "+

@@ -39,9 +39,7 @@ func (d Directory) Do(q Request) (State, error) {
 	switch q.Step {
 	case Inspect:
 	case ReadKeys:
-		var s State
-		err = d.read(appliedFile, &s, readKeys)
-		return s, err
+		return d.examineKeys(q.Announce)
 	case Recover:
 		err = d.whileStopped(func() error { return d.recover(q.Peers, q.NoCopy) })
 	case Undo:

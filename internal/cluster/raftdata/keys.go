@@ -15,6 +15,8 @@ type Keys struct {
 	Rekey string `json:"rekey,omitempty"`
 	// Digest is the SHA-256 of the encrypted key that the shares open or are compared with.
 	Digest string `json:"digest,omitempty"`
+	// Tear is set only by the step [ReadKeys].
+	Tear Tear `json:"tear,omitzero"`
 }
 
 // The entries that a sealed server must be able to read, and therefore stores outside its barrier.
@@ -25,6 +27,23 @@ const (
 	storedKeys     = "core/hsm/barrier-unseal-keys"
 	recoveryKey    = "core/recovery-key"
 )
+
+// Entries within the barrier, of which only the names can be read.
+const (
+	clusterInfo    = "core/cluster/local/info"
+	vaultRootKey   = "core/master"
+	openBaoRootKey = "core/root-key"
+)
+
+func isShamir(sealType string) bool { return sealType == "shamir" || sealType == "" }
+
+// rekeyedEntries returns the first and the last entry that a rekey writes.
+func rekeyedEntries(shamir bool) (key, settings string) {
+	if shamir {
+		return storedKeys, sealConfig
+	}
+	return recoveryKey, recoveryConfig
+}
 
 type sealSettings struct {
 	Type      string `json:"type"`
@@ -37,23 +56,45 @@ func readKeys(b bolt, s *State) error {
 	if err != nil || seal == nil {
 		return err
 	}
-	shamir := seal.Type == "shamir" || seal.Type == ""
-	entry := storedKeys
-	if !shamir {
-		entry = recoveryKey
-		seal, err = readSealSettings(b, recoveryConfig)
-		if err != nil || seal == nil {
-			return err
-		}
+	shamir := isShamir(seal.Type)
+	entry, settings := rekeyedEntries(shamir)
+	seal, err = readSealSettings(b, settings)
+	if err != nil || seal == nil {
+		return err
 	}
 	_, encrypted, err := b.get(dataBucket, []byte(entry))
 	if err != nil {
 		return err
 	}
-	sum := sha256.Sum256(encrypted)
-	s.Keys = Keys{Shamir: shamir, Rekey: seal.Nonce, Digest: hex.EncodeToString(sum[:])}
+	s.Keys = Keys{Shamir: shamir, Rekey: seal.Nonce, Digest: digest(encrypted)}
 	s.barrier = Barrier{Keys: s.Keys, Threshold: seal.Threshold, rootKey: string(encrypted)}
 	return nil
+}
+
+func digest(value []byte) string {
+	sum := sha256.Sum256(value)
+	return hex.EncodeToString(sum[:])
+}
+
+// readKeyEntries sets all fields but Threshold, which [readKeys] reads.
+func readKeyEntries(b bolt) (KeyEntries, error) {
+	seal, err := readSealSettings(b, sealConfig)
+	if err != nil || seal == nil {
+		return KeyEntries{}, err
+	}
+	key, settings := rekeyedEntries(isShamir(seal.Type))
+	digests := map[string]string{}
+	for _, name := range []string{clusterInfo, key, settings, storedKeys, openBaoRootKey} {
+		_, value, err := b.get(dataBucket, []byte(name))
+		if err != nil {
+			return KeyEntries{}, err
+		}
+		if value != nil {
+			digests[name] = digest(value)
+		}
+	}
+	return KeyEntries{Seal: seal.Type, RotatesRoot: digests[openBaoRootKey] != "",
+		Cluster: digests[clusterInfo], Key: digests[key], Settings: digests[settings], RootKey: digests[storedKeys]}, nil
 }
 
 // readSealSettings returns nil if the entry does not exist.

@@ -127,7 +127,7 @@ type Step string
 // All steps but Inspect, ReadKeys, Discard and Forget require a stopped server. Each can be interrupted, and done again.
 const (
 	Inspect  Step = "inspect"   // changes nothing
-	ReadKeys Step = "read-keys" // changes nothing
+	ReadKeys Step = "read-keys" // changes only the record of the keys that were seen
 	Recover  Step = "recover"   // keeps a copy, and writes peers.json
 	Undo     Step = "undo"      // sets the data aside as a copy, and replaces it by an earlier copy
 	Discard  Step = "discard"   // deletes the copies
@@ -142,4 +142,6 @@ type Request struct {
 	Peers  []Peer `json:"peers,omitempty"`   // for Recover
 	Copy   string `json:"copy,omitempty"`    // for Undo, as for [State.CopyFor]
 	NoCopy bool   `json:"no_copy,omitempty"` // for Recover and Undo
+
+	Announce *Announcement `json:"announce,omitempty"` // for ReadKeys
 }

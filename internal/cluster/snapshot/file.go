@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
@@ -18,6 +19,9 @@ type File struct{ Directory string }
 
 // Name implements [Sink].
 func (f File) Name() string { return "file:" + f.Directory }
+
+// IsStore reports whether the sink with a name is an object store, which outlives the nodes.
+func IsStore(sink string) bool { return !strings.HasPrefix(sink, File{}.Name()) }
 
 // abandoned is the age at which a partial file is left over from an interrupted run.
 const abandoned = time.Hour

@@ -117,6 +117,11 @@ func (s *shelf) manifest(ctx context.Context, archive string) (Manifest, error) 
 	return m, err
 }
 
+// ReadManifest returns the manifest of an archive in a sink.
+func ReadManifest(ctx context.Context, s Sink, archive string) (Manifest, error) {
+	return newShelf(s, "", "").manifest(ctx, archive)
+}
+
 // get reads a small object.
 func get(ctx context.Context, s Sink, name string) ([]byte, error) {
 	r, err := s.Open(ctx, name)

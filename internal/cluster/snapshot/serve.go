@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 )
 
 // serve does everything for one sink: it stores a snapshot if one is due, and then deletes what has expired.
@@ -27,13 +28,20 @@ func (r *run) serve(ctx context.Context, sink Sink, standing cluster.Standing, n
 		result.Ignored = v.ignored()
 		r.logIgnored(sink, v)
 	}
+	tear, unknown := r.tear(ctx)
+	if tear.EndangersData() { // The newest archive must remain one that can be unsealed.
+		r.arrive(nil)
+		result.Error = "no backup is taken or deleted, because " + tear.Problem()
+		return result
+	}
+	keepAll := cmp.Or(unknown, tear.Err())
 	// A snapshot is also due if the sink cannot be listed: it may still accept an archive.
 	// After a change of the seal, the latest archive needs a key that is about to be given up.
 	resealed := result.Seal != "" && standing.Seal != "" && result.Seal != standing.Seal
 	if !now && !resealed && !v.due(r.Now(), r.Every) {
 		r.arrive(nil)
 	} else {
-		if makesRoom {
+		if makesRoom && keepAll == nil {
 			result.Removed = r.makeRoom(ctx, directory, v)
 		}
 		m, err := r.backUp(ctx, s, standing)
@@ -45,6 +53,11 @@ func (r *run) serve(ctx context.Context, sink Sink, standing cluster.Standing, n
 		result.Stored = true
 		v, unlisted = s.survey(ctx, r.Now)
 	}
+	if keepAll != nil {
+		result.Warning = "no backup is deleted: " + keepAll.Error()
+		r.Log.Warn("no backup is deleted", "sink", sink.Name(), "reason", keepAll)
+		return result
+	}
 	removed, err := prune(ctx, s, r.Retention.expired(v, r.Now(), r.Every), result.Archive)
 	result.Removed += removed
 	if err := cmp.Or(unlisted, err); err != nil { // the backup itself succeeded
@@ -52,6 +65,13 @@ func (r *run) serve(ctx context.Context, sink Sink, standing cluster.Standing, n
 		r.Log.Warn("cannot delete expired snapshots", "sink", sink.Name(), "error", err)
 	}
 	return result
+}
+
+func (t *Taker) tear(ctx context.Context) (raftdata.Tear, error) {
+	if t.Tear == nil {
+		return raftdata.Tear{}, nil
+	}
+	return t.Tear(ctx)
 }
 
 func (v inventory) ignored() *Ignored {

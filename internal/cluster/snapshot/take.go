@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
 )
 
@@ -36,6 +37,8 @@ type Options struct {
 	Log         *slog.Logger
 	// Progress receives the result so far whenever a sink is done, since another one may take hours. It may be nil.
 	Progress func(Result)
+	// Tear says whether a rekey was torn. It may be nil.
+	Tear func(context.Context) (raftdata.Tear, error)
 }
 
 // Taker takes snapshots.

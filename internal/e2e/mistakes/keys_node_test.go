@@ -1,6 +1,7 @@
 package mistakes
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -20,6 +21,7 @@ import (
 
 // addCustody gives a node the real operations for key holders, and watches which shares reach it.
 func (b *boot) addCustody() {
+	b.node.Data = b.readKeys
 	n := &custody.Node{Root: b.root, Product: "vault", Data: b.readKeys, Joiner: b.joiner, Reached: b.reach, NewKey: sameKey}
 	for name, handle := range n.Handlers() {
 		b.handlers[name] = func(ctx context.Context, call *worker.Call) (any, error) {
@@ -76,11 +78,29 @@ func (b *boot) reach(string) error {
 	})
 }
 
-func (b *boot) readKeys(context.Context, raftdata.Request) (s raftdata.State, _ error) {
+// readKeys adds the keys to the machine's Raft data, and examines them with the real record.
+func (b *boot) readKeys(ctx context.Context, q raftdata.Request) (s raftdata.State, _ error) {
+	if q.Step != raftdata.ReadKeys {
+		return b.raftData(ctx, q)
+	}
 	err := b.locked(func() error {
-		if set := b.requires(); set != nil {
-			s.Keys = raftdata.Keys{Shamir: b.site.Shamir, Rekey: set.rekey, Digest: set.digest()}
+		set := b.requires()
+		if set == nil {
+			return nil
 		}
+		settings := set.settings()
+		entries := raftdata.KeyEntries{Seal: "transit", Threshold: settings.threshold, Cluster: set.cluster,
+			Key: set.digest(), Settings: settings.digest()}
+		if b.site.Shamir {
+			entries.Seal = "shamir"
+		}
+		seen := b.site.keys.seen[b.id]
+		seen.Observe(entries, func() raftdata.Written { return cmp.Or(set.tornAfter, raftdata.WroteSettings) })
+		if q.Announce != nil {
+			seen.Announce(*q.Announce)
+		}
+		b.site.keys.seen[b.id] = seen
+		s.Keys = seen.Describe(raftdata.Keys{Shamir: b.site.Shamir, Rekey: settings.rekey, Digest: set.digest()})
 		return nil
 	})
 	return s, err

@@ -18,6 +18,7 @@ import (
 	"github.com/ProtonMail/go-crypto/openpgp"
 
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -27,6 +28,8 @@ type shareSet struct {
 	rekey     string // empty: the bootstrap
 	threshold int
 	shares    []string
+	tornAfter raftdata.Written // 0: all writes were committed
+	replaces  *shareSet
 }
 
 func (s *shareSet) digest() string { return s.cluster + "/" + s.rekey }
@@ -41,6 +44,9 @@ type ledger struct {
 	// mishap happens when the nodes have reached this many further points.
 	points int
 	mishap func(*boot) error
+	// cutAfter is the write of the next rekey after which the active node loses its power; 0: none.
+	cutAfter raftdata.Written
+	seen     map[string]raftdata.SeenKeys // by node id
 }
 
 func (l *ledger) newSet(cluster, rekey string, threshold, count int) *shareSet {
@@ -71,10 +77,10 @@ func (p *pile) add(share string, of *shareSet) (complete, wrong bool) {
 	if !slices.Contains(*p, share) {
 		*p = append(*p, share)
 	}
-	if len(*p) < of.threshold {
+	if len(*p) < of.settings().threshold {
 		return false, false
 	}
-	wrong = slices.ContainsFunc(*p, func(s string) bool { return !slices.Contains(of.shares, s) })
+	wrong = of.isUseless() || slices.ContainsFunc(*p, func(s string) bool { return !slices.Contains(of.shares, s) })
 	*p = nil
 	return !wrong, wrong
 }
@@ -162,7 +168,7 @@ func (m *machine) sealAPI(share string) (*http.Response, error) {
 		}
 		p.hasKey = complete
 	}
-	u := keyshares.Unsealing{Type: "transit", Sealed: !p.unsealed, Required: set.threshold, Progress: len(p.collected), Nonce: p.attempt}
+	u := keyshares.Unsealing{Type: "transit", Sealed: !p.unsealed, Required: set.settings().threshold, Progress: len(p.collected), Nonce: p.attempt}
 	if m.site.Shamir {
 		u.Type = "shamir"
 	}
@@ -189,7 +195,7 @@ func (m *machine) ceremonyAPI(purpose keyshares.Purpose, method, segment string,
 	case c == nil && (method == http.MethodPut || segment == "verify"):
 		return failure(http.StatusBadRequest, "none is in progress")
 	case c == nil:
-		return respond(http.StatusOK, object{"required": m.requires().threshold})
+		return respond(http.StatusOK, object{"required": m.requires().settings().threshold})
 	case method == http.MethodDelete:
 		c.cancelled = true
 	case method == http.MethodPut:
@@ -199,7 +205,7 @@ func (m *machine) ceremonyAPI(purpose keyshares.Purpose, method, segment string,
 	case segment == "verify":
 		return respond(http.StatusOK, object{"nonce": "proof-" + c.id, "progress": len(c.proofs)})
 	}
-	return respond(http.StatusOK, object{"started": true, "nonce": c.id, "progress": len(c.approvals), "required": m.requires().threshold})
+	return respond(http.StatusOK, object{"started": true, "nonce": c.id, "progress": len(c.approvals), "required": m.requires().settings().threshold})
 }
 
 // stage returns the shares that a ceremony has, and those that it waits for.
@@ -227,6 +233,9 @@ func (m *machine) takeShare(c *ceremony, segment string, q keyRequest) (*http.Re
 	case wrong:
 		return failure(http.StatusBadRequest, wrongShares)
 	case !complete:
+	case proves && m.site.keys.cutAfter != 0:
+		m.tear(c)
+		return nil, errPowerCut
 	case proves:
 		c.finished = m.commit(c.id)
 	case c.purpose == keyshares.GenerateRoot:

@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/operate/authority"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
@@ -34,6 +35,7 @@ func TestMistakesOfKeyHolders(t *testing.T) {
 					s.judgeShares()
 				}
 				s.nextMorning()
+				s.cutPowerWithinRekeys()
 			})
 		})
 	}
@@ -55,7 +57,8 @@ func newKeyScene(t *testing.T, seed uint64, directory string, admin authority.Pa
 	random := rand.New(rand.NewPCG(seed, 53))
 	told := story{Voters: 3, Shamir: random.IntN(4) > 0, Mistake: wrongCluster, CutOff: nobody, Broken: nobody}
 	told.Namesake = told.Shamir && random.IntN(2) == 0 // Only a server can tell the first recovery keys of namesakes apart.
-	s := &keyScene{model: newModel(t, told, seed, directory, admin), keys: &ledger{ceremonies: map[string]*ceremony{}}, random: random}
+	keys := &ledger{ceremonies: map[string]*ceremony{}, seen: map[string]raftdata.SeenKeys{}}
+	s := &keyScene{model: newModel(t, told, seed, directory, admin), keys: keys, random: random}
 	s.scene = newScene(t, s.model, told)
 	s.purpose = pick(random, keyshares.Rekey, keyshares.Rekey, keyshares.Rekey, keyshares.GenerateRoot)
 	for _, name := range []string{"alice", "bob", "carol", "dave"} {
@@ -153,13 +156,18 @@ func (s *keyScene) revive() {
 	}
 }
 
-// nextMorning requires that rested people finish a ceremony, and then get through a power cut.
+// nextMorning lets rested people take over.
 func (s *keyScene) nextMorning() {
 	s.logf("the next morning")
 	s.revive()
 	for _, p := range s.people {
 		must.NoError(s.t, p.does(s.t.Context(), "fetch", person.fetch))
 	}
+	s.finishCeremony()
+}
+
+// finishCeremony requires that the holders finish a ceremony, and then get through a power cut.
+func (s *keyScene) finishCeremony() {
 	var last string
 	for steps := 0; last == "" || !s.ceremony(last).finished; steps++ {
 		if steps == 12 {

@@ -1,6 +1,7 @@
 package holder
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
@@ -25,6 +27,10 @@ type Meeting struct {
 	Absent []string
 	// Enrolled are the members that get the new shares of a rekey for their TPMs.
 	Enrolled []*Reenrolment
+	// WithoutBackup gives the last proof of a rekey even if no backup can be got off the nodes.
+	WithoutBackup bool
+
+	reported raftdata.Tear // by the members' statuses
 }
 
 // Meet finds and checks the active node. Call [Meeting.Read] next, after a login if there is one.
@@ -36,7 +42,9 @@ func (h *Holder) Meet(ctx context.Context, purpose keyshares.Purpose) (*Meeting,
 	m := &Meeting{Holder: h, CeremonyParameters: messages.CeremonyParameters{Purpose: purpose}}
 	var active []*client.Node
 	var silent []error
+	var statuses []operator.NodeStatus
 	for _, member := range members {
+		statuses = append(statuses, member.Result)
 		if member.Err != nil {
 			silent = append(silent, fmt.Errorf("%s: %w", member.Node.Address, member.Err))
 		}
@@ -49,10 +57,11 @@ func (h *Holder) Meet(ctx context.Context, purpose keyshares.Purpose) (*Meeting,
 			m.Absent = append(m.Absent, member.Node.Address)
 		}
 	}
+	m.reported = operator.TearOf(statuses)
 	switch {
 	case len(active) == 0:
 		none := hints.With(errors.New("no member of the context is active"), "imagebuild node status shows why; imagebuild unseal unseals them")
-		return nil, errors.Join(none, errors.Join(silent...))
+		return nil, errors.Join(m.reported.Err(), none, errors.Join(silent...))
 	case len(active) > 1:
 		return nil, hints.With(fmt.Errorf("%s and %s are both active", active[0].Address, active[1].Address),
 			"try again; if they belong to two clusters, remove one from the context")
@@ -72,13 +81,25 @@ func (h *Holder) Meet(ctx context.Context, purpose keyshares.Purpose) (*Meeting,
 	return m, nil
 }
 
+// Tear returns the torn rekey, unless this meeting has repaired it.
+func (m *Meeting) Tear() raftdata.Tear {
+	if m.hasRekeyed() {
+		return raftdata.Tear{}
+	}
+	return cmp.Or(m.Seal.Data.Tear, m.reported)
+}
+
+func (m *Meeting) hasRekeyed() bool {
+	return m.Purpose == keyshares.Rekey && m.Running != nil && m.Running.Stage == keyshares.Finished
+}
+
 // Valid returns the id of the rekey whose shares are valid, which is empty for the bootstrap's. It is nil if the node
-// cannot say.
+// cannot say, and after a torn rekey.
 func (m *Meeting) Valid() *string {
 	switch {
-	case m.Purpose == keyshares.Rekey && m.Running != nil && m.Running.Stage == keyshares.Finished:
+	case m.hasRekeyed():
 		return &m.Running.ID
-	case m.Seal.Data.Digest == "":
+	case m.Seal.Data.Digest == "", m.Tear().Exists():
 		return nil
 	}
 	return &m.Seal.Data.Rekey
@@ -86,7 +107,8 @@ func (m *Meeting) Valid() *string {
 
 // HasFinished reports whether the valid shares are those of the rekey whose id begins like this.
 func (m *Meeting) HasFinished(id string) bool {
-	return m.Purpose == keyshares.Rekey && m.Running == nil && id != "" && strings.HasPrefix(m.Seal.Data.Rekey, id)
+	valid := m.Valid()
+	return m.Purpose == keyshares.Rekey && m.Running == nil && id != "" && valid != nil && strings.HasPrefix(*valid, id)
 }
 
 // Read sets Running.
@@ -96,6 +118,9 @@ func (m *Meeting) Read(ctx context.Context) error {
 
 // Start starts the ceremony.
 func (m *Meeting) Start(ctx context.Context, roster keyshares.Roster) error {
+	if m.Tear().Damage == raftdata.NoShares {
+		return m.Tear().Err()
+	}
 	return m.request(ctx, operator.Convene, messages.ConveneParameters{CeremonyParameters: m.CeremonyParameters, For: roster})
 }
 
@@ -130,6 +155,8 @@ func (m *Meeting) Present() keyshares.Roster {
 // Prepare returns why this person cannot take part in the running stage, or nil. It changes nothing.
 func (m *Meeting) Prepare(ctx context.Context) error {
 	switch {
+	case m.Running == nil && m.Tear().Exists():
+		return m.Tear().Err()
 	case m.Running == nil:
 		return hints.With(fmt.Errorf("no %s is running", m.Purpose.Noun()),
 			"it has finished, or has ended when another node became active; imagebuild "+string(m.Purpose)+
@@ -186,7 +213,7 @@ func (m *Meeting) give(ctx context.Context, shares Shares) error {
 	p := messages.ApproveParameters{CeremonyParameters: m.CeremonyParameters, ID: m.Running.ID, Stage: m.Running.Stage}
 	for _, share := range shares.List {
 		p.Share = share
-		if err := m.request(ctx, operator.Approve, p); err != nil {
+		if err := m.giveOne(ctx, p); err != nil {
 			return err
 		}
 		if m.Running == nil {

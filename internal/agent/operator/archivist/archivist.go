@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 )
 
@@ -28,6 +29,8 @@ func (a Archivist) Handlers() worker.Handlers {
 		operator.Archives: worker.Handle(a.list),
 		operator.Download: worker.Handle(a.download),
 		operator.Record:   worker.Handle(a.record),
+
+		operator.RekeyBackup: worker.Handle(a.rekeyBackup),
 	}
 }
 
@@ -62,17 +65,49 @@ func (a Archivist) sinksFor(archive string) ([]snapshot.Sink, error) {
 	return sinks, err
 }
 
-func (a Archivist) download(ctx context.Context, call *worker.Call, p messages.DownloadParameters) (messages.Downloaded, error) {
-	var missing messages.Downloaded
+func (a Archivist) sinkOf(p messages.DownloadParameters) (snapshot.Sink, error) {
 	sinks, err := a.sinksFor(p.Archive)
 	if err != nil {
-		return missing, err
+		return nil, err
 	}
 	i := slices.IndexFunc(sinks, func(s snapshot.Sink) bool { return s.Name() == p.Sink })
 	if i < 0 {
-		return missing, operator.Errorf(operator.Refused, "list the archives again", "node.hcl has no sink %.120q", p.Sink)
+		return nil, operator.Errorf(operator.Refused, "list the archives again", "node.hcl has no sink %.120q", p.Sink)
 	}
-	archive, err := sinks[i].Open(ctx, p.Archive)
+	return sinks[i], nil
+}
+
+// rekeyBackup gives a key holder no other archive than that of the running rekey.
+func (a Archivist) rekeyBackup(ctx context.Context, call *worker.Call, p messages.RekeyBackupParameters) (snapshot.Manifest, error) {
+	var none snapshot.Manifest
+	c, err := keyshares.ReadCeremony(a.Memory.Root, keyshares.Rekey)
+	if err != nil {
+		return none, err
+	}
+	if c == nil || c.ID != p.ID || c.Backup == nil {
+		return none, operator.Errorf(operator.Refused, "imagebuild rekey status shows how things stand",
+			"the rekey %.8q does not wait for its last proof on this node", p.ID)
+	}
+	wanted := messages.DownloadParameters{Sink: c.Backup.Sink, Archive: c.Backup.Archive}
+	sink, err := a.sinkOf(wanted)
+	if err != nil {
+		return none, err
+	}
+	if p.Content {
+		if _, err := a.download(ctx, call, wanted); err != nil {
+			return none, err
+		}
+	}
+	return snapshot.ReadManifest(ctx, sink, wanted.Archive)
+}
+
+func (a Archivist) download(ctx context.Context, call *worker.Call, p messages.DownloadParameters) (messages.Downloaded, error) {
+	var missing messages.Downloaded
+	sink, err := a.sinkOf(p)
+	if err != nil {
+		return missing, err
+	}
+	archive, err := sink.Open(ctx, p.Archive)
 	if errors.Is(err, snapshot.ErrNotFound) {
 		return missing, nil
 	}

@@ -83,6 +83,13 @@ func (o *operation) leave(ctx context.Context, p messages.ResetParameters, data 
 	if leadsAlone && p.Abandon {
 		return nil
 	}
+	torn := o.checkKeys(ctx)
+	if torn != nil && p.Abandon { // The whole cluster is given up for a restore, so its quorum does not matter.
+		return nil
+	}
+	if torn != nil {
+		return torn
+	}
 	j, err := o.Joiner()
 	if err != nil {
 		err = errors.Join(cluster.ErrAlone, err)

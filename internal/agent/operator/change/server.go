@@ -60,6 +60,25 @@ func (n *Node) start(ctx context.Context) error {
 	return nil
 }
 
+// checkKeys refuses to stop a server that is unsealed after a torn rekey. A server whose data cannot be read may be
+// stopped, because a restart may be the remedy for that.
+func (o *operation) checkKeys(ctx context.Context) error {
+	own := o.look(ctx).Condition
+	isUnsealed := own.Serves() || own == cluster.Leaderless
+	if !isUnsealed {
+		return nil
+	}
+	data, err := o.Data(ctx, raftdata.Request{Step: raftdata.ReadKeys})
+	if err != nil {
+		o.call.Log.Warn("cannot check for a torn rekey", "error", err)
+		return nil
+	}
+	if err := data.Keys.Tear.CheckStop(); err != nil {
+		return refused(err)
+	}
+	return nil
+}
+
 // pause stops the server when the cluster can lose it. If the error has the code Refused, the server is untouched.
 func (o *operation) pause(ctx context.Context, does string, p messages.StopParameters) (resume func(), err error) {
 	stopping := false
@@ -78,6 +97,9 @@ func (o *operation) pause(ctx context.Context, does string, p messages.StopParam
 	}
 	if unconfigured != nil {
 		return nil, refused(unconfigured)
+	}
+	if err := o.checkKeys(ctx); err != nil {
+		return nil, err
 	}
 	switch own := j.Look(ctx); {
 	case own.LostByStop && !p.RiskQuorum:

@@ -56,12 +56,8 @@ func (n *Node) snapshot(ctx context.Context, call *worker.Call, _ struct{}) (sna
 }
 
 // Backup takes a snapshot for another operation.
-func (n *Node) Backup(ctx context.Context, call *worker.Call) error {
-	result, err := n.snapshot(ctx, call, struct{}{})
-	if err == nil && anyFailed(result) {
-		return errors.New("at least one sink has failed")
-	}
-	return err
+func (n *Node) Backup(ctx context.Context, call *worker.Call) (snapshot.Result, error) {
+	return n.snapshot(ctx, call, struct{}{})
 }
 
 func anyFailed(r snapshot.Result) bool {

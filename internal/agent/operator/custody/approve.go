@@ -7,7 +7,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
@@ -16,9 +15,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/vault"
 )
-
-// backupTime leaves time for the step that follows the backup.
-const backupTime = 20 * time.Minute
 
 // approve passes a share to the server, and returns the ceremony as it is afterwards.
 func (n *Node) approve(ctx context.Context, call *worker.Call, p messages.ApproveParameters) (*keyshares.Ceremony, error) {
@@ -36,7 +32,7 @@ func (n *Node) approve(ctx context.Context, call *worker.Call, p messages.Approv
 	case c.Stage != p.Stage: // Other holders have completed that stage in the meantime.
 		return c, nil
 	case c.Stage == keyshares.Proving:
-		err = s.prove(ctx, p.Share)
+		err = s.prove(ctx, p.Share, p.LastProof)
 	default:
 		err = s.authorise(ctx, p.Share)
 	}
@@ -92,12 +88,19 @@ func (s *step) authorise(ctx context.Context, share messages.Share) error {
 }
 
 // prove gives one of the new shares. The last one makes them valid.
-func (s *step) prove(ctx context.Context, share messages.Share) error {
+func (s *step) prove(ctx context.Context, share messages.Share, last messages.LastProof) error {
 	tally := s.running.Tally
 	isLast := tally.Progress+1 >= tally.Required && !slices.Contains(tally.Given, share.Holder)
+	if isLast && last != messages.UseProof {
+		if err := s.prepareLastProof(ctx); err != nil {
+			return err
+		}
+	}
+	if isLast && last == messages.HoldProof {
+		s.running.Held = true
+		return nil
+	}
 	if isLast {
-		// The server changes its keys in several writes, and a crash between them can leave data that no shares open.
-		s.backUp(ctx, "that the old shares open")
 		if err := s.unmarkUnproven(); err != nil {
 			return err
 		}
@@ -120,18 +123,4 @@ func (s *step) finish(ctx context.Context) error {
 	s.running.Stage = keyshares.Finished
 	s.running.Tally = keyshares.Tally{}
 	return s.forget(ctx)
-}
-
-// backUp only reports a failure, because a holder who must be removed cannot wait for a sink.
-func (s *step) backUp(ctx context.Context, which string) {
-	if s.identity.Snapshot == nil {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, backupTime)
-	defer cancel()
-	if err := s.Backup(ctx, s.call); err != nil {
-		s.call.Progress("could not take a backup %s: %s", which, operator.ErrorOf(err).Message)
-		return
-	}
-	s.call.Progress("took a backup %s", which)
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 )
 
 // Node is the node that serves the holders.
@@ -31,7 +32,7 @@ type Node struct {
 	// Joiner returns a joiner for the current configuration, or an error if the node is not configured.
 	Joiner func() (*cluster.Joiner, error)
 	// Backup takes a snapshot. It is called only if node.hcl has a snapshot block.
-	Backup func(context.Context, *worker.Call) error
+	Backup func(context.Context, *worker.Call) (snapshot.Result, error)
 	// Quote returns an attestation. It is nil if the machine has no TPM.
 	Quote func(ctx context.Context, nonce attest.Hex, statement []byte) ([]byte, error)
 	// Identify describes the TPM, or has it answer a challenge. It is nil if the machine has no TPM.
@@ -55,6 +56,8 @@ func (n *Node) Handlers() worker.Handlers {
 		operator.Convene:  inTurn(n, n.convene),
 		operator.Approve:  inTurn(n, n.approve),
 		operator.Forget:   worker.Handle(n.forgetShares),
+
+		operator.ExpectRekey: worker.Handle(n.expectRekey),
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/names"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 )
 
 // SealParameters are those of [operator.Seal].
@@ -28,6 +29,8 @@ type Seal struct {
 	DataProblem string        `json:"data_problem,omitempty"`
 	Candidates  []string      `json:"candidates,omitempty"`  // hosts
 	LoginMount  string        `json:"login_mount,omitempty"` // of the cert auth method
+	// HoldsLastProof means that the node knows [ApproveParameters.LastProof].
+	HoldsLastProof bool `json:"holds_last_proof,omitempty"`
 }
 
 // ReceiptParameters are those of [operator.Receipt].
@@ -96,13 +99,52 @@ func (p ConveneParameters) Validate() error {
 type ApproveParameters struct {
 	CeremonyParameters
 	Share
-	ID    string          `json:"id"`
-	Stage keyshares.Stage `json:"stage"`
+	ID        string          `json:"id"`
+	Stage     keyshares.Stage `json:"stage"`
+	LastProof LastProof       `json:"last_proof,omitempty"`
 }
+
+// LastProof says what a node does with a share that would finish a rekey. Without it, the node takes a backup and then
+// uses the share.
+type LastProof string
+
+// Between these two requests, the client gets the backup off the nodes.
+const (
+	HoldProof LastProof = "hold" // take a backup, and do not use the share
+	UseProof  LastProof = "use"
+)
 
 // Validate checks the parameters.
 func (p ApproveParameters) Validate() error {
+	if !slices.Contains([]LastProof{"", HoldProof, UseProof}, p.LastProof) {
+		return fmt.Errorf("unknown value %.40q of last_proof", p.LastProof)
+	}
 	return errors.Join(p.CeremonyParameters.Validate(), p.Share.Validate())
+}
+
+// RekeyBackupParameters are those of [operator.RekeyBackup], whose result is a [snapshot.Manifest].
+type RekeyBackupParameters struct {
+	ID      string `json:"id"`                // of the running rekey
+	Content bool   `json:"content,omitempty"` // also send the archive
+}
+
+// ExpectRekeyParameters are those of [operator.ExpectRekey].
+type ExpectRekeyParameters struct{ raftdata.Announcement }
+
+// Validate checks the parameters.
+func (p ExpectRekeyParameters) Validate() error {
+	const maxText = 4096
+	switch {
+	case !names.IsName(p.Rekey):
+		return errors.New("the rekey's id is missing or invalid")
+	case p.Threshold < 1 || p.Threshold > p.Shares:
+		return fmt.Errorf("%d is no threshold for %d shares", p.Threshold, p.Shares)
+	case len(p.Backup)+len(p.Place) > maxText:
+		return fmt.Errorf("the backup's name and place are longer than %d bytes", maxText)
+	case p.Backup == "":
+		return nil
+	}
+	return snapshot.CheckName(p.Backup)
 }
 
 // SealOf converts a server's own report.

@@ -54,6 +54,7 @@ type Informant struct {
 	ServerAddr string
 	Exporter   *telemetry.Exporter
 	Token      func() []byte // empty while the agent has none
+	Keys       *KeyWatch
 	Log        *slog.Logger
 
 	members []operator.Member
@@ -87,8 +88,10 @@ func (in *Informant) Run(ctx context.Context) {
 func (in *Informant) answer(ctx context.Context, conn net.Conn) {
 	defer conn.Close()
 	shares, err := readShares(in.Root)
+	tear, unknown := in.Keys.current(ctx)
+	shares.Tear = tear
 	a := answer{Expiry: in.Exporter.Expiring(), Shares: shares}
-	if err != nil {
+	if err := errors.Join(err, unknown); err != nil {
 		a.Problem = fmt.Sprintf("%.1000s", err)
 	}
 	id, _ := agent.ReadIdentity(filepath.Join(in.Root, node.IdentityPath)) // The worker reports the error.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -46,15 +45,13 @@ func takeAndSecure(ctx context.Context, r *road.Run, v road.View) error {
 	}
 	settings := v.Select(road.Node.IsActive)[0].Status.Backups
 	switch {
-	case settings == nil, slices.ContainsFunc(sinks, isStore):
+	case settings == nil, slices.ContainsFunc(sinks, snapshot.IsStore):
 		return nil
 	case settings.InStore && !r.Wishes.Overrule:
 		return errors.New("no object store has the new backup")
 	}
 	return copyNewest(ctx, r, v)
 }
-
-func isStore(sink string) bool { return !strings.HasPrefix(sink, "file:") }
 
 // withActiveNode calls do with a new view that has an active node, unless the cluster takes no backups.
 func withActiveNode(ctx context.Context, r *road.Run, do func(context.Context, *road.Run, road.View) error) error {

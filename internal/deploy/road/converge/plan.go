@@ -89,6 +89,8 @@ func (u *up) plan(f facts) *plan {
 	switch {
 	case len(f.restore) > 0:
 		return u.planRestore(f)
+	case f.view.Tear().CheckStop() != nil:
+		return planAfterTear(f)
 	case f.isDown(), f.work.Blocked != nil:
 		return u.planRevival(f, errors.Join(f.stale, f.work.Blocked))
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/machines"
 	"github.com/strongroom/strongroom/internal/node"
@@ -22,6 +23,9 @@ func (s *survey) lookAtNodes() {
 	if s.State == Absent {
 		s.lookAtStart()
 		return
+	}
+	if tear := s.view.Tear(); tear.Exists() {
+		s.ask(fmt.Sprintf("Before anything else: %s. Remedy: %s", tear.Problem(), tear.Remedy()))
 	}
 	if s.State != Serving && s.run.Dir.IsLocked() {
 		s.ask(upIsRunning)
@@ -111,6 +115,9 @@ func (s *survey) findings(n road.Node) []string {
 	status := *n.Status
 	if n.AwaitsHolders() && !status.Server.Unseal.Migration {
 		status.Server.Unseal = nil
+	}
+	if s.view.Tear().Exists() {
+		status.Shares.Tear = raftdata.Tear{}
 	}
 	if n.NeedsEnrolment() {
 		status.SelfUnseal = nil

@@ -1,0 +1,21 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+)
+
+// readTear examines the keys, and starts the socket for that unless the host's baseline is too old to allow it.
+func (own baked) readTear(ctx context.Context) (raftdata.Tear, error) {
+	if !own.servesHolders {
+		return raftdata.Tear{}, nil
+	}
+	state, err := raftdata.Call(ctx, raftdata.Socket, raftdata.Request{Step: raftdata.ReadKeys})
+	if errors.Is(err, fs.ErrNotExist) {
+		state.Keys, err = readKeys(ctx)
+	}
+	return state.Keys.Tear, err
+}

@@ -1,0 +1,133 @@
+package nodestatus
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/vault"
+)
+
+const (
+	leaderInterval = 5 * time.Second
+	// Each reading of the keys starts a unit. A rekey is torn when the active node loses its leadership, so the keys are
+	// read after each election, and otherwise rarely.
+	keysInterval     = 5 * time.Minute
+	tornKeysInterval = 30 * time.Second
+	keysTimeout      = time.Minute
+	// keysPatience is how long a status waits for a new reading.
+	keysPatience = 3 * time.Second
+)
+
+// KeyWatch notices a torn rekey.
+type KeyWatch struct {
+	leader func(context.Context) (vault.Leader, error)
+	read   func(context.Context) (raftdata.Tear, error)
+	log    *slog.Logger
+
+	turn   chan struct{} // is full during a look, and guards the next two fields
+	under  vault.Leader  // at the last reading
+	readAt time.Time
+
+	mu   sync.Mutex
+	tear raftdata.Tear
+	err  error
+}
+
+// NewKeyWatch returns a watch of the local server at an address. read examines its data.
+func NewKeyWatch(root, address string, read func(context.Context) (raftdata.Tear, error), log *slog.Logger) *KeyWatch {
+	var server *vault.Client
+	leader := func(ctx context.Context) (l vault.Leader, err error) {
+		if server == nil {
+			server, err = LocalServer(root, address)
+		}
+		if err != nil {
+			return l, err
+		}
+		l, err = server.Leader(ctx)
+		if vault.StatusCode(err) != 0 { // It is sealed.
+			return vault.Leader{}, nil
+		}
+		if err != nil { // It may have another certificate by now.
+			server = nil
+		}
+		return l, err
+	}
+	return &KeyWatch{leader: leader, read: read, log: log, turn: make(chan struct{}, 1)}
+}
+
+// Run watches until the context ends.
+func (w *KeyWatch) Run(ctx context.Context) {
+	for range wait.Every(leaderInterval).Attempts(ctx) {
+		w.turn <- struct{}{}
+		w.look(ctx, tornKeysInterval)
+		<-w.turn
+	}
+}
+
+// Last returns the last tear that was read, and the error of the last attempt.
+func (w *KeyWatch) Last() (raftdata.Tear, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.tear, w.err
+}
+
+// current is like Last, but does not lag behind an election or a repair.
+func (w *KeyWatch) current(ctx context.Context) (raftdata.Tear, error) {
+	late := time.After(keysPatience)
+	select {
+	case w.turn <- struct{}{}:
+	case <-late:
+		return w.Last()
+	}
+	done := make(chan struct{})
+	go func() {
+		w.look(ctx, 0)
+		<-w.turn
+		close(done)
+	}()
+	select {
+	case <-done:
+	case <-late:
+	}
+	return w.Last()
+}
+
+// look reads the keys if that is due. retry is for how long a tear or an error counts as recent.
+func (w *KeyWatch) look(ctx context.Context, retry time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, keysTimeout)
+	defer cancel()
+	leader, err := w.leader(ctx)
+	if err != nil { // Without a server, the data does not change, and may be locked.
+		return
+	}
+	before, failure := w.Last()
+	interval := keysInterval
+	if before.Exists() || failure != nil {
+		interval = retry
+	}
+	if leader == w.under && time.Since(w.readAt) < interval {
+		return
+	}
+	w.under = leader
+	w.readAt = time.Now()
+	tear, err := w.read(ctx)
+	if err != nil {
+		tear = before
+	}
+	switch {
+	case err != nil && failure == nil:
+		w.log.Warn("cannot check for a torn rekey", "error", err)
+	case tear.Exists() && tear != before:
+		w.log.Error(tear.Problem(), "remedy", tear.Remedy())
+	case tear != before:
+		w.log.Info("the keys are whole again")
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.tear = tear
+	w.err = err
+}

@@ -1,0 +1,12 @@
+package converge
+
+// planAfterTear only switches machines on and renews the people's certificates, which a repair or a restore may need.
+func planAfterTear(f facts) *plan {
+	p := newPlan(f)
+	p.blocked = f.view.Tear().CheckStop()
+	p.add(tending, f.work.Revive...)
+	if f.stale == nil {
+		p.prepend(f.keys)
+	}
+	return p
+}
