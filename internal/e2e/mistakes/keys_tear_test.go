@@ -45,11 +45,8 @@ func (s *keyScene) cutPowerWithinRekeys() {
 			return
 		}
 		s.revive()
-		for _, p := range s.people {
-			must.NoError(s.t, p.does(s.t.Context(), "fetch", person.fetch))
-		}
 	}
-	s.finishCeremony()
+	s.nextMorning()
 	if s.rekeyStatus().Valid() == nil {
 		s.t.Error("false alarm: rekey status calls no shares valid after the repair")
 	}
@@ -64,6 +61,7 @@ func (s *keyScene) tearRekey() (torn *shareSet) {
 	for _, p := range s.people {
 		must.NoError(s.t, p.does(s.t.Context(), "fetch", person.fetch))
 	}
+	active := s.inCondition(cluster.Active)
 	s.model.change(func() { s.keys.cutAfter = after })
 	for steps := 0; torn == nil; steps++ {
 		if steps == 12 {
@@ -76,6 +74,7 @@ func (s *keyScene) tearRekey() (torn *shareSet) {
 			}
 		})
 	}
+	s.power(false, active...) // The scene learns of the cut.
 	time.Sleep(2 * electionTimeout)
 	return torn
 }

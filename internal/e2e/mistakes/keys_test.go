@@ -156,18 +156,13 @@ func (s *keyScene) revive() {
 	}
 }
 
-// nextMorning lets rested people take over.
+// nextMorning requires that rested people finish a ceremony, and then get through a power cut.
 func (s *keyScene) nextMorning() {
 	s.logf("the next morning")
 	s.revive()
 	for _, p := range s.people {
 		must.NoError(s.t, p.does(s.t.Context(), "fetch", person.fetch))
 	}
-	s.finishCeremony()
-}
-
-// finishCeremony requires that the holders finish a ceremony, and then get through a power cut.
-func (s *keyScene) finishCeremony() {
 	var last string
 	for steps := 0; last == "" || !s.ceremony(last).finished; steps++ {
 		if steps == 12 {
