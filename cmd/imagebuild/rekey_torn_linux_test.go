@@ -9,13 +9,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
@@ -99,7 +97,7 @@ func TestATornRekeyIsNoticedAfterEachWrite(t *testing.T) {
 		}
 	})
 	after(2, func(s *holderSite) {
-		eventually.True(s.t, "the server has shut down", 2*time.Minute, func() bool { return s.server.Ping() != nil })
+		s.server.AwaitHealth(s.t, http.StatusServiceUnavailable) // It seals itself instead of becoming active.
 		s.cutPower()
 		s.alice.cannot("unseal", "no shares can bring a stopped server back")
 	})
