@@ -69,6 +69,8 @@ func (s *story) noticeTornRekey(backup string) {
 			return strings.Contains(survivor.Journal("--unit", "hostcheck.service"), torn)
 		})
 	}
+	s.manual.commands = append(s.manual.commands, "imagebuild rekey status", "imagebuild node restart", "imagebuild node reboot", "imagebuild node reset")
+	s.manual.flags = append(s.manual.flags, "--risk-quorum")
 	const needsAttention = 2
 	shell := s.bob.logsIn()
 	shell.gets(refused, "imagebuild rekey status", torn, backup)
