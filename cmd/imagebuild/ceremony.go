@@ -200,7 +200,7 @@ break-glass login. Without one, and with OpenBao 2.5, run "imagebuild node recov
 func newApproveCommand(p keyshares.Purpose) *cobra.Command {
 	var f ceremonyFlags
 	var id string
-	var withoutBackup bool
+	var noBackup bool
 	c := &cobra.Command{
 		Use:   "approve",
 		Short: "Take part with your key share",
@@ -225,7 +225,7 @@ waits for. It checks the node as unseal does. You can run it twice. The command 
 				if err := commandline.ConfirmPlan(c, approvalPlan(m)); err != nil {
 					return err
 				}
-				m.WithoutBackup = withoutBackup
+				m.NoBackup = noBackup
 				return m.Approve(c.Context())
 			})
 		},
@@ -234,7 +234,7 @@ waits for. It checks the node as unseal does. You can run it twice. The command 
 	f.registerShare(c)
 	c.Flags().StringVar(&id, "id", "", "refuse unless the running "+p.Noun()+" has this `ID`")
 	if p == keyshares.Rekey {
-		c.Flags().BoolVar(&withoutBackup, "without-backup", false, "give the last proof even if no new backup is off the nodes")
+		c.Flags().BoolVar(&noBackup, "no-backup", false, "give the last proof even if no new backup is off the nodes")
 	}
 	return commandline.Changes(c, commandline.Change{What: "the cluster: gives your key share for the " + p.Noun(), Unattended: commandline.Refuses})
 }

@@ -139,11 +139,11 @@ func TestTheLastProofWaitsForABackupOffTheNodes(t *testing.T) {
 	uncopied := snapshot.SinkResult{Sink: "file:/missing", Archive: archive, Stored: true}
 	s.reachLastProof()
 	backUpTo(snapshot.SinkResult{Sink: "s3://backups", Error: "access denied"})
-	s.dave.cannot("rekey approve", "was not used", "access denied", "--without-backup")
+	s.dave.cannot("rekey approve", "was not used", "access denied", "--no-backup")
 	backUpTo(uncopied)
 	s.dave.cannot("rekey approve", "was not used")
 	s.dave.does("rekey status", "1 of 2 proofs")
-	s.dave.does("rekey approve --without-backup", "going on without a backup", "only the new shares are valid")
+	s.dave.does("rekey approve --no-backup", "going on without a backup", "only the new shares are valid")
 
 	backUpTo(uncopied, snapshot.SinkResult{Sink: "s3://backups", Archive: archive, Stored: true})
 	s.admin.does(s.withoutCarol())

@@ -27,8 +27,8 @@ type Meeting struct {
 	Absent []string
 	// Enrolled are the members that get the new shares of a rekey for their TPMs.
 	Enrolled []*Reenrolment
-	// WithoutBackup gives the last proof of a rekey even if no backup can be got off the nodes.
-	WithoutBackup bool
+	// NoBackup gives the last proof of a rekey even if no backup can be got off the nodes.
+	NoBackup bool
 
 	reported raftdata.Tear // by the members' statuses
 }

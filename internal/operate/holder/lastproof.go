@@ -55,11 +55,11 @@ func (m *Meeting) prepareLastProof(ctx context.Context) error {
 		a.Backup = backup.Archive
 		a.Place = place
 		m.say("the backup %s is %s", a.Backup, a.Place)
-	case m.WithoutBackup:
+	case m.NoBackup:
 		m.say("warning: going on without a backup: %s", operator.ErrorOf(err).Message)
 	default:
 		return hints.With(fmt.Errorf("your proof is the last one, and was not used, because no new backup is off the nodes: %s", operator.ErrorOf(err).Message),
-			"fix that, and run the command again; if the rekey cannot wait, pass --without-backup")
+			"fix that, and run the command again; if the rekey cannot wait, pass --no-backup")
 	}
 	return m.announce(ctx, a)
 }

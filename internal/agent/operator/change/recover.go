@@ -43,6 +43,9 @@ func (o *operation) recover(ctx context.Context, p messages.RecoverParameters) (
 	if err := o.refuseOutdated(p.Seen, data); err != nil {
 		return "", err
 	}
+	if err := o.checkKeys(ctx); err != nil {
+		return "", err
+	}
 	switch p.Action {
 	case messages.Hold:
 		return "stopped the server, and closed the gate", o.steps(o.holding(ctx)...)
