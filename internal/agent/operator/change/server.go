@@ -63,20 +63,25 @@ func (n *Node) start(ctx context.Context) error {
 // checkKeys refuses to stop a server that is unsealed after a torn rekey. A server whose data cannot be read may be
 // stopped, because a restart may be the remedy for that.
 func (o *operation) checkKeys(ctx context.Context) error {
-	own := o.look(ctx).Condition
-	isUnsealed := own.Serves() || own == cluster.Leaderless
-	if !isUnsealed {
-		return nil
-	}
 	data, err := o.Data(ctx, raftdata.Request{Step: raftdata.ReadKeys})
 	if err != nil {
 		o.call.Log.Warn("cannot check for a torn rekey", "error", err)
 		return nil
 	}
-	if err := data.Keys.Tear.CheckStop(); err != nil {
-		return refused(err)
+	torn := data.Keys.Tear.CheckStop()
+	if torn != nil && o.mayBeUnsealed(ctx) {
+		return refused(torn)
 	}
 	return nil
+}
+
+func (n *Node) mayBeUnsealed(ctx context.Context) bool {
+	own := n.look(ctx)
+	if own.Condition == cluster.Down { // It may only be slow.
+		running, _ := n.Units.Running(ctx, n.Server.Unit)
+		return running
+	}
+	return own.Condition.Serves() || own.Condition == cluster.Leaderless || own.LostByStop
 }
 
 // pause stops the server when the cluster can lose it. If the error has the code Refused, the server is untouched.

@@ -1,16 +1,19 @@
 package change
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/procedure"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -31,6 +34,13 @@ func requireRefusedStops(t *testing.T, hasLeader bool) {
 	s := newSlottedSite(t, 1)
 	m := s.machines[0]
 	m.running = true
+	var isTorn atomic.Bool
+	m.node.Data = func(context.Context, raftdata.Request) (data raftdata.State, _ error) {
+		if isTorn.Load() {
+			data.Keys.Tear.Damage = raftdata.NoShares
+		}
+		return data, nil
+	}
 	m.node.Joiner = func() (*cluster.Joiner, error) {
 		return cluster.New(cluster.Options{Local: standby.URL, Transport: standby.Client().Transport,
 			Log: slog.New(slog.DiscardHandler)}), nil
@@ -48,5 +58,8 @@ func requireRefusedStops(t *testing.T, hasLeader bool) {
 		}
 	}
 	s.expect(operator.Admin, procedure.Upgrade{}, reason, "")
+	isTorn.Store(true) // Then not even an admin can insist.
+	s.expect(operator.Admin, procedure.Upgrade{RiskQuorum: true}, "was torn", "")
+	isTorn.Store(false)
 	s.expect(operator.Admin, procedure.Upgrade{RiskQuorum: true}, "upgraded, and permanent", "node-1")
 }
