@@ -103,12 +103,9 @@ func (f *unsealFlags) withoutUnstarted(targets []*holder.Target) []*holder.Targe
 		return targets
 	}
 	members := map[string]bool{}
-	recoveries := f.unsealer.Session.Recoveries()
 	for _, t := range targets {
 		for _, m := range cmp.Or(t.Status.Members, &operator.Members{}).List {
-			if !recoveries.Excludes(m.NodeID) {
-				members[m.Host] = true
-			}
+			members[m.Host] = true
 		}
 	}
 	var started []*holder.Target
@@ -117,6 +114,10 @@ func (f *unsealFlags) withoutUnstarted(targets []*holder.Target) []*holder.Targe
 		isSilent := t.Err != nil && t.Status.NodeID == "" && !client.MayBeAlive(t.Err)
 		isOldServer := len(f.adopted) > 0 && !slices.Contains(f.adopted, host)
 		if isSilent && isOldServer {
+			continue
+		}
+		if isSilent && f.unsealer.Session.Recoveries().ExcludesHost(host) {
+			f.unsealer.Say("warning: a recovery has left " + host + " out, so it needs no share. " + f.dir.Command("status") + " says what to do.")
 			continue
 		}
 		if isSilent && !members[host] {

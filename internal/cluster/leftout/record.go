@@ -45,6 +45,11 @@ func (d Decision) compare(other Decision) int {
 // Excludes reports whether a node must never serve or vote again.
 func (r Record) Excludes(nodeID string) bool { return r[nodeID].LeftOut }
 
+// ExcludesHost reports whether the last node that is known to have had a host was left out.
+func (r Record) ExcludesHost(host string) bool {
+	return slices.ContainsFunc(r.Addresses(), func(address string) bool { return Host(address) == host })
+}
+
 // Equal reports whether two records contain the same decisions.
 func (r Record) Equal(other Record) bool {
 	return maps.EqualFunc(r, other, func(a, b Decision) bool { return a.compare(b) == 0 })

@@ -20,10 +20,9 @@ func (v View) IsLeftOut(n Node) bool {
 
 // IsLeftOutAt reports whether a recovery has left out the last node that is known to have had one of these hosts.
 func (v View) IsLeftOutAt(hosts ...string) bool {
-	return slices.ContainsFunc(v.Recoveries.Addresses(), func(address string) bool {
-		host := leftout.Host(address)
+	return slices.ContainsFunc(hosts, func(host string) bool {
 		_, awaitsSuccessor := v.Location.Tickets[host]
-		return slices.Contains(hosts, host) && !awaitsSuccessor
+		return v.Recoveries.ExcludesHost(host) && !awaitsSuccessor
 	})
 }
 

@@ -268,7 +268,7 @@ type modelCluster struct {
 }
 
 func (c modelCluster) observe(ctx context.Context) (road.View, error) {
-	v := road.View{Location: must.Get(c.site.Locate(ctx, nil))}
+	v := road.View{Location: must.Get(c.site.Locate(ctx, nil)), Recoveries: must.Get(c.dir.Record()).Recoveries}
 	for _, address := range v.Location.Nodes {
 		v.Nodes = append(v.Nodes, must.Get(c.ask(ctx, v, address)))
 	}

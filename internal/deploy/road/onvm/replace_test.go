@@ -8,6 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -48,6 +49,21 @@ func TestMachineWithTheOnlyCopyOfTheNewestBackupIsKept(t *testing.T) {
 		requireError(t, m.up(replacing("prod-1")), "only copy of the newest backup")
 		must.NoError(t, m.up(road.Wishes{Replace: []string{"prod-1"}, Overrule: true}))
 		m.requireSettled(3)
+	})
+}
+
+func TestMachineThatARecoveryHasLeftOutIsNotSwitchedOn(t *testing.T) {
+	withModel(t, func(t *testing.T, m *model) {
+		m.automatic = true
+		m.start()
+		must.NoError(t, m.dir.NoteRecoveries(leftout.Record{m.at(third).Label: {LeftOut: true, Address: third + ":8201"}}))
+		m.at(first).off = true
+		m.at(third).off = true
+		work := m.plan(road.Wishes{})
+		requireError(t, work.Blocked, "--replace-machine prod-3")
+		if len(work.Revive) != 1 || work.Revive[0].Title != "Switch prod-1 on." {
+			t.Errorf("the plan switches on %+v", work.Revive)
+		}
 	})
 }
 
