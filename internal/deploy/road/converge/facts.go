@@ -71,7 +71,8 @@ func (u *up) look(ctx context.Context) (f facts, err error) {
 	if err != nil {
 		return f, err
 	}
-	if err := u.openLedger(ctx, f.view); err != nil {
+	f.view, err = u.viewAfterLedger(ctx, f.view, u.attendant.observe)
+	if err != nil {
 		return f, err
 	}
 	f.record, err = u.Dir.Record()

@@ -1,12 +1,56 @@
 package converge
 
 import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
+	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/operate/remote"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
+
+// admitted is a person whose login leads to a server.
+type admitted struct {
+	road.Access
+	address string
+}
+
+func (a admitted) Login(context.Context, road.View, string) (*road.Login, error) {
+	server, _, err := remote.Connection{Address: a.address, Transport: &http.Transport{}}.Open()
+	if err != nil {
+		return nil, err
+	}
+	return &road.Login{Client: remote.NewClient(server, remote.Options{Timeout: time.Minute}), Close: func() {}}, nil
+}
+
+func TestPlanUsesNoViewFromBeforeTheLedgerWasRead(t *testing.T) {
+	var otherRunHasEnded atomic.Bool
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/v1/"+ledgerPath {
+			otherRunHasEnded.Store(true)
+		}
+		fmt.Fprint(w, "{}")
+	}))
+	defer server.Close()
+	observe := func(context.Context) (road.View, error) {
+		if otherRunHasEnded.Load() {
+			return viewOf("active", "standby", "standby"), nil
+		}
+		return viewOf("active", "standby", silent), nil
+	}
+	u := newUp(t, "bob")
+	u.Access = admitted{u.Access, server.URL}
+	v := must.Get(u.viewAfterLedger(t.Context(), must.Get(observe(t.Context())), observe))
+	if serving := len(v.Select(road.Node.Serves)); serving != 3 {
+		t.Errorf("the plan sees %d of 3 nodes serve", serving)
+	}
+}
 
 // A run that replaces a machine, or finishes an upgrade, changes the cluster without a new revision.
 func TestPlanIsRefusedAfterAnotherRunWithTheSameDirectory(t *testing.T) {

@@ -41,6 +41,25 @@ func (u *up) openLedger(ctx context.Context, v road.View) error {
 	return u.noteCluster(server.ClusterID, v)
 }
 
+// viewAfterLedger opens the ledger, and returns a view that is no older. The lock notices only the runs since the ledger
+// was read, and the view that the login needs may be from the middle of an earlier one.
+func (u *up) viewAfterLedger(ctx context.Context, v road.View, observe func(context.Context) (road.View, error)) (road.View, error) {
+	if u.ledger != nil {
+		return v, nil
+	}
+	if err := u.openLedger(ctx, v); err != nil {
+		return v, err
+	}
+	if u.ledger == nil || u.DryRun {
+		return v, nil
+	}
+	v, err := observeWhole(ctx, observe)
+	if err != nil {
+		return v, err
+	}
+	return v, u.checkNames(v)
+}
+
 func (u *up) closeLedger() {
 	if u.ledger != nil {
 		u.ledger.close()
