@@ -81,7 +81,7 @@ func (j *Joiner) tryRemoveAbsent(ctx context.Context, d *quorum.Departure, how R
 		return nil
 	}
 	s, err := j.members(ctx)
-	own, listed := s.Find(j.Identity.NodeID)
+	_, listed := s.Find(j.Identity.NodeID)
 	switch {
 	case err != nil:
 		return err
@@ -92,6 +92,5 @@ func (j *Joiner) tryRemoveAbsent(ctx context.Context, d *quorum.Departure, how R
 		return remove(ctx)
 	}
 	d.API = activeNode{j}
-	d.Tolerate = own.Healthy
 	return j.depart(ctx, d, remove)
 }
