@@ -54,7 +54,7 @@ func (s *story) losePowerUnaware() {
 
 // bringBackLeftOut also shows that the Raft port opens for the successors.
 func (s *story) bringBackLeftOut() {
-	s.alice.gets(waitsForPeople, up+" --replace-machine prod-2", "may contain writes")
+	s.alice.gets(refused, up+" --replace-machine prod-2", "may contain writes", "prod-2 has your share", "prod-3 is not a member")
 	s.bob.does(unseal + " --node " + s.address(1))
 	s.alice.logsIn().does(recovery, "set the data aside")
 	s.alice.gets(waitsForPeople, up)

@@ -55,7 +55,11 @@ func (p *plan) titles() []string {
 func (p *plan) shown() commandline.Plan {
 	shown := commandline.Plan{Steps: p.titles(), Warnings: p.warnings}
 	if p.blocked != nil {
-		shown.Warn("The rest cannot be done: %v", p.blocked)
+		reasons, remedies := hints.Split(p.blocked.Error()) // A warning has one line.
+		if remedies != "" {
+			reasons += " (" + remedies + ")"
+		}
+		shown.Warn("The rest cannot be done: %s", reasons)
 	}
 	return shown
 }
