@@ -37,6 +37,8 @@ type Options struct {
 	Abilities func() takeover.Node
 	// DisabledSeal reports whether the server's configuration contains a disabled seal; nil: it does not.
 	DisabledSeal func() bool
+	// CheckKeys fails if the stored keys are in a state that makes an election unsafe; nil: there is no such check.
+	CheckKeys func(context.Context) error
 	// Restart restarts the server's unit; nil: not possible.
 	Restart  func(context.Context) error
 	Resolver Resolver // nil: the host's
@@ -86,6 +88,8 @@ type Joiner struct {
 	restarted bool  // the server, once
 	vote      awaitedVote
 	assessed  assessment
+
+	auditRepair auditRepair
 
 	mu     sync.Mutex
 	status Status

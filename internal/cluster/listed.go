@@ -170,6 +170,7 @@ func (j *Joiner) watch(ctx context.Context) {
 			if j.fitToServe(ctx, own) != nil {
 				return
 			}
+			j.repairAudit(ctx, own)
 			continue
 		}
 		// Not at the first failure: an election takes seconds.

@@ -32,6 +32,11 @@ func (s NodeStatus) Findings(now time.Time) []string {
 	} else if s.Verdict != nil && len(s.Verdict.Failing) > 0 {
 		add("these must controls do not pass: %s", firstOf(s.Verdict.Failing))
 	}
+	if s.Verdict != nil {
+		for _, path := range s.Verdict.UnusedAuditDevices {
+			add("the server runs without the audit device %s, which it could not open: see docs/guides/logs.md", path)
+		}
+	}
 	if s.Server.Unseal != nil {
 		out = append(out, s.Server.Unseal.finding())
 	}

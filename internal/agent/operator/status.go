@@ -73,6 +73,8 @@ type Verification struct {
 	Stage   string    `json:"stage"`
 	Time    time.Time `json:"time"`
 	Failing []string  `json:"failing,omitempty"` // the must controls that fail or are unknown
+	// UnusedAuditDevices are the paths of the devices that the active server lists, but has not opened.
+	UnusedAuditDevices []string `json:"unused_audit_devices,omitempty"`
 }
 
 // JoinStatus is the state of the node's join, as in the metric hostcheck_join_state.

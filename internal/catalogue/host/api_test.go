@@ -107,6 +107,7 @@ func hostsOf(t *testing.T, api *host.API) func() *host.LiveHost {
 func unsealed() *vault {
 	return &vault{answers: map[string]string{
 		"sys/seal-status": `{"initialized":true,"sealed":false}`,
+		"sys/leader":      `{"ha_enabled":false}`,
 		"sys/audit": `{"data":{"file/":{"type":"file","options":{"file_path":"/var/log/vault/a","mode":"0600","address":"10.0.0.1:9"}},
 			"a/":{"type":"syslog","options":{}}}}`,
 		"sys/auth": `{"data":{"token/":{"type":"token","config":{}},"userpass/":{"type":"userpass","config":{"user_lockout_config":

@@ -3,7 +3,10 @@ package host_test
 import (
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func TestReceiversElsewhereAreToldApartWithoutTheirAddresses(t *testing.T) {
@@ -22,4 +25,32 @@ func TestReceiversElsewhereAreToldApartWithoutTheirAddresses(t *testing.T) {
 		d[4].Receiver == "" || strings.Contains(fmt.Sprint(d), "logs.example") {
 		t.Errorf("%+v", d)
 	}
+}
+
+func TestUnusedAuditDeviceIsReportedOnlyForThePresentTerm(t *testing.T) {
+	a := newAgent(t)
+	page := "v_audit_log_request_count N\nv_audit_file__log_request_count N\n"
+	var requests atomic.Int64
+	var opened atomic.Bool
+	a.onRequest = func(string) {
+		shown := page
+		if opened.Load() {
+			shown += "v_audit_syslog__log_request_count N\n"
+		}
+		a.answer("sys/metrics", strings.ReplaceAll(shown, "N", fmt.Sprint(requests.Add(1))))
+	}
+	a.answer("sys/audit", `{"data":{"file/":{"type":"file"},"syslog/":{"type":"syslog"}}}`)
+	require := func(leader string, unused bool, pages int) {
+		t.Helper()
+		a.answer("sys/leader", `{"ha_enabled":true,`+leader+`}`)
+		if d := must.Get(a.open().AuditDevices(t.Context())); d[0].Unused || d[1].Unused != unused {
+			t.Errorf("with %s: %+v", leader, d)
+		}
+		a.expectAsked("sys/metrics", pages, pages)
+	}
+	require(`"is_self":true,"active_time":"first"`, true, 3)
+	require(`"is_self":true,"active_time":"first"`, true, 0)
+	require(`"is_self":false`, false, 0)
+	opened.Store(true)
+	require(`"is_self":true,"active_time":"second"`, false, 2)
 }

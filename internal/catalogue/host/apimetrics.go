@@ -10,9 +10,6 @@ import (
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
-// maxMetrics is many times the page of a busy server.
-const maxMetrics = 16 << 20
-
 // Metrics gives the server's own metrics in Prometheus' text format. A standby must not forward the question, since the
 // active node's metrics are not its own: OpenBao's then answers for itself, and Vault's has none to show, which is no
 // fault. The page is read as it comes; more than 16 MiB of it, or more than 5 s, is an error.
@@ -21,8 +18,7 @@ func (a *API) Metrics(ctx context.Context) (io.ReadCloser, error) {
 		return nil, errors.New("there is no agent token: see docs/guides/monitoring.md")
 	}
 	ctx, cancel := context.WithTimeout(ctx, apiTimeout)
-	page, err := a.client.Open(ctx, vault.Request{Path: "sys/metrics?format=prometheus", Token: a.secret(),
-		Header: http.Header{"X-Vault-No-Request-Forwarding": {"true"}}}, maxMetrics)
+	page, err := a.client.Metrics(ctx, a.secret())
 	if err == nil {
 		return &bounded{page, cancel}, nil
 	}

@@ -96,7 +96,7 @@ func TestManyTokensAreNeverListedAndNeverPass(t *testing.T) {
 				t.Errorf("%+v, %v", tokens, err)
 			}
 			a.expectAsked("auth/token/accessors", 0, 0)
-			a.expectAsked("sys/metrics", 12, 16)
+			a.expectAsked("sys/metrics", 24, 28) // 12 of them are for the audit devices
 		})
 	}
 }

@@ -19,6 +19,9 @@ type (
 		// Receiver is where a device of type socket or http sends its records. One on this host is given as
 		// "unix /run/audit.sock" or "tcp 127.0.0.1:9090", any other only as a digest of its address.
 		Receiver string `json:"receiver,omitempty"`
+		// Unused means that this server is active and has not opened the device. UseError says why that is not known.
+		Unused   bool   `json:"unused,omitempty"`
+		UseError string `json:"use_error,omitempty"`
 	}
 
 	// Tokens is what is known of all living tokens.

@@ -7,7 +7,7 @@ import (
 
 // AuditDevices implements Host.
 func (l *LiveHost) AuditDevices(ctx context.Context) ([]AuditDevice, error) {
-	v, err := askAPI(ctx, l, "AuditDevices", spared("AuditDevices", (*API).auditDevices))
+	v, err := askAPI(ctx, l, "AuditDevices", (*API).auditDevicesInUse)
 	return slices.Clone(v), err
 }
 

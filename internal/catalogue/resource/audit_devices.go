@@ -3,6 +3,7 @@ package resource
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path"
 	"strconv"
@@ -71,6 +72,7 @@ func (a *AuditDevices) Verify(ctx context.Context, h host.Host, stage control.St
 			got = join(got, "none", d.Path+" ("+d.Type+")")
 		}
 		o.check(source, fmt.Sprintf("at least %d devices of %d types", a.Devices, max(a.Kinds, 1)), got, recording >= a.Devices && len(kinds) >= a.Kinds)
+		verifyUse(o, devices)
 		return o.out
 	}
 	if len(devices) == 0 {
@@ -83,6 +85,27 @@ func (a *AuditDevices) Verify(ctx context.Context, h host.Host, stage control.St
 		o.add(source, "files accessible to the server only", "no file device", control.NotApplicable, nil)
 	}
 	return o.out
+}
+
+// unusedSource is followed by the path of a device.
+const unusedSource = "/v1/sys/metrics audit device "
+
+// UnusedAuditDevice returns the device's path if this is the source of an observation that the server has not opened it.
+func UnusedAuditDevice(source string) (devicePath string, found bool) {
+	return strings.CutPrefix(source, unusedSource)
+}
+
+func verifyUse(o *observe, devices []host.AuditDevice) {
+	const want = "an entry for every request"
+	for _, d := range devices {
+		if d.UseError != "" {
+			o.apiError("/v1/sys/metrics", want, errors.New(d.UseError))
+			return
+		}
+		if d.Unused {
+			o.check(unusedSource+d.Path, want, "none: the server has not opened the device (see docs/guides/logs.md)", false)
+		}
+	}
 }
 
 func (a *AuditDevices) verifyDevice(o *observe, source string, d host.AuditDevice) {

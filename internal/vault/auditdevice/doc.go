@@ -1,6 +1,7 @@
 // Package auditdevice compares the audit devices that an OpenBao server declares with those that its cluster has stored.
+// It also finds the devices that an active server of either product lists but has not opened: see [Unused].
 //
-// OpenBao 2.4 and later make this comparison whenever a server becomes active, and after a restore
+// OpenBao 2.4 and later compare the declared devices whenever a server becomes active, and after a restore
 // (handleAuditLogSetup in vault/audit.go):
 //
 //   - The server adds a declared device whose path is new. It fails if that path lies above or below a stored one, or

@@ -115,6 +115,7 @@ func (r Reader) gate(_ context.Context, s *operator.NodeStatus) error {
 
 func summarize(d *report.Document, verdict check.Verdict, failing report.Controls) *operator.Verification {
 	v := &operator.Verification{Verdict: fmt.Sprint(verdict), Stage: d.Stage.String(), Time: d.Started}
+	v.UnusedAuditDevices = d.UnusedAuditDevices()
 	for _, c := range failing {
 		v.Failing = append(v.Failing, c.ID)
 	}
