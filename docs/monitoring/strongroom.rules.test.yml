@@ -165,6 +165,20 @@ tests:
           - exp_labels: {severity: warning, instance: n1, check: upgrade-not-fallen-back, hostcheck_check_status: fail}
             exp_annotations: {summary: The upgrade of n1 has failed, description: "The node has returned to its previous image. The control upgrade-not-fallen-back in its report names the bad image and the reason."}
 
+  # The agent of n2 repairs the fault.
+  - interval: 1m
+    input_series:
+      - {series: 'hostcheck_check_status{instance="n1", check="api-audit-devices-two", hostcheck_check_status="fail"}', values: '1x6'}
+      - {series: 'hostcheck_check_status{instance="n2", check="api-audit-devices-two", hostcheck_check_status="fail"}', values: '1 stale'}
+      - {series: 'hostcheck_check_status{instance="n2", check="api-audit-devices-two", hostcheck_check_status="pass"}', values: '_ 1x5'}
+    alert_rule_test:
+      - {alertname: StrongroomAuditDeviceMissing, eval_time: 4m}
+      - alertname: StrongroomAuditDeviceMissing
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n1, check: api-audit-devices-two, hostcheck_check_status: fail}
+            exp_annotations: {summary: The server of n1 lacks an audit device, description: "The cluster has too few audit devices, or the active server has not opened one. The control api-audit-devices-two in the report says which. See docs/guides/logs.md."}
+
   # Ends two weeks and a minute, and two weeks less a minute, from the beginning.
   - interval: 1m
     input_series:

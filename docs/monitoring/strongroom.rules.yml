@@ -268,6 +268,13 @@ groups:
         annotations:
           summary: "An audit device of {{ $labels.instance }} fails"
           description: "The other device has recorded the entries, so the server keeps working. Its log names the device. See docs/guides/logs.md."
+      - alert: StrongroomAuditDeviceMissing
+        expr: hostcheck_check_status{check="api-audit-devices-two", hostcheck_check_status="fail"} == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The server of {{ $labels.instance }} lacks an audit device"
+          description: "The cluster has too few audit devices, or the active server has not opened one. The control api-audit-devices-two in the report says which. See docs/guides/logs.md."
       - alert: StrongroomAuditBlocked
         expr: increase(vault_audit_log_request_failure[5m]) > 0 or increase(vault_audit_log_response_failure[5m]) > 0
         labels: {severity: critical}

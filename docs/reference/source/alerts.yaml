@@ -68,6 +68,9 @@ logs:
   StrongroomAuditSinkFails: >-
     One [audit device has failed](../guides/logs.md#when-an-audit-device-fails) within the last 5 minutes. OpenBao does
     not have the metric for this alert.
+  StrongroomAuditDeviceMissing: >-
+    A cluster has fewer than two types of audit devices, or its active server [has not opened
+    one](../guides/logs.md#when-the-server-has-not-opened-an-audit-device).
   StrongroomAuditBlocked: All audit devices have failed within the last 5 minutes, so the server has refused requests.
   StrongroomAuditFileSilent: The audit file of the active node has not been written for 30 minutes.
   StrongroomAuditUnwatched: The search for root tokens is not running, or has met lines that it cannot read.
