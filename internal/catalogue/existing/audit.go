@@ -36,10 +36,11 @@ var auditDevices = check{
 
 // sink is where the records of an audit device end.
 type sink struct {
-	target string // the same for two devices that fail together
-	flaw   string // why the device does not record every request
-	reopen bool   // the flaw ends when the server opens its files again
-	err    error  // why that is not known
+	target   string // the same for two devices that fail together
+	flaw     string // why the device does not record every request
+	reopen   bool   // the flaw ends when the server opens its files again
+	stepDown bool   // the flaw ends when another server becomes active
+	err      error  // why that is not known
 }
 
 // countDevices checks that enough devices record every request, each in another place.
@@ -59,6 +60,10 @@ func (r *run) countDevices(s *Server, devices []host.AuditDevice) {
 			missing--
 		case to.flaw != "":
 			found = append(found, d.Path+" "+to.flaw)
+			if to.stepDown {
+				fix = append(fix, "# fix the cause of \"failed to create audit entry\" in the server's log, then have the server step down or restart")
+				missing--
+			}
 			if to.reopen {
 				fix = []string{"# the server has to open its files again, also after each rotation", s.reload()}
 				missing--
@@ -90,6 +95,8 @@ func (r *run) sinkOf(s *Server, d host.AuditDevice) sink {
 		return sink{flaw: "records only some requests"}
 	case d.Options["exclude"] != "":
 		return sink{flaw: "leaves out parts of each record"}
+	case d.Unused:
+		return sink{flaw: "could not be opened when the server became active", stepDown: true}
 	case d.Type == "file":
 		return r.fileSink(s, strings.TrimSpace(d.Options["file_path"]))
 	case d.Type == "syslog":

@@ -41,6 +41,7 @@ func TestAuditDevicesAreExamined(t *testing.T) {
 		{"a file and syslog", both(beside(syslog), hasSyslog), control.Pass, "", ""},
 		{"syslog without its socket", beside(syslog), control.Fail, "has no /dev/log", ""},
 		{"syslog twice", both(hasSyslog, withDevices(syslog, host.AuditDevice{Path: "x/", Type: "syslog"})), control.Fail, "writes to syslog too", "enable syslog"},
+		{"left out by the active server", both(hasSyslog, beside(host.AuditDevice{Path: "x/", Type: "syslog", Unused: true})), control.Fail, "could not be opened", "audit enable"},
 		{"discard", beside(fileDevice("b", "Discard")), control.Fail, "discards", ""},
 		{"a link to /dev/null", both(beside(fileDevice("b", "/srv/x")), func(m *machine) {
 			m.Special("/dev/null", fs.ModeDevice|fs.ModeCharDevice|0o666).Symlink("/srv/x", "/dev/null")
