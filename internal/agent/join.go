@@ -158,6 +158,7 @@ func (a *Agent) startJoining(ctx context.Context) {
 	o := JoinOptions(id, a.Server, a.ServerAddr, a.Credentials, a.Session, a.Log)
 	o.CheckBoot = a.gateIsOpen
 	o.CheckRun = a.runPasses
+	o.CheckKeys = a.checkKeys
 	o.Report = a.reportJoin
 	o.Discover = a.Discover
 	o.StateDir = a.StateDir
