@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/filelock"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
 )
 
@@ -159,7 +160,7 @@ func (d Directory) recover(peers []Peer, noCopy bool) error {
 	if err := d.reached("copied"); err != nil {
 		return err
 	}
-	if err := d.write(leftOutFile, before.Leaving(peers)); err != nil {
+	if err := leftOutFormat.WriteFile(d.path(leftOutFile), before.Leaving(peers), 0o600); err != nil {
 		return err
 	}
 	// Vault's community edition stays sealed if peers.json contains a non-voter, and older clients send them.
@@ -170,13 +171,11 @@ func (d Directory) recover(peers []Peer, noCopy bool) error {
 	return d.write(peersFile, voters)
 }
 
+var leftOutFormat = stored.Format[map[string]Position]{Schema: "strongroom.left-out/v1", Implicit: true}
+
 // leftOut returns nothing if the record is missing or damaged. A client then assumes less about the other nodes' logs.
 func (d Directory) leftOut() map[string]Position {
-	var record map[string]Position
-	content, err := text.ReadFile(d.path(leftOutFile))
-	if err != nil || json.Unmarshal(content, &record) != nil {
-		return nil
-	}
+	record, _ := leftOutFormat.ReadFile(d.path(leftOutFile))
 	return record
 }
 
