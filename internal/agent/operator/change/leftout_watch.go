@@ -99,22 +99,33 @@ func (w *RecoveryWatch) hold(ctx context.Context, record leftout.Record) error {
 	if err == nil && !running && n.has(node.HeldPath) {
 		return nil
 	}
-	lock, err := n.lock()
-	if err != nil {
+	isLeftOut, err := w.closeGate(record)
+	if !isLeftOut {
 		return err
 	}
-	defer lock.Close()
+	// A leader without its followers takes long to stop, and the admin's reset must not be refused meanwhile.
+	return errors.Join(err, n.Units.Stop(ctx, n.Server.Unit))
+}
 
-	// An operation may have reset this node, or recovered the cluster from it, before the lock was taken.
+// closeGate decides again under the lock, because an operation may have reset this node or recovered the cluster from it.
+func (w *RecoveryWatch) closeGate(record leftout.Record) (isLeftOut bool, _ error) {
+	n := w.Node
+	lock, err := n.lock()
+	if err != nil {
+		return false, err
+	}
+	defer lock.Close()
 	j, err := n.Joiner()
 	if err != nil {
-		return err
+		return false, err
 	}
 	stored, _ := leftout.Read(n.path(leftout.Path)) // learn has reported a failure.
 	if n.has(node.ResetPath) || !record.Merge(stored).Excludes(j.Identity.NodeID) {
-		return nil
+		return false, nil
+	}
+	if n.has(node.HeldPath) {
+		return true, nil
 	}
 	w.Log.Warn("a recovery has left this node out: keeping its server down", "recovered_node", record[j.Identity.NodeID].By)
-	errs := []error{n.mark(node.HeldPath), n.Units.Stop(ctx, n.Server.Unit)}
-	return errors.Join(errs...)
+	return true, n.mark(node.HeldPath)
 }
