@@ -199,7 +199,8 @@ func (d Directory) undo(name string, noCopy bool) error {
 			return err
 		}
 	}
-	for _, name := range []string{"raft", appliedFile} {
+	// The copy may be from before a rekey. Compared with the keys that were seen since, it would seem torn.
+	for _, name := range []string{"raft", appliedFile, SeenKeysFile} {
 		if err := errors.Join(os.RemoveAll(d.path(name)), d.reached("deleted "+name)); err != nil {
 			return err
 		}

@@ -242,3 +242,16 @@ func TestUndoWithoutRoomLeavesTheDataInPlace(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestUndoForgetsTheKeysThatWereSeenSinceTheCopy(t *testing.T) {
+	d := Directory{Path: t.TempDir(), Now: time.Now}
+	kept := d.path(copiesDirectory, "20260102T030405.000Z")
+	for _, file := range []string{d.path(SeenKeysFile), filepath.Join(kept, appliedFile), filepath.Join(kept, filepath.Base(logFile))} {
+		if err := errors.Join(os.MkdirAll(kept, 0o700), os.WriteFile(file, nil, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := d.undo("", true); err != nil || exists(d.path(SeenKeysFile)) {
+		t.Errorf("the return has kept the record of the keys, or has failed: %v", err)
+	}
+}
