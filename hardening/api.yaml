@@ -16,7 +16,9 @@ controls:
     rationale: >
       ${server.name} responds to a request only if at least one audit device has recorded it. If the only device
       blocks, or if a full disk affects all of them, the whole cluster stops.
-    fix: enable a second audit device of another type, such as syslog or socket in addition to file
+    fix: >
+      enable a second audit device of another type, such as syslog or socket in addition to file; if a device is
+      enabled but the server has not opened it, see docs/guides/logs.md
     resources:
       - audit_devices: {name: two, devices: 2, kinds: 2}
 

@@ -71,7 +71,7 @@ controls:
       - apparmor_profile:
           name: hostcheck-operator-control
           source: |
-            # hostcheck operator-control and hostcheck return. Their units ask for this profile by name.
+            # hostcheck operator-control. Its unit asks for this profile by name.
             profile hostcheck-operator-control flags=(attach_disconnected) {
               # The server's configuration keeps its group.
               capability chown,

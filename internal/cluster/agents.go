@@ -49,9 +49,8 @@ func (j *Joiner) Agents(ctx context.Context, port string, isPeer func(netip.Addr
 	return a
 }
 
-// Recoveries merges the records of the agents in the join block and at further addresses. It reports whether any of
-// them has answered.
-func (a *Agents) Recoveries(ctx context.Context, addresses []string) (merged leftout.Record, answered bool) {
+// Recoveries merges the records of the agents in the join block and at further addresses.
+func (a *Agents) Recoveries(ctx context.Context, addresses []string) (merged leftout.Record) {
 	id := a.joiner.Identity
 	hosts := map[string]candidate{}
 	for _, address := range addresses {
@@ -75,9 +74,8 @@ func (a *Agents) Recoveries(ctx context.Context, addresses []string) (merged lef
 	close(records)
 	for record := range records {
 		merged = merged.Merge(record)
-		answered = true
 	}
-	return merged, answered
+	return merged
 }
 
 func (a *Agents) clientFor(c candidate) *http.Client {

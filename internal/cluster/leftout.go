@@ -9,8 +9,8 @@ import (
 )
 
 // WentOnWithout returns the members of this node's cluster if it has an active node that does not list this node. It
-// returns nil if this node is listed, or if it finds no active node. It is for nodes that cannot reach the other
-// [Agents]. members are as for [Joiner.ActiveNode].
+// returns nil if this node is listed, or if it finds no active node.
+// members are as for [Joiner.ActiveNode].
 func (j *Joiner) WentOnWithout(ctx context.Context, members []string) (ids []string, _ error) {
 	clusterID, _, err := FormerMember(j.StateDir, j.Identity.NodeID)
 	if err != nil || clusterID == "" {

@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"maps"
 	"net"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -26,6 +27,8 @@ type Decision struct {
 	By      string    `json:"by"` // the id of the recovered node
 	// Address is the Raft address of a member that was left out, until another node has taken its place there.
 	Address string `json:"address,omitempty"`
+	// IPs are what the host of Address resolved to during the recovery.
+	IPs []netip.Addr `json:"ips,omitempty"`
 }
 
 // maxDecisions is enough for 25 recoveries of five members. Beyond it, the oldest decisions are dropped.
@@ -117,6 +120,7 @@ func (r Record) Seen(nodes ...raftdata.Peer) Record {
 		}
 		if slices.ContainsFunc(nodes, isSuccessor) {
 			d.Address = ""
+			d.IPs = nil
 			updated[id] = d
 		}
 	}

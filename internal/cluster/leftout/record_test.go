@@ -1,8 +1,11 @@
 package leftout
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"slices"
@@ -59,6 +62,27 @@ func TestOnlyASuccessorFreesAnAddressAndItStaysFree(t *testing.T) {
 		if !slices.Equal(r.Addresses(), []string{"10.0.0.2:8201"}) || excluded(r) != "bc" {
 			t.Errorf("got %v", r)
 		}
+	}
+}
+
+type nameServer struct{ failure error }
+
+func (s nameServer) LookupNetIP(context.Context, string, string) ([]netip.Addr, error) {
+	if s.failure != nil {
+		return nil, s.failure
+	}
+	return []netip.Addr{netip.MustParseAddr("10.0.0.2")}, nil
+}
+
+func TestANameStaysFencedWhileTheNameServerFails(t *testing.T) {
+	r := Record{"b": {LeftOut: true, Address: "b.example.net:8201"}}.Resolved(t.Context(), nameServer{})
+	ips, err := r.IPs(t.Context(), nameServer{&net.DNSError{IsTimeout: true}})
+	if fmt.Sprint(ips) != "[10.0.0.2]" || err != nil {
+		t.Errorf("without the name server: got %v and %v", ips, err)
+	}
+	ips, err = r.IPs(t.Context(), nameServer{&net.DNSError{IsNotFound: true}})
+	if ips != nil || err != nil {
+		t.Errorf("with a deleted name: got %v and %v", ips, err)
 	}
 }
 

@@ -95,7 +95,8 @@ func (p *Plan) choose(answered, survivors []Member) (Member, error) {
 			return Member{}, fmt.Errorf("%s does not answer, or has no usable Raft data", p.Keep)
 		}
 		if p.isLeftOut(kept) {
-			p.warn("An earlier recovery has left %s out. The cluster goes on without everything that was written since then.", p.Keep)
+			p.warn("An earlier recovery has left %s out. The cluster goes on without everything that was written since then. "+
+				"The nodes of that recovery are STOPPED FOR GOOD as soon as they hear of this one.", p.Keep)
 		}
 		return kept, nil
 	}

@@ -33,7 +33,6 @@ const (
 	// recordLockPath is locked while the record of recoveries, or the firewall's copy of it, is changed.
 	recordLockPath = "/run/hostcheck/recoveries.lock"
 	recordLockWait = 20 * time.Second
-	lookupTime     = 3 * time.Second
 )
 
 func (n *Node) lockRecord(ctx context.Context) (*os.File, error) {
@@ -80,22 +79,8 @@ func (n *Node) learn(ctx context.Context, other leftout.Record, present ...raftd
 	if len(record) == 0 {
 		return nil, err
 	}
-	return record, errors.Join(err, n.fence(ctx, record))
-}
-
-func (n *Node) fence(ctx context.Context, record leftout.Record) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lookupTime)
-	defer cancel()
-	var all []netip.Addr
-	var errs []error
-	for _, address := range record.Addresses() {
-		found, err := net.DefaultResolver.LookupNetIP(ctx, "ip", leftout.Host(address))
-		if err != nil {
-			errs = append(errs, fmt.Errorf("cannot close the Raft port to %s: %w", address, err))
-		}
-		all = append(all, found...)
-	}
-	return errors.Join(append(errs, n.Firewall.Fence(all))...)
+	fenced, unresolved := record.IPs(ctx, net.DefaultResolver)
+	return record, errors.Join(err, unresolved, n.Firewall.Fence(fenced))
 }
 
 func ownPeer(j *cluster.Joiner) raftdata.Peer {
@@ -123,7 +108,7 @@ func (n *Node) isLeftOut(ctx context.Context, j *cluster.Joiner) (bool, error) {
 	own := ownPeer(j)
 	data, unreadable := n.inspect(ctx)
 	if !n.Firewall.CanFence() {
-		unlisted, err := isUnlisted(ctx, j, data)
+		unlisted, err := isUnlisted(ctx, j, data, nil)
 		return unlisted, errors.Join(unreadable, err)
 	}
 	// The port is closed first, so that it does not depend on any answer. The second call reports a failure.
@@ -131,12 +116,12 @@ func (n *Node) isLeftOut(ctx context.Context, j *cluster.Joiner) (bool, error) {
 
 	agents := j.Agents(ctx, n.AgentPort, n.Firewall.IsPeer)
 	defer agents.Close()
-	others, answered := agents.Recoveries(ctx, addresses(data))
+	others := agents.Recoveries(ctx, addresses(data))
 	record, err := n.learn(ctx, others, own)
-	if answered || record.Excludes(own.ID) {
-		return record.Excludes(own.ID), errors.Join(unreadable, err)
+	if record.Excludes(own.ID) {
+		return true, errors.Join(unreadable, err)
 	}
-	unlisted, unknown := isUnlisted(ctx, j, data)
+	unlisted, unknown := isUnlisted(ctx, j, data, record)
 	return unlisted, errors.Join(unreadable, err, unknown)
 }
 
@@ -154,12 +139,15 @@ func (n *Node) earlierRecord(own string, data raftdata.State) leftout.Record {
 	return record
 }
 
-// isUnlisted is all that a node can find out if it reaches no other agent. It reports whether an active node lacks this
-// node, and so many others that they could elect a leader of their own.
-func isUnlisted(ctx context.Context, j *cluster.Joiner, data raftdata.State) (bool, error) {
+// isUnlisted finds a recovery whose record is out of reach, or that an earlier release has made. It reports whether an active
+// node lacks this node, and so many others that they could elect a leader of their own.
+func isUnlisted(ctx context.Context, j *cluster.Joiner, data raftdata.State, record leftout.Record) (bool, error) {
 	if len(data.Members) < 2 {
 		return false, nil
 	}
 	listed, err := j.WentOnWithout(ctx, addresses(data))
+	if isSecondCluster := slices.ContainsFunc(listed, record.Excludes); isSecondCluster {
+		return false, nil
+	}
 	return listed != nil && data.Quorum(func(id string) bool { return !slices.Contains(listed, id) }), err
 }

@@ -57,7 +57,7 @@ func (w *RecoveryWatch) Exchange(ctx context.Context) error {
 	}
 	n := w.Node
 	known, _ := leftout.Read(n.path(leftout.Path)) // learn reports a failure.
-	others, _ := w.agents.Recoveries(ctx, append(w.Members(), known.Addresses()...))
+	others := w.agents.Recoveries(ctx, append(w.Members(), known.Addresses()...))
 	record, err := n.learn(ctx, others, w.own)
 	if record.Excludes(w.own.ID) {
 		return errors.Join(err, w.hold(ctx, record))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"time"
 
@@ -129,7 +130,7 @@ func (o *operation) setPeers(ctx context.Context, p messages.RecoverParameters, 
 		if isFromBeforeReset := !data.Lists(o.call.Node.NodeID); isFromBeforeReset {
 			members = nil
 		}
-		return r.Recovered(o.call.Node.NodeID, members, p.Peers, time.Now())
+		return r.Recovered(o.call.Node.NodeID, members, p.Peers, time.Now()).Resolved(ctx, net.DefaultResolver)
 	})
 	var after raftdata.State
 	write := step{"recover the Raft data", func() (err error) {
