@@ -10,7 +10,8 @@ import (
 // OnlyLicense is [WithoutVault], but keeps the licence, without which Vault Enterprise does not start.
 func OnlyLicense(environment []string) []string { return keepOnly(environment, isLicense) }
 
-func isLicense(name string) bool { return strings.HasPrefix(name, "LICENSE") }
+// isLicense matches the licence and its path, by a name without its prefix.
+func isLicense(name string) bool { return strings.HasPrefix("VAULT_"+name, "VAULT_LICENSE") }
 
 // ForServer returns the environment of a temporary server with a configuration. Variables such as VAULT_RAFT_PATH would
 // override that, so the server keeps only its licence and what its seal needs. Without a seal it needs no proxy either.
