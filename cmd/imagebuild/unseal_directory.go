@@ -108,6 +108,7 @@ func (f *unsealFlags) withoutUnstarted(targets []*holder.Target) []*holder.Targe
 			members[m.Host] = true
 		}
 	}
+	recoveries := f.unsealer.Session.Recoveries()
 	var started []*holder.Target
 	for _, t := range targets {
 		host, _, _ := net.SplitHostPort(t.Node.Address)
@@ -116,7 +117,8 @@ func (f *unsealFlags) withoutUnstarted(targets []*holder.Target) []*holder.Targe
 		if isSilent && isOldServer {
 			continue
 		}
-		if isSilent && f.unsealer.Session.Recoveries().ExcludesHost(host) {
+		isLeftOut := recoveries.Excludes(t.Status.NodeID) || isSilent && recoveries.ExcludesHost(host)
+		if isLeftOut {
 			f.unsealer.Say("warning: a recovery has left " + host + " out, so it needs no share. " + f.dir.Command("status") + " says what to do.")
 			continue
 		}

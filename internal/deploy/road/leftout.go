@@ -36,9 +36,27 @@ func (v View) servesWithout(n Node) bool {
 }
 
 // LeftOut is the error for such a machine.
-func (d Directory) LeftOut(name string) error {
-	return hints.With(fmt.Errorf("%s is not a member, and could form a second cluster with the data on its disk", name),
-		"do not unseal it, and erase it with "+d.Command("up", "--replace-machine", name))
+func (v View) LeftOut(d Directory, name string) error {
+	hint := "do not unseal it, and erase it with " + d.Command("up", "--replace-machine", name)
+	if !v.Serves() {
+		hint = "bring the recovered nodes back first; if they are lost, see docs/guides/recover-quorum.md"
+	}
+	return hints.With(fmt.Errorf("%s is not a member, and could form a second cluster with the data on its disk", name), hint)
+}
+
+// leftOutTask advises an erasure only while the cluster serves. Otherwise the disk may be the last copy, and this computer
+// may have missed that the machine has joined again.
+func (v View) leftOutTask(d Directory, n Node) Task {
+	switch {
+	case !v.Serves():
+		return Task{Text: "A recovery has left " + n.Name + " out. Keep its disk until the recovered nodes serve. " +
+			"If it has joined again since, you may switch it on yourself."}
+	case n.Answers() && v.Recoveries.Excludes(n.Status.NodeID):
+		return Task{"A recovery has left " + n.Name + " out. Let it join anew, which keeps a copy of its data.",
+			[]string{`eval "$(` + d.Command("login") + `)"`, "imagebuild node recover"}}
+	}
+	return Task{n.Name + " is no longer a member. Do not unseal it, because it could form a second cluster. " + LeftOutWrites,
+		[]string{d.Command("up", "--replace-machine", n.Name)}}
 }
 
 // LeftOutWrites says how to save what only such a machine has stored.

@@ -67,10 +67,6 @@ func (v View) Tasks(dir Directory) []Task {
 	for _, owner := range v.Unfetched() {
 		tasks = append(tasks, Task{owner + " must fetch their key share, with their own copy of the directory.", unseal})
 	}
-	for _, n := range v.Select(v.IsLeftOut) {
-		text := n.Name + " is no longer a member. Do not unseal it, because it could form a second cluster. " + LeftOutWrites
-		tasks = append(tasks, Task{text, []string{dir.Command("up", "--replace-machine", n.Name)}})
-	}
 	sealed := v.Select(func(n Node) bool { return n.AwaitsHolders() && !v.IsLeftOut(n) })
 	missing := 0
 	for _, n := range sealed {
@@ -79,6 +75,9 @@ func (v View) Tasks(dir Directory) []Task {
 	if len(sealed) > 0 {
 		text := fmt.Sprintf("%d more of the key holders must unseal %s.", missing, strings.Join(Names(sealed), ", "))
 		tasks = append(tasks, Task{text, unseal})
+	}
+	for _, n := range v.Select(v.IsLeftOut) {
+		tasks = append(tasks, v.leftOutTask(dir, n))
 	}
 	return append(tasks, v.enrolments(dir)...)
 }

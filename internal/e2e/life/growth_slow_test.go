@@ -48,7 +48,7 @@ func (s *story) shrink() {
 
 func (s *story) exchangeDeadMachine() {
 	s.exchange(s.alice, 1)
-	s.alice.gets(waitsForPeople, up+" --replace-machine prod-2")
+	s.alice.gets(waitsForPeople, up+" --replace-machine prod-2", "whether it keeps KEY SHARES")
 	s.alice.sharesWith(s.carol)
 	s.carol.does(unseal)
 	s.completes(s.alice)

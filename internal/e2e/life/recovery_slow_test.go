@@ -39,7 +39,7 @@ func (s *story) recoverFirstNode() {
 
 func (s *story) losePowerAndKnow() {
 	s.machines[0].cutPower()
-	s.alice.gets(waitsForPeople, up, "Switch prod-1 on.", "--replace-machine prod-2", "--replace-machine prod-3")
+	s.alice.gets(waitsForPeople, up, "Switch prod-1 on.", "left prod-2 out. Keep its disk", "left prod-3 out. Keep its disk")
 	s.bob.does(unseal)
 	if !strings.Contains(s.alice.reads("prod/up.state"), `"left_out": true`) {
 		s.t.Error("the directory does not record the recovery")
@@ -48,14 +48,15 @@ func (s *story) losePowerAndKnow() {
 
 func (s *story) losePowerUnaware() {
 	s.machines[0].cutPower()
-	s.carol.gets(waitsForPeople, up, "Switch prod-1, prod-2, prod-3 on.", "prod-2 is no longer a member", "must unseal prod-1.")
-	s.bob.gets(refused, unseal, "a recovery has left this node out")
+	s.carol.gets(waitsForPeople, up, "Switch prod-1, prod-2, prod-3 on.", "left prod-2 out", "must unseal prod-1.")
+	s.bob.gets(refused, unseal+" --node "+s.address(1), "a recovery has left this node out")
+	s.bob.does(unseal, "needs no share")
 }
 
 // bringBackLeftOut also shows that the Raft port opens for the successors.
 func (s *story) bringBackLeftOut() {
 	s.alice.gets(refused, up+" --replace-machine prod-2", "may contain writes", "prod-2 has your share", "prod-3 is not a member")
-	s.bob.does(unseal + " --node " + s.address(1))
+	s.bob.does(unseal)
 	s.alice.logsIn().does(recovery, "set the data aside")
 	s.alice.gets(waitsForPeople, up)
 	s.bob.does(unseal)

@@ -81,7 +81,7 @@ func (u *up) plan(f facts) *plan {
 		switch {
 		case isBeingHandled, !u.stays(f.view, n):
 		case n.Answers() && f.view.IsLeftOut(n): // The platform knows whether an unreachable machine still has its data.
-			f.work.Blocked = errors.Join(f.work.Blocked, u.Dir.LeftOut(n.Name))
+			f.work.Blocked = errors.Join(f.work.Blocked, f.view.LeftOut(u.Dir, n.Name))
 		case isStranded(f.view, n):
 			f.work.Blocked = errors.Join(f.work.Blocked, u.strandedError(n))
 		}

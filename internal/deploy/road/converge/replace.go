@@ -25,11 +25,7 @@ func (u *up) addMachines(p *plan, f facts, steps []road.Step) {
 		p.add(applying, steps...)
 		return
 	}
-	for _, n := range f.view.Select(f.view.IsLeftOut) {
-		if slices.Contains(u.Wishes.Replace, n.Name) {
-			p.warnings = append(p.warnings, "The cluster has gone on without "+n.Name+". "+road.LeftOutWrites)
-		}
-	}
+	p.warnings = append(p.warnings, u.unverifiableLosses(f.view)...)
 	isWorkingMember := func(n road.Node) bool { return slices.Contains(u.Wishes.Replace, n.Name) && n.Serves() }
 	if !slices.ContainsFunc(f.view.Nodes, isWorkingMember) {
 		u.addAfterBackup(p, f, replacement)
@@ -44,6 +40,20 @@ func (u *up) addMachines(p *plan, f facts, steps []road.Step) {
 	if u.Site.Cluster().Size == 2 {
 		p.warnings = append(p.warnings, removal.OneCopyWarning)
 	}
+}
+
+// unverifiableLosses says what a replacement may destroy although the removal finds no reason to refuse.
+func (u *up) unverifiableLosses(v road.View) (warnings []string) {
+	for _, n := range v.Select(func(n road.Node) bool { return slices.Contains(u.Wishes.Replace, n.Name) }) {
+		if v.IsLeftOut(n) {
+			warnings = append(warnings, "The cluster has gone on without "+n.Name+". "+road.LeftOutWrites)
+		}
+		if !n.Answers() {
+			warnings = append(warnings, n.Name+" cannot be asked whether it keeps KEY SHARES that nobody has fetched. "+
+				"If a holder lacks their share, start the machine first, or rekey afterwards.")
+		}
+	}
+	return warnings
 }
 
 func (u *up) addAfterBackup(p *plan, f facts, steps []road.Step) {

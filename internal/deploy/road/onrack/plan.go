@@ -102,7 +102,7 @@ func (p *planner) planMissing(ctx context.Context, names []string) error {
 			p.block(hints.With(fmt.Errorf("%s: %s", s.Name, p.inOwnTerms(s.Detail)), p.adviceIfDead(s.Name)))
 		case rack.PowerOn:
 			if p.isLeftOut(s.Name) {
-				p.block(hints.With(p.run.Dir.LeftOut(s.Name), "if it has never joined, switch it on yourself instead"))
+				p.block(hints.With(p.view.LeftOut(p.run.Dir, s.Name), "if it has never joined, switch it on yourself instead"))
 				continue
 			}
 			off = append(off, s.Name)

@@ -72,7 +72,7 @@ func (p *planner) planGone() {
 		p.work.Repair = p.work.Add
 	}
 	for _, m := range p.leftOut {
-		p.work.Blocked = errors.Join(p.work.Blocked, p.run.Dir.LeftOut(m.Name))
+		p.work.Blocked = errors.Join(p.work.Blocked, p.view.LeftOut(p.run.Dir, m.Name))
 	}
 	for _, m := range p.gone {
 		p.block(fmt.Errorf("the machine of %s is gone", m.Name), p.replaceHint(m))

@@ -160,7 +160,7 @@ func (s *survey) quorum() *Quorum {
 		}
 	}
 	for _, m := range members {
-		if !m.Voter {
+		if !m.Voter || v.Recoveries.Excludes(m.NodeID) {
 			continue
 		}
 		q.Voters++
