@@ -147,7 +147,8 @@ func (w Workbench) Environment() []string {
 // Command is a call of Packer in the directory of a template.
 func (w Workbench) Command(t testing.TB, dir string, args ...string) *exec.Cmd {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	// On a new machine, a bake also assembles the base tree, and waits for the bakes of other packages.
+	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Minute)
 	t.Cleanup(cancel)
 	cmd := exec.CommandContext(ctx, w.Packer, args...)
 	cmd.Dir = dir
