@@ -37,6 +37,11 @@ func (c *containers) delayRaft(machine string, by time.Duration) (unplug func())
 	return func() { unplugged.Store(true) }
 }
 
+// reconnect undoes [containers.delayRaft], for the next machine that gets this address.
+func (c *containers) reconnect(machine string) {
+	c.world.Shell(`ip link set $1 master switch arp on`, machine)
+}
+
 func isForRaft(frame []byte) bool {
 	const virtio, ethernet, ipv4, sourcePort = 10, 14, 20, 2
 	const at = virtio + ethernet + ipv4 + sourcePort

@@ -51,6 +51,7 @@ func (s *story) losePowerWithinLastProof() (backup string) {
 	}
 	unplug()
 	s.machines[0].cutPower()
+	defer room.reconnect("prod-1")
 	_ = proof.process.Process.Signal(os.Interrupt) // It may have ended already.
 	proof.awaitEnd()
 
