@@ -51,7 +51,6 @@ func (s *story) losePowerWithinLastProof() (backup string) {
 	}
 	unplug()
 	s.machines[0].cutPower()
-	defer room.reconnect("prod-1")
 	_ = proof.process.Process.Signal(os.Interrupt) // It may have ended already.
 	proof.awaitEnd()
 
@@ -87,6 +86,7 @@ func (s *story) restoreAfterTornRekey(backup string) {
 	for i := range s.machines {
 		s.exchange(s.alice, i)
 	}
+	s.hardware.(*containers).reconnect("prod-1") // Any earlier, the dead server's socket would deliver its next write.
 	s.alice.sharesWith(s.bob)
 	restore := up + " --restore " + backup
 	s.alice.gets(waitsForPeople, restore)
