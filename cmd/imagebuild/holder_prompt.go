@@ -8,6 +8,8 @@ import (
 
 	"filippo.io/age/plugin"
 	"golang.org/x/term"
+
+	"github.com/strongroom/strongroom/internal/base/progress"
 )
 
 // terminalUI asks for passphrases, PINs and shares. Ctrl-C ends a question, and turns the terminal's echo on again.
@@ -43,4 +45,20 @@ func terminalUI(ctx context.Context, say func(string)) *plugin.ClientUI {
 		}
 	}
 	return ui
+}
+
+// pauseDuringQuestions keeps the status line from overwriting a question, which goes directly to the terminal.
+func pauseDuringQuestions(display *progress.Display, ui *plugin.ClientUI) {
+	request := ui.RequestValue
+	ui.RequestValue = func(name, prompt string, secret bool) (string, error) {
+		resume := display.Pause()
+		defer resume()
+		return request(name, prompt, secret)
+	}
+	confirm := ui.Confirm
+	ui.Confirm = func(name, prompt, yes, no string) (bool, error) {
+		resume := display.Pause()
+		defer resume()
+		return confirm(name, prompt, yes, no)
+	}
 }

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"sync"
 
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/admission"
 	"github.com/strongroom/strongroom/internal/deploy/road/incloud/aws"
@@ -69,14 +69,16 @@ func (f *roadFlags) enter(c *cobra.Command, dir road.Directory, site road.Site) 
 	if err != nil {
 		return nil, nil, err
 	}
-	output := &sharedWriter{w: c.ErrOrStderr()}
-	say := sayTo(output)
-	person, err := admission.Open(dir, holder.NewIdentity(f.identity, terminalUI(c.Context(), say)))
+	display := progress.New(c.ErrOrStderr())
+	say := sayTo(display)
+	ui := terminalUI(c.Context(), say)
+	pauseDuringQuestions(display, ui)
+	person, err := admission.Open(dir, holder.NewIdentity(f.identity, ui))
 	if err != nil {
 		return nil, nil, err
 	}
 	person.ContextFile = f.contextFile
-	return &road.Run{Dir: dir, Site: site, Access: person, Program: program, Say: say, Output: output}, person, nil
+	return &road.Run{Dir: dir, Site: site, Access: person, Program: program, Say: say, Output: display, Progress: display}, person, nil
 }
 
 // checkIdentityFlag keeps an unset variable in a script from selecting the default key.
@@ -89,18 +91,6 @@ func checkIdentityFlag(c *cobra.Command) error {
 
 func sayTo(w io.Writer) func(string) {
 	return func(sentence string) { fmt.Fprintln(w, page.PrintableLines(sentence)) }
-}
-
-// sharedWriter lets several goroutines write.
-type sharedWriter struct {
-	mu sync.Mutex
-	w  io.Writer
-}
-
-func (s *sharedWriter) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.w.Write(p)
 }
 
 // startKeys lets every command, and Packer's plugin, read the encrypted files of a directory.

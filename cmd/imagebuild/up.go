@@ -87,10 +87,14 @@ func (f *upFlags) run(c *cobra.Command, dir string) error {
 	r.Wishes = f.wishes
 	r.Attended = initTerminal(c) != nil && !commandline.Agreed(c)
 	confirm := func(plan commandline.Plan) error {
+		resume := r.Progress.Pause()
+		defer resume()
 		plan.Record = c.ErrOrStderr()
 		return commandline.ConfirmPlan(c, plan)
 	}
+	stopProgress := r.Progress.Start()
 	outcome, err := converge.Up(c.Context(), r, converge.Options{DryRun: commandline.DryRun(c), Confirm: confirm})
+	stopProgress()
 	if errors.Is(err, commandline.ErrPreviewed) {
 		return &verdictError{exitHasSteps, fmt.Errorf("there is something to do for %s, and this dry run has changed nothing", dir)}
 	}

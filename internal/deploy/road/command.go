@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/vault/variables"
 )
 
@@ -57,6 +58,8 @@ func (r *Run) Execute(ctx context.Context, c Command) error {
 	line := Quote(append([]string{name}, c.Arguments...)...)
 	if c.Result == nil {
 		r.Say("$ " + line)
+		r.Progress.Show(progress.State{Detail: "running " + line})
+		defer r.Progress.Show()
 	}
 	process := exec.CommandContext(ctx, cmp.Or(c.Program, r.Program), c.Arguments...)
 	process.Dir = string(r.Dir)

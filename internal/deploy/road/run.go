@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/remote"
@@ -27,6 +28,8 @@ type Run struct {
 	Say func(string)
 	// Output gets what the commands print.
 	Output io.Writer
+	// Progress shows what a step waits for. It may be nil.
+	Progress *progress.Display
 }
 
 // Wishes are what the command line asks for beyond the directory.

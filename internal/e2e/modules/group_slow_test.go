@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	checks "github.com/strongroom/strongroom/internal/deploy/firstcontact/account"
 	"github.com/strongroom/strongroom/internal/deploy/launch"
@@ -161,6 +162,7 @@ func (g *group) up(c computer, wishes road.Wishes) []string {
 	r := &road.Run{
 		Dir: g.dir, Site: must.Get(cloud.Open(g.dir)), Access: must.Get(admission.Open(g.dir, holder.NewIdentity("", nil))),
 		Wishes: wishes, Program: c.bin + "/imagebuild", Say: func(text string) { t.Log(text) }, Output: t.Output(),
+		Progress: progress.New(t.Output()),
 	}
 	var plans []string
 	outcome, err := converge.Up(t.Context(), r, converge.Options{Confirm: func(plan commandline.Plan) error {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -61,18 +60,13 @@ func (s *restorer) run(ctx context.Context) error {
 
 // await waits until the node is in one of the phases.
 func (s *restorer) await(ctx context.Context) (v road.View, t target, now phase, err error) {
-	var nextNotice time.Time
-	err = wait.Backoff(pace/5, 5*pace, 1.3).For(s.Wishes.Timeout).Retry(ctx, func() (err error) {
+	err = s.Retry(ctx, wait.Backoff(pace/5, 5*pace, 1.3).For(s.Wishes.Timeout), func() (err error) {
 		v, err = s.Observe(ctx)
 		if err == nil {
 			t, err = s.findTarget(ctx, v)
 		}
 		if err == nil {
 			now, err = s.phaseOf(ctx, t)
-		}
-		if err != nil && time.Now().After(nextNotice) {
-			s.Say("Waiting: " + err.Error())
-			nextNotice = time.Now().Add(time.Minute)
 		}
 		return err
 	})

@@ -101,9 +101,9 @@ func packerBuild(ctx context.Context, r *road.Run, version string) error {
 	if err != nil {
 		return err
 	}
-	packer.Arguments = []string{"build", "-force", "-var", versionVariable + "=" + version, road.TemplateDir}
+	packer.Arguments = []string{"build", "-force", "-var", versionVariable + "=" + version, "-machine-readable", road.TemplateDir}
 	packer.Keys = true
-	return r.Execute(ctx, packer)
+	return executeLogged(ctx, r, packer)
 }
 
 // packerValidate finds the mistakes in the attributes that up does not read. It leaves [packerDir] alone, because a dry run

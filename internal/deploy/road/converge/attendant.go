@@ -60,7 +60,11 @@ func (a *attendant) observe(ctx context.Context) (road.View, error) {
 func (a *attendant) observeLocked(ctx context.Context) (road.View, error) {
 	began := time.Now()
 	v, err := a.run.Observe(ctx)
-	a.restTill = time.Now().Add(client.RestAfter(time.Since(began)))
+	rest := client.RestAfter(time.Since(began))
+	if !slices.ContainsFunc(v.Nodes, road.Node.Answers) {
+		rest = min(rest, road.RestWhileBooting)
+	}
+	a.restTill = time.Now().Add(rest)
 	if err != nil {
 		return v, err
 	}

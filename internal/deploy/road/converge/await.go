@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 )
@@ -139,9 +139,10 @@ func (u *up) removals(f facts) []road.Step {
 	return steps
 }
 
-// await shows each new reason to wait, until there is none. Its time limit begins anew with each.
+// await shows the reasons to wait, until there is none. Its time limit begins anew with each new one.
 func (u *up) await(ctx context.Context, reasonsToWait func(road.View) []string) (road.View, error) {
-	shown := map[string]bool{}
+	defer u.Progress.Show()
+	seen := map[string]bool{}
 	progressed := time.Now()
 	for range wait.Every(pace).Attempts(ctx) {
 		v, err := u.attendant.attend(ctx)
@@ -152,11 +153,11 @@ func (u *up) await(ctx context.Context, reasonsToWait func(road.View) []string) 
 		if len(reasons) == 0 || ctx.Err() != nil {
 			return v, ctx.Err()
 		}
+		u.Progress.Wait(reasons...)
 		for _, reason := range reasons {
-			if kind := withoutPorts(reason); !shown[kind] {
-				shown[kind] = true
+			if kind := progress.Kind(reason); !seen[kind] {
+				seen[kind] = true
 				progressed = time.Now()
-				u.Say(reason)
 			}
 		}
 		if time.Since(progressed) > u.Wishes.Timeout {
@@ -166,8 +167,3 @@ func (u *up) await(ctx context.Context, reasonsToWait func(road.View) []string) 
 	}
 	return road.View{}, ctx.Err()
 }
-
-var port = regexp.MustCompile(`:\d+`)
-
-// withoutPorts makes the errors of two failed connections equal.
-func withoutPorts(reason string) string { return port.ReplaceAllString(reason, "") }

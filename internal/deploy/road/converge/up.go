@@ -72,12 +72,14 @@ func Up(ctx context.Context, r *road.Run, o Options) (Outcome, error) {
 	if err != nil && !waits {
 		return Outcome{}, err
 	}
+	u.Progress.Begin("", "Looking for what is left to do.")
 	return u.outcome(ctx, pending)
 }
 
 func (u *up) rounds(ctx context.Context) error {
 	var previous []string
 	for range maxRounds {
+		u.Progress.Begin("", "Comparing the cluster with its directory.")
 		f, err := u.look(ctx)
 		if err != nil {
 			return err
@@ -123,6 +125,7 @@ func (u *up) approve(ctx context.Context, p *plan) error {
 		return hints.With(fmt.Errorf("this plan needs an admin, and %s has the role %s", name, role),
 			"pass --dry-run to see it; a key holder runs "+u.Dir.Command("unseal"))
 	}
+	u.Progress.Begin("", "Checking that the plan can be carried out.")
 	var problems []error
 	for _, s := range p.steps {
 		if s.Check != nil {
@@ -143,6 +146,7 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 		return err
 	}
 	if u.ledger != nil && p.reach > waiting {
+		u.Progress.Begin("", "Taking the cluster's lock.")
 		if err := u.claim(ctx); err != nil {
 			return err
 		}
@@ -156,11 +160,13 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 			u.mayHaveReplaced = true
 		}
 		began := time.Now()
-		u.Say(fmt.Sprintf("[%d/%d] %s", i+1, len(p.steps), s.Title))
+		label := fmt.Sprintf("[%d/%d]", i+1, len(p.steps))
+		u.Progress.Begin(label, s.Title)
+		u.Say(label + " " + s.Title)
 		if err := u.do(ctx, p, s); err != nil {
 			return u.explain(ctx, i+1, err)
 		}
-		u.Say(fmt.Sprintf("[%d/%d] Done in %s.", i+1, len(p.steps), time.Since(began).Round(time.Second)))
+		u.Say(fmt.Sprintf("%s Done in %s.", label, time.Since(began).Round(time.Second)))
 		u.done = append(u.done, s.Title)
 	}
 	if p.fulfilsWishes {

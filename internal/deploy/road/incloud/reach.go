@@ -74,7 +74,7 @@ func (s *Site) mayBeOperator(address string) bool {
 
 // awaitMachines ends with the first answer of a node. up then waits for the rest.
 func (p *planner) awaitMachines(ctx context.Context) error {
-	err := wait.Every(pace).For(min(p.run.Wishes.Timeout, bootTime)).Retry(ctx, func() error {
+	err := p.run.Retry(ctx, wait.Every(pace).For(min(p.run.Wishes.Timeout, bootTime)), func() error {
 		v, err := p.run.Observe(ctx)
 		switch {
 		case err != nil:

@@ -63,7 +63,7 @@ func (p *planner) destroy(ctx context.Context, m Machine) error {
 	if err := p.run.Execute(ctx, command); err != nil {
 		return err
 	}
-	err := wait.Every(pace).For(p.run.Wishes.Timeout).Retry(ctx, func() error {
+	err := p.run.Retry(ctx, wait.Every(pace).For(p.run.Wishes.Timeout), func() error {
 		seen, err := p.freshSurvey(ctx, p.run)
 		if err == nil && seen.has(m) {
 			return fmt.Errorf("the cloud has not destroyed %s", m.Name)

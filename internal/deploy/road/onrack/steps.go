@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"sync"
 
+	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/deploy/rack"
 	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
@@ -33,13 +36,30 @@ func (p *planner) rack(installs bool, former ...inventory.Machine) (*rack.Rack, 
 	r := &rack.Rack{Inventory: &inv, Image: image, RootHash: p.run.Image.RootHash, Limits: rack.DefaultLimits(), HandsOver: true}
 	r.Limits.Wait = p.run.Wishes.Timeout
 	r.Use(p.view.Session)
-	r.Say = func(name, sentence string) {
-		if name != "" {
-			sentence = name + ": " + sentence
-		}
-		p.run.Say(p.inOwnTerms(sentence))
-	}
+	r.Say = p.reporter()
 	return r, nil
+}
+
+// reporter prints what happens in the rack, and shows the last sentence about each machine while the step waits.
+func (p *planner) reporter() func(name, sentence string) {
+	var mu sync.Mutex
+	last := map[string]string{}
+	return func(name, sentence string) {
+		sentence = p.inOwnTerms(sentence)
+		if name == "" {
+			p.run.Say(sentence)
+			return
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		last[name] = name + ": " + sentence
+		p.run.Say(last[name])
+		var states []progress.State
+		for _, detail := range slices.Sorted(maps.Values(last)) {
+			states = append(states, progress.State{Detail: detail})
+		}
+		p.run.Progress.Show(states...)
+	}
 }
 
 // upStep does what imagebuild rack up does.

@@ -6,14 +6,15 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/operate/client"
 )
 
-// pace is slow, because each look starts a process on a node that is busy booting.
-const pace = 3 * time.Second
+// pace is the shortest pause. A slow look lengthens it, because each look starts a process on a node that is booting.
+const pace = 500 * time.Millisecond
 
 func (p *planner) admitStep(awaited ...inventory.Machine) road.Step {
 	return road.Step{Title: fmt.Sprintf("Wait for the nodes of %s, and sign their first certificates.", namesOf(awaited)),
@@ -22,38 +23,83 @@ func (p *planner) admitStep(awaited ...inventory.Machine) road.Step {
 
 // admitAll begins its time limit anew with each node that has started.
 func (p *planner) admitAll(ctx context.Context, left []inventory.Machine) error {
-	said := map[string]string{}
+	var nextLook time.Time
+	reasons := map[string]string{}
 	progressed := time.Now()
 	for range wait.Every(pace).Attempts(ctx) {
+		began := time.Now()
+		if began.Before(nextLook) {
+			continue
+		}
 		v, err := p.live.observe(ctx)
 		if err != nil {
 			return err
 		}
-		var waiting []inventory.Machine
-		for _, m := range left {
-			reason, err := p.admit(ctx, v, m)
-			if err != nil {
-				return err
-			}
-			if reason == "" {
-				progressed = time.Now()
-				continue
-			}
-			waiting = append(waiting, m)
-			if said[m.Name] != reason {
-				said[m.Name] = reason
-				p.run.Say(m.Name + ": " + reason)
-			}
+		rest := min(client.RestAfter(time.Since(began)), road.RestWhileBooting)
+		nextLook = time.Now().Add(rest)
+		waiting, err := p.admitEach(ctx, v, left, reasons)
+		if err != nil {
+			return err
+		}
+		if len(waiting) < len(left) {
+			progressed = time.Now()
 		}
 		left = waiting
 		if len(left) == 0 {
 			return nil
 		}
 		if time.Since(progressed) > p.run.Wishes.Timeout {
-			return p.stopWaiting(left[0], said[left[0].Name])
+			return p.stopWaiting(left[0], reasons[left[0].Name])
 		}
 	}
 	return ctx.Err()
+}
+
+// admitEach takes new nodes one step further. It returns those that have not started, and updates their reasons.
+func (p *planner) admitEach(ctx context.Context, v road.View, machines []inventory.Machine, reasons map[string]string) ([]inventory.Machine, error) {
+	var waiting, unsigned []inventory.Machine
+	for _, m := range machines {
+		reason, err := p.examineNew(ctx, v, m)
+		if err != nil {
+			return nil, err
+		}
+		reasons[m.Name] = reason
+		if reason != "" {
+			waiting = append(waiting, m)
+		}
+		if reason == getsCertificate {
+			unsigned = append(unsigned, m)
+		}
+	}
+	p.showReasons(v, waiting, reasons)
+	for i, err := range p.live.certifyAll(ctx, v, unsigned) {
+		if err != nil { // It may pass, because the node is still starting.
+			reasons[unsigned[i].Name] = "cannot start the node with a certificate yet: " + err.Error()
+		}
+	}
+	p.showReasons(v, waiting, reasons)
+	return waiting, nil
+}
+
+func (p *planner) showReasons(v road.View, waiting []inventory.Machine, reasons map[string]string) {
+	var states []progress.State
+	for _, m := range waiting {
+		states = append(states, progress.State{Reason: m.Name + ": " + reasons[m.Name], Detail: p.bootProgress(v, m)})
+	}
+	p.run.Progress.Show(states...)
+}
+
+// bootProgress quotes the console of a machine whose node does not answer, if the hypervisor can read it.
+func (p *planner) bootProgress(v road.View, m inventory.Machine) string {
+	reader, canRead := p.hypervisor.(ConsoleReader)
+	if !canRead || nodeAt(v, m.Address).Answers() {
+		return ""
+	}
+	line := reader.LastConsoleLine(p.known[m.Address].Machine)
+	if line == "" {
+		return ""
+	}
+	return m.Name + " is booting: " + line
 }
 
 func (p *planner) stopWaiting(m inventory.Machine, reason string) error {
@@ -63,8 +109,10 @@ func (p *planner) stopWaiting(m inventory.Machine, reason string) error {
 	return hints.With(fmt.Errorf("%s has not started within %s: %s", m.Name, p.run.Wishes.Timeout, reason), p.replaceHint(m))
 }
 
-// admit takes a new node one step further. It returns what the node waits for, or "" once it has its certificate.
-func (p *planner) admit(ctx context.Context, v road.View, m inventory.Machine) (reason string, err error) {
+const getsCertificate = "the node gets its certificate, and starts with it"
+
+// examineNew returns what a new node waits for. It records a node that has its certificate, and returns "".
+func (p *planner) examineNew(ctx context.Context, v road.View, m inventory.Machine) (reason string, err error) {
 	n := nodeAt(v, m.Address)
 	for _, r := range p.known.sorted() {
 		isInTheWay := r.Address == m.Address || p.isRestore()
@@ -78,10 +126,7 @@ func (p *planner) admit(ctx context.Context, v road.View, m inventory.Machine) (
 	case n.Status.Certificate != nil:
 		return "", p.noteStarted(m, n)
 	}
-	if err := p.live.certify(ctx, n, m); err != nil { // It may pass, because the node is still starting.
-		return "cannot start the node with a certificate yet: " + err.Error(), nil
-	}
-	return "the node is starting with its certificate", nil
+	return getsCertificate, nil
 }
 
 func (p *planner) explainSilence(ctx context.Context, m inventory.Machine, n road.Node) (reason string, err error) {

@@ -21,6 +21,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/disk/volume"
+	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
@@ -52,6 +53,7 @@ type model struct {
 	guests      map[string]*guest // by label, which is also the node's id
 	raft        *quorumtest.Cluster
 	printed     strings.Builder
+	display     *progress.Display // of the last plan
 	attended    bool
 	holdersAway bool // new nodes stay sealed, and do not join
 	restarts    int  // of each machine, which then never answers
@@ -136,6 +138,8 @@ func (m *model) plan(w road.Wishes) road.Work {
 	}
 	w.Timeout = time.Minute
 	r := &road.Run{Dir: m.dir, Site: s, Access: m, Wishes: w, Output: &m.printed, Say: func(s string) { m.printed.WriteString(s + "\n") }}
+	r.Progress = progress.New(&m.printed)
+	m.display = r.Progress
 	r.Attended = m.attended
 	return must.Get(s.Plan(m.t.Context(), r, v))
 }
@@ -229,6 +233,8 @@ func (m *model) Check(context.Context) error { return nil }
 func (m *model) Tidy(Machine) error          { return nil }
 func (m *model) Console(Machine) string      { return "here" }
 
+func (m *model) LastConsoleLine(Machine) string { return "Mounting /var" }
+
 func (m *model) Restarts(context.Context, Machine) (int, error) { return m.restarts, nil }
 
 func (m *model) State(_ context.Context, machine Machine) (State, error) {
@@ -303,6 +309,13 @@ func (c modelCluster) status(ctx context.Context, g *guest) *operator.NodeStatus
 		s.Members = &operator.Members{Current: true, List: must.Get(c.members(ctx))}
 	}
 	return s
+}
+
+func (c modelCluster) certifyAll(ctx context.Context, v road.View, machines []inventory.Machine) (errs []error) {
+	for _, m := range machines {
+		errs = append(errs, c.certify(ctx, nodeAt(v, m.Address), m))
+	}
+	return errs
 }
 
 func (c modelCluster) certify(_ context.Context, n road.Node, _ inventory.Machine) error {

@@ -69,6 +69,22 @@ func TestMachineThatRestartsByItselfIsReported(t *testing.T) {
 	})
 }
 
+func TestWaitForAMachineQuotesItsConsole(t *testing.T) {
+	withModel(t, func(t *testing.T, m *model) {
+		m.automatic = true
+		m.restarts = 2
+		steps := stepsOf(m.plan(road.Wishes{}))
+		must.NoError(t, steps[0].Do(t.Context()))
+		stop := m.display.Start()
+		err := steps[1].Do(t.Context())
+		stop()
+		requireError(t, err, "has not started")
+		if printed := m.printed.String(); !strings.Contains(printed, "(30s) prod-1 is booting: Mounting /var\n") {
+			t.Error(printed)
+		}
+	})
+}
+
 func TestSeedIsGoodForOnlyOneStart(t *testing.T) {
 	withModel(t, func(t *testing.T, m *model) {
 		m.start()

@@ -51,6 +51,12 @@ type Hypervisor interface {
 	Console(Machine) string
 }
 
+// ConsoleReader is a [Hypervisor] that can say how far a machine has booted.
+type ConsoleReader interface {
+	// LastConsoleLine returns "" if there is none.
+	LastConsoleLine(Machine) string
+}
+
 // Site implements [road.Site].
 type Site struct {
 	*machines.Site
