@@ -143,7 +143,8 @@ func runAgent(ctx context.Context) error {
 }
 
 // hashAhead computes the digest of the server's program, hundreds of megabytes, while the server starts: the join waits for it. The first
-// verification finds it in the cache if the running program is the same file, and reports any error.
+// verification finds it in the cache if the running program is the same file, and reports any error. On a root under
+// dm-verity it reads nothing.
 func hashAhead(digests *host.Digests, program string) {
 	if h, err := host.Live(host.LiveOptions{Digests: digests}); err == nil {
 		defer h.Close()

@@ -64,6 +64,9 @@ func (a *Assembly) Finalize(ctx context.Context) error {
 		if err := a.writeIdentity(ctx); err != nil {
 			return fmt.Errorf("cannot write os-release and machine-id: %w", err)
 		}
+		if err := a.writeProgramList(ctx); err != nil {
+			return fmt.Errorf("cannot list the programs: %w", err)
+		}
 		if err := a.prepareSlots(ctx); err != nil {
 			return err
 		}

@@ -14,8 +14,12 @@ import (
 const verityBlock = 4096
 
 // Verity creates the dm-verity hash tree of the root. Salt and UUID are derived from the content, so that the same root has the same root hash.
+// The UUID also says whether the programs were packed unchanged: see package packed.
 func (a *Assembly) Verity(ctx context.Context) error {
 	return a.step(ctx, stepVerity, stepRootFilesystem, func(ctx context.Context) error {
+		var programs background
+		programs.start(ctx, a.checkPackedPrograms)
+		defer programs.stop()
 		f, err := a.box.files.Open("root.squashfs")
 		if err != nil {
 			return err
@@ -38,7 +42,13 @@ func (a *Assembly) Verity(ctx context.Context) error {
 			return fmt.Errorf("cannot create the dm-verity hash tree: no root hash in the output of veritysetup: %s", out)
 		}
 		a.result.RootHash = string(m[1])
-		return nil
+		if err := programs.wait(ctx); err != nil {
+			if ctx.Err() == nil {
+				a.log.WarnContext(ctx, "the nodes will compute the digests of their programs at each boot", "reason", err)
+			}
+			return ctx.Err()
+		}
+		return a.markHashTree()
 	})
 }
 

@@ -83,12 +83,26 @@ func (r readerAt) ReadAt(b []byte, offset int64) (int, error) {
 }
 
 // Digest implements Host. Memory stays small whatever the file's size.
-func (l *LiveHost) Digest(path string) (string, error) { return l.root.digest(l.digests, path) }
+func (l *LiveHost) Digest(path string) (string, error) {
+	return l.root.digest(path, func(fd int) (string, error) { return l.digestOf(path, fd) })
+}
 
-// Digest implements Host.
-func (t *RootTree) Digest(path string) (string, error) { return t.root.digest(&Digests{}, path) }
+// digestOf reads an open file, unless dm-verity proves its digest.
+func (l *LiveHost) digestOf(path string, fd int) (string, error) {
+	var file unix.Stat_t
+	if err := unix.Fstat(fd, &file); err != nil {
+		return "", err
+	}
+	if sum, ok := l.verifiedDigest(path, file); ok {
+		return sum, nil
+	}
+	return l.digests.of(fd)
+}
 
-func (r root) digest(known *Digests, path string) (string, error) {
+// Digest implements Host. It always reads the file, because nothing in a tree comes from the kernel.
+func (t *RootTree) Digest(path string) (string, error) { return t.root.digest(path, new(Digests).of) }
+
+func (r root) digest(path string, of func(fd int) (string, error)) (string, error) {
 	info, err := r.Stat(path)
 	if err != nil {
 		return "", err
@@ -101,7 +115,7 @@ func (r root) digest(known *Digests, path string) (string, error) {
 		return "", err
 	}
 	defer unix.Close(fd)
-	sum, err := known.of(fd)
+	sum, err := of(fd)
 	if err != nil {
 		return "", &os.PathError{Op: "read", Path: path, Err: err}
 	}
@@ -134,14 +148,14 @@ func (l *LiveHost) Executable(pid int) (Executable, error) {
 	return e, nil
 }
 
-// ExecutableDigest implements Host. It reads the running file, not the one at its path.
+// ExecutableDigest implements Host. It describes the running file, not the one at its path.
 func (l *LiveHost) ExecutableDigest(pid int) (string, error) {
-	fd, _, err := l.openExecutable(pid, unix.O_RDONLY|unix.O_NONBLOCK|unix.O_NOCTTY)
+	fd, path, err := l.openExecutable(pid, unix.O_RDONLY|unix.O_NONBLOCK|unix.O_NOCTTY)
 	if err != nil {
 		return "", err
 	}
 	defer unix.Close(fd)
-	sum, err := l.digests.of(fd)
+	sum, err := l.digestOf(path, fd)
 	if err != nil {
 		return "", fmt.Errorf("cannot read /proc/%d/exe: %w", pid, err)
 	}

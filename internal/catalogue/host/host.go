@@ -64,7 +64,7 @@ type Host interface {
 	// Executable gives the program that a process runs.
 	Executable(pid int) (Executable, error)
 	// ExecutableDigest is the SHA-256 of the program that a process runs, in hex. It reads the whole file,
-	// which may be 100 MB and more.
+	// which may be 100 MB and more, unless dm-verity proves the digest: see package packed.
 	ExecutableDigest(pid int) (string, error)
 	// OpenFiles lists the open files below a directory with their processes; for a mount point, the open files of
 	// its file system.

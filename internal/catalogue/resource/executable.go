@@ -13,7 +13,8 @@ import (
 
 // Executable is the program of a unit's main process: the file at Path, not deleted or replaced, and with the expected digest if the
 // baseline contains one. In an image the digest of the file is checked, on a node that of the running executable. Before the process
-// runs, a node does not read the file, because it is large and the gate must be fast.
+// runs, a node does not read the file, because it is large and the gate must be fast. It never reads a file whose digest
+// the bake has checked and dm-verity protects.
 type Executable struct {
 	Unit   string `yaml:"unit" json:"unit"`               // the name of the service
 	Path   string `yaml:"path" json:"path"`               // the absolute path of the program

@@ -6,10 +6,12 @@ import (
 	"io/fs"
 	"net"
 	"os"
+	"path"
 	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
 	"github.com/strongroom/strongroom/internal/vault/config"
@@ -57,6 +59,10 @@ func digests(ctx context.Context, directory string) (map[string]string, error) {
 	return sums, fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
 			return err
+		}
+		if sum, ok := host.VerifiedDigest(path.Join(directory, name)); ok {
+			sums[name] = sum
+			return nil
 		}
 		f, err := tree.Open(name)
 		if err != nil {
