@@ -27,7 +27,7 @@ type ClusterOptions struct {
 	VaultBinary string // for the transit seal: the server that provides it
 	Dir         string // for disks, console logs and the transit server; the caller removes it
 	MemoryMiB   int    // of each node; default 1536
-	CPUs        int    // of each node; default 2; an emulated machine has one
+	CPUs        int    // of each node; default 2; an emulated machine may get fewer
 	// Boots limits how many nodes boot at once; default all with KVM, and one for each processor of the host without.
 	Boots   int
 	Timeout time.Duration // of a boot to its verdict, and of a join; default 15 minutes

@@ -135,7 +135,7 @@ func (m *Member) start(ctx context.Context) error {
 	}
 	node, err := StartMachine(c.ctx, c.authority, NodeConfig{Services: c.services, Config: vm.Config{
 		Name: m.Lease().Name, Architecture: c.manifest.Architecture, Network: c.network, Disk: disk, Extra: extra, UUID: m.uuid, Credentials: credentials,
-		MemoryMiB: c.options.MemoryMiB, CPUs: c.options.CPUs, TPM: m.tpm,
+		MemoryMiB: c.options.MemoryMiB, CPUs: c.options.CPUs, Alone: c.options.Nodes == 1, TPM: m.tpm,
 		Dir: filepath.Join(m.dir, "machine"), ConsoleLog: m.ConsoleLog(), Log: c.options.Log,
 	}})
 	if err != nil {

@@ -15,11 +15,18 @@ func (c Config) Processors() int {
 		return 1
 	case !Emulated(c.Architecture) || c.Architecture == ARM64:
 		return c.CPUs
-	case !c.Alone:
-		return 1
 	}
 	version, _ := exec.Command(platforms[AMD64].program, "--version").Output() // Start reports a missing QEMU
-	return emulatedProcessors(string(version), c.CPUs, runtime.NumCPU())
+	return emulatedProcessors(string(version), c.CPUs, c.share(runtime.NumCPU()))
+}
+
+// share returns how many of the host's processors a machine may keep busy.
+func (c Config) share(ofHost int) int {
+	if c.Alone {
+		return ofHost
+	}
+	const machines = 4 // a cluster of three, and a replacement
+	return max(1, ofHost/machines)
 }
 
 // emulatedProcessors returns how many x86 processors a QEMU can emulate safely. Each keeps one of the host busy.

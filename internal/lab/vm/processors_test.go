@@ -34,7 +34,7 @@ func TestProcessors(t *testing.T) {
 	t.Setenv("PATH", dir)
 	alone, withOthers := 2, 2
 	if Emulated(AMD64) {
-		alone, withOthers = min(2, runtime.NumCPU()), 1
+		alone, withOthers = min(2, runtime.NumCPU()), min(2, Config{}.share(runtime.NumCPU()))
 	}
 	for name, c := range map[string]struct {
 		config Config
@@ -47,6 +47,14 @@ func TestProcessors(t *testing.T) {
 	} {
 		if got := c.config.Processors(); got != c.want {
 			t.Errorf("%s: %d processors, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestMachinesOfAClusterShareTheHostsProcessors(t *testing.T) {
+	for ofHost, want := range map[int]int{1: 1, 2: 1, 7: 1, 8: 2, 16: 4} {
+		if got := (Config{}).share(ofHost); got != want {
+			t.Errorf("a machine gets %d of %d processors, want %d", got, ofHost, want)
 		}
 	}
 }

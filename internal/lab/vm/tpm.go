@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"syscall"
 	"time"
 
@@ -16,7 +18,7 @@ import (
 
 // TPM is the TPM 2.0 of one machine, emulated by swtpm. Its keys and counters persist over reboots; the PCRs are reset at each start.
 type TPM struct {
-	Dir string // persistent state
+	Dir string // persistent state; an empty directory becomes a new TPM
 }
 
 // NewTPM makes a new TPM, with its state in dir. It has no endorsement key certificate.
@@ -26,31 +28,43 @@ func NewTPM(dir string) (*TPM, error) {
 		return nil, fmt.Errorf("create a TPM: %w", err)
 	}
 	t := &TPM{Dir: state}
-	if err := t.keepOneBank(); err != nil {
+	if err := t.keepOneBank(context.Background()); err != nil {
 		return nil, fmt.Errorf("create a TPM: %w", err)
 	}
 	return t, nil
 }
 
-// keepOneBank leaves a new TPM only its SHA-256 bank. swtpm has four, and the firmware hashes all that it starts for each.
-func (t *TPM) keepOneBank() error {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
-	defer cancel()
-	setup := exec.CommandContext(ctx, "swtpm_setup", "--tpm2", "--tpmstate", ".", "--pcr-banks", "sha256", "--config", os.DevNull)
-	setup.Dir = t.Dir
-	if setup.Run() == nil {
-		return nil
-	}
-	// The program is optional, because it only saves time. swtpm makes its own state, unless it finds half of one.
-	if err := os.RemoveAll(t.Dir); err != nil {
+// stateFile is the file in which swtpm keeps a TPM 2.0.
+const stateFile = "tpm2-00.permall"
+
+// keepOneBank leaves a TPM that has never run only its SHA-256 bank. swtpm has four, and the firmware hashes all that it
+// starts for each.
+func (t *TPM) keepOneBank(ctx context.Context) error {
+	state := filepath.Join(t.Dir, stateFile)
+	if _, err := os.Stat(state); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return os.Mkdir(t.Dir, 0o700)
+	draft, err := os.MkdirTemp(t.Dir, "setup-") // An interruption must not leave half of a state.
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(draft)
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	setup := exec.CommandContext(ctx, "swtpm_setup", "--tpm2", "--tpmstate", ".", "--pcr-banks", "sha256", "--config", os.DevNull)
+	setup.Dir = draft
+	if setup.Run() != nil {
+		return nil // The program is optional, because it only saves time. swtpm then makes its own state.
+	}
+	return os.Rename(filepath.Join(draft, stateFile), state)
 }
 
 // start runs swtpm and returns QEMU's end of its control channel, a socket pair. swtpm exits with the QEMU that has used it, with this
 // process, or by stop.
 func (t *TPM) start(ctx context.Context) (end *os.File, stop func(), err error) {
+	if err := t.keepOneBank(ctx); err != nil {
+		return nil, nil, fmt.Errorf("prepare the TPM: %w", err)
+	}
 	ours, theirs, err := socketPairFiles()
 	if err != nil {
 		return nil, nil, err

@@ -49,6 +49,20 @@ func TestTPM(t *testing.T) {
 }
 
 func TestNewTPMHasOnlyTheSHA256Bank(t *testing.T) {
+	requireOneBank(t, must.Get(NewTPM(t.TempDir())))
+}
+
+func TestEmptyDirectoryBecomesATPMWithOnlyTheSHA256Bank(t *testing.T) {
+	tpm := &TPM{Dir: t.TempDir()}
+	end, stop, err := tpm.start(t.Context())
+	must.NoError(t, err)
+	defer end.Close()
+	initialise(t, end)
+	stop()
+	requireOneBank(t, tpm)
+}
+
+func requireOneBank(t *testing.T, tpm *TPM) {
 	if _, err := exec.LookPath("swtpm_setup"); err != nil {
 		t.Fatalf("%v; make deps installs it", err)
 	}
@@ -56,7 +70,7 @@ func TestNewTPMHasOnlyTheSHA256Bank(t *testing.T) {
 	must.NoError(t, err)
 	defer ours.Close()
 	swtpm := exec.Command("swtpm", "chardev", "--tpm2", "--tpmstate", "dir=.", "--fd", "3", "--flags", "not-need-init,startup-clear")
-	swtpm.Dir = must.Get(NewTPM(t.TempDir())).Dir
+	swtpm.Dir = tpm.Dir
 	swtpm.ExtraFiles = []*os.File{theirs}
 	proctest.Start(t, swtpm)
 	theirs.Close()
