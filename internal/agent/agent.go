@@ -118,6 +118,8 @@ type Agent struct {
 	applied        appliedIdentity
 	access         telemetry.Access
 	verifyRequests chan chan *report.Document // requests of the joiner to verify the host now
+	joined         chan struct{}              // the joiner has found this node to be a member
+	steady         steady
 	driftStop      driftStop
 	dates          dates
 	announcements
@@ -128,6 +130,7 @@ type Agent struct {
 // Run runs the agent until the context ends. It returns an error if it cannot serve telemetry.
 func Run(ctx context.Context, o Options) error {
 	a := &Agent{Options: o, gate: gateFile{path: o.ReportPath}, verifyRequests: make(chan chan *report.Document), announcements: newAnnouncements()}
+	a.joined = make(chan struct{}, 1)
 	if a.Withdraw == nil {
 		a.Withdraw = a.withdrawFromCluster
 	}
@@ -208,6 +211,8 @@ func (a *Agent) loop(ctx context.Context, served <-chan error) error {
 		case reply := <-a.verifyRequests:
 			reply <- a.verify(ctx, a.stage(ctx))
 			again()
+		case <-a.joined: // Whoever waits for the new member needs a verdict of stage member.
+			schedule(0)
 		case source := <-a.events:
 			announced(source)
 		case <-next.C:

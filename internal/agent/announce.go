@@ -18,7 +18,7 @@ const (
 	burst      = 4
 	burstEvery = 5 * time.Second
 	// Each second that a verification takes beyond slowVerification holds notifications back for restFactor seconds, so
-	// that a slow machine has time for its server. The periodic verification follows after one interval at the latest.
+	// that a slow machine has time for its server. They are verified after one interval at the latest.
 	slowVerification = time.Second
 	restFactor       = 5
 )

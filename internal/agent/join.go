@@ -186,6 +186,13 @@ func (a *Agent) reportJoin(s cluster.Status) {
 		}
 	}
 	a.Exporter.SetJoin(j)
+	hasChanged := before == nil || before.State != j.State
+	if hasChanged && s.State == cluster.Ready {
+		select {
+		case a.joined <- struct{}{}:
+		default: // a verification is due anyway
+		}
+	}
 	if err := a.Journal.Join(j); err != nil {
 		a.Log.Warn("cannot write to the journal", "error", err)
 	}

@@ -47,7 +47,13 @@ func (a *Agent) tick(ctx context.Context) time.Duration {
 	case serverErr == nil && server.running():
 		a.enter(running)
 		a.exportBoot(ctx)
-		d := a.verify(ctx, a.stage(ctx))
+		stage := a.stage(ctx)
+		if a.rests(stage, server) {
+			return a.Interval
+		}
+		began := time.Now()
+		d := a.verify(ctx, stage)
+		took := time.Since(began)
 		a.stopOnDrift(ctx, d)
 		if safe(d) && open {
 			a.startJoining(ctx) // it recognizes a member, and refuses a new join unless the whole report passes
@@ -57,6 +63,9 @@ func (a *Agent) tick(ctx context.Context) time.Duration {
 			a.joiner.Retry()
 		}
 		a.passed = passes
+		if passes && open {
+			a.steady = newSteady(stage, server, took)
+		}
 		if !safe(d) && a.settling() {
 			return settleInterval // memory is not locked yet, a port is not open yet
 		}
@@ -138,6 +147,7 @@ func (a *Agent) open(ctx context.Context, gate, server Unit) time.Duration {
 func (a *Agent) verify(ctx context.Context, stage control.Stage) *report.Document {
 	limited, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
+	a.steady = steady{}
 	began := time.Now()
 	d, err := a.Verify(limited, stage)
 	a.restAfter(time.Since(began))

@@ -304,7 +304,8 @@ func TestVerificationsKeepTheirIntervalUnlessTheNodeNeedsARest(t *testing.T) {
 	for took, want := range map[time.Duration]time.Duration{
 		30 * time.Millisecond: DefaultInterval - 30*time.Millisecond,
 		time.Second:           DefaultInterval - time.Second,
-		20 * time.Second:      DefaultInterval,
+		3 * time.Second:       30 * time.Second,
+		20 * time.Second:      time.Minute,
 	} {
 		if pause := pauseAfter(t, took, check.Pass); pause != want {
 			t.Errorf("after a verification of %s, the agent pauses for %s, want %s", took, pause, want)
@@ -327,7 +328,7 @@ func pauseAfter(t *testing.T, took time.Duration, result check.Verdict) (pause t
 			time.Sleep(took)
 			return verdict(stage, result), nil
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 		defer cancel()
 		m.expect("the loop ends with its context", a.loop(ctx, nil) == nil)
 		pause = starts[1].Sub(starts[0]) - took

@@ -1,0 +1,62 @@
+package agent
+
+import (
+	"context"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/catalogue/check"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/report"
+	"github.com/strongroom/strongroom/internal/cluster"
+)
+
+type unsealedMember struct{}
+
+func (unsealedMember) HasToken() bool                 { return true }
+func (unsealedMember) Unsealed(context.Context) error { return nil }
+func (unsealedMember) Keep(context.Context) error     { return nil }
+
+func TestAnyKnownChangeEndsTheRestOfASlowNode(t *testing.T) {
+	for name, change := range map[string]func(*machine){
+		"a notification": func(m *machine) { m.agent.add("mounts") },
+		"a new server":   func(m *machine) { m.vault.Started++ },
+		"an unseal":      func(m *machine) { m.agent.Member = unsealedMember{} },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			m := newMachine(t)
+			m.gateSays(check.Pass)
+			m.vault.Active = "active"
+			verify := m.agent.Verify
+			m.agent.Verify = func(ctx context.Context, stage control.Stage) (*report.Document, error) {
+				time.Sleep(3 * time.Second)
+				return verify(ctx, stage)
+			}
+			m.tick()
+			m.tick()
+			m.expect("the node rests", len(m.judged) == 1)
+			change(m)
+			m.tick()
+			m.expect(name+" ends the rest", len(m.judged) == 2)
+		})
+	}
+}
+
+func TestNewMemberIsVerifiedAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newMachine(t)
+		m.gateSays(check.Pass)
+		m.vault.Active = "active"
+		a := m.agent
+		a.joined = make(chan struct{}, 1)
+		a.material = newRenewable("", "", a.Log, a.Exporter.SetTLSExpiry)
+		go a.loop(t.Context(), nil)
+		for range 2 {
+			time.Sleep(time.Second)
+			a.reportJoin(cluster.Status{State: cluster.Ready})
+		}
+		synctest.Wait()
+		m.expect("the join causes one more verification", len(m.judged) == 2)
+	})
+}
