@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strconv"
 	"syscall"
 	"time"
 
@@ -49,7 +50,7 @@ docs/guides/new-cluster.md documents the block, the steps, and what to do after 
 			if err := confirm(cmd, planBootstrap); err != nil {
 				return err
 			}
-			if err := firstStart(cmd.Context()); err != nil {
+			if err := runBootstrap(cmd.Context()); err != nil {
 				return &exit{exitFail, err}
 			}
 			return nil
@@ -60,6 +61,15 @@ docs/guides/new-cluster.md documents the block, the steps, and what to do after 
 		Unattended: commandline.Acts,
 		RunByUnit:  true,
 	})
+}
+
+// runBootstrap waits without a limit as a service. For a person or a script, a wait ends with an error.
+func runBootstrap(ctx context.Context) error {
+	isService := os.Getenv("SYSTEMD_EXEC_PID") == strconv.Itoa(os.Getpid())
+	if !isService {
+		return firstStart(ctx)
+	}
+	return bootstrap.Patiently(ctx, firstStart, func(line string) { fmt.Println(line) })
 }
 
 func firstStart(ctx context.Context) error {

@@ -9,6 +9,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/coreos/go-systemd/v22/daemon"
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent"
@@ -132,13 +133,18 @@ func configureOptions() (configure.Options, error) {
 }
 
 func configureNode(ctx context.Context, o configure.Options) error {
-	id, err := configure.Run(ctx, o)
-	configure.Record(o, err)
+	id, err := configure.RunAndRecord(ctx, o, extendTimeout)
 	if err != nil {
 		return &exit{exitFail, err}
 	}
 	fmt.Printf("configured node %s of cluster %s: api %s, cluster %s\n", id.NodeID, id.ClusterName, id.APIAddr, id.ClusterAddr)
 	return nil
+}
+
+// extendTimeout asks systemd to wait for this unit's start from now on. Units of earlier releases do not listen.
+func extendTimeout(d time.Duration) bool {
+	sent, _ := daemon.SdNotify(false, fmt.Sprintf("EXTEND_TIMEOUT_USEC=%d", d.Microseconds()))
+	return sent
 }
 
 // shipUnit ships the journal, in images with log shipping.

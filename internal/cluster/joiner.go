@@ -190,6 +190,8 @@ func (j *Joiner) Run(ctx context.Context) {
 		switch r := asRefusal(err); {
 		case r.Final:
 			interval = refusedInterval
+		case j.failedAt == NoneYet: // The pass has only waited, and the first node may be ready at any moment.
+			interval = j.Limits.Pace
 		case r.unfit:
 			interval = patience(time.Since(j.assessed.since), retryInterval, refusedInterval)
 		}

@@ -26,7 +26,7 @@ const tornHint = "run imagebuild node reset for this node; with a shell, you can
 // find looks for members until one can be joined.
 func (j *Joiner) find(ctx context.Context, p *pass) (State, error) {
 	own := j.expected(p.own)
-	err := until(ctx, j.Limits.Leader, 5*j.Limits.Pace, 40*j.Limits.Pace, func(ctx context.Context) (bool, error) {
+	err := until(ctx, j.Limits.Leader, 5*j.Limits.Pace, 15*j.Limits.Pace, func(ctx context.Context) (bool, error) {
 		candidates, lookup := find(ctx, j.Identity, j.Resolver, j.Discover)
 		if len(candidates) == 0 {
 			if lookup == nil {

@@ -64,8 +64,8 @@ console:
   - says: ["The node is not configured yet: …"]
     from: [internal/catalogue/report]
     cause: >-
-      `hostcheck configure` has failed, and with it the gate and the units that depend on it. That is normal on a first
-      boot, while the node waits for its certificate.
+      `hostcheck configure` has failed, and with it the gate and the units that depend on it. That also happens when a
+      new node has waited 15 minutes for its certificate.
     remedy: Follow the hint, unless `imagebuild up` or `rack up` is running, which signs the certificate.
   - says: ["cannot read node.hcl yet, retrying"]
     from: [internal/node/source]

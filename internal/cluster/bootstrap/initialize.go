@@ -47,7 +47,7 @@ type initResponse struct {
 func (r *run) initialize(ctx context.Context) error {
 	own, err := r.awaitServer(ctx)
 	if err != nil {
-		return err
+		return awaited{err}
 	}
 	switch {
 	case r.state != nil && r.state.Answered:
@@ -59,7 +59,7 @@ func (r *run) initialize(ctx context.Context) error {
 		return hints.With(errors.New("the server was initialised, but its response was lost: nobody has the keys of this cluster"), "the cluster is still empty: "+r.startAgain(own.ClusterID))
 	}
 	if err := r.until(ctx, r.Limits.Others, r.checkOthers); err != nil {
-		return err
+		return awaited{err}
 	}
 	// Retry: soon after a boot the clock may not be synchronised yet. The limit does not interrupt a verification, whose
 	// digests the next process would have to begin again.
@@ -254,7 +254,7 @@ func (r *run) unseal(ctx context.Context) error {
 			}
 			return errors.New("the server is unsealed, but not active yet")
 		case own.Sealed && shamir(own.Seal):
-			return hints.With(errors.New("the server is sealed"), "unseal this node with the key shares (imagebuild unseal); the bootstrap then continues")
+			return hints.With(awaited{errors.New("the server is sealed")}, "unseal this node with the key shares (imagebuild unseal); the bootstrap then continues")
 		case own.Sealed:
 			return hints.With(fmt.Errorf("the server is sealed (%s)", own.Seal), "check that this node can reach the seal's KMS and may use its key; imagebuild node logs, or journalctl, shows the server's log")
 		case !own.Active:

@@ -2,6 +2,7 @@ package mistakes
 
 import (
 	"bytes"
+	"context"
 	"crypto/x509"
 	"fmt"
 	"math/rand/v2"
@@ -130,4 +131,27 @@ func (n *enrollee) renew(random *rand.Rand) {
 	if changed != possible || (err == nil) != possible {
 		n.t.Fatalf("a renewal was possible: %t; the certificate has changed: %t; the error is %v", possible, changed, err)
 	}
+}
+
+// pausedBoot is a node whose configure unit is still starting, because it waits for the first certificate.
+type pausedBoot struct{ *enrollee }
+
+func (n pausedBoot) Running(ctx context.Context, unit string) (bool, error) {
+	if unit == "hostcheck-configure.service" {
+		return true, nil
+	}
+	return n.enrollee.Running(ctx, unit)
+}
+
+func (n pausedBoot) Stop(_ context.Context, unit string) error {
+	n.t.Errorf("%s was stopped, which makes the rest of the boot fail", unit)
+	return nil
+}
+
+func TestFirstCertificateLetsThePausedBootContinue(t *testing.T) {
+	n := newEnrollee(t)
+	chain := n.root.SignRequest(n.request(), certtest.Today())
+	parameters := messages.InstallParameters{Chain: string(chain)}
+	must.NoError(t, n.callAs(operator.Operator, pausedBoot{n}, n.joiner, operator.InstallCertificate, parameters, &messages.Outcome{}))
+	n.requirePresents(chain)
 }

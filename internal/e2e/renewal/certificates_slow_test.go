@@ -87,6 +87,11 @@ func (s *site) startAndSign(configs ...string) {
 	s.shows("node status", node.SignCommand)
 	s.succeeds("certificate sign ca --yes --timeout 3m")
 	s.awaitHealth()
+	for i, m := range s.machines {
+		if journal := m.Journal("--unit=hostcheck*"); strings.Contains(journal, "Failed with result") {
+			s.t.Errorf("a unit has failed in the first boot of %s:\n%s", host(i), journal)
+		}
+	}
 }
 
 func (s *site) awaitNothingDue() {

@@ -201,7 +201,7 @@ func (c *ownIssuer) waiting(why error) error {
 	if c.trying() {
 		return errors.Join(hints.With(fmt.Errorf("the node has no certificate for %s", names), beforeReloadHint), why)
 	}
-	return errors.Join(hints.With(fmt.Errorf("the node waits for a certificate for %s", names), signHint), why)
+	return errors.Join(hints.With(fmt.Errorf("%w for %s", errAwaitsCertificate, names), signHint), why)
 }
 
 const beforeReloadHint = "let the cluster issue it, or first give the node such a certificate with " + node.SignCommand +

@@ -146,12 +146,16 @@ var errOrderIgnored = errors.New("the node has failed before it got to its certi
 
 // execute has configure or a renewal execute an order.
 func (o *operation) execute(ctx context.Context, order configure.Order, configured bool) error {
-	run := o.renew
+	first, second := o.renew, o.renew // The first run may have begun before the order.
 	if !configured {
-		run = o.configure
+		first, second = o.configure, o.configure
+	}
+	// A first boot waits for this order. Stopping it would let the units that follow it start, and fail.
+	if running, _ := o.Units.Running(ctx, configureUnit); running && !configured && order.Chain != nil {
+		first = o.awaitConfigure
 	}
 	var failure error
-	for range 2 { // The first run may have begun before the order.
+	for _, run := range []func(context.Context) error{first, second} {
 		if err := order.Place(o.Root); err != nil {
 			return errors.Join(errOrderIgnored, err)
 		}

@@ -101,6 +101,11 @@ func (n *Node) configure(ctx context.Context) error {
 	if err := n.Units.Stop(ctx, configureUnit); err != nil {
 		return err
 	}
+	return n.awaitConfigure(ctx)
+}
+
+// awaitConfigure returns the result of hostcheck configure, which it starts unless it runs or has succeeded.
+func (n *Node) awaitConfigure(ctx context.Context) error {
 	err := n.Units.Run(ctx, configureUnit)
 	if reason, _ := os.ReadFile(n.path(check.ConfigureErrorPath)); err != nil && len(reason) > 0 {
 		err = hints.With(errors.New(strings.TrimSpace(string(reason))), "imagebuild node logs --unit "+configureUnit+" shows more")

@@ -1,0 +1,76 @@
+package configure
+
+import (
+	"context"
+	"errors"
+	"os"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/catalogue/check"
+	"github.com/strongroom/strongroom/internal/node"
+)
+
+const (
+	// FirstCertificateWait is how long a first boot pauses for the node's certificate. The boot then continues with a
+	// failure, so that the agent can report it.
+	FirstCertificateWait = 15 * time.Minute
+	// rereadInterval is how often a waiting node reads its node.hcl again, which may be what keeps the operator out.
+	rereadInterval = 20 * time.Second
+	orderInterval  = 200 * time.Millisecond
+	// roundTimeout covers one pause and one run.
+	roundTimeout = 2 * time.Minute
+)
+
+var errAwaitsCertificate = errors.New("the node waits for a certificate")
+
+// RunAndRecord calls [Run] and [Record]. A new node that lacks only its first certificate has not failed, so it waits
+// for an operator's [Order].
+//
+// extend asks the service manager for more time, and reports whether it could. Without more time, nothing waits.
+func RunAndRecord(ctx context.Context, o Options, extend func(time.Duration) bool) (*node.Identity, error) {
+	// Later runs belong to a reload or a reset, or follow a failure, and their callers need the result.
+	isFirstRun := !o.exists(check.ConfigureErrorPath) && !o.exists(node.IdentityPath)
+	isNew := !o.exists(NodeIDPath)
+	deadline := time.Now().Add(FirstCertificateWait)
+	for {
+		id, err := Run(ctx, o)
+		Record(o, err)
+		waits := isNew && isFirstRun && lacksOnlyCertificate(err) && time.Now().Before(deadline)
+		if !waits || !extend(roundTimeout) {
+			return id, err
+		}
+		message, hint := hints.Split(err.Error())
+		o.Log.InfoContext(ctx, message, "hint", hint)
+		o.awaitOrder(ctx)
+		if ctx.Err() != nil {
+			return nil, err
+		}
+	}
+}
+
+func (o Options) awaitOrder(ctx context.Context) {
+	for range wait.Every(orderInterval).For(rereadInterval).Attempts(ctx) {
+		if o.exists(orderPath) {
+			return
+		}
+	}
+}
+
+func (o Options) exists(path string) bool {
+	_, err := os.Lstat(o.path(path))
+	return err == nil
+}
+
+// lacksOnlyCertificate is like errors.Is, but false if another error was joined.
+func lacksOnlyCertificate(err error) bool {
+	switch wrapper := err.(type) {
+	case interface{ Unwrap() error }:
+		return lacksOnlyCertificate(wrapper.Unwrap())
+	case interface{ Unwrap() []error }:
+		causes := wrapper.Unwrap()
+		return len(causes) == 1 && lacksOnlyCertificate(causes[0])
+	}
+	return errors.Is(err, errAwaitsCertificate)
+}
