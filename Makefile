@@ -172,20 +172,22 @@ test: deps plugin lint check-generated ## the checks, the unit tests, real bakes
 		$(QUICK) ./$(MACHINES) || status=1; \
 		exit $$status; } | $(REPORT)
 
-# A mistyped area is refused before anything is built.
+SLOW := -suite '$(SUITE)' -area '$(AREA)'
+
+# A mistyped suite or area is refused before anything is built.
 .PHONY: slow-area
 slow-area:
-	@tools/slow tools '$(AREA)' >/dev/null
+	@tools/slow tools $(SLOW) >/dev/null
 
 .PHONY: test-slow
-test-slow: PREBUILT := $(if $(AREA),$(PREBUILT))
-test-slow: RESULTS := .build/test$(AREA:%=-%).json
-test-slow: slow-area deps plugin ## the tests that take too long for make test: one area of tools/slow-areas (AREA=netboot), or all tests
+# The suite bakes tests a later Packer than the one that is downloaded.
+test-slow: PREBUILT := $(if $(AREA)$(filter-out bakes,$(SUITE)),$(PREBUILT),$(filter-out packer,$(PREBUILT)))
+test-slow: slow-area deps plugin ## the slow tests that have not passed on this commit (SUITE=boots or AREA=netboot for some, AGAIN=1 to repeat them)
 	@tools/deps slow
-	@tools/build $$(tools/slow tools '$(AREA)')
+	@tools/build $$(tools/slow tools $(SLOW))
 	@# Where OpenBao's site cannot be reached, its tests are skipped.
 	@mkdir -p .build; $(COMPLETE); export OPENBAO_BINARY="$${OPENBAO_BINARY:-$$(tools/build openbao >&2 && tools/build --path openbao)}"; \
-		tools/slow run '$(AREA)' env $(PROOF) -json -vet=off -tags bake,boot,slow | $(REPORT)
+		exec tools/slow run $(SLOW) $(if $(AGAIN),-again) env $(PROOF) -vet=off
 
 .PHONY: test-install
 test-install: deps tools ## Debian's installer makes a node in QEMU, from the network to the gate: an hour and more without KVM

@@ -1,4 +1,4 @@
-# Runs every area of `make test-slow` once a week, each on a machine of its own. tools/slow-areas defines the areas.
+# Runs every suite of `make test-slow` once a week, each on a machine of its own. tools/slow-suites defines the suites.
 name: slow
 
 on:
@@ -10,7 +10,7 @@ permissions:
   contents: read
 
 jobs:
-  areas:
+  suites:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
     outputs:
@@ -19,20 +19,26 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
       - id: list
         shell: bash
         run: |
-          names=$(tools/slow areas | jq --raw-input --null-input --compact-output '[inputs]')
+          names=$(tools/slow suites | jq --raw-input --null-input --compact-output '[inputs]')
           echo "names=$names" >>"$GITHUB_OUTPUT"
 
   test:
-    needs: areas
+    needs: suites
     strategy:
       fail-fast: false
       matrix:
-        area: ${{ fromJSON(needs.areas.outputs.names) }}
+        suite: ${{ fromJSON(needs.suites.outputs.names) }}
+        # No suite repeats the tests of `make test`, which leaves OpenBao out.
+        include:
+          - suite: openbao
     runs-on: ubuntu-24.04
-    # A new machine compiles Packer, Vault and the area's tools first. The time limit in tools/slow must expire before this one.
+    # A new machine compiles Packer, Vault and the suite's tools first. The time limit in tools/suites must expire before this one.
     timeout-minutes: 360
     # As in check.yml, the tests expect Debian 12 and root, and the job has no secrets.
     container:
@@ -52,12 +58,17 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: make test-slow AREA="$AREA"
+      - run: make test SERVER=openbao
+        if: matrix.suite == 'openbao'
+      - run: make test-slow SUITE="$SUITE"
+        if: matrix.suite != 'openbao'
         env:
-          AREA: ${{ matrix.area }}
+          SUITE: ${{ matrix.suite }}
       - uses: actions/upload-artifact@v4
-        if: failure()
+        if: always()
         with:
-          name: ${{ matrix.area }}
-          path: .build/test*.json
+          name: ${{ matrix.suite }}
+          path: |
+            .build/slow
+            .build/test.json
           include-hidden-files: true

@@ -9,6 +9,8 @@ package main
 import (
 	"fmt"
 	"os"
+
+	"github.com/strongroom/strongroom/tools/testreport/testrun"
 )
 
 func main() {
@@ -16,7 +18,7 @@ func main() {
 		fmt.Fprintln(os.Stderr, "usage: go test -json PACKAGES | testreport ALLOWED-SKIPS")
 		os.Exit(64)
 	}
-	if err := report(os.Stdout, os.Stdin, os.Args[1]); err != nil {
+	if err := testrun.Report(os.Stdout, os.Stdin, os.Args[1], nil); err != nil {
 		fmt.Fprintln(os.Stderr, "testreport:", err)
 		os.Exit(1)
 	}

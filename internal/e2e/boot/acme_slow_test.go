@@ -31,6 +31,7 @@ import (
 // TestBootACME boots a node without a certificate. It orders one from the PKI of another Vault, which connects to its port 80 meanwhile. That Vault is away
 // at first, as after a power cut: the node reports why it is down, and comes up without a reboot. It has a load balancer's address, too.
 func TestBootACME(t *testing.T) {
+	t.Parallel()
 	image, _ := finished(t)
 	segment, err := network.New(testLog())
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 
 // TestBootARM64 bakes and boots an image for arm64 on either architecture: every must control passes, and the node shuts down cleanly.
 func TestBootARM64(t *testing.T) {
+	t.Parallel()
 	if err := bake(t.Context(), recipe{name: "arm64", architecture: image.ARM64}); err != nil {
 		t.Fatal(err)
 	}

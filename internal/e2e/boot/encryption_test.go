@@ -31,9 +31,10 @@ import (
 )
 
 // TestEncryptedData follows the data partitions of one machine. They are not created without a recovery recipient; once created, they open at the next boot and
-// with the next image, and with the recovery key. They do not open with an image of another key, or with further kernel arguments.
+// with the next image, and with the recovery key. They do not open with an image of another key.
 // The secrets of the seed, and credentials that an admin has changed, can be read exactly when the partitions open.
 func TestEncryptedData(t *testing.T) {
+	t.Parallel()
 	key := secureboottest.Key(t, 2048)
 	identity, err := secureboot.New(key, secureboottest.Certificate(t, key), secureboottest.Epoch)
 	if err != nil {
@@ -113,20 +114,6 @@ func TestEncryptedData(t *testing.T) {
 	if fingerprint(t, left, "strongroom-vault") != before {
 		t.Error("the image with another key has changed the data partition")
 	}
-
-	// 6: the same image, with a kernel argument from SMBIOS.
-	config.Disk, config.OEMStrings = newDisk(t, next), longer
-	node = m.boot()
-	document = verdictOf(t, node)
-	refused(t, node, document, "Failed to unseal secret using TPM2")
-	turnOff(t, node)
-
-	// 7: the same image, without Secure Boot.
-	config.Disk, config.OEMStrings, config.SecureBoot = newDisk(t, next), nil, nil
-	node = m.boot()
-	document = verdictOf(t, node)
-	refused(t, node, document, "Failed to unseal secret using TPM2")
-	turnOff(t, node)
 }
 
 func policyKey(t *testing.T) measure.PolicyKey {

@@ -30,6 +30,7 @@ import (
 // TestDataSurvivesChangedFirmwareKeys takes one machine through an announced change of db, an upgrade to an image with a
 // new certificate, and a change of db that nobody has announced.
 func TestDataSurvivesChangedFirmwareKeys(t *testing.T) {
+	t.Parallel()
 	renewed := newSigner(t)
 	r := slotRecipe("3.0.0", "10m")
 	r.secureBoot = new(newSigner(t)) // A renewed certificate keeps its name.

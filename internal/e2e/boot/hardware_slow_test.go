@@ -17,6 +17,7 @@ import (
 
 // An emulated processor takes no microcode, so the test only looks where the kernel would.
 func TestBootOnServerHardware(t *testing.T) {
+	t.Parallel()
 	r := recipe{name: "hardware", platform: "metal", blockSize: 4096, packages: image.NetworkFirmware("debian/trixie")}
 	if err := bake(t.Context(), r); err != nil {
 		t.Fatal(err)

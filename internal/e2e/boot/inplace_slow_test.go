@@ -30,9 +30,10 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-// TestUpgradeInPlace follows one machine with Secure Boot and TPM-bound data through two upgrades that fall back, one
+// TestUpgradeInPlace follows one machine with Secure Boot and TPM-bound data through three upgrades that fall back, one
 // that succeeds, and two power cuts.
 func TestUpgradeInPlace(t *testing.T) {
+	t.Parallel()
 	const units = "/usr/lib/systemd/system/"
 	// The deadline of the first image passes during each of its boots, and must have no effect.
 	first := signedSlotImage(t, "1.0.0", "20s")
@@ -40,6 +41,9 @@ func TestUpgradeInPlace(t *testing.T) {
 	hanging := signedSlotImage(t, "1.2.0", "150s",
 		overlay.File(units+"hang.service", "[Unit]\nDefaultDependencies=no\nBefore=sysinit.target\n[Service]\nType=oneshot\nExecStart=/usr/bin/sleep infinity\n"),
 		overlay.Symlink(units+"sysinit.target.wants/hang.service", "../hang.service"))
+	cutOff := slotRecipe("1.3.0", "8m") // Its boot waits two minutes for the network.
+	cutOff.controls = withoutNetworkCard
+	unreachable := bakeSigned(t, cutOff)
 	older := signedSlotImage(t, "0.9.0", "10m")
 	m := newSlotMachine(t, first)
 
@@ -79,11 +83,16 @@ func TestUpgradeInPlace(t *testing.T) {
 	requireReset(t, m.boot(), "the trial has failed")
 	m.requireFallback(outcome, "1.2.0", "the gate did not run before the deadline")
 
+	t.Log("the new image passes its gate, but has no network")
+	outcome = m.activate(m.upgradeTo(unreachable))
+	requireReset(t, m.boot(), "becomes permanent when an operator reaches the node", "the trial has failed")
+	m.requireFallback(outcome, "1.3.0", "the gate passed, but no operator reached the node")
+
 	t.Log("the operator insists on an older image, and the power is cut as soon as it is permanent")
 	upgrade := m.upgradeTo(older)
 	upgrade.Older = true
 	outcome = m.activate(upgrade)
-	awaitShown(t, m.boot(), bootTimeout, "this image is now permanent")
+	awaitShown(t, m.boot(), bootTimeout, "an operator has reached the node: this image is now permanent")
 	requireUndisturbed(t, m.node, "vault")
 	if err := m.node.Kill(); err != nil {
 		t.Fatal(err)
@@ -95,7 +104,7 @@ func TestUpgradeInPlace(t *testing.T) {
 	if err := <-outcome; err != nil {
 		t.Error(err)
 	}
-	if s := m.survey(); s.NodeID != id || s.Slots.Running != rootHashOf(t, older) || len(s.Slots.Failed) != 2 {
+	if s := m.survey(); s.NodeID != id || s.Slots.Running != rootHashOf(t, older) || len(s.Slots.Failed) != 3 {
 		t.Errorf("the node had the id %s, and now is %+v with the slots %+v", id, s, s.Slots)
 	}
 	unseal()
@@ -117,36 +126,6 @@ controls:
     resources:
       - kernel_argument: {name: module_blacklist, value: virtio_net}
 `
-
-// TestImageWithoutTheNetworkDriverFallsBack upgrades a machine to an image whose gate passes although nobody can reach
-// it, and then to a good one.
-func TestImageWithoutTheNetworkDriverFallsBack(t *testing.T) {
-	first := signedSlotImage(t, "2.0.0", "20s")
-	cutOff := slotRecipe("2.1.0", "8m") // Its boot waits two minutes for the network.
-	cutOff.controls = withoutNetworkCard
-	unreachable := bakeSigned(t, cutOff)
-	good := signedSlotImage(t, "2.2.0", "10m")
-	m := newSlotMachine(t, first)
-
-	t.Log("the first boot waits for nobody")
-	opened(t, "the first boot", verdictOf(t, m.boot()))
-
-	t.Log("the new image has no network")
-	outcome := m.activate(m.upgradeTo(unreachable))
-	requireReset(t, m.boot(), "becomes permanent when an operator reaches the node", "the trial has failed")
-	m.requireFallback(outcome, "2.1.0", "the gate passed, but no operator reached the node")
-
-	t.Log("the operator reaches the next image")
-	outcome = m.activate(m.upgradeTo(good))
-	opened(t, "after the upgrade", verdictOf(t, m.boot()))
-	if err := <-outcome; err != nil {
-		t.Error(err)
-	}
-	requireConsole(t, m.node, "an operator has reached the node: this image is now permanent")
-	powerOff(t, m.node)
-	requireUndisturbed(t, m.node, "vault")
-	requireEntries(t, m.config.Disk, "2"+nodeslot.FirstEntry(rootHashOf(t, good))[1:])
-}
 
 // slotRecipe describes an image with two slots and encrypted data.
 func slotRecipe(version, timeout string) recipe {

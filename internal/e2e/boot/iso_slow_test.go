@@ -18,6 +18,7 @@ import (
 
 // The medium is a USB drive, for which the image has no driver, and the firmware enforces Secure Boot.
 func TestISOInstallsOnceAndTheDiskBoots(t *testing.T) {
+	t.Parallel()
 	formats := []string{image.FormatOVA, image.FormatISO}
 	if err := bake(t.Context(), recipe{name: "iso", formats: formats}); err != nil {
 		t.Fatal(err)

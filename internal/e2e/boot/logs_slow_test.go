@@ -28,6 +28,7 @@ import (
 // TestBootShipsLogs boots an image that ships its journal to systemd-journal-remote, behind an HAProxy that requires the node's certificate. Vault's audit log
 // arrives there, and so does the event that a root token was used. The node's metrics show the same, and its audit log is rotated while Vault writes to it.
 func TestBootShipsLogs(t *testing.T) {
+	t.Parallel()
 	segment, err := network.New(testLog())
 	if err != nil {
 		t.Fatal(err)

@@ -42,6 +42,7 @@ controls:
 // TestBootMember boots an image with a custom control, and with a failing control that has a waiver. The second boot is unsealed and has a token for the agent, so
 // that the report reaches stage member.
 func TestBootMember(t *testing.T) {
+	t.Parallel()
 	err := bake(t.Context(), recipe{
 		name: "member", controls: siteControls, waivers: siteWaivers,
 		drift: []overlay.Fragment{sysctlFault("net.ipv4.tcp_syncookies", "0")},

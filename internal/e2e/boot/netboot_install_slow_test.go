@@ -62,10 +62,16 @@ func (l *limited) Write(p []byte) (int, error) {
 	return l.ResponseWriter.Write(p)
 }
 
-// TestBootNetbootInstall cuts the power during an installation: the disk does not boot. The next network boot starts over, also after an incomplete download, and
-// then the node boots from its disk.
 func TestBootNetbootInstall(t *testing.T) {
+	t.Parallel()
 	in := newInstaller(t, recipe{})
+	t.Run("a power cut", in.survivesPowerCut)
+	t.Run("disks with data", in.refusesUsedDisks)
+}
+
+// survivesPowerCut cuts the power during an installation: the disk does not boot. The next network boot starts over, also after an incomplete download, and
+// then the node boots from its disk.
+func (in installer) survivesPowerCut(t *testing.T) {
 	disk, err := vm.NewEmptyDisk(t.Context(), t.TempDir(), "data", 5<<30)
 	if err != nil {
 		t.Fatal(err)
@@ -107,9 +113,8 @@ func TestBootNetbootInstall(t *testing.T) {
 	powerOff(t, installed)
 }
 
-// TestBootNetbootInstallRefuses boots the bundle with disks that it must not change: one that has the image already, and one with foreign data.
-func TestBootNetbootInstallRefuses(t *testing.T) {
-	in := newInstaller(t, recipe{})
+// refusesUsedDisks boots the bundle with disks that it must not change: one that has the image already, and one with foreign data.
+func (in installer) refusesUsedDisks(t *testing.T) {
 	foreign := filepath.Join(t.TempDir(), "foreign.raw")
 	if err := os.WriteFile(foreign, nil, 0o600); err != nil {
 		t.Fatal(err)
@@ -121,7 +126,7 @@ func TestBootNetbootInstallRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for reason, base := range map[string]string{
-		"cannot install: /dev/vda has this image already":                   filepath.Join(workDir, t.Name(), "disk.raw"),
+		"cannot install: /dev/vda has this image already":                   filepath.Join(filepath.Dir(in.dir), "disk.raw"),
 		"cannot install: /dev/vda is not modified: it has data: ext4 0x438": foreign,
 	} {
 		disk := newDisk(t, base)
@@ -142,6 +147,7 @@ func (zeros) Read(p []byte) (int, error) { clear(p); return len(p), nil }
 
 // The kernel for physical machines has the most drivers, and Debian 12 has other libraries and an older boot stub.
 func TestInstallerOfAPhysicalMachineIsSmallAndWorks(t *testing.T) {
+	t.Parallel()
 	for _, distribution := range imagetest.Distributions() {
 		t.Run(path.Base(distribution), func(t *testing.T) {
 			installOnVLAN(t, recipe{platform: "metal", distribution: distribution})

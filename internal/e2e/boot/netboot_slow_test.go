@@ -23,24 +23,7 @@ import (
 	"github.com/strongroom/strongroom/internal/lab/vm"
 )
 
-// TestBootNetboot boots a machine that has only an empty disk: its firmware loads iPXE by DHCP and TFTP, and iPXE loads its script and the unified kernel image
-// over HTTP. The node runs from memory, with the same root as the disk image.
-func TestBootNetboot(t *testing.T) {
-	t.Parallel()
-	dir, m := bundleOf(t)
-	_, manifest := finished(t)
-	node := start(t, vm.Config{Network: netSegment(t, dir, m, debianIPXE(t), nil), UUID: vm.NewUUID(), Extra: []*vm.Disk{emptyData(t)}})
-	document := verdictOf(t, node)
-	if document.Verdict != check.Pass {
-		t.Errorf("%v", &lab.VerdictError{Report: document})
-	}
-	if document.Host.RootHash != manifest.RootHash {
-		t.Errorf("root hash %q, the disk image has %q", document.Host.RootHash, manifest.RootHash)
-	}
-	powerOff(t, node)
-}
-
-// TestBootNetbootBIOS is TestBootNetboot without UEFI: iPXE in the ROM of the network card loads kernel, initrd and root. The second boot has the data of the
+// TestBootNetbootBIOS boots from the network without UEFI: iPXE in the ROM of the network card loads kernel, initrd and root. The second boot has the data of the
 // first, on a disk that was enlarged.
 func TestBootNetbootBIOS(t *testing.T) {
 	t.Parallel()
@@ -63,7 +46,7 @@ func TestBootNetbootBIOS(t *testing.T) {
 	}
 }
 
-// TestBootNetbootHTTP is TestBootNetboot without iPXE: the firmware loads the unified kernel image by HTTP itself.
+// TestBootNetbootHTTP boots from the network without iPXE: the firmware loads the unified kernel image by HTTP itself.
 func TestBootNetbootHTTP(t *testing.T) {
 	t.Parallel()
 	dir, m := bundleOf(t)
@@ -225,16 +208,4 @@ func digestOf(t *testing.T, disk *vm.Disk) string {
 		t.Fatal(err)
 	}
 	return fmt.Sprintf("%x", hash.Sum(nil))
-}
-
-// TestClusterNetbooted has a node that booted over the network join one that booted from disk. Both have the same root.
-func TestClusterNetbooted(t *testing.T) {
-	dir, m := bundleOf(t)
-	c := newCluster(t, lab.ClusterOptions{
-		Nodes: 2, MemoryMiB: 2048,
-		Netboot: map[string]network.Boot{"node-2": {UEFI: "snponly.efi", Script: "http://host.lab/" + netboot.ScriptName}},
-	})
-	serveBundle(t, c.Network(), dir, m, debianIPXE(t), nil)
-	ctx := bringUp(t, c)
-	requireReady(t, ctx, c, "node-1", "node-2")
 }

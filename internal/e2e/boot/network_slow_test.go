@@ -88,6 +88,7 @@ func seedDisk(t *testing.T, credentials []vm.Credential) *vm.Disk {
 }
 
 func TestBootWithNetworkBlock(t *testing.T) {
+	t.Parallel()
 	authority := newAuthority(t)
 	// The clock is synchronised only if the block's time server replaces this one.
 	parameters := map[string]string{"ntp_source": "server 203.0.113.123 iburst", "node_config_ca": string(authority.CA())}
@@ -108,7 +109,7 @@ func TestBootWithNetworkBlock(t *testing.T) {
 func bootWithLateNetwork(t *testing.T, authority *lab.Authority, image string) {
 	segment, lease := newSegment(t)
 	handed, document := withoutConfig(t, authority, lease)
-	serveConfig(t, segment, lease, authority, fmt.Appendf(document, `network {
+	asked := serveConfig(t, segment, lease, authority, fmt.Appendf(document, `network {
   hostname    = "late"
   ntp_servers = ["%[3]s"]
   nameservers { addresses = ["%[3]s"] }
@@ -127,6 +128,9 @@ func bootWithLateNetwork(t *testing.T, authority *lab.Authority, image string) {
 	})
 	report := verdictOf(t, late)
 	requirePass(t, report)
+	if asked.Load() == 0 {
+		t.Error("the node did not download node.hcl, and has one")
+	}
 	requireOutcome(t, report, "network-as-described", control.Pass)
 	requireOutcome(t, report, "network-links-up", control.Pass)
 	awaitShown(t, late, time.Second, "changing to the network of node.hcl")

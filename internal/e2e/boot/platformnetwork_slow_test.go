@@ -23,6 +23,7 @@ import (
 // The node has no port eth0, can use only three DNS servers, and gets no answer from DHCP. Its image is for physical
 // machines, so it also sets its identity for DHCP under AppArmor.
 func TestBootAdaptsThePlatformsNetworkData(t *testing.T) {
+	t.Parallel()
 	r := recipe{name: "platform-network", platform: "metal"}
 	must.NoError(t, bake(t.Context(), r))
 	authority := newAuthority(t)

@@ -12,13 +12,22 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/image/netboot"
 	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/lab/network"
 )
 
 // TestRetireAtShutdown has node.hcl with retire "shutdown". When the active node is powered off during writes, it steps down, removes its peer and marks its data as
 // retired; booted again, it does not join. The next node that is powered off stays a member, and reports why.
+//
+// The third node boots over the network, and joins those that have booted from their disks.
 func TestRetireAtShutdown(t *testing.T) {
-	c := newCluster(t, lab.ClusterOptions{Nodes: 3, Seal: lab.SealTransit, PerformanceMultiplier: 3, Blocks: []string{"retire \"shutdown\" {}\n"}})
+	dir, bundle := bundleOf(t)
+	c := newCluster(t, lab.ClusterOptions{
+		Nodes: 3, Seal: lab.SealTransit, PerformanceMultiplier: 3, Blocks: []string{"retire \"shutdown\" {}\n"}, MemoryMiB: 2048,
+		Netboot: map[string]network.Boot{"node-3": {UEFI: "snponly.efi", Script: "http://host.lab/" + netboot.ScriptName}},
+	})
+	serveBundle(t, c.Network(), dir, bundle, debianIPXE(t), nil)
 	ctx := bringUp(t, c)
 	requireReady(t, ctx, c, allThree...)
 	if err := clientOf(t, c, "node-1").Sys().MountWithContext(ctx, "writes", &vault.MountInput{Type: "kv"}); err != nil {

@@ -271,6 +271,7 @@ func TestSecureBootRefuses(t *testing.T) {
 		"another byte in the command line": flipped(t, good, ".cmdline"),
 	}
 	if testsuite.Slow {
+		clear(cases) // make test boots those.
 		cases["another byte in the kernel"] = flipped(t, good, ".linux")
 		cases["another byte in the initrd"] = flipped(t, good, ".initrd")
 		cases["signed by a stranger"] = signed(t, foreign, unsigned(t, good))
@@ -398,6 +399,7 @@ func TestMeasuredBoot(t *testing.T) {
 		}},
 	}
 	if testsuite.Slow {
+		clear(cases) // make test boots those.
 		// Arguments by SMBIOS are used with Secure Boot too. Only PCR 12 shows them.
 		cases["Secure Boot, with arguments by SMBIOS"] = expectation{vm.Config{SecureBoot: enrolled(t, dir), OEMStrings: []string{"io.systemd.stub.kernel-cmdline-extra=stranger"}}, map[string]string{
 			"cmdline": baked.CommandLine + " stranger", "pcr11": read.PCR11()[0].SHA256.String(), "pcr12": pcr12("stranger"),

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
+	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -34,6 +35,7 @@ echo "systemd-creds has ended with status $?"
 // TestOnlyTheUnchangedNodeUnsealsItself enrols a node in its first boot, and the second follows a power cut. Each
 // subtest boots it again, and can be selected alone.
 func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
+	t.Parallel()
 	r := selfUnsealRecipe("self-unseal")
 	r.slotSize = testSlotSize
 	must.NoError(t, bake(t.Context(), r))
@@ -46,7 +48,7 @@ func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
 	requireUndisturbed(t, first, "vault")
 	must.NoError(t, first.Kill())
 
-	unsealsItself := func(t *testing.T) {
+	unsealsItself := func(t *testing.T) *lab.Node {
 		n := m.boot(t, m.config)
 		opened(t, "the unchanged node", verdictOf(t, n))
 		awaitShown(t, n, bootTimeout, sharesReleased)
@@ -54,10 +56,11 @@ func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
 		if state := m.status(t).SelfUnseal; !state.IsReady() {
 			t.Errorf("the node reports %+v", state)
 		}
-		powerOff(t, n)
-		requireUndisturbed(t, n, "vault")
+		return n
 	}
-	unsealsItself(t)
+	second := unsealsItself(t)
+	powerOff(t, second)
+	requireUndisturbed(t, second, "vault")
 	t.Log("the node has unsealed itself after a power cut")
 
 	needsHolders := func(t *testing.T, config vm.Config, why ...string) {
@@ -136,17 +139,14 @@ func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
 			must.NoError(t, n.Kill())
 		}
 	})
-	t.Run("the unchanged node afterwards", unsealsItself)
-
-	t.Run("an announced change of db", func(t *testing.T) {
-		n := m.boot(t, m.config)
-		awaitShown(t, n, bootTimeout, sharesReleased)
-		m.status(t)
+	t.Run("the unchanged node afterwards, and an announced change of db", func(t *testing.T) {
+		n := unsealsItself(t)
 		target := must.Get(firmware.Find(t.Context(), m.admin.nodes[0]))
 		_, err := target.Announce(t.Context(), messages.AnnounceParameters{Seconds: 3600}, func(sentence string) { t.Log(sentence) })
 		requireUndisturbed(t, n, "vault")
 		must.NoError(t, err)
 		powerOff(t, n)
+		requireUndisturbed(t, n, "vault")
 
 		m.config.SecureBoot.DB = append(m.config.SecureBoot.DB, newSigner(t).SignatureList()...)
 		n = m.boot(t, m.config)

@@ -24,6 +24,7 @@ const testSlotSize = 512 << 20
 // TestTwoSlotsOnDebian12 installs from an ISO. The loader of Debian 12 measures more than that of Debian 13, and in
 // another way with and without Secure Boot.
 func TestTwoSlotsOnDebian12(t *testing.T) {
+	t.Parallel()
 	r := recipe{name: "slots-12", distribution: "debian/bookworm", slotSize: testSlotSize, formats: []string{image.FormatRaw, image.FormatISO}}
 	dir := bakeAndInspect(t, r)
 	disk, err := vm.NewEmptyDisk(t.Context(), t.TempDir(), "data", 5<<30)
@@ -45,6 +46,9 @@ func TestTwoSlotsOnDebian12(t *testing.T) {
 		requirePass(t, document)
 		requireOutcome(t, document, "slot-entries-mounted", control.Pass)
 		requireAttested(t, node, dir)
+		if isLastBoot := config.SecureBoot != nil; isLastBoot {
+			underLoad(t, node)
+		}
 		powerOff(t, node)
 		requireUndisturbed(t, node, "vault")
 	}

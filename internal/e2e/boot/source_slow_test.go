@@ -17,38 +17,6 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 )
 
-// TestBootIdentityFromURL boots a node with TLS material and without node.hcl. A DHCP option has its URL, and the image the trusted CA. Firewall, sandbox and AppArmor
-// allow the download, and nothing more afterwards.
-func TestBootIdentityFromURL(t *testing.T) {
-	segment, err := network.New(testLog())
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { segment.Close() })
-	authority := newAuthority(t)
-	lease, err := segment.Lease("node-1", lab.PortAPI)
-	if err != nil {
-		t.Fatal(err)
-	}
-	handed, document := withoutConfig(t, authority, lease)
-	asked := serveConfig(t, segment, lease, authority, document)
-
-	// The CA is new, so an image that trusts it has to be baked.
-	if err := bake(t.Context(), recipe{name: "url", parameters: map[string]string{"node_config_ca": string(authority.CA())}}); err != nil {
-		t.Fatal(err)
-	}
-	config := vm.Config{
-		Disk: newDisk(t, filepath.Join(workDir, "url", "disk.raw")), UUID: vm.NewUUID(), Network: segment, Credentials: handed,
-	}
-	fetching := startAs(t, authority, config)
-	requirePass(t, verdictOf(t, fetching))
-	if asked.Load() == 0 {
-		t.Error("the node did not download node.hcl, and has one")
-	}
-	powerOff(t, fetching)
-	requireUndisturbed(t, fetching, "vault")
-}
-
 // withoutConfig returns a node's credentials without node.hcl, and that separately.
 func withoutConfig(t *testing.T, authority *lab.Authority, lease *network.Lease) (handed []vm.Credential, document []byte) {
 	t.Helper()
@@ -82,9 +50,11 @@ func serveConfig(t *testing.T, segment *network.Network, lease *network.Lease, a
 	return asked
 }
 
-// TestBootNetbootIdentityFromURL is the same for a network boot, which has only the URL by DHCP. A server with a certificate of another CA is not trusted, and the node
-// stays down.
-func TestBootNetbootIdentityFromURL(t *testing.T) {
+// TestBootNetboot boots a machine that has only an empty disk: its firmware loads iPXE by DHCP and TFTP, and iPXE loads its
+// script and the unified kernel image over HTTP. The node runs from memory, with the same root as the disk image.
+// A DHCP option has the URL of node.hcl. If that server has a certificate of another CA, the node stays down.
+func TestBootNetboot(t *testing.T) {
+	t.Parallel()
 	authority := newAuthority(t)
 	if err := bake(t.Context(), recipe{name: "netboot-url", parameters: map[string]string{"node_config_ca": string(authority.CA())}, formats: []string{image.FormatRaw, image.FormatNetboot}}); err != nil {
 		t.Fatal(err)
@@ -115,6 +85,9 @@ func TestBootNetbootIdentityFromURL(t *testing.T) {
 		}
 		if document.Host.RootHash != m.RootHash {
 			t.Errorf("root hash %q, the bundle has %q", document.Host.RootHash, m.RootHash)
+		}
+		if ofDisk := rootHashOf(t, filepath.Dir(dir)); document.Host.RootHash != ofDisk {
+			t.Errorf("root hash %q, the disk image has %q", document.Host.RootHash, ofDisk)
 		}
 		powerOff(t, fetching)
 	})

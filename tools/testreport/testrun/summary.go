@@ -1,4 +1,4 @@
-package main
+package testrun
 
 import (
 	"cmp"
@@ -14,13 +14,21 @@ import (
 
 const slowestShown = 15
 
-// report follows a run of tests and prints its summary. The error says why the run does not count as passed.
-func report(out io.Writer, events io.Reader, allowedFile string) error {
+// ErrNoTest means that nothing has failed, and nothing has passed.
+var ErrNoTest = errors.New("no test has run")
+
+// Report follows a run of tests and prints its summary. The error says why the run does not count as passed.
+// The observer may be nil.
+func Report(out io.Writer, events io.Reader, allowedFile string, observe Observer) error {
 	allowed, err := readAllowed(allowedFile)
 	if err != nil {
 		return err
 	}
-	all, err := follow(out, events)
+	all, err := follow(out, events, func(test *result, all []*result) {
+		if observe != nil {
+			observe(test.name, Outcome{verdictOf(test, all, allowed), test.seconds})
+		}
+	})
 	if err != nil {
 		return err
 	}
@@ -36,9 +44,8 @@ func report(out io.Writer, events io.Reader, allowedFile string) error {
 			passed = append(passed, r)
 		default:
 			skipped++
-			text := r.String() + ": " + r.reason()
-			if i := slices.IndexFunc(allowed, func(a allowance) bool { return a.pattern.MatchString(text) }); i >= 0 {
-				expected[allowed[i].why] = append(expected[allowed[i].why], r)
+			if why := whyAllowed(r, allowed); why != "" {
+				expected[why] = append(expected[why], r)
 			} else {
 				unexpected[r.reason()] = append(unexpected[r.reason()], r)
 			}
@@ -60,7 +67,7 @@ func report(out io.Writer, events io.Reader, allowedFile string) error {
 	case len(unexpected) > 0:
 		return fmt.Errorf("tests were skipped that %s does not allow\nhint: provide what they need; most need root and `make deps`", allowedFile)
 	case len(passed) == 0:
-		return errors.New("no test has run")
+		return ErrNoTest
 	}
 	return nil
 }
@@ -88,6 +95,16 @@ func printSkipped(out io.Writer, heading string, byReason map[string][]*result) 
 type allowance struct {
 	pattern *regexp.Regexp // of "PACKAGE TEST: MESSAGE"
 	why     string
+}
+
+// whyAllowed returns "" for a skip that is not allowed.
+func whyAllowed(skipped *result, allowed []allowance) string {
+	for _, a := range allowed {
+		if a.pattern.MatchString(skipped.String() + ": " + skipped.reason()) {
+			return a.why
+		}
+	}
+	return ""
 }
 
 // readAllowed reads reasons, each followed by its indented patterns.

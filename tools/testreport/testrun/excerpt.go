@@ -1,4 +1,4 @@
-package main
+package testrun
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package main
+package testrun
 
 import (
 	"bytes"
@@ -65,7 +65,7 @@ func TestReportOfRealRuns(t *testing.T) {
 			test.Dir, test.Env = dir, append(os.Environ(), "GOWORK=off")
 			events, _ := test.Output() // it fails where the sample does
 			var out strings.Builder
-			err := report(&out, bytes.NewReader(events), allowed)
+			err := Report(&out, bytes.NewReader(events), allowed, nil)
 			if (err != nil) != (c.err != "") || err != nil && !strings.Contains(err.Error(), c.err) {
 				t.Errorf("error %v, want %q", err, c.err)
 			}
@@ -105,7 +105,7 @@ func TestTruncatedRunFails(t *testing.T) {
 {"Action":"output","Package":"p","Test":"TestTwo","Output":"still at work\n"}
 `
 	var out strings.Builder
-	if err := report(&out, strings.NewReader(events), "../allowed-skips"); err == nil || !strings.Contains(out.String(), "still at work") {
+	if err := Report(&out, strings.NewReader(events), "../../allowed-skips", nil); err == nil || !strings.Contains(out.String(), "still at work") {
 		t.Errorf("error %v, output:\n%s", err, &out)
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package testrun
 
 import (
 	"bufio"
@@ -47,7 +47,8 @@ func (r *result) reason() string {
 }
 
 // follow reads events to their end, and prints each package when it has ended. It returns every package and test.
-func follow(out io.Writer, in io.Reader) ([]*result, error) {
+// It calls ended for each top-level test, with all results so far.
+func follow(out io.Writer, in io.Reader, ended func(test *result, all []*result)) ([]*result, error) {
 	var all []*result
 	type key struct{ pkg, name string }
 	running := map[key]*result{}
@@ -82,6 +83,8 @@ func follow(out io.Writer, in io.Reader) ([]*result, error) {
 			r.action, r.seconds = e.Action, e.Elapsed
 			if e.Test == "" {
 				printPackage(out, r, all)
+			} else if !strings.Contains(e.Test, "/") {
+				ended(r, all)
 			}
 		}
 	}
