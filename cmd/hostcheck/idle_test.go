@@ -19,13 +19,13 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
-	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // BenchmarkIdle runs the agent for some time (STRONGROOM_IDLE, two minutes) as it runs on a node where nothing happens, and
@@ -79,12 +79,7 @@ func startAgent(b *testing.B, more ...control.Control) runningAgent {
 		b.Skip("the agent runs as root, and the baseline is mounted where it looks for it")
 	}
 	dir := b.TempDir()
-	binary := filepath.Join(dir, "hostcheck")
-	build := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w", "-o", binary, ".")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		b.Fatalf("%v\n%s", err, out)
-	}
+	binary := tooltest.Program(b, "hostcheck")
 	profile := checktest.Profile()
 	port := strconv.Itoa(porttest.Reserve(b))
 	profile.Parameters = map[string]string{"agent_port": port}

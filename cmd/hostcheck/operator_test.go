@@ -3,7 +3,6 @@ package main
 import (
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"testing"
@@ -14,17 +13,13 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // BenchmarkIdleOperator prints what the listener of the operator's API needs while it waits, after it has served a
 // hundred connections. It fails above 24 MiB.
 func BenchmarkIdleOperator(b *testing.B) {
-	binary := filepath.Join(b.TempDir(), "hostcheck")
-	build := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w", "-o", binary, ".")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		b.Fatalf("%v\n%s", err, out)
-	}
+	binary := tooltest.Program(b, "hostcheck")
 	// The program takes over the settings and the port of a test's node.
 	site := operatortest.NewSite(b)
 	n := site.Start("node-1", nil)

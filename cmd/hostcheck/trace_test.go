@@ -14,6 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // traced are the system calls that start a program or change a file system.
@@ -36,12 +37,7 @@ func TestGateLeavesNoTrace(t *testing.T) {
 		t.Skip("needs strace (make deps)")
 	}
 	dir := t.TempDir()
-	binary := filepath.Join(dir, "hostcheck")
-	build := exec.Command("go", "build", "-o", binary, ".")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
+	binary := tooltest.Program(t, "hostcheck")
 	j, err := checktest.Compile(t, checktest.Profile()).JSON()
 	if err != nil {
 		t.Fatal(err)

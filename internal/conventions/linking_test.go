@@ -5,12 +5,13 @@ import (
 	"debug/gosym"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // packagesOf returns all packages of a program, including those of libraries.
@@ -92,7 +93,7 @@ var budgets = []struct {
 func TestProgramsStayWithinTheirSize(t *testing.T) {
 	for _, budget := range budgets {
 		t.Run(budget.program, func(t *testing.T) {
-			path := build(t, budget.program)
+			path := tooltest.Program(t, budget.program)
 			info, err := os.Stat(path)
 			if err != nil {
 				t.Fatal(err)
@@ -114,7 +115,7 @@ func TestProgramsStayWithinTheirSize(t *testing.T) {
 // the resident memory, this figure does not depend on the kernel's page cache.
 func TestHostcheckAllocatesLittleBeforeMain(t *testing.T) {
 	const limit = 2 << 20
-	version := exec.CommandContext(t.Context(), build(t, "hostcheck"), "version")
+	version := exec.CommandContext(t.Context(), tooltest.Program(t, "hostcheck"), "version")
 	version.Env = []string{"GODEBUG=inittrace=1"}
 	trace, err := version.CombinedOutput()
 	if err != nil {
@@ -131,18 +132,6 @@ func TestHostcheckAllocatesLittleBeforeMain(t *testing.T) {
 	if total == 0 || total > limit {
 		t.Errorf("the packages allocate %d bytes, want at most %d; use lazy.Regexp or sync.OnceValue\n%s", total, limit, trace)
 	}
-}
-
-// build compiles a program as `make build` does, and returns its path.
-func build(t *testing.T, program string) string {
-	t.Helper()
-	path := filepath.Join(t.TempDir(), program)
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-ldflags=-s -w", "-o", path, module+"cmd/"+program)
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	return path
 }
 
 // functions reads the table of functions, which a stripped program keeps for its stack traces.

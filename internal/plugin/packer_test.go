@@ -4,6 +4,7 @@ package plugin_test
 
 import (
 	"encoding/json"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func TestDescribeIsCleanJSON(t *testing.T) {
@@ -40,8 +42,10 @@ func TestPluginCheck(t *testing.T) {
 	if out, err := exec.Command("../../tools/build", "packer-sdc").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	check := exec.Command(plugintest.Tool(t, "packer-sdc"), "plugin-check", filepath.Base(w.Plugin))
-	check.Dir = filepath.Dir(w.Plugin)
+	const name = "packer-plugin-strongroom"
+	check := exec.Command(plugintest.Tool(t, "packer-sdc"), "plugin-check", name)
+	check.Dir = t.TempDir()
+	must.NoError(t, os.Symlink(w.Plugin, filepath.Join(check.Dir, name)))
 	if out, err := check.CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)
 	}

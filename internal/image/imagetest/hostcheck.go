@@ -1,50 +1,13 @@
 package imagetest
 
 import (
-	"fmt"
-	"os"
-	"os/exec"
-	"path/filepath"
-	"strings"
-	"sync"
-	"syscall"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
-// Hostcheck returns the path of hostcheck, built from the working tree as for a release. The tests of all packages
-// share the file and must not change it.
+// Hostcheck returns the path of the hostcheck that tests bake into their images. They must not change the file.
 func Hostcheck(t testing.TB) string {
 	t.Helper()
-	path, err := hostcheck()
-	if err != nil {
-		t.Fatalf("build hostcheck: %v", err)
-	}
-	return path
+	return tooltest.Program(t, "hostcheck")
 }
-
-// hostcheck builds to a fixed path, because go build does not link a program again that is up to date.
-var hostcheck = sync.OnceValues(func() (string, error) {
-	module, err := exec.Command("go", "env", "GOMOD").Output()
-	if err != nil {
-		return "", err
-	}
-	root := filepath.Dir(strings.TrimSpace(string(module)))
-	dir := filepath.Join(root, ".build/imagetest")
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return "", err
-	}
-	lock, err := os.Open(dir)
-	if err != nil {
-		return "", err
-	}
-	defer lock.Close()
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
-		return "", err
-	}
-	build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", dir, "./cmd/hostcheck")
-	build.Dir, build.Env = root, append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("%w: %s", err, out)
-	}
-	return filepath.Join(dir, "hostcheck"), nil
-})

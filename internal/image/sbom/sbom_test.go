@@ -18,6 +18,7 @@ import (
 	"github.com/spdx/tools-golang/spdxlib"
 
 	"github.com/strongroom/strongroom/internal/image/sbom"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // bill is a small image: packages that SPDX has hard words for, a program that Go built and one that it did not.
@@ -207,11 +208,7 @@ func TestCycloneDXSchema(t *testing.T) {
 
 // What the linker wrote into a program is in its bill, replaced modules as what they were replaced with.
 func TestReadProgram(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "hostcheck")
-	if out, err := exec.Command("go", "build", "-o", path, "github.com/strongroom/strongroom/cmd/hostcheck").CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-	f, err := os.Open(path)
+	f, err := os.Open(tooltest.Program(t, "hostcheck"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,13 +15,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // Workbench is Packer with the plugin.
@@ -36,90 +36,47 @@ var Wires = map[string]string{"protobuf": "PACKER_FORCE_GOB=0", "gob": "PACKER_F
 // New returns the workbench, and fails the test when there is none.
 func New(t testing.TB) Workbench {
 	t.Helper()
-	w, err := shared()
-	if err != nil {
-		t.Fatal(err)
+	w := Workbench{Packer: os.Getenv("STRONGROOM_PACKER"), Hostcheck: tooltest.Program(t, "hostcheck"), Plugin: tooltest.Program(t, "imagebuild")}
+	if w.Packer == "" {
+		w.Packer = Tool(t, "packer")
 	}
+	// The tests of all packages share one installation for each build of the plugin.
+	dir := filepath.Join(tooltest.Root(t), ".build/plugintest")
+	id, err := exec.Command("go", "tool", "buildid", w.Plugin).Output()
+	must.NoError(t, err)
+	w.PluginPath = filepath.Join(dir, fmt.Sprintf("plugins-%.8x", sha256.Sum256(id)))
+	must.NoError(t, w.install(dir))
 	return w
 }
-
-// root is the directory of the project.
-var root = sync.OnceValues(func() (string, error) {
-	file, err := exec.Command("go", "env", "GOMOD").Output()
-	return filepath.Dir(strings.TrimSpace(string(file))), err
-})
 
 // Tool is the path of a program that tools/build makes.
 func Tool(t testing.TB, name string) string {
 	t.Helper()
-	path, err := tool(name)
-	if err != nil {
-		t.Fatal(err)
+	out, err := exec.Command(filepath.Join(tooltest.Root(t), "tools/build"), "--path", name).Output()
+	must.NoError(t, err)
+	path := strings.TrimSpace(string(out))
+	if _, err := os.Stat(path); err != nil {
+		t.Fatalf("%v; run tools/build %s", err, name)
 	}
 	return path
 }
 
-func tool(name string) (string, error) {
-	dir, err := root()
-	if err != nil {
-		return "", err
-	}
-	out, err := exec.Command(filepath.Join(dir, "tools/build"), "--path", name).Output()
-	if err != nil {
-		return "", err
-	}
-	path := strings.TrimSpace(string(out))
-	if _, err := os.Stat(path); err != nil {
-		return "", hints.With(err, "tools/build "+name)
-	}
-	return path, nil
-}
-
-// shared makes the workbench in .build/plugintest, where the tests of all packages find it: go build links a program again only when its source
-// has changed.
-var shared = sync.OnceValues(func() (w Workbench, err error) {
-	root, err := root()
-	if err != nil {
-		return w, err
-	}
-	dir := filepath.Join(root, ".build/plugintest")
+// install installs the plugin unless it is installed, and removes older ones.
+func (w Workbench) install(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return w, err
+		return err
 	}
-	lock, err := os.OpenFile(filepath.Join(dir, ".lock"), os.O_CREATE|os.O_RDWR, 0o644)
+	lock, err := os.Open(dir)
 	if err != nil {
-		return w, err
+		return err
 	}
 	defer lock.Close()
 	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
-		return w, err
+		return err
 	}
-	w = Workbench{Packer: os.Getenv("STRONGROOM_PACKER"), Hostcheck: filepath.Join(dir, "hostcheck"), Plugin: filepath.Join(dir, "packer-plugin-strongroom")}
-	if w.Packer == "" {
-		if w.Packer, err = tool("packer"); err != nil {
-			return w, err
-		}
-	}
-	for program, source := range map[string]string{w.Plugin: "./cmd/imagebuild", w.Hostcheck: "./cmd/hostcheck"} {
-		build := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-o", program, source)
-		build.Dir, build.Env = root, append(os.Environ(), "CGO_ENABLED=0")
-		if out, err := build.CombinedOutput(); err != nil {
-			return w, fmt.Errorf("%w: %s", err, out)
-		}
-	}
-	sum, err := digest(w.Plugin)
-	if err != nil {
-		return w, err
-	}
-	w.PluginPath = filepath.Join(dir, "plugins-"+sum[:16])
 	if _, err := os.Stat(w.PluginPath); err == nil {
-		return w, nil
+		return nil
 	}
-	return w, w.install(dir)
-})
-
-// install installs the plugin, and removes older ones.
-func (w Workbench) install(dir string) error {
 	old, err := filepath.Glob(filepath.Join(dir, "plugins-*"))
 	if err != nil {
 		return err

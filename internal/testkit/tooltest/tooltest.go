@@ -1,4 +1,4 @@
-// Package tooltest gives tests the programs of other projects that the directory tools pins.
+// Package tooltest gives tests our own programs, and the programs of other projects that the directory tools pins.
 package tooltest
 
 import (
