@@ -108,13 +108,30 @@ func prove(t *testing.T, b *baseline.Baseline, c control.Control, res control.Re
 		}
 	}
 	p.observations = len(left)
-	for breakage := range checktest.Breakages(res, read) {
+	try := func(answers map[checktest.Fact]checktest.Answer) {
 		p.breakages++
-		for _, o := range verify(breakage.Answers).Observations {
+		for _, o := range verify(answers).Observations {
 			if o.Outcome == control.Fail {
 				delete(left, o.Source)
 			}
 		}
+	}
+	// An observation of a file usually fails with that file, which the search below would reach last.
+	for _, f := range checktest.SortedFacts(read) {
+		if !left[f.Argument] {
+			continue
+		}
+		for _, m := range checktest.Mutations(f, read[f]) {
+			if left[f.Argument] {
+				try(map[checktest.Fact]checktest.Answer{f: m.Answer})
+			}
+		}
+	}
+	if len(left) == 0 {
+		return p, gaps
+	}
+	for breakage := range checktest.Breakages(res, read) {
+		try(breakage.Answers)
 		if len(left) == 0 {
 			return p, gaps
 		}

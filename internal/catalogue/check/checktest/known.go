@@ -93,6 +93,13 @@ func known(res control.Resource, read map[Fact]Answer) []Breakage {
 		if units, ok := read[f].Value.([]host.UnitStatus); ok {
 			one(f, "a swap unit", append(slices.Clone(units), host.UnitStatus{Name: "dev-vda6.swap", LoadState: "loaded", ActiveState: "inactive"}))
 		}
+	case *resource.UnitProperty:
+		// Mutations finds this too, but first copies the hundreds of properties of a real unit thousands of times.
+		f := Fact{"Unit", r.Unit}
+		if unit, ok := read[f].Value.(host.Unit); ok {
+			unit.LoadState = "not-found"
+			one(f, "not loaded", unit)
+		}
 	case *resource.UnitDefinition:
 		f := Fact{"Unit", r.Unit}
 		if unit, ok := read[f].Value.(host.Unit); ok {
