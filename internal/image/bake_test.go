@@ -67,11 +67,14 @@ func sharedCache(t *testing.T) string {
 	return filepath.Join(dir, "image")
 }
 
+// bakedFormats are the formats that TestBake checks. The formats ova and iso are slow.
+var bakedFormats = []string{FormatRaw, FormatQCOW2, FormatVMDK, FormatVHD, FormatTarGz, FormatNetboot}
+
 func smallSpec(t *testing.T) Spec {
 	t.Helper()
 	return signed(t, Spec{
 		Name: "trial", Version: "1", Distribution: "debian/trixie", Architecture: AMD64, Overlay: smallOverlay(t),
-		Formats: []string{FormatRaw, FormatQCOW2, FormatVMDK, FormatVHD, FormatTarGz, FormatNetboot}, // ova and iso are slow
+		Formats: testsuite.Choose([]string{FormatRaw, FormatNetboot}, bakedFormats),
 		Netboot: Netboot{DataDisk: "id:virtio-data"}, DataSize: 64 * mebibyte, Epoch: time.Unix(1_700_000_000, 0).UTC(),
 		OutputDir: filepath.Join(t.TempDir(), "out"), CacheDir: sharedCache(t),
 	})
@@ -138,6 +141,7 @@ func TestBake(t *testing.T) {
 		t.Run(distribution, func(t *testing.T) {
 			spec := smallSpec(t)
 			spec.Distribution = distribution
+			spec.Formats = bakedFormats
 			first := bake(t, spec)
 			if distribution == usual {
 				smallDisk = &first.Files[0]
@@ -153,6 +157,7 @@ func TestBake(t *testing.T) {
 			t.Run("same bytes again", func(t *testing.T) {
 				again := smallSpec(t)
 				again.Distribution = distribution
+				again.Formats = bakedFormats
 				second := bake(t, again)
 				if !second.BaseCached {
 					t.Error("the second bake did not start from the cached base tree")

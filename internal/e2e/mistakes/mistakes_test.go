@@ -33,7 +33,7 @@ func newAdmin(t *testing.T) (operators, admin authority.Pair) {
 func TestMistakesInTheModel(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // The heap is tiny, and each request leaves a buffer behind.
 	_, admin := newAdmin(t)
-	seeds := testsuite.Seeds(t, seedsVariable, "1-2000")
+	seeds := testsuite.Seeds(t, seedsVariable, testsuite.Choose("1-400", "1-2000"))
 	succeeded := map[verb]int{}
 	for _, seed := range seeds {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
