@@ -10,7 +10,7 @@ VERSION := $(shell tools/version)
 
 # The tools that are downloaded instead of compiled, where that is possible. A tool's path depends on where it came
 # from, so it is looked up in each recipe, after the prerequisites have got the tool.
-PREBUILT := packer
+PREBUILT := packer vault
 TOOL      = PREBUILT='$(PREBUILT)' tools/build
 PACKER    = $(shell $(TOOL) --path packer)
 
@@ -32,6 +32,9 @@ PLUGIN_SOURCE              := github.com/strongroom/strongroom
 # The same for programs, tests and linters, so that each package is compiled once for all of them.
 export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath $(filter-out -trimpath,$(GOFLAGS))
+
+# The compiler, the linters and the tests spend less time collecting garbage. Benchmarks keep Go's default.
+lint check check-generated test: export GOGC ?= 400
 
 GO       := go
 GO_BUILD := $(GO) build -ldflags '-s -w -X main.buildVersion=$(VERSION)'
@@ -59,7 +62,7 @@ build: ## build bin/imagebuild, bin/hostcheck and bin/packer-plugin-strongroom
 	@ln -f bin/imagebuild bin/packer-plugin-strongroom
 
 .PHONY: tools
-tools: packer-tool ## get Packer and build Vault, unless they are in PATH or in the cache; with SERVER=openbao also download OpenBao
+tools: packer-tool ## get Packer and Vault, unless they are in PATH or in the cache; with SERVER=openbao also download OpenBao
 	@$(if $(filter $(shell $(TOOL) --path vault),$(VAULT_BINARY) $(SERVER_BINARY)),$(TOOL) vault && $(TOOL) --source vault)
 	@$(TOOL) $(if $(filter $(shell tools/build --path openbao),$(SERVER_BINARY)),openbao)
 
@@ -88,10 +91,9 @@ plugin-install: packer-tool ## install the plugin where your own Packer looks fo
 # The downloads run while the plugin is compiled.
 .PHONY: image-plugin
 image-plugin: image-deps
-	@$(MAKE) --no-print-directory --jobs 2 PREBUILT='$(PREBUILT)' plugin
+	@$(MAKE) --no-print-directory --jobs 2 plugin
 
 .PHONY: image
-image: PREBUILT := packer vault
 image: image-plugin ## bake the golden image, boot it, and print what the node reports
 	@mkdir -p '$(dir $(OUTPUT))'
 	$(PACKER) build -force -var 'server=$(SERVER)' -var 'server_binary=$(SERVER_BINARY)' -var 'output_directory=$(OUTPUT)' packer/local.pkr.hcl
@@ -150,9 +152,6 @@ plugin-check: build ## packer-sdc's own check of the plugin
 
 # Tests with real programs: Packer, the server, virtual machines.
 PROOF     = STRONGROOM_TEST_SERVER='$(SERVER)' STRONGROOM_PACKER='$(PACKER)' VAULT_BINARY='$(VAULT_BINARY)' OPENBAO_BINARY="$${OPENBAO_BINARY:-$(OPENBAO_BINARY)}" $(GO) test -count 1
-# A complete Vault 2, for the cluster of booted nodes and for the tests that need more than Raft's storage. It is empty
-# where none can be downloaded.
-COMPLETE := export VAULT_RELEASE_BINARY="$${VAULT_RELEASE_BINARY-$$(tools/build --prebuilt vault)}"
 RESULTS  := .build/test.json
 # Prints a line for each package and ends with the slowest and the skipped tests. It fails on a skip that is not allowed.
 REPORT    = tee $(RESULTS) | $(GO) run ./tools/testreport tools/allowed-skips
@@ -167,7 +166,7 @@ LONGEST  := ./internal/e2e/life ./internal/image ./internal/cluster ./internal/e
 .PHONY: test
 test: deps plugin lint check-generated ## the checks, the unit tests, real bakes, and boots of a node and of a cluster in QEMU
 	@# Machines come last, and by themselves: their boots and their Raft have deadlines.
-	@mkdir -p .build; $(COMPLETE); { status=0; \
+	@mkdir -p .build; { status=0; \
 		$(QUICK) -p 4 -parallel 4 $$($(GO) list $(LONGEST) ./... | grep -v '/$(MACHINES)$$') || status=1; \
 		$(QUICK) ./$(MACHINES) || status=1; \
 		exit $$status; } | $(REPORT)
@@ -186,7 +185,7 @@ test-slow: slow-area deps plugin ## the slow tests that have not passed on this 
 	@tools/deps slow
 	@tools/build $$(tools/slow tools $(SLOW))
 	@# Where OpenBao's site cannot be reached, its tests are skipped.
-	@mkdir -p .build; $(COMPLETE); export OPENBAO_BINARY="$${OPENBAO_BINARY:-$$(tools/build openbao >&2 && tools/build --path openbao)}"; \
+	@mkdir -p .build; export OPENBAO_BINARY="$${OPENBAO_BINARY:-$$(tools/build openbao >&2 && tools/build --path openbao)}"; \
 		exec tools/slow run $(SLOW) $(if $(AGAIN),-again) env $(PROOF) -vet=off
 
 .PHONY: test-install
@@ -199,7 +198,7 @@ fuzz: ## a million executions of every parser's fuzz target, one after the other
 
 BENCH   ?= .
 FIGURES := $(CURDIR)/.build/figures.md
-MEASURE  = $(COMPLETE); STRONGROOM_FIGURES='$(FIGURES).new' GOSS="$$(tools/build --path goss)" $(PROOF) -run '^$$' -bench '$(value BENCH)' -p 1 -v
+MEASURE  = STRONGROOM_FIGURES='$(FIGURES).new' GOSS="$$(tools/build --path goss)" $(PROOF) -run '^$$' -bench '$(value BENCH)' -p 1 -v
 # Packages with benchmarks; those that take minutes run once.
 MEASURED = $(sort $(patsubst %/,./%,$(dir $(shell grep -rl --include='*_test.go' '^func Benchmark' cmd internal))))
 ONCE    := ./cmd/hostcheck ./internal/agent ./internal/agent/operator/change ./internal/operate/restore ./internal/cluster/snapshot ./internal/e2e/boot ./internal/e2e/life ./internal/e2e/load ./internal/e2e/operations ./internal/node/slotwriter

@@ -1,12 +1,13 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/base64"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -18,28 +19,26 @@ import (
 
 func TestRekeyReplacesAHolder(t *testing.T) {
 	t.Parallel()
-	for _, variable := range slices.Compact([]string{servertest.Variable(), servertest.Latest()}) {
-		t.Run(variable+"/unseal keys", func(t *testing.T) {
-			t.Parallel()
-			s := newHolderSite(t, variable, "")
-			s.replaceCarol()
-			s.cutPower()
-			s.carol.cannot("unseal", "a rekey has replaced it")
-			s.alice.does("unseal", "1 more of bob, dave")
-			s.carol.cannot("unseal --unchecked --share "+s.carol.envelopes()[0].File, "at least one of the shares")
-			s.unsealWith(s.bob, s.dave)
-			s.generateRoot()
-		})
-		t.Run(variable+"/recovery keys", func(t *testing.T) {
-			t.Parallel()
-			seal := servertest.Dev(t, servertest.Binary(t, servertest.Vault), servertest.DevOptions{})
-			s := newHolderSite(t, variable, seal.TransitSeal(t, "unseal"))
-			s.replaceCarol()
-			s.generateRoot()
-			s.server.Write(t, "sys/seal", nil, nil)
-			s.unsealWith(s.bob, s.dave)
-		})
-	}
+	t.Run("unseal keys", func(t *testing.T) {
+		t.Parallel()
+		s := newHolderSite(t, servertest.Variable(), "")
+		s.replaceCarol()
+		s.cutPower()
+		s.carol.cannot("unseal", "a rekey has replaced it")
+		s.alice.does("unseal", "1 more of bob, dave")
+		s.carol.cannot("unseal --unchecked --share "+s.carol.envelopes()[0].File, "at least one of the shares")
+		s.unsealWith(s.bob, s.dave)
+		s.generateRoot()
+	})
+	t.Run("recovery keys", func(t *testing.T) {
+		t.Parallel()
+		seal := servertest.Dev(t, servertest.Binary(t, servertest.Vault), servertest.DevOptions{})
+		s := newHolderSite(t, servertest.Variable(), seal.TransitSeal(t, "unseal"))
+		s.replaceCarol()
+		s.generateRoot()
+		s.server.Write(t, "sys/seal", nil, nil)
+		s.unsealWith(s.bob, s.dave)
+	})
 }
 
 func (s *holderSite) replaceCarol() {
@@ -142,11 +141,10 @@ func TestALeavingHolderCannotTakeTheNewShares(t *testing.T) {
 
 func TestTheAgentsTokenStartsNoCeremony(t *testing.T) {
 	t.Parallel()
-	variable := servertest.VaultRelease // Vault requires a login from 2.0 on.
-	if servertest.Product().ID == "openbao" {
-		variable = servertest.Variable()
+	s := newHolderSite(t, servertest.Variable(), "")
+	if bytes.HasPrefix(must.Get(exec.Command(s.binary, "version").Output()), []byte("Vault v1.")) {
+		t.Skip("SKIPPED, NOTHING WAS PROVEN: this Vault lacks the login for a rekey, which came with 2.0")
 	}
-	s := newHolderSite(t, variable, "")
 	s.admin.cannot("rekey start --threshold 1 --holder "+s.admin.named(), "requires a login")
 	s.admin.does(s.withoutCarol())
 	s.admin.cannot("rekey cancel", "requires a login")

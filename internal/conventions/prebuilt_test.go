@@ -24,26 +24,26 @@ var sources = map[string]string{
 
 func TestVaultComesFromTheFirstAvailableSource(t *testing.T) {
 	const (
-		forImage = "PREBUILT=vault tools/build vault; "
-		forTests = "tools/build vault; "
+		download = "PREBUILT=vault tools/build vault; "
+		compile  = "tools/build vault; "
 	)
 	for name, c := range map[string]struct {
 		available, script string
 		calls             string
-		image, tests      string // the source of the program that each gets
+		prebuilt, pinned  string // the source of the program with PREBUILT, and without
 		printed           string
 	}{
-		"official release": {"official conda", forImage, "official", "official", "official", "official release"},
-		"conda-forge":      {"conda", forImage, "official conda", "conda", "conda", "from conda-forge"},
-		"last resort":      {"", forImage, "official conda compiler", "compiler", "compiler", "from its source"},
+		"official release": {"official conda", download, "official", "official", "official", "official release"},
+		"conda-forge":      {"conda", download, "official conda", "conda", "conda", "from conda-forge"},
+		"last resort":      {"", download, "official conda compiler", "compiler", "compiler", "from its source"},
 		"a download alone": {"conda", `[[ $($(tools/build --prebuilt vault)) == conda ]]`, "official conda", "conda", "conda", "from conda-forge"},
 		"a download alone never compiles": {
-			"", `none=$(tools/build --prebuilt vault); [[ -z $none && $(tail -n 1 calls) == conda ]]; ` + forTests,
+			"", `none=$(tools/build --prebuilt vault); [[ -z $none && $(tail -n 1 calls) == conda ]]; ` + compile,
 			"official conda compiler", "compiler", "compiler", "from its source",
 		},
-		"a download is kept":     {"conda", forImage + forImage, "official conda", "conda", "conda", "from conda-forge"},
-		"the tests compile":      {"conda", forImage + forTests, "official conda compiler", "conda", "compiler", "from conda-forge"},
-		"an image after a build": {"conda", forTests + forImage, "compiler official conda", "conda", "compiler", "from conda-forge"},
+		"a download is kept":       {"conda", download + download, "official conda", "conda", "conda", "from conda-forge"},
+		"a build after a download": {"conda", download + compile, "official conda compiler", "conda", "compiler", "from conda-forge"},
+		"a download after a build": {"conda", compile + download, "compiler official conda", "conda", "compiler", "from conda-forge"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tree := t.TempDir()
@@ -51,7 +51,7 @@ func TestVaultComesFromTheFirstAvailableSource(t *testing.T) {
 				"TREE=" + tree, "STRONGROOM_CACHE=" + tree + "/cache", "PATH=" + tree + "/bin:" + os.Getenv("PATH"),
 				"AVAILABLE=" + c.available, "PREBUILT=",
 			}
-			if out, err := run(t, "../..", `mkdir "$TREE/bin"; cp --parents tools/{build,conda,conda-packages,vault/go.mod} "$TREE"`, env...); err != nil {
+			if out, err := run(t, "../..", `mkdir "$TREE/bin"; cp --parents Makefile tools/{build,conda,conda-packages,vault/go.mod} "$TREE"`, env...); err != nil {
 				t.Fatal(err, out)
 			}
 			for path, script := range sources {
@@ -64,13 +64,17 @@ func TestVaultComesFromTheFirstAvailableSource(t *testing.T) {
 			}
 			for script, want := range map[string]string{
 				"echo $(cat calls)":                           c.calls,
-				"$(PREBUILT=vault tools/build --path vault)":  c.image,
-				"$(tools/build --path vault)":                 c.tests,
+				"$(PREBUILT=vault tools/build --path vault)":  c.prebuilt,
+				"$(tools/build --path vault)":                 c.pinned,
 				"find cache -name '.conda*' -o -name '*.new'": "",
 			} {
 				if got, err := run(t, tree, script, env...); err != nil || got != want {
 					t.Errorf("%s: %q, %v; want %q", script, got, err, want)
 				}
+			}
+			const ofMakeTest = `unset MAKEFLAGS VAULT_BINARY; $(make --dry-run test 2>/dev/null | grep -oP -m 1 "VAULT_BINARY='\K[^']+")`
+			if got, err := run(t, tree, ofMakeTest, env...); err != nil || got != c.prebuilt {
+				t.Errorf("make test uses the Vault from %q, %v; want %q", got, err, c.prebuilt)
 			}
 			if got, err := run(t, tree, "PREBUILT=vault tools/build --source vault", env...); err != nil || !strings.Contains(got, c.printed) {
 				t.Errorf("the source is %q, %v; want %q", got, err, c.printed)

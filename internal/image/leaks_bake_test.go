@@ -21,12 +21,8 @@ import (
 )
 
 // finalized is the tree of a stock image, up to the leak gate.
-func finalized(t *testing.T, distribution string, allow []leaks.Allowance, plant map[string]string) *image.Assembly {
+func finalized(t *testing.T, distribution, vault string, allow []leaks.Allowance, plant map[string]string) *image.Assembly {
 	t.Helper()
-	vault := os.Getenv(servertest.Vault)
-	if vault == "" {
-		t.Fatal("VAULT_BINARY is not set; run `make test`")
-	}
 	catalogue, err := hardening.Load()
 	if err != nil {
 		t.Fatal(err)
@@ -86,7 +82,7 @@ func lastStep(a *image.Assembly) image.StepTime { s := a.Result().Steps; return 
 func TestLeakGateOnStockImages(t *testing.T) {
 	for _, distribution := range imagetest.Distributions() {
 		t.Run(distribution, func(t *testing.T) {
-			a := finalized(t, distribution, nil, nil)
+			a := finalized(t, distribution, servertest.Binary(t, servertest.Vault), nil, nil)
 			if err := a.LeakGate(t.Context()); err != nil {
 				t.Fatal(err)
 			}
@@ -99,7 +95,8 @@ func TestLeakGateOnStockImages(t *testing.T) {
 func TestLeakGateHolds(t *testing.T) {
 	token := "gh" + "p_" + "q7Rz0kV3nT8yW5uB2xC9eD4fG6hJ1mLpSaXi"
 	plant := map[string]string{"/srv/ci.conf": "url = https://example.com\ntoken = " + token + "\n", "/etc/machine-id.bak": "none\n"}
-	a := finalized(t, "debian/trixie", nil, plant)
+	vault := imagetest.Hostcheck(t) // A small program stands in for the server.
+	a := finalized(t, "debian/trixie", vault, nil, plant)
 	err := a.LeakGate(t.Context())
 	if err == nil {
 		t.Fatal("the gate let a token through")
@@ -120,11 +117,11 @@ func TestLeakGateHolds(t *testing.T) {
 	}
 
 	allow := []leaks.Allowance{{Path: "/srv/ci.conf", Kind: "github-pat", Reason: "a test's"}}
-	if err := finalized(t, "debian/trixie", allow, plant).LeakGate(t.Context()); err != nil {
+	if err := finalized(t, "debian/trixie", vault, allow, plant).LeakGate(t.Context()); err != nil {
 		t.Errorf("with an allowance: %v", err)
 	}
 	unused := slices.Concat(allow, []leaks.Allowance{{Path: "/srv/ci.conf", Kind: "netrc", Reason: "a test's"}})
-	if err := finalized(t, "debian/trixie", unused, plant).LeakGate(t.Context()); err == nil || !strings.Contains(err.Error(), "allowance of netrc in /srv/ci.conf matches no finding") {
+	if err := finalized(t, "debian/trixie", vault, unused, plant).LeakGate(t.Context()); err == nil || !strings.Contains(err.Error(), "allowance of netrc in /srv/ci.conf matches no finding") {
 		t.Errorf("with an allowance of nothing: %v", err)
 	}
 }

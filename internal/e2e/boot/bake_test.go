@@ -74,17 +74,16 @@ var plain = sync.OnceValue(func() error {
 	return bake(context.Background(), recipe{name: "plain", plugin: plugin, formats: []string{image.FormatRaw, image.FormatNetboot}})
 })
 
-// withLatestServer returns an image with the newest release of the server that is at hand. Other tests keep to the
-// Vault that is compiled for them, which has a third of the size and so boots sooner.
-func withLatestServer(t testing.TB) (dir string) {
+// withChosenServer returns an image with the server that `make test SERVER=…` selects.
+func withChosenServer(t testing.TB) (dir string) {
 	t.Helper()
-	if servertest.Latest() == servertest.Vault || os.Getenv("STRONGROOM_IMAGE") != "" {
+	if servertest.Variable() == servertest.Vault || os.Getenv("STRONGROOM_IMAGE") != "" {
 		dir, _ = finished(t)
 		return dir
 	}
-	latest := recipe{name: "latest", server: servertest.Product().ID, serverProgram: servertest.Binary(t, servertest.Latest())}
-	must.NoError(t, bake(t.Context(), latest))
-	return filepath.Join(workDir, latest.name)
+	chosen := recipe{name: "chosen", server: servertest.Product().ID, serverProgram: servertest.Program(t)}
+	must.NoError(t, bake(t.Context(), chosen))
+	return filepath.Join(workDir, chosen.name)
 }
 
 // variant bakes an image that is as it should be but for some files. It is sealed like any

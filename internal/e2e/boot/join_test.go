@@ -32,7 +32,7 @@ func proveCluster(t *testing.T, members []string, unfit map[string]string) (cont
 	const statsPort = 8125
 	first, last := members[0], members[len(members)-1]
 	c := newCluster(t, lab.ClusterOptions{
-		Image: withLatestServer(t), Nodes: len(members) + len(unfit), Disks: unfit, Seal: lab.SealTransit, Operator: true,
+		Image: withChosenServer(t), Nodes: len(members) + len(unfit), Disks: unfit, Seal: lab.SealTransit, Operator: true,
 		Blocks: []string{fmt.Sprintf("telemetry {\n  statsd_address = \"%s:%d\"\n}\n", network.Host, statsPort)},
 		Prepare: func(name string, credentials []vm.Credential) ([]vm.Credential, error) {
 			if name == last { // The test can read from it only if its agent opens the firewall after the join.

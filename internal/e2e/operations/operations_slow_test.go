@@ -215,7 +215,7 @@ func TestMembersThatReturnAfterARecoveryFormNoSecondCluster(t *testing.T) {
 
 // Vault 2.0 is the first that requires a token for generate-root.
 func TestGenerateRootAndRecoveryModeLastForOneStart(t *testing.T) {
-	s := newSite(t, servertest.Latest())
+	s := newSite(t, servertest.Variable())
 	if s == nil {
 		return
 	}

@@ -92,7 +92,7 @@ func host(i int) string { return fmt.Sprint(world.Subnet, 11+i) }
 // newSite returns nil outside the world's namespaces.
 func newSite(t *testing.T) *site {
 	programs := world.Build(t, "hostcheck", "imagebuild")
-	server := servertest.Binary(t, servertest.Latest())
+	server := servertest.Program(t)
 	if !world.Enter(t) {
 		return nil
 	}

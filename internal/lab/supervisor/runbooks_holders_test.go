@@ -34,7 +34,7 @@ func onOwnComputers(commands string) string {
 
 // practiseAsHolders follows both procedures in one cluster, so that the power cut tests the new shares.
 func practiseAsHolders(t *testing.T, page map[string][]step, programs string) {
-	server := servertest.Binary(t, servertest.Latest())
+	server := servertest.Program(t)
 	if !world.Enter(t) {
 		return
 	}

@@ -91,9 +91,6 @@ func TestRunbooks(t *testing.T) {
 			continue
 		}
 		server := servertest.Program(t)
-		if d.Name == "all-logins-lost" { // only Vault 2.0 and later need a token for generate-root
-			server = servertest.Binary(t, servertest.Latest())
-		}
 		drills.Go(func() {
 			slots <- struct{}{}
 			defer func() { <-slots }()

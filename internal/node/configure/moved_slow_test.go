@@ -44,9 +44,9 @@ type movedServer struct {
 func (d deployment) start(t *testing.T) *movedServer {
 	t.Helper()
 	product := servertest.Product()
-	binary := servertest.Binary(t, servertest.Latest())
-	if servertest.Latest() == servertest.Vault && strings.Contains(d.blocks, "service_registration") {
-		t.Skip("VAULT_RELEASE_BINARY is not set, and this Vault was built without the registration in Consul")
+	binary := servertest.Program(t)
+	if strings.Contains(d.blocks, "service_registration") {
+		servertest.SkipIfMinimal(t, binary, "the registration in Consul")
 	}
 	ca := certtest.NewCA(t, certtest.Today())
 	pair, err := tls.X509KeyPair(ca.Issue(certtest.Today(), "127.0.0.1"))

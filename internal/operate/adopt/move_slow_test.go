@@ -108,12 +108,13 @@ func (m *oldMachine) startConsul() {
 
 func TestPageMigratesToRaftAndBack(t *testing.T) {
 	for _, c := range []struct{ variable, kind, oldPath, newPath string }{
-		{servertest.VaultRelease, "file", "/data", "/data-2"},
-		{servertest.VaultRelease, "consul", "vault/", "vault-2/"},
+		{servertest.Vault, "file", "/data", "/data-2"},
+		{servertest.Vault, "consul", "vault/", "vault-2/"},
 		{servertest.OpenBao, "file", "/data", "/data-2"},
 	} {
 		kind := c.kind
 		t.Run(c.variable+"/"+kind, func(t *testing.T) {
+			servertest.SkipIfMinimal(t, servertest.Binary(t, c.variable), "the storage "+kind)
 			m := newOldMachine(t, c.variable, "From Consul or file storage")
 			if kind == "consul" {
 				m.startConsul()
@@ -186,7 +187,7 @@ func (m *oldMachine) joinSecondMember() {
 }
 
 func TestPageTurnsOnTLSAndBack(t *testing.T) {
-	for _, variable := range []string{servertest.VaultRelease, servertest.OpenBao} {
+	for _, variable := range []string{servertest.Vault, servertest.OpenBao} {
 		t.Run(variable, func(t *testing.T) { turnOnTLSAndBack(t, newOldMachine(t, variable, "From plain HTTP")) })
 	}
 }

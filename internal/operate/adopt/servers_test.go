@@ -108,13 +108,10 @@ func (s *site) tokenWith(address, policy string) string {
 
 // serversAtHand returns the variables of the servers to test with. The slow suite requires all of them.
 func serversAtHand() []string {
-	variables := []string{servertest.Vault}
-	for _, variable := range []string{servertest.VaultRelease, servertest.OpenBao} {
-		if testsuite.Slow || os.Getenv(variable) != "" {
-			variables = append(variables, variable)
-		}
+	if testsuite.Slow || os.Getenv(servertest.OpenBao) != "" {
+		return []string{servertest.Vault, servertest.OpenBao}
 	}
-	return variables
+	return []string{servertest.Vault}
 }
 
 // shell runs a script in which vault is the site's program, and runuser keeps the test's account.

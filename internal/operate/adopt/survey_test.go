@@ -67,7 +67,8 @@ func adoptLiveMounts(t *testing.T, variable string) {
 		want = append(want, strings.Fields(m.rules)...)
 	}
 	mounts := liveMounts
-	if variable == servertest.Vault {
+	hasAllPlugins := !servertest.IsMinimal(s.program)
+	if !hasAllPlugins {
 		mounts = mounts[:inMinimalVault]
 	}
 	for _, m := range mounts {
@@ -87,7 +88,7 @@ func adoptLiveMounts(t *testing.T, variable string) {
 		s.post(address, "sys/policies/acl/adopt", map[string]string{"policy": policy}, nil)
 		open = s.plan(address, token, Input{})
 		denied := find(open, Unknown, "token")
-		if hasOtherPaths := variable != servertest.Vault; run == 0 && hasOtherPaths != (denied != nil) {
+		if run == 0 && hasAllPlugins != (denied != nil) {
 			t.Errorf("with the manual's policy: %+v", denied)
 		}
 		if denied != nil {
@@ -106,7 +107,7 @@ func adoptLiveMounts(t *testing.T, variable string) {
 			t.Errorf("want a finding about ACME alone: %+v", f)
 		}
 	}
-	if variable != servertest.Vault && find(plan, Blocker, "teams/db/config/local") == nil {
+	if hasAllPlugins && find(plan, Blocker, "teams/db/config/local") == nil {
 		t.Error("a database on the member is no blocker")
 	}
 	if strings.Contains(everything(open)+everything(plan), "SECRET") {

@@ -43,7 +43,11 @@ type program struct{ binary, root string }
 
 // TestUpgrade replaces three servers by those of the next release while a client writes and reads. Then a server of the old release may not join any more.
 func TestUpgrade(t *testing.T) {
-	for _, tt := range []struct{ product, previous string }{{"vault", "1.20.4"}, {"openbao", "2.5.5"}} {
+	previousVault := "1.21.1"
+	if servertest.IsMinimal(os.Getenv(servertest.Vault)) {
+		previousVault = "1.20.4"
+	}
+	for _, tt := range []struct{ product, previous string }{{"vault", previousVault}, {"openbao", "2.5.5"}} {
 		t.Run(tt.product, func(t *testing.T) {
 			variable := strings.ToUpper(tt.product)
 			to := servertest.Binary(t, servertest.Products[tt.product])

@@ -25,12 +25,3 @@ func Program(t testing.TB) string {
 	t.Helper()
 	return Binary(t, Variable())
 }
-
-// Latest returns the variable for the newest release of [Product] that is at hand. The Vault that tests can compile
-// is older than the one that they download.
-func Latest() string {
-	if Variable() == Vault && os.Getenv(VaultRelease) != "" {
-		return VaultRelease
-	}
-	return Variable()
-}

@@ -13,9 +13,8 @@ import (
 
 // The environment variables that name the servers' programs.
 const (
-	Vault        = "VAULT_BINARY"
-	VaultRelease = "VAULT_RELEASE_BINARY" // as HashiCorp builds it, with all types of storage
-	OpenBao      = "OPENBAO_BINARY"
+	Vault   = "VAULT_BINARY"
+	OpenBao = "OPENBAO_BINARY"
 )
 
 // Products contains the variable for each product's ID.

@@ -48,7 +48,7 @@ func New(t testing.TB, program Program, dir string, providers ...string) *Worksp
 	w := &Workspace{Dir: top, t: t, program: tooltest.Path(t, string(program)), mirror: filepath.Join(top, "mirror")}
 	w.Env = []string{
 		"PATH=" + os.Getenv("PATH"), "HOME=" + top, "TF_IN_AUTOMATION=1", "TF_INPUT=0", "CHECKPOINT_DISABLE=1",
-		"AWS_EC2_METADATA_DISABLED=true",
+		"AWS_EC2_METADATA_DISABLED=true", "GOGC=" + os.Getenv("GOGC"),
 	}
 	w.installProviders(providers)
 	for _, name := range []string{"modules", "examples"} {

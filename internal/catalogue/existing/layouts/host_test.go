@@ -4,15 +4,12 @@ package layouts
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"debug/buildinfo"
 	"fmt"
 	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -23,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // withoutPower runs a command without the capabilities that would reach beyond the namespaces.
@@ -37,14 +35,8 @@ type machine struct {
 	first           int // its systemd
 }
 
-// server returns the server's program. A release is preferred, since the one that we compile has only Raft's storage.
-func server() string { return cmp.Or(os.Getenv(servertest.VaultRelease), os.Getenv(servertest.Vault)) }
-
-// onlyRaft reports whether the server was compiled without its other storage types.
-var onlyRaft = sync.OnceValue(func() bool {
-	info, err := buildinfo.ReadFile(server())
-	return err == nil && slices.Contains(info.Settings, debug.BuildSetting{Key: "-tags", Value: "minimal"})
-})
+// server returns the server's program.
+func server() string { return os.Getenv(servertest.Vault) }
 
 // buildHostcheck builds the program under test. It skips if no host can be made here.
 func buildHostcheck(t testing.TB) string {
@@ -52,40 +44,14 @@ func buildHostcheck(t testing.TB) string {
 	if os.Geteuid() != 0 || server() == "" {
 		t.Skip("needs root and VAULT_BINARY: make test")
 	}
-	program, err := compileHostcheck()
-	if err != nil {
-		t.Fatal(err)
-	}
-	return program
-}
-
-var compileHostcheck = sync.OnceValues(func() (string, error) {
-	program := filepath.Join(programs, "hostcheck")
-	build := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w", "-o", program, "../../../../cmd/hostcheck")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build hostcheck: %w\n%s", err, out)
-	}
-	return program, nil
-})
-
-// programs is the directory for what the tests build once.
-var programs string
-
-func TestMain(m *testing.M) {
-	var err error
-	if programs, err = os.MkdirTemp("", "strongroom-layouts-"); err != nil {
-		panic(err)
-	}
-	defer os.RemoveAll(programs)
-	m.Run()
+	return tooltest.Program(t, "hostcheck")
 }
 
 // start makes a host with a layout, and returns when its server is ready.
 func start(t testing.TB, hostcheck, layout, variant string) *machine {
 	t.Helper()
-	if layout == "consul-storage" && onlyRaft() {
-		t.Skip("this Vault was built without Consul's storage")
+	if layout == "consul-storage" {
+		servertest.SkipIfMinimal(t, server(), "Consul's storage")
 	}
 	scripts, err := filepath.Abs("testdata")
 	if err != nil {
@@ -203,7 +169,7 @@ func controlGroup(t testing.TB) string {
 func (m *machine) command(arguments ...string) *exec.Cmd {
 	cmd := nstest.Join(context.Background(), m.first, slices.Concat(withoutPower, arguments)...)
 	cmd.Env = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "HOME=/root"}
-	cmd.Env = append(cmd.Env, "VARIANT="+m.variant, fmt.Sprint("ONLY_RAFT=", onlyRaft()))
+	cmd.Env = append(cmd.Env, "VARIANT="+m.variant, fmt.Sprint("ONLY_RAFT=", servertest.IsMinimal(server())))
 	return cmd
 }
 
