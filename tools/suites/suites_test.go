@@ -45,7 +45,7 @@ func TestEverySlowTestRunsExactlyOnce(t *testing.T) {
 func TestSlowCasesOfQuickTestsAreInASuite(t *testing.T) {
 	t.Chdir("../..")
 	selected := must.Get(readSuites()).tests()
-	for _, dir := range packagesWith(`testsuite[.]Slow`) {
+	for _, dir := range packagesWith(`testsuite[.](Slow|Choose)`) {
 		if dir == "./internal/cluster" {
 			continue // It only runs its slow tests one after the other.
 		}
