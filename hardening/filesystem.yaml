@@ -4,8 +4,8 @@ parameters:
     type: string
     default: none
     one_of: [tpm, none]
-    when: {layout: [immutable], distribution: [debian/trixie]}
-    otherwise: only immutable images of Debian 13 support encrypted partitions
+    when: {layout: [immutable], distribution: [debian/trixie], platform: [cloud, vm, metal]}
+    otherwise: only machines with immutable images of Debian 13 support encrypted partitions
     description: >
       tpm: the partitions for data and audit log are encrypted with LUKS2 on the first boot. The TPM unlocks them
       for images signed by the same maker, on this machine, with Secure Boot; node.hcl names who holds the
@@ -123,6 +123,7 @@ controls:
             - ${server.data}
             - ${server.audit}
             - ${slots.mounts}
+            - ${platform.mounts}
 
   - id: mounts-writable-without-privileges
     title: Writable file systems are mounted with nosuid

@@ -46,6 +46,7 @@ controls:
       A TPM measures the boot chain, attests the measurements to others and unseals secrets that are bound to
       them. Without one there is only the node's own report.
     fix: enable the TPM in the firmware, or add a virtual TPM to the virtual machine
+    needs: firmware
     resources:
       - kernel_fact: {path: /sys/class/tpm/tpm0/tpm_version_major, is: "2"}
 

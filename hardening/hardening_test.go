@@ -257,6 +257,9 @@ func worstHost(t *testing.T, b *baseline.Baseline) *hosttest.Host {
 			}
 		}
 	}
+	if b.Profile.Platform == control.Container {
+		h.SetVirtualization("kvm")
+	}
 	return checktest.WorstMember(h.SetModules(modules...).SetKernelArguments(arguments...).SetAppArmor())
 }
 
@@ -277,7 +280,8 @@ func TestEveryResourceCanFail(t *testing.T) {
 				}
 			}
 			for _, res := range c.Control.Resources {
-				if !failed[res.Key()] && !c.Control.Procedural() {
+				_, isExcused := res.(*resource.Unavailable)
+				if !failed[res.Key()] && !c.Control.Procedural() && !isExcused {
 					t.Errorf("%s: %s: %s does not fail on a host that has nothing right", name, c.Control.ID, res.Key())
 				}
 			}

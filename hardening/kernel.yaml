@@ -553,6 +553,7 @@ controls:
     fix: >
       reboot the node; if strongroom-kernel-lock.service has failed, its journal names the value that the kernel
       rejected
+    needs: kernel
     resources:
       - file:
           path: /usr/lib/strongroom/kernel-lock.d/90-modules.conf
@@ -574,6 +575,7 @@ controls:
       net.core.bpf_jit_harden requires CAP_SYS_ADMIN, which the gate does not have. It checks the unit that sets
       the value instead, which is active only if the kernel accepted it.
     fix: read the journal of strongroom-kernel-lock.service
+    needs: kernel
     resources:
       - file:
           path: /usr/lib/strongroom/kernel-lock.d/10-bpf.conf

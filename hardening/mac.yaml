@@ -52,6 +52,7 @@ controls:
       other than those listed here, or access other processes. The unit does not start without the profile.
     fix: ${layout.rebuild}; strongroom-apparmor@ loads the profiles at boot that were compiled when the image was baked
     when: {family: debian}
+    needs: kernel
     resources:
       - unit_property:
           unit: ${server.unit}

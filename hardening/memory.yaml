@@ -68,6 +68,7 @@ controls:
       The vendor's unit sets no such limit. It holds even if somebody adds swap to the running machine, and
       applies to zswap too, which stores only pages that have been assigned swap space.
     fix: remove the drop-in that sets MemorySwapMax=
+    needs: kernel
     resources:
       - unit_property:
           unit: ${server.unit}

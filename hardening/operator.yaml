@@ -45,6 +45,7 @@ controls:
       ${server.name}'s data nor any key. The listener does not start without its profile.
     fix: ${layout.rebuild}; strongroom-apparmor@ loads the profiles at boot that were compiled when the image was baked
     when: {family: debian}
+    needs: kernel
     resources:
       - unit_property:
           unit: hostcheck-operator.service

@@ -29,7 +29,8 @@ controls:
     guide: [B2, B13, E3]
     rationale: >
       A binary that was replaced or deleted on disk keeps running in memory. The digest is therefore computed from
-      the file that the process runs (/proc/PID/exe), and not from the file at its path.
+      the file that the process runs (/proc/PID/exe), and not from the file at its path. If that file is on the root
+      that dm-verity protects, the bake has checked its digest, and the node does not read it.
     fix: replace the node; never upgrade the binary in place
     resources:
       - executable: {unit: "${server.unit}", path: "${server.binary}", sha256: "${server_sha256}"}
@@ -99,6 +100,7 @@ controls:
       The unit's property shows only what systemd was told to do. The files of the control group show which limit
       the kernel applies, and whether a page was swapped before.
     fix: restart ${server.unit}
+    needs: kernel
     resources:
       - process: {unit: "${server.unit}", name: swap, no_swap: true}
 
@@ -222,6 +224,7 @@ controls:
     guide: [E7]
     rationale: Other services restart within a second, but ${server.name} is sealed after a restart.
     fix: restart ${server.unit}
+    needs: kernel
     resources:
       - unit_property: {unit: "${server.unit}", name: out-of-memory, section: Service, properties: {OOMScoreAdjust: "-900"}}
       - process: {unit: "${server.unit}", name: out-of-memory, oom_score_adjust: "-900"}

@@ -384,6 +384,7 @@ controls:
       On a clean shutdown ${server.name} steps down and closes its database. After a hard power-off the cluster is
       unavailable until it has elected a new leader.
     fix: keep acpid in the image
+    needs: firmware
     resources:
       - file:
           path: /etc/acpi/events/power-button

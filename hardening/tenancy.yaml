@@ -205,6 +205,7 @@ controls:
       Bare metal isolates best, then a virtual machine. Containers share their host's kernel, so a single kernel
       vulnerability exposes them to each other. The report always shows which of these it is.
     fix: run the image on bare metal or as a virtual machine
+    needs: kernel
     resources:
       - virtualization: {tier: machine}
 
@@ -220,3 +221,16 @@ controls:
     when: {platform: metal}
     resources:
       - virtualization: {tier: metal}
+
+  - id: tenancy-lab-only
+    title: The lab's image runs in a container, which is no place for real secrets
+    severity: must
+    stage: boot
+    guide: [B6]
+    rationale: >
+      An image of the platform container leaves the kernel unhardened, and has no AppArmor profiles. It must never
+      serve on a machine, where it could be taken for a hardened node.
+    fix: bake the image for the platform that it runs on
+    when: {platform: container}
+    resources:
+      - virtualization: {tier: container}

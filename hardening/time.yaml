@@ -42,7 +42,8 @@ controls:
             port 0
             cmdport 0
             bindcmdaddress /
-      - unit_state: {name: "${distribution.chrony_unit}", state: active, wanted_by: multi-user.target}
+      - needs: kernel
+        unit_state: {name: "${distribution.chrony_unit}", state: active, wanted_by: multi-user.target}
       - unit_state: {name: systemd-timesyncd.service, state: masked}
       # chronyd exits if the device is missing when it starts. udev creates it once the driver is loaded.
       - when: {ntp_source: refclock PHC /dev/ptp_hyperv poll 3 dpoll -2 offset 0 stratum 2}

@@ -143,7 +143,11 @@ controls:
       and that it can open 65536 files, one for each connection of a busy node.
     fix: restart ${server.unit}
     resources:
-      - process_limits: {unit: "${server.unit}", name: confinement, confined: true, limits: {nofile: "65536"}}
+      - when: {platform: [cloud, vm, metal]}
+        process_limits: {unit: "${server.unit}", name: confinement, confined: true, limits: {nofile: "65536"}}
+      # A container cannot raise the limit of the user who has started it.
+      - when: {platform: container}
+        process_limits: {unit: "${server.unit}", name: confinement, confined: true}
       - process: {unit: "${server.unit}", name: identity, account: "${server.account}", namespaces: [mnt, uts]}
 
   - id: vault-listener-encrypted

@@ -16,6 +16,7 @@ controls:
       image on trial falls back to the previous one. A machine without a watchdog ignores the setting.
     fix: replace the node with a newly baked image
     when: {layout: immutable}
+    needs: firmware
     resources:
       - file:
           path: /usr/lib/systemd/system.conf.d/50-strongroom-watchdog.conf

@@ -3,6 +3,7 @@
 package baseline
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -51,8 +52,9 @@ type entry struct {
 
 // resourceEntry is a resource of a control and the condition for it.
 type resourceEntry struct {
-	node *yaml.Node // without when
-	when map[string][]string
+	node  *yaml.Node // without when and needs
+	when  map[string][]string
+	needs string // see [forContainer]
 }
 
 // noSource is the error for a control without a reference.
@@ -79,6 +81,7 @@ type controlText struct {
 	Rationale string               `yaml:"rationale"`
 	Fix       string               `yaml:"fix"`
 	When      map[string]yaml.Node `yaml:"when"`
+	Needs     string               `yaml:"needs"`
 	Resources []yaml.Node          `yaml:"resources"`
 }
 
@@ -219,6 +222,10 @@ func (t controlText) entry(file string, line int, family string) (entry, error) 
 		if err != nil {
 			complain("%v", err)
 		}
+		r.needs = cmp.Or(r.needs, t.Needs)
+		if err := checkNeeds(t.ID, r.needs); err != nil {
+			complain("%v", err)
+		}
 		e.resources = append(e.resources, r)
 	}
 	return e, errors.Join(errs...)
@@ -237,12 +244,16 @@ func conditions(nodes map[string]yaml.Node) (map[string][]string, error) {
 	return out, nil
 }
 
-// readResource separates the optional when of a resource from its kind and fields.
+// readResource separates the optional when and needs of a resource from its kind and fields.
 func readResource(node *yaml.Node) (resourceEntry, error) {
 	kind := *node
 	kind.Content = nil
 	out := resourceEntry{node: &kind}
 	for i := 0; i+1 < len(node.Content); i += 2 {
+		if node.Kind == yaml.MappingNode && node.Content[i].Value == "needs" {
+			out.needs = node.Content[i+1].Value
+			continue
+		}
 		if node.Kind != yaml.MappingNode || node.Content[i].Value != "when" {
 			kind.Content = append(kind.Content, node.Content[i], node.Content[i+1])
 			continue

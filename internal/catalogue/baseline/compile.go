@@ -17,7 +17,7 @@ import (
 // Supported values of a profile's fields.
 var (
 	Servers   = server.IDs()
-	Platforms = []string{"cloud", "vm", "metal"}
+	Platforms = []string{"cloud", "vm", "metal", control.Container}
 	Layouts   = distribution.Layouts
 )
 
@@ -65,6 +65,9 @@ func (c *Catalogue) Compile(p control.Profile) (*Baseline, error) {
 			res, err := decodeResource(n, vars)
 			if err != nil {
 				return nil, inFile(e.file, err)
+			}
+			if resolved.Platform == control.Container {
+				res = forContainer(res, r.needs)
 			}
 			statements = append(statements, statement{e.id, place(e.file, n.Line), e.site, res})
 			ctl.Resources = append(ctl.Resources, res)
@@ -172,7 +175,7 @@ func (c *Catalogue) resolve(p control.Profile) (control.Profile, error) {
 	one("platform", p.Platform, Platforms)
 	p.Layout = distribution.StoredLayout(p.Layout)
 	_, err := distribution.Find(p.Layout, p.Distribution)
-	errs = append(errs, err)
+	errs = append(errs, err, checkContainer(p))
 
 	p.Parameters = c.WithStoredNames(p.Parameters)
 	values := map[string]string{}

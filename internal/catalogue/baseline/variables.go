@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"strings"
+	"sync"
 
 	"go.yaml.in/yaml/v3"
 
@@ -48,6 +49,10 @@ func (c *Catalogue) variablesOf(p control.Profile) (variables, error) {
 	vars.lists["slots.mounts"] = nil
 	if p.Parameters[Slots] == TwoSlots {
 		vars.lists["slots.mounts"] = []string{"/efi"}
+	}
+	vars.lists["platform.mounts"] = nil
+	if p.Platform == control.Container {
+		vars.lists["platform.mounts"] = []string{"/dev/vda", "/efi", "/proc/sys/net"}
 	}
 	sandbox, err := plugins.Variables(product, p.Parameters)
 	if err != nil {
@@ -106,8 +111,11 @@ func substitute(node *yaml.Node, vars variables) (*yaml.Node, error) {
 
 // list returns the entries if a node is only a list variable.
 func (vars variables) list(n *yaml.Node) ([]string, bool) {
+	if n.Kind != yaml.ScalarNode || !strings.HasPrefix(n.Value, "${") {
+		return nil, false
+	}
 	use := parameterUse().FindStringSubmatch(n.Value)
-	if n.Kind != yaml.ScalarNode || use == nil || use[0] != n.Value || strings.HasPrefix(use[0], "$$") {
+	if use == nil || use[0] != n.Value {
 		return nil, false
 	}
 	entries, ok := vars.lists[use[1]]
@@ -121,7 +129,8 @@ func (vars variables) fill(text string) (string, error) {
 		return text, nil
 	}
 	var errs []error
-	isScript, own := strings.HasPrefix(text, "#!"), setBy(text)
+	isScript := strings.HasPrefix(text, "#!")
+	own := sync.OnceValue(func() map[string]bool { return setBy(text) })
 	out := parameterUse().ReplaceAllStringFunc(text, func(use string) string {
 		if literal, ok := strings.CutPrefix(use, "$$"); ok {
 			return "$" + literal
@@ -129,8 +138,10 @@ func (vars variables) fill(text string) (string, error) {
 		name := use[len("${") : len(use)-len("}")]
 		v, ok := vars.texts[name]
 		_, isList := vars.lists[name]
+		// The search is slow, and a text can set only a name that it also mentions outside ${…}.
+		isOwn := strings.Count(text, name) > strings.Count(text, use) && own()[name]
 		switch {
-		case own[name] || isScript && !ok && !isList:
+		case isOwn || isScript && !ok && !isList:
 			return use
 		case isList:
 			errs = append(errs, fmt.Errorf("%s is a list, and can only be a whole item of a list", use))

@@ -15,7 +15,7 @@ func coverage(g control.Guide, results []ControlResult) []GuideResult {
 	for _, item := range g.Items {
 		r := GuideResult{Item: item}
 		var checked []control.Outcome
-		var procedures, waiting []string
+		var procedures, waiting, unmet []string
 		incomplete := false
 		for _, c := range results {
 			if !slices.Contains(c.Control.Guide, item.ID) {
@@ -27,6 +27,9 @@ func coverage(g control.Guide, results []ControlResult) []GuideResult {
 				continue
 			}
 			checked = append(checked, c.Outcome)
+			if control.Unmet(c.Observations) {
+				unmet = append(unmet, c.Control.ID)
+			}
 			if c.Outcome == control.Pending {
 				waiting = append(waiting, c.Control.ID)
 				incomplete = incomplete || control.Incomplete(c.Observations)
@@ -43,6 +46,12 @@ func coverage(g control.Guide, results []ControlResult) []GuideResult {
 			}
 			if incomplete && (r.Outcome == control.Pass || r.Outcome == control.Waived) {
 				r.Outcome = control.Pending
+			}
+			if r.Outcome == control.Pass && len(unmet) > 0 {
+				r.Outcome = control.NotApplicable
+			}
+			if len(unmet) > 0 {
+				procedures = append(procedures, "a container cannot meet "+strings.Join(unmet, ", "))
 			}
 		case len(procedures) > 0:
 			r.Outcome = control.NotApplicable

@@ -59,11 +59,17 @@ func (k Key) String() string { return k.Kind + ":" + k.Name }
 // Profile selects the controls of a baseline and their values.
 type Profile struct {
 	Server       string            `json:"server"`       // "vault", "openbao"
-	Platform     string            `json:"platform"`     // "cloud", "vm", "metal"
+	Platform     string            `json:"platform"`     // "cloud", "vm", "metal" or [Container]
 	Layout       string            `json:"layout"`       // distribution.Immutable or distribution.Installed
 	Distribution string            `json:"distribution"` // "debian/trixie"
 	Parameters   map[string]string `json:"parameters"`   // all parameters, resolved
 }
+
+// Container is the platform of the lab's containers. Its images lack all that only a machine can have.
+const Container = "container"
+
+// ContainerWarning accompanies every report and status of the platform [Container].
+const ContainerWarning = "A container is no place for real secrets: its host can read its memory and change its files."
 
 // Observation is the result of one comparison.
 type Observation struct {
@@ -75,8 +81,8 @@ type Observation struct {
 	Source   string // "/proc/sys/kernel/kptr_restrict", "org.freedesktop.systemd1 vault.service LimitCORE"
 	Err      error  // why Outcome is Unknown
 	Fix      string // what mends this finding, if it says more than the control's: commands, one per line
-	// Needed marks a pending observation without which the control does not pass. The parts that wait for a later stage
-	// of a baked node are not marked: the node is verified again at that stage.
+	// Needed marks a pending or not applicable observation without which the control does not pass. The parts that wait for
+	// a later stage of a baked node are not marked: the node is verified again at that stage.
 	Needed bool
 }
 
@@ -124,13 +130,16 @@ func (o *Outcome) UnmarshalText(b []byte) error {
 }
 
 // Worst returns the outcome of a control from its observations. Fail outranks unknown, because it is certain; unknown outranks the others, because
-// it may hide a failure. A pass outranks a pending observation, unless that is needed.
+// it may hide a failure. A pass outranks a pending or not applicable observation, unless that is needed.
 func Worst(obs []Observation) Outcome {
 	outcomes := make([]Outcome, len(obs))
 	for i, o := range obs {
 		outcomes[i] = o.Outcome
 	}
 	worst := WorstOutcome(outcomes)
+	if (worst == Pass || worst == Pending) && Unmet(obs) {
+		return NotApplicable
+	}
 	if worst == Pass && Incomplete(obs) {
 		return Pending
 	}
@@ -140,6 +149,11 @@ func Worst(obs []Observation) Outcome {
 // Incomplete reports whether a needed observation is pending.
 func Incomplete(obs []Observation) bool {
 	return slices.ContainsFunc(obs, func(o Observation) bool { return o.Outcome == Pending && o.Needed })
+}
+
+// Unmet reports whether a needed observation can never be made on this host.
+func Unmet(obs []Observation) bool {
+	return slices.ContainsFunc(obs, func(o Observation) bool { return o.Outcome == NotApplicable && o.Needed })
 }
 
 // WorstOutcome is [Worst] for outcomes, such as those of all controls for an item of the guide.

@@ -43,7 +43,7 @@ func TestCompile(t *testing.T) {
 		t.Fatalf("got %v, want four mistakes", err)
 	}
 	for i, want := range []string{
-		`profile: "vault/toaster" is not a server (vault, openbao) and a platform (cloud, vm, metal)`, `distribution: "debian/woody" is not one of debian/trixie`,
+		`profile: "vault/toaster" is not a server (vault, openbao) and a platform (cloud, vm, metal, container)`, `distribution: "debian/woody" is not one of debian/trixie`,
 		"node_config_ca: " + bad.NodeConfigCA + " is empty", `parameters: unknown parameter "colour"`,
 	} {
 		if got := all[i].Error(); !strings.HasPrefix(got, want) {

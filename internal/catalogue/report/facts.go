@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/existing"
 )
 
@@ -35,6 +36,14 @@ func (d *Document) profile(layout string) string {
 	return d.Profile.Server + "/" + d.Profile.Platform + ", " + layout + ", " + d.Profile.Distribution
 }
 
+// warning returns what a reader must know even if the verdict is a pass, or "".
+func (d *Document) warning() string {
+	if d.Profile.Platform == control.Container {
+		return control.ContainerWarning
+	}
+	return ""
+}
+
 // property is one fact about a run as a whole.
 type property struct{ name, value string }
 
@@ -43,6 +52,7 @@ type property struct{ name, value string }
 func (d *Document) facts() []property {
 	all := []property{
 		{"verdict", string(d.Verdict)},
+		{"warning", d.warning()},
 		{"stage", d.Stage.String()},
 		{"node-id", d.Host.NodeID},
 		{"machine-id", d.Host.MachineID},

@@ -42,7 +42,7 @@ func (p *htmlReport) banner() {
 <div class="verdict %s">
 <strong><span aria-hidden="true">%s</span> %s at stage %s</strong>
 <p>%s</p>
-`, d.title(), d.Verdict, page.Symbol(d.Verdict), page.Word(d.Verdict), d.Stage, sentence(d))
+`, d.title(), d.Verdict, page.Symbol(d.Verdict), page.Word(d.Verdict), d.Stage, strings.TrimSpace(sentence(d)+" "+d.warning()))
 	p.Bar(counts(d))
 	p.Put("<li>%s in all</li></ul>\n</div>\n<dl class=\"identity\">\n", page.Plural(len(d.Controls), "control", "controls"))
 	for _, f := range identity(d) {

@@ -76,6 +76,9 @@ func (t *text) verdict(d *Document) {
 			counts = append(counts, fmt.Sprintf("%d %s", n, out))
 		}
 	}
+	if warning := d.warning(); warning != "" {
+		fmt.Fprintln(t, t.paint("1;33", warning))
+	}
 	fmt.Fprintf(t, "%s at stage %s: %s (baseline %s, %.0f ms)\n",
 		t.paint(color, "verdict "+strings.ToUpper(string(d.Verdict))), d.Stage, strings.Join(counts, ", "), short(page.Printable(d.Baseline)), d.Seconds*1000)
 }
@@ -130,6 +133,7 @@ func (t *text) control(c *Control) {
 		note = " (can reach all nodes at once: stops new joins, but not a member)"
 	}
 	fmt.Fprintf(t, "  %s  %-30s %s%s\n", t.paint(m.color, fmt.Sprintf("%-7s", m.word)), page.Printable(c.ID), page.Printable(c.Title), note)
+	noted := map[string]bool{}
 	for i := range c.Observations {
 		o := &c.Observations[i]
 		if usual, differs := strings.CutPrefix(o.Want, resource.NotDefault); differs && !t.Brief {
@@ -137,7 +141,10 @@ func (t *text) control(c *Control) {
 			continue
 		}
 		if o.Want == resource.Note && !t.Brief {
-			fmt.Fprintf(t, "%snote: %s\n", indent, page.Printable(o.Got))
+			if !noted[o.Got] {
+				fmt.Fprintf(t, "%snote: %s\n", indent, page.Printable(o.Got))
+			}
+			noted[o.Got] = true
 			continue
 		}
 		if !t.Verbose && o.Outcome != control.Fail && o.Outcome != control.Unknown {

@@ -68,6 +68,7 @@ var Kinds = []Kind{
 	{"self_unseal", func() control.Resource { return new(SelfUnseal) }},
 	{"slots", func() control.Resource { return new(Slots) }},
 	{"virtualization", func() control.Resource { return new(Virtualization) }},
+	{"unavailable", func() control.Resource { return new(Unavailable) }},
 	{"vault_config", func() control.Resource { return new(VaultConfig) }},
 	{"server_settings", func() control.Resource { return new(ServerSettings) }},
 	{control.KindProcedure, func() control.Resource { return new(Procedure) }},

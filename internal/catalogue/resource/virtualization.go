@@ -8,17 +8,19 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 )
 
-// Virtualization requires that the system runs on bare metal, or at least not in a container.
+// Virtualization requires that the system runs on bare metal, on any machine, or in a container.
 type Virtualization struct {
-	// Tier is "metal", or "machine" for bare metal or a virtual machine, which both have their own kernel.
+	// Tier is "metal", "container", or "machine" for bare metal or a virtual machine, which both have their own kernel.
 	Tier string `yaml:"tier" json:"tier"`
 }
+
+var wantedTiers = map[string]string{"metal": "bare metal", "machine": "bare metal or a virtual machine", "container": "a container"}
 
 func (v *Virtualization) Key() control.Key { return control.Key{Kind: "virtualization", Name: v.Tier} }
 
 func (v *Virtualization) Validate() error {
 	var r require
-	r.that(v.Tier == "metal" || v.Tier == "machine", "tier %q is neither metal nor machine", v.Tier)
+	r.that(wantedTiers[v.Tier] != "", "tier %q is not one of metal, machine, container", v.Tier)
 	return r.err()
 }
 
@@ -30,7 +32,7 @@ func (v *Virtualization) Verify(ctx context.Context, h host.Host, stage control.
 	}
 	o := effective(v.Key())
 	const source = "org.freedesktop.systemd1.Manager Virtualization"
-	want := map[string]string{"metal": "bare metal", "machine": "bare metal or a virtual machine"}[v.Tier]
+	want := wantedTiers[v.Tier]
 	name, err := h.Virtualization(ctx)
 	if err != nil {
 		o.unknown(source, want, err)
@@ -38,6 +40,6 @@ func (v *Virtualization) Verify(ctx context.Context, h host.Host, stage control.
 	}
 	tier := host.Tier(name)
 	got := map[string]string{"metal": "bare metal", "vm": "a virtual machine (" + name + ")", "container": "a container (" + name + ")"}[tier]
-	o.check(source, want, got, tier == "metal" || v.Tier == "machine" && tier == "vm")
+	o.check(source, want, got, tier == v.Tier || v.Tier == "machine" && tier != "container")
 	return o.out
 }

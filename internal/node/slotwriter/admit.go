@@ -131,7 +131,7 @@ func (w Writer) Admit(o *Offer, insist Insist) error {
 var keptParameters = []string{"data_encryption", "api_port", "cluster_port", "operator_port"}
 
 func (w Writer) suitsNode(o *Offer) error {
-	server, _, _ := strings.Cut(o.profile, "/")
+	server, platform, _ := strings.Cut(o.profile, "/")
 	switch {
 	case o.manifest.Slots == nil:
 		return hints.With(errors.New("the image was baked with one slot, so it could not end its trial"),
@@ -140,6 +140,9 @@ func (w Writer) suitsNode(o *Offer) error {
 		return fmt.Errorf("the image is for %s, and this machine is %s", o.manifest.Architecture, w.Architecture)
 	case server != w.Profile.Server:
 		return fmt.Errorf("the image's server is %s, and this node runs %s", server, w.Profile.Server)
+	case (platform == control.Container) != (w.Profile.Platform == control.Container):
+		return hints.With(fmt.Errorf("the image is for the platform %s, and this node's platform is %s", platform, w.Profile.Platform),
+			fmt.Sprintf("bake it with the profile %s/%s", server, w.Profile.Platform))
 	}
 	for _, name := range keptParameters {
 		// Only Debian 13 has data_encryption, whose default is none.

@@ -108,6 +108,8 @@ func TestNodeRefusesUnsuitableImagesAndChangesNothing(t *testing.T) {
 		"another architecture": {change: func(_ *machine, i *baked) { i.Manifest["architecture"] = "arm64" }, want: "is for arm64"},
 		"another port":         {change: func(_ *machine, i *baked) { i.Parameters["api_port"] = "443" }, want: "api_port is 443"},
 		"another server":       {change: func(_ *machine, i *baked) { i.Predicate["profile"] = "openbao/vm" }, want: "is openbao"},
+		"an image for containers": {change: func(_ *machine, i *baked) { i.Predicate["profile"] = "vault/container" },
+			want: "is for the platform container"},
 		"an invalid root hash": {change: func(_ *machine, i *baked) { i.Predicate["root_hash"] = "../x" }, want: "no root hash"},
 		"an image with one slot": {change: func(_ *machine, i *baked) { delete(i.Manifest, "slots") },
 			want: "baked with one slot"},

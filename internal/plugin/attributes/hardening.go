@@ -20,7 +20,7 @@ type Hardening struct {
 	OpenBao *ServerConfig `mapstructure:"openbao"`
 
 	// The profile to harden for, in the form `SERVER/PLATFORM`. The server is `vault` or `openbao`, and
-	// the platform is `vm`, `cloud` or `metal`. Defaults to the installed server on `vm`.
+	// the platform is `vm`, `cloud` or `metal`, or `container` for the lab. Defaults to the installed server on `vm`.
 	Profile string `mapstructure:"profile"`
 	// Values for the [parameters of the controls](../guides/controls.md#set-a-parameter).
 	// `imagebuild controls` lists the parameters and their defaults.

@@ -53,7 +53,8 @@ type Config struct {
 	Formats []string `mapstructure:"formats"`
 	// The free space to leave on the disk after the root. The first boot creates the
 	// [partitions](partitions.md) for the server's data, the audit log and `/var` in this space. The size of the
-	// disk is rounded up to a whole GiB. Free space takes no room in a sparse or compressed file. Defaults to `4GiB`.
+	// disk is rounded up to a whole GiB. Free space takes no room in a sparse or compressed file. Defaults to `4GiB`,
+	// and to `1MiB` on the platform `container`.
 	DataPartitionSize string `mapstructure:"data_partition_size"`
 	// The logical [block size of the disks](../guides/hardware.md#disks-with-blocks-of-4096-bytes) that the image is for: `512` or
 	// `4096`. Defaults to `512`.
@@ -169,7 +170,7 @@ type PCRPolicyConfig struct {
 // SlotsConfig is the block `slots`.
 type SlotsConfig struct {
 	// The room for each root, from `128MiB` to `64GiB`. The slots of a node never grow, so every later image has to
-	// fit. Defaults to `2GiB`.
+	// fit. Defaults to `2GiB`, and to `700MiB` on the platform `container`.
 	Size string `mapstructure:"size"`
 }
 

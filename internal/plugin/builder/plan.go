@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/bytesize"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/leaks"
@@ -64,7 +65,7 @@ func (c *Config) plan(load func() (*baseline.Catalogue, error)) (plan, error) {
 	c.Architecture = cmp.Or(c.Architecture, image.AMD64)
 	c.Defaults(&wrong)
 	c.SeparateSiteParameters(load)
-	c.DataPartitionSize = cmp.Or(c.DataPartitionSize, "4GiB")
+	c.DataPartitionSize = cmp.Or(c.DataPartitionSize, c.defaultSizes().data)
 	c.OutputDirectory = cmp.Or(c.OutputDirectory, "output-"+c.PackerBuildName)
 	c.CacheDirectory = cmp.Or(c.CacheDirectory, packer.CacheDir("image"))
 	if c.Formats == nil {
@@ -138,6 +139,9 @@ func (c *Config) plan(load func() (*baseline.Catalogue, error)) (plan, error) {
 	case disk != install.RackDisk && disk != "" && c.NodeConfigCA == "" && c.Parameters["node_config_ca"] == "":
 		wrong.Add("netboot", "install_url: there is no CA certificate to verify its server with: set node_config_ca")
 	}
+	if p.boot != nil && c.isForContainers() {
+		wrong.Add("boot_test", "an image for containers does not boot in a virtual machine: remove the block")
+	}
 	if p.boot != nil && len(c.Formats) > 0 && bootFormat(c.Formats) == "" {
 		wrong.Add("boot_test", "%s cannot be booted: add raw, qcow2, vmdk or vhd to formats", strings.Join(c.Formats, " and "))
 	}
@@ -150,6 +154,18 @@ func (c *Config) plan(load func() (*baseline.Catalogue, error)) (plan, error) {
 	p.spec.Overlay, p.baselineDigest, p.overlayDigest = stated.Overlay, stated.Digest, stated.OverlayDigest
 	p.warnings = stated.Notices
 	return p, nil
+}
+
+func (c *Config) isForContainers() bool { return strings.HasSuffix(c.Profile, "/"+control.Container) }
+
+type diskSizes struct{ data, slot string }
+
+// defaultSizes gives a container a small disk, because its data is on its host, and the bake hashes every empty block.
+func (c *Config) defaultSizes() diskSizes {
+	if c.isForContainers() {
+		return diskSizes{data: "1MiB", slot: "700MiB"}
+	}
+	return diskSizes{data: "4GiB", slot: "2GiB"}
 }
 
 // plan translates the block. What is missing is reported by image.Validate.

@@ -30,7 +30,7 @@ func (c *Config) planSlots(wrong *packer.Errors) int64 {
 	parameters[baseline.Slots] = baseline.TwoSlots
 	c.Parameters = parameters
 
-	size, err := bytesize.ParseBinary(cmp.Or(c.Slots.Size, "2GiB"))
+	size, err := bytesize.ParseBinary(cmp.Or(c.Slots.Size, c.defaultSizes().slot))
 	switch {
 	case err != nil:
 		wrong.Add("slots.size", "%w", err)

@@ -53,6 +53,9 @@ func Profiles() map[string]control.Profile {
 					if i > 0 && platform != "vm" {
 						continue // no control asks for both
 					}
+					if platform == control.Container && layout != "sealed" {
+						continue
+					}
 					p := control.Profile{Server: server, Platform: platform, Layout: layout, Distribution: distribution}
 					name := strings.Join([]string{server, platform, layout, distribution}, " ")
 					out[name] = p
@@ -335,6 +338,9 @@ func Node(t testing.TB, b *baseline.Baseline) *hosttest.Host {
 	var arguments []string
 	modules := []string{"squashfs"}
 	var mounts []host.Mount
+	if b.Profile.Platform == control.Container { // No control describes its root.
+		mounts = append(mounts, host.Mount{Point: "/", Options: []string{"ro"}})
+	}
 	units := map[string]host.Unit{}
 	unit := func(name string) host.Unit {
 		if u, ok := units[name]; ok {
@@ -485,7 +491,7 @@ func Node(t testing.TB, b *baseline.Baseline) *hosttest.Host {
 				h.File("/run/hostcheck/"+r.Credential, `{"schema": "strongroom.measurements/v1", "kernels": [{"name": "disk", "pcr4": "`+value+`", "pcr11": [{"sha256": "`+value+`"}]}]}`).
 					File("/sys/class/tpm/tpm0/pcr-sha256/4", strings.ToUpper(value)+"\n").File("/sys/class/tpm/tpm0/pcr-sha256/11", strings.ToUpper(value)+"\n")
 			case *resource.Virtualization:
-				h.SetVirtualization(map[bool]string{true: "", false: "kvm"}[b.Profile.Platform == "metal"])
+				h.SetVirtualization(map[string]string{"cloud": "kvm", "vm": "kvm", control.Container: "systemd-nspawn"}[b.Profile.Platform])
 			case *resource.Listener:
 				for _, spec := range r.Require {
 					protocol, port, _ := strings.Cut(spec, "/")
