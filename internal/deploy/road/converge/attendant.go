@@ -61,7 +61,8 @@ func (a *attendant) observeLocked(ctx context.Context) (road.View, error) {
 	began := time.Now()
 	v, err := a.run.Observe(ctx)
 	rest := client.RestAfter(time.Since(began))
-	if !slices.ContainsFunc(v.Nodes, road.Node.Answers) {
+	// The wait for an unreachable node says nothing about the load on the others.
+	if answering := len(v.Select(road.Node.Answers)); answering == 0 || answering < len(v.Nodes) {
 		rest = min(rest, road.RestWhileBooting)
 	}
 	a.restTill = time.Now().Add(rest)
