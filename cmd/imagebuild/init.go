@@ -26,7 +26,7 @@ the directory. "imagebuild up" then starts the cluster.
 
 If a required flag is missing, init asks on a terminal, and otherwise names all missing flags. It contacts no machine, and
 never overwrites anything. See docs/reference/directory.md.`,
-		Example: `  imagebuild init try --platform lab
+		Example: `  imagebuild init try --platform container
   imagebuild init prod --platform rack --name vault.example.net \
       --holder alice=alice.pub --holder bob=bob.pub --holder carol=carol.pub`,
 		Args: oneDirectory,

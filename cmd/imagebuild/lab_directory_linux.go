@@ -15,13 +15,13 @@ import (
 )
 
 // labPlatforms are the platforms that need Linux.
-func labPlatforms() []road.Platform { return []road.Platform{onlab.Platform{}} }
+func labPlatforms() []road.Platform { return []road.Platform{onlab.Containers{}, onlab.Platform{}} }
 
 func newLabUnplugCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "unplug DIR [MACHINE]",
 		Short: "Cut the power of the machines of a directory, or of one",
-		Long: `unplug stops the machines that "imagebuild up DIR" has started on the platform lab, without a shutdown. They keep
+		Long: `unplug stops the machines that "imagebuild up DIR" has started on this computer, without a shutdown. They keep
 their disks, and "imagebuild up DIR" brings them back.`,
 		Example: `  imagebuild lab unplug try try-2
   imagebuild lab unplug try`,
@@ -49,7 +49,7 @@ func newLabRemoveCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "remove DIR",
 		Short: "Destroy the machines of a directory, and their data",
-		Long: `remove destroys the machines that "imagebuild up DIR" has started on the platform lab. The directory keeps its keys,
+		Long: `remove destroys the machines that "imagebuild up DIR" has started on this computer. The directory keeps its keys,
 its image and the backups that were fetched. The next "imagebuild up DIR" starts a new cluster, or restores a backup.`,
 		Example: `  imagebuild lab remove try`,
 		Args:    labDirectoryAnd(0),

@@ -36,7 +36,7 @@ cut a node's power, disconnect it, or replace it, and practise the runbooks. The
 A background process keeps the lab running until you run "imagebuild lab down". A node boots in seconds with /dev/kvm.
 Without it, QEMU emulates the processor and a boot takes minutes.
 
-The lab of "imagebuild init DIR --platform lab" is separate. Only the commands unplug and remove act on it.`,
+The lab of "imagebuild init DIR" is separate. Only the commands unplug and remove act on it.`,
 		Example: `  imagebuild lab up out/image                             # three nodes, unsealed by the lab
   imagebuild lab up --seal transit --vault-binary vault   # auto-unseal by another Vault on this host
   imagebuild lab status                                   # verdicts, Raft roles and addresses
@@ -132,7 +132,7 @@ that you can examine it with "imagebuild lab status" and "imagebuild lab log NOD
 	c.Flags().StringVar(&o.Seal, "seal", lab.SealShamir, "seal of the cluster: shamir or transit")
 	c.Flags().StringVar(&o.VaultBinary, "vault-binary", "", "Vault program for --seal transit (default $VAULT_BINARY, or vault in PATH)")
 	c.Flags().IntVar(&o.MemoryMiB, "memory", 1536, "memory of each node in MiB")
-	c.Flags().IntVar(&o.CPUs, "cpus", 2, "processors of each node; always 1 without KVM")
+	c.Flags().IntVar(&o.CPUs, "cpus", 2, "processors of each node; without KVM, a node may get fewer")
 	c.Flags().IntVar(&o.Boots, "boots", 0, "number of nodes that boot at once (default all with KVM, one per processor without)")
 	commandline.Timeout(c, &o.Timeout, 15*time.Minute, "wait this `TIME` for each node to pass its checks, and then to join")
 	return c

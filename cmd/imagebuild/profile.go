@@ -21,7 +21,7 @@ type profileFlags struct{ profile.Choice }
 
 func (f *profileFlags) register(c *cobra.Command) {
 	c.Flags().StringVar(&f.Profile, "profile", "vault/vm",
-		"`SERVER/PLATFORM`, where the server is vault or openbao and the platform is cloud, vm or metal")
+		"`SERVER/PLATFORM`, where the server is vault or openbao and the platform is cloud, vm, metal or container")
 	c.Flags().StringVar(&f.Layout, "layout", distribution.Immutable,
 		"`LAYOUT` of the node: immutable for an image that Strongroom bakes, installed for a machine that it hardens")
 	commandline.PreferDefault(c, "layout", distribution.LayoutName(distribution.Immutable))

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"text/tabwriter"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
@@ -51,7 +52,7 @@ func ProveImage(ctx context.Context, dir string, o Options, w io.Writer) error {
 	return errors.Join(err, timingsErr, WriteSummary(w, manifest, baked, proof))
 }
 
-// ReadManifest reads the manifest of a bake.
+// ReadManifest reads the manifest of an image that is to boot in QEMU.
 func ReadManifest(path string) (*image.Result, error) {
 	content, err := text.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -63,6 +64,10 @@ func ReadManifest(path string) (*image.Result, error) {
 	var manifest image.Result
 	if err := json.Unmarshal(content, &manifest); err != nil {
 		return nil, fmt.Errorf("read the manifest %s: %w", path, err)
+	}
+	if strings.HasSuffix(manifest.Profile, "/"+control.Container) {
+		return nil, hints.With(fmt.Errorf("the image at %s is for containers, and does not boot in a virtual machine", filepath.Dir(path)),
+			"start it with imagebuild up, or bake it for the platform vm")
 	}
 	return &manifest, nil
 }

@@ -90,7 +90,8 @@ func (l Lab) ensureRunning(ctx context.Context, command []string) error {
 	defer log.Close()
 	process := exec.Command(command[0], command[1:]...)
 	process.Dir = "/"
-	process.Env = []string{"PATH=" + os.Getenv("PATH")} // It outlives this command, so it must not keep a token.
+	// It outlives this command, so it must not keep a token.
+	process.Env = []string{"PATH=" + os.Getenv("PATH"), "XDG_RUNTIME_DIR=" + os.Getenv("XDG_RUNTIME_DIR")}
 	process.Stderr = log
 	process.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := process.Start(); err != nil {

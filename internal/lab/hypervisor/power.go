@@ -6,10 +6,6 @@ import (
 	"io"
 	"os"
 	"sync/atomic"
-
-	"github.com/google/uuid"
-
-	"github.com/strongroom/strongroom/internal/lab/vm"
 )
 
 // power lasts from the start of a machine until it is off, through its reboots.
@@ -42,9 +38,9 @@ func (s *server) switchOn(ctx context.Context, m Machine) error {
 		return err
 	}
 	s.network.Reserve(m.Name, m.Address, m.MAC)
-	config := s.config(m.Name, console)
 	ctx, cancel := context.WithCancel(ctx)
-	running, err := vm.Start(ctx, config)
+	boot := func() (bootEnd, error) { return s.boot(ctx, m, console) }
+	awaitEnd, err := boot()
 	if err != nil {
 		cancel()
 		console.Close()
@@ -56,41 +52,35 @@ func (s *server) switchOn(ctx context.Context, m Machine) error {
 		defer close(p.off)
 		defer console.Close()
 		defer cancel()
-		err := p.keepRunning(ctx, running)
+		err := p.keepRunning(awaitEnd, boot)
 		s.log.Info("the machine is off", "machine", m.Name, "error", cmp.Or(ctx.Err(), err))
 	}()
 	return nil
 }
 
-func (s *server) config(name string, console io.Writer) vm.Config {
-	return vm.Config{
-		Name:       name,
-		UUID:       uuid.NewSHA1(uuid.NameSpaceDNS, []byte(name)).String(),
-		Network:    s.network,
-		Forwards:   []int{},
-		Disk:       &vm.Disk{Path: s.lab.path(name, diskFile), Durable: true},
-		Extra:      []*vm.Disk{{Path: s.lab.path(name, seedFile)}},
-		TPM:        &vm.TPM{Dir: s.lab.path(name, tpmDir)},
-		SecureBoot: &vm.SecureBoot{}, // The keys are in the variables.
-		Variables:  s.lab.path(name, firmwareFile),
-		Reboot:     true,
-		Watchdog:   true,
-		Dir:        s.lab.path(name, "run"),
-		Live:       console,
-		Log:        s.log,
+// bootEnd waits until a boot is over, and reports whether the machine restarts.
+type bootEnd func() (restarts bool, err error)
+
+func (s *server) boot(ctx context.Context, m Machine, console io.Writer) (bootEnd, error) {
+	isContainer, err := s.lab.Container(m.Name).Exists()
+	if err != nil {
+		return nil, err
 	}
+	if isContainer {
+		return s.bootContainer(ctx, m.Name, console)
+	}
+	return s.bootQEMU(ctx, m, console)
 }
 
-// keepRunning starts QEMU again after each reset of the guest, at which it exits.
-func (p *power) keepRunning(ctx context.Context, running *vm.Machine) error {
+// keepRunning boots a machine again after each restart.
+func (p *power) keepRunning(awaitEnd bootEnd, boot func() (bootEnd, error)) error {
 	for {
-		how, err := running.Wait(ctx)
-		running.Close()
-		if err != nil || how.Reason != "guest-reset" {
+		restarts, err := awaitEnd()
+		if err != nil || !restarts {
 			return err
 		}
 		p.restarts.Add(1)
-		running, err = vm.Start(ctx, running.Config())
+		awaitEnd, err = boot()
 		if err != nil {
 			return err
 		}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/lab/container"
 	"github.com/strongroom/strongroom/internal/lab/network"
 )
 
@@ -24,6 +25,7 @@ type server struct {
 	lab      Lab
 	log      *slog.Logger
 	network  *network.Network
+	roots    *container.Roots
 	proxy    string
 	machines map[string]*power
 }
@@ -35,7 +37,7 @@ func (l Lab) Serve(ctx context.Context, log *slog.Logger) error {
 		return err
 	}
 	defer lock.Close()
-	s := &server{lab: l, log: log, machines: map[string]*power{}}
+	s := &server{lab: l, log: log, roots: container.NewRoots(l.path(rootsDir)), machines: map[string]*power{}}
 	s.network, err = network.New(log)
 	if err != nil {
 		return err
@@ -44,6 +46,7 @@ func (l Lab) Serve(ctx context.Context, log *slog.Logger) error {
 	if err := s.startProxy(); err != nil {
 		return err
 	}
+	defer s.roots.Close()
 	defer s.cutAll()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -34,6 +34,10 @@ func (n *Network) connect(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "this proxy only connects to the machines of the lab", http.StatusForbidden)
 		return
 	}
+	if !n.ethernet.isAttached(lease.MAC) { // Otherwise each command would wait for a machine that is off.
+		reportSilence(w)
+		return
+	}
 	ctx, cancel := context.WithTimeout(r.Context(), dialTimeout)
 	defer cancel()
 	far, err := n.Dial(ctx, netip.AddrPortFrom(lease.Address, uint16(port)))

@@ -10,6 +10,9 @@ func TestProxyConnectsOnlyToMachines(t *testing.T) {
 	n := newNetwork(t)
 	g := newGuest(t, n, "node-1")
 	g.serveEcho(t, 8200)
+	if _, err := n.Lease("off", 0); err != nil {
+		t.Fatal(err)
+	}
 	proxy, err := n.Proxy()
 	if err != nil {
 		t.Fatal(err)
@@ -19,6 +22,7 @@ func TestProxyConnectsOnlyToMachines(t *testing.T) {
 		"CONNECT node-1.lab:8200":                       "200 OK\r\n\r\nhello",
 		"CONNECT " + g.lease.Address.String() + ":8200": "200 OK\r\n\r\nhello",
 		"CONNECT node-1.lab:22":                         "502",
+		"CONNECT off.lab:8200":                          "502",
 		"CONNECT node-2.lab:8200":                       "403",
 		"CONNECT " + own:                                "403",
 		"GET http://node-1.lab:8200/":                   "403",

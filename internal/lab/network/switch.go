@@ -176,6 +176,12 @@ func (w *ethernetSwitch) forward(from MAC, frame []byte) {
 	}
 }
 
+func (w *ethernetSwitch) isAttached(mac MAC) bool {
+	w.mu.RLock()
+	defer w.mu.RUnlock()
+	return w.cables[mac] != nil
+}
+
 func (w *ethernetSwitch) fromHost(frame []byte) { w.forward(w.host, frame) }
 
 func (c *Cable) enqueue(frame []byte) {

@@ -2,7 +2,6 @@ package onlab
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/netip"
@@ -17,10 +16,9 @@ import (
 )
 
 // driver implements [onvm.Hypervisor].
-type driver struct{ lab hypervisor.Lab }
-
-func (driver) Check(context.Context) error {
-	return errors.Join(hypervisor.Check(), onvm.CheckFirmware())
+type driver struct {
+	engine
+	lab hypervisor.Lab
 }
 
 func (d driver) State(ctx context.Context, m onvm.Machine) (onvm.State, error) {
@@ -41,15 +39,11 @@ func (d driver) Restarts(ctx context.Context, m onvm.Machine) (int, error) {
 }
 
 func (d driver) Create(ctx context.Context, r *road.Run, m onvm.Machine, seed []byte) ([]road.Task, error) {
-	firmware, err := onvm.Firmware(r.Dir)
-	if err != nil {
-		return nil, err
-	}
 	image, err := filepath.Abs(r.Dir.Path(road.ImageDir + "/disk.raw"))
 	if err != nil {
 		return nil, err
 	}
-	if err := d.lab.Create(ctx, m.Label, hypervisor.Parts{Image: image, Seed: seed, Firmware: firmware}); err != nil {
+	if err := d.create(ctx, m.Label, image, seed); err != nil {
 		return nil, err
 	}
 	return nil, d.SwitchOn(ctx, r, m)
@@ -60,7 +54,8 @@ func (d driver) SwitchOn(ctx context.Context, r *road.Run, m onvm.Machine) error
 	if err != nil {
 		return err
 	}
-	return d.lab.SwitchOn(ctx, placed, []string{r.Program, "lab", "serve", string(d.lab)})
+	placed.Alone = r.Site.Cluster().Size == 1
+	return d.lab.SwitchOn(ctx, placed, d.commandLine(r.Program, "lab", "serve", string(d.lab)))
 }
 
 func (d driver) Destroy(ctx context.Context, _ *road.Run, m onvm.Machine) ([]road.Task, error) {

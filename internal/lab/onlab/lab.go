@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/backups"
 	"github.com/strongroom/strongroom/internal/deploy/road/onvm"
+	"github.com/strongroom/strongroom/internal/lab/container"
 	"github.com/strongroom/strongroom/internal/lab/hypervisor"
 )
 
@@ -26,7 +27,7 @@ type Lab struct {
 func Open(dir road.Directory) (Lab, error) {
 	if !(Platform{}).Recognizes(dir) {
 		return Lab{}, hints.With(fmt.Errorf("%s contains no %s", dir, inventoryFile),
-			"name a directory that imagebuild init --platform lab has written")
+			"name a directory that imagebuild init has written for the platform container or lab")
 	}
 	state, err := filepath.Abs(dir.Path(stateDir))
 	return Lab{dir, hypervisor.Lab(state)}, err
@@ -68,7 +69,7 @@ func (l Lab) Remove(ctx context.Context) error {
 	}
 	tickets, _ := fs.Glob(os.DirFS(string(l.dir)), onvm.TicketFiles) // The pattern is valid.
 	for _, name := range append(tickets, backups.ProgressFile, stateDir) {
-		if err := os.RemoveAll(l.dir.Path(name)); err != nil {
+		if err := container.RemoveAll(ctx, l.dir.Path(name)); err != nil {
 			return err
 		}
 	}

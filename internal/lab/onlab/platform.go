@@ -1,4 +1,5 @@
-// Package onlab is the platform of virtual machines on this computer. It is package onvm with the lab as the hypervisor.
+// Package onlab is the platform of containers or virtual machines on this computer. It is package onvm with the lab as
+// the hypervisor.
 package onlab
 
 import (
@@ -9,12 +10,12 @@ import (
 	"os"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/machines"
 	"github.com/strongroom/strongroom/internal/deploy/road/onvm"
 	"github.com/strongroom/strongroom/internal/lab/hypervisor"
 	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 )
 
 const (
@@ -24,7 +25,7 @@ const (
 	recordsFile = stateDir + "/machines.json"
 )
 
-// Platform is the platform "lab".
+// Platform is the platform "lab", whose machines are virtual machines.
 type Platform struct{}
 
 // Name implements [road.Platform].
@@ -40,27 +41,51 @@ func (Platform) Recognizes(dir road.Directory) bool {
 }
 
 const comment = `# The lab's network is isolated. Machines have addresses in %s, and this computer appears as %s.
-# The disks and the TPMs are files in ` + stateDir + `, so the lab is no place for real secrets.
+# All that the machines store is in ` + stateDir + `, so the lab is no place for real secrets.
 
 `
 
 // Draft implements [road.Platform].
 func (Platform) Draft(s road.Settings) (road.Draft, error) {
+	image := road.ImageDraft{Platform: "vm", SecureBoot: true, EncryptedData: true}
+	return draft(s, image, machines.GatewayFlag, machines.DNSFlag, machines.NTPFlag)
+}
+
+// Containers is the platform "container". Only the profile of the image distinguishes its directories from those of
+// [Platform], which opens both.
+type Containers struct{ Platform }
+
+// Name implements [road.Platform].
+func (Containers) Name() string { return control.Container }
+
+// Recognizes implements [road.Platform].
+func (Containers) Recognizes(road.Directory) bool { return false }
+
+// Draft implements [road.Platform]. A container's port has no permanent MAC address to match, so it uses DHCP.
+func (Containers) Draft(s road.Settings) (road.Draft, error) {
+	return draft(s, road.ImageDraft{Platform: control.Container})
+}
+
+// draft answers the given questions with the address of the lab's gateway.
+func draft(s road.Settings, image road.ImageDraft, atGateway ...string) (road.Draft, error) {
+	image.Formats = []string{"raw"}
+	image.TwoSlots = true
+	image.SignedSeeds = true
 	first := netip.PrefixFrom(network.Machines.Addr().Next(), network.Subnet.Bits())
 	gateway := []string{network.Gateway.String()}
 	s.Answers = map[string][]string{
 		machines.AddressFlag:   {first.String()},
 		machines.ClientsFlag:   {network.Subnet.String()},
 		machines.OperatorsFlag: gateway,
-		machines.GatewayFlag:   gateway,
-		machines.DNSFlag:       gateway,
-		machines.NTPFlag:       gateway,
+	}
+	for _, flag := range atGateway {
+		s.Answers[flag] = gateway
 	}
 	layout := machines.Layout{
-		File: inventoryFile,
-		Top:  fmt.Sprintf(comment, network.Machines, network.Gateway) + onvm.DiskSetting,
-		Image: road.ImageDraft{Platform: "vm", Formats: []string{"raw"},
-			SecureBoot: true, EncryptedData: true, TwoSlots: true, SignedSeeds: true},
+		File:    inventoryFile,
+		Top:     fmt.Sprintf(comment, network.Machines, network.Gateway) + onvm.DiskSetting,
+		Image:   image,
+		HasDHCP: true,
 	}
 	for i := range s.Nodes {
 		layout.Hardware = append(layout.Hardware, machines.Hardware{MAC: fmt.Sprintf("52:54:00:00:01:%02x", i+1)})
@@ -76,7 +101,11 @@ func (p Platform) Open(dir road.Directory) (road.Site, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := onvm.NewSite(dir, inventoryFile, recordsFile, driver{lab.machines})
+	engine, err := lab.engine()
+	if err != nil {
+		return nil, err
+	}
+	s, err := onvm.NewSite(dir, inventoryFile, recordsFile, driver{engine, lab.machines})
 	if err != nil {
 		return nil, err
 	}
@@ -85,12 +114,13 @@ func (p Platform) Open(dir road.Directory) (road.Site, error) {
 			return nil, fmt.Errorf("%s: %s: %w", s.Written.Path, m.Name, err)
 		}
 	}
-	return site{s, lab.machines}, nil
+	return site{s, lab.machines, engine}, nil
 }
 
 type site struct {
 	*onvm.Site
 	machines hypervisor.Lab
+	engine   engine
 }
 
 // Locate names no nodes while the lab is off, because their addresses mean something else without its proxy.
@@ -109,8 +139,8 @@ func (s site) Plan(ctx context.Context, r *road.Run, v road.View) (road.Work, er
 	if errors.Is(work.Blocked, onvm.ErrLost) {
 		work.Blocked = hints.With(work.Blocked, "to start an empty cluster, first run "+road.Quote("imagebuild", "lab", "remove", string(r.Dir)))
 	}
-	if len(work.Add)+len(work.Revive) > 0 && vm.Emulated(vm.AMD64) {
-		work.Warnings = append(work.Warnings, "KVM is not available, so QEMU emulates the processors, and a boot takes minutes.")
+	if len(work.Add)+len(work.Revive) > 0 {
+		work.Warnings = append(work.Warnings, s.engine.warnings()...)
 	}
 	return work, err
 }

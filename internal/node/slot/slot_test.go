@@ -67,17 +67,7 @@ func (m *machine) state() slotstate.State {
 // load starts the entry that the loader chooses, and returns its root hash, which is the content of the file.
 func (m *machine) load() string {
 	m.t.Helper()
-	var best entry
-	for _, name := range m.files() {
-		if e, ok := parseEntry(name); ok && e.counter != noTry && e.number > best.number {
-			best = e
-		}
-	}
-	hash, err := m.read(EntriesDir + "/" + best.name())
-	must.NoError(m.t, err)
-	if best.counter == oneTry {
-		must.NoError(m.t, os.Rename(m.path(EntriesDir+"/"+best.name()), m.path(EntriesDir+"/"+best.with(noTry).name())))
-	}
+	hash := must.Get(os.ReadFile(must.Get(Load(m.path(ESP)))))
 	m.run(string(hash))
 	return string(hash)
 }

@@ -29,6 +29,8 @@ type Layout struct {
 	// Hardware has one entry for each node.
 	Hardware []Hardware
 	Image    road.ImageDraft
+	// HasDHCP means that the platform itself gives each machine its address.
+	HasDHCP bool
 }
 
 // Hardware is a platform's part of a machine block.
@@ -101,7 +103,7 @@ func Draft(s road.Settings, layout Layout) (road.Draft, error) {
 		result.Secrets[road.KeysDir+"/backup-access.age"] = []byte(s.Answer(accessKeyFlag) + "\n")
 		result.Secrets[road.KeysDir+"/backup-secret.age"] = []byte(s.Answer(secretKeyFlag) + "\n")
 	}
-	if d.Gateway == "" {
+	if d.Gateway == "" && !layout.HasDHCP {
 		result.Advice = append(result.Advice, "Have your DHCP server give each machine the address of its api_addr in "+layout.File+".")
 	}
 	return result, nil

@@ -37,6 +37,8 @@ type Report struct {
 	Backup  Backup    `json:"backup"`
 	// Starting means that the state is Absent, but that up is running here or has written seeds.
 	Starting bool `json:"starting,omitempty"`
+	// Warning is what everybody should know about the platform, even if the cluster is healthy.
+	Warning string `json:"warning,omitempty"`
 	// Expiry contains what has an end date, the earliest first.
 	Expiry          []Ending         `json:"expiry"`
 	Vulnerabilities *Vulnerabilities `json:"vulnerabilities,omitempty"` // nil without a scan

@@ -29,7 +29,7 @@ func (r *Report) Summary() [][]string {
 	if r.Backup.StayedSealed {
 		rehearsal += "; its server stayed sealed"
 	}
-	return [][]string{
+	rows := [][]string{
 		{"Quorum", r.Quorum.describe()},
 		{"Last backup", r.age(r.Backup.Taken)},
 		{"Last rehearsal", rehearsal},
@@ -37,6 +37,10 @@ func (r *Report) Summary() [][]string {
 		{"Vulnerabilities", r.Vulnerabilities.describe()},
 		{"Directory", r.Directory.describe()},
 	}
+	if r.Warning != "" {
+		rows = append(rows, []string{"Warning", r.Warning})
+	}
+	return rows
 }
 
 func (q *Quorum) describe() string {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/names"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/bake"
 	"github.com/strongroom/strongroom/internal/operate/authority"
@@ -31,7 +32,9 @@ const (
 const maxNodes = 9
 
 // isLab reports whether the cluster is only for trying things out.
-func isLab(s road.Settings) bool { return s.Answer(platformFlag) == "lab" }
+func isLab(s road.Settings) bool {
+	return s.Answer(platformFlag) == "lab" || s.Answer(platformFlag) == control.Container
+}
 
 func always(value string) func(road.Settings) []string {
 	return func(road.Settings) []string { return []string{value} }

@@ -1,0 +1,108 @@
+package container
+
+import (
+	"context"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"syscall"
+
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/catalogue/baseline"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+)
+
+var (
+	//go:embed engine.sh
+	engineScript string
+	//go:embed initrd.sh
+	initrdScript string
+)
+
+// exitReboot is the exit status of systemd-nspawn when its container wants to restart.
+const exitReboot = 133
+
+// Options are the surroundings of one boot.
+type Options struct {
+	Roots   *Roots
+	Network *os.File // a network namespace with the port eth0
+	Console io.Writer
+}
+
+// Run boots the machine once. It returns when all its processes have ended, and reports whether it wants to boot again.
+// The machine loses its power when the context or this process ends.
+func (m Machine) Run(ctx context.Context, o Options) (restarts bool, err error) {
+	err = m.boot(ctx, o)
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == exitReboot {
+		return true, nil
+	}
+	if err != nil && ctx.Err() == nil {
+		fmt.Fprintln(o.Console, "The container has stopped:", err)
+	}
+	return false, err
+}
+
+func (m Machine) boot(ctx context.Context, o Options) error {
+	kernel, err := m.chooseKernel()
+	if err != nil {
+		return err
+	}
+	rootHash, err := rootHashOf(kernel)
+	if err != nil {
+		return err
+	}
+	root, err := o.Roots.acquire(ctx, m, rootHash)
+	if err != nil {
+		return err
+	}
+	defer o.Roots.release(rootHash)
+	if err := checkPlatform(root); err != nil {
+		return err
+	}
+	return m.runEngine(ctx, root, rootHash, o)
+}
+
+// checkPlatform refuses a machine's image. Its gate would stay closed, and its units would try to lock the host's kernel.
+func checkPlatform(root string) error {
+	content, err := text.ReadFile(filepath.Join(root, baseline.Path))
+	if err != nil {
+		return err
+	}
+	var baked struct{ Profile control.Profile }
+	if err := json.Unmarshal(content, &baked); err != nil {
+		return fmt.Errorf("%s: %w", baseline.Path, err)
+	}
+	if baked.Profile.Platform != control.Container {
+		return fmt.Errorf("the image is for the platform %s, and does not run in a container", baked.Profile.Platform)
+	}
+	return nil
+}
+
+func (m Machine) runEngine(ctx context.Context, root, rootHash string, o Options) error {
+	group, err := newGroup()
+	if err != nil {
+		return err
+	}
+	defer group.Close()
+	engine := exec.CommandContext(ctx, "unshare", "--cgroup", "--mount", "--mount-proc",
+		"sh", "-c", engineScript, "engine.sh", filepath.Base(string(m)), root, rootHash, initrdScript)
+	engine.Dir = string(m)
+	engine.Env = []string{"PATH=" + os.Getenv("PATH")}
+	engine.Stdout = o.Console
+	engine.Stderr = o.Console
+	engine.ExtraFiles = []*os.File{o.Network}
+	// The engine is the first process of a PID namespace, so the kernel kills the whole container with it.
+	engine.SysProcAttr = &syscall.SysProcAttr{
+		Cloneflags: syscall.CLONE_NEWPID, Pdeathsig: syscall.SIGKILL, Setsid: true, UseCgroupFD: true, CgroupFD: int(group.Fd()),
+	}
+	runtime.LockOSThread() // Pdeathsig is sent when the starting thread ends.
+	defer runtime.UnlockOSThread()
+	err = engine.Run()
+	return errors.Join(err, removeGroup(group.Name()))
+}

@@ -1,0 +1,25 @@
+#!/bin/sh
+# Becomes systemd-nspawn. It runs in the machine's directory, with mounts of its own. Descriptor 3 is the network namespace.
+set -eu
+name=$1 root=$2 root_hash=$3 initrd=$4
+umask 022
+
+mkdir -p var root
+mount --bind -o ro,nosuid,nodev "$root" root
+echo "roothash=$root_hash" >cmdline
+
+# The engine gets a /run that it may write, paths without special characters, and its own control group as the top.
+mount -t tmpfs -o mode=755 none /run
+mkdir /run/machine
+mount --no-canonicalize --rbind . /run/machine
+mount -t tmpfs none /sys/fs/cgroup
+mount -t cgroup2 none /sys/fs/cgroup
+
+export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 SYSTEMD_NSPAWN_LOCK=0
+exec nsenter --net=/proc/self/fd/3 systemd-nspawn --quiet --register=no --keep-unit --settings=no --console=read-only \
+	--machine=node --hostname="$name" --uuid="$(cat machine-id)" \
+	--directory=/run/machine/root --read-only --link-journal=no --resolv-conf=off --timezone=off \
+	--network-namespace-path=/proc/self/fd/3 --capability=CAP_NET_ADMIN --drop-capability=CAP_AUDIT_CONTROL \
+	--bind=/run/machine/var:/var --bind=/run/machine/efi:/efi --bind-ro=/run/machine/cmdline:/run/cmdline \
+	--bind=/run/machine/disk.raw:/dev/vda --bind-ro=/run/machine/seed.iso:/dev/vdb \
+	/bin/sh -c "$initrd" initrd.sh
