@@ -36,7 +36,8 @@ func Directory(p string, mode fs.FileMode) Fragment {
 
 // Tree is an overlay. The zero value is empty.
 type Tree struct {
-	byPath map[string]owned
+	byPath  map[string]owned
+	parents map[string]string // for each directory above a fragment, the owner of one such fragment
 }
 
 type owned struct {
@@ -51,6 +52,7 @@ func (t *Tree) Add(owner string, f Fragment) error {
 	}
 	if t.byPath == nil {
 		t.byPath = map[string]owned{}
+		t.parents = map[string]string{}
 	}
 	if have, ok := t.byPath[f.Path]; ok {
 		if !same(have.Fragment, f) {
@@ -63,14 +65,13 @@ func (t *Tree) Add(owner string, f Fragment) error {
 			return fmt.Errorf("conflict at %s: %s requires a directory, but %s renders the file %s", f.Path, owner, above.owner, p)
 		}
 	}
-	if !f.Mode.IsDir() {
-		for p, below := range t.byPath {
-			if strings.HasPrefix(p, f.Path+"/") {
-				return fmt.Errorf("conflict at %s: %s requires a directory, but %s renders a file", f.Path, below.owner, owner)
-			}
-		}
+	if below, isParent := t.parents[f.Path]; isParent && !f.Mode.IsDir() {
+		return fmt.Errorf("conflict at %s: %s requires a directory, but %s renders a file", f.Path, below, owner)
 	}
 	t.byPath[f.Path] = owned{f, owner}
+	for p := path.Dir(f.Path); p != "/"; p = path.Dir(p) {
+		t.parents[p] = owner
+	}
 	return nil
 }
 
