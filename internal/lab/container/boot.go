@@ -93,7 +93,7 @@ func (m Machine) runEngine(ctx context.Context, root, rootHash string, o Options
 	engine := exec.CommandContext(ctx, "unshare", "--cgroup", "--mount", "--mount-proc",
 		"sh", "-c", engineScript, "engine.sh", filepath.Base(string(m)), root, rootHash, initrdScript)
 	engine.Dir = string(m)
-	engine.Env = []string{"PATH=" + os.Getenv("PATH")}
+	engine.Env = Environment()
 	engine.Stdout = o.Console
 	engine.Stderr = o.Console
 	engine.ExtraFiles = []*os.File{o.Network}

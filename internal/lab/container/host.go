@@ -55,6 +55,11 @@ func CommandLine(argv ...string) []string {
 	return slices.Concat(scope, asRoot(argv...))
 }
 
+// Environment returns the only variables that [CommandLine] and the engine need.
+func Environment() []string {
+	return []string{"PATH=" + os.Getenv("PATH"), "XDG_RUNTIME_DIR=" + os.Getenv("XDG_RUNTIME_DIR")}
+}
+
 // hasServiceManager reports whether a systemd manages the control groups of this account.
 func hasServiceManager() bool {
 	runtime := "/run"
@@ -83,7 +88,9 @@ func RemoveAll(ctx context.Context, path string) error {
 }
 
 func run(ctx context.Context, argv ...string) error {
-	output, err := exec.CommandContext(ctx, argv[0], argv[1:]...).CombinedOutput()
+	tool := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	tool.Env = Environment()
+	output, err := tool.CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("%s: %w: %s", argv[0], err, bytes.TrimSpace(output))
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/lab/container"
 )
 
 const (
@@ -90,8 +91,7 @@ func (l Lab) ensureRunning(ctx context.Context, command []string) error {
 	defer log.Close()
 	process := exec.Command(command[0], command[1:]...)
 	process.Dir = "/"
-	// It outlives this command, so it must not keep a token.
-	process.Env = []string{"PATH=" + os.Getenv("PATH"), "XDG_RUNTIME_DIR=" + os.Getenv("XDG_RUNTIME_DIR")}
+	process.Env = container.Environment() // It outlives this command, so it must not keep a token.
 	process.Stderr = log
 	process.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := process.Start(); err != nil {
