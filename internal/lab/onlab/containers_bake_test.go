@@ -4,7 +4,6 @@ package onlab
 
 import (
 	"os"
-	"syscall"
 	"testing"
 	"time"
 
@@ -44,19 +43,6 @@ func TestLabInContainersKeepsItsSecret(t *testing.T) {
 	u.types(bob + "imagebuild unseal try --yes")
 	u.types(up, "serves with 3 of 3 nodes")
 	u.types(getSecret, "example")
-}
-
-// emptyDisk returns a file system of its own, because containers report it if their host's disk is nearly full.
-// Its path has characters that shells and the options of mount treat specially.
-func emptyDisk(t testing.TB) string {
-	nstest.NeedRoot(t)
-	dir := must.Get(os.MkdirTemp("", "lab, with space"))
-	must.NoError(t, syscall.Mount("none", dir, "tmpfs", syscall.MS_NOSUID|syscall.MS_NODEV, "size=16g,mode=700"))
-	t.Cleanup(func() {
-		must.NoError(t, syscall.Unmount(dir, syscall.MNT_DETACH))
-		must.NoError(t, os.Remove(dir))
-	})
-	return dir
 }
 
 // requireAllControls requires that no control of a node fails, not even one that leaves the gate open.

@@ -1,4 +1,4 @@
-//go:build bake && slow
+//go:build slow
 
 package onlab
 

@@ -1,4 +1,4 @@
-//go:build bake
+//go:build bake || slow
 
 package onlab
 
@@ -8,12 +8,14 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
@@ -94,4 +96,17 @@ func (u *user) restore() {
 	u.types(up+" --restore try/backups", "Restore")
 	u.types(getSecret, "example")
 	u.types(upToDate)
+}
+
+// emptyDisk returns a file system of its own, because containers report it if their host's disk is nearly full.
+// Its path has characters that shells and the options of mount treat specially.
+func emptyDisk(t testing.TB) string {
+	nstest.NeedRoot(t)
+	dir := must.Get(os.MkdirTemp("", "lab, with space"))
+	must.NoError(t, syscall.Mount("none", dir, "tmpfs", syscall.MS_NOSUID|syscall.MS_NODEV, "size=16g,mode=700"))
+	t.Cleanup(func() {
+		must.NoError(t, syscall.Unmount(dir, syscall.MNT_DETACH))
+		must.NoError(t, os.Remove(dir))
+	})
+	return dir
 }

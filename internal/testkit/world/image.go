@@ -3,8 +3,6 @@ package world
 import (
 	"maps"
 	"os"
-	"os/exec"
-	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -18,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // Image is what a [Node] boots: the units of hostcheck and the server, the firewall and the journal of a real overlay,
@@ -160,14 +159,9 @@ func Build(t testing.TB, programs ...string) string {
 	if directory := os.Getenv(variable); directory != "" {
 		return directory
 	}
-	directory := t.TempDir()
-	build := exec.CommandContext(t.Context(), "go", "build", "-ldflags=-s -w", "-o", directory+"/")
+	var directory string
 	for _, name := range programs {
-		build.Args = append(build.Args, path.Join("github.com/strongroom/strongroom/cmd", name))
-	}
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
+		directory = filepath.Dir(tooltest.Program(t, name))
 	}
 	must.Do(os.Setenv(variable, directory)) // t.Setenv would forbid parallel subtests
 	t.Cleanup(func() { must.Do(os.Unsetenv(variable)) })

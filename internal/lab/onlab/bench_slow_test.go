@@ -1,4 +1,4 @@
-//go:build bake
+//go:build slow
 
 package onlab
 
