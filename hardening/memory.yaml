@@ -4,8 +4,8 @@ parameters:
     type: string
     default: "off"
     one_of: ["on", "off"]
-    when: {server: [vault]}
-    otherwise: OpenBao does not support memory locking and relies on disabled swap
+    when: {server: [vault], platform: [cloud, vm, metal]}
+    otherwise: OpenBao does not support memory locking and relies on disabled swap, and a container may not lock memory
     description: >
       on: Vault locks its memory (mlock); with integrated storage this includes the memory-mapped database. off:
       memory is not locked, and cannot be swapped because there is no swap in any form.

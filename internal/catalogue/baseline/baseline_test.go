@@ -25,6 +25,9 @@ func profiles() map[string]control.Profile {
 	out := map[string]control.Profile{}
 	for _, platform := range baseline.Platforms {
 		for _, lock := range []string{"on", "off"} {
+			if lock == "on" && platform == control.Container {
+				continue
+			}
 			p := checktest.Profile()
 			p.Platform = platform
 			p.Parameters = map[string]string{"memory_lock": lock}

@@ -42,7 +42,10 @@ func (p *htmlReport) banner() {
 <div class="verdict %s">
 <strong><span aria-hidden="true">%s</span> %s at stage %s</strong>
 <p>%s</p>
-`, d.title(), d.Verdict, page.Symbol(d.Verdict), page.Word(d.Verdict), d.Stage, strings.TrimSpace(sentence(d)+" "+d.warning()))
+`, d.title(), d.Verdict, page.Symbol(d.Verdict), page.Word(d.Verdict), d.Stage, sentence(d))
+	if warning := d.warning(); warning != "" {
+		p.Put("<p><b>%s</b></p>\n", warning)
+	}
 	p.Bar(counts(d))
 	p.Put("<li>%s in all</li></ul>\n</div>\n<dl class=\"identity\">\n", page.Plural(len(d.Controls), "control", "controls"))
 	for _, f := range identity(d) {
@@ -292,10 +295,12 @@ func sentence(d *Document) string {
 		}
 	}
 	var s []string
-	switch d.Verdict {
-	case check.Pass:
+	switch {
+	case d.Verdict == check.Pass && d.Profile.Platform == control.Container:
+		s = append(s, "No must control fails, but a container cannot meet those of the kernel, the disk and the firmware.")
+	case d.Verdict == check.Pass:
 		s = append(s, "Every must control of this stage passes.")
-	case check.Fail:
+	case d.Verdict == check.Fail:
 		s = append(s, page.Plural(failed, "must control fails.", "must controls fail."))
 	}
 	if unknown > 0 {

@@ -42,6 +42,8 @@ type Cluster struct {
 	NeedsHolders bool
 	// Adopted means that the cluster was there before the directory, so up never initialises it.
 	Adopted bool
+	// InContainers means that the nodes are the containers of a lab.
+	InContainers bool
 }
 
 // Location says how this computer reaches the nodes.

@@ -22,7 +22,7 @@ func newGroup() (*os.File, error) {
 	group, err := os.MkdirTemp(parent, "strongroom-")
 	if err != nil {
 		return nil, hints.With(fmt.Errorf("create a control group for a container: %w", err),
-			"log in so that systemctl --user works, which su and sudo do not arrange, or run the command as root")
+			"log in so that systemctl --user works, which su and sudo do not arrange")
 	}
 	if err := os.Chmod(group, 0o755); err != nil { // The services of other accounts read it.
 		return nil, err

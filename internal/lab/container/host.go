@@ -30,7 +30,7 @@ func Check(ctx context.Context) error {
 	}
 	if err := run(ctx, CommandLine("unshare", "--net", "ip", "tuntap", "add", "mode", "tap")...); err != nil {
 		return hints.With(fmt.Errorf("create the namespaces of a container: %w", err),
-			"install the packages uidmap and dbus-user-session, allow user namespaces and /dev/net/tun for this account, or run the command as root")
+			"install the packages uidmap and dbus-user-session, and allow user namespaces and /dev/net/tun for this account")
 	}
 	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/deploy/road/bake"
 	"github.com/strongroom/strongroom/internal/deploy/road/onvm"
 	"github.com/strongroom/strongroom/internal/lab/container"
 	"github.com/strongroom/strongroom/internal/lab/hypervisor"
@@ -21,14 +20,6 @@ type engine interface {
 	commandLine(argv ...string) []string
 	// warnings are shown before machines start.
 	warnings() []string
-}
-
-func (l Lab) engine() (engine, error) {
-	platform, err := bake.Platform(l.dir)
-	if platform == control.Container {
-		return nspawn(l), nil
-	}
-	return qemu(l), err
 }
 
 type nspawn Lab

@@ -25,8 +25,8 @@ type Lab struct {
 
 // Open refuses the directories of other platforms.
 func Open(dir road.Directory) (Lab, error) {
-	if !(Platform{}).Recognizes(dir) {
-		return Lab{}, hints.With(fmt.Errorf("%s contains no %s", dir, inventoryFile),
+	if !(Platform{}).Recognizes(dir) && !(Containers{}).Recognizes(dir) {
+		return Lab{}, hints.With(fmt.Errorf("%s contains no %s and no %s", dir, inventoryFile, containersFile),
 			"name a directory that imagebuild init has written for the platform container or lab")
 	}
 	state, err := filepath.Abs(dir.Path(stateDir))

@@ -27,13 +27,15 @@ func write(t *testing.T, dir road.Directory, name string, content []byte) {
 	must.NoError(t, os.WriteFile(dir.Path(name), content, 0o600))
 }
 
-func newDirectory(t *testing.T) road.Directory {
+func newDirectory(t *testing.T) road.Directory { return newDirectoryOf(t, Platform{}) }
+
+func newDirectoryOf(t *testing.T, p road.Platform) road.Directory {
 	dir := road.Directory(t.TempDir())
 	key := must.Get(age.GenerateX25519Identity()).Recipient().String()
 	s := road.Settings{Cluster: "try", Hostname: "vault.lab", Server: "vault", Nodes: 3,
 		Holders:     keyshares.Roster{Threshold: 1, Holders: []keyshares.Holder{{Name: "owner", Key: key}}},
 		Provisioner: key, BackupRecipient: key, RecoveryRecipient: key}
-	draft := must.Get(Platform{}.Draft(s))
+	draft := must.Get(p.Draft(s))
 	maps.Copy(draft.Files, must.Get(bake.Draft(s, draft.Image)))
 	draft.Files[road.SeedPublicKey] = must.Get(signature.PublicPEM(must.Get(nodekey.New()).Public()))
 	for name, content := range draft.Files {
@@ -99,5 +101,28 @@ func TestLabIsNotRemovedWhileUpRuns(t *testing.T) {
 	err := must.Get(Open(dir)).Remove(t.Context())
 	if _, gone := os.Stat(dir.Path(recordsFile)); gone != nil || !strings.Contains(fmt.Sprint(err), "up is running") {
 		t.Errorf("got %v and %v", err, gone)
+	}
+}
+
+func TestProfileOfTheOtherKindOfMachinesIsRefusedBeforeABake(t *testing.T) {
+	exchange := strings.NewReplacer("vault/vm", "vault/container", "vault/container", "vault/vm", `"tpm"`, `"none"`)
+	for _, p := range []road.Platform{Platform{}, Containers{}} {
+		dir := newDirectoryOf(t, p)
+		r := &road.Run{Dir: dir, Site: must.Get(p.Open(dir))}
+		must.Get(bake.Plan(t.Context(), r, road.View{}))
+		template := must.Get(os.ReadFile(dir.Path(bake.TemplateFile)))
+		write(t, dir, bake.TemplateFile, []byte(exchange.Replace(string(template))))
+		if _, err := bake.Plan(t.Context(), r, road.View{}); !strings.Contains(fmt.Sprint(err), "is not for this cluster's") {
+			t.Errorf("%s: %v", p.Name(), err)
+		}
+	}
+}
+
+func TestContainerWithANetworkBlockIsRefused(t *testing.T) {
+	dir := newDirectoryOf(t, Containers{})
+	content := must.Get(os.ReadFile(dir.Path(containersFile)))
+	write(t, dir, containersFile, bytes.Replace(content, []byte("api_addr "), []byte("network { hostname = \"a\" }\napi_addr "), 1))
+	if _, err := (Containers{}).Open(dir); !strings.Contains(fmt.Sprint(err), "try-1: a container cannot have a network block") {
+		t.Errorf("got %v", err)
 	}
 }

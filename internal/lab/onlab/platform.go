@@ -10,7 +10,6 @@ import (
 	"os"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/machines"
 	"github.com/strongroom/strongroom/internal/deploy/road/onvm"
@@ -48,26 +47,11 @@ const comment = `# The lab's network is isolated. Machines have addresses in %s,
 // Draft implements [road.Platform].
 func (Platform) Draft(s road.Settings) (road.Draft, error) {
 	image := road.ImageDraft{Platform: "vm", SecureBoot: true, EncryptedData: true}
-	return draft(s, image, machines.GatewayFlag, machines.DNSFlag, machines.NTPFlag)
-}
-
-// Containers is the platform "container". Only the profile of the image distinguishes its directories from those of
-// [Platform], which opens both.
-type Containers struct{ Platform }
-
-// Name implements [road.Platform].
-func (Containers) Name() string { return control.Container }
-
-// Recognizes implements [road.Platform].
-func (Containers) Recognizes(road.Directory) bool { return false }
-
-// Draft implements [road.Platform]. A container's port has no permanent MAC address to match, so it uses DHCP.
-func (Containers) Draft(s road.Settings) (road.Draft, error) {
-	return draft(s, road.ImageDraft{Platform: control.Container})
+	return draft(s, inventoryFile, image, machines.GatewayFlag, machines.DNSFlag, machines.NTPFlag)
 }
 
 // draft answers the given questions with the address of the lab's gateway.
-func draft(s road.Settings, image road.ImageDraft, atGateway ...string) (road.Draft, error) {
+func draft(s road.Settings, inventory string, image road.ImageDraft, atGateway ...string) (road.Draft, error) {
 	image.Formats = []string{"raw"}
 	image.TwoSlots = true
 	image.SignedSeeds = true
@@ -82,7 +66,7 @@ func draft(s road.Settings, image road.ImageDraft, atGateway ...string) (road.Dr
 		s.Answers[flag] = gateway
 	}
 	layout := machines.Layout{
-		File:    inventoryFile,
+		File:    inventory,
 		Top:     fmt.Sprintf(comment, network.Machines, network.Gateway) + onvm.DiskSetting,
 		Image:   image,
 		HasDHCP: true,
@@ -101,20 +85,24 @@ func (p Platform) Open(dir road.Directory) (road.Site, error) {
 	if err != nil {
 		return nil, err
 	}
-	engine, err := lab.engine()
+	s, err := lab.open(inventoryFile, qemu(lab))
 	if err != nil {
 		return nil, err
 	}
-	s, err := onvm.NewSite(dir, inventoryFile, recordsFile, driver{engine, lab.machines})
+	return s, nil
+}
+
+func (l Lab) open(inventory string, e engine) (site, error) {
+	s, err := onvm.NewSite(l.dir, inventory, recordsFile, driver{e, l.machines})
 	if err != nil {
-		return nil, err
+		return site{}, err
 	}
 	for _, m := range s.Written.Machines {
 		if _, err := place(onvm.Machine{Address: m.Address, MAC: m.MAC}); err != nil {
-			return nil, fmt.Errorf("%s: %s: %w", s.Written.Path, m.Name, err)
+			return site{}, fmt.Errorf("%s: %s: %w", s.Written.Path, m.Name, err)
 		}
 	}
-	return site{s, lab.machines, engine}, nil
+	return site{s, l.machines, e}, nil
 }
 
 type site struct {

@@ -59,7 +59,7 @@ func Profiles() map[string]control.Profile {
 					p := control.Profile{Server: server, Platform: platform, Layout: layout, Distribution: distribution}
 					name := strings.Join([]string{server, platform, layout, distribution}, " ")
 					out[name] = p
-					if server == "vault" {
+					if server == "vault" && platform != control.Container {
 						p.Parameters = map[string]string{"memory_lock": "on"}
 						out[name+" memory_lock=on"] = p
 					}

@@ -43,6 +43,8 @@ var rackDraft = road.ImageDraft{
 
 type noSite struct{ road.Site }
 
+func (noSite) Cluster() road.Cluster { return road.Cluster{} }
+
 func (noSite) Locate(context.Context, *road.Run) (road.Location, error) { return road.Location{}, nil }
 
 type noAccess struct{ road.Access }

@@ -43,6 +43,9 @@ func Plan(ctx context.Context, r *road.Run, v road.View) (Work, error) {
 	if err != nil {
 		return Work{}, err
 	}
+	if err := s.checkPlatform(r.Site.Cluster()); err != nil {
+		return Work{}, err
+	}
 	b := &baker{state: s, run: r, view: v}
 	if r.Wishes.Update {
 		if err := b.findFixes(ctx); err != nil {

@@ -9,7 +9,6 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/backups"
-	"github.com/strongroom/strongroom/internal/deploy/road/bake"
 	"github.com/strongroom/strongroom/internal/deploy/road/keys"
 	"github.com/strongroom/strongroom/internal/image/scan"
 )
@@ -36,7 +35,7 @@ func summarize(ctx context.Context, r *road.Run, v road.View, feeds scan.Options
 		Schema: Schema, Time: time.Now().UTC(), Cluster: cluster.Name, Address: v.Address(cluster),
 		Nodes: []Node{}, Expiry: []Ending{}, Tasks: []road.Task{}, Directory: Comparison{Differences: []string{}},
 	}}
-	if platform, _ := bake.Platform(r.Dir); platform == control.Container { // compare reports a damaged template.
+	if cluster.InContainers {
 		s.Warning = control.ContainerWarning
 	}
 	s.lookAtNodes()
