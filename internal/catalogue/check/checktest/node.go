@@ -338,7 +338,8 @@ func Node(t testing.TB, b *baseline.Baseline) *hosttest.Host {
 	var arguments []string
 	modules := []string{"squashfs"}
 	var mounts []host.Mount
-	if b.Profile.Platform == control.Container { // No control describes its root.
+	if b.Profile.Platform == control.Container { // No control brings these.
+		h.Directory("/usr/lib/modprobe.d", 0o755)
 		mounts = append(mounts, host.Mount{Point: "/", Options: []string{"ro"}})
 	}
 	units := map[string]host.Unit{}
