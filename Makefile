@@ -160,7 +160,7 @@ QUICK     = $(PROOF) -json -vet=off -tags bake,boot -timeout 70m
 MACHINES := internal/e2e/boot
 # Those that take minutes begin first, so that none of them is left to run alone. Packages that mostly wait for Raft
 # alternate with packages that bake.
-LONGEST  := ./internal/lab/onlab ./internal/e2e/life ./internal/image ./internal/cluster ./internal/e2e/faults ./internal/e2e/mistakes ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
+LONGEST  := ./internal/lab/onlab ./internal/image ./internal/cluster ./internal/e2e/faults ./internal/e2e/mistakes ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
 	./internal/cluster/snapshot ./internal/catalogue/check ./internal/deploy/harden ./internal/deploy/installer ./internal/node/configure
 
 .PHONY: test

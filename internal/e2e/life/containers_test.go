@@ -14,8 +14,6 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/world"
 )
 
-func TestLifeOfAClusterInContainers(t *testing.T) { tellInContainers(t, life) }
-
 const (
 	dataMiB      = 512
 	mostMachines = 7

@@ -8,6 +8,8 @@ import (
 	"testing"
 )
 
+func TestLifeOfAClusterInContainers(t *testing.T) { tellInContainers(t, life) }
+
 func TestMachinesComeAndGoInContainers(t *testing.T) {
 	tellInContainers(t, []chapter{
 		{"the directory", (*story).describe},
