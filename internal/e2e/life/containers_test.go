@@ -40,7 +40,7 @@ func tellInContainers(t testing.TB, chapters []chapter) {
 	}
 	w := world.New(t)
 	c := &containers{world: w, office: newOffice(t, programs, must.Get(os.Executable()), 2*world.Patience), nodes: map[string]*world.Node{},
-		image: w.NewImage(programs+"/hostcheck", server, map[string]string{"slots": "2", "server_linking": "dynamic"})}
+		image: w.NewImage(programs+"/hostcheck", server, map[string]string{"slots": "2"})}
 	for i := range mostMachines {
 		c.nodes[c.address(i)] = w.NewNode(fmt.Sprint("prod-", i+1), c.address(i), c.image, dataMiB)
 	}

@@ -66,7 +66,7 @@ type hardened struct {
 
 func (r *room) startHardened() hardened {
 	var c hardened
-	image := r.NewImage(r.hostcheck, servertest.Program(r.t), map[string]string{"server_linking": "dynamic"})
+	image := r.NewImage(r.hostcheck, servertest.Program(r.t))
 	image.CheckAllControls()
 	image.RotateAuditLog()
 	for i := range 3 {

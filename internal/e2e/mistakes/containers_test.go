@@ -75,7 +75,7 @@ type containers struct {
 func newContainers(t *testing.T, told story, programs string) *containers {
 	c := &containers{World: world.New(t), story: told, t: t, ca: certtest.NewCA(t, certtest.Today()), machines: map[int]*world.Node{}}
 	c.operators, c.admin = newAdmin(t)
-	parameters := map[string]string{"server_linking": "dynamic"} // A server may be linked dynamically.
+	parameters := map[string]string{}
 	if c.uses(upgrades) {
 		parameters["slots"] = "2"
 		c.images = map[bool]*slotwritertest.Image{true: world.NewUpgrade(t, "2.0", 1<<20), false: world.NewUpgrade(t, "3.0", 2<<20)}

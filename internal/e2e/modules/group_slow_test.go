@@ -196,7 +196,7 @@ func TestUpKeepsAGroupOfContainers(t *testing.T) {
 	must.NoError(t, os.CopyFS(string(g.dir), os.DirFS("testdata/group")))
 	must.NoError(t, os.CopyFS(string(g.dir), fstest.MapFS{"seal.txt": {Data: []byte(world.SealBlock)}, "seal.pem": {Data: w.SealCA}}))
 	g.login = []string{"VAULT_TOKEN=" + world.SealToken, "VAULT_CACERT=" + g.dir.Path("seal.pem")}
-	g.image = w.NewImage(programs+"/hostcheck", server, map[string]string{"server_linking": "dynamic"})
+	g.image = w.NewImage(programs+"/hostcheck", server)
 	for host := 11; host <= 20; host++ {
 		address := fmt.Sprint(world.Subnet, host)
 		g.unused = append(g.unused, container{w.NewNode(fmt.Sprint("node-", host), address, g.image, 256), address})

@@ -87,8 +87,7 @@ func newSiteWith(t testing.TB, variable string, parameters map[string]string, pr
 	s := &site{World: world.New(t), t: t, sessions: map[operator.Role]*client.Session{}, contextFiles: map[operator.Role]string{}}
 	s.Runner = procedure.Runner{Wait: world.Patience, Pace: 250 * time.Millisecond,
 		Progress: func(n *client.Node, sentence string) { t.Log(time.Now().Format(time.TimeOnly), n.Address, sentence) }}
-	// A server may be linked dynamically.
-	image := s.NewImage(programs+"/hostcheck", os.Getenv(variable), map[string]string{"server_linking": "dynamic"}, parameters)
+	image := s.NewImage(programs+"/hostcheck", os.Getenv(variable), parameters)
 	ca := certtest.NewCA(t, certtest.Today())
 	s.ca = ca
 	operators, err := authority.New("operators", time.Now().Add(time.Hour))

@@ -108,7 +108,7 @@ func newSite(t *testing.T) *site {
 	s.write("node.hcl", fmt.Appendf(nil, config, s.alice.key))
 	s.write("first.hcl", fmt.Appendf(s.read("node.hcl"), bootstrapBlock, s.alice.key, s.bob.key, s.carol.key))
 	s.alice.does("node check --quiet first.hcl")
-	image := s.NewImage(programs+"/hostcheck", server, map[string]string{"server_linking": "dynamic"})
+	image := s.NewImage(programs+"/hostcheck", server)
 	for i := range 3 {
 		m := s.NewNode(fmt.Sprint("node-", i+1), host(i), image, 512)
 		m.Provide(map[string][]byte{node.CredentialConfig: s.read("node.hcl"), node.CredentialCA: s.root.PEM,

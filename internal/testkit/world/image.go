@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	products "github.com/strongroom/strongroom/internal/catalogue/server"
+	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -81,6 +82,8 @@ func (w *World) NewImage(hostcheck, server string, parameters ...map[string]stri
 func (w *World) NewImageOf(profile control.Profile, controls *regexp.Regexp, hostcheck, server string) *Image {
 	directory, err := os.MkdirTemp(Directory, "image")
 	must.Do(err)
+	profile.Parameters = maps.Clone(profile.Parameters)
+	profile.Parameters[image.LinkingParameter] = image.Linking(server) // as in a bake
 	b := checktest.Compile(w.t, profile)
 	tree, err := b.Overlay()
 	must.Do(err)

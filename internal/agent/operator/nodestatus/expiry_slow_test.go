@@ -35,7 +35,7 @@ func TestStatusShowsDatesAndShares(t *testing.T) {
 	}
 	w := world.New(t)
 	site := operatortest.NewSite(t)
-	image := w.NewImage(programs+"/hostcheck", os.Getenv(servertest.Variable()), map[string]string{"server_linking": "dynamic"})
+	image := w.NewImage(programs+"/hostcheck", os.Getenv(servertest.Variable()))
 	// The timers' first runs are too late for a test.
 	for _, unit := range []string{"hostcheck-renew", "hostcheck-snapshot"} {
 		image.Add("/usr/lib/systemd/system/"+unit+".timer.d/90-test.conf",
