@@ -146,9 +146,12 @@ var errOrderIgnored = errors.New("the node has failed before it got to its certi
 
 // execute has configure or a renewal execute an order.
 func (o *operation) execute(ctx context.Context, order configure.Order, configured bool) error {
-	first, second := o.renew, o.renew // The first run may have begun before the order.
+	// The first run may have begun before the order.
+	first := o.renew
+	second := o.renew
 	if !configured {
-		first, second = o.configure, o.configure
+		first = o.configure
+		second = o.configure
 	}
 	// A first boot waits for this order. Stopping it would let the units that follow it start, and fail.
 	if running, _ := o.Units.Running(ctx, configureUnit); running && !configured && order.Chain != nil {
