@@ -28,9 +28,6 @@ import (
 
 const clusterName = "vault.example.net"
 
-// networkControls are those about listeners and TLS.
-var networkControls = regexp.MustCompile(`^(tls-|network-listeners-exact$|vault-(listener|config-strict|requests|settings))`)
-
 // cluster is three nodes, numbered from 1, and the people who operate them at the hub.
 type cluster struct {
 	*world.World
@@ -50,8 +47,7 @@ func newCluster(t *testing.T, programs, port string) *cluster {
 	if c.key, err = age.GenerateX25519Identity(); err != nil {
 		t.Fatal(err)
 	}
-	profile := world.Profile(map[string]string{"api_port": port})
-	image := c.NewImageOf(profile, networkControls, programs+"/hostcheck", servertest.Program(t))
+	image := c.NewImage(programs+"/hostcheck", servertest.Program(t), map[string]string{"api_port": port})
 	for n := 1; n <= 3; n++ {
 		c.nodes[n] = c.NewNode(fmt.Sprint("node-", n), address(n), image, 512)
 		c.Name(hostName(n), address(n))
@@ -139,15 +135,6 @@ func (c *cluster) expectJournal(n int, unit, text string) {
 		}
 		return nil
 	})
-}
-
-// run runs a command in the namespaces of a node.
-func (c *cluster) run(n int, command string) {
-	c.t.Helper()
-	c.Shell(`for p in /proc/[0-9]*; do
-		[ "$(cat $p/comm)" = systemd ] && [ "$(stat -Lc %i $p/ns/net)" = "$(stat -Lc %i /run/netns/node-$1)" ] &&
-			exec nsenter --all --target ${p#/proc/} $2
-	done; exit 1`, fmt.Sprint(n), command)
 }
 
 // provisioner returns the token that the bootstrap has delivered.

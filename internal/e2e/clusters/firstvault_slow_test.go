@@ -105,7 +105,7 @@ vault() { "$VAULT_BINARY" "$@"; }
 	}
 	c.expectJournal(1, "hostcheck-configure", "the node uses its fallback certificate")
 	for n := range c.nodes {
-		c.run(n, "systemctl start hostcheck-renew.service")
+		c.nodes[n].Run("systemctl start hostcheck-renew.service")
 		expectIssuer(n, "Vault node CA")
 	}
 

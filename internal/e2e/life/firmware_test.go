@@ -23,7 +23,6 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/redfish"
 	"github.com/strongroom/strongroom/internal/lab/bmc"
 	"github.com/strongroom/strongroom/internal/lab/bmc/bmctest"
-	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -164,14 +163,15 @@ var apiAddress = regexp.MustCompile(`api_addr += "https://([\d.]+)`)
 func (b *box) prepareFirstBoot(p gpt.Partition) {
 	content := must.Get(os.ReadFile(b.disk()))[p.Start:][:p.Size]
 	files := must.Get(must.Get(volume.Open(bytes.NewReader(content))).Files())
-	must.Do(seed.Verify(files, b.seedKeys()))
-	files[node.CredentialConfig] = files[seed.Config]
-	b.useSlots.Do(func() { b.image.UseSlots(b.program.SigningKey) })
+	b.useSlots.Do(func() {
+		b.image.UseSlots(b.program.SigningKey)
+		b.image.Set("seed_keys", string(b.program.SeedKeys))
+	})
 	b.seedID = p.UUID
 	b.node = b.nodes[string(apiAddress.FindSubmatch(files[seed.Config])[1])]
 	b.node.Erase(dataMiB)
 	b.node.InsertDisk(b.disk(), espOffset)
-	b.node.Provide(files)
+	b.node.InsertSeed(content)
 	if b.fit != nil {
 		b.fit(b.node)
 	}

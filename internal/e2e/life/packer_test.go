@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/deploy/road/bake"
@@ -70,7 +71,7 @@ func bakeForContainers(version string) {
 	expected.Parameters[baseline.DataEncryption] = "none" // A container has no partitions.
 	delete(expected.Parameters, baseline.SelfUnseal)
 	result := image.Result{Name: "strongroom-" + expected.Server.ID, Version: version, Architecture: runtime.GOARCH,
-		Profile: expected.Server.ID + "/metal", Parameters: expected.Parameters,
+		Profile: expected.Server.ID + "/" + control.Container, Parameters: expected.Parameters,
 		Slots: &image.SlotsResult{ServerRelease: world.SlotServerRelease}}
 	must.Do(os.RemoveAll(road.ImageDir))
 	disk, kernel := makeDisk(&result)

@@ -24,7 +24,7 @@ func TestLifeOfAClusterInQEMU(t *testing.T) {
 	nstest.NeedRoot(t)
 	servertest.Program(t)
 	packer := servertest.Binary(t, "STRONGROOM_PACKER")
-	programs := world.Build(t, "hostcheck", "imagebuild")
+	programs := world.Programs(t, "hostcheck", "imagebuild")
 	if !nstest.IsInside() {
 		release := must.Get(vmlimit.Acquire(t.Context(), vmlimit.Count()))
 		defer release()

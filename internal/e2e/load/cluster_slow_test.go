@@ -67,8 +67,6 @@ type hardened struct {
 func (r *room) startHardened() hardened {
 	var c hardened
 	image := r.NewImage(r.hostcheck, servertest.Program(r.t))
-	image.CheckAllControls()
-	image.RotateAuditLog()
 	for i := range 3 {
 		address := fmt.Sprint(world.Subnet, 11+i)
 		n := r.NewNode(fmt.Sprint("node-", i+1), address, image, 2048)

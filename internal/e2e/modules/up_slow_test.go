@@ -166,7 +166,7 @@ func TestInitAndUpInMoto(t *testing.T) {
 		return
 	}
 	const up, unreached = "imagebuild up vault-prod --yes --timeout 1s", "this computer reaches none of them"
-	first := newComputer(t, world.Build(t, "hostcheck", "imagebuild"), a.EnvForCaller())
+	first := newComputer(t, world.Programs(t, "hostcheck", "imagebuild"), a.EnvForCaller())
 	first.init(server, "--holder bob="+bob+" --account 999999999999 --network 10.1.0.0/16 --subnet "+strings.Join(a.subnets, " --subnet "))
 
 	// Mistakes are reported before anything is made.

@@ -78,9 +78,6 @@ func newSite(t *testing.T, variable string) *site {
 // newSiteWith takes further parameters of the image, and calls prepare with the name of each machine before it starts.
 func newSiteWith(t testing.TB, variable string, parameters map[string]string, prepare func(*site, *world.Image, string)) *site {
 	programs := world.Build(t, "hostcheck")
-	if os.Getenv(variable) == "" {
-		t.Skipf("SKIPPED, NOTHING WAS PROVEN: %s is not set; `make test-slow` sets it", variable)
-	}
 	if !world.Enter(t) {
 		return nil
 	}

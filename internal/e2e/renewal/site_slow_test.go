@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -78,8 +77,7 @@ func newSite(t *testing.T) *site {
 	s.succeeds("node ca create operators")
 	s.succeeds("node ca issue operators --name alice --role admin --output alice.pem")
 	s.root = certtest.LoadCA(t, s.read("ca/ca.pem"), s.read("ca/ca-key.pem"))
-	profile := world.Profile(map[string]string{"server_linking": "dynamic"})
-	s.image = s.NewImageOf(profile, regexp.MustCompile(`^tls-certificate-`), programs+"/hostcheck", server)
+	s.image = s.NewImage(programs+"/hostcheck", server)
 	for i := range 3 {
 		m := s.NewNode(fmt.Sprint("node-", i+1), host(i), s.image, 256)
 		m.Provide(map[string][]byte{node.CredentialCA: s.root.PEM, node.CredentialOperatorCA: s.read("operators/operator-ca.crt")})

@@ -30,42 +30,50 @@ const exitReboot = 133
 
 // Options are the surroundings of one boot.
 type Options struct {
-	Roots   *Roots
 	Network *os.File // a network namespace with the port eth0
 	Console io.Writer
+	// Hardware may name a directory of the machine, for devices that a lab does not have. The container sees it as
+	// /run/hardware, and runs its attach.sh before systemd.
+	Hardware string
 }
 
-// Run boots the machine once. It returns when all its processes have ended, and reports whether it wants to boot again.
-// The machine loses its power when the context or this process ends.
-func (m Machine) Run(ctx context.Context, o Options) (restarts bool, err error) {
-	err = m.boot(ctx, o)
-	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == exitReboot {
-		return true, nil
-	}
-	if err != nil && ctx.Err() == nil {
-		fmt.Fprintln(o.Console, "The container has stopped:", err)
-	}
-	return false, err
-}
+// Root is the root file system of one boot.
+type Root struct{ Directory, Hash string }
 
-func (m Machine) boot(ctx context.Context, o Options) error {
+// Run boots the machine once from its disk. It returns when all its processes have ended, and reports whether it wants
+// to boot again. The machine loses its power when the context or this process ends.
+func (m Machine) Run(ctx context.Context, roots *Roots, o Options) (restarts bool, err error) {
+	defer func() {
+		if err != nil && ctx.Err() == nil {
+			fmt.Fprintln(o.Console, "The container has stopped:", err)
+		}
+	}()
 	kernel, err := m.chooseKernel()
 	if err != nil {
-		return err
+		return false, err
 	}
 	rootHash, err := rootHashOf(kernel)
 	if err != nil {
-		return err
+		return false, err
 	}
-	root, err := o.Roots.acquire(ctx, m, rootHash)
+	directory, err := roots.acquire(ctx, m, rootHash)
 	if err != nil {
-		return err
+		return false, err
 	}
-	defer o.Roots.release(rootHash)
-	if err := checkPlatform(root); err != nil {
-		return err
+	defer roots.release(rootHash)
+	return m.RunRoot(ctx, Root{directory, rootHash}, o)
+}
+
+// RunRoot is [Machine.Run] for a root that the caller has chosen and trusts.
+func (m Machine) RunRoot(ctx context.Context, root Root, o Options) (restarts bool, err error) {
+	if err := checkPlatform(root.Directory); err != nil {
+		return false, err
 	}
-	return m.runEngine(ctx, root, rootHash, o)
+	err = m.runEngine(ctx, root, o)
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok && exit.ExitCode() == exitReboot {
+		return true, nil
+	}
+	return false, err
 }
 
 // checkPlatform refuses a machine's image. Its gate would stay closed, and its units would try to lock the host's kernel.
@@ -84,14 +92,14 @@ func checkPlatform(root string) error {
 	return nil
 }
 
-func (m Machine) runEngine(ctx context.Context, root, rootHash string, o Options) error {
+func (m Machine) runEngine(ctx context.Context, root Root, o Options) error {
 	group, err := newGroup()
 	if err != nil {
 		return err
 	}
 	defer group.Close()
 	engine := exec.CommandContext(ctx, "unshare", "--cgroup", "--mount", "--mount-proc",
-		"sh", "-c", engineScript, "engine.sh", filepath.Base(string(m)), root, rootHash, initrdScript)
+		"sh", "-c", engineScript, "engine.sh", filepath.Base(string(m)), root.Directory, root.Hash, initrdScript, o.Hardware)
 	engine.Dir = string(m)
 	engine.Env = Environment()
 	engine.Stdout = o.Console

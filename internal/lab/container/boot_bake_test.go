@@ -30,7 +30,7 @@ func TestMachineRefusesAnImageForMachinesAndAChangedRoot(t *testing.T) {
 	requireRefusal := func(reason string) {
 		t.Helper()
 		var console strings.Builder
-		restarts, err := m.Run(t.Context(), Options{Roots: roots, Console: &console})
+		restarts, err := m.Run(t.Context(), roots, Options{Console: &console})
 		if restarts || err == nil || !strings.Contains(console.String(), reason) {
 			t.Errorf("the console shows %q, want %q: %v", console.String(), reason, err)
 		}

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Becomes systemd-nspawn. It runs in the machine's directory, with mounts of its own. Descriptor 3 is the network namespace.
 set -eu
-name=$1 root=$2 root_hash=$3 initrd=$4
+name=$1 root=$2 root_hash=$3 initrd=$4 hardware=$5
 umask 022
 
 mkdir -p var root
@@ -22,4 +22,5 @@ exec nsenter --net=/proc/self/fd/3 systemd-nspawn --quiet --register=no --keep-u
 	--network-namespace-path=/proc/self/fd/3 --capability=CAP_NET_ADMIN --drop-capability=CAP_AUDIT_CONTROL \
 	--bind=/run/machine/var:/var --bind=/run/machine/efi:/efi --bind-ro=/run/machine/cmdline:/run/cmdline \
 	--bind=/run/machine/disk.raw:/dev/vda --bind-ro=/run/machine/seed.iso:/dev/vdb \
+	${hardware:+"--bind-ro=/run/machine/$hardware:/run/hardware"} \
 	/bin/sh -c "$initrd" initrd.sh

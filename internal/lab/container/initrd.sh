@@ -21,6 +21,7 @@ for directory in block bus class dev devices kernel; do
 done
 mkdir -p /sys/class/block/vdb /sys/dev/block
 ln -s ../../block/vda/vda1 "/sys/dev/block/$(stat -c %Hd:%Ld /efi)"
+[ ! -d /run/hardware ] || . /run/hardware/attach.sh
 
 cut -d ' ' -f 5 /proc/self/mountinfo | sort -u | while read -r point; do
 	case $point in

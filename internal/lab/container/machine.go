@@ -54,5 +54,8 @@ func (m Machine) Create(ctx context.Context, image string, seed []byte) error {
 	if err := m.unpackESP(ctx); err != nil {
 		return fmt.Errorf("%s: %w", image, err)
 	}
+	if err := run(ctx, "find", string(m), "-exec", "sync", "--", "{}", "+"); err != nil {
+		return err
+	}
 	return atomicfile.WriteFile(m.Path(idFile), []byte(uuid.NewString()), 0o600, atomicfile.Durable)
 }

@@ -22,6 +22,6 @@ func (s *server) bootContainer(ctx context.Context, name string, console io.Writ
 	}
 	return func() (bool, error) {
 		defer namespace.Close()
-		return s.lab.Container(name).Run(ctx, container.Options{Roots: s.roots, Network: namespace.File, Console: console})
+		return s.lab.Container(name).Run(ctx, s.roots, container.Options{Network: namespace.File, Console: console})
 	}, nil
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
-	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -44,7 +43,7 @@ func newSite(t *testing.T, hostcheck, server string, dataMiB int) *site {
 		Authority: must.Get(lab.NewAuthority()), Operators: must.Get(lab.NewOperators(operator.DefaultPort)),
 		Services: must.Get(lab.ServicesOf(nil)), Pattern: "vault-*.example.net", Server: servertest.Product().ID,
 	}}
-	booted := s.world.NewImage(hostcheck, server, map[string]string{image.LinkingParameter: image.Linking(server)})
+	booted := s.world.NewImage(hostcheck, server)
 	for i, name := range s.Names() {
 		host, address := name+".example.net", fmt.Sprint(world.Subnet, 11+i)
 		s.world.Name(host, address)

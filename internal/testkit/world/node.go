@@ -1,57 +1,58 @@
 package world
 
 import (
-	"crypto/rand"
+	"context"
 	_ "embed"
-	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
-	"strings"
 	"sync"
-	"time"
+	"sync/atomic"
+	"syscall"
 
+	"github.com/google/uuid"
+
+	"github.com/strongroom/strongroom/internal/catalogue/overlay"
+	"github.com/strongroom/strongroom/internal/lab/container"
 	"github.com/strongroom/strongroom/internal/testkit/must"
-	"github.com/strongroom/strongroom/internal/testkit/nstest"
+	"github.com/strongroom/strongroom/internal/testkit/proctest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
-//go:embed boot.sh
-var bootScript string
+//go:embed attach.sh
+var attachScript string
 
-// Node is a machine that boots an [Image] with the real systemd, in a container. It boots again when it reboots.
+// hardwareDir is the part of a node's directory that attach.sh uses.
+const hardwareDir = "hardware"
+
+// Node is a container of the lab that boots an [Image]. Its disk is in memory. It boots again when it reboots.
 type Node struct {
 	w         *World
 	name      string
 	image     *Image
 	directory string
-	cgroup    string
+	console   proctest.Log
+	dataMiB   atomic.Int64 // from the next boot on
+	badImages sync.Map     // see [Node.CloseGate]
 
 	mu       sync.Mutex
-	off      chan struct{} // closed when the machine has lost its power; nil: it is off
-	startTPM func()        // nil: it has none
+	cutPower func() // nil: it is off
+	startTPM func() // nil: it has none
 }
 
 // NewNode plugs in a machine with an empty disk, whose data partition has this size. It needs root.
 func (w *World) NewNode(name, address string, image *Image, dataMiB int) *Node {
 	n := &Node{w: w, name: name, image: image, directory: filepath.Join(Directory, name)}
 	w.Plug(name, address)
-	w.Shell(`mkdir -p $1/root $1/var $1/cgroup $1/credentials && mount -t cgroup2 none $1/cgroup`, n.directory)
-	// systemd needs a control group of its own. It is made below that of the test.
-	groups, err := os.ReadFile("/proc/self/cgroup")
-	must.Do(err)
-	_, own, _ := strings.Cut("\n"+string(groups), "\n0::")
-	n.cgroup, err = os.MkdirTemp(filepath.Join(n.directory, "cgroup", strings.TrimSpace(own)), "strongroom-test-")
-	must.Do(err)
-	must.Do(os.Chmod(n.cgroup, 0o755)) // Services of other accounts read it, as they do on a machine.
+	put(n.Path(hardwareDir), overlay.File("/attach.sh", attachScript))
+	w.Shell(`cd $1 && mkdir var && ln -s var/efi efi && mkdir -m 700 $2/credentials && ln ../hosts $2`, n.directory, hardwareDir)
 	n.format(dataMiB)
 	w.t.Cleanup(func() {
 		n.Kill()
-		must.Do(os.Remove(n.cgroup))
-		if w.t.Failed() {
+		if console := n.console.String(); w.t.Failed() && console != "" {
+			w.t.Logf("the console of %s ends with:\n%s", name, console[max(0, len(console)-2000):])
 			w.t.Logf("the journal of %s ends with:\n%s", name, n.Journal("--lines=120"))
 		}
 	})
@@ -59,87 +60,68 @@ func (w *World) NewNode(name, address string, image *Image, dataMiB int) *Node {
 }
 
 func (n *Node) format(dataMiB int) {
-	n.w.Shell(`cd $1 && echo $2m > size && echo $3 > machine-id && mount -t tmpfs -o mode=755 none var &&
-		mkdir -p .$4 .$5 && mkdir -m 1777 var/tmp && install -d -g 101 -m 2755 var/log/journal &&
-		mount -t tmpfs -o size=$2m none .$4 && mount -t tmpfs none .$5`,
-		n.directory, fmt.Sprint(dataMiB), fmt.Sprintf("%x", rand.Text()[:16]), n.image.product.Data, n.image.product.Audit)
+	n.Enlarge(dataMiB)
+	n.w.Shell(`cd $1 && rm -f disk.raw seed.iso && touch disk.raw seed.iso && echo $2 > machine-id &&
+		mount -t tmpfs -o mode=755 none var && mkdir -p var/efi .$3 .$4 && mount -t tmpfs none .$3 && mount -t tmpfs none .$4`,
+		n.directory, uuid.NewString(), servertest.Product().Data, servertest.Product().Audit)
 }
 
-// Provide sets the credentials of the next boot, by name. Those of [SealBlock] are added.
+// Provide sets systemd's credentials of the next boot, by name. Those of [SealBlock] are added.
 func (n *Node) Provide(credentials map[string][]byte) {
 	all := map[string][]byte{"strongroom.seal.token": []byte(SealToken), "strongroom.seal.ca": n.w.SealCA}
 	maps.Copy(all, credentials)
 	for name, content := range all {
-		must.Do(os.WriteFile(filepath.Join(n.directory, "credentials", name), content, 0o600))
+		must.Do(os.WriteFile(filepath.Join(n.directory, hardwareDir, "credentials", name), content, 0o600))
 	}
 }
+
+// InsertSeed puts the volume of a seed into the drive of a machine that is off.
+func (n *Node) InsertSeed(volume []byte) { must.Do(os.WriteFile(n.Path("seed.iso"), volume, 0o600)) }
 
 // Start switches the machine on, unless it runs. It does not wait for the boot.
 func (n *Node) Start() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.off != nil {
+	if n.cutPower != nil {
 		return
 	}
 	if n.startTPM != nil {
 		n.startTPM()
 	}
-	n.off = make(chan struct{})
-	go n.run(n.off)
-}
-
-// run boots the machine until it loses its power.
-func (n *Node) run(off chan struct{}) {
-	defer close(off)
-	for {
-		joinGroup := []string{"sh", "-c", `echo $$ > "$0/cgroup.procs" && exec "$@"`, n.cgroup}
-		container := nstest.CommandLine(nstest.Container,
-			"sh", "-c", bootScript, "boot", n.directory, n.image.directory, n.image.Hostcheck, n.image.Server,
-			n.image.product.Binary, n.image.product.Data)
-		boot := n.w.Command(n.name, append(joinGroup, container...)...)
-		out, err := boot.CombinedOutput()
-		n.removeGroups()
-		n.mu.Lock()
-		on := n.off == off
-		n.mu.Unlock()
-		if on && err != nil {
-			n.w.t.Errorf("%s does not boot: %v: %s", n.name, err, out)
+	power, cut := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() {
+		for n.boot(power) {
 		}
-		if !on || err != nil {
-			return
-		}
+	})
+	n.cutPower = func() {
+		cut()
+		running.Wait()
 	}
 }
 
-// removeGroups removes the control groups that systemd has made, as soon as their processes have ended.
-func (n *Node) removeGroups() {
-	var groups []string
-	must.Do(filepath.WalkDir(n.cgroup, func(name string, entry fs.DirEntry, err error) error {
-		if err == nil && entry.IsDir() && name != n.cgroup {
-			groups = append(groups, name)
-		}
-		return err
-	}))
-	for _, name := range slices.Backward(groups) {
-		for err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist); err = os.Remove(name) {
-			time.Sleep(20 * time.Millisecond)
-		}
+// boot runs the machine until it reboots or loses its power.
+func (n *Node) boot(power context.Context) (restarts bool) {
+	n.w.Shell(`mount -o remount,size=$1m $2`, fmt.Sprint(n.dataMiB.Load()), n.Path(servertest.Product().Data))
+	root := n.load()
+	defer func() { must.Do(syscall.Unmount(root.Directory, syscall.MNT_DETACH)) }()
+	network := must.Get(os.Open(networkOf(n.name)))
+	defer network.Close()
+	restarts, err := container.Machine(n.directory).RunRoot(power, root,
+		container.Options{Network: network, Console: &n.console, Hardware: hardwareDir})
+	if err != nil && power.Err() == nil {
+		n.w.t.Errorf("%s does not boot: %v", n.name, err)
 	}
+	return restarts
 }
 
 // Kill cuts the power. The disk stays.
 func (n *Node) Kill() {
 	n.mu.Lock()
-	off := n.off
-	n.off = nil
-	n.mu.Unlock()
-	for off != nil {
-		must.Do(os.WriteFile(filepath.Join(n.cgroup, "cgroup.kill"), []byte("1"), 0))
-		select {
-		case <-off:
-			return
-		case <-time.After(100 * time.Millisecond): // it was just booting again
-		}
+	defer n.mu.Unlock()
+	if n.cutPower != nil {
+		n.cutPower()
+		n.cutPower = nil
 	}
 }
 
@@ -151,9 +133,7 @@ func (n *Node) Erase(dataMiB int) {
 }
 
 // Enlarge sets the size that the data partition has from the next boot on.
-func (n *Node) Enlarge(dataMiB int) {
-	must.Do(os.WriteFile(filepath.Join(n.directory, "size"), fmt.Appendf(nil, "%dm", dataMiB), 0o600))
-}
+func (n *Node) Enlarge(dataMiB int) { n.dataMiB.Store(int64(dataMiB)) }
 
 // Move gives the machine another address.
 func (n *Node) Move(address string) {
@@ -167,4 +147,22 @@ func (n *Node) Path(name string) string { return filepath.Join(n.directory, name
 func (n *Node) Journal(arguments ...string) string {
 	out, _ := exec.Command("journalctl", append(arguments, "--directory", n.directory+"/var/log/journal")...).CombinedOutput()
 	return string(out) // it explains its own failure
+}
+
+// Run runs a command line on the running machine, and panics if it fails.
+func (n *Node) Run(line string) {
+	n.w.Shell(`nsenter --all --target $1 $2`, filepath.Base(n.systemd()), line)
+}
+
+// systemd returns the directory in /proc of the running machine's first process.
+func (n *Node) systemd() string {
+	own := must.Get(os.Stat(networkOf(n.name)))
+	for _, process := range must.Get(filepath.Glob("/proc/[0-9]*")) {
+		name, _ := os.ReadFile(process + "/comm") // It may have ended.
+		network, err := os.Stat(process + "/ns/net")
+		if err == nil && string(name) == "systemd\n" && os.SameFile(network, own) {
+			return process
+		}
+	}
+	panic(n.name + " does not run")
 }

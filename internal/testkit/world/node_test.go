@@ -26,7 +26,7 @@ firewall {
 }
 ` + SealBlock
 
-func TestNodeKeepsItsDataOverAPowerCut(t *testing.T) {
+func TestNodeKeepsItsDataOverAPowerCutAndHasTheRealGate(t *testing.T) {
 	programs := Build(t, "hostcheck")
 	if !Enter(t) {
 		return
@@ -52,4 +52,14 @@ func TestNodeKeepsItsDataOverAPowerCut(t *testing.T) {
 	if log := n.Journal("--unit=hostcheck-gate.service"); !strings.Contains(log, "PASS") {
 		t.Errorf("the gate has not passed:\n%s", log)
 	}
+	if console := n.console.String(); strings.Contains(console, "FAILED") {
+		t.Errorf("a unit has failed:\n%s", console)
+	}
+
+	n.Kill()
+	n.image.Add(units+servertest.Product().Unit+".d/weak.conf", []byte("[Service]\nNoNewPrivileges=no\nProtectSystem=no\n"), 0o644)
+	n.Start()
+	eventually.True(t, "a weakened sandbox closes the gate", Patience, func() bool {
+		return strings.Contains(n.Journal("--unit=hostcheck-gate.service"), "ProtectSystem")
+	})
 }

@@ -1,42 +1,53 @@
 package world
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/signature"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
+	"github.com/strongroom/strongroom/internal/lab/container"
+	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
-// loader plays systemd-boot. It chooses an entry, uses up its try, and takes the root hash from the kernel. An image
-// for which /var/bad has a file gets a mark that closes its gate. A kernel of [Kernel] also brings its os-release.
-const loader = `cd /var/efi/EFI/Linux
-entry=$(ls *.efi | grep -vF +0 | sort -n | tail -n 1)
-hash=$(head -c 64 $entry)
-if grep -aq ^IMAGE_VERSION= $entry; then
-	tail -n +2 $entry > /etc/booted-release
-fi
-case $entry in *+1.efi) mv $entry ${entry%+1.efi}+0-1.efi ;; esac
-echo roothash=$hash > /var/cmdline
-rm -f /var/lib/hostcheck/held
-[ ! -e /var/bad/$hash ] || touch /var/lib/hostcheck/held
-`
+// The images in the slots of a test are tiny, so that an upgrade takes seconds. Whichever of them the lab's boot loader
+// chooses, the node runs its [Image], with the root hash and the version of the chosen one.
 
-// slotUnits give a container what firmware and kernel give a machine. Its disk is the file /var/disk.
-var slotUnits = map[string]string{
-	"loader.service": "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/sh -e /etc/loader\n",
-	"efi.mount":      "[Unit]\nDefaultDependencies=no\n[Mount]\nWhat=/var/efi\nWhere=/efi\nOptions=bind\n",
+const osRelease = "/usr/lib/os-release"
 
-	"service.d/cmdline.conf":                       "[Service]\nBindReadOnlyPaths=/var/cmdline:/proc/cmdline\n",
-	"loader.service.d/early.conf":                  "[Unit]\nDefaultDependencies=no\n",
-	"sysinit.target.d/loader.conf":                 "[Unit]\nRequires=loader.service efi.mount\nAfter=loader.service efi.mount\n",
-	"hostcheck-slot-grace.timer.d/short.conf":      "[Timer]\nOnActiveSec=\nOnActiveSec=3\n",
-	"hostcheck-operator-stage@.service.d/vda.conf": "[Service]\nProtectKernelTunables=no\nBindPaths=/var/sys:/sys /var/disk:/dev/vda\n",
+var imageFields = regexp.MustCompile(`(?m)^IMAGE_ID=.*\nIMAGE_VERSION=.*\n`)
+
+// load mounts the root of the next boot.
+func (n *Node) load() container.Root {
+	entry, err := slot.Load(n.Path("efi"))
+	if errors.Is(err, fs.ErrNotExist) { // It has one slot.
+		return n.image.mount(n.Path("image"), nil)
+	}
+	must.Do(err)
+	kernel := must.Get(os.ReadFile(entry))
+	release := must.Get(os.ReadFile(n.image.root.directory + osRelease))
+	if own := imageFields.Find(kernel); own != nil {
+		release = imageFields.ReplaceAllLiteral(release, own)
+	}
+	root := n.image.mount(n.Path("image"), []overlay.Fragment{overlay.File(osRelease, string(release))})
+	root.Hash = string(kernel[:64])
+
+	const held = "/var/lib/hostcheck/held"
+	must.Do(os.RemoveAll(n.Path(held)))
+	if _, isBad := n.badImages.Load(root.Hash); isBad {
+		put(n.directory, overlay.File(held, ""))
+	}
+	return root
 }
 
 // InstallSlots gives a machine that has not started yet two slots, of which one contains an image with the version 1.0.
@@ -47,48 +58,36 @@ func (w *World) InstallSlots(image *Image, machine string) {
 		image.UseSlots(must.Get(signature.PublicPEM(slotwritertest.Key().Public())))
 	}
 	m := slotwritertest.NewMachine(w.t, image.first, 4096, 8)
-	w.Shell(`cd $1/var && cp -r $2/efi . && cp $3 disk && `+showDisk, filepath.Join(Directory, machine), m.Node.Root, m.Disk)
+	w.Shell(`cd $1 && cp -r $2/efi/. efi && cp $3 disk.raw`, filepath.Join(Directory, machine), m.Node.Root, m.Disk)
 }
-
-// showDisk runs in a machine's /var, and tells the node that /efi is on its disk.
-const showDisk = `touch cmdline && mkdir -p bad sys/dev/block sys/fs/cgroup &&
-	ln -s ../../block/vda/vda1 sys/dev/block/$(stat -c %Hd:%Ld efi)`
 
 // SlotServerRelease is the release that a node with two slots takes its server for.
 const SlotServerRelease = "1.21.1"
 
-// UseSlots adds a boot loader to an image with the parameter slots = 2, and the public keys that may sign upgrades.
+// UseSlots gives an image with the parameter slots = 2 the public keys that may sign upgrades.
 func (i *Image) UseSlots(keys []byte) {
-	i.Add("/etc/loader", []byte(loader), 0o644)
 	i.Add(slotstate.KeysPath, keys, 0o644)
 	i.Add(slotstate.ServerPath, []byte(SlotServerRelease+"\n"), 0o644)
-	must.Do(os.Symlink("../../etc/booted-release", i.directory+"/usr/lib/os-release"))
-	i.Add("/etc/booted-release", []byte("ID=debian\nIMAGE_ID=node\nIMAGE_VERSION=1.0\n"), 0o644)
-	for unit, content := range slotUnits {
-		i.Add(units+unit, []byte(content), 0o644)
-	}
+	i.Add(units+"hostcheck-slot-grace.timer.d/short.conf", []byte("[Timer]\nOnActiveSec=\nOnActiveSec=3\n"), 0o644)
 }
 
 // Kernel returns a kernel with which a node reports that it runs an image.
 func Kernel(i slotstate.Image) []byte {
-	return fmt.Appendf(nil, "%s\nID=debian\nIMAGE_ID=%s\nIMAGE_VERSION=%s\n", i.RootHash, i.Name, i.Version)
+	return fmt.Appendf(nil, "%s\nIMAGE_ID=%s\nIMAGE_VERSION=%s\n", i.RootHash, i.Name, i.Version)
 }
 
-// InsertDisk gives an erased machine the disk in a file, whose EFI system partition begins at an offset. The machine's
-// image needs [Image.UseSlots].
+// InsertDisk gives an erased machine the disk in a file below [Directory], whose EFI system partition begins at an
+// offset. The machine's image needs [Image.UseSlots].
 func (n *Node) InsertDisk(file string, espOffset int64) {
-	n.w.Shell(`cd $1/var && mkdir efi && mcopy -s -i $2@@$3 ::EFI efi && touch disk && mount --bind $2 disk && `+showDisk,
-		n.directory, file, fmt.Sprint(espOffset))
+	n.w.Shell(`cd $1 && mcopy -s -i $2@@$3 ::EFI efi/ && ln -f $2 disk.raw`, n.directory, file, fmt.Sprint(espOffset))
 }
 
 // CloseGate makes the gate of an image fail on a machine with two slots.
-func (n *Node) CloseGate(rootHash string) {
-	must.Do(os.WriteFile(n.Path("/var/bad/"+rootHash), nil, 0o644))
-}
+func (n *Node) CloseGate(rootHash string) { n.badImages.Store(rootHash, true) }
 
 // NewUpgrade returns an image to stage, for the server that the nodes run.
 func NewUpgrade(t testing.TB, version string, size int) *slotwritertest.Image {
 	image := slotwritertest.NewImage(t, version, size)
-	image.Predicate["profile"] = servertest.Product().ID + "/vm"
+	image.Predicate["profile"] = servertest.Product().ID + "/" + control.Container
 	return image
 }

@@ -2,14 +2,13 @@ package world
 
 import (
 	"io"
-	"os"
-	"path/filepath"
 	"regexp"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/cluster/remembered"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/tpmtest"
 )
 
@@ -18,10 +17,12 @@ var selfUnsealFiles = regexp.MustCompile(`^/usr/lib/(systemd/system|tmpfiles\.d)
 
 // UseSelfUnseal lets the nodes of an image remember shares. Each needs [Node.AttachTPM].
 func (w *World) UseSelfUnseal(i *Image) {
-	tree := must.Get(checktest.Compile(w.t, Profile(checktest.SelfUnsealParameters())).Overlay())
+	machine := checktest.SelfUnsealProfile()
+	machine.Server = servertest.Product().ID
+	tree := must.Get(checktest.Compile(w.t, machine).Overlay())
 	for _, f := range tree.Fragments() {
 		if selfUnsealFiles.MatchString(f.Path) && !f.Mode.IsDir() {
-			put(i.directory, f)
+			i.add(f)
 		}
 	}
 	i.Add(units+"service.d/tpm.conf", []byte("[Service]\nEnvironment=SYSTEMD_TPM2_DEVICE=swtpm:path=/dev/tpmrm0\n"), 0o644)
@@ -32,23 +33,19 @@ func (w *World) UseSelfUnseal(i *Image) {
 func (n *Node) AttachTPM(tpm *tpmtest.TPM, firmware func(io.ReadWriter) []byte, policies []byte) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.w.Shell(`mkdir -p $2 && { umount --quiet $2; mount --bind $1 $2; }`, tpm.Directory, n.Path(hardwareDir+"/swtpm"))
 	n.startTPM = func() {
 		tpm.CutPower()
-		tpm.Use(func(conn io.ReadWriter) { n.provideTPM(tpm, firmware(conn), policies) })
+		tpm.Use(func(conn io.ReadWriter) { n.provideTPM(firmware(conn), policies) })
 	}
 }
 
-func (n *Node) provideTPM(tpm *tpmtest.TPM, eventLog, policies []byte) {
-	directory := filepath.Join(n.directory, "tpm")
-	socket := filepath.Join(tpm.Directory, tpmtest.Socket)
-	must.Do(os.RemoveAll(directory))
+func (n *Node) provideTPM(eventLog, policies []byte) {
 	for _, f := range []overlay.Fragment{
-		overlay.Symlink("/tpmrm0", socket),
-		overlay.Symlink("/tpmrm0.ctrl", socket+".ctrl"),
 		overlay.File("/sys/class/tpmrm/tpmrm0", ""),
 		overlay.File("/sys/kernel/security/tpm0/binary_bios_measurements", string(eventLog)),
 		overlay.File(remembered.PoliciesPath, string(policies)),
 	} {
-		put(directory, f)
+		put(n.Path(hardwareDir+"/tpm"), f)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // WholeNode is the key of [Node.ProcessorTimes] for all processes, including those of units that have ended.
@@ -14,12 +15,15 @@ const WholeNode = "node"
 
 // ProcessorTimes returns what systemd and each running service have used so far.
 func (n *Node) ProcessorTimes() map[string]time.Duration {
-	times := map[string]time.Duration{WholeNode: usageOf(n.cgroup), "systemd": usageOf(n.cgroup + "/init.scope")}
-	for _, group := range must.Get(filepath.Glob(n.cgroup + "/system.slice/*.service")) {
+	top := n.controlGroup()
+	times := map[string]time.Duration{WholeNode: usageOf(top), "systemd": usageOf(top + "/init.scope")}
+	for _, group := range must.Get(filepath.Glob(top + "/system.slice/*.service")) {
 		times[filepath.Base(group)] = usageOf(group)
 	}
 	return times
 }
+
+func (n *Node) controlGroup() string { return n.systemd() + "/root/sys/fs/cgroup" }
 
 func usageOf(group string) time.Duration {
 	text, err := os.ReadFile(group + "/cpu.stat")
@@ -33,7 +37,7 @@ func usageOf(group string) time.Duration {
 
 // Freeze keeps a service from running for some time.
 func (n *Node) Freeze(service string, length time.Duration) {
-	control := filepath.Join(n.cgroup, "system.slice", service, "cgroup.freeze")
+	control := filepath.Join(n.controlGroup(), "system.slice", service, "cgroup.freeze")
 	must.Do(os.WriteFile(control, []byte("1"), 0))
 	time.Sleep(length)
 	must.Do(os.WriteFile(control, []byte("0"), 0))
@@ -41,5 +45,5 @@ func (n *Node) Freeze(service string, length time.Duration) {
 
 // ShrinkLogPartitions gives /var and the audit log about the room that ext4 leaves on their smallest partitions.
 func (n *Node) ShrinkLogPartitions() {
-	n.w.Shell(`mount -o remount,size=220m $1 && mount -o remount,size=220m $2`, n.Path("/var"), n.Path(n.image.product.Audit))
+	n.w.Shell(`mount -o remount,size=220m $1 && mount -o remount,size=220m $2`, n.Path("/var"), n.Path(servertest.Product().Audit))
 }

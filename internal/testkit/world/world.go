@@ -2,7 +2,7 @@
 // this host, and whose processes all end with the test.
 //
 // A machine is a network namespace on the world's switch. A test can run any program in it, or make it a [Node], which
-// boots the units of an image.
+// boots a baked root as the lab in containers does.
 package world
 
 import (
@@ -95,15 +95,18 @@ func (w *World) Name(host, address string) {
 
 // Command prepares a program that runs in the network of a machine.
 func (w *World) Command(machine string, argv ...string) *exec.Cmd {
-	return nstest.Network("/run/netns/" + machine).Command(argv...)
+	return nstest.Network(networkOf(machine)).Command(argv...)
 }
 
-// Drop makes a machine ignore the packets of other machines that match a rule of nftables; empty: none.
+func networkOf(machine string) string { return "/run/netns/" + machine }
+
+// Drop keeps the packets of other machines that match a rule of nftables from a machine; empty: none. The switch drops
+// them, because a node's agent would notice a rule in its firewall.
 func (w *World) Drop(machine, rule string) {
-	rules := "table ip faults; delete table ip faults;"
+	rules := fmt.Sprintf("table bridge to-%[1]s; delete table bridge to-%[1]s;", machine)
 	if rule != "" {
-		rules += " table ip faults { chain input { type filter hook input priority 0; iifname eth0 ip saddr != " +
-			Hub + " " + rule + " drop; }; }"
+		rules += fmt.Sprintf(" table bridge to-%[1]s { chain forward { type filter hook forward priority 0;"+
+			" oifname %[1]q ether type ip %[2]s drop; }; }", machine, rule)
 	}
-	w.Shell(`nsenter --net=/run/netns/$1 nft "$2"`, machine, rules)
+	w.Shell(`nft "$1"`, rules)
 }
