@@ -1,6 +1,7 @@
 package host
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -91,11 +92,9 @@ func (d *procDir) openBelow(pid int, dir string, device uint64, own bool) ([]str
 	}
 	var mounts map[int]uint64
 	if own {
-		b, err := d.read(pid, "mountinfo")
-		if err != nil {
+		if mounts, err = d.mounts(pid); err != nil {
 			return nil, err
 		}
-		mounts = mountDevices(b)
 	}
 	var paths []string
 	target := make([]byte, unix.PathMax)
@@ -125,6 +124,15 @@ func (d *procDir) openBelow(pid int, dir string, device uint64, own bool) ([]str
 	}
 	slices.Sort(paths)
 	return slices.Compact(paths), nil
+}
+
+// mounts returns the device of each mount that a process sees.
+func (d *procDir) mounts(pid int) (map[int]uint64, error) {
+	b, err := d.read(pid, "mountinfo")
+	if errors.Is(err, unix.EINVAL) { // It is ending, and has left its namespaces after closing its files.
+		return nil, unix.ESRCH
+	}
+	return mountDevices(b), err
 }
 
 // liesOn reports whether an open file lies on a device. It looks at the mount that the file was opened through, not
