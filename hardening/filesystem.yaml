@@ -96,7 +96,7 @@ controls:
     guide: [B2, E3]
     rationale: >
       The root is read-only. The other writable file systems are in memory and lost on reboot, the kernel's own,
-      or the three partitions. Any other writable mount is unexpected.
+      the three partitions, or volumes for key shares and backups. Any other writable mount is unexpected.
     fix: find the unit that mounts it (systemctl list-units --type=mount) and remove it from the image
     when: {layout: immutable}
     resources:
@@ -122,6 +122,10 @@ controls:
             - /var
             - ${server.data}
             - ${server.audit}
+            - /var/lib/hostcheck/bootstrap
+            - /var/lib/hostcheck/bootstrap/*
+            - /var/lib/hostcheck/snapshots
+            - /var/lib/hostcheck/snapshots/*
             - ${slots.mounts}
             - ${platform.mounts}
 

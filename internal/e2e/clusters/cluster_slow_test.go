@@ -51,7 +51,7 @@ func newCluster(t *testing.T, programs, port string) *cluster {
 	for n := 1; n <= 3; n++ {
 		c.nodes[n] = c.NewNode(fmt.Sprint("node-", n), address(n), image, 512)
 		c.Name(hostName(n), address(n))
-		c.Shell(`mkdir -p $1`, c.file(n, "bootstrap"))
+		c.Shell(`mkdir -p $1 && mount -t tmpfs -o mode=700 shares $1`, c.file(n, "bootstrap")) // the key holders' volume
 	}
 	return c
 }

@@ -106,7 +106,7 @@ func TestClusterWorksBehindARestrictedAPI(t *testing.T) {
 				if n == 1 {
 					config += c.bootstrap(clusterName)
 				}
-				c.Shell(`mkdir -p $1`, c.file(n, "snapshots"))
+				c.Shell(`mkdir -p $1 && mount -t tmpfs -o mode=700 backups $1`, c.file(n, "snapshots"))
 				machine.Provide(map[string][]byte{
 					node.CredentialConfig: []byte(config), node.CredentialCert: certificate, node.CredentialKey: key,
 					node.CredentialCA: ca.PEM, "strongroom.leader.ca": clients.PEM,
