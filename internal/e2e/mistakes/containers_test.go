@@ -58,6 +58,23 @@ const (
 // The tokens of the test and of the agents.
 var ownToken, agentToken = []byte("mistakes"), []byte("agents")
 
+const breakableServer = `family: test
+controls:
+  - id: test-server-breakable
+    title: The server does not start while a mark exists
+    severity: should
+    stage: boot
+    refs: [test]
+    rationale: A story needs a member that cannot start its server.
+    resources:
+      - file:
+          path: /usr/lib/systemd/system/${server.unit}.d/broken.conf
+          mode: "0644"
+          uid: 0
+          gid: 0
+          content: "[Service]\nExecStartPre=+/usr/bin/test ! -e ` + brokenMark + `\n"
+`
+
 // containers is a site of real servers, with the real units of a node.
 type containers struct {
 	*world.World
@@ -81,7 +98,7 @@ func newContainers(t *testing.T, told story, programs string) *containers {
 		c.images = map[bool]*slotwritertest.Image{true: world.NewUpgrade(t, "2.0", 1<<20), false: world.NewUpgrade(t, "3.0", 2<<20)}
 	}
 	image := c.NewImage(programs+"/hostcheck", os.Getenv(servertest.Variable()), parameters)
-	image.Add("/usr/lib/systemd/system/"+servertest.Product().Unit+".d/broken.conf", []byte("[Service]\nExecStartPre=+/usr/bin/test ! -e "+brokenMark+"\n"), 0o644)
+	image.AddControls(breakableServer)
 
 	all := c.members()
 	if c.Mistake == wrongCluster {

@@ -100,6 +100,7 @@ func (g *group) WriteSecret(_ context.Context, content []byte) (string, error) {
 
 func (g *group) Publish(_ context.Context, r launch.Request, _ incloud.BootKeys) (string, error) {
 	g.image.SetRootHash(r.Image.RootHash)
+	g.image.SetVersion(r.Image.Version)
 	g.image.Add("/etc/vault-ca.pem", must.Get(os.ReadFile(g.dir.Path(road.ClusterCA))), 0o644)
 	g.image.Add("/etc/operator-ca.pem", must.Get(os.ReadFile(g.dir.Path(road.OperatorCA))), 0o644)
 	return "image", nil

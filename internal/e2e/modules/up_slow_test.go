@@ -74,7 +74,10 @@ type computer struct {
 const clusterDir = "vault-prod"
 
 func newComputer(t *testing.T, programs string, env []string) computer {
-	c := computer{t, env, programs, t.TempDir()}
+	c := computer{t, env, t.TempDir(), t.TempDir()}
+	for _, name := range []string{"/hostcheck", "/imagebuild"} {
+		must.NoError(t, os.Symlink(programs+name, c.bin+name))
+	}
 	must.NoError(t, os.Symlink(must.Get(os.Executable()), c.bin+"/packer"))
 	must.NoError(t, os.Symlink(tooltest.Path(t, "terraform"), c.bin+"/terraform"))
 	c.expect(0, `mkdir .ssh; ssh-keygen -q -t ed25519 -N '' -f .ssh/id_ed25519`)

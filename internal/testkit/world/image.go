@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
@@ -27,25 +28,23 @@ import (
 // Image is what a [Node] boots: the baked root of the lab in containers, with all its controls. The programs, and the
 // files that a test's parameters change, lie over it in layers, so that no test needs a bake of its own.
 type Image struct {
-	t        testing.TB
 	root     root
 	programs []string              // their layers
 	first    *slotwritertest.Image // see [World.InstallSlots]
 
-	mu       sync.Mutex
-	profile  control.Profile
-	overlay  *overlay.Tree
-	added    []overlay.Fragment
-	rootHash string
+	mu        sync.Mutex
+	catalogue *baseline.Catalogue
+	profile   control.Profile
+	overlay   *overlay.Tree
+	added     []overlay.Fragment
+	rootHash  string
 }
 
 const units = "/usr/lib/systemd/system/"
 
-// testFiles are in every image. The test gives a node its address and its host names, where a lab has DHCP and DNS.
-var testFiles = []overlay.Fragment{
-	overlay.File("/usr/lib/systemd/network/81-strongroom-container.network.d/test.conf", "[Network]\nDHCP=no\nKeepConfiguration=yes\n"),
-	overlay.File("/etc/hosts", ""),
-}
+// givenAddress lets a node keep the address that the test has given it, where a lab has DHCP.
+var givenAddress = overlay.File("/usr/lib/systemd/network/81-strongroom-container.network.d/test.conf",
+	"[Network]\nDHCP=no\nKeepConfiguration=yes\n")
 
 // Profile returns the profile of a container with the server of the tests, and with some parameters.
 func Profile(parameters ...map[string]string) control.Profile {
@@ -61,10 +60,12 @@ func Profile(parameters ...map[string]string) control.Profile {
 
 // NewImage returns an image of [Profile] with the given programs.
 func (w *World) NewImage(hostcheck, server string, parameters ...map[string]string) *Image {
-	i := &Image{
-		t: w.t, root: bakedRoot(w.t), profile: Profile(parameters...), added: slices.Clone(testFiles), rootHash: digest.Bytes(nil),
-		programs: []string{programLayer(w.t, hostcheck, "/usr/bin/hostcheck"), programLayer(w.t, server, servertest.Product().Binary)},
+	i := &Image{root: bakedRoot(w.t), profile: Profile(parameters...), catalogue: checktest.Catalogue(w.t), rootHash: digest.Bytes(nil)}
+	i.programs = []string{
+		i.root.programLayer(w.t, hostcheck, "/usr/bin/hostcheck"),
+		i.root.programLayer(w.t, server, servertest.Product().Binary),
 	}
+	i.add(givenAddress)
 	i.Set(image.LinkingParameter, image.Linking(server)) // as in a bake
 	return i
 }
@@ -74,8 +75,18 @@ func (i *Image) Set(parameter, value string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.profile.Parameters[parameter] = value
-	i.overlay = must.Get(checktest.Compile(i.t, i.profile).Overlay())
+	i.render()
 }
+
+// AddControls adds a file of site controls. Only so can a test change a unit that the gate watches.
+func (i *Image) AddControls(yaml string) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	i.catalogue = must.Get(i.catalogue.With(baseline.File{Name: "test.yaml", Content: []byte(yaml)}))
+	i.render()
+}
+
+func (i *Image) render() { i.overlay = must.Get(must.Get(i.catalogue.Compile(i.profile)).Overlay()) }
 
 // Add puts a file into the image, below /usr or /etc.
 func (i *Image) Add(name string, content []byte, mode os.FileMode) {
@@ -93,6 +104,11 @@ func (i *Image) SetRootHash(hash string) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.rootHash = hash
+}
+
+// SetVersion makes the agents report another version than 1.0.
+func (i *Image) SetVersion(version string) {
+	i.add(i.root.release("IMAGE_ID=node\nIMAGE_VERSION=" + version + "\n"))
 }
 
 // mount mounts the image with some further files, in a directory that it empties first.

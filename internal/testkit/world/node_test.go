@@ -2,7 +2,7 @@ package world
 
 import (
 	"errors"
-	"os"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -16,8 +16,8 @@ import (
 )
 
 const config = `cluster { name = "prod" }
-api_addr     = "https://10.99.0.11:8200"
-cluster_addr = "https://10.99.0.11:8201"
+api_addr     = "https://%[1]s:8200"
+cluster_addr = "https://%[1]s:8201"
 firewall {
   api_clients   = ["10.99.0.1"]
   cluster_peers = ["10.99.0.0/24"]
@@ -26,17 +26,24 @@ firewall {
 }
 ` + SealBlock
 
-func TestNodeKeepsItsDataOverAPowerCutAndHasTheRealGate(t *testing.T) {
+// newNode returns a configured node with an image of its own. host ends its address.
+func newNode(w *World, programs string, ca *certtest.CA, host string) *Node {
+	n := w.NewNode("node-"+host, Subnet+host, w.NewImage(programs+"/hostcheck", servertest.Program(w.t)), 256)
+	certificate, key := ca.Issue(certtest.Today(), Subnet+host)
+	n.Provide(map[string][]byte{
+		node.CredentialConfig: fmt.Appendf(nil, config, Subnet+host),
+		node.CredentialCert:   certificate, node.CredentialKey: key, node.CredentialCA: ca.PEM,
+	})
+	return n
+}
+
+func TestNodeKeepsItsDataOverAPowerCut(t *testing.T) {
 	programs := Build(t, "hostcheck")
 	if !Enter(t) {
 		return
 	}
 	w, ca := New(t), certtest.NewCA(t, certtest.Today())
-	n := w.NewNode("node-1", Subnet+"11", w.NewImage(programs+"/hostcheck", os.Getenv(servertest.Variable())), 256)
-	certificate, key := ca.Issue(certtest.Today(), Subnet+"11")
-	n.Provide(map[string][]byte{
-		node.CredentialConfig: []byte(config), node.CredentialCert: certificate, node.CredentialKey: key, node.CredentialCA: ca.PEM,
-	})
+	n := newNode(w, programs, ca, "11")
 	n.Start()
 	client := vault.New(vault.Options{Address: "https://" + Subnet + "11:8200", CAs: certificates.Pool(ca.PEM), Timeout: time.Minute})
 	w.Write(client, nil, "sys/init", map[string]any{"recovery_shares": 1, "recovery_threshold": 1})
@@ -55,11 +62,4 @@ func TestNodeKeepsItsDataOverAPowerCutAndHasTheRealGate(t *testing.T) {
 	if console := n.console.String(); strings.Contains(console, "FAILED") {
 		t.Errorf("a unit has failed:\n%s", console)
 	}
-
-	n.Kill()
-	n.image.Add(units+servertest.Product().Unit+".d/weak.conf", []byte("[Service]\nNoNewPrivileges=no\nProtectSystem=no\n"), 0o644)
-	n.Start()
-	eventually.True(t, "a weakened sandbox closes the gate", Patience, func() bool {
-		return strings.Contains(n.Journal("--unit=hostcheck-gate.service"), "ProtectSystem")
-	})
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -18,6 +19,8 @@ import (
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/imagetest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/nstest"
+	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
@@ -30,26 +33,30 @@ type root struct {
 	overlay   *overlay.Tree
 }
 
-// bakedRoot bakes when the hardening or the code of the bake has changed, and each week for Debian's updates. That needs
-// the network.
+// bakedRoot passes the directory on to the run in the world's namespaces, which has no network for a bake.
 func bakedRoot(t testing.TB) root {
 	tree := must.Get(checktest.Compile(t, Profile()).Overlay())
-	inputs := must.Get(tree.Digest()) + week()
+	variable := "STRONGROOM_WORLD_ROOT_" + servertest.Product().ID
+	if !nstest.IsInside() {
+		cache := filepath.Join(must.Get(image.UserCache()), "world")
+		directory := cached(t, cache, inputsOfBake(t, tree), func(directory string) { bake(t, tree, directory) })
+		must.NoError(t, os.Setenv(variable, directory))
+	}
+	if os.Getenv(variable) == "" {
+		t.Fatal("there is no baked root: call world.Build before the test enters its namespaces")
+	}
+	return root{os.Getenv(variable), tree}
+}
+
+// inputsOfBake changes with the hardening and the code of the bake, and each week for Debian's updates.
+func inputsOfBake(t testing.TB, tree *overlay.Tree) string {
+	inputs := must.Get(tree.Digest()) + fmt.Sprint(time.Now().ISOWeek())
 	for _, source := range must.Get(filepath.Glob(tooltest.Root(t) + "/internal/image/*.go")) {
 		if !strings.HasSuffix(source, "_test.go") {
 			inputs += digest.Bytes(must.Get(os.ReadFile(source)))
 		}
 	}
-	return root{cached(t, inputs, func(directory string) { bake(t, tree, directory) }), tree}
-}
-
-// week is passed on to the run in the world's namespaces, which could not bake if a new week had begun.
-func week() string {
-	const variable = "STRONGROOM_WORLD_WEEK"
-	if os.Getenv(variable) == "" {
-		must.Do(os.Setenv(variable, fmt.Sprint(time.Now().ISOWeek())))
-	}
-	return os.Getenv(variable)
+	return inputs
 }
 
 func bake(t testing.TB, tree *overlay.Tree, directory string) {
@@ -62,17 +69,25 @@ func bake(t testing.TB, tree *overlay.Tree, directory string) {
 	run(t, "unsquashfs", "-offset", fmt.Sprint(partitions[i].Start), "-dest", directory, spec.OutputDir+"/disk.raw")
 }
 
+var imageFields = regexp.MustCompile(`(?m)^IMAGE_ID=.*\nIMAGE_VERSION=.*\n`)
+
+// release returns the root's os-release with other [imageFields].
+func (r root) release(fields string) overlay.Fragment {
+	const path = "/usr/lib/os-release"
+	return overlay.File(path, imageFields.ReplaceAllLiteralString(string(must.Get(os.ReadFile(r.directory+path))), fields))
+}
+
 // programLayer returns a directory that has a program at its path in the image. All nodes share its pages in memory.
-func programLayer(t testing.TB, source, path string) string {
+func (r root) programLayer(t testing.TB, source, path string) string {
 	file := must.Get(os.Stat(source))
-	return cached(t, fmt.Sprint(source, path, file.Size(), file.ModTime().UnixNano()), func(directory string) {
+	inputs := fmt.Sprint(source, path, file.Size(), file.ModTime().UnixNano())
+	return cached(t, filepath.Dir(r.directory), inputs, func(directory string) {
 		run(t, "install", "-D", "--mode=711", source, directory+path)
 	})
 }
 
 // cached returns the directory that create has made for some inputs, in this process or in another one.
-func cached(t testing.TB, inputs string, create func(directory string)) string {
-	cache := filepath.Join(must.Get(image.UserCache()), "world")
+func cached(t testing.TB, cache, inputs string, create func(directory string)) string {
 	must.NoError(t, os.MkdirAll(cache, 0o700))
 	lock := must.Get(os.Open(cache))
 	defer lock.Close()

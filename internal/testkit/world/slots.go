@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/base/signature"
@@ -23,10 +22,6 @@ import (
 // The images in the slots of a test are tiny, so that an upgrade takes seconds. Whichever of them the lab's boot loader
 // chooses, the node runs its [Image], with the root hash and the version of the chosen one.
 
-const osRelease = "/usr/lib/os-release"
-
-var imageFields = regexp.MustCompile(`(?m)^IMAGE_ID=.*\nIMAGE_VERSION=.*\n`)
-
 // load mounts the root of the next boot.
 func (n *Node) load() container.Root {
 	entry, err := slot.Load(n.Path("efi"))
@@ -35,11 +30,11 @@ func (n *Node) load() container.Root {
 	}
 	must.Do(err)
 	kernel := must.Get(os.ReadFile(entry))
-	release := must.Get(os.ReadFile(n.image.root.directory + osRelease))
-	if own := imageFields.Find(kernel); own != nil {
-		release = imageFields.ReplaceAllLiteral(release, own)
+	var own []overlay.Fragment
+	if fields := imageFields.Find(kernel); fields != nil {
+		own = append(own, n.image.root.release(string(fields)))
 	}
-	root := n.image.mount(n.Path("image"), []overlay.Fragment{overlay.File(osRelease, string(release))})
+	root := n.image.mount(n.Path("image"), own)
 	root.Hash = string(kernel[:64])
 
 	const held = "/var/lib/hostcheck/held"
@@ -66,7 +61,7 @@ const SlotServerRelease = "1.21.1"
 
 // UseSlots gives an image with the parameter slots = 2 the public keys that may sign upgrades.
 func (i *Image) UseSlots(keys []byte) {
-	i.Add(slotstate.KeysPath, keys, 0o644)
+	i.Set("upgrade_keys", string(keys))
 	i.Add(slotstate.ServerPath, []byte(SlotServerRelease+"\n"), 0o644)
 	i.Add(units+"hostcheck-slot-grace.timer.d/short.conf", []byte("[Timer]\nOnActiveSec=\nOnActiveSec=3\n"), 0o644)
 }

@@ -2,6 +2,8 @@ package world
 
 import (
 	"io"
+	"os"
+	"path/filepath"
 	"regexp"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
@@ -25,7 +27,12 @@ func (w *World) UseSelfUnseal(i *Image) {
 			i.add(f)
 		}
 	}
-	i.Add(units+"service.d/tpm.conf", []byte("[Service]\nEnvironment=SYSTEMD_TPM2_DEVICE=swtpm:path=/dev/tpmrm0\n"), 0o644)
+	for _, driver := range must.Get(filepath.Glob("/usr/lib/*/libtss2-tcti-swtpm.so.0")) { // The image drives only devices.
+		i.Add(driver, must.Get(os.ReadFile(driver)), 0o644)
+	}
+	for _, unit := range []string{"hostcheck-unseal@", "hostcheck-operator-remember@"} {
+		i.Add(units+unit+".service.d/tpm.conf", []byte("[Service]\nEnvironment=SYSTEMD_TPM2_DEVICE=swtpm:path=/dev/tpmrm0\n"), 0o644)
+	}
 }
 
 // AttachTPM gives the machine a TPM from its next start on, with the image's signed policies. The TPM loses its power

@@ -88,7 +88,7 @@ func (w *World) Plug(machine, address string) {
 // Unplug takes the network of a machine away.
 func (w *World) Unplug(machine string) { w.Shell(`ip link delete dev $1`, machine) }
 
-// Name lets the hub and all nodes resolve a host name to an address.
+// Name lets the hub and all nodes resolve a host name to an address. The first call must come before the nodes start.
 func (w *World) Name(host, address string) {
 	w.Shell(`printf '%s %s\n' "$1" "$2" >> /etc/hosts`, address, host)
 }
