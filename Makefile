@@ -160,12 +160,12 @@ QUICK     = $(PROOF) -json -vet=off -tags bake,boot -timeout 70m
 MACHINES := internal/e2e/boot
 # Those that take minutes begin first, so that none of them is left to run alone. Packages that mostly wait for Raft
 # alternate with packages that bake.
-LONGEST  := ./internal/lab/onlab ./internal/image ./internal/cluster ./internal/e2e/faults ./internal/e2e/mistakes ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
+LONGEST  := ./internal/lab/onlab ./internal/image ./internal/cluster ./internal/e2e/faults ./internal/e2e/mistakes ./internal/lab/supervisor ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
 	./internal/cluster/snapshot ./internal/catalogue/check ./internal/deploy/harden ./internal/deploy/installer ./internal/node/configure
 
 .PHONY: test
-test: deps plugin lint check-generated ## the checks, the unit tests, real bakes, and boots of a node and of a cluster in QEMU
-	@# Machines come last, and by themselves: their boots and their Raft have deadlines.
+test: deps plugin lint check-generated ## the checks, the unit tests, real bakes, clusters in containers, and boots of a node in QEMU
+	@# Machines come last, and by themselves: their boots have deadlines.
 	@mkdir -p .build; { status=0; \
 		$(QUICK) -p 4 -parallel 4 $$($(GO) list $(LONGEST) ./... | grep -v '/$(MACHINES)$$') || status=1; \
 		$(QUICK) ./$(MACHINES) || status=1; \

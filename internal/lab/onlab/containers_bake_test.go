@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
 // TestLabInContainersKeepsItsSecret runs the commands of docs/start/lab.md and docs/start/keep.md. Root runs those that
@@ -23,14 +24,18 @@ func TestLabInContainersKeepsItsSecret(t *testing.T) {
 	u.start()
 	u.types("imagebuild status try", "3 of 3 voters serve", control.ContainerWarning)
 	u.requireAllControls()
-	u.upgrade()
+	if testsuite.Slow {
+		u.upgrade()
+	}
 	u.backUpAndRemove()
 	u.types(kernel, before)
 
 	u.giveUpRoot()
 	u.restore()
 	u.requireAllControls()
-	u.types(up+" --replace-machine try-2", "serves with 3 of 3 nodes")
+	if testsuite.Slow {
+		u.types(up+" --replace-machine try-2", "serves with 3 of 3 nodes")
+	}
 
 	const bob = `export HOME="$PWD/bob"; `
 	u.types("mkdir -p bob/.ssh; ssh-keygen -q -t ed25519 -N '' -f bob/.ssh/id_ed25519; cp bob/.ssh/id_ed25519.pub try/keys/holders/bob.pub; " + up)

@@ -1,4 +1,4 @@
-//go:build boot
+//go:build boot && slow
 
 package boot
 
@@ -19,11 +19,6 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
-
-// TestSecondNodeJoinsUnattended has only two nodes, so that each gets one of two cores. TestClusterOfThree is its longer form.
-func TestSecondNodeJoinsUnattended(t *testing.T) {
-	proveCluster(t, []string{"node-1", "node-2"}, nil)
-}
 
 // proveCluster initialises the first member with a transit seal, whose Vault is outside. The other members must join unattended.
 // The nodes in unfit come after the members. They boot the given disks, and must stay outside.
