@@ -151,6 +151,8 @@ func orderFrom(t *testing.T, authority *lab.Authority, segment *network.Network,
 		{"pki/config/acme", map[string]any{
 			"enabled": true, "default_directory_policy": "role:strongroom-node", "allow_role_ext_key_usage": true, "eab_policy": "not-required",
 			"dns_resolver": packets.LocalAddr().String(),
+			// Vault 2 connects to a loopback address only if it is listed. Earlier releases ignore the key.
+			"challenge_permitted_ip_ranges": []string{address + "/32"},
 		}},
 	} {
 		if _, err := server.Client.Logical().WriteWithContext(t.Context(), write.path, write.data); err != nil {
