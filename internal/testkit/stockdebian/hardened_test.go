@@ -91,6 +91,7 @@ func TestVerifyHardenedMachine(t *testing.T) {
 	t.Parallel()
 	m := start(t, "hardened", quickInitrd)
 	hostcheck := buildHostcheck(t)
+	server := os.Getenv(servertest.Vault)
 	_, err := harden.Harden(t.Context(), overSSH{m}, harden.Spec{
 		Overlay: func(d distribution.Distribution) (*overlay.Tree, error) {
 			catalogue, err := hardening.Load()
@@ -98,7 +99,8 @@ func TestVerifyHardenedMachine(t *testing.T) {
 				return nil, err
 			}
 			b, err := catalogue.Compile(control.Profile{
-				Server: "vault", Platform: "vm", Layout: distribution.Installed, Distribution: d.ID, Parameters: map[string]string{"allowed_units": "guide.service"},
+				Server: "vault", Platform: "vm", Layout: distribution.Installed, Distribution: d.ID,
+				Parameters: map[string]string{"allowed_units": "guide.service", image.LinkingParameter: image.Linking(server)},
 			})
 			if err != nil {
 				return nil, err
@@ -110,7 +112,7 @@ func TestVerifyHardenedMachine(t *testing.T) {
 			return tree, errors.Join(tree.Add("test", overlay.File("/usr/lib/systemd/system/guide.service", guideUnit)),
 				tree.Add("test", overlay.Symlink("/usr/lib/systemd/system/multi-user.target.wants/guide.service", "../guide.service")))
 		},
-		Programs: []image.Binary{{Source: os.Getenv(servertest.Vault), Path: "/usr/bin/vault"}, {Source: hostcheck, Path: "/usr/bin/hostcheck"}},
+		Programs: []image.Binary{{Source: server, Path: "/usr/bin/vault"}, {Source: hostcheck, Path: "/usr/bin/hostcheck"}},
 		Accounts: []string{"vault"},
 		Name:     "test", Version: "1.0.0",
 		Execute: func(script string, _ bool) (string, error) { return "sudo sh " + script, nil },
