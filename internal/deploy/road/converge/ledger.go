@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
+	"github.com/strongroom/strongroom/internal/vault"
 )
 
 const (
@@ -140,6 +141,8 @@ func (l *ledger) renew(ctx context.Context, lost func(error)) {
 			lost(err)
 			return
 		}
+		// The client learns the members from this. A rollout in a cloud destroys every machine that it knew at the login.
+		_, _ = vault.Reader(l.key.API.Read).RaftConfiguration(ctx)
 	}
 }
 

@@ -1,11 +1,13 @@
 package converge
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/deploy/road"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -142,4 +144,30 @@ func TestOnlyALockFromTheArchiveIsTakenWithoutAWait(t *testing.T) {
 			}
 		})
 	}
+}
+
+// rollingCluster loses all machines that a client knows within a minute, unless the client reads the members again.
+type rollingCluster struct {
+	quorum.API
+	learnt time.Time
+}
+
+func (c *rollingCluster) Read(ctx context.Context, path string, out any) error {
+	if time.Since(c.learnt) > time.Minute {
+		return errors.New("connection refused")
+	}
+	if path == "sys/storage/raft/configuration" {
+		c.learnt = time.Now()
+	}
+	return c.API.Read(ctx, path, out)
+}
+
+func TestLockOutlastsTheReplacementOfEveryMachine(t *testing.T) {
+	withTwoCopies(t, func(t *testing.T, c *quorumtest.Cluster, alice, bob *up) {
+		alice.ledger = must.Get(newLedger(t.Context(), &rollingCluster{c, time.Now()}, func() {}))
+		defer alice.closeLedger()
+		must.NoError(t, alice.claim(t.Context()))
+		time.Sleep(10 * time.Minute)
+		requireError(t, bob.apply(t, c, "packages"), "another imagebuild up is running")
+	})
 }
