@@ -24,9 +24,10 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90 -s
 	-keyout /srv/vault/config/tls.key -out /srv/vault/config/tls.crt
 chown -R 100:1000 /srv/vault
 
-tree=$(mktemp -d)
+tree=$(mktemp -d -p /var/tmp) # /tmp is in memory
 mkdir -p "$tree/bin" "$tree/etc" "$tree/tmp" "$tree/vault/config" "$tree/vault/file" "$tree/vault/logs"
 cp /tmp/vault "$tree/bin/vault"
+install -D /lib64/ld-linux-x86-64.so.2 "$tree/lib64/ld-linux-x86-64.so.2" # Vault 2 needs the loader, but no library.
 install -m 755 /tmp/vault /usr/local/bin/vault # the client
 if [ "$disable_mlock" = false ]; then setcap cap_ipc_lock=+ep "$tree/bin/vault"; fi
 echo 'vault:x:100:1000::/home/vault:/sbin/nologin' >"$tree/etc/passwd"
