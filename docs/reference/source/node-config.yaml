@@ -360,7 +360,7 @@ node snapshot:
   sink: A destination of the archives.
 
 node snapshot sink file:
-  directory: The default directory, or a directory below it. Mount a volume there.
+  directory: The default directory, or a directory below it. Mount a volume at the default directory, or directly below it.
   make_room: >-
     Whether the node [deletes archives early](../concepts/backups.md#room-on-the-nodes) when the disk is nearly full. By
     default, it does not.

@@ -4,11 +4,9 @@ import (
 	"bytes"
 	"crypto/ed25519"
 	"crypto/tls"
-	"errors"
 	"net"
 	"net/http"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -61,9 +59,12 @@ func TestServerOfATamperedImageStaysDown(t *testing.T) {
 		if log := n.Journal("--quiet", "_SYSTEMD_UNIT="+servertest.Product().Unit); log != "" {
 			t.Errorf("the server of %s has run:\n%s", n.name, log)
 		}
-		_, err := net.DialTimeout("tcp", Subnet+host+":8200", time.Second)
-		if failure, ok := errors.AsType[net.Error](err); !ok || !failure.Timeout() && !errors.Is(err, syscall.ECONNREFUSED) {
-			t.Errorf("a connection to the server of %s: %v", n.name, err)
+		n.Run("true") // The machine itself must still run.
+		for _, port := range []string{":8200", ":8201"} {
+			if conn, err := net.DialTimeout("tcp", Subnet+host+port, time.Second); err == nil {
+				conn.Close()
+				t.Errorf("%s%s is open", n.name, port)
+			}
 		}
 	}
 }

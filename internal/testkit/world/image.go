@@ -141,22 +141,36 @@ func (i *Image) writeChanges(layer string) {
 		delete(baked, f.Path)
 	}
 	for path := range baked {
-		must.Do(os.MkdirAll(filepath.Dir(layer+path), 0o755))
+		makeDirectories(filepath.Dir(layer + path))
 		must.Do(syscall.Mknod(layer+path, syscall.S_IFCHR, 0)) // A whiteout hides the file.
 	}
 }
 
+// put ignores the umask, because the modes of a layer hide those of the root.
 func put(directory string, f overlay.Fragment) {
 	name := filepath.Join(directory, f.Path)
-	must.Do(os.MkdirAll(filepath.Dir(name), 0o755))
-	switch {
-	case f.Target != "":
-		must.Do(os.Symlink(f.Target, name))
-	case f.Mode.IsDir():
-		must.Do(os.MkdirAll(name, f.Mode.Perm()))
-	default:
-		must.Do(os.WriteFile(name, f.Content, f.Mode))
+	makeDirectories(filepath.Dir(name))
+	if f.Mode.IsDir() {
+		makeDirectories(name)
+		must.Do(os.Chmod(name, f.Mode))
+		return
 	}
+	must.Do(os.RemoveAll(name)) // A link could lead to a file of this host.
+	if f.Target != "" {
+		must.Do(os.Symlink(f.Target, name))
+		return
+	}
+	must.Do(os.WriteFile(name, f.Content, f.Mode))
+	must.Do(os.Chmod(name, f.Mode))
+}
+
+func makeDirectories(name string) {
+	if _, err := os.Lstat(name); err == nil {
+		return
+	}
+	makeDirectories(filepath.Dir(name))
+	must.Do(os.Mkdir(name, 0o755))
+	must.Do(os.Chmod(name, 0o755))
 }
 
 // Build bakes the root of the nodes unless it is in the cache, and returns [Programs]. Call it before [Enter].

@@ -2,6 +2,9 @@ package world
 
 import (
 	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -51,12 +54,22 @@ func bakedRoot(t testing.TB) root {
 // inputsOfBake changes with the hardening and the code of the bake, and each week for Debian's updates.
 func inputsOfBake(t testing.TB, tree *overlay.Tree) string {
 	inputs := must.Get(tree.Digest()) + fmt.Sprint(time.Now().ISOWeek())
-	for _, source := range must.Get(filepath.Glob(tooltest.Root(t) + "/internal/image/*.go")) {
-		if !strings.HasSuffix(source, "_test.go") {
-			inputs += digest.Bytes(must.Get(os.ReadFile(source)))
+	must.NoError(t, filepath.WalkDir(tooltest.Root(t)+"/internal/image", func(path string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.Type().IsRegular() && !strings.HasSuffix(path, "_test.go") {
+			inputs += checksum(path)
 		}
-	}
+		return err
+	}))
 	return inputs
+}
+
+// checksum is a CRC, because each test would need seconds for the SHA-256 of the server.
+func checksum(path string) string {
+	file := must.Get(os.Open(path))
+	defer file.Close()
+	sum := crc32.NewIEEE()
+	size := must.Get(io.Copy(sum, file))
+	return fmt.Sprintln(size, sum.Sum32())
 }
 
 func bake(t testing.TB, tree *overlay.Tree, directory string) {
@@ -79,9 +92,7 @@ func (r root) release(fields string) overlay.Fragment {
 
 // programLayer returns a directory that has a program at its path in the image. All nodes share its pages in memory.
 func (r root) programLayer(t testing.TB, source, path string) string {
-	file := must.Get(os.Stat(source))
-	inputs := fmt.Sprint(source, path, file.Size(), file.ModTime().UnixNano())
-	return cached(t, filepath.Dir(r.directory), inputs, func(directory string) {
+	return cached(t, filepath.Dir(r.directory), path+checksum(source), func(directory string) {
 		run(t, "install", "-D", "--mode=711", source, directory+path)
 	})
 }
@@ -98,6 +109,7 @@ func cached(t testing.TB, cache, inputs string, create func(directory string)) s
 		partial := filepath.Join(cache, "partial")
 		prune(cache, partial)
 		create(partial)
+		run(t, "sync", "--file-system", partial)
 		must.NoError(t, os.Rename(partial, directory))
 	}
 	must.NoError(t, os.Chtimes(directory, time.Time{}, time.Now()))
