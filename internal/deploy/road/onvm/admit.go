@@ -21,14 +21,18 @@ func (p *planner) admitStep(awaited ...inventory.Machine) road.Step {
 		Do: func(ctx context.Context) error { return p.admitAll(ctx, awaited) }}
 }
 
-// admitAll begins its time limit anew with each node that has started.
+// admitAll begins its time limit anew with each node that has started. It lets a signing end that has begun in time.
 func (p *planner) admitAll(ctx context.Context, left []inventory.Machine) error {
+	signings := newSignings()
+	defer signings.group.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	var nextLook time.Time
-	reasons := map[string]string{}
 	progressed := time.Now()
 	for range wait.Every(pace).Attempts(ctx) {
+		signings.collect()
 		began := time.Now()
-		if began.Before(nextLook) {
+		if began.Before(nextLook) || len(signings.running) == len(left) {
 			continue
 		}
 		v, err := p.live.observe(ctx)
@@ -37,48 +41,58 @@ func (p *planner) admitAll(ctx context.Context, left []inventory.Machine) error 
 		}
 		rest := min(client.RestAfter(time.Since(began)), road.RestWhileBooting)
 		nextLook = time.Now().Add(rest)
-		waiting, err := p.admitEach(ctx, v, left, reasons)
+		a, err := p.examineAll(ctx, v, left, signings)
 		if err != nil {
 			return err
 		}
-		if len(waiting) < len(left) {
+		p.showReasons(v, a.waiting, a.reasons)
+		if len(a.waiting) < len(left) {
 			progressed = time.Now()
 		}
-		left = waiting
-		if len(left) == 0 {
+		left = a.waiting
+		switch {
+		case len(left) == 0:
 			return nil
-		}
-		if time.Since(progressed) > p.run.Wishes.Timeout {
-			return p.stopWaiting(left[0], reasons[left[0].Name])
+		case time.Since(progressed) <= p.run.Wishes.Timeout:
+			for _, m := range a.unsigned {
+				signings.start(m.Name, func() error { return p.live.certify(ctx, nodeAt(v, m.Address), m) })
+			}
+		case len(signings.running) == 0:
+			return p.stopWaiting(left[0], a.reasons[left[0].Name])
 		}
 	}
 	return ctx.Err()
 }
 
-// admitEach takes new nodes one step further. It returns those that have not started, and updates their reasons.
-func (p *planner) admitEach(ctx context.Context, v road.View, machines []inventory.Machine, reasons map[string]string) ([]inventory.Machine, error) {
-	var waiting, unsigned []inventory.Machine
+// arrivals are the new nodes that have not started.
+type arrivals struct {
+	waiting  []inventory.Machine
+	unsigned []inventory.Machine // those of them whose signing can begin
+	reasons  map[string]string   // by name
+}
+
+func (p *planner) examineAll(ctx context.Context, v road.View, machines []inventory.Machine, s *signings) (arrivals, error) {
+	a := arrivals{reasons: map[string]string{}}
 	for _, m := range machines {
+		if s.running[m.Name] != nil {
+			a.waiting = append(a.waiting, m)
+			a.reasons[m.Name] = s.reason(m.Name)
+			continue
+		}
 		reason, err := p.examineNew(ctx, v, m)
 		if err != nil {
-			return nil, err
-		}
-		reasons[m.Name] = reason
-		if reason != "" {
-			waiting = append(waiting, m)
+			return a, err
 		}
 		if reason == getsCertificate {
-			unsigned = append(unsigned, m)
+			a.unsigned = append(a.unsigned, m)
+			reason = s.reason(m.Name)
+		}
+		if reason != "" {
+			a.waiting = append(a.waiting, m)
+			a.reasons[m.Name] = reason
 		}
 	}
-	p.showReasons(v, waiting, reasons)
-	for i, err := range p.live.certifyAll(ctx, v, unsigned) {
-		if err != nil { // It may pass, because the node is still starting.
-			reasons[unsigned[i].Name] = "cannot start the node with a certificate yet: " + err.Error()
-		}
-	}
-	p.showReasons(v, waiting, reasons)
-	return waiting, nil
+	return a, nil
 }
 
 func (p *planner) showReasons(v road.View, waiting []inventory.Machine, reasons map[string]string) {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"sync"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -22,8 +21,8 @@ type cluster interface {
 	observe(context.Context) (road.View, error)
 	// ask requests the status of a node that a view lacks.
 	ask(ctx context.Context, v road.View, address string) (road.Node, error)
-	// certifyAll returns a result for each machine, when its node has started with its certificate or has failed to.
-	certifyAll(context.Context, road.View, []inventory.Machine) []error
+	// certify returns when the node has started with its certificate, or has failed to.
+	certify(context.Context, road.Node, inventory.Machine) error
 	login(context.Context) (api quorum.API, logout func(), err error)
 }
 
@@ -45,16 +44,6 @@ func (liveCluster) ask(ctx context.Context, v road.View, address string) (road.N
 		n.Status = &status
 	}
 	return n, nil
-}
-
-func (c liveCluster) certifyAll(ctx context.Context, v road.View, machines []inventory.Machine) []error {
-	errs := make([]error, len(machines))
-	var starting sync.WaitGroup
-	for i, m := range machines {
-		starting.Go(func() { errs[i] = c.certify(ctx, nodeAt(v, m.Address), m) })
-	}
-	starting.Wait()
-	return errs
 }
 
 // certify asks nobody about the names, so they must be those of the inventory.

@@ -54,6 +54,7 @@ type model struct {
 	raft        *quorumtest.Cluster
 	printed     strings.Builder
 	display     *progress.Display // of the last plan
+	startTime   time.Duration     // of a node that gets its certificate
 	attended    bool
 	holdersAway bool // new nodes stay sealed, and do not join
 	restarts    int  // of each machine, which then never answers
@@ -63,6 +64,7 @@ type guest struct {
 	Machine
 	files          map[string][]byte
 	off, certified bool
+	answersFrom    time.Time
 	shares         []operator.OutstandingShare
 	backups        *operator.BackupStatus
 }
@@ -284,7 +286,7 @@ func (c modelCluster) observe(ctx context.Context) (road.View, error) {
 func (c modelCluster) ask(ctx context.Context, v road.View, address string) (road.Node, error) {
 	n := road.Node{Node: &client.Node{Address: address + ":9811"}}
 	switch g := c.at(address); {
-	case g == nil || g.off || c.restarts > 0:
+	case g == nil || g.off || c.restarts > 0 || time.Now().Before(g.answersFrom):
 		n.Err = errors.New("no route")
 	case !g.certified && g.ticket() != v.Location.Tickets[address]:
 		n.Err = &operator.Error{Message: "unknown node"}
@@ -311,19 +313,14 @@ func (c modelCluster) status(ctx context.Context, g *guest) *operator.NodeStatus
 	return s
 }
 
-func (c modelCluster) certifyAll(ctx context.Context, v road.View, machines []inventory.Machine) (errs []error) {
-	for _, m := range machines {
-		errs = append(errs, c.certify(ctx, nodeAt(v, m.Address), m))
-	}
-	return errs
-}
-
 func (c modelCluster) certify(_ context.Context, n road.Node, _ inventory.Machine) error {
+	// The nodes start in the order of their addresses, and never at the same moment.
+	time.Sleep(c.startTime + time.Duration(netip.MustParseAddr(n.Host()).As4()[3]))
 	g := c.at(n.Host())
 	g.certified = true
 	switch {
 	case g.bootstraps() && must.Get(c.dir.Record()).ClusterID != "":
-		c.t.Fatalf("%s founds a second cluster", g.Label)
+		c.t.Errorf("%s founds a second cluster", g.Label)
 	case g.bootstraps():
 		c.raft = quorumtest.New(g.Address)
 	case c.raft != nil && !c.holdersAway:

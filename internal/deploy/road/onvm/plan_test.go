@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/deploy/road"
@@ -82,6 +83,24 @@ func TestWaitForAMachineQuotesItsConsole(t *testing.T) {
 		if printed := m.printed.String(); !strings.Contains(printed, "(30s) prod-1 is booting: Mounting /var\n") {
 			t.Error(printed)
 		}
+	})
+}
+
+func TestLateNodeIsSignedWhileTheOthersStart(t *testing.T) {
+	withModel(t, func(t *testing.T, m *model) {
+		m.automatic = true
+		m.startTime = 3 * time.Minute // longer than the run's time limit
+		steps := stepsOf(m.plan(road.Wishes{}))
+		must.NoError(t, steps[0].Do(t.Context()))
+		began := time.Now()
+		for _, late := range []string{second, third} {
+			m.at(late).answersFrom = began.Add(10 * time.Second)
+		}
+		must.NoError(t, steps[1].Do(t.Context()))
+		if took := time.Since(began); took > 4*time.Minute {
+			t.Errorf("the nodes have started after %s on the simulated clock", took)
+		}
+		m.requireSettled(3)
 	})
 }
 
