@@ -1,13 +1,17 @@
 package bootstrap
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/node"
 )
 
 // auditResponse is the response of sys/audit.
@@ -30,8 +34,7 @@ func (r *run) audit(ctx context.Context) error {
 		if old, ok := there.Data[d.Path()+"/"]; ok && old.Type == d.Type {
 			continue
 		}
-		request := map[string]any{"type": d.Type, "description": "strongroom", "options": d.Options}
-		if err := r.asRoot(ctx, http.MethodPut, "sys/audit/"+d.Path(), request, nil); err != nil {
+		if err := r.enableAudit(ctx, d); err != nil {
 			return err
 		}
 		if err := r.reached("audit: " + d.Type); err != nil {
@@ -54,6 +57,20 @@ func (r *run) audit(ctx context.Context) error {
 	}
 	r.state.Audit = kinds
 	return nil
+}
+
+// journalIsLate is Vault's error when the journal has not accepted its connection within 20 ms, which a busy machine misses.
+const journalIsLate = "Unix syslog delivery error"
+
+func (r *run) enableAudit(ctx context.Context, d node.AuditDevice) (err error) {
+	request := map[string]any{"type": d.Type, "description": "strongroom", "options": d.Options}
+	for range wait.Every(r.Limits.Interval).For(r.Limits.API).Attempts(ctx) {
+		err = r.asRoot(ctx, http.MethodPut, "sys/audit/"+d.Path(), request, nil)
+		if err == nil || !strings.Contains(err.Error(), journalIsLate) {
+			return err
+		}
+	}
+	return cmp.Or(ctx.Err(), err)
 }
 
 // autopilot writes the autopilot configuration, and reads it back.

@@ -142,7 +142,11 @@ func (r *run) asRoot(ctx context.Context, method, path string, in, out any) erro
 	if err != nil {
 		return err
 	}
-	if err := r.Server.Do(ctx, vault.Request{Method: method, Path: path, Token: token, Body: in}, out); err != nil {
+	err = r.Server.Do(ctx, vault.Request{Method: method, Path: path, Token: token, Body: in}, out)
+	switch {
+	case errors.Is(err, context.DeadlineExceeded):
+		return awaited{fmt.Errorf("the server is too busy to answer: %s", vault.Reason(err))}
+	case err != nil:
 		return fmt.Errorf("%s: %s", path, vault.Reason(err))
 	}
 	return nil
