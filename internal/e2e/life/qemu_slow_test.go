@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/lab/emptyrack"
 	"github.com/strongroom/strongroom/internal/lab/network"
+	"github.com/strongroom/strongroom/internal/lab/onlab"
 	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
@@ -67,12 +68,10 @@ func (*emulated) answers() string {
 	return fmt.Sprintf("--gateway %[1]s --dns %[1]s --ntp %[1]s", network.Gateway)
 }
 
-// adapt allows for the late heartbeats of an emulated leader, and for slow boots. With a short log, a new member gets a
-// snapshot. Otherwise it would replay the log so slowly that Vault takes it for removed.
+// adapt allows for emulated servers, and for slow boots.
 func (*emulated) adapt(p *person) {
 	if !vm.KVMUsable() {
-		p.edits(inventory, `\nnode \{`, "\nnode {\n  raft { performance_multiplier = 10 }")
-		p.edits(inventory, `\nnode \{`, "\nnode {\n  server {\n    storage \"raft\" { trailing_logs = 64 }\n  }")
+		p.edits(inventory, `\nnode \{`, "\nnode {\n"+onlab.EmulatedRaft)
 		p.edits(template, `parameters = \{`, "parameters = {\n    trial_timeout = \"30m\"")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/deploy/road/machines"
 )
 
 const containersFile = "container.hcl"
@@ -28,7 +29,7 @@ func (Containers) Recognizes(dir road.Directory) bool {
 
 // Draft implements [road.Platform].
 func (Containers) Draft(s road.Settings) (road.Draft, error) {
-	return draft(s, containersFile, road.ImageDraft{Platform: control.Container})
+	return draft(s, machines.Layout{File: containersFile, Image: road.ImageDraft{Platform: control.Container}})
 }
 
 // Open implements [road.Platform].

@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/deploy/road/onvm"
 	"github.com/strongroom/strongroom/internal/lab/hypervisor"
 	"github.com/strongroom/strongroom/internal/lab/network"
+	"github.com/strongroom/strongroom/internal/lab/vm"
 )
 
 const (
@@ -44,17 +45,31 @@ const comment = `# The lab's network is isolated. Machines have addresses in %s,
 
 `
 
+// EmulatedRaft is the part of node.hcl without which a cluster of emulated machines keeps losing its leader.
+const EmulatedRaft = `# Without KVM, a leader sends its heartbeats late, and a new member needs a snapshot because it replays the log too slowly.
+raft { performance_multiplier = 10 }
+server {
+  storage "raft" { trailing_logs = 64 }
+}`
+
 // Draft implements [road.Platform].
 func (Platform) Draft(s road.Settings) (road.Draft, error) {
-	image := road.ImageDraft{Platform: "vm", SecureBoot: true, EncryptedData: true}
-	return draft(s, inventoryFile, image, machines.GatewayFlag, machines.DNSFlag, machines.NTPFlag)
+	return draftMachines(s, vm.Emulated(vm.AMD64))
 }
 
-// draft answers the given questions with the address of the lab's gateway.
-func draft(s road.Settings, inventory string, image road.ImageDraft, atGateway ...string) (road.Draft, error) {
-	image.Formats = []string{"raw"}
-	image.TwoSlots = true
-	image.SignedSeeds = true
+func draftMachines(s road.Settings, emulated bool) (road.Draft, error) {
+	layout := machines.Layout{File: inventoryFile, Image: road.ImageDraft{Platform: "vm", SecureBoot: true, EncryptedData: true}}
+	if emulated {
+		layout.Shared = EmulatedRaft
+	}
+	return draft(s, layout, machines.GatewayFlag, machines.DNSFlag, machines.NTPFlag)
+}
+
+// draft completes a layout, and answers the given questions with the address of the lab's gateway.
+func draft(s road.Settings, layout machines.Layout, atGateway ...string) (road.Draft, error) {
+	layout.Image.Formats = []string{"raw"}
+	layout.Image.TwoSlots = true
+	layout.Image.SignedSeeds = true
 	first := netip.PrefixFrom(network.Machines.Addr().Next(), network.Subnet.Bits())
 	gateway := []string{network.Gateway.String()}
 	s.Answers = map[string][]string{
@@ -65,12 +80,8 @@ func draft(s road.Settings, inventory string, image road.ImageDraft, atGateway .
 	for _, flag := range atGateway {
 		s.Answers[flag] = gateway
 	}
-	layout := machines.Layout{
-		File:    inventory,
-		Top:     fmt.Sprintf(comment, network.Machines, network.Gateway) + onvm.DiskSetting,
-		Image:   image,
-		HasDHCP: true,
-	}
+	layout.Top = fmt.Sprintf(comment, network.Machines, network.Gateway) + onvm.DiskSetting
+	layout.HasDHCP = true
 	for i := range s.Nodes {
 		layout.Hardware = append(layout.Hardware, machines.Hardware{MAC: fmt.Sprintf("52:54:00:00:01:%02x", i+1)})
 	}
