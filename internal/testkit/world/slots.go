@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/lab/container"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -37,10 +38,9 @@ func (n *Node) load() container.Root {
 	root := n.image.mount(n.Path("image"), own)
 	root.Hash = string(kernel[:64])
 
-	const held = "/var/lib/hostcheck/held"
-	must.Do(os.RemoveAll(n.Path(held)))
+	must.Do(os.RemoveAll(n.Path(node.HeldPath)))
 	if _, isBad := n.badImages.Load(root.Hash); isBad {
-		put(n.directory, overlay.File(held, ""))
+		put(n.directory, overlay.File(node.HeldPath, ""))
 	}
 	return root
 }
