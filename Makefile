@@ -160,8 +160,8 @@ QUICK     = $(PROOF) -json -vet=off -tags bake,boot -timeout 70m
 MACHINES := internal/e2e/boot
 # Those that take minutes begin first, so that none of them is left to run alone. Packages that mostly wait for Raft
 # alternate with packages that bake.
-LONGEST  := ./internal/lab/onlab ./internal/image ./internal/cluster ./internal/e2e/faults ./internal/e2e/mistakes ./internal/lab/supervisor ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
-	./internal/cluster/snapshot ./internal/catalogue/check ./internal/deploy/harden ./internal/deploy/installer ./internal/node/configure
+LONGEST  := ./internal/platform/lab ./internal/image ./internal/cluster ./internal/e2e/faults ./internal/e2e/mistakes ./internal/platform/lab/supervisor ./internal/plugin/builder ./internal/cluster/bootstrap ./internal/plugin \
+	./internal/cluster/snapshot ./internal/catalogue/check ./internal/harden ./internal/harden/answerfile ./internal/node/configure
 
 .PHONY: test
 test: deps plugin lint check-generated ## the checks, the unit tests, real bakes, clusters in containers, and boots of a node in QEMU
@@ -201,7 +201,7 @@ FIGURES := $(CURDIR)/.build/figures.md
 MEASURE  = STRONGROOM_FIGURES='$(FIGURES).new' GOSS="$$(tools/build --path goss)" $(PROOF) -run '^$$' -bench '$(value BENCH)' -p 1 -v
 # Packages with benchmarks; those that take minutes run once.
 MEASURED = $(sort $(patsubst %/,./%,$(dir $(shell grep -rl --include='*_test.go' '^func Benchmark' cmd internal))))
-ONCE    := ./cmd/hostcheck ./internal/agent ./internal/agent/operator/change ./internal/operate/restore ./internal/cluster/snapshot ./internal/e2e/boot ./internal/e2e/life ./internal/e2e/load ./internal/e2e/operations ./internal/lab/onlab ./internal/node/slotwriter
+ONCE    := ./cmd/hostcheck ./internal/agent ./internal/agent/operator/change ./internal/operate/restore ./internal/cluster/snapshot ./internal/e2e/boot ./internal/e2e/life ./internal/e2e/load ./internal/e2e/operations ./internal/platform/lab ./internal/node/slotwriter
 
 # go test succeeds without a benchmark. What follows a slash selects parts of a benchmark.
 .PHONY: bench-pattern

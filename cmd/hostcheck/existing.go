@@ -15,8 +15,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/existing"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/unmanaged"
 	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
@@ -29,7 +29,7 @@ func existingBaseline(waivers string) (*baseline.Baseline, string, error) {
 	if err != nil {
 		return nil, "", err
 	}
-	b := existing.Baseline(guide)
+	b := unmanaged.Baseline(guide)
 	if waivers != "" {
 		content, err := text.ReadFile(waivers)
 		if err != nil {
@@ -56,8 +56,8 @@ func withToken(ctx context.Context, h host.Host, log *slog.Logger) (host.Host, f
 	if token == "" {
 		return h, func() {}
 	}
-	servers := existing.Find(ctx, h).Servers
-	i := slices.IndexFunc(servers, func(s *existing.Server) bool { return s.PID != 0 })
+	servers := unmanaged.Find(ctx, h).Servers
+	i := slices.IndexFunc(servers, func(s *unmanaged.Server) bool { return s.PID != 0 })
 	if i < 0 {
 		return h, func() {}
 	}

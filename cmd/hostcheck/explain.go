@@ -15,8 +15,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/existing"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
+	"github.com/strongroom/strongroom/internal/catalogue/unmanaged"
 )
 
 func explainCommand() *cobra.Command {
@@ -98,7 +98,7 @@ func explain(b *baseline.Baseline, c control.Control) error {
 	if c.Fix != "" {
 		fmt.Fprintf(&w, "\nWhen it fails: %s\n", page.Printable(c.Fix))
 	}
-	if b.Profile.Layout != existing.Layout { // whose checks are code, without a state to print
+	if b.Profile.Layout != unmanaged.Layout { // whose checks are code, without a state to print
 		w.WriteString("\nRequired state:\n")
 		for _, r := range c.Resources {
 			fields, err := baseline.Fields(r)

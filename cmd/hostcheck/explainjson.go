@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/existing"
+	"github.com/strongroom/strongroom/internal/catalogue/unmanaged"
 )
 
 type explainedControl struct {
@@ -32,7 +32,7 @@ func explainJSON(w io.Writer, b *baseline.Baseline, controls []control.Control) 
 			ID: c.ID, Title: c.Title, Severity: c.Severity, Stage: c.Stage, Guide: c.Guide, Refs: c.Refs,
 			Rationale: c.Rationale, Fix: c.Fix, Waiver: b.Waiver(c.ID),
 		}
-		if b.Profile.Layout == existing.Layout {
+		if b.Profile.Layout == unmanaged.Layout {
 			continue // its checks are code, without a state to print
 		}
 		for _, r := range c.Resources {

@@ -86,5 +86,5 @@ func informOperators(ctx context.Context, e *telemetry.Exporter, own baked, toke
 		e.ExportTear(keys.Last)
 	}
 	go keys.Run(ctx)
-	go (&nodestatus.Informant{Root: "/", ServerAddr: addr, Exporter: e, Token: token.Reveal, Keys: keys, Log: log}).Run(ctx)
+	go (&nodestatus.Collector{Root: "/", ServerAddr: addr, Exporter: e, Token: token.Reveal, Keys: keys, Log: log}).Run(ctx)
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/archivist"
+	"github.com/strongroom/strongroom/internal/agent/operator/backupapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
@@ -17,7 +17,7 @@ import (
 func archiveCommand() *cobra.Command {
 	return workerCommand("archive", func(_ context.Context, log *slog.Logger) worker.Handlers {
 		open := func() (string, []snapshot.Sink, error) { return sinksOfNode(log) }
-		return archivist.Archivist{Memory: archivist.Memory{Root: "/"}, Open: open}.Handlers()
+		return backupapi.Archivist{Memory: backupapi.Memory{Root: "/"}, Open: open}.Handlers()
 	})
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator/rebind"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
-	"github.com/strongroom/strongroom/internal/cluster/remembered"
+	"github.com/strongroom/strongroom/internal/cluster/selfunseal"
 )
 
 func bindingWorkerCommand() *cobra.Command {
@@ -37,7 +37,7 @@ func rebindCommand() *cobra.Command {
 
 func nodeToRebind(log *slog.Logger) rebind.Node {
 	product := thisNode(log).server
-	shares := remembered.OnNode(product)
+	shares := selfunseal.OnNode(product)
 	return rebind.Node{
 		Root: "/", Server: product, Enroll: rebind.Enroll, IsMounted: rebind.IsMounted, Now: time.Now,
 		RebindShares: shares.Rebind, DropInterimShares: shares.DropInterim,

@@ -34,8 +34,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/outbound"
-	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/node/validate"
 )
 
 // ownUnit is the agent's unit.
@@ -182,7 +182,7 @@ func thisNode(log *slog.Logger) baked {
 	if err == nil {
 		own.apiPort = cmp.Or(profile.Parameters["api_port"], own.apiPort)
 		own.agentPort = cmp.Or(profile.Parameters["agent_port"], own.agentPort)
-		own.servesHolders = preflight.KnowsHolders(profile.Parameters)
+		own.servesHolders = validate.KnowsHolders(profile.Parameters)
 		own.serverDigest = profile.Parameters["server_sha256"] != ""
 		var product server.Product
 		if product, err = server.Find(profile.Server); err == nil {

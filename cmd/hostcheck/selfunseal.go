@@ -6,21 +6,21 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/strongroom/strongroom/internal/agent/operator/custody"
 	"github.com/strongroom/strongroom/internal/agent/operator/nodestatus"
+	"github.com/strongroom/strongroom/internal/agent/operator/shareapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
-	"github.com/strongroom/strongroom/internal/cluster/remembered"
+	"github.com/strongroom/strongroom/internal/cluster/selfunseal"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
 func rememberCommand() *cobra.Command {
 	return workerCommand("remember", func(_ context.Context, log *slog.Logger) worker.Handlers {
-		return custody.Remembering(thisNode(log).keeper(log))
+		return shareapi.Remembering(thisNode(log).keeper(log))
 	})
 }
 
-func (b baked) keeper(log *slog.Logger) *remembered.Keeper {
-	k := remembered.OnNode(b.server)
+func (b baked) keeper(log *slog.Logger) *selfunseal.ShareStore {
+	k := selfunseal.OnNode(b.server)
 	k.Log = log
 	return k
 }
@@ -38,7 +38,7 @@ func selfUnsealCommand() *cobra.Command {
 			own := thisNode(log)
 			connect := func() (*vault.Client, error) { return nodestatus.LocalServer("/", own.serverAddr()) }
 			if args[0] == "watch" {
-				watcher := remembered.Watcher{Keeper: own.keeper(log), Connect: connect}
+				watcher := selfunseal.Watcher{ShareStore: own.keeper(log), Connect: connect}
 				watcher.Run(ctx)
 				return nil
 			}

@@ -12,7 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent"
-	"github.com/strongroom/strongroom/internal/agent/operator/archivist"
+	"github.com/strongroom/strongroom/internal/agent/operator/backupapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/change"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/cloud"
@@ -83,7 +83,7 @@ func takeSnapshot(ctx context.Context, now bool) error {
 		result.At = time.Now().UTC()
 	}
 	printSnapshot(os.Stdout, result)
-	if err := (archivist.Memory{Root: "/"}).NoteRun(result); err != nil {
+	if err := (backupapi.Memory{Root: "/"}).NoteRun(result); err != nil {
 		log.Warn("cannot note the backup for the node's status", "error", err)
 	}
 	return errors.Join(err, snapshot.WriteResult(snapshot.ResultPath, result))

@@ -69,7 +69,7 @@ func (f *ceremonyFlags) register(c *cobra.Command) {
 }
 
 // meet calls act with the state of the ceremony, and prints the state afterwards.
-func (f *ceremonyFlags) meet(c *cobra.Command, p keyshares.Purpose, act func(*holder.Meeting) error) error {
+func (f *ceremonyFlags) meet(c *cobra.Command, p keyshares.Purpose, act func(*holder.Connection) error) error {
 	token := strings.TrimSpace(os.Getenv("VAULT_TOKEN"))
 	if f.withToken && (token == "" || len(f.login) > 0) {
 		return &usageError{c.CommandPath(), errors.New("--with-token requires VAULT_TOKEN, and excludes --login")}
@@ -79,7 +79,7 @@ func (f *ceremonyFlags) meet(c *cobra.Command, p keyshares.Purpose, act func(*ho
 		return err
 	}
 	defer h.Close()
-	m, err := h.Meet(c.Context(), p)
+	m, err := h.Connect(c.Context(), p)
 	if err != nil {
 		return err
 	}
@@ -131,7 +131,7 @@ func (f *ceremonyFlags) start(c *cobra.Command, p keyshares.Purpose, threshold i
 		}
 		wish.Holders = append(wish.Holders, h)
 	}
-	return f.meet(c, p, func(m *holder.Meeting) error {
+	return f.meet(c, p, func(m *holder.Connection) error {
 		roster, err := holder.Complete(wish, m.Present())
 		switch {
 		case err != nil:
@@ -212,7 +212,7 @@ waits for. It checks the node as unseal does. You can run it twice. The command 
 			if c.Flags().Changed("id") && len(id) < 8 {
 				return &usageError{c.CommandPath(), errors.New("--id requires at least eight characters")}
 			}
-			return f.meet(c, p, func(m *holder.Meeting) error {
+			return f.meet(c, p, func(m *holder.Connection) error {
 				if m.Running != nil && !strings.HasPrefix(m.Running.ID, id) {
 					return fmt.Errorf("the running %s is %.8s, and not %.8s", p.Noun(), m.Running.ID, id)
 				}
@@ -249,7 +249,7 @@ func newCeremonyStatusCommand(p keyshares.Purpose) *cobra.Command {
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			var torn error
-			err := f.meet(c, p, func(m *holder.Meeting) error {
+			err := f.meet(c, p, func(m *holder.Connection) error {
 				torn = m.Tear().Err()
 				if m.Running != nil && m.Running.Stage != keyshares.Foreign && *f.format != commandline.JSON {
 					fmt.Fprint(c.OutOrStdout(), startedBy(m.Running), describeRoster(m, m.Running.For))
@@ -272,7 +272,7 @@ func newCeremonyCancelCommand(p keyshares.Purpose) *cobra.Command {
 		Example: "  imagebuild " + string(p) + " cancel",
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return f.meet(c, p, func(m *holder.Meeting) error {
+			return f.meet(c, p, func(m *holder.Connection) error {
 				if m.Running == nil {
 					return nil
 				}

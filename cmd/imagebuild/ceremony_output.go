@@ -19,7 +19,7 @@ import (
 const olderBackups = "Older backups still need the older shares, and those shares still open them. Keep your older files."
 
 // describeRoster shows a holder what there is to approve.
-func describeRoster(m *holder.Meeting, roster keyshares.Roster) string {
+func describeRoster(m *holder.Connection, roster keyshares.Roster) string {
 	var b strings.Builder
 	if m.Purpose == keyshares.Rekey {
 		fmt.Fprintf(&b, "The new shares are for these holders, of whom %d will be required:\n", roster.Threshold)
@@ -47,7 +47,7 @@ func startedBy(c *keyshares.Ceremony) string {
 	return page.Printable(fmt.Sprintf("%s has started the %s %.8s at %s.", c.By, c.Purpose.Noun(), c.ID, c.Started.Format(time.RFC3339))) + "\n"
 }
 
-func ceremonyPlan(m *holder.Meeting, roster keyshares.Roster) commandline.Plan {
+func ceremonyPlan(m *holder.Connection, roster keyshares.Roster) commandline.Plan {
 	plan := commandline.Plan{Text: describeRoster(m, roster)}
 	if m.Purpose != keyshares.Rekey {
 		return plan
@@ -65,14 +65,14 @@ func ceremonyPlan(m *holder.Meeting, roster keyshares.Roster) commandline.Plan {
 	return plan
 }
 
-func missedBy(m *holder.Meeting) string {
+func missedBy(m *holder.Connection) string {
 	if len(m.Absent) == 0 || m.Seal.Type != "shamir" {
 		return ""
 	}
 	return "These members do not follow the active node, and will need the old shares once more, or a reset: " + strings.Join(m.Absent, ", ") + "."
 }
 
-func approvalPlan(m *holder.Meeting) commandline.Plan {
+func approvalPlan(m *holder.Connection) commandline.Plan {
 	plan := ceremonyPlan(m, m.Running.For)
 	plan.Text = startedBy(m.Running) + plan.Text
 	proves := m.Running.Stage == keyshares.Proving
@@ -97,7 +97,7 @@ func approvalPlan(m *holder.Meeting) commandline.Plan {
 	return plan
 }
 
-func printCeremony(c *cobra.Command, format string, m *holder.Meeting) error {
+func printCeremony(c *cobra.Command, format string, m *holder.Connection) error {
 	if format == commandline.JSON {
 		state := map[string]any{"ceremony": m.Running, "valid_shares": m.Valid()}
 		if m.Tear().Exists() {
@@ -110,7 +110,7 @@ func printCeremony(c *cobra.Command, format string, m *holder.Meeting) error {
 }
 
 // nextStep says how things stand, and who does what next.
-func nextStep(m *holder.Meeting) string {
+func nextStep(m *holder.Connection) string {
 	r := m.Running
 	switch {
 	case r == nil && m.Tear().Exists():

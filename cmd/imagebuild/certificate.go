@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/operate/pki"
 )
 
 func newCertificateCommand() *cobra.Command {
@@ -51,7 +51,7 @@ offline while you do not need it.`,
 	lifetime := c.Flags().String("lifetime", "3650d", "the `DURATION` for which the CA is valid")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		valid, err := parseLifetime(*lifetime)
-		var scope authority.Scope
+		var scope pki.Scope
 		for _, entry := range *nodes {
 			err = errors.Join(err, scope.Add(entry))
 		}
@@ -61,7 +61,7 @@ offline while you do not need it.`,
 		if err != nil {
 			return &usageError{c.CommandPath(), err}
 		}
-		root, created, err := authority.CreateRoot(args[0], *name, scope, time.Now().Add(valid))
+		root, created, err := pki.CreateRoot(args[0], *name, scope, time.Now().Add(valid))
 		if err != nil {
 			return err
 		}
@@ -71,7 +71,7 @@ offline while you do not need it.`,
 		}
 		_, err = fmt.Fprintf(c.OutOrStdout(), "%s the CA %q for nodes in %s. It is valid until %s. Give %s to the nodes.\n",
 			verb, root.Certificate.Subject.CommonName, root.Nodes, root.Certificate.NotAfter.Format(time.DateOnly),
-			filepath.Join(args[0], authority.RootCertificateFile))
+			filepath.Join(args[0], pki.RootCertificateFile))
 		return err
 	}
 	return c

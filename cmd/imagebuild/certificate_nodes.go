@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/operate/authority"
-	"github.com/strongroom/strongroom/internal/operate/certify"
+	"github.com/strongroom/strongroom/internal/operate/pki"
+	"github.com/strongroom/strongroom/internal/operate/pki/certify"
 )
 
 type signFlags struct {
@@ -67,7 +67,7 @@ func (f *signFlags) run(c *cobra.Command, args []string) error {
 		}
 	}
 	f.signer.Say = func(sentence string) { fmt.Fprintln(c.OutOrStdout(), sentence) }
-	f.signer.Root, err = authority.OpenRoot(args[0])
+	f.signer.Root, err = pki.OpenRoot(args[0])
 	if err != nil {
 		return err
 	}

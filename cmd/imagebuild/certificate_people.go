@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/operate/pki"
 )
 
 type issueFlags struct {
@@ -47,7 +47,7 @@ certificate, and its renewals are for the same key.`,
 	return c
 }
 
-func (f *issueFlags) order() (o authority.Order, err error) {
+func (f *issueFlags) order() (o pki.Order, err error) {
 	o.Path = f.output
 	forOperator := f.name != "" || f.role != ""
 	switch {
@@ -61,7 +61,7 @@ func (f *issueFlags) order() (o authority.Order, err error) {
 		o.Person.Name = f.name
 		o.Person.Role, err = operator.ParseRole(f.role)
 	case len(f.logins) > 0:
-		o.Person = authority.Person{Name: f.logins[0], Logins: f.logins}
+		o.Person = pki.Person{Name: f.logins[0], Logins: f.logins}
 	}
 	if err == nil && f.lifetime != "" {
 		o.Lifetime, err = parseLifetime(f.lifetime)
@@ -79,7 +79,7 @@ func (f *issueFlags) run(c *cobra.Command, args []string) error {
 		if err != nil {
 			return err
 		}
-		order.Key, err = authority.ParseRequest(content)
+		order.Key, err = pki.ParseRequest(content)
 		if err != nil {
 			return fmt.Errorf("%s: %w", f.request, err)
 		}
@@ -93,7 +93,7 @@ func (f *issueFlags) run(c *cobra.Command, args []string) error {
 		verb = "Renewed"
 	}
 	_, err = fmt.Fprintf(c.OutOrStdout(), "%s %s for %s. It is valid until %s, and its serial number is %s.\n",
-		verb, f.output, authority.PersonOf(cert), cert.NotAfter.Format(time.RFC3339), cert.SerialNumber.Text(16))
+		verb, f.output, pki.PersonOf(cert), cert.NotAfter.Format(time.RFC3339), cert.SerialNumber.Text(16))
 	return err
 }
 
@@ -112,7 +112,7 @@ the holder of the CA, who chooses the name and the role with "imagebuild certifi
 		if *key == "" || *output == "" {
 			return &usageError{c.CommandPath(), errors.New("--key and --output are required")}
 		}
-		request, err := authority.Request(*key)
+		request, err := pki.Request(*key)
 		if err != nil {
 			return err
 		}

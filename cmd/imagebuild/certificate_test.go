@@ -10,15 +10,15 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/node/nodekey"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // withCAs changes to a directory in which "ca" and "other" each contain both kinds of CA.
 func withCAs(t *testing.T) (succeeds func(line, want string)) {
 	t.Chdir(t.TempDir())
-	t.Setenv(client.ContextVariable, "")
-	t.Setenv(client.FileVariable, "contexts.yaml")
+	t.Setenv(nodeclient.ContextVariable, "")
+	t.Setenv(nodeclient.FileVariable, "contexts.yaml")
 	succeeds = func(line, want string) {
 		t.Helper()
 		if code, out, stderr := cli(strings.Fields(line)...); code != exitOK || !strings.Contains(out, want) {

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/deploy/firstcontact"
-	"github.com/strongroom/strongroom/internal/deploy/firstcontact/account"
-	"github.com/strongroom/strongroom/internal/deploy/firstcontact/clouds"
+	"github.com/strongroom/strongroom/internal/platform/preflight"
+	"github.com/strongroom/strongroom/internal/platform/preflight/account"
+	"github.com/strongroom/strongroom/internal/platform/preflight/clouds"
 )
 
 func newCloudCommand() *cobra.Command {
@@ -71,7 +71,7 @@ The exit status is 0 if everything works, 1 if something fails, and 2 if somethi
   imagebuild cloud check %[1]s --replay answers.json`, cloud.Name, cloud.Example),
 		Args: cobra.ArbitraryArgs,
 		RunE: func(c *cobra.Command, paths []string) error {
-			return f.run(c, func(recording *firstcontact.Recording) (*firstcontact.Report, error) {
+			return f.run(c, func(recording *preflight.Recording) (*preflight.Report, error) {
 				report, err := f.check(c.Context(), cloud, paths, recording)
 				if err != nil {
 					return nil, &usageError{c.CommandPath(), err}
@@ -89,7 +89,7 @@ The exit status is 0 if everything works, 1 if something fails, and 2 if somethi
 }
 
 func (f *cloudCheckFlags) check(ctx context.Context, cloud account.Cloud, paths []string,
-	recording *firstcontact.Recording) (*firstcontact.Report, error) {
+	recording *preflight.Recording) (*preflight.Report, error) {
 	scope, known := cloudScopes[f.only]
 	hasInput := len(paths) > 0 || len(f.assignments) > 0 || f.only != ""
 	switch {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/names"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // A completion reads only local files. If it cannot, it offers nothing and prints nothing.
@@ -43,15 +43,15 @@ func startingWith(typed string, words []string) []string {
 	return slices.DeleteFunc(words, func(word string) bool { return !strings.HasPrefix(word, typed) })
 }
 
-func savedContexts(c *cobra.Command) *client.File {
+func savedContexts(c *cobra.Command) *nodeclient.File {
 	given, _ := c.Flags().GetString("context-file")
-	path, err := client.Path(given)
+	path, err := nodeclient.Path(given)
 	if err != nil {
-		return &client.File{}
+		return &nodeclient.File{}
 	}
-	file, err := client.Load(path)
+	file, err := nodeclient.Load(path)
 	if err != nil {
-		return &client.File{}
+		return &nodeclient.File{}
 	}
 	return file
 }

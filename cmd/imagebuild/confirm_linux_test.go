@@ -19,7 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/commandtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
@@ -44,8 +44,8 @@ func watchedNode(t *testing.T) (address string, changes *atomic.Int32) {
 	}
 	site := operatortest.NewSite(t)
 	n := site.Start("node-a", handlers)
-	t.Setenv(client.FileVariable, site.ContextFile(site.Issue(operator.Admin)))
-	t.Setenv(client.ContextVariable, "")
+	t.Setenv(nodeclient.FileVariable, site.ContextFile(site.Issue(operator.Admin)))
+	t.Setenv(nodeclient.ContextVariable, "")
 	return n.Address, changes
 }
 
@@ -56,7 +56,7 @@ func process(line string) *exec.Cmd {
 
 func TestDryRunSendsNoChangingRequest(t *testing.T) {
 	address, changes := watchedNode(t)
-	contexts := must.Get(os.ReadFile(os.Getenv(client.FileVariable)))
+	contexts := must.Get(os.ReadFile(os.Getenv(nodeclient.FileVariable)))
 	for _, command := range []string{
 		"node restart", "node reboot", "node reload", "node reset --abandon", "node cancel-upgrade", "node forget-images",
 		"node recover generate-root", "node recover --generate-root", "node recover discard-copies", "snapshot take",
@@ -70,7 +70,7 @@ func TestDryRunSendsNoChangingRequest(t *testing.T) {
 			}
 		}
 	}
-	if !bytes.Equal(contexts, must.Get(os.ReadFile(os.Getenv(client.FileVariable)))) {
+	if !bytes.Equal(contexts, must.Get(os.ReadFile(os.Getenv(nodeclient.FileVariable)))) {
 		t.Error("a dry run has changed the context file")
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/commandtest"
 )
 
@@ -43,8 +43,8 @@ func TestOldAndNewNamesMustAgree(t *testing.T) {
 }
 
 func TestCompletionOffersContextsNodesAndDrills(t *testing.T) {
-	t.Setenv(client.ContextVariable, "")
-	t.Setenv(client.FileVariable, writeTemporary(t, "contexts.yaml", `current: prod
+	t.Setenv(nodeclient.ContextVariable, "")
+	t.Setenv(nodeclient.FileVariable, writeTemporary(t, "contexts.yaml", `current: prod
 contexts:
   prod: {nodes: [{address: 127.0.0.1, node_id: one}]}
   test: {nodes: [{address: 127.0.0.2}]}

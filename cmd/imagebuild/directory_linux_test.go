@@ -14,7 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
-	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/testkit/commandtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
@@ -24,7 +24,7 @@ import (
 // adoptIntoDirectory runs adopt and init --from, and follows the advice about roles. alice is the admin, and dave a reader.
 func (s *holderSite) adoptIntoDirectory() string {
 	t := s.t
-	dir := road.Directory(filepath.Join(t.TempDir(), "prod"))
+	dir := clusterdir.Directory(filepath.Join(t.TempDir(), "prod"))
 	ca := writeTemporary(t, "ca.pem", string(s.config.CA))
 	move := t.TempDir()
 	cli(strings.Fields("adopt ../../internal/operate/adopt/testdata/behind-proxies.hcl --set server_version=1.21.1 --set firewall.egress= " +
@@ -44,12 +44,14 @@ func (s *holderSite) adoptIntoDirectory() string {
 		t.Fatalf("%v\n%s", err, out)
 	}
 
-	s.api.Settings.CA = string(must.Get(os.ReadFile(dir.Path(road.OperatorCA))))
+	s.api.Settings.CA = string(must.Get(os.ReadFile(dir.Path(clusterdir.OperatorCA))))
 	s.api.Configure()
 	s.api.Restart()
 	// With a broken inventory, the commands use the recorded addresses. The second machine has not been started.
 	must.NoError(t, os.WriteFile(dir.Path("libvirt.hcl"), []byte("<<<<<<<"), 0o644))
-	must.NoError(t, dir.Note(func(r *road.Record) { r.Location.Nodes = []string{s.api.Address, porttest.Address(t, "127.0.0.2")} }))
+	must.NoError(t, dir.UpdateRecord(func(r *clusterdir.Record) {
+		r.Location.Nodes = []string{s.api.Address, porttest.Address(t, "127.0.0.2")}
+	}))
 	return string(dir)
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/deploy/firstcontact"
+	"github.com/strongroom/strongroom/internal/platform/preflight"
 )
 
 // contactFlags are the flags that the checks of racks and of clouds share.
@@ -26,7 +26,7 @@ func (f *contactFlags) register(c *cobra.Command) {
 }
 
 // run runs a check, prints and saves its findings, and returns the error that sets the exit status.
-func (f *contactFlags) run(c *cobra.Command, check func(*firstcontact.Recording) (*firstcontact.Report, error)) error {
+func (f *contactFlags) run(c *cobra.Command, check func(*preflight.Recording) (*preflight.Report, error)) error {
 	recording, err := f.recording(c)
 	if err != nil {
 		return err
@@ -50,24 +50,24 @@ func (f *contactFlags) run(c *cobra.Command, check func(*firstcontact.Recording)
 	if err != nil {
 		return err
 	}
-	if report.Outcome() == firstcontact.Unknown {
+	if report.Outcome() == preflight.Unknown {
 		return &verdictError{exitUnknown, report.Err()}
 	}
 	return report.Err()
 }
 
-func (f *contactFlags) recording(c *cobra.Command) (*firstcontact.Recording, error) {
+func (f *contactFlags) recording(c *cobra.Command) (*preflight.Recording, error) {
 	switch {
 	case f.save != "" && f.replay != "":
 		return nil, &usageError{c.CommandPath(), errors.New("--save and --replay are mutually exclusive")}
 	case f.replay != "":
-		return firstcontact.Replay(f.replay, c.CommandPath())
+		return preflight.Replay(f.replay, c.CommandPath())
 	case f.save != "":
 		if err := checkReplaceable(f.save, c.CommandPath()); err != nil {
 			return nil, err
 		}
 	}
-	return firstcontact.Record(c.CommandPath()), nil
+	return preflight.Record(c.CommandPath()), nil
 }
 
 // checkReplaceable accepts a new file, an empty one, and an earlier recording of the same command.
@@ -80,7 +80,7 @@ func checkReplaceable(path, command string) error {
 	if !hasContent {
 		return nil
 	}
-	if _, err := firstcontact.Replay(path, command); err != nil {
+	if _, err := preflight.Replay(path, command); err != nil {
 		return hints.With(fmt.Errorf("%s exists, and is not a recording of this command", path), "name a new file for --save")
 	}
 	return nil

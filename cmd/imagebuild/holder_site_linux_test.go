@@ -18,7 +18,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/custody"
+	"github.com/strongroom/strongroom/internal/agent/operator/shareapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
@@ -47,7 +47,7 @@ type holderSite struct {
 	first                   []string // the first shares
 
 	mu      sync.Mutex // guards the following
-	custody custody.Node
+	custody shareapi.Node
 	status  operator.NodeStatus
 	earlier bool // the node has no operations for holders
 	session *cluster.Session
@@ -67,7 +67,7 @@ func newHolderSite(t *testing.T, variable, seal string) *holderSite {
 	s := &holderSite{t: t, binary: servertest.Binary(t, variable), operators: operatortest.NewSite(t)}
 	s.config = servertest.Config{CA: s.operators.Cluster.PEM, Extra: seal, Storage: "performance_multiplier = 1"}
 	s.config.Cert, s.config.Key = s.operators.Cluster.Issue(certtest.Today(), "127.0.0.1")
-	s.custody = custody.Node{Root: t.TempDir(), Product: "vault", Joiner: s.joiner}
+	s.custody = shareapi.Node{Root: t.TempDir(), Product: "vault", Joiner: s.joiner}
 	if variable == servertest.Products["openbao"] {
 		s.custody.Product = "openbao"
 		s.config.Listener = "disable_unauthed_generate_root_endpoints = false"
@@ -119,7 +119,7 @@ func (s *holderSite) joiner() (*cluster.Joiner, error) {
 }
 
 func (s *holderSite) report(ctx context.Context, call *worker.Call) (any, error) {
-	state := string(must.Get(s.joiner()).Look(ctx).Condition)
+	state := string(must.Get(s.joiner()).LocalState(ctx).Condition)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	status := s.status

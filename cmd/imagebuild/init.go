@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/scaffold"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/scaffold"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 )
 
@@ -36,7 +36,7 @@ never overwrites anything. See docs/reference/directory.md.`,
 			}
 			say := sayTo(c.ErrOrStderr())
 			ui := terminalUI(c.Context(), say)
-			dir := road.Directory(args[0])
+			dir := clusterdir.Directory(args[0])
 			result, err := scaffold.Init(c.Context(), scaffold.Request{
 				Dir: dir, Platforms: platforms(), Flags: given, Terminal: initTerminal(c), Identity: holder.NewIdentity(identity, ui),
 			})
@@ -93,7 +93,7 @@ func (f answerFlag) usage() string {
 	return usage
 }
 
-func describeDirectory(dir road.Directory, identity string, r *scaffold.Result) string {
+func describeDirectory(dir clusterdir.Directory, identity string, r *scaffold.Result) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Wrote %s. Its private keys are encrypted, so you can commit it.\n", dir)
 	fmt.Fprintf(&b, "  Cluster      %s at %s\n", r.Cluster, r.Hostname)

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/deploy/road/scaffold"
+	"github.com/strongroom/strongroom/internal/clusterdir/scaffold"
 )
 
 // lineTerminal asks the questions of init.

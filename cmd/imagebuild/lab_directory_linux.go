@@ -9,13 +9,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/lab/hypervisor"
-	"github.com/strongroom/strongroom/internal/lab/onlab"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/platform/lab"
+	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
 )
 
 // labPlatforms are the platforms that need Linux.
-func labPlatforms() []road.Platform { return []road.Platform{onlab.Containers{}, onlab.Platform{}} }
+func labPlatforms() []clusterdir.Platform {
+	return []clusterdir.Platform{lab.Containers{}, lab.Platform{}}
+}
 
 func newLabUnplugCommand() *cobra.Command {
 	c := &cobra.Command{
@@ -27,11 +29,11 @@ their disks, and "imagebuild up DIR" brings them back.`,
   imagebuild lab unplug try`,
 		Args: labDirectoryAnd(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			lab, err := onlab.Open(road.Directory(args[0]))
+			lab, err := lab.Open(clusterdir.Directory(args[0]))
 			if err != nil {
 				return err
 			}
-			done := "The power is off. To switch it on again, run: " + road.Directory(args[0]).Command("up")
+			done := "The power is off. To switch it on again, run: " + clusterdir.Directory(args[0]).Command("up")
 			if len(args) == 1 {
 				return confirmAndDo(c, "Cut the power of all machines of "+args[0]+".", done, lab.Stop)
 			}
@@ -54,11 +56,11 @@ its image and the backups that were fetched. The next "imagebuild up DIR" starts
 		Example: `  imagebuild lab remove try`,
 		Args:    labDirectoryAnd(0),
 		RunE: func(c *cobra.Command, args []string) error {
-			lab, err := onlab.Open(road.Directory(args[0]))
+			lab, err := lab.Open(clusterdir.Directory(args[0]))
 			if err != nil {
 				return err
 			}
-			done := "The machines are destroyed. Delete the directory, or start anew with: " + road.Directory(args[0]).Command("up")
+			done := "The machines are destroyed. Delete the directory, or start anew with: " + clusterdir.Directory(args[0]).Command("up")
 			return confirmAndDo(c, "Destroy all machines of "+args[0]+", with the cluster's data.", done, lab.Remove)
 		},
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/lab/drill"
-	"github.com/strongroom/strongroom/internal/lab/supervisor"
+	"github.com/strongroom/strongroom/internal/platform/lab/drill"
+	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
 func newLabDrillCommand(where func() (string, error)) *cobra.Command {

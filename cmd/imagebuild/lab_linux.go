@@ -16,9 +16,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/supervisor"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
 // mostNodes is what fits onto the lab's network.
@@ -85,7 +85,7 @@ The lab of "imagebuild init DIR" is separate. Only the commands unplug and remov
 }
 
 func newLabUpCommand(where func() (string, error)) *cobra.Command {
-	o := lab.ClusterOptions{Operator: true}
+	o := imagelab.ClusterOptions{Operator: true}
 	var format *string
 	c := &cobra.Command{
 		Use:   "up [IMAGE]",
@@ -129,7 +129,7 @@ that you can examine it with "imagebuild lab status" and "imagebuild lab log NOD
 	c.Flags().StringVar(&o.Image, "image", "out/image", "output `DIR` of the bake; the same as the argument IMAGE")
 	format = formatFlag(c, textOrJSON)
 	c.Flags().IntVar(&o.Nodes, "nodes", 3, "number of nodes")
-	c.Flags().StringVar(&o.Seal, "seal", lab.SealShamir, "seal of the cluster: shamir or transit")
+	c.Flags().StringVar(&o.Seal, "seal", imagelab.SealShamir, "seal of the cluster: shamir or transit")
 	c.Flags().StringVar(&o.VaultBinary, "vault-binary", "", "Vault program for --seal transit (default $VAULT_BINARY, or vault in PATH)")
 	c.Flags().IntVar(&o.MemoryMiB, "memory", 1536, "memory of each node in MiB")
 	c.Flags().IntVar(&o.CPUs, "cpus", 2, "processors of each node; without KVM, a node may get fewer")
@@ -139,7 +139,7 @@ that you can examine it with "imagebuild lab status" and "imagebuild lab log NOD
 }
 
 // checkLab checks the flags before anything is started.
-func checkLab(c *cobra.Command, o *lab.ClusterOptions) error {
+func checkLab(c *cobra.Command, o *imagelab.ClusterOptions) error {
 	usage := func(format string, args ...any) error {
 		return &usageError{c.CommandPath(), fmt.Errorf(format, args...)}
 	}
@@ -150,11 +150,11 @@ func checkLab(c *cobra.Command, o *lab.ClusterOptions) error {
 		return usage("want --memory of at least 512, --cpus of at least 1, and neither --boots nor --timeout negative")
 	}
 	switch o.Seal {
-	case lab.SealShamir:
+	case imagelab.SealShamir:
 		if o.VaultBinary != "" {
 			return usage("--vault-binary requires --seal transit")
 		}
-	case lab.SealTransit:
+	case imagelab.SealTransit:
 		path, err := transitProgram(o.VaultBinary)
 		if err != nil {
 			return usage("--seal transit requires a Vault program: %v: set --vault-binary", err)
@@ -203,11 +203,11 @@ this host's loopback interface; their certificates are issued by the lab's own C
 	return c
 }
 
-func writeLabStatus(c *cobra.Command, status *lab.Status, format string) error {
+func writeLabStatus(c *cobra.Command, status *imagelab.Status, format string) error {
 	if format == commandline.JSON {
 		return commandline.WriteJSON(c.OutOrStdout(), status)
 	}
-	return lab.WriteStatus(c.OutOrStdout(), *status)
+	return imagelab.WriteStatus(c.OutOrStdout(), *status)
 }
 
 func newLabEnvCommand(where func() (string, error)) *cobra.Command {
@@ -226,7 +226,7 @@ with an admin's certificate for the lab's nodes.`,
 			}
 			variables := [][2]string{{"VAULT_ADDR", reply.Env.Address}, {"VAULT_CACERT", reply.Env.CA}, {"VAULT_TOKEN", reply.Env.Token}}
 			if file := reply.Env.Context; file != "" {
-				variables = append(variables, [2]string{client.FileVariable, file}, [2]string{client.ContextVariable, "lab"})
+				variables = append(variables, [2]string{nodeclient.FileVariable, file}, [2]string{nodeclient.ContextVariable, "lab"})
 			}
 			for _, v := range variables {
 				fmt.Fprintf(c.OutOrStdout(), "export %s=%s\n", v[0], quoted(v[1]))
@@ -364,8 +364,8 @@ func newLabSupervisorCommand() *cobra.Command {
 		Hidden: true,
 		Args:   noArguments,
 		RunE: func(*cobra.Command, []string) error {
-			return supervisor.Serve(func(ctx context.Context, o lab.ClusterOptions) (supervisor.Lab, error) {
-				return lab.NewCluster(ctx, o)
+			return supervisor.Serve(func(ctx context.Context, o imagelab.ClusterOptions) (supervisor.Lab, error) {
+				return imagelab.NewCluster(ctx, o)
 			})
 		},
 	}

@@ -14,13 +14,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/bmc"
-	"github.com/strongroom/strongroom/internal/lab/emptyrack"
+	"github.com/strongroom/strongroom/internal/platform/lab/bmc"
+	"github.com/strongroom/strongroom/internal/platform/lab/emptyrack"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 )
 
 func newLabRackCommand() *cobra.Command {
-	var s lab.RackShell
+	var s imagelab.RackShell
 	var without, vendors []string
 	c := &cobra.Command{
 		Use:   "rack [IMAGE] --seed-key FILE [-- COMMAND...]",
@@ -30,7 +30,7 @@ and credentials, and opens a shell on their network, where "imagebuild rack" wor
 COMMAND, it runs that instead of a shell. The rack is removed when the shell or the command exits.
 
 The shell has a network namespace of its own, and reaches nothing but the rack. IMAGE is the output directory of a bake
-with install_url = "` + lab.RackInstallURL + `", out/image by default.`,
+with install_url = "` + imagelab.RackInstallURL + `", out/image by default.`,
 		Example: `  imagebuild lab rack out/image --seed-key seed.key
   imagebuild lab rack out/image --seed-key seed.key --without http-boot,virtual-media -- imagebuild rack up`,
 		Args: func(c *cobra.Command, args []string) error {
@@ -69,7 +69,7 @@ with install_url = "` + lab.RackInstallURL + `", out/image by default.`,
 }
 
 // checkLabRack checks the flags, and makes paths absolute because the command has another working directory.
-func checkLabRack(s *lab.RackShell, without, vendors []string) (err error) {
+func checkLabRack(s *imagelab.RackShell, without, vendors []string) (err error) {
 	if n := s.Hardware.Machines; n < 1 || n > emptyrack.MostMachines {
 		return fmt.Errorf("--machines %d: want 1 to %d", n, emptyrack.MostMachines)
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/admission"
-	"github.com/strongroom/strongroom/internal/deploy/road/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 )
 
 func newLoginCommand() *cobra.Command {
@@ -26,12 +26,12 @@ func newLoginCommand() *cobra.Command {
 They use the address of a node, so the cluster's name need not resolve yet. If PATH lacks the server's program, and this
 computer has the verified one, they add it.
 
-An admin also gets a token, and $` + admission.BreakGlassVariable + ` for "rekey start --login". Anybody else gets no token, and
+An admin also gets a token, and $` + credentials.BreakGlassVariable + ` for "rekey start --login". Anybody else gets no token, and
 nobody does while the cluster is sealed. The commands remove the variables of an earlier login, even if this one fails.`,
 		Example: `  eval "$(imagebuild login prod)"; vault status`,
 		Args:    oneDirectory,
 		RunE: func(c *cobra.Command, args []string) error {
-			variables, err := f.login(c, road.Directory(args[0]))
+			variables, err := f.login(c, clusterdir.Directory(args[0]))
 			return errors.Join(err, printEnvironment(c.OutOrStdout(), *format, variables))
 		},
 	}
@@ -57,8 +57,8 @@ func logOutOnMistakes(c *cobra.Command) {
 }
 
 // login may return variables with an error.
-func (f *roadFlags) login(c *cobra.Command, dir road.Directory) ([]string, error) {
-	r, person, err := f.enter(c, dir, admission.Visit(dir, platforms()))
+func (f *roadFlags) login(c *cobra.Command, dir clusterdir.Directory) ([]string, error) {
+	r, person, err := f.enter(c, dir, credentials.OpenForLogin(dir, platforms()))
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func (f *roadFlags) login(c *cobra.Command, dir road.Directory) ([]string, error
 func printEnvironment(w io.Writer, format string, variables []string) error {
 	var script strings.Builder
 	unset := []string{}
-	for _, name := range admission.Superseded() {
+	for _, name := range credentials.Superseded() {
 		if _, isSet := os.LookupEnv(name); isSet {
 			unset = append(unset, name)
 			fmt.Fprintf(&script, "unset %s\n", name)
@@ -96,7 +96,7 @@ func printEnvironment(w io.Writer, format string, variables []string) error {
 	for _, variable := range variables {
 		name, value, _ := strings.Cut(variable, "=")
 		set[name] = value
-		fmt.Fprintf(&script, "export %s=%s\n", name, road.Quote(value))
+		fmt.Fprintf(&script, "export %s=%s\n", name, clusterdir.Quote(value))
 	}
 	if format == commandline.JSON {
 		return commandline.WriteJSON(w, map[string]any{"unset": unset, "set": set})

@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
-	"github.com/strongroom/strongroom/internal/deploy/harden"
-	"github.com/strongroom/strongroom/internal/deploy/installer"
+	"github.com/strongroom/strongroom/internal/harden"
+	"github.com/strongroom/strongroom/internal/harden/answerfile"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/plugin/attributes"
 )
@@ -25,8 +25,8 @@ func newMetalCommand() *cobra.Command {
 		flags                                                    profileFlags
 		key                                                      keyFlags
 		output, ca, name, version, serverBinary, hostcheckBinary string
-		config                                                   installer.Config
-		network                                                  installer.Network
+		config                                                   answerfile.Config
+		network                                                  answerfile.Network
 	)
 	c := &cobra.Command{
 		Use:   "metal",
@@ -67,7 +67,7 @@ With --sign-key, it also writes a detached OpenPGP signature of the manifest (ma
 				return err
 			}
 			if ca != "" {
-				if config.CA, err = installer.ReadCA(ca); err != nil {
+				if config.CA, err = answerfile.ReadCA(ca); err != nil {
 					return fmt.Errorf("--ca: %w", err)
 				}
 			}
@@ -97,7 +97,7 @@ With --sign-key, it also writes a detached OpenPGP signature of the manifest (ma
 			if err != nil {
 				return err
 			}
-			bundle, err := installer.Make(config, harden.Spec{
+			bundle, err := answerfile.Make(config, harden.Spec{
 				Overlay:  func(distribution.Distribution) (*overlay.Tree, error) { return b.Overlay() },
 				Programs: programs, Accounts: []string{product.Account}, Name: name, Version: version, Log: slog.New(slog.DiscardHandler),
 			}, stated)
@@ -109,7 +109,7 @@ With --sign-key, it also writes a detached OpenPGP signature of the manifest (ma
 					return err
 				}
 			}
-			files, err := installer.Write(output, bundle)
+			files, err := answerfile.Write(output, bundle)
 			if err != nil {
 				return fmt.Errorf("write the bundle: %w", err)
 			}
@@ -157,7 +157,7 @@ installer does; docs/reference/metal.md has the rules.`,
 		RunE: func(c *cobra.Command, args []string) error {
 			var wrong []error
 			for _, name := range args {
-				wrong = append(wrong, installer.CheckFile(name))
+				wrong = append(wrong, answerfile.CheckFile(name))
 			}
 			return errors.Join(wrong...)
 		},

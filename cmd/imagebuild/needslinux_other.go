@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
 func newProveCommand() *cobra.Command {
@@ -17,7 +17,7 @@ func newLabCommand() *cobra.Command {
 	return needsLinux("lab", "Run a cluster of virtual machines from a baked image, and inject faults")
 }
 
-func labPlatforms() []road.Platform { return nil }
+func labPlatforms() []clusterdir.Platform { return nil }
 
 func newLockCommand() *cobra.Command {
 	return needsLinux("lock", "Compare a lock file with the package archive, and update it")

@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
-	"github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/operate/pki"
 )
 
 func newNodeCACommand() *cobra.Command {
@@ -45,8 +45,8 @@ func newCACreateCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "create DIR",
 		Short: "Make the operators' CA",
-		Long: `create writes the CA's certificate to DIR/` + authority.CertificateFile + `, and its key to DIR/` +
-			authority.KeyFile + `.
+		Long: `create writes the CA's certificate to DIR/` + pki.CertificateFile + `, and its key to DIR/` +
+			pki.KeyFile + `.
 It never replaces an existing CA.
 
 Give the certificate to the nodes. Keep the key where you can reach it while the cluster is down, and so not in the
@@ -63,13 +63,13 @@ cluster itself. Whoever has the key can reset every node.`,
 		if err != nil {
 			return &usageError{c.CommandPath(), err}
 		}
-		cert, created, err := authority.Create(args[0], *name, time.Now().Add(valid))
+		cert, created, err := pki.Create(args[0], *name, time.Now().Add(valid))
 		if err != nil {
 			return err
 		}
 		_, err = fmt.Fprintf(c.OutOrStdout(), "%s the CA %q, which is valid until %s. Give %s to the nodes.\n",
 			map[bool]string{true: "Created", false: "Kept"}[created], cert.Subject.CommonName,
-			cert.NotAfter.Format(time.DateOnly), filepath.Join(args[0], authority.CertificateFile))
+			cert.NotAfter.Format(time.DateOnly), filepath.Join(args[0], pki.CertificateFile))
 		return err
 	}
 	return c
@@ -112,7 +112,7 @@ To revoke the certificate, add the serial number that this command prints to ope
 		if len(args) != 1 || *name == "" || *output == "" {
 			mistakes = append(mistakes, errors.New("the CA's directory, --name and --output are required"))
 		}
-		ofCAs := []string{authority.KeyFile, authority.CertificateFile, authority.RootKeyFile}
+		ofCAs := []string{pki.KeyFile, pki.CertificateFile, pki.RootKeyFile}
 		if slices.Contains(ofCAs, filepath.Base(*output)) {
 			mistakes = append(mistakes, errors.New("--output names a file of the CA"))
 		}
@@ -122,11 +122,11 @@ To revoke the certificate, add the serial number that this command prints to ope
 		if err := errors.Join(mistakes...); err != nil {
 			return &usageError{c.CommandPath(), err}
 		}
-		ca, err := authority.Load(args[0])
+		ca, err := pki.Load(args[0])
 		if err != nil {
 			return err
 		}
-		pair, err := authority.Issue(ca, *name, role, start, valid)
+		pair, err := pki.Issue(ca, *name, role, start, valid)
 		if err != nil {
 			return err
 		}

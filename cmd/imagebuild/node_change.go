@@ -10,8 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
 // changeCommands are the commands that change nodes.
@@ -55,13 +55,13 @@ func (f *changeFlags) json() bool {
 	return format == commandline.JSON
 }
 
-func (f *changeFlags) runner(c *cobra.Command) procedure.Runner {
-	progress := func(n *client.Node, sentence string) { progressOf(c, n)(page.Printable(sentence)) }
-	return procedure.Runner{Progress: progress, Wait: f.wait, Pace: 250 * time.Millisecond}
+func (f *changeFlags) runner(c *cobra.Command) nodeops.Runner {
+	progress := func(n *nodeclient.Node, sentence string) { progressOf(c, n)(page.Printable(sentence)) }
+	return nodeops.Runner{Progress: progress, Wait: f.wait, Pace: 250 * time.Millisecond}
 }
 
 // confirm has an action on each of the nodes confirmed. The name of a node completes the action's sentence.
-func (f *changeFlags) confirm(c *cobra.Command, nodes []*client.Node, action string, warnings ...string) error {
+func (f *changeFlags) confirm(c *cobra.Command, nodes []*nodeclient.Node, action string, warnings ...string) error {
 	return commandline.Confirm(c, func() (commandline.Plan, error) {
 		plan, err := f.planFor(c, nodes, action)
 		plan.Warnings = append(plan.Warnings, warnings...)
@@ -70,9 +70,9 @@ func (f *changeFlags) confirm(c *cobra.Command, nodes []*client.Node, action str
 }
 
 // planFor returns a plan with one step for each node, in the order of their turns.
-func (f *changeFlags) planFor(c *cobra.Command, nodes []*client.Node, action string) (commandline.Plan, error) {
+func (f *changeFlags) planFor(c *cobra.Command, nodes []*nodeclient.Node, action string) (commandline.Plan, error) {
 	var plan commandline.Plan
-	members, err := procedure.Turns(c.Context(), nodes)
+	members, err := nodeops.Turns(c.Context(), nodes)
 	if err != nil {
 		return plan, err
 	}
@@ -94,11 +94,11 @@ func (f *changeFlags) planFor(c *cobra.Command, nodes []*client.Node, action str
 
 const quorumAtRisk = "With --risk-quorum the command goes on even if the cluster loses its quorum."
 
-func describeMember(m procedure.Member) string {
+func describeMember(m nodeops.Member) string {
 	return fmt.Sprintf("%s (node %s of the cluster %q, %s)", m.Node.Address, m.Result.NodeID, m.Result.Cluster, m.Result.Condition)
 }
 
-func (f *changeFlags) print(c *cobra.Command, changes []procedure.Change) error {
+func (f *changeFlags) print(c *cobra.Command, changes []nodeops.Change) error {
 	format, _ := f.format.Get()
 	return printOutcomes(c, format, changes, []string{"ID", "SERVER", "RESULT"}, func(o messages.Outcome) []string {
 		return []string{o.NodeID, string(o.Condition), o.Summary}
@@ -106,8 +106,8 @@ func (f *changeFlags) print(c *cobra.Command, changes []procedure.Change) error 
 }
 
 // inTurn runs an operation on the selected nodes, one at a time.
-func (f *changeFlags) inTurn(c *cobra.Command, nodes []*client.Node, operation string, parameters func(messages.StopParameters) any) error {
-	turn := procedure.Turn{Operation: operation, RiskQuorum: f.riskQuorum, Parameters: parameters}
+func (f *changeFlags) inTurn(c *cobra.Command, nodes []*nodeclient.Node, operation string, parameters func(messages.StopParameters) any) error {
+	turn := nodeops.Turn{Operation: operation, RiskQuorum: f.riskQuorum, Parameters: parameters}
 	changes, err := f.runner(c).InTurn(c.Context(), nodes, turn)
 	if err != nil {
 		return err

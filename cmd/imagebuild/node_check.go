@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
@@ -57,7 +57,7 @@ written, and the node's id as NODE-ID. The exit status is 1 if a file has a mist
 			if err != nil {
 				return err
 			}
-			var results []preflight.Result
+			var results []validate.Result
 			for _, name := range append(named, files...) {
 				r, err := checkNodeFile(c.InOrStdin(), name, image)
 				if err != nil {
@@ -79,7 +79,7 @@ written, and the node's id as NODE-ID. The exit status is 1 if a file has a mist
 	return c
 }
 
-func (f *nodeCheckFlags) target(c *cobra.Command) (image preflight.Image, err error) {
+func (f *nodeCheckFlags) target(c *cobra.Command) (image validate.Image, err error) {
 	if !c.Flags().Changed("image") {
 		b, _, err := f.compile(c)
 		if err != nil {
@@ -87,7 +87,7 @@ func (f *nodeCheckFlags) target(c *cobra.Command) (image preflight.Image, err er
 		}
 		image.Parameters, image.Assumed = b.Profile.Parameters, !c.Flags().Changed("set")
 		image.Installed = b.Profile.Layout == distribution.Installed
-		image.SinkVolume = preflight.SinkVolumeIn(b.Controls)
+		image.SinkVolume = validate.SinkVolumeIn(b.Controls)
 		image.Server, err = server.Find(b.Profile.Server)
 		return image, err
 	}
@@ -102,7 +102,7 @@ func (f *nodeCheckFlags) target(c *cobra.Command) (image preflight.Image, err er
 }
 
 // bakedImage reads the manifest of a bake, given by its name or its directory.
-func bakedImage(name string) (image preflight.Image, rootHash string, err error) {
+func bakedImage(name string) (image validate.Image, rootHash string, err error) {
 	t, err := rollout.ReadBaked(name, nil)
 	if err != nil {
 		return image, "", err
@@ -116,7 +116,7 @@ func bakedImage(name string) (image preflight.Image, rootHash string, err error)
 }
 
 // checkNodeFile treats a file that cannot be read as one with a mistake, so that the others are still checked.
-func checkNodeFile(stdin io.Reader, name string, image preflight.Image) (preflight.Result, error) {
+func checkNodeFile(stdin io.Reader, name string, image validate.Image) (validate.Result, error) {
 	var content []byte
 	var err error
 	if name == "-" {
@@ -126,12 +126,12 @@ func checkNodeFile(stdin io.Reader, name string, image preflight.Image) (preflig
 		content, err = text.ReadFileUpTo(name, node.MaxConfigSize)
 	}
 	if err != nil {
-		return preflight.Result{File: name, Mistakes: []preflight.Finding{{Message: err.Error()}}, Notices: []preflight.Finding{}}, nil
+		return validate.Result{File: name, Mistakes: []validate.Finding{{Message: err.Error()}}, Notices: []validate.Finding{}}, nil
 	}
-	return preflight.Check(name, content, image)
+	return validate.Check(name, content, image)
 }
 
-func (f *nodeCheckFlags) print(c *cobra.Command, results []preflight.Result, image preflight.Image) error {
+func (f *nodeCheckFlags) print(c *cobra.Command, results []validate.Result, image validate.Image) error {
 	mistakes := 0
 	for _, r := range results {
 		mistakes += len(r.Mistakes)
@@ -167,7 +167,7 @@ func (f *nodeCheckFlags) print(c *cobra.Command, results []preflight.Result, ima
 	return errors.New(summary)
 }
 
-func printFindings(c *cobra.Command, r preflight.Result) {
+func printFindings(c *cobra.Command, r validate.Result) {
 	for _, mistake := range r.Mistakes {
 		c.PrintErrln(mistake.Text(r.File))
 	}

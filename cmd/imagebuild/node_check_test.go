@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/node/validate"
 )
 
 const checkedNode = `cluster { name = "prod" }
@@ -88,7 +88,7 @@ func TestNodeCheck(t *testing.T) {
 func TestNodeCheckReportsEveryFileAsJSON(t *testing.T) {
 	code, out, _ := cli("node", "check", "--format", "json", filepath.Join(t.TempDir(), "missing.hcl"),
 		writeTemporary(t, "wrong.hcl", checkedNode+"colour = 1\n"), writeTemporary(t, "node.hcl", checkedNode))
-	var document struct{ Files []preflight.Result }
+	var document struct{ Files []validate.Result }
 	if err := json.Unmarshal([]byte(out), &document); err != nil || code != 1 || len(document.Files) != 3 {
 		t.Fatalf("exit status %d, %v\n%s", code, err, out)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 func newNodeContextCommand() *cobra.Command {
@@ -43,7 +43,7 @@ func changeContexts(c *cobra.Command, arguments int, run func(path string, args 
 		return nil
 	}
 	c.RunE = func(_ *cobra.Command, args []string) error {
-		path, err := client.Path(file)
+		path, err := nodeclient.Path(file)
 		if err != nil {
 			return err
 		}
@@ -73,7 +73,7 @@ them instead, and can be copied to another machine.`
 	} else {
 		c.ValidArgsFunction = completeArgument(completeContexts)
 	}
-	var given client.Edit
+	var given nodeclient.Edit
 	f := c.Flags()
 	f.StringVar(&given.ClusterCA, "cluster-ca", "", "the `FILE` with the CA of the nodes' certificates")
 	f.StringVar(&given.Certificate, "certificate", "", "the `FILE` with your operator's certificate")
@@ -88,7 +88,7 @@ them instead, and can be copied to another machine.`
 			return &usageError{c.CommandPath(), errors.New("--certificate and --node are required")}
 		}
 		given.Has = f.Changed
-		if err := client.Save(path, args[0], add, given); err != nil {
+		if err := nodeclient.Save(path, args[0], add, given); err != nil {
 			return err
 		}
 		fmt.Fprintf(c.OutOrStdout(), "Saved the context %s in %s.\n", args[0], path)
@@ -115,7 +115,7 @@ and the fingerprints of their keys.`,
 	}
 	format := formatFlag(c, textOrJSON)
 	return changeContexts(c, 0, func(path string, _ []string) error {
-		summaries, err := client.List(path)
+		summaries, err := nodeclient.List(path)
 		if err != nil {
 			return err
 		}
@@ -140,10 +140,10 @@ func newContextUseCommand() *cobra.Command {
 		Use:               "use NAME",
 		ValidArgsFunction: completeArgument(completeContexts),
 		Short:             "Make a context the current one",
-		Long:              "use selects the context for commands that get neither --context nor $" + client.ContextVariable + ".",
+		Long:              "use selects the context for commands that get neither --context nor $" + nodeclient.ContextVariable + ".",
 		Example:           `  imagebuild node context use prod`,
 	}, 1, func(path string, args []string) error {
-		return client.Update(path, func(f *client.File) (err error) {
+		return nodeclient.Update(path, func(f *nodeclient.File) (err error) {
 			f.Current, _, err = f.Select(args[0])
 			return err
 		})
@@ -163,7 +163,7 @@ good, because the context trusts a known key even without a valid certificate.`,
 	nodes := c.Flags().StringSliceP("node", "n", nil, "remove only this `NODE`, given by its address or its id; repeatable")
 	completeFlag(c, "node", completeNodes)
 	return changeContexts(c, 1, func(path string, args []string) error {
-		return client.Update(path, func(f *client.File) error {
+		return nodeclient.Update(path, func(f *nodeclient.File) error {
 			name, context, err := f.Select(args[0])
 			switch {
 			case err != nil:
@@ -194,7 +194,7 @@ other end of the connection has presented.`,
 	var name string
 	contextFlag(c, &name)
 	return changeContexts(c, 2, func(path string, args []string) error {
-		return client.Update(path, func(f *client.File) error {
+		return nodeclient.Update(path, func(f *nodeclient.File) error {
 			_, context, err := f.Select(name)
 			if err != nil {
 				return err

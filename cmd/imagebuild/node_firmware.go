@@ -11,13 +11,13 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/admission"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 	"github.com/strongroom/strongroom/internal/node/binding"
-	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/firmware"
 	"github.com/strongroom/strongroom/internal/operate/holder"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
 func newNodeFirmwareCommand() *cobra.Command {
@@ -38,7 +38,7 @@ The commands require the role admin. docs/guides/firmware.md describes the proce
 type firmwareFlags struct {
 	changeFlags
 	identity string
-	dir      road.Directory // may be empty
+	dir      clusterdir.Directory // may be empty
 }
 
 func (f *firmwareFlags) register(c *cobra.Command) {
@@ -51,29 +51,29 @@ func (f *firmwareFlags) register(c *cobra.Command) {
 		if c.Flags().Changed("context") {
 			return &usageError{c.CommandPath(), errors.New("a directory has its own context, so leave --context out")}
 		}
-		f.dir = road.Directory(args[0])
+		f.dir = clusterdir.Directory(args[0])
 		return oneDirectory(c, args)
 	}
 }
 
 // enter selects the context of the directory. It returns nil without a directory.
-func (f *firmwareFlags) enter(c *cobra.Command) (road.Access, error) {
+func (f *firmwareFlags) enter(c *cobra.Command) (clusterdir.Access, error) {
 	if f.dir == "" {
 		return nil, nil
 	}
 	person := roadFlags{f.identity, f.file}
-	r, access, err := person.enter(c, f.dir, admission.Visit(f.dir, platforms()))
+	r, access, err := person.enter(c, f.dir, credentials.OpenForLogin(f.dir, platforms()))
 	if err != nil {
 		return nil, err
 	}
 	if name, role := access.Person(); role != operator.Admin {
 		return nil, fmt.Errorf("%s is not an admin of %s", name, f.dir)
 	}
-	location, err := r.Site.Locate(c.Context(), r)
+	location, err := r.Provider.Locate(c.Context(), r)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := access.Connect(r.Site.Cluster(), location); err != nil {
+	if _, err := access.Connect(r.Provider.Cluster(), location); err != nil {
 		return nil, err
 	}
 	f.context = access.Context()
@@ -148,7 +148,7 @@ func (f *firmwareFlags) announce(c *cobra.Command, p messages.AnnounceParameters
 	if err != nil {
 		return err
 	}
-	targets := client.Each(c.Context(), nodes, firmware.Find)
+	targets := nodeclient.Each(c.Context(), nodes, firmware.Find)
 	person := f.person(c)
 	for i, t := range targets {
 		if t.Err == nil {
@@ -171,7 +171,7 @@ func (f *firmwareFlags) announce(c *cobra.Command, p messages.AnnounceParameters
 	}))
 }
 
-type firmwareTarget = client.Outcome[*firmware.Target]
+type firmwareTarget = nodeclient.Outcome[*firmware.Target]
 
 // confirmTargets goes on without the nodes that have failed, unless all have.
 func confirmTargets(c *cobra.Command, plan commandline.Plan, targets []firmwareTarget, action string) error {
@@ -192,10 +192,10 @@ func confirmTargets(c *cobra.Command, plan commandline.Plan, targets []firmwareT
 	return commandline.ConfirmPlan(c, plan)
 }
 
-func changeTargets(targets []firmwareTarget, change func(*firmware.Target) (messages.Outcome, error)) []procedure.Change {
-	var changes []procedure.Change
+func changeTargets(targets []firmwareTarget, change func(*firmware.Target) (messages.Outcome, error)) []nodeops.Change {
+	var changes []nodeops.Change
 	for _, t := range targets {
-		one := procedure.Change{Node: t.Node, Err: t.Err}
+		one := nodeops.Change{Node: t.Node, Err: t.Err}
 		if t.Err == nil {
 			one.Result, one.Err = change(t.Result)
 		}

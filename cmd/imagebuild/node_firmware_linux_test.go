@@ -19,15 +19,15 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/attest/attesttest"
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/custody"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/agent/operator/shareapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/admission"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 	"github.com/strongroom/strongroom/internal/node/configure"
-	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 	"github.com/strongroom/strongroom/internal/testkit/rebindtest"
@@ -47,9 +47,9 @@ func startEncrypted(t *testing.T, site *operatortest.Site, id string) *encrypted
 	n := &encryptedNode{Machine: rebindtest.New(t, t.TempDir(), &rebindtest.Model{})}
 	n.insertTPM(t)
 	handlers := n.Handlers()
-	for name := range new(custody.Node).Handlers() {
+	for name := range new(shareapi.Node).Handlers() {
 		handlers[name] = func(ctx context.Context, c *worker.Call) (any, error) {
-			attester := custody.Node{Quote: n.tpm.Load().Quote, Identify: n.tpm.Load().Identify}
+			attester := shareapi.Node{Quote: n.tpm.Load().Quote, Identify: n.tpm.Load().Identify}
 			return attester.Handlers()[name](ctx, c)
 		}
 	}
@@ -139,25 +139,25 @@ func TestRecoveryKeyGoesOnlyToAVettedAndKnownMachine(t *testing.T) {
 }
 
 func TestDirectoryUnlocksAllNodes(t *testing.T) {
-	t.Setenv(client.FileVariable, filepath.Join(t.TempDir(), "contexts"))
-	t.Setenv(client.ContextVariable, "")
+	t.Setenv(nodeclient.FileVariable, filepath.Join(t.TempDir(), "contexts"))
+	t.Setenv(nodeclient.ContextVariable, "")
 	key := must.Get(age.GenerateX25519Identity())
-	dir := road.Directory(filepath.Join(t.TempDir(), "prod"))
+	dir := clusterdir.Directory(filepath.Join(t.TempDir(), "prod"))
 	asAlice := string(dir) + " --identity " + writeTemporary(t, "key", key.String())
 	if code, _, stderr := cli(strings.Fields("init " + asAlice + " --platform=vm --hypervisor=libvirt --name=vault.example.net " +
 		"--node-address=192.0.2.11/24 --operators=192.0.2.5 --admin=alice --holder alice=" + key.Recipient().String())...); code != exitOK {
 		t.Fatal(stderr)
 	}
-	access := must.Get(admission.Open(dir, holder.NewIdentity(strings.Fields(asAlice)[2], nil)))
+	access := must.Get(credentials.Open(dir, holder.NewIdentity(strings.Fields(asAlice)[2], nil)))
 	recipient := must.Get(recoveryIdentities(access))[0].(*age.X25519Identity).Recipient()
 	site := operatortest.NewSite(t)
-	site.Operators.Certificate = must.Get(os.ReadFile(dir.Path(road.OperatorCA)))
-	must.NoError(t, os.WriteFile(dir.Path(road.ClusterCA), site.Cluster.PEM, 0o644))
+	site.Operators.Certificate = must.Get(os.ReadFile(dir.Path(clusterdir.OperatorCA)))
+	must.NoError(t, os.WriteFile(dir.Path(clusterdir.ClusterCA), site.Cluster.PEM, 0o644))
 	// With a broken inventory, the command uses the recorded addresses.
 	must.NoError(t, os.WriteFile(dir.Path("libvirt.hcl"), []byte("<<<<<<<"), 0o644))
 	nodes := []*encryptedNode{startEncrypted(t, site, "node-a"), startEncrypted(t, site, "node-b")}
 	for _, n := range nodes {
-		must.NoError(t, dir.Note(func(r *road.Record) { r.Location.Nodes = append(r.Location.Nodes, n.api.Address) }))
+		must.NoError(t, dir.UpdateRecord(func(r *clusterdir.Record) { r.Location.Nodes = append(r.Location.Nodes, n.api.Address) }))
 		n.Put(configure.RecoveryDirectory+"/a.age", "damaged")
 		n.Put(configure.RecoveryDirectory+"/b.age", recoveryFile(recipient, rebindtest.RecoveryKey))
 		n.Boot(changedKeys)
@@ -179,8 +179,8 @@ func TestFirmwareCommandsExplainANodeOfAnEarlierRelease(t *testing.T) {
 func oneEncrypted(t *testing.T) *encryptedNode {
 	site := operatortest.NewSite(t)
 	n := startEncrypted(t, site, "node-a")
-	t.Setenv(client.FileVariable, site.ContextFile(site.Issue(operator.Admin)))
-	t.Setenv(client.ContextVariable, "")
+	t.Setenv(nodeclient.FileVariable, site.ContextFile(site.Issue(operator.Admin)))
+	t.Setenv(nodeclient.ContextVariable, "")
 	return n
 }
 

@@ -12,11 +12,11 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/firmware"
 	"github.com/strongroom/strongroom/internal/operate/holder"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
 type unlockFlags struct {
@@ -66,7 +66,7 @@ func (f *unlockFlags) run(c *cobra.Command) error {
 		return err
 	}
 	isOpen := func(t firmwareTarget) bool { return t.Err == nil && !t.Result.NeedsKey() }
-	targets := slices.DeleteFunc(client.Each(c.Context(), nodes, firmware.Find), isOpen)
+	targets := slices.DeleteFunc(nodeclient.Each(c.Context(), nodes, firmware.Find), isOpen)
 	if len(targets) == 0 {
 		printErrLine(c, "No node is locked.")
 		return f.print(c, nil)
@@ -89,9 +89,9 @@ func (f *unlockFlags) run(c *cobra.Command) error {
 }
 
 // rebootLocked prints the outcome of the reboot in place of the change before it.
-func (f *unlockFlags) rebootLocked(c *cobra.Command, targets []firmwareTarget, changes []procedure.Change) error {
-	var locked []*client.Node
-	var others []procedure.Change
+func (f *unlockFlags) rebootLocked(c *cobra.Command, targets []firmwareTarget, changes []nodeops.Change) error {
+	var locked []*nodeclient.Node
+	var others []nodeops.Change
 	for i, change := range changes {
 		if change.Err == nil && targets[i].Result.Status.IsLocked() {
 			locked = append(locked, change.Node)
@@ -102,12 +102,12 @@ func (f *unlockFlags) rebootLocked(c *cobra.Command, targets []firmwareTarget, c
 	if len(locked) == 0 {
 		return f.print(c, others)
 	}
-	rebooted, err := f.runner(c).InTurn(c.Context(), locked, procedure.Turn{Operation: operator.Reboot})
+	rebooted, err := f.runner(c).InTurn(c.Context(), locked, nodeops.Turn{Operation: operator.Reboot})
 	return errors.Join(err, f.print(c, append(others, rebooted...)))
 }
 
 // unlocker reads the files of the flags. access is nil without a directory.
-func (f *unlockFlags) unlocker(c *cobra.Command, access road.Access) (u firmware.Unlocker, err error) {
+func (f *unlockFlags) unlocker(c *cobra.Command, access clusterdir.Access) (u firmware.Unlocker, err error) {
 	u.Person = f.person(c)
 	u.AcceptedTPMs = f.tpms
 	u.Identities = u.Person.Identity.Keys
@@ -129,8 +129,8 @@ func (f *unlockFlags) unlocker(c *cobra.Command, access road.Access) (u firmware
 	return u, err
 }
 
-func recoveryIdentities(access road.Access) ([]age.Identity, error) {
-	content, err := access.ReadSecret(road.RecoveryKey)
+func recoveryIdentities(access clusterdir.Access) ([]age.Identity, error) {
+	content, err := access.ReadSecret(clusterdir.RecoveryKey)
 	if err != nil {
 		return nil, err
 	}

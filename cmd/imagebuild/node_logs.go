@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 func newNodeLogsCommand() *cobra.Command {
@@ -64,9 +64,9 @@ in --since or --until counts back from the node's own clock. With --format json,
 }
 
 // printLogs prints one node after the other, or all at once if it follows them.
-func printLogs(c *cobra.Command, nodes []*client.Node, q diagnose.Query, format string) error {
+func printLogs(c *cobra.Command, nodes []*nodeclient.Node, q diagnose.Query, format string) error {
 	var output sync.Mutex
-	read := func(ctx context.Context, n *client.Node) (diagnose.LogsResult, error) {
+	read := func(ctx context.Context, n *nodeclient.Node) (diagnose.LogsResult, error) {
 		item := func(raw json.RawMessage) error {
 			line := struct {
 				Address string `json:"address"`
@@ -86,7 +86,7 @@ func printLogs(c *cobra.Command, nodes []*client.Node, q diagnose.Query, format 
 			_, err := fmt.Fprintln(c.OutOrStdout(), line.Line(line.Address))
 			return err
 		}
-		result, err := client.Call[diagnose.LogsResult](ctx, n, operator.Logs, q, client.Options{Item: item})
+		result, err := nodeclient.Call[diagnose.LogsResult](ctx, n, operator.Logs, q, nodeclient.Options{Item: item})
 		switch {
 		case err == nil && result.Entries == 0:
 			progressOf(c, n)("no entries match")
@@ -96,15 +96,15 @@ func printLogs(c *cobra.Command, nodes []*client.Node, q diagnose.Query, format 
 		return result, err
 	}
 	if q.Follow {
-		outcomes := client.Each(c.Context(), nodes, read)
+		outcomes := nodeclient.Each(c.Context(), nodes, read)
 		if err := c.Context().Err(); err != nil {
 			return err
 		}
 		return failedNodes(outcomes)
 	}
-	var outcomes []client.Outcome[diagnose.LogsResult]
+	var outcomes []nodeclient.Outcome[diagnose.LogsResult]
 	for i := range nodes {
-		outcomes = append(outcomes, client.Each(c.Context(), nodes[i:i+1], read)...)
+		outcomes = append(outcomes, nodeclient.Each(c.Context(), nodes[i:i+1], read)...)
 	}
 	return failedNodes(outcomes)
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // errLines keeps the lines of nodes that answer at the same time apart.
@@ -26,13 +26,13 @@ func printErrLine(c *cobra.Command, line string) {
 }
 
 // progressOf writes the progress of a node to standard error.
-func progressOf(c *cobra.Command, n *client.Node) func(string) {
+func progressOf(c *cobra.Command, n *nodeclient.Node) func(string) {
 	return func(sentence string) { printErrLine(c, n.Address+": "+sentence) }
 }
 
 // printOutcomes writes the results as JSON, or as a table whose first column is the node's address. row returns the
 // other columns. The error names each node that has failed.
-func printOutcomes[R any](c *cobra.Command, format string, outcomes []client.Outcome[R], header []string,
+func printOutcomes[R any](c *cobra.Command, format string, outcomes []nodeclient.Outcome[R], header []string,
 	row func(R) []string) error {
 	rows := [][]string{append([]string{"NODE"}, header...)}
 	for _, o := range outcomes {
@@ -50,7 +50,7 @@ func printOutcomes[R any](c *cobra.Command, format string, outcomes []client.Out
 }
 
 // outcomesDocument is the JSON of a command that has asked several nodes.
-func outcomesDocument[R any](outcomes []client.Outcome[R]) map[string]any {
+func outcomesDocument[R any](outcomes []nodeclient.Outcome[R]) map[string]any {
 	type entry struct {
 		Address string          `json:"address"`
 		Result  *R              `json:"result,omitempty"`
@@ -68,7 +68,7 @@ func outcomesDocument[R any](outcomes []client.Outcome[R]) map[string]any {
 }
 
 // failedNodes returns an error that names each node that has failed, or nil.
-func failedNodes[R any](outcomes []client.Outcome[R]) error {
+func failedNodes[R any](outcomes []nodeclient.Outcome[R]) error {
 	var failures []error
 	for _, o := range outcomes {
 		if o.Err != nil {

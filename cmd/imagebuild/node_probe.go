@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 func newNodeProbeCommand() *cobra.Command {
@@ -35,15 +35,15 @@ The exit status is 1 if a node cannot reach a destination at any of its addresse
 			if err != nil {
 				return err
 			}
-			outcomes := client.Each(c.Context(), nodes, func(ctx context.Context, n *client.Node) (diagnose.ProbeResult, error) {
-				return client.Call[diagnose.ProbeResult](ctx, n, operator.Probe, nil, client.Options{})
+			outcomes := nodeclient.Each(c.Context(), nodes, func(ctx context.Context, n *nodeclient.Node) (diagnose.ProbeResult, error) {
+				return nodeclient.Call[diagnose.ProbeResult](ctx, n, operator.Probe, nil, nodeclient.Options{})
 			})
 			if *format == commandline.JSON {
 				err = printOutcomes(c, *format, outcomes, nil, func(diagnose.ProbeResult) []string { return nil })
 			} else {
 				err = errors.Join(printAttempts(c, outcomes), failedNodes(outcomes))
 			}
-			if slices.ContainsFunc(outcomes, func(o client.Outcome[diagnose.ProbeResult]) bool { return o.Result.Failed() }) {
+			if slices.ContainsFunc(outcomes, func(o nodeclient.Outcome[diagnose.ProbeResult]) bool { return o.Result.Failed() }) {
 				err = errors.Join(err, errors.New("not every destination can be reached"))
 			}
 			return err
@@ -54,7 +54,7 @@ The exit status is 1 if a node cannot reach a destination at any of its addresse
 	return c
 }
 
-func printAttempts(c *cobra.Command, outcomes []client.Outcome[diagnose.ProbeResult]) error {
+func printAttempts(c *cobra.Command, outcomes []nodeclient.Outcome[diagnose.ProbeResult]) error {
 	rows := [][]string{{"NODE", "KEY", "DESTINATION", "ADDRESS", "STEP", "RESULT"}}
 	var hints []string
 	for _, o := range outcomes {

@@ -13,9 +13,9 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/holder"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
 type recoverFlags struct {
@@ -125,7 +125,7 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 	if kept != nil && !slices.Contains(asked, kept) {
 		asked = append(slices.Clone(asked), kept)
 	}
-	members := procedure.SurveyAll(c.Context(), asked, messages.SurveyParameters{Raft: true})
+	members := nodeops.SurveyAll(c.Context(), asked, messages.SurveyParameters{Raft: true})
 	out := c.OutOrStdout()
 	if f.json() {
 		out = c.ErrOrStderr()
@@ -167,7 +167,7 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 }
 
 // kept returns the node of --keep, or nil.
-func (f *recoverFlags) kept(c *cobra.Command) (*client.Node, error) {
+func (f *recoverFlags) kept(c *cobra.Command) (*nodeclient.Node, error) {
 	if f.keep == "" {
 		return nil, nil
 	}
@@ -182,8 +182,8 @@ func (f *recoverFlags) kept(c *cobra.Command) (*client.Node, error) {
 	return nodes[0], nil
 }
 
-func (f *recoverFlags) plan(c *cobra.Command, members []procedure.Member, selected []*client.Node, kept *client.Node) (procedure.Plan, error) {
-	wish := procedure.Wish{Action: messages.SetPeers, Copy: f.copy, NoCopy: f.noCopy}
+func (f *recoverFlags) plan(c *cobra.Command, members []nodeops.Member, selected []*nodeclient.Node, kept *nodeclient.Node) (nodeops.Plan, error) {
+	wish := nodeops.Request{Action: messages.SetPeers, Copy: f.copy, NoCopy: f.noCopy}
 	if len(f.named) > 0 {
 		for _, n := range selected {
 			wish.Only = append(wish.Only, n.Address)
@@ -191,7 +191,7 @@ func (f *recoverFlags) plan(c *cobra.Command, members []procedure.Member, select
 	}
 	switch {
 	case f.generateRoot, f.discard:
-		return procedure.Plan{}, nil
+		return nodeops.Plan{}, nil
 	case f.recoveryMode:
 		wish.Action = messages.RecoveryMode
 	case f.undo:
@@ -202,14 +202,14 @@ func (f *recoverFlags) plan(c *cobra.Command, members []procedure.Member, select
 	}
 	session, err := f.session(c)
 	if err != nil {
-		return procedure.Plan{}, err
+		return nodeops.Plan{}, err
 	}
 	wish.Recoveries = session.Recoveries()
 	wish.Shares, _ = holder.New(session, nil, nil).Folder.List() // The shares that can be read are evidence enough.
-	return procedure.NewPlan(members, wish)
+	return nodeops.NewPlan(members, wish)
 }
 
-func recoveryDocument(members []procedure.Member, steps, warnings []string) any {
+func recoveryDocument(members []nodeops.Member, steps, warnings []string) any {
 	nodes := []map[string]any{}
 	for _, m := range members {
 		entry := map[string]any{"address": m.Node.Address, "result": m.Result}
@@ -221,9 +221,9 @@ func recoveryDocument(members []procedure.Member, steps, warnings []string) any 
 	return map[string]any{"nodes": nodes, "plan": steps, "warnings": append([]string{}, warnings...)}
 }
 
-func printSurvivors(out io.Writer, members []procedure.Member) error {
+func printSurvivors(out io.Writer, members []nodeops.Member) error {
 	rows := [][]string{{"NODE", "ID", "SERVER", "TERM", "LAST INDEX", "COPIES", "NOTE"}}
-	survivors := procedure.Survivors(members)
+	survivors := nodeops.Survivors(members)
 	for _, m := range members {
 		if m.Err != nil {
 			rows = append(rows, []string{m.Node.Address, "", "", "", "", "", operator.ErrorOf(m.Err).Message})

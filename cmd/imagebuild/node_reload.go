@@ -13,15 +13,15 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/seed"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
 func newNodeReloadCommand() *cobra.Command {
 	var f changeFlags
 	var file string
 	var credentials, removed []string
-	var p procedure.Reload
+	var p nodeops.Reload
 	c := &cobra.Command{
 		Use:   "reload",
 		Short: "Apply a changed node.hcl or credential, and take it back if the node fails",
@@ -90,7 +90,7 @@ names each value that the node could not try.`,
 	})
 }
 
-func (f *changeFlags) confirmReload(c *cobra.Command, nodes []*client.Node, file string, p procedure.Reload) error {
+func (f *changeFlags) confirmReload(c *cobra.Command, nodes []*nodeclient.Node, file string, p nodeops.Reload) error {
 	action := "Reload node.hcl on"
 	switch {
 	case p.Content != nil:

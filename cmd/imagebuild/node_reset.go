@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
 func newNodeResetCommand() *cobra.Command {
@@ -39,16 +39,16 @@ command requires the role admin.`,
 			if err != nil {
 				return err
 			}
-			var m procedure.Member
+			var m nodeops.Member
 			err = commandline.Confirm(c, func() (commandline.Plan, error) {
-				m = procedure.SurveyAll(c.Context(), nodes, messages.SurveyParameters{})[0]
+				m = nodeops.SurveyAll(c.Context(), nodes, messages.SurveyParameters{})[0]
 				return f.planReset(c, m, abandon)
 			})
 			if err != nil {
 				return err
 			}
 			p := messages.ResetParameters{RiskQuorum: f.riskQuorum, Abandon: abandon}
-			return f.print(c, []procedure.Change{f.runner(c).Reset(c.Context(), m, p)})
+			return f.print(c, []nodeops.Change{f.runner(c).Reset(c.Context(), m, p)})
 		},
 	}
 	f.register(c)
@@ -63,7 +63,7 @@ command requires the role admin.`,
 }
 
 // planReset fails if the node may have writes that its cluster lacks, unless they are abandoned.
-func (f *changeFlags) planReset(c *cobra.Command, m procedure.Member, abandon bool) (commandline.Plan, error) {
+func (f *changeFlags) planReset(c *cobra.Command, m nodeops.Member, abandon bool) (commandline.Plan, error) {
 	plan := commandline.Plan{Record: c.ErrOrStderr(), Recheck: true}
 	if m.Err != nil {
 		return plan, fmt.Errorf("%s: %w", m.Node.Address, m.Err)
@@ -80,5 +80,5 @@ func (f *changeFlags) planReset(c *cobra.Command, m procedure.Member, abandon bo
 	if err != nil {
 		return plan, err
 	}
-	return plan, procedure.CheckReset(c.Context(), session, m)
+	return plan, nodeops.CheckReset(c.Context(), session, m)
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/seed"
+	"github.com/strongroom/strongroom/internal/node/validate"
 )
 
 type nodeSeedFlags struct {
@@ -85,8 +85,8 @@ func (f *nodeSeedFlags) run(c *cobra.Command, name string) error {
 	if err != nil {
 		return fmt.Errorf("cannot read node.hcl: %w", err)
 	}
-	image.Past = []preflight.Moment{preflight.Bootstrap} // checkFounder applies those rules
-	checked, err := preflight.Check(name, content, image)
+	image.Past = []validate.Phase{validate.Bootstrap} // checkFounder applies those rules
+	checked, err := validate.Check(name, content, image)
 	if err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func (f *nodeSeedFlags) run(c *cobra.Command, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := preflight.CheckCredentials(checked.Config, files, time.Now()); err != nil {
+	if err := validate.CheckCredentials(checked.Config, files, time.Now()); err != nil {
 		return fmt.Errorf("a node would refuse the credentials, so no seed was written: %w", err)
 	}
 	if err := checkFounder(c, image, checked, files); err != nil {
@@ -142,12 +142,12 @@ func (f *nodeSeedFlags) run(c *cobra.Command, name string) error {
 
 // checkFounder applies the rules of the bootstrap. They stop only the seed of a node that cannot join, because any
 // other seed may be for a cluster that exists.
-func checkFounder(c *cobra.Command, image preflight.Image, checked preflight.Result, files map[string][]byte) error {
-	err := preflight.CheckFounder(image, checked.Config, files, time.Now())
+func checkFounder(c *cobra.Command, image validate.Image, checked validate.Result, files map[string][]byte) error {
+	err := validate.CheckFounder(image, checked.Config, files, time.Now())
 	if err == nil {
 		return nil
 	}
-	if !preflight.MayJoin(checked.Config) {
+	if !validate.MayJoin(checked.Config) {
 		return fmt.Errorf("the node could not initialise its cluster, so no seed was written: %w", err)
 	}
 	c.PrintErrf("%s: notice: the node could not initialise a new cluster: %s\n", page.Printable(checked.File),

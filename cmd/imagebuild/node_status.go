@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/node/expiry"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/enddates"
+	"github.com/strongroom/strongroom/internal/operate/expiryreport"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 func newNodeStatusCommand() *cobra.Command {
@@ -44,7 +44,7 @@ The exit status is 1 if a node did not answer, and otherwise 0 whatever the stat
 			return err
 		}
 		now := time.Now()
-		own := expiry.Judge(target.opened.Expiring(), now)
+		own := expiry.Evaluate(target.opened.Expiring(), now)
 		for i, o := range outcomes {
 			outcomes[i].Result.Expiry = o.Result.Expiring(now)
 		}
@@ -58,7 +58,7 @@ The exit status is 1 if a node did not answer, and otherwise 0 whatever the stat
 	return c
 }
 
-func printNodeStatus(c *cobra.Command, outcomes []client.Outcome[operator.NodeStatus], list enddates.List, wholeList bool) error {
+func printNodeStatus(c *cobra.Command, outcomes []nodeclient.Outcome[operator.NodeStatus], list expiryreport.List, wholeList bool) error {
 	w := c.OutOrStdout()
 	errs := []error{printOutcomes(c, commandline.Text, outcomes, statusHeader, statusRow)}
 	for _, o := range outcomes {
@@ -77,7 +77,7 @@ func printNodeStatus(c *cobra.Command, outcomes []client.Outcome[operator.NodeSt
 }
 
 // statuses asks each selected node once.
-func (t *nodeTarget) statuses(c *cobra.Command) ([]client.Outcome[operator.NodeStatus], error) {
+func (t *nodeTarget) statuses(c *cobra.Command) ([]nodeclient.Outcome[operator.NodeStatus], error) {
 	s, err := t.session(c)
 	if err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (t *nodeTarget) statuses(c *cobra.Command) ([]client.Outcome[operator.NodeS
 		return s.Members(c.Context())
 	}
 	nodes, err := s.Nodes(t.named...)
-	return client.Each(c.Context(), nodes, client.Status), err
+	return nodeclient.Each(c.Context(), nodes, nodeclient.Status), err
 }
 
 var statusHeader = []string{"ID", "GATE", "VERDICT", "SERVER", "RAFT", "INDEX", "VERSION", "CERTIFICATE", "DATA", "IMAGE"}

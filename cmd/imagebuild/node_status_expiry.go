@@ -11,13 +11,13 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/node/expiry"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/enddates"
+	"github.com/strongroom/strongroom/internal/operate/expiryreport"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // newExpiryList returns what expires on the nodes that were asked, and in the caller's context.
-func newExpiryList(outcomes []client.Outcome[operator.NodeStatus], own []expiry.Entry, now time.Time) enddates.List {
-	l := enddates.List{Asked: len(outcomes), Now: now}
+func newExpiryList(outcomes []nodeclient.Outcome[operator.NodeStatus], own []expiry.Entry, now time.Time) expiryreport.List {
+	l := expiryreport.List{Asked: len(outcomes), Now: now}
 	l.Add("this machine", own)
 	for _, o := range outcomes {
 		if o.Err == nil {
@@ -28,7 +28,7 @@ func newExpiryList(outcomes []client.Outcome[operator.NodeStatus], own []expiry.
 }
 
 // printExpiryTable prints the whole list as a table.
-func printExpiryTable(w io.Writer, l enddates.List) error {
+func printExpiryTable(w io.Writer, l expiryreport.List) error {
 	rows := [][]string{{"NAME", "KIND", "STATE", "EXPIRES", "RENEWS", "ON", "DETAILS"}}
 	for _, e := range l.Entries {
 		date := e.Expires.UTC().Format(time.RFC3339)
@@ -51,7 +51,7 @@ func printExpiryTable(w io.Writer, l enddates.List) error {
 }
 
 // dueLines describes what needs attention. Entries that follow each other share their remedy.
-func dueLines(l enddates.List) []string {
+func dueLines(l expiryreport.List) []string {
 	due := l.Due()
 	var lines []string
 	for i, e := range due {
@@ -67,7 +67,7 @@ func dueLines(l enddates.List) []string {
 }
 
 // undatedLines names in one line the entries that a fault leaves without a date.
-func undatedLines(l enddates.List) []string {
+func undatedLines(l expiryreport.List) []string {
 	var names []string
 	for _, e := range l.Entries {
 		if e.State == expiry.Unknown && !e.Expected && !slices.Contains(names, e.Name) {

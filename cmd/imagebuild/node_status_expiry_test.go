@@ -9,14 +9,14 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/node/expiry"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
 func TestStatusShowsWhatExpiresOnceForTheCluster(t *testing.T) {
 	site := operatortest.NewSite(t)
-	t.Setenv(client.FileVariable, site.ContextFile(site.Issue(operator.Reader)))
-	t.Setenv(client.ContextVariable, "test")
+	t.Setenv(nodeclient.FileVariable, site.ContextFile(site.Issue(operator.Reader)))
+	t.Setenv(nodeclient.ContextVariable, "test")
 	in := func(days time.Duration) time.Time { return time.Now().Add(days*expiry.Day + time.Hour) }
 	ca := expiry.Entry{Kind: expiry.CA, Name: "tls.ca", Subject: "CN=\x1b[2J", Remedy: "change it"}.Until(time.Time{}, in(60))
 	cert := expiry.Entry{Kind: expiry.Certificate, Name: "tls.cert", Renews: true}
@@ -29,7 +29,7 @@ func TestStatusShowsWhatExpiresOnceForTheCluster(t *testing.T) {
 	}
 	a := start("node-a", ca, cert.Until(time.Time{}, in(3)))
 	opaque := expiry.Entry{Name: "seal.credentials", Unknown: "only its provider knows", Expected: true}
-	b := start("node-b", ca, cert.Until(time.Time{}, in(300)), opaque, expiry.Entry{Name: "logs.ca"}.Undetermined("not found"))
+	b := start("node-b", ca, cert.Until(time.Time{}, in(300)), opaque, expiry.Entry{Name: "logs.ca"}.ExpiryUnknown("not found"))
 	earlier := start("node-c")
 	for arguments, counts := range map[string]map[string]int{
 		"": {

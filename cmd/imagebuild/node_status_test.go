@@ -9,15 +9,15 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
-	"github.com/strongroom/strongroom/internal/operate/authority"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
 func TestFromANewCAToTheStatusOfACluster(t *testing.T) {
 	t.Chdir(t.TempDir())
-	t.Setenv(client.FileVariable, "config/contexts.yaml")
-	t.Setenv(client.ContextVariable, "")
+	t.Setenv(nodeclient.FileVariable, "config/contexts.yaml")
+	t.Setenv(nodeclient.ContextVariable, "")
 	expect := func(command string, code int, want ...string) {
 		t.Helper()
 		got, stdout, stderr := cli(append([]string{"node"}, strings.Fields(command)...)...)
@@ -37,7 +37,7 @@ func TestFromANewCAToTheStatusOfACluster(t *testing.T) {
 
 	site := operatortest.NewSite(t)
 	var err error
-	if site.Operators, err = authority.Load("ca"); err != nil {
+	if site.Operators, err = pki.Load("ca"); err != nil {
 		t.Fatal(err)
 	}
 	members := &operator.Members{Current: true}

@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/bundle"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 func newNodeSupportCommand() *cobra.Command {
@@ -56,8 +56,8 @@ exit status is then 1.`,
 			if err != nil {
 				return err
 			}
-			outcomes := client.Each(c.Context(), nodes, bundle.Collect)
-			answered := slices.ContainsFunc(outcomes, func(o client.Outcome[*bundle.Contents]) bool { return o.Err == nil })
+			outcomes := nodeclient.Each(c.Context(), nodes, bundle.Collect)
+			answered := slices.ContainsFunc(outcomes, func(o nodeclient.Outcome[*bundle.Contents]) bool { return o.Err == nil })
 			if !answered || c.Context().Err() != nil {
 				return errors.Join(c.Context().Err(), failedNodes(outcomes))
 			}

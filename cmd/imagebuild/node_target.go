@@ -8,7 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // nodeTarget are the flags that select the nodes of a command.
@@ -18,17 +18,17 @@ type nodeTarget struct {
 	all           bool
 	acceptExpired bool
 
-	opened *client.Session
+	opened *nodeclient.Session
 }
 
 func contextFileFlag(c *cobra.Command, file *string) {
 	c.Flags().StringVar(file, "context-file", "",
-		"keep the contexts in `FILE`; the default is $"+client.FileVariable+", or a file of the user")
+		"keep the contexts in `FILE`; the default is $"+nodeclient.FileVariable+", or a file of the user")
 }
 
 func contextFlag(c *cobra.Command, name *string) {
 	c.Flags().StringVar(name, "context", "",
-		"use the context `NAME`; the default is $"+client.ContextVariable+", or the current context")
+		"use the context `NAME`; the default is $"+nodeclient.ContextVariable+", or the current context")
 	completeFlag(c, "context", completeContexts)
 }
 
@@ -51,7 +51,7 @@ func (t *nodeTarget) registerContext(c *cobra.Command) {
 }
 
 // session opens the context. Its notices go to standard error.
-func (t *nodeTarget) session(c *cobra.Command) (*client.Session, error) {
+func (t *nodeTarget) session(c *cobra.Command) (*nodeclient.Session, error) {
 	switch {
 	case t.opened != nil:
 		return t.opened, nil
@@ -60,7 +60,7 @@ func (t *nodeTarget) session(c *cobra.Command) (*client.Session, error) {
 	case t.named != nil && len(t.named) == 0: // an unset variable of a script must not mean all nodes
 		return nil, &usageError{c.CommandPath(), errors.New("--node is empty")}
 	}
-	s, err := client.Open(t.file, t.context)
+	s, err := nodeclient.Open(t.file, t.context)
 	if err != nil {
 		return nil, err
 	}
@@ -73,7 +73,7 @@ func (t *nodeTarget) session(c *cobra.Command) (*client.Session, error) {
 
 // nodes returns the selected nodes, including members that do not answer. An operation that only reads goes to all
 // members unless some are named. Any other operation requires --node or --all.
-func (t *nodeTarget) nodes(c *cobra.Command, operation string) ([]*client.Node, error) {
+func (t *nodeTarget) nodes(c *cobra.Command, operation string) ([]*nodeclient.Node, error) {
 	op, err := operator.Find(operation)
 	if err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func (t *nodeTarget) nodes(c *cobra.Command, operation string) ([]*client.Node, 
 		return s.Nodes(t.named...)
 	}
 	members, err := s.Members(c.Context())
-	var nodes []*client.Node
+	var nodes []*nodeclient.Node
 	for _, m := range members {
 		nodes = append(nodes, m.Node)
 	}
@@ -97,7 +97,7 @@ func (t *nodeTarget) nodes(c *cobra.Command, operation string) ([]*client.Node, 
 }
 
 // withAllKnown adds the other nodes of the context to the selected ones, for a decision that must not overlook any.
-func (t *nodeTarget) withAllKnown(c *cobra.Command, selected []*client.Node) ([]*client.Node, error) {
+func (t *nodeTarget) withAllKnown(c *cobra.Command, selected []*nodeclient.Node) ([]*nodeclient.Node, error) {
 	if len(t.named) == 0 {
 		return selected, nil
 	}

@@ -10,14 +10,14 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/operate/slotimage"
 )
 
 func newNodeUpgradeCommand() *cobra.Command {
 	var f changeFlags
-	var u procedure.Upgrade
+	var u nodeops.Upgrade
 	var forget, cancel bool
 	c := &cobra.Command{
 		Use:   "upgrade IMAGE",
@@ -78,7 +78,7 @@ the image with the cluster and verifies each node afterwards. --dry-run asks the
 	})
 }
 
-func (f *changeFlags) upgrade(c *cobra.Command, nodes []*client.Node, u procedure.Upgrade) error {
+func (f *changeFlags) upgrade(c *cobra.Command, nodes []*nodeclient.Node, u nodeops.Upgrade) error {
 	if !u.DryRun { // The result of a dry run is the nodes' answers.
 		err := commandline.Confirm(c, func() (commandline.Plan, error) { return f.planUpgrade(c, nodes, u) })
 		if err != nil {
@@ -93,7 +93,7 @@ func (f *changeFlags) upgrade(c *cobra.Command, nodes []*client.Node, u procedur
 }
 
 // planUpgrade fails if a node does not accept the image.
-func (f *changeFlags) planUpgrade(c *cobra.Command, nodes []*client.Node, u procedure.Upgrade) (commandline.Plan, error) {
+func (f *changeFlags) planUpgrade(c *cobra.Command, nodes []*nodeclient.Node, u nodeops.Upgrade) (commandline.Plan, error) {
 	u.DryRun = true
 	answers, err := f.runner(c).Upgrade(c.Context(), nodes, u)
 	if err := errors.Join(err, failedNodes(answers)); err != nil {
@@ -132,7 +132,7 @@ accept these images again. The command requires the role operator.`,
 	})
 }
 
-func slotCommand(what string, run func(*changeFlags, *cobra.Command, []*client.Node) error, c *cobra.Command) *cobra.Command {
+func slotCommand(what string, run func(*changeFlags, *cobra.Command, []*nodeclient.Node) error, c *cobra.Command) *cobra.Command {
 	var f changeFlags
 	f.register(c)
 	c.Args = noArguments
@@ -146,14 +146,14 @@ func slotCommand(what string, run func(*changeFlags, *cobra.Command, []*client.N
 	return commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.ActsWithoutTerminal})
 }
 
-func (f *changeFlags) cancelUpgrade(c *cobra.Command, nodes []*client.Node) error {
+func (f *changeFlags) cancelUpgrade(c *cobra.Command, nodes []*nodeclient.Node) error {
 	if err := f.confirm(c, nodes, "End any staging on"); err != nil {
 		return err
 	}
 	return f.print(c, f.runner(c).Cancel(c.Context(), nodes))
 }
 
-func (f *changeFlags) forgetImages(c *cobra.Command, nodes []*client.Node) error {
+func (f *changeFlags) forgetImages(c *cobra.Command, nodes []*nodeclient.Node) error {
 	if err := f.confirm(c, nodes, "Delete the record of failed images on"); err != nil {
 		return err
 	}

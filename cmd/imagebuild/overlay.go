@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/deploy/overlayfile"
+	"github.com/strongroom/strongroom/internal/harden/overlayfile"
 )
 
 func newOverlayCommand() *cobra.Command {

@@ -15,13 +15,13 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
-	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 )
 
 func newProveCommand() *cobra.Command {
 	var dir string
 	var format *string
-	var options lab.Options
+	var options imagelab.Options
 	c := &cobra.Command{
 		Use:   "prove [IMAGE]",
 		Short: "Boot a baked image and show what the node reports",
@@ -45,7 +45,7 @@ A boot takes seconds with /dev/kvm. Without it, QEMU emulates the processor and 
 				return fmt.Errorf("remove the report of an earlier boot: %w", err)
 			}
 			var summary bytes.Buffer
-			err := lab.ProveImage(c.Context(), dir, options, &summary)
+			err := imagelab.ProveImage(c.Context(), dir, options, &summary)
 			printed := printReport(c.OutOrStdout(), node, report.Format(*format))
 			summaryTo := c.ErrOrStderr()
 			if *format == commandline.Text {

@@ -15,8 +15,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/lab/bmc/bmctest"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/platform/lab/bmc/bmctest"
 	"github.com/strongroom/strongroom/internal/testkit/commandtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
@@ -43,8 +43,8 @@ func TestResetChecksTheNodeAgainAfterTheAnswer(t *testing.T) {
 				return messages.Outcome{Condition: cluster.Active}, nil
 			},
 		})
-		t.Setenv(client.FileVariable, site.ContextFile(site.Issue(operator.Admin)))
-		t.Setenv(client.ContextVariable, "")
+		t.Setenv(nodeclient.FileVariable, site.ContextFile(site.Issue(operator.Admin)))
+		t.Setenv(nodeclient.ContextVariable, "")
 		_, screen := commandtest.Answer(t, process("node reset --timeout 1s --node "+n.Address), "yes\n")
 		refused := strings.Contains(screen, "may have writes that its cluster lacks")
 		if !strings.Contains(screen, commandtest.Question) || refused != becomesHeld || reset.Load() == becomesHeld {

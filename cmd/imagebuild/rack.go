@@ -12,10 +12,10 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
-	"github.com/strongroom/strongroom/internal/deploy/rack"
-	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
-	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
+	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
+	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
 )
 
 func newRackCommand() *cobra.Command {
@@ -62,15 +62,15 @@ func (f *rackFlags) registerTimeout(c *cobra.Command) {
 // These are the moments whose rules give only notices when a command reads the inventory.
 var (
 	// The rack applies the rules of a first start to the machines that it installs.
-	whileInstalling   = []preflight.Moment{preflight.FirstBoot, preflight.Bootstrap}
-	withoutInstalling = []preflight.Moment{preflight.EveryBoot, preflight.FirstBoot, preflight.Bootstrap, preflight.Attempt}
+	whileInstalling   = []validate.Phase{validate.FirstBoot, validate.Bootstrap}
+	withoutInstalling = []validate.Phase{validate.EveryBoot, validate.FirstBoot, validate.Bootstrap, validate.Attempt}
 	// Only the nodes could say whether the cluster exists.
-	withoutConnecting = []preflight.Moment{preflight.Bootstrap}
+	withoutConnecting = []validate.Phase{validate.Bootstrap}
 )
 
 // load reads and checks the inventory. The result cannot ask nodes yet. It is returned with an error too, if the
 // inventory could be parsed.
-func (f *rackFlags) load(c *cobra.Command, lenient []preflight.Moment) (*rack.Rack, error) {
+func (f *rackFlags) load(c *cobra.Command, lenient []validate.Phase) (*rack.Rack, error) {
 	if f.limits.Parallel < 1 || f.limits.Wait <= 0 {
 		return nil, &usageError{c.CommandPath(), errors.New("--parallel and --timeout must be greater than zero")}
 	}
@@ -90,7 +90,7 @@ func (f *rackFlags) load(c *cobra.Command, lenient []preflight.Moment) (*rack.Ra
 	return r, err
 }
 
-func (f *rackFlags) open(c *cobra.Command, lenient []preflight.Moment) (*rack.Rack, error) {
+func (f *rackFlags) open(c *cobra.Command, lenient []validate.Phase) (*rack.Rack, error) {
 	r, err := f.load(c, lenient)
 	if err != nil {
 		return nil, err

@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/deploy/firstcontact"
-	"github.com/strongroom/strongroom/internal/deploy/rack"
-	"github.com/strongroom/strongroom/internal/deploy/rack/census"
-	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
+	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
+	"github.com/strongroom/strongroom/internal/platform/baremetal/bmcscan"
+	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
+	"github.com/strongroom/strongroom/internal/platform/preflight"
 )
 
 func newRackDiscoverCommand() *cobra.Command {
@@ -33,11 +33,11 @@ fingerprint, which the first error shows. The exit status is 1 if a BMC cannot b
 		if len(arguments) == 0 || login.Username == "" {
 			return &usageError{c.CommandPath(), errors.New("name --username and the address of at least one BMC")}
 		}
-		targets, err := census.ParseTargets(arguments)
+		targets, err := bmcscan.ParseTargets(arguments)
 		if err := errors.Join(err, inventory.CheckPassword(login.Password)); err != nil {
 			return &usageError{c.CommandPath(), err}
 		}
-		blocks, problems := census.Blocks(c.Context(), login, targets)
+		blocks, problems := bmcscan.Blocks(c.Context(), login, targets)
 		_, err = fmt.Fprint(c.OutOrStdout(), blocks)
 		return errors.Join(problems, err)
 	}
@@ -69,7 +69,7 @@ checked even without an image or a context. The exit status is 1 if something fa
 		}
 		ctx, cancel := context.WithTimeoutCause(c.Context(), limit, fmt.Errorf("no result within --timeout %s", limit))
 		defer cancel()
-		return contact.run(c, func(rec *firstcontact.Recording) (*firstcontact.Report, error) {
+		return contact.run(c, func(rec *preflight.Recording) (*preflight.Report, error) {
 			report, err := rack.Check(ctx, rec, names, func() (rack.Candidate, error) { return f.candidate(c) })
 			return report, errors.Join(err, c.Context().Err())
 		})

@@ -12,10 +12,10 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
-	"github.com/strongroom/strongroom/internal/lab/bmc"
-	"github.com/strongroom/strongroom/internal/lab/bmc/bmctest"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/platform/lab/bmc"
+	"github.com/strongroom/strongroom/internal/platform/lab/bmc/bmctest"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
@@ -31,7 +31,7 @@ func rackOfOne(t *testing.T, b *bmctest.BMC) (text, image, contexts string) {
 			Server:  operator.ServerStatus{State: operator.ServerActive, Role: "leader"}}, nil
 	}})
 	contexts = operators.ContextFile(operators.Issue(operator.Reader))
-	if err := client.Update(contexts, func(f *client.File) error {
+	if err := nodeclient.Update(contexts, func(f *nodeclient.File) error {
 		f.Contexts["test"].Port = int(netip.MustParseAddrPort(n.Address).Port())
 		return nil
 	}); err != nil {

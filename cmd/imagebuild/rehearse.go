@@ -21,9 +21,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/operate/rehearse"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
 )
@@ -171,7 +171,7 @@ func (f *rehearseFlags) declaredAudit(c *cobra.Command) (auditdevice.Table, erro
 	if err != nil {
 		return nil, err
 	}
-	baked.Past = []preflight.Moment{preflight.Bootstrap} // a restore needs none
+	baked.Past = []validate.Phase{validate.Bootstrap} // a restore needs none
 	checked, err := checkNodeFile(c.InOrStdin(), f.nodeConfig, baked)
 	if err != nil {
 		return nil, err

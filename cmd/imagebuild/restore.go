@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/reference"
-	"github.com/strongroom/strongroom/internal/operate/remote"
 	"github.com/strongroom/strongroom/internal/operate/restore"
+	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 )
 
 type restoreFlags struct {
@@ -164,7 +164,7 @@ func (f *restoreFlags) options(archive string) (o restore.Options, err error) {
 		}
 	}
 	const hint = "set VAULT_ADDR to the target, and VAULT_TOKEN to its root token: docs/guides/restore.md"
-	target, err := remote.ReadEnvironment(remote.Needs{Hint: hint})
+	target, err := vaultclient.ReadEnvironment(vaultclient.Needs{Hint: hint})
 	if err != nil {
 		return o, err
 	}

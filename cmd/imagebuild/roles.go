@@ -19,8 +19,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/operate/authority"
-	"github.com/strongroom/strongroom/internal/operate/remote"
+	"github.com/strongroom/strongroom/internal/operate/pki"
+	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 )
 
 func newRolesCommand() *cobra.Command {
@@ -65,8 +65,8 @@ func (f *rolesFlags) registerChange(c *cobra.Command, what string) {
 var errNoChanges = errors.New("there is nothing to change")
 
 // carryOut makes a plan, and applies it if that is confirmed.
-func (f *rolesFlags) carryOut(c *cobra.Command, makePlan func(*remote.Cluster) (roles.Plan, error)) error {
-	cluster, err := remote.FromEnvironment()
+func (f *rolesFlags) carryOut(c *cobra.Command, makePlan func(*vaultclient.Cluster) (roles.Plan, error)) error {
+	cluster, err := vaultclient.FromEnvironment()
 	if err != nil {
 		return err
 	}
@@ -154,7 +154,7 @@ beginning of its SHA-256 fingerprint, and the day on which it expires.`,
 		Example: `  imagebuild roles list`,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
-			cluster, err := remote.FromEnvironment()
+			cluster, err := vaultclient.FromEnvironment()
 			if err != nil {
 				return err
 			}
@@ -201,7 +201,7 @@ settings. docs/guides/emergencies.md describes the whole change of a CA.`,
 			if err != nil {
 				return err
 			}
-			return f.carryOut(c, func(cluster *remote.Cluster) (roles.Plan, error) {
+			return f.carryOut(c, func(cluster *vaultclient.Cluster) (roles.Plan, error) {
 				all, err := roles.Read(c.Context(), cluster.API, f.mount)
 				if err != nil {
 					return roles.Plan{}, err
@@ -234,20 +234,20 @@ certificate in VAULT_CLIENT_CERT is always checked.`,
 			if err != nil {
 				return err
 			}
-			var kept []roles.Holder
+			var kept []roles.Subject
 			for _, file := range keep {
-				chain, _, err := authority.ReadCertificates(file)
+				chain, _, err := pki.ReadCertificates(file)
 				if err != nil {
 					return fmt.Errorf("--keep: %w", err)
 				}
-				kept = append(kept, roles.Holder{Name: file, Chain: chain})
+				kept = append(kept, roles.Subject{Name: file, Chain: chain})
 			}
-			return f.carryOut(c, func(cluster *remote.Cluster) (roles.Plan, error) {
+			return f.carryOut(c, func(cluster *vaultclient.Cluster) (roles.Plan, error) {
 				all, err := roles.Read(c.Context(), cluster.API, f.mount)
 				if err != nil {
 					return roles.Plan{}, err
 				}
-				var members []roles.Holder
+				var members []roles.Subject
 				if all.AffectsMembers(cas, names) {
 					if members, err = cluster.Members(c.Context(), int(agentPort), skip); err != nil {
 						return roles.Plan{}, err
@@ -326,7 +326,7 @@ With --issuer, it also prepares the cluster to issue the certificates of its nod
 			if peopleCA != "" && len(setup.Roles) == 0 {
 				return &usageError{c.CommandPath(), errors.New("a CA requires --nodes, --admins, --break-glass or --rollout")}
 			}
-			return f.carryOut(c, func(cluster *remote.Cluster) (roles.Plan, error) {
+			return f.carryOut(c, func(cluster *vaultclient.Cluster) (roles.Plan, error) {
 				return roles.Install(c.Context(), cluster.API, setup)
 			})
 		},

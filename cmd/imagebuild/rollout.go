@@ -15,7 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/cluster/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/failover"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
@@ -230,7 +230,7 @@ func (f *rolloutFlags) check(c *cobra.Command, args []string) (command []string,
 		mistakes = append(mistakes, errors.New("--smoke-test requires --adopt"))
 	}
 	for _, kind := range f.tolerate {
-		if !slices.Contains(takeover.Kinds, takeover.Kind(kind)) && kind != rollout.LostShares {
+		if !slices.Contains(failover.Kinds, failover.Kind(kind)) && kind != rollout.LostShares {
 			mistakes = append(mistakes, fmt.Errorf("--tolerate: %q is not audit, plugins, leases or shares", kind))
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/operate/slotimage"
 )
@@ -52,6 +52,6 @@ func (f *inPlaceFlags) open(c *cobra.Command, name string) (rollout.Slots, io.Cl
 		return nil, nil, err
 	}
 	image, disk, err := slotimage.Open(name)
-	return rollout.NodeSlots{Session: session, Runner: f.nodes.runner(c), Request: procedure.Upgrade{Image: image, Insist: f.insist}},
+	return rollout.NodeSlots{Session: session, Runner: f.nodes.runner(c), Request: nodeops.Upgrade{Image: image, Insist: f.insist}},
 		disk, err
 }

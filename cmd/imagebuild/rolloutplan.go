@@ -15,8 +15,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
@@ -59,13 +59,13 @@ func checkNodeConfigs(c *cobra.Command, target *rollout.Baked, f *rolloutFlags) 
 	if err != nil {
 		return err
 	}
-	image.Past = []preflight.Moment{preflight.Bootstrap} // the cluster exists
+	image.Past = []validate.Phase{validate.Bootstrap} // the cluster exists
 	if f.inPlace.on {
-		image.Past = append(image.Past, preflight.FirstBoot)
+		image.Past = append(image.Past, validate.FirstBoot)
 	}
 	mistakes := 0
 	for _, file := range target.NodeConfigs {
-		result, err := preflight.Check(file.Name, file.Content, image)
+		result, err := validate.Check(file.Name, file.Content, image)
 		if err != nil {
 			return err
 		}
@@ -151,7 +151,7 @@ func (p rolloutPlan) outdated() []string {
 // planRollout returns what a rollout would do.
 func planRollout(ctx context.Context, source *rollout.Source, slots rollout.Slots, target rollout.Target,
 	f *rolloutFlags) (rolloutPlan, error) {
-	c, err := rollout.Look(ctx, source)
+	c, err := rollout.GetCluster(ctx, source)
 	if err != nil {
 		return rolloutPlan{}, err
 	}
@@ -175,7 +175,7 @@ func planRollout(ctx context.Context, source *rollout.Source, slots rollout.Slot
 		}
 	}
 	plan.InPlace = slots != nil
-	if doubt := target.Doubt(c); doubt != nil {
+	if doubt := target.ConfigWarning(c); doubt != nil {
 		plan.Warning = doubt.String()
 	}
 	if silent := c.WithoutAgent(); len(silent) > 0 && !f.adopt {

@@ -34,7 +34,7 @@ owner has fetched it. The commands require the role holder. See docs/guides/key-
 }
 
 // outstanding returns what the nodes keep, also with an error.
-func (f *holderFlags) outstanding(c *cobra.Command) ([]holder.Kept, error) {
+func (f *holderFlags) outstanding(c *cobra.Command) ([]holder.PendingShare, error) {
 	nodes, err := f.nodes(c, operator.Shares)
 	if err != nil {
 		return nil, err
@@ -68,7 +68,7 @@ node deletes its copy. Back the file up together with your key. You can interrup
 	return commandline.Changes(c, commandline.Change{What: "the nodes: moves your secrets to this computer", Unattended: commandline.ActsWithoutTerminal})
 }
 
-func fetchShares(c *cobra.Command, out io.Writer, h *holder.Holder, kept []holder.Kept, allAnswered bool) error {
+func fetchShares(c *cobra.Command, out io.Writer, h *holder.Holder, kept []holder.PendingShare, allAnswered bool) error {
 	own, others, err := h.Own(kept)
 	if len(own) == 0 {
 		if err == nil && (allAnswered || len(others) > 0) {
@@ -89,7 +89,7 @@ func fetchShares(c *cobra.Command, out io.Writer, h *holder.Holder, kept []holde
 	return err
 }
 
-func fetchPlan(own []holder.Kept) commandline.Plan {
+func fetchPlan(own []holder.PendingShare) commandline.Plan {
 	var plan commandline.Plan
 	for _, k := range own {
 		plan.Step("Save %s for the cluster %q, and have %s delete its copy.", k, k.Cluster, k.At.Address)
@@ -97,7 +97,7 @@ func fetchPlan(own []holder.Kept) commandline.Plan {
 	return plan
 }
 
-func saveShares(ctx context.Context, out io.Writer, h *holder.Holder, kept []holder.Kept) error {
+func saveShares(ctx context.Context, out io.Writer, h *holder.Holder, kept []holder.PendingShare) error {
 	saved, err := h.Fetch(ctx, kept)
 	for _, k := range saved {
 		fmt.Fprintf(out, "Saved %s as %s.\n", k, h.Folder.Path(k.Envelope))
@@ -223,7 +223,7 @@ encrypted secret on this computer. The share stays valid until the next rekey. T
 				return err
 			}
 			kept, silent := f.outstanding(c)
-			i := slices.IndexFunc(kept, func(k holder.Kept) bool { return k.ID() == args[0] })
+			i := slices.IndexFunc(kept, func(k holder.PendingShare) bool { return k.ID() == args[0] })
 			if i < 0 {
 				return errors.Join(hints.With(errors.New("no node keeps a secret with this id"), "imagebuild shares list shows the ids"), silent)
 			}

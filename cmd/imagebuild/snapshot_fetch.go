@@ -11,10 +11,10 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/backups"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/copies"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/operate/backupfetch"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/restore"
 )
 
@@ -24,7 +24,7 @@ type fetchFlags struct {
 	fromStore, newest        bool
 	format                   *string
 
-	asked []*client.Node // empty if the stores are read directly
+	asked []*nodeclient.Node // empty if the stores are read directly
 }
 
 func newSnapshotFetchCommand() *cobra.Command {
@@ -76,8 +76,8 @@ func (f *fetchFlags) check(ofCluster bool) error {
 }
 
 func (f *fetchFlags) run(c *cobra.Command, directory string) error {
-	dir := road.Directory(directory)
-	_, absent := os.Stat(dir.Path(road.BackupKey))
+	dir := clusterdir.Directory(directory)
+	_, absent := os.Stat(dir.Path(clusterdir.BackupKey))
 	ofCluster := absent == nil
 	if err := f.check(ofCluster); err != nil {
 		return &usageError{c.CommandPath(), err}
@@ -85,7 +85,7 @@ func (f *fetchFlags) run(c *cobra.Command, directory string) error {
 	if ofCluster {
 		directory = dir.Path(backups.CopiesDir)
 	}
-	var offers copies.Offers
+	var offers backupfetch.Offers
 	var unlisted error
 	switch {
 	case f.nodeConfig != "":
@@ -103,22 +103,22 @@ func (f *fetchFlags) run(c *cobra.Command, directory string) error {
 	}
 	fetched, err := offers.Fetch(c.Context(), directory)
 	if len(fetched) > 0 {
-		if err := copies.Report(c.Context(), f.asked, directory, fetched[0].Manifest); err != nil {
+		if err := backupfetch.Report(c.Context(), f.asked, directory, fetched[0].Manifest); err != nil {
 			printErrLine(c, "warning: "+page.PrintableLines(err.Error()))
 		}
 	}
 	return errors.Join(unlisted, err, f.print(c, directory, fetched))
 }
 
-func (f *fetchFlags) ofContext(c *cobra.Command) (_ copies.Offers, err error) {
+func (f *fetchFlags) ofContext(c *cobra.Command) (_ backupfetch.Offers, err error) {
 	f.asked, err = f.nodes(c, operator.Archives)
 	if err != nil {
 		return nil, err
 	}
-	return copies.OnNodes(c.Context(), f.asked)
+	return backupfetch.OnNodes(c.Context(), f.asked)
 }
 
-func (f *fetchFlags) ofCluster(c *cobra.Command, dir road.Directory) (copies.Offers, error) {
+func (f *fetchFlags) ofCluster(c *cobra.Command, dir clusterdir.Directory) (backupfetch.Offers, error) {
 	person := roadFlags{identity: f.identity, contextFile: f.file}
 	r, err := person.open(c, string(dir))
 	if err != nil {
@@ -134,19 +134,19 @@ func (f *fetchFlags) ofCluster(c *cobra.Command, dir road.Directory) (copies.Off
 	var errs []error
 	for _, n := range v.Nodes {
 		if !n.Answers() {
-			errs = append(errs, fmt.Errorf("%s: %s", n.Name, n.Lacks()))
+			errs = append(errs, fmt.Errorf("%s: %s", n.Name, n.NotReadyReason()))
 		}
 	}
-	f.asked = road.Clients(v.Select(road.Node.Answers))
+	f.asked = clusterdir.Clients(v.Select(clusterdir.Node.Answers))
 	if len(f.asked) == 0 {
 		return nil, hints.With(errors.Join(append(errs, errors.New("no node answers"))...),
 			"if the cluster is lost, and had an object store, pass --from-store")
 	}
-	offers, err := copies.OnNodes(c.Context(), f.asked)
+	offers, err := backupfetch.OnNodes(c.Context(), f.asked)
 	return offers, errors.Join(append(errs, err)...)
 }
 
-func (f *fetchFlags) inStores(c *cobra.Command) (copies.Offers, error) {
+func (f *fetchFlags) inStores(c *cobra.Command) (backupfetch.Offers, error) {
 	blocks, err := objectStoresOf(c, f.nodeConfig)
 	if err != nil {
 		return nil, err
@@ -155,16 +155,16 @@ func (f *fetchFlags) inStores(c *cobra.Command) (copies.Offers, error) {
 	if err != nil {
 		return nil, err
 	}
-	return copies.InStores(c.Context(), blocks, user)
+	return backupfetch.InStores(c.Context(), blocks, user)
 }
 
-func (f *fetchFlags) print(c *cobra.Command, directory string, fetched []copies.Copy) error {
+func (f *fetchFlags) print(c *cobra.Command, directory string, fetched []backupfetch.Copy) error {
 	if *f.format == commandline.JSON {
 		return commandline.WriteJSON(c.OutOrStdout(),
 			map[string]any{"schema": "strongroom.snapshot-fetch/v1", "directory": directory, "archives": fetched})
 	}
 	rows := [][]string{{"ARCHIVE", "SIZE", "FROM"}}
-	for _, added := range copies.New(fetched) {
+	for _, added := range backupfetch.New(fetched) {
 		rows = append(rows, []string{added.Manifest.Archive, restore.Size(added.Manifest.Encrypted.Size), added.From})
 	}
 	if len(rows) == 1 {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/archivist"
+	"github.com/strongroom/strongroom/internal/agent/operator/backupapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -22,7 +22,7 @@ import (
 
 func TestSnapshotFetchCopiesWhatItCanAndNamesAnEarlierRelease(t *testing.T) {
 	status := func(context.Context, *worker.Call) (any, error) { return operator.NodeStatus{}, nil }
-	handlers := archivist.Archivist{Memory: archivist.Memory{Root: t.TempDir()}, Open: func() (string, []snapshot.Sink, error) {
+	handlers := backupapi.Archivist{Memory: backupapi.Memory{Root: t.TempDir()}, Open: func() (string, []snapshot.Sink, error) {
 		return "test", []snapshot.Sink{snapshot.File{Directory: storedArchives}}, nil
 	}}.Handlers()
 	handlers[operator.Status] = status

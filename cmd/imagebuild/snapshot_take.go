@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
 func newSnapshotTakeCommand(name string, unattended commandline.Unattended) *cobra.Command {
@@ -62,9 +62,9 @@ machine. The command uses the context of "imagebuild node", and requires the rol
 	})
 }
 
-func planSnapshot(ctx context.Context, nodes []*client.Node) (commandline.Plan, error) {
+func planSnapshot(ctx context.Context, nodes []*nodeclient.Node) (commandline.Plan, error) {
 	var plan commandline.Plan
-	active, err := procedure.Active(ctx, nodes)
+	active, err := nodeops.Active(ctx, nodes)
 	if err != nil {
 		return plan, err
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/deploy/road/overview"
 	"github.com/strongroom/strongroom/internal/image/scan"
+	"github.com/strongroom/strongroom/internal/reconcile/clusterstatus"
 )
 
 // The further exit codes of status.
@@ -32,8 +32,8 @@ func newStatusCommand() *cobra.Command {
 and whether the directory differs from what runs. Below that, it lists what people should do, with the commands. It
 requires the role reader, and also works while the cluster is sealed or nodes are silent.
 
-If DIR/` + overview.FeedsDir + ` contains the feeds of "imagebuild scan", or with --feed, it counts the known vulnerabilities too.
-The JSON output has the schema ` + overview.Schema + `.
+If DIR/` + clusterstatus.FeedsDir + ` contains the feeds of "imagebuild scan", or with --feed, it counts the known vulnerabilities too.
+The JSON output has the schema ` + clusterstatus.Schema + `.
 
 Exit codes:
   0    The cluster serves, and there is nothing to do.
@@ -55,7 +55,7 @@ Exit codes:
 		if err != nil {
 			return err
 		}
-		report, err := overview.Look(c.Context(), r, feeds)
+		report, err := clusterstatus.Collect(c.Context(), r, feeds)
 		if err != nil {
 			return err
 		}
@@ -69,9 +69,9 @@ Exit codes:
 	return c
 }
 
-func overviewVerdict(r *overview.Report) error {
+func overviewVerdict(r *clusterstatus.Report) error {
 	switch {
-	case r.State != overview.Serving:
+	case r.State != clusterstatus.Serving:
 		return &verdictError{exitNotServing, errors.New("no node was seen to serve")}
 	case len(r.Tasks) > 0:
 		return &verdictError{exitHasTasks, errors.New("the cluster needs attention")}
@@ -79,7 +79,7 @@ func overviewVerdict(r *overview.Report) error {
 	return nil
 }
 
-func printOverview(w io.Writer, r *overview.Report) error {
+func printOverview(w io.Writer, r *clusterstatus.Report) error {
 	tables := [][][]string{r.Summary()}
 	if len(r.Nodes) > 0 {
 		tables = slices.Insert(tables, 0, overviewRows(r.Nodes))
@@ -102,10 +102,10 @@ func printOverview(w io.Writer, r *overview.Report) error {
 }
 
 // overviewRows returns some columns of the table of node status.
-func overviewRows(nodes []overview.Node) [][]string {
+func overviewRows(nodes []clusterstatus.Node) [][]string {
 	columns := []string{"SERVER", "VERDICT", "VERSION", "DATA", "IMAGE"}
 	rows := [][]string{append([]string{"NODE", "ADDRESS"}, columns...)}
-	mayUnseal := func(n overview.Node) bool { return n.Status != nil && n.Status.SelfUnseal != nil }
+	mayUnseal := func(n clusterstatus.Node) bool { return n.Status != nil && n.Status.SelfUnseal != nil }
 	showsUnseal := slices.ContainsFunc(nodes, mayUnseal)
 	if showsUnseal {
 		rows[0] = append(rows[0], "SELF-UNSEAL")

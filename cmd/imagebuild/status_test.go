@@ -6,18 +6,18 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/incloud"
-	"github.com/strongroom/strongroom/internal/deploy/road/overview"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/platform/scalinggroup"
+	"github.com/strongroom/strongroom/internal/reconcile/clusterstatus"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-var _ overview.Applier = (*incloud.Site)(nil)
+var _ clusterstatus.Applier = (*scalinggroup.Provider)(nil)
 
 func TestStatusExitsWithZeroOnlyIfAllIsWell(t *testing.T) {
-	must.NoError(t, overviewVerdict(&overview.Report{State: overview.Serving}))
-	for state, want := range map[overview.State]int{overview.Serving: 2, overview.Sealed: 3, overview.Silent: 3, overview.Absent: 3} {
-		err := overviewVerdict(&overview.Report{State: state, Tasks: []road.Task{{Text: "Act."}}})
+	must.NoError(t, overviewVerdict(&clusterstatus.Report{State: clusterstatus.Serving}))
+	for state, want := range map[clusterstatus.State]int{clusterstatus.Serving: 2, clusterstatus.Sealed: 3, clusterstatus.Silent: 3, clusterstatus.Absent: 3} {
+		err := overviewVerdict(&clusterstatus.Report{State: state, Tasks: []clusterdir.Task{{Text: "Act."}}})
 		if verdict, ok := errors.AsType[*verdictError](err); !ok || verdict.code != want {
 			t.Errorf("%s: got %#v, want the status %d", state, err, want)
 		}
@@ -30,10 +30,10 @@ func TestStatusShowsNodesAndTasksWithoutControlCharacters(t *testing.T) {
 		Verdict: &operator.Verification{Verdict: "pass"}, Image: operator.Image{Version: "\x1b[2J"},
 	}
 	var printed strings.Builder
-	must.NoError(t, printOverview(&printed, &overview.Report{
-		Cluster: "prod", State: overview.Serving,
-		Nodes: []overview.Node{{Name: "a", Status: active}, {Name: "b"}},
-		Tasks: []road.Task{{Text: "\x1b[2J Act.", Commands: []string{"imagebuild up prod"}}},
+	must.NoError(t, printOverview(&printed, &clusterstatus.Report{
+		Cluster: "prod", State: clusterstatus.Serving,
+		Nodes: []clusterstatus.Node{{Name: "a", Status: active}, {Name: "b"}},
+		Tasks: []clusterdir.Task{{Text: "\x1b[2J Act.", Commands: []string{"imagebuild up prod"}}},
 	}))
 	words := strings.Join(strings.Fields(printed.String()), " ")
 	for _, want := range []string{"a - active pass 2.0.4", "b - no answer", "Act. imagebuild up prod"} {

@@ -9,10 +9,10 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/base/keyfile"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/conventions/surface"
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/bake"
-	"github.com/strongroom/strongroom/internal/deploy/road/keys"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -22,7 +22,7 @@ func TestOldDirectoriesOpen(t *testing.T) {
 	alice := holder.NewIdentity(filepath.Join(release, "alice.key"), nil)
 	for _, platform := range []string{"aws", "lab", "rack", "vm"} {
 		t.Run(platform, func(t *testing.T) {
-			dir := road.Directory(filepath.Join(release, "directories", platform))
+			dir := clusterdir.Directory(filepath.Join(release, "directories", platform))
 			if cluster := must.Get(dir.Open(platforms())).Cluster(); cluster.Name != "prod" || cluster.Size != 3 {
 				t.Errorf("the cluster is %+v", cluster)
 			}

@@ -14,9 +14,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // unsealPace is the pause between two looks at the cluster with --wait.
@@ -30,11 +30,11 @@ type unsealFlags struct {
 	remember bool
 	vetting  vettingFlags
 
-	dir road.Directory // may be empty
+	dir clusterdir.Directory // may be empty
 	// adopted are the nodes of an adopted cluster, whose old servers have no agent. It is empty for any other cluster.
 	adopted []string
 	// With a directory, these are the envelopes on the nodes, and this person's among them.
-	kept, expected []holder.Kept
+	kept, expected []holder.PendingShare
 }
 
 func newUnsealCommand() *cobra.Command {
@@ -89,7 +89,7 @@ func (f *unsealFlags) run(c *cobra.Command, args []string) error {
 		return &usageError{c.CommandPath(), errors.New("--timeout requires --wait, and must be greater than zero")}
 	}
 	if len(args) > 0 {
-		f.dir = road.Directory(args[0])
+		f.dir = clusterdir.Directory(args[0])
 		return f.runInDirectory(c)
 	}
 	h, err := f.holder(c)
@@ -186,14 +186,14 @@ type unsealResult struct {
 }
 
 func (f *unsealFlags) print(c *cobra.Command, targets []*holder.Target) error {
-	var outcomes []client.Outcome[unsealResult]
+	var outcomes []nodeclient.Outcome[unsealResult]
 	for _, t := range f.withoutUnstarted(targets) {
 		r := unsealResult{NodeID: t.Status.NodeID, Sealed: t.Seal.Sealed, SelfUnseal: t.Status.SelfUnseal, roster: t.Shares.Roster}
 		if r.Sealed {
 			r.Shares = t.Seal.Tally
 			r.Missing = holder.Missing(t.Seal.Tally, t.Shares.Roster)
 		}
-		outcomes = append(outcomes, client.Outcome[unsealResult]{Node: t.Node, Result: r, Err: t.Err})
+		outcomes = append(outcomes, nodeclient.Outcome[unsealResult]{Node: t.Node, Result: r, Err: t.Err})
 	}
 	header := []string{"SERVER", "SHARES", "GIVEN BY", "NEEDS"}
 	if !f.remember {

@@ -14,10 +14,10 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/admission"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // optionalDirectory does not quote an argument, because the server's own command takes the share there.
@@ -54,7 +54,7 @@ func (f *unsealFlags) runInDirectory(c *cobra.Command) error {
 		return err
 	}
 	kept, silent := holder.Outstanding(c.Context(), members)
-	if !r.Site.Cluster().NeedsHolders && !f.unsealer.Migrate && !f.remember {
+	if !r.Provider.Cluster().NeedsHolders && !f.unsealer.Migrate && !f.remember {
 		r.Say("The servers unseal themselves, so this command only fetches your share.")
 		return errors.Join(fetchShares(c, f.prose(c), h, kept, silent == nil), silent)
 	}
@@ -64,23 +64,23 @@ func (f *unsealFlags) runInDirectory(c *cobra.Command) error {
 	return errors.Join(f.unseal(c, h), err)
 }
 
-func (f *unsealFlags) enterDirectory(c *cobra.Command) (*road.Run, error) {
+func (f *unsealFlags) enterDirectory(c *cobra.Command) (*clusterdir.Run, error) {
 	person := roadFlags{f.identity, f.file}
-	r, opened, err := person.enter(c, f.dir, admission.Visit(f.dir, platforms()))
+	r, opened, err := person.enter(c, f.dir, credentials.OpenForLogin(f.dir, platforms()))
 	if err != nil {
 		return nil, err
 	}
 	if name, role := r.Access.Person(); role == operator.Reader {
 		return nil, hints.With(fmt.Errorf("%s is a reader of %s, and not a key holder", name, f.dir), "name a holder's private key with --identity")
 	}
-	location, err := r.Site.Locate(c.Context(), r)
+	location, err := r.Provider.Locate(c.Context(), r)
 	if err != nil {
 		return nil, err
 	}
 	if _, err := r.Connect(location); err != nil {
 		return nil, err
 	}
-	if r.Site.Cluster().Adopted {
+	if r.Provider.Cluster().Adopted {
 		f.adopted = location.Nodes
 	}
 	f.context = opened.Context()
@@ -112,7 +112,7 @@ func (f *unsealFlags) withoutUnstarted(targets []*holder.Target) []*holder.Targe
 	var started []*holder.Target
 	for _, t := range targets {
 		host, _, _ := net.SplitHostPort(t.Node.Address)
-		isSilent := t.Err != nil && t.Status.NodeID == "" && !client.MayBeAlive(t.Err)
+		isSilent := t.Err != nil && t.Status.NodeID == "" && !nodeclient.MayBeAlive(t.Err)
 		isOldServer := len(f.adopted) > 0 && !slices.Contains(f.adopted, host)
 		if isSilent && isOldServer {
 			continue

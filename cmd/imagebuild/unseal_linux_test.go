@@ -18,8 +18,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
-	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -34,7 +34,7 @@ func TestNodeKeepsASecretUntilItsOwnerHasIt(t *testing.T) {
 	s.alice.cannot("shares fetch --share-dir "+s.alice.keyFile+"/below", "save the share of alice")
 	carols := must.Get(keyshares.Kept(s.custody.Root).List())[2]
 	guess := messages.ReceiptParameters{Envelope: carols.ID(), Receipt: carols.Check}
-	if _, err := client.Call[struct{}](t.Context(), s.operators.Client(s.api, operator.Admin), operator.Receipt, guess, client.Options{}); err == nil {
+	if _, err := nodeclient.Call[struct{}](t.Context(), s.operators.Client(s.api, operator.Admin), operator.Receipt, guess, nodeclient.Options{}); err == nil {
 		t.Error("the node accepts a receipt that anybody can read from the envelope")
 	}
 	s.alice.cannot("shares discard "+carols.ID(), "only an admin")
@@ -152,7 +152,7 @@ func TestUnsealRequiresTheSameTPMAndSecureBoot(t *testing.T) {
 	s.alice.does("unseal --accept-changed --node first", "1 of 2")
 	s.alice.does("unseal", "1 of 2")
 
-	session := must.Get(client.Open(s.alice.context, ""))
+	session := must.Get(nodeclient.Open(s.alice.context, ""))
 	u := holder.Unsealer{Holder: holder.New(session, holder.NewIdentity(s.alice.keyFile, nil), func(string) {})}
 	u.AcceptChanged = true
 	must.NoError(t, must.Get(u.Plan(t.Context()))[0].Err)
@@ -190,7 +190,7 @@ func TestWaitUnsealsOnlyKnownMachinesThatRestart(t *testing.T) {
 			return has
 		})
 	}
-	session := must.Get(client.Open(s.alice.context, ""))
+	session := must.Get(nodeclient.Open(s.alice.context, ""))
 	u := holder.Unsealer{Holder: holder.New(session, holder.NewIdentity(s.alice.keyFile, nil), say), Stays: true}
 	targets := must.Get(u.Plan(t.Context()))
 	must.NoError(t, os.Remove(s.alice.keyFile)) // She takes her key with her.

@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
-	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 func enrols(t *holder.Target) bool { return t.Enrolment != nil }
@@ -75,10 +75,10 @@ start. The shares themselves stay valid until a rekey. The command requires the 
 	return commandline.Changes(c, commandline.Change{What: "the nodes: destroys the shares that they remember", Unattended: commandline.Refuses})
 }
 
-func forgetShares(c *cobra.Command, format string, nodes []*client.Node) error {
+func forgetShares(c *cobra.Command, format string, nodes []*nodeclient.Node) error {
 	var plan commandline.Plan
-	found := map[*client.Node]client.Outcome[operator.NodeStatus]{}
-	for _, o := range client.Each(c.Context(), nodes, client.Status) {
+	found := map[*nodeclient.Node]nodeclient.Outcome[operator.NodeStatus]{}
+	for _, o := range nodeclient.Each(c.Context(), nodes, nodeclient.Status) {
 		found[o.Node] = o
 		if o.Err != nil {
 			plan.Warn("%s keeps what it remembers: %s", o.Node.Address, operator.ErrorOf(o.Err).Message)
@@ -90,11 +90,11 @@ func forgetShares(c *cobra.Command, format string, nodes []*client.Node) error {
 	if err := commandline.ConfirmPlan(c, plan); err != nil {
 		return err
 	}
-	outcomes := client.Each(c.Context(), nodes, func(ctx context.Context, n *client.Node) (struct{}, error) {
+	outcomes := nodeclient.Each(c.Context(), nodes, func(ctx context.Context, n *nodeclient.Node) (struct{}, error) {
 		if found[n].Err != nil {
 			return struct{}{}, found[n].Err
 		}
-		return client.Call[struct{}](ctx, n, operator.Forget, struct{}{}, client.Options{Expect: found[n].Result.Node})
+		return nodeclient.Call[struct{}](ctx, n, operator.Forget, struct{}{}, nodeclient.Options{Expect: found[n].Result.Node})
 	})
 	return printOutcomes(c, format, outcomes, []string{"RESULT"}, func(struct{}) []string { return []string{"remembers no share"} })
 }

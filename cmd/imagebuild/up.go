@@ -12,8 +12,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/converge"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/reconcile"
 )
 
 // The further exit codes of up.
@@ -24,7 +24,7 @@ const (
 
 type upFlags struct {
 	roadFlags
-	wishes road.Wishes
+	wishes clusterdir.Options
 }
 
 func newUpCommand() *cobra.Command {
@@ -84,7 +84,7 @@ func (f *upFlags) run(c *cobra.Command, dir string) error {
 	if err != nil {
 		return err
 	}
-	r.Wishes = f.wishes
+	r.Options = f.wishes
 	r.Attended = initTerminal(c) != nil && !commandline.Agreed(c)
 	confirm := func(plan commandline.Plan) error {
 		resume := r.Progress.Pause()
@@ -93,7 +93,7 @@ func (f *upFlags) run(c *cobra.Command, dir string) error {
 		return commandline.ConfirmPlan(c, plan)
 	}
 	stopProgress := r.Progress.Start()
-	outcome, err := converge.Up(c.Context(), r, converge.Options{DryRun: commandline.DryRun(c), Confirm: confirm})
+	outcome, err := reconcile.Up(c.Context(), r, reconcile.Approval{DryRun: commandline.DryRun(c), Confirm: confirm})
 	stopProgress()
 	if errors.Is(err, commandline.ErrPreviewed) {
 		return &verdictError{exitHasSteps, fmt.Errorf("there is something to do for %s, and this dry run has changed nothing", dir)}
@@ -110,21 +110,21 @@ func (f *upFlags) run(c *cobra.Command, dir string) error {
 	return nil
 }
 
-func describeOutcome(r *road.Run, o converge.Outcome, took time.Duration) string {
+func describeOutcome(r *clusterdir.Run, o reconcile.Outcome, took time.Duration) string {
 	var b strings.Builder
 	if o.Steps == 0 && !o.Waits {
 		b.WriteString("There is nothing to do.\n")
 	} else {
 		fmt.Fprintf(&b, "\nThis run took %s. Commit %s, so that the others have its state.\n", took.Round(time.Second), r.Dir)
 	}
-	cluster := r.Site.Cluster()
-	if serving := o.View.Select(road.Node.Serves); len(serving) > 0 {
+	cluster := r.Provider.Cluster()
+	if serving := o.View.Select(clusterdir.Node.Serves); len(serving) > 0 {
 		fmt.Fprintf(&b, "The cluster %s serves with %d of %d nodes.\n", cluster.Name, len(serving), cluster.Size)
 		fmt.Fprintf(&b, "  Address  %s\n", o.View.Address(cluster))
 		if proxy := o.View.Location.Proxy; proxy != "" {
 			fmt.Fprintf(&b, "  Proxy    %s\n", proxy)
 		}
-		fmt.Fprintf(&b, "  CA       %s\n", r.Dir.Path(road.ClusterCA))
+		fmt.Fprintf(&b, "  CA       %s\n", r.Dir.Path(clusterdir.ClusterCA))
 		fmt.Fprintf(&b, "  Log in   eval \"$(%s)\"\n", r.Dir.Command("login"))
 	}
 	if len(o.Tasks) > 0 {

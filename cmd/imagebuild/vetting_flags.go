@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/image/measure"
-	"github.com/strongroom/strongroom/internal/operate/vetting"
+	"github.com/strongroom/strongroom/internal/operate/attestation"
 )
 
 // vettingFlags are the flags of the commands that trust a machine's TPM with a secret. These commands also have --attest.
@@ -25,34 +25,34 @@ type vettingFlags struct {
 func (f *vettingFlags) register(c *cobra.Command) {
 	f.command = c
 	c.Flags().StringArrayVar(&f.cas, "tpm-ca", nil, "trust the TPM manufacturers' CA certificates in `PATH`, a file or a directory; repeatable")
-	c.Flags().StringArrayVar(&f.waived, "waive", nil, "accept a machine that fails this `CHECK` ("+strings.Join(vetting.Checks(), ", ")+"); repeatable")
+	c.Flags().StringArrayVar(&f.waived, "waive", nil, "accept a machine that fails this `CHECK` ("+strings.Join(attestation.Checks(), ", ")+"); repeatable")
 }
 
 // policy adds what a cluster's directory contains to the flags and the images. dir may be empty.
-func (f *vettingFlags) policy(dir road.Directory, images []measure.Statement) (vetting.Policy, error) {
+func (f *vettingFlags) policy(dir clusterdir.Directory, images []measure.Statement) (attestation.Policy, error) {
 	for _, name := range f.waived {
-		if !slices.Contains(vetting.Checks(), name) {
-			err := fmt.Errorf("--waive: %q is not one of %s", name, strings.Join(vetting.Checks(), ", "))
-			return vetting.Policy{}, &usageError{f.command.CommandPath(), err}
+		if !slices.Contains(attestation.Checks(), name) {
+			err := fmt.Errorf("--waive: %q is not one of %s", name, strings.Join(attestation.Checks(), ", "))
+			return attestation.Policy{}, &usageError{f.command.CommandPath(), err}
 		}
 	}
-	p := vetting.Policy{Images: images, Waived: f.waived}
+	p := attestation.Policy{Images: images, Waived: f.waived}
 	paths := slices.Clone(f.cas)
 	if dir != "" {
 		current, earlier, err := bake.Measurements(dir)
 		if err != nil {
-			return vetting.Policy{}, err
+			return attestation.Policy{}, err
 		}
 		p.Images = slices.Concat(images, current)
 		p.Earlier = earlier
-		if _, err := os.Lstat(dir.Path(vetting.CADir)); !errors.Is(err, fs.ErrNotExist) {
-			paths = append(paths, dir.Path(vetting.CADir))
+		if _, err := os.Lstat(dir.Path(attestation.CADir)); !errors.Is(err, fs.ErrNotExist) {
+			paths = append(paths, dir.Path(attestation.CADir))
 		}
 	}
 	for _, path := range paths {
-		cas, err := vetting.ReadCAs(path)
+		cas, err := attestation.ReadCAs(path)
 		if err != nil {
-			return vetting.Policy{}, fmt.Errorf("read the CAs of the TPMs: %w", err)
+			return attestation.Policy{}, fmt.Errorf("read the CAs of the TPMs: %w", err)
 		}
 		p.CAs = append(p.CAs, cas...)
 	}

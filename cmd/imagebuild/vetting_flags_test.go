@@ -9,16 +9,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/image/measure"
-	"github.com/strongroom/strongroom/internal/operate/vetting"
+	"github.com/strongroom/strongroom/internal/operate/attestation"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func TestVettingPolicyAddsTheDirectoryToTheFlags(t *testing.T) {
-	dir := road.Directory(t.TempDir())
-	policy := func(arguments ...string) (vetting.Policy, error) {
+	dir := clusterdir.Directory(t.TempDir())
+	policy := func(arguments ...string) (attestation.Policy, error) {
 		var f vettingFlags
 		c := new(cobra.Command)
 		f.register(c)

@@ -1,5 +1,5 @@
 # The checks that `hostcheck verify` runs on a host that Strongroom did not bake, in the order of the guide. Their code
-# is in internal/catalogue/existing. `same_as` names the control of baked hosts that means the same; a waiver or an alert
+# is in internal/catalogue/unmanaged. `same_as` names the control of baked hosts that means the same; a waiver or an alert
 # for either id covers both.
 checks:
   - id: server-found

@@ -37,7 +37,7 @@ func (a *Agent) expiring() []expiry.Entry {
 	a.dates.mu.Lock()
 	defer a.dates.mu.Unlock()
 	all := slices.Concat(a.configuredDates(), a.loginDates(), a.waiverDates(), a.softwareDates(), a.keptTokenDates())
-	return expiry.Limit(expiry.Judge(all, time.Now()))
+	return expiry.Limit(expiry.Evaluate(all, time.Now()))
 }
 
 // noteServerStart remembers which certificates a newly started server has read.
@@ -125,7 +125,7 @@ func (a *Agent) loginDates() []expiry.Entry {
 	case logsIn:
 		return a.dates.roles
 	case a.Session.Possible() && a.dates.token == nil:
-		return []expiry.Entry{givenToken(agentTokenName).Undated("the agent asks the server when it is unsealed")}
+		return []expiry.Entry{givenToken(agentTokenName).NoExpiry("the agent asks the server when it is unsealed")}
 	}
 	return a.dates.token
 }
@@ -137,7 +137,7 @@ func (a *Agent) waiverDates() []expiry.Entry {
 		Remedy: "bake an image that passes the control or extends the waiver, and roll it out",
 	}
 	if d == nil {
-		return []expiry.Entry{e.Undated("the host has not been verified")}
+		return []expiry.Entry{e.NoExpiry("the host has not been verified")}
 	}
 	var entries []expiry.Entry
 	for _, c := range d.Controls {
@@ -162,7 +162,7 @@ func (a *Agent) softwareDates() []expiry.Entry {
 		Remedy: "bake an image from a current lock file, and roll it out: docs/guides/monitoring.md#old-images",
 	}
 	if a.dates.packages.IsZero() {
-		packages = packages.Undated("the image does not state their date")
+		packages = packages.NoExpiry("the image does not state their date")
 	} else {
 		packages.Expires = a.dates.packages.Add(packagesLast).UTC()
 		packages.WarningAt = packages.Expires

@@ -22,7 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/cluster/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/failover"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/vault/config"
@@ -115,7 +115,7 @@ func JoinOptions(id node.Identity, product server.Product, addr, credentials str
 	return cluster.Options{
 		Identity: id, Local: addr, LocalName: m.name, NonVoters: product.ID == "openbao",
 		Session: session, Certificate: certificateOf(credentials), ClientCertificate: ClientCertificate, Log: log,
-		Abilities: func() takeover.Node { return takeover.Local(product, serverSettings(product, log)) },
+		Abilities: func() failover.Node { return failover.Local(product, serverSettings(product, log)) },
 		DisabledSeal: func() bool {
 			settings := serverSettings(product, slog.New(slog.DiscardHandler))
 			return settings != nil && slices.Contains(settings.Values("seal.*.disabled"), config.Value{Text: "true"})
@@ -175,7 +175,7 @@ func (a *Agent) reportJoin(s cluster.Status) {
 	j := telemetry.Join{
 		State: string(s.State), States: texts(cluster.States), Reason: s.Reason, Hint: s.Hint, Since: s.Since,
 		Fault: s.State == cluster.Refused || s.State == cluster.Failed || s.State == cluster.Unfit,
-		Kinds: texts(takeover.Kinds), Unchecked: texts(s.Unchecked), SealChange: s.SealChange,
+		Kinds: texts(failover.Kinds), Unchecked: texts(s.Unchecked), SealChange: s.SealChange,
 	}
 	before := a.Exporter.Join()
 	for _, o := range s.Obstacles {

@@ -25,7 +25,7 @@ type Member interface {
 type member struct {
 	api     *host.API
 	session *cluster.Session
-	keeper  *cluster.Keeper
+	keeper  *cluster.TokenRenewer
 }
 
 // NewMember returns the API client for the checks of stage member, and the Member that keeps its token valid. Both trust the CA
@@ -36,9 +36,9 @@ func NewMember(credentials, addr string, session *cluster.Session, log *slog.Log
 	if cas == nil {
 		cas = x509.NewCertPool()
 	}
-	keeper := session.Keeper(addr, m.name, cas)
+	keeper := session.TokenRenewer(addr, m.name, cas)
 	api := host.NewAPI(host.APIOptions{Address: addr, Authorities: cas, ServerName: m.name, Token: session,
-		Sparing: true, Refused: session.Doubt, Now: session.Now})
+		Sparing: true, Refused: session.RenewSoon, Now: session.Now})
 	return api, &member{api, session, keeper}
 }
 

@@ -55,7 +55,7 @@ func (a *Agent) readRoles(ctx context.Context) (_ []roles.State, read int, _ err
 	if err != nil || id.Auth == nil || m.cert == nil || !a.Session.HasToken() {
 		return nil, 0, errors.New("the agent has not logged in")
 	}
-	all, err := roles.Read(ctx, a.Session.Keeper(a.ServerAddr, m.name, m.cas).Do, id.Auth.Mount)
+	all, err := roles.Read(ctx, a.Session.TokenRenewer(a.ServerAddr, m.name, m.cas).Do, id.Auth.Mount)
 	if err != nil {
 		return nil, 0, err
 	}

@@ -36,7 +36,7 @@ func (a *Agent) watchToken(ctx context.Context) {
 		}
 		m := a.material.current.Load()
 		ask := func(path string, out any) error {
-			err := a.Session.Keeper(a.ServerAddr, m.name, m.cas).Do(ctx, http.MethodGet, path, nil, out)
+			err := a.Session.TokenRenewer(a.ServerAddr, m.name, m.cas).Do(ctx, http.MethodGet, path, nil, out)
 			if audited := vault.StatusCode(err) != 0 && !vault.NotForwarded(err); err == nil || audited {
 				pause = tokenInterval
 			}

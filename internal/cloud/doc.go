@@ -11,5 +11,5 @@
 // The SDKs' own metadata clients are not used, since they send requests from any machine, where anybody on the network
 // could respond. A [Machine] does so only on an instance, and only as far as the image's firewall allows.
 //
-// Images are published off the nodes, with other credentials and SDKs: see internal/deploy/launch.
+// Images are published off the nodes, with other credentials and SDKs: see internal/platform/publish.
 package cloud

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/cluster/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/failover"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
 )
 
@@ -15,19 +15,19 @@ func (j *Joiner) StoredAuditDevices(ctx context.Context) (auditdevice.Table, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	return auditdevice.Read(ctx, takeover.ReaderOf(j.server, j.Session.Reveal()))
+	return auditdevice.Read(ctx, failover.ReaderOf(j.server, j.Session.Reveal()))
 }
 
 // withoutRemovedDevices compares the node again with the audit devices of the active node itself. Before OpenBao 2.6, a
 // standby that answers reads still lists the removed ones. They are in the storage, so a fatal obstacle stands.
-func (j *Joiner) withoutRemovedDevices(ctx context.Context, needs takeover.Needs, own takeover.Node,
-	found []takeover.Obstacle) []takeover.Obstacle {
-	concernsAudit := slices.ContainsFunc(found, func(o takeover.Obstacle) bool { return o.Kind == takeover.Audit })
-	isFatal := slices.ContainsFunc(found, func(o takeover.Obstacle) bool { return o.Fatal })
+func (j *Joiner) withoutRemovedDevices(ctx context.Context, needs failover.Needs, own failover.Node,
+	found []failover.Obstacle) []failover.Obstacle {
+	concernsAudit := slices.ContainsFunc(found, func(o failover.Obstacle) bool { return o.Kind == failover.Audit })
+	isFatal := slices.ContainsFunc(found, func(o failover.Obstacle) bool { return o.Fatal })
 	if len(own.Declared) == 0 || !concernsAudit || isFatal {
 		return found
 	}
-	clusterID := j.Look(ctx).ClusterID
+	clusterID := j.LocalState(ctx).ClusterID
 	for _, active := range j.actives(ctx, nil) {
 		if active.state.clusterID != clusterID {
 			continue

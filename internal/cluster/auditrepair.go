@@ -24,7 +24,7 @@ const (
 type auditRepair struct {
 	activeTime  string
 	began, next time.Time
-	departure   *quorum.Departure
+	departure   *quorum.Removal
 }
 
 // repairAudit makes the active node step down if its server has not opened an audit device. A server opens them only
@@ -68,7 +68,7 @@ func (j *Joiner) unusedAuditDevices(ctx context.Context) ([]string, error) {
 }
 
 // handOverForAudit uses the rule and the lock of a retirement, although the server goes on voting.
-func (j *Joiner) handOverForAudit(ctx context.Context, own serverState, d *quorum.Departure) error {
+func (j *Joiner) handOverForAudit(ctx context.Context, own serverState, d *quorum.Removal) error {
 	if err := j.mayStepDownForAudit(ctx, own); err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func (j *Joiner) handOverForAudit(ctx context.Context, own serverState, d *quoru
 	})
 }
 
-func (j *Joiner) auditDeparture(own serverState) *quorum.Departure {
+func (j *Joiner) auditDeparture(own serverState) *quorum.Removal {
 	d := j.departure(func(did string) { j.Log.Info("handed over because of an audit device", "result", did) })
 	d.Does = "stepping down"
 	d.Require = requireOneVersion

@@ -23,15 +23,15 @@ func (a activeNode) Write(ctx context.Context, path string, body, out any) error
 }
 
 // departure returns this node's departure, which reports a step-down to done.
-func (j *Joiner) departure(done func(string)) *quorum.Departure {
-	return &quorum.Departure{
+func (j *Joiner) departure(done func(string)) *quorum.Removal {
+	return &quorum.Removal{
 		API: activeNode{j}, Member: j.Identity.NodeID, Tolerate: true, Expiry: j.Limits.Lock, Pace: 2 * j.Limits.Pace, Log: j.Log,
 		StepDown: func(ctx context.Context) error { return j.stepDownOnce(ctx, done) },
 	}
 }
 
 // depart makes one attempt to run act, which costs the cluster this voter.
-func (j *Joiner) depart(ctx context.Context, d *quorum.Departure, act func(context.Context) error) error {
+func (j *Joiner) depart(ctx context.Context, d *quorum.Removal, act func(context.Context) error) error {
 	if err := j.token(ctx); err != nil {
 		return failed("see docs/guides/members.md for the agent's token", "removing a peer needs a token: %v", err)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/wait"
-	"github.com/strongroom/strongroom/internal/cluster/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/failover"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -22,15 +22,15 @@ const (
 
 // assessment is the last comparison of this node with what its cluster needs.
 type assessment struct {
-	obstacles []takeover.Obstacle
+	obstacles []failover.Obstacle
 	since     time.Time // when they have changed
 	next      time.Time
 	leader    string // cluster address of the active node at that time
 }
 
 // fatal returns the first fatal obstacle.
-func (a assessment) fatal() (o takeover.Obstacle, found bool) {
-	i := slices.IndexFunc(a.obstacles, func(o takeover.Obstacle) bool { return o.Fatal })
+func (a assessment) fatal() (o failover.Obstacle, found bool) {
+	i := slices.IndexFunc(a.obstacles, func(o failover.Obstacle) bool { return o.Fatal })
 	if i < 0 {
 		return o, false
 	}
@@ -43,14 +43,14 @@ func (j *Joiner) assess(ctx context.Context, client *vault.Client) error {
 	if j.Abilities == nil {
 		return nil
 	}
-	a, unchecked := &j.assessed, takeover.Kinds
-	var found []takeover.Obstacle
+	a, unchecked := &j.assessed, failover.Kinds
+	var found []failover.Obstacle
 	if j.Session.HasToken() {
 		limited, cancel := context.WithTimeout(ctx, changeTimeout)
 		defer cancel()
-		var needs takeover.Needs
+		var needs failover.Needs
 		err := forwarded(limited, j.Limits.Pace, func(ctx context.Context) (err error) {
-			needs, err = takeover.Read(ctx, takeover.ReaderOf(client, j.Session.Reveal()))
+			needs, err = failover.Read(ctx, failover.ReaderOf(client, j.Session.Reveal()))
 			return err
 		})
 		if err != nil {
@@ -61,7 +61,7 @@ func (j *Joiner) assess(ctx context.Context, client *vault.Client) error {
 		own.Tolerate = j.Identity.Join.Tolerate
 		found = needs.Obstacles(ctx, own) // without the limit, which the digests of large plugins could exceed each time
 		found = j.withoutRemovedDevices(ctx, needs, own, found)
-		unchecked = slices.DeleteFunc(slices.Clone(unchecked), func(k takeover.Kind) bool {
+		unchecked = slices.DeleteFunc(slices.Clone(unchecked), func(k failover.Kind) bool {
 			return needs.Unread[k] == "" || slices.Contains(own.Tolerate, string(k))
 		})
 	}
@@ -76,7 +76,7 @@ func (j *Joiner) assess(ctx context.Context, client *vault.Client) error {
 		a.next = time.Now().Add(patience(time.Since(a.since), retryInterval, obstacleInterval))
 	case !j.Session.HasToken():
 		a.next = time.Now() // without a token it sends no request
-	case len(unchecked) == len(takeover.Kinds): // the token may have been revoked
+	case len(unchecked) == len(failover.Kinds): // the token may have been revoked
 		a.next = time.Now().Add(obstacleInterval)
 	default:
 		a.next = time.Now().Add(assessInterval)
@@ -98,7 +98,7 @@ func (j *Joiner) fitToJoin(ctx context.Context, client *vault.Client) error {
 	}
 	if err != nil {
 		j.Log.WarnContext(ctx, "joining without a check whether this node could become active", "error", err)
-		j.update(func(s *Status) { s.Unchecked = takeover.Kinds })
+		j.update(func(s *Status) { s.Unchecked = failover.Kinds })
 	}
 	return nil
 }
@@ -121,6 +121,6 @@ func (j *Joiner) fitToServe(ctx context.Context, own serverState) error {
 	return nil
 }
 
-func unfit(consequence string, o takeover.Obstacle) *Refusal {
+func unfit(consequence string, o failover.Obstacle) *Refusal {
 	return &Refusal{Kind: ByJoin, Reason: consequence + ": " + o.Reason, hint: o.Hint, unfit: true}
 }

@@ -11,13 +11,13 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
-	"github.com/strongroom/strongroom/internal/cluster/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/failover"
 )
 
 func withDefaultImage(o *Options) {
 	withAgentToken(o)
-	o.Abilities = func() takeover.Node {
-		return takeover.Node{Server: server.Products[0], Leases: takeover.LeaseTimes{Default: 3600, Max: 86400}}
+	o.Abilities = func() failover.Node {
+		return failover.Node{Server: server.Products[0], Leases: failover.LeaseTimes{Default: 3600, Max: 86400}}
 	}
 }
 
@@ -51,14 +51,14 @@ func TestOnlyAFatalObstacleKeepsANodeFromJoining(t *testing.T) {
 		j := joinerOf(t, own, id, withDefaultImage)
 		abilities := j.Abilities()
 		abilities.Connect = func(context.Context, string, string) error { return syscall.ECONNREFUSED }
-		j.Abilities = func() takeover.Node { return abilities }
+		j.Abilities = func() failover.Node { return abilities }
 		_ = j.Once(t.Context()) // the fake never joins
 		s := j.Status()
 		joined := own.count("sys/storage/raft/join") > 0
 		if joined != c.joins || (s.State == Unfit) == c.joins || len(s.Obstacles) != c.obstacles {
 			t.Errorf("%s: joined %t, %+v", name, joined, s)
 		}
-		if name == "a cluster that does not say" && !slices.Equal(s.Unchecked, takeover.Kinds) {
+		if name == "a cluster that does not say" && !slices.Equal(s.Unchecked, failover.Kinds) {
 			t.Errorf("%s: only %v is reported as unchecked", name, s.Unchecked)
 		}
 	}
@@ -88,7 +88,7 @@ func TestOnlyAStandbyThatWouldCertainlyFailIsNotReady(t *testing.T) {
 		j := joinerOf(t, own, id, withDefaultImage)
 		_ = j.Once(t.Context()) // the status contains the error
 		s := j.Status()
-		if s.State != c.want || len(s.Obstacles) != c.obstacles || name == "no permission" && !slices.Contains(s.Unchecked, takeover.Audit) {
+		if s.State != c.want || len(s.Obstacles) != c.obstacles || name == "no permission" && !slices.Contains(s.Unchecked, failover.Audit) {
 			t.Errorf("%s: %+v", name, s)
 		}
 		if c.want == Unfit {

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/cluster/failover"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
-	"github.com/strongroom/strongroom/internal/cluster/takeover"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -34,7 +34,7 @@ type Options struct {
 	// CheckBoot fails unless the host has passed the gate, CheckRun unless it passes stage run now.
 	CheckBoot, CheckRun func(context.Context) error
 	// Abilities describes this node, for the check whether it could become active; nil: there is no such check.
-	Abilities func() takeover.Node
+	Abilities func() failover.Node
 	// DisabledSeal reports whether the server's configuration contains a disabled seal; nil: it does not.
 	DisabledSeal func() bool
 	// CheckKeys fails if the stored keys are in a state that makes an election unsafe; nil: there is no such check.

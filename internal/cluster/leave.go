@@ -123,11 +123,11 @@ func (j *Joiner) Retire(ctx context.Context, how Retirement) error {
 
 // forceRetire reports what the checks object to, and removes the node all the same.
 func (j *Joiner) forceRetire(ctx context.Context, how Retirement) error {
-	s, err := quorum.Look(ctx, activeNode{j})
+	s, err := quorum.GetState(ctx, activeNode{j})
 	if err != nil {
 		return j.explain(err)
 	}
-	if err := s.CanLose(j.Identity.NodeID, true); err != nil {
+	if err := s.SafeToRemove(j.Identity.NodeID, true); err != nil {
 		how.Done("ignored: " + err.Error())
 	}
 	if len(s.Members) > 1 {
@@ -156,7 +156,7 @@ func (j *Joiner) retryFor(ctx context.Context, limit time.Duration, waiting func
 }
 
 // tryRetire makes one attempt. Once an attempt has asked for the removal, requested is the server's state from just before.
-func (j *Joiner) tryRetire(ctx context.Context, d *quorum.Departure, requested *serverState) error {
+func (j *Joiner) tryRetire(ctx context.Context, d *quorum.Removal, requested *serverState) error {
 	if own, err := readState(ctx, j.server); err == nil && own.removed && !j.isListed(ctx, own) {
 		return nil // by the last attempt, whose response was lost
 	}

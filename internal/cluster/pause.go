@@ -61,7 +61,7 @@ func (j *Joiner) Pause(ctx context.Context, how Pause, stop func(context.Context
 // spareWithoutLock returns nil if the cluster can lose this node, which cannot log in. What the client has seen may be
 // minutes old, so the node looks at the others itself.
 func (j *Joiner) spareWithoutLock(ctx context.Context, how Pause, refused error) error {
-	mayBeRemedy := how.Witnessed || !j.Look(ctx).Condition.Serves()
+	mayBeRemedy := how.Witnessed || !j.LocalState(ctx).Condition.Serves()
 	if !mayBeRemedy || how.Enough == nil {
 		return failed("as an admin, select all members, so that the client can check the quorum instead",
 			"cannot check the quorum: %v", refused)
@@ -78,7 +78,7 @@ func (j *Joiner) spareWithoutLock(ctx context.Context, how Pause, refused error)
 func (j *Joiner) counted(ctx context.Context, members []string) (asking *Joiner, why string) {
 	end := time.Now().Add(electionPaces * j.Limits.Pace)
 	for range wait.Every(5 * j.Limits.Pace).Jittered().Attempts(ctx) {
-		own := j.Look(ctx).Condition
+		own := j.LocalState(ctx).Condition
 		switch {
 		case own.Serves():
 			return j, ""
@@ -108,7 +108,7 @@ func (j *Joiner) members(ctx context.Context) (quorum.State, error) {
 	if err := j.token(ctx); err != nil {
 		return quorum.State{}, err
 	}
-	s, err := quorum.Look(ctx, activeNode{j})
+	s, err := quorum.GetState(ctx, activeNode{j})
 	return s, j.explain(err)
 }
 
@@ -117,7 +117,7 @@ func (j *Joiner) mayAsk(ctx context.Context) error {
 	if err := j.Session.Keep(ctx, j.server); err != nil && !j.Session.HasToken() {
 		return err
 	}
-	if _, err := quorum.Look(ctx, activeNode{j}); vault.StatusCode(err) == http.StatusForbidden {
+	if _, err := quorum.GetState(ctx, activeNode{j}); vault.StatusCode(err) == http.StatusForbidden {
 		return err
 	}
 	return nil

@@ -14,7 +14,7 @@ var ErrAlone = errors.New("no other node of this cluster is active, so this node
 // Quit is [Joiner.Retire] for a node whose data is to be destroyed, and whose server may be down. It returns nil only
 // if the cluster goes on without this node. members are as for [Joiner.ActiveNode].
 func (j *Joiner) Quit(ctx context.Context, members []string, how Retirement) error {
-	if j.Look(ctx).Condition.Serves() {
+	if j.LocalState(ctx).Condition.Serves() {
 		if s, err := j.members(ctx); err == nil && len(s.Members) == 1 {
 			return ErrAlone
 		}
@@ -54,7 +54,7 @@ func (j *Joiner) removeAbsent(ctx context.Context, clusterID string, members []s
 	d.StepDown = func(context.Context) error { return quorum.UnsafeError("this node has become the active node") }
 	var serves bool
 	err := j.retryFor(ctx, how.Wait, how.Waiting, func() error {
-		serves = j.Look(ctx).Condition.Serves()
+		serves = j.LocalState(ctx).Condition.Serves()
 		if serves {
 			return nil
 		}
@@ -72,7 +72,7 @@ func (j *Joiner) removeAbsent(ctx context.Context, clusterID string, members []s
 }
 
 // tryRemoveAbsent makes one attempt with a joiner from [Joiner.through].
-func (j *Joiner) tryRemoveAbsent(ctx context.Context, d *quorum.Departure, how Retirement) error {
+func (j *Joiner) tryRemoveAbsent(ctx context.Context, d *quorum.Removal, how Retirement) error {
 	remove := func(ctx context.Context) error {
 		if err := quorum.RemovePeer(ctx, activeNode{j}, j.Identity.NodeID); err != nil {
 			return failed(tokenHint(err), "cannot remove this node's peer: %s", vault.Reason(err))

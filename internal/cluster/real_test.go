@@ -84,7 +84,7 @@ func TestStandbyIsLeaderlessWhenTheActiveNodeHasLostTheQuorum(t *testing.T) {
 		standbys := slices.DeleteFunc(slices.Clone(w.members), func(m *member) bool { return m == active })
 		withoutToken, _ := standbys[0].joiner(standbys[0].identity(active))
 		await := func(want Condition) {
-			eventually.True(t, string(want), waitLong, func() bool { return withoutToken.Look(t.Context()).Condition == want })
+			eventually.True(t, string(want), waitLong, func() bool { return withoutToken.LocalState(t.Context()).Condition == want })
 		}
 		await(Standby)
 		standbys[1].kill()

@@ -125,8 +125,8 @@ func (s *Session) Forget() {
 	s.token = reference.Secret{}
 }
 
-// Doubt has the next Keep renew the token, after the server has refused a request with it. Keep logs in if the token was revoked.
-func (s *Session) Doubt() {
+// RenewSoon has the next Keep renew the token, after the server has refused a request with it. Keep logs in if the token was revoked.
+func (s *Session) RenewSoon() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.refused.IsZero() {

@@ -27,8 +27,8 @@ func NewSource(address, name, cas string, certificate func() (*tls.Certificate, 
 // sourceConnections allows a download for each sink, and beside each the requests that check whether the server is waiting for it.
 const sourceConnections = 64
 
-// Standing is the state of the server.
-type Standing struct {
+// SourceState is the state of the server.
+type SourceState struct {
 	Unsealed    bool // and initialized, and a member
 	Active      bool
 	Since       string // start of its leadership, which tells one term from the next
@@ -38,13 +38,13 @@ type Standing struct {
 	Seal        string // "shamir", "transit", …
 }
 
-// Standing reads the state of the server.
-func (s *Source) Standing(ctx context.Context) (Standing, error) {
+// SourceState reads the state of the server.
+func (s *Source) State(ctx context.Context) (SourceState, error) {
 	own, err := readState(ctx, s.server)
 	if err != nil {
-		return Standing{}, fmt.Errorf("the local server does not respond: %w", err)
+		return SourceState{}, fmt.Errorf("the local server does not respond: %w", err)
 	}
-	out := Standing{Unsealed: own.initialized && !own.sealed && !own.removed, Active: own.active, Since: own.activeTime,
+	out := SourceState{Unsealed: own.initialized && !own.sealed && !own.removed, Active: own.active, Since: own.activeTime,
 		Version: own.version, ClusterID: own.clusterID, ClusterName: own.clusterName, Seal: own.seal}
 	return out, nil
 }

@@ -53,7 +53,7 @@ func TestRevokedTokenIsReplacedAfterARefusal(t *testing.T) {
 	s, _, keep := sessionAt(t, object{"auth/cert/login": []any{tokenFor("hvs.first", 3600), tokenFor("hvs.second", 3600)},
 		"auth/token/renew-self": http.StatusForbidden})
 	keep(time.Minute)
-	s.Doubt()
+	s.RenewSoon()
 	if keep(time.Second); string(s.Reveal()) != "hvs.second" {
 		t.Errorf("the token is %s", s.Reveal())
 	}

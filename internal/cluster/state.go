@@ -3,7 +3,7 @@ package cluster
 import (
 	"time"
 
-	"github.com/strongroom/strongroom/internal/cluster/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/failover"
 )
 
 // State is a step of a join.
@@ -42,8 +42,8 @@ type Status struct {
 	Peers  []Peer // candidates in the order of their checks
 	Voter  bool   // by the Raft configuration
 	// Obstacles are what would go wrong if this node became active, and Unchecked the kinds that its token cannot check.
-	Obstacles  []takeover.Obstacle
-	Unchecked  []takeover.Kind
+	Obstacles  []failover.Obstacle
+	Unchecked  []failover.Kind
 	SealChange string // as in the report
 }
 

@@ -19,7 +19,7 @@ func TestTerminationOfASealedMemberRemovesItsPeer(t *testing.T) {
 		sealed.change = func(config string) string { return strings.Replace(config, `"unseal"`, `"another"`, 1) }
 		sealed.start().answering()
 		j, _ := sealed.joiner(sealed.identity(active), w.withRoot)
-		if condition := j.Look(t.Context()).Condition; condition != Sealed && condition != AwaitsKeys {
+		if condition := j.LocalState(t.Context()).Condition; condition != Sealed && condition != AwaitsKeys {
 			t.Fatalf("the server is %s", condition)
 		}
 		if err := j.RetireForTermination(t.Context(), now(func(string) {})); err != nil {

@@ -24,8 +24,7 @@ var cloudSDKs = []string{
 // mayNameClouds reports whether a package belongs to one cloud, or has a reason to list them.
 func mayNameClouds(name string) bool {
 	for _, p := range all.Providers() {
-		own := []string{"internal/cloud/" + p.Name, "internal/deploy/firstcontact/" + p.Name, "internal/deploy/road/incloud/" + p.Name}
-		if slices.Contains(own, name) || strings.HasPrefix(name, "internal/deploy/launch/"+p.Name) {
+		if name == "internal/cloud/"+p.Name || strings.HasPrefix(name, "internal/platform/"+p.Name) {
 			return true
 		}
 	}
@@ -56,7 +55,7 @@ func TestOnlyTheListImportsProviders(t *testing.T) {
 
 // labelLists are the places where the same words are not ours to look up, with the reason.
 var labelLists = map[string]string{
-	"internal/deploy/road/onvm":      "this is the list of hypervisors, for which there is no client",
+	"internal/platform/vm":           "this is the list of hypervisors, for which there is no client",
 	"internal/operate/adopt":         "these are the names of the server's secrets engines",
 	"internal/plugin/launchtemplate": "Packer needs a typed field for the block of each cloud",
 	"internal/vault/backends":        "these are the names of the server's storage backends",

@@ -21,7 +21,12 @@ const module = "github.com/strongroom/strongroom/"
 
 // layers are the folders below internal/, from the top down. A package may import its own layer and those
 // below it, so that whoever changes one only has to think of those above. docs/development/code.md has the picture.
-var layers = []string{"e2e", "testkit", "plugin", "lab", "deploy", "operate", "image", "agent", "cluster", "node", "cloud", "catalogue", "vault", "base"}
+var layers = []string{
+	"e2e", "testkit",
+	"plugin", "reconcile", "platform", "clusterdir", "operate", "harden", "image",
+	"agent", "cluster", "node",
+	"cloud", "catalogue", "vault", "base",
+}
 
 // layer is the place of a package in that list. Programs and tools stand above all (-1); the catalogue's own data,
 // hardening and systemd, stands with its code.
@@ -32,7 +37,7 @@ func layer(t *testing.T, name string) int {
 	case "cmd", "tools":
 		return -1
 	case "modules", "docs": // init writes the modules and the alerting rules into a directory.
-		return slices.Index(layers, "deploy")
+		return slices.Index(layers, "clusterdir")
 	case "hardening", "systemd":
 		return slices.Index(layers, "catalogue")
 	}
@@ -57,18 +62,22 @@ func forTestsOnly(name string) bool {
 
 // forbidden are imports that a package and those below it may not have, with the reason.
 var forbidden = map[string]map[string]string{
-	"internal/catalogue/baseline": {"os": "compiling is pure", "net": "compiling is pure", "time": "compiling is pure"},
-	"internal/catalogue/control":  {"os": "the vocabulary does nothing"},
-	"internal/catalogue/overlay":  {"os": "an overlay is a plan"},
-	"internal/catalogue/resource": {"os": "a kind reads through host.Host", "net": "a kind reads through host.Host", "time": "a result does not depend on a clock"},
-	"internal/deploy":             {packerSDK: "only internal/plugin knows Packer"},
-	"internal/operate":            {packerSDK: "only internal/plugin knows Packer"},
-	"internal/image":              {packerSDK: "only internal/plugin knows Packer"},
-	"internal/deploy/harden":      {"os/exec": "commands run on the machine that is hardened"},
-	"internal/image/inspect":      {"os/exec": "an image is inspected by its bytes, without other programs"},
-	"internal/deploy/launch":      {"os/exec": "clouds are called through their SDKs"},
-	"internal/deploy/installer":   {"os/exec": "commands run in the installer"},
-	"internal/image/download":     {"os/exec": "signatures are verified here, not by a program"},
+	"internal/catalogue/baseline":          {"os": "compiling is pure", "net": "compiling is pure", "time": "compiling is pure"},
+	"internal/catalogue/control":           {"os": "the vocabulary does nothing"},
+	"internal/catalogue/overlay":           {"os": "an overlay is a plan"},
+	"internal/catalogue/resource":          {"os": "a kind reads through host.Host", "net": "a kind reads through host.Host", "time": "a result does not depend on a clock"},
+	"internal/platform":                    {packerSDK: "only internal/plugin knows Packer"},
+	"internal/operate":                     {packerSDK: "only internal/plugin knows Packer"},
+	"internal/image":                       {packerSDK: "only internal/plugin knows Packer"},
+	"internal/harden":                      {"os/exec": "commands run on the machine that is hardened", packerSDK: "only internal/plugin knows Packer"},
+	"internal/image/inspect":               {"os/exec": "an image is inspected by its bytes, without other programs"},
+	"internal/platform/publish":            {"os/exec": "clouds are called through their SDKs"},
+	"internal/reconcile":                   {packerSDK: "only internal/plugin knows Packer"},
+	"internal/clusterdir":                  {packerSDK: "only internal/plugin knows Packer"},
+	"internal/platform/aws/awspublish":     {"os/exec": "clouds are called through their SDKs"},
+	"internal/platform/azure/azurepublish": {"os/exec": "clouds are called through their SDKs"},
+	"internal/platform/gcp/gcppublish":     {"os/exec": "clouds are called through their SDKs"},
+	"internal/image/download":              {"os/exec": "signatures are verified here, not by a program"},
 }
 
 const packerSDK = "github.com/hashicorp/packer-plugin-sdk"
@@ -133,11 +142,10 @@ func TestImportsPointDown(t *testing.T) {
 
 // sharedNames are the names that several packages may have, because each of them is about the same thing.
 var sharedNames = map[string][]string{
-	"aws":      {"internal/cloud/aws", "internal/deploy/firstcontact/aws", "internal/deploy/launch/aws", "internal/deploy/road/incloud/aws"},
-	"azure":    {"internal/cloud/azure", "internal/deploy/firstcontact/azure", "internal/deploy/launch/azure", "internal/deploy/road/incloud/azure"},
-	"gcp":      {"internal/cloud/gcp", "internal/deploy/firstcontact/gcp", "internal/deploy/launch/gcp", "internal/deploy/road/incloud/gcp"},
-	"existing": {"hardening/existing", "internal/catalogue/existing"},
-	"modules":  {"internal/e2e/modules", "modules"},
+	"aws":     {"internal/cloud/aws", "internal/platform/aws"},
+	"azure":   {"internal/cloud/azure", "internal/platform/azure"},
+	"gcp":     {"internal/cloud/gcp", "internal/platform/gcp"},
+	"modules": {"internal/e2e/modules", "modules"},
 }
 
 func TestPackagesWithTheSameNameMeanTheSameThing(t *testing.T) {

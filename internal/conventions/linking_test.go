@@ -44,7 +44,7 @@ func TestProgramsLinkNoCodeForTests(t *testing.T) {
 // the list in docs/development/code.md.
 var acceptedImporters = map[string][]string{
 	"os/exec": {"github.com/godbus/dbus/v5", "github.com/hashicorp/go-sockaddr",
-		module + "internal/agent/operator/rebind", module + "internal/cluster/remembered", "golang.org/x/sys/execabs"},
+		module + "internal/agent/operator/rebind", module + "internal/cluster/selfunseal", "golang.org/x/sys/execabs"},
 	"text/template": {"github.com/spf13/cobra", "github.com/xeipuuv/gojsonschema"},
 	"html/template": nil,
 	"plugin":        nil,

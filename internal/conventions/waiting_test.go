@@ -21,9 +21,9 @@ var ownWaiting = map[string]string{
 	"internal/agent.watchRoles":               "each pause depends on what was read",
 	"internal/agent.watchToken":               "each pause depends on what was read",
 	"internal/operate/holder.Wait":            "each pause depends on how long the nodes took to answer",
-	"internal/lab/drill.start":                "each pause depends on how long the write took",
+	"internal/platform/lab/drill.start":       "each pause depends on how long the write took",
 	"internal/agent/operator/listener.accept": "it pauses only after a failure",
-	"internal/lab/drill.fillDisks":            "it pauses only after a failure",
+	"internal/platform/lab/drill.fillDisks":   "it pauses only after a failure",
 	"internal/agent/operator/listener.wait":   "a rate limit, which a client must not cut short",
 	"cmd/hostcheck.pause":                     "it is the timer of a wait.Schedule",
 }

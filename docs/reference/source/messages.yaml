@@ -104,7 +104,7 @@ console:
     cause: hostcheck could not read the state that the control checks.
     remedy: Read the error on the next line. If you run hostcheck yourself, run it as root.
   - says: ["verdict PASS at stage boot"]
-    from: [internal/lab]
+    from: [internal/platform/lab/imagelab]
     symptom: appears repeatedly
     cause: The server keeps failing, and the gate runs before each new start.
     remedy: Read the server's log in the [journal](../guides/logs.md#search).
@@ -149,39 +149,39 @@ journal:
 
 bake:
   - says: ["… cannot start in the image", "… cannot start on the machine"]
-    from: [internal/image, internal/deploy/harden/scripts]
+    from: [internal/image, internal/harden/scripts]
     cause: The server needs a shared library, or a version of one, that is not installed.
     remedy: Add the library's package, or use a static build of the server.
   - says: ["the node's verdict at stage … is …"]
-    from: [internal/lab]
+    from: [internal/platform/lab/imagelab]
     cause: The image boots, but some controls fail.
     remedy: >-
       Run `imagebuild report` on `report.json`. It shows the expected value, the actual value and its source for each
       control.
   - says: ["the boot has failed"]
-    from: [internal/lab/vm]
+    from: [internal/platform/lab/qemu]
     symptom: with `[DEPEND]`
     cause: A file system or another required unit has failed.
     remedy: Look for the first failure in `console.log`. It is usually well above the last lines.
   - says: ["no verdict from the node"]
-    from: [internal/lab]
+    from: [internal/platform/lab/imagelab]
     cause: The node does not boot, or does not respond.
     remedy: >-
       Read the end of `console.log`. `connection reset` means that the agent is not running. `deadline exceeded` means
       that the node has no address or that its firewall blocks the request.
   - says: ["the server does not start"]
-    from: [internal/lab]
+    from: [internal/platform/lab/imagelab]
     cause: The gate is open, but the server has failed twice.
     remedy: >-
       Read the server's log below the message. It appears only if `debugfs` and `journalctl` are installed on your
       machine.
   - says: ["the machine has stopped"]
-    from: [internal/lab/vm]
+    from: [internal/platform/lab/qemu]
     symptom: with `guest-reset`
     cause: The kernel has panicked. This is correct if the root was changed.
     remedy: Read `console.log`.
   - says: ["the machine is still running"]
-    from: [internal/lab/vm]
+    from: [internal/platform/lab/qemu]
     cause: The node has not shut down after the power button was pressed.
     remedy: Check whether acpid is missing from the image, or whether a service does not stop.
 
@@ -339,7 +339,7 @@ rollout:
     cause: Whatever starts your machines uses another file than `--node-config` names.
     remedy: Give both the same file.
   - says: ["has fallen back from"]
-    from: [internal/operate/procedure]
+    from: [internal/operate/nodeops]
     cause: The image has failed its trial on a node that is [upgraded in place](../guides/upgrade-in-place.md).
     remedy: Fix the reason that follows. Roll out the fixed image, or pass `--retry` if the cause was not in the image.
   - says: ["is down, and cannot get the image"]
@@ -431,23 +431,23 @@ installer:
 
 bmc:
   - says: ["unreachable"]
-    from: [internal/deploy/redfish]
+    from: [internal/operate/redfish]
     cause: The BMC did not answer within a minute, stayed busy for that long, or has no free session.
     remedy: Check the address and the route to the management network, or close unused sessions.
   - says: ["its certificate is not trusted"]
-    from: [internal/deploy/redfish]
+    from: [internal/operate/redfish]
     cause: The certificate is not from a trusted CA, is not the pinned one, or is malformed.
     remedy: >-
       [Trust the certificate](../guides/bmc.md#trust-its-certificate), or replace a malformed one.
   - says: ["access refused"]
-    from: [internal/deploy/redfish]
+    from: [internal/operate/redfish]
     cause: The password is wrong or must be changed, the account is locked, or its role is too low.
     remedy: Check the password, and give the account the role Administrator.
   - says: ["a licence is missing"]
-    from: [internal/deploy/redfish]
+    from: [internal/operate/redfish]
     cause: The feature requires a licence from the vendor.
     remedy: Install the licence, or boot the machine by PXE.
   - says: ["not supported"]
-    from: [internal/deploy/redfish]
+    from: [internal/operate/redfish]
     cause: The BMC or its firmware lacks the feature.
     remedy: Check that Redfish is enabled, and update the BMC's firmware.

@@ -176,7 +176,7 @@ type BackupEvent struct {
 // Expiring returns the node's list as of the caller's clock. If the node has sent none, an entry says so.
 func (s NodeStatus) Expiring(now time.Time) []expiry.Entry {
 	if len(s.Expiry) > 0 {
-		return expiry.Judge(s.Expiry, now)
+		return expiry.Evaluate(s.Expiry, now)
 	}
 	return []expiry.Entry{{
 		Kind: expiry.Other, Name: "node", State: expiry.Unknown, Expected: true,

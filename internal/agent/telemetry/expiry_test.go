@@ -12,7 +12,7 @@ import (
 
 func someDates() []expiry.Entry {
 	ca := expiry.Entry{Kind: expiry.CA, Name: "tls.ca"}.Until(time.Time{}, time.Unix(1000, 0))
-	return expiry.Judge([]expiry.Entry{
+	return expiry.Evaluate([]expiry.Entry{
 		ca, ca,
 		{Kind: expiry.CA, Name: "tls.ca/0a1b2c3d", Spare: true},
 		{Kind: expiry.Token, Name: "seal.token", Unknown: "no answer"},

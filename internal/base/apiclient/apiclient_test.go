@@ -8,7 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-// The tests of operate/remote show what each kind of client sends.
+// The tests of operate/vaultclient show what each kind of client sends.
 func TestOtherClientsKeepTheEnvironmentWhileOneIgnoresIt(t *testing.T) {
 	t.Setenv("VAULT_MAX_RETRIES", "7")
 	var making sync.WaitGroup

@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/existing"
+	"github.com/strongroom/strongroom/internal/catalogue/unmanaged"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -24,9 +24,9 @@ func TestAWaiverCoversBothIDsOfAControl(t *testing.T) {
 		id, want string // the control of this host, and the owner of its waiver
 	}{
 		{checktest.Compile(t, checktest.Profile()), entry(ofExisting, "old"), ofBaked, "old"},
-		{existing.Baseline(guide), entry(ofBaked, "new"), ofExisting, "new"},
+		{unmanaged.Baseline(guide), entry(ofBaked, "new"), ofExisting, "new"},
 		{checktest.Compile(t, checktest.Profile()), entry(ofExisting, "old") + entry(ofBaked, "new"), ofBaked, "new"},
-		{existing.Baseline(guide), entry(ofExisting, "old") + entry(ofBaked, "new"), ofExisting, "old"},
+		{unmanaged.Baseline(guide), entry(ofExisting, "old") + entry(ofBaked, "new"), ofExisting, "old"},
 	} {
 		w, err := baseline.ParseWaivers("waivers.yaml", []byte("waivers:\n"+c.entries))
 		must.NoError(t, err)

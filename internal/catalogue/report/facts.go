@@ -9,7 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/existing"
+	"github.com/strongroom/strongroom/internal/catalogue/unmanaged"
 )
 
 // name is the id of the node or machine; an image that was never booted has only the image's name.
@@ -26,7 +26,7 @@ func (d *Document) title() string {
 }
 
 // existing reports whether the host was checked by effects, because it has no baseline.
-func (d *Document) existing() bool { return d.Profile.Layout == existing.Layout }
+func (d *Document) existing() bool { return d.Profile.Layout == unmanaged.Layout }
 
 // profile describes what the baseline was compiled for. Programs get the stored value of the layout, people its name.
 func (d *Document) profile(layout string) string {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/catalogue/existing"
+	"github.com/strongroom/strongroom/internal/catalogue/unmanaged"
 )
 
 // sections of a report that answers by the guide, with the outcomes of their items. What needs work comes last, where it stays on the screen.
@@ -31,10 +31,10 @@ func writeByGuide(w io.Writer, d *Document, o Options) error {
 	for i := range d.Controls {
 		controls[d.Controls[i].ID] = &d.Controls[i]
 	}
-	if c := controls[existing.ServerFound]; c != nil {
+	if c := controls[unmanaged.ServerFound]; c != nil {
 		for _, o := range c.Observations {
 			title := cmp.Or(o.Got, o.Source)
-			if o.Error == existing.NeedsRoot {
+			if o.Error == unmanaged.NeedsRoot {
 				title = "hostcheck could not read which server runs here"
 			} else if o.Error != "" {
 				title += ": " + o.Error
@@ -117,7 +117,7 @@ func (c *Control) missing() string {
 		if c.Outcome != control.Pass && (o.Outcome == control.Pass || o.Outcome == control.NotApplicable) {
 			continue
 		}
-		if o.Error == existing.NeedsRoot {
+		if o.Error == unmanaged.NeedsRoot {
 			text = o.Error
 		} else if o.Outcome != control.Pending {
 			return ""

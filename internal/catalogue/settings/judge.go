@@ -68,9 +68,9 @@ type Verdict struct {
 	Problem  *Problem // nil: accepted
 }
 
-// Judge checks one setting, whose name is in lower case: "listener.tcp.max_request_size". The rules that relate several
+// Evaluate checks one setting, whose name is in lower case: "listener.tcp.max_request_size". The rules that relate several
 // settings are in [Image.Read].
-func (i Image) Judge(name string, values []string) Verdict {
+func (i Image) Evaluate(name string, values []string) Verdict {
 	v := Verdict{Setting: Find(i.Server, name)}
 	var err error
 	switch s := v.Setting; s.Class {

@@ -191,7 +191,7 @@ func (r *reader) value(in *Block, name string, item config.Item) {
 		r.fail(item.Line, name, "write its settings between { and }", "is a block, not a setting")
 		return
 	}
-	v := r.image.Judge(name, item.Values)
+	v := r.image.Evaluate(name, item.Values)
 	switch s := v.Setting; {
 	case s.Class == Ours && r.inEffect, v.Harmless:
 	case v.Problem != nil:

@@ -13,8 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -72,9 +72,9 @@ func (r *run) initialize(ctx context.Context) error {
 	if err := r.checkSinks(ctx); err != nil {
 		return err
 	}
-	subject := preflight.Node{Config: &node.Config{Identity: r.Identity}, Now: r.Now(),
+	subject := validate.Node{Config: &node.Config{Identity: r.Identity}, Now: r.Now(),
 		ServesShares: r.Kept != "", HasNoShell: r.IsVolume != nil, IsVolume: r.IsVolume}
-	if err := subject.Refuses(preflight.Bootstrap); err != nil {
+	if err := subject.Refuses(validate.Bootstrap); err != nil {
 		return err
 	}
 	if err := r.checkCertificate(); err != nil {

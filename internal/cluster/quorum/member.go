@@ -11,10 +11,10 @@ import (
 // electionTimeout is for another node to become active after a step-down.
 const electionTimeout = 20 * time.Second
 
-// Remove makes one attempt to take the member out of its cluster. As in [Departure.Run], it takes the lock, waits for
+// Remove makes one attempt to take the member out of its cluster. As in [Removal.Run], it takes the lock, waits for
 // fresh evidence, and makes an active member step down. Then it calls record, and removes the peer unless that fails.
 // After record has succeeded, the member may be gone even if Remove returns an error.
-func (d *Departure) Remove(ctx context.Context, record func(context.Context) error) error {
+func (d *Removal) Remove(ctx context.Context, record func(context.Context) error) error {
 	return d.Run(ctx, func(ctx context.Context) error {
 		if err := record(ctx); err != nil {
 			return err
@@ -26,7 +26,7 @@ func (d *Departure) Remove(ctx context.Context, record func(context.Context) err
 	})
 }
 
-// RemovePeer requests the removal of a member without any check. [Departure.Remove] is the safe way.
+// RemovePeer requests the removal of a member without any check. [Removal.Remove] is the safe way.
 func RemovePeer(ctx context.Context, api API, id string) error {
 	return api.Write(ctx, "sys/storage/raft/remove-peer", map[string]string{"server_id": id}, nil)
 }
@@ -38,7 +38,7 @@ func HandOver(ctx context.Context, api API, active string, pace time.Duration) e
 		return fmt.Errorf("cannot make %s step down: %w", active, err)
 	}
 	for range wait.Every(pace).For(electionTimeout).Attempts(ctx) {
-		s, err := Look(ctx, api)
+		s, err := GetState(ctx, api)
 		if err != nil {
 			continue // Requests fail during the election.
 		}

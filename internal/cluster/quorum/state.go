@@ -26,8 +26,8 @@ type State struct {
 	Tolerance int // autopilot's number of voters that the cluster can lose
 }
 
-// Look reads the state of the cluster.
-func Look(ctx context.Context, api API) (State, error) {
+// GetState reads the state of the cluster.
+func GetState(ctx context.Context, api API) (State, error) {
 	servers, err := vault.Reader(api.Read).RaftConfiguration(ctx)
 	if err != nil {
 		return State{}, &RequestError{What: "list the members", Err: err}
@@ -61,11 +61,11 @@ func (s State) first(matches func(Member) bool) (Member, bool) {
 	return s.Members[i], true
 }
 
-// CanLose returns an [UnsafeError] if the cluster cannot lose the member id in this state. The remaining voters need a healthy quorum of their
+// SafeToRemove returns an [UnsafeError] if the cluster cannot lose the member id in this state. The remaining voters need a healthy quorum of their
 // own. With tolerate, the cluster must also be able to survive one failure now; that is not asked for a member that is down already.
 //
-// A state that autopilot has reported is good enough for a refusal, but not for acting: see [Departure.Run].
-func (s State) CanLose(id string, tolerate bool) error {
+// A state that autopilot has reported is good enough for a refusal, but not for acting: see [Removal.Run].
+func (s State) SafeToRemove(id string, tolerate bool) error {
 	leaving, _ := s.Find(id)
 	if !leaving.Voter {
 		return nil

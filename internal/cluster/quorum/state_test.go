@@ -33,7 +33,7 @@ func TestCanLose(t *testing.T) {
 		for _, v := range c.voters {
 			s.Members = append(s.Members, Member{vault.RaftServer{ID: strings.ToLower(string(v)), Voter: true}, vault.AutopilotServer{Healthy: v < 'a'}})
 		}
-		err := s.CanLose("a", c.running)
+		err := s.SafeToRemove("a", c.running)
 		if c.want == "" && err != nil || c.want != "" && (err == nil || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}

@@ -91,15 +91,15 @@ func (r Role) with(cas []*x509.Certificate) string {
 	return strings.TrimRight(r.text, "\n") + "\n" + string(certificates.Encode(cas))
 }
 
-// Holder is somebody whose certificate has to keep its login.
-type Holder struct {
+// Subject is somebody whose certificate has to keep its login.
+type Subject struct {
 	Name   string // "the member vault-1", "me.pem"
 	Member bool   // it logs in with the roles for machines; otherwise with those for people
 	Chain  []*x509.Certificate
 }
 
 // Distrust plans to remove CAs from the named roles, or else from all. It refuses if a holder would lose a login.
-func (all Roles) Distrust(cas []*x509.Certificate, names []string, holders []Holder, now time.Time) (Plan, error) {
+func (all Roles) Distrust(cas []*x509.Certificate, names []string, holders []Subject, now time.Time) (Plan, error) {
 	var p Plan
 	chosen, err := all.choose(names)
 	if err != nil {

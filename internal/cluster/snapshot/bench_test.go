@@ -135,7 +135,7 @@ func generated(b *testing.B, size int) Source {
 	add(deflate(b, plain.Bytes(), (*flate.Writer).Close))
 	add(binary.LittleEndian.AppendUint32(binary.LittleEndian.AppendUint32(nil, crc.Sum32()), uint32(length)))
 
-	return &server{standing: []cluster.Standing{leads()}, open: func() (io.ReadCloser, error) {
+	return &server{standing: []cluster.SourceState{leads()}, open: func() (io.ReadCloser, error) {
 		var readers []io.Reader
 		for _, s := range segments {
 			readers = append(readers, bytes.NewReader(s))

@@ -21,7 +21,7 @@ import (
 )
 
 // download takes one snapshot and sends it to the branches. After a failure it cancels them with the reason. patience is that of [Taker.watch].
-func (t *Taker) download(ctx context.Context, before cluster.Standing, patience time.Duration, branches []*branch) {
+func (t *Taker) download(ctx context.Context, before cluster.SourceState, patience time.Duration, branches []*branch) {
 	var helpers sync.WaitGroup
 	defer helpers.Wait()
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -57,7 +57,7 @@ func (t *Taker) download(ctx context.Context, before cluster.Standing, patience 
 }
 
 // fill writes the encrypted snapshot to out, and describes it in the manifest.
-func (t *Taker) fill(ctx context.Context, before cluster.Standing, m *Manifest, out io.Writer) error {
+func (t *Taker) fill(ctx context.Context, before cluster.SourceState, m *Manifest, out io.Writer) error {
 	recipients, prints, err := parseRecipients(t.Recipients)
 	if err != nil {
 		return err
@@ -67,7 +67,7 @@ func (t *Taker) fill(ctx context.Context, before cluster.Standing, m *Manifest, 
 		return err
 	}
 	// If this server has lost leadership meanwhile, the archive may lack writes that the new active node has acknowledged.
-	after, err := t.Source.Standing(ctx)
+	after, err := t.Source.State(ctx)
 	if err != nil {
 		return fmt.Errorf("cannot check that this node is still active: %w", err)
 	}
@@ -77,7 +77,7 @@ func (t *Taker) fill(ctx context.Context, before cluster.Standing, m *Manifest, 
 	return nil
 }
 
-func sameTerm(before, after cluster.Standing) bool {
+func sameTerm(before, after cluster.SourceState) bool {
 	return after.Unsealed && after.Active && after.Since == before.Since && after.ClusterID == before.ClusterID
 }
 
@@ -100,11 +100,11 @@ const watchInterval = 500 * time.Millisecond
 //
 // A copy on the local disk would not make this unnecessary: the partition is smaller than the server's, and a large snapshot takes minutes even
 // at full speed.
-func (t *Taker) watch(ctx context.Context, before cluster.Standing, patience time.Duration, abort context.CancelCauseFunc) {
+func (t *Taker) watch(ctx context.Context, before cluster.SourceState, patience time.Duration, abort context.CancelCauseFunc) {
 	silent := time.AfterFunc(watchInterval+patience, func() { abort(errWaiting) })
 	defer silent.Stop()
 	for range wait.Every(watchInterval).Delayed().Attempts(ctx) {
-		now, err := t.Source.Standing(ctx)
+		now, err := t.Source.State(ctx)
 		switch {
 		case err != nil:
 		case sameTerm(before, now):

@@ -26,7 +26,7 @@ type locking struct {
 	archive []byte
 
 	mu        sync.Mutex
-	standing  cluster.Standing
+	standing  cluster.SourceState
 	downloads int
 	opened    int
 	waiting   bool
@@ -39,7 +39,7 @@ func (s *locking) with(f func()) {
 	f()
 }
 
-func (s *locking) Standing(ctx context.Context) (now cluster.Standing, _ error) {
+func (s *locking) State(ctx context.Context) (now cluster.SourceState, _ error) {
 	for waiting := true; waiting; {
 		if wait.Sleep(ctx, s.slow+10*time.Millisecond) != nil {
 			return now, ctx.Err()
@@ -62,7 +62,7 @@ func (s *locking) Open(ctx context.Context) (io.ReadCloser, error) {
 }
 
 // change waits for the downloads, and returns for how long.
-func (s *locking) change(to cluster.Standing) time.Duration {
+func (s *locking) change(to cluster.SourceState) time.Duration {
 	began := time.Now()
 	for waiting := true; waiting; time.Sleep(10 * time.Millisecond) {
 		s.with(func() {
@@ -79,7 +79,7 @@ func TestStepDownAbortsTheDownload(t *testing.T) {
 	archive, k := largeArchive(t, 2*objectstore.DefaultPart), key(t)
 	elected := leads()
 	elected.Since = "later"
-	for name, after := range map[string]cluster.Standing{"standby": {Unsealed: true}, "sealed": {}, "elected again": elected} {
+	for name, after := range map[string]cluster.SourceState{"standby": {Unsealed: true}, "sealed": {}, "elected again": elected} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				source, sink := &locking{archive: archive, standing: leads()}, stalled{File{t.TempDir()}, make(chan struct{})}
@@ -123,7 +123,7 @@ func TestStepDownAfterTheDownloadKeepsTheBackup(t *testing.T) {
 	archive, k := largeArchive(t, objectstore.DefaultPart/4), key(t)
 	synctest.Test(t, func(t *testing.T) {
 		source := &locking{archive: archive, standing: leads()}
-		time.AfterFunc(30*time.Second, func() { source.change(cluster.Standing{Unsealed: true}) })
+		time.AfterFunc(30*time.Second, func() { source.change(cluster.SourceState{Unsealed: true}) })
 		if _, err := taker(t, source, k, trickling{File{t.TempDir()}, 10 * time.Second}).Run(t.Context(), false); err != nil {
 			t.Error(err)
 		}
@@ -173,7 +173,7 @@ func TestRealServerStepsDownAndSealsDespiteAHangingSink(t *testing.T) {
 	}
 	for i, change := range []func() error{reconfigure, c.Sys().StepDown, c.Sys().Seal} {
 		v.leads()
-		before, err := v.source(token).Standing(t.Context())
+		before, err := v.source(token).State(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -193,7 +193,7 @@ func TestRealServerStepsDownAndSealsDespiteAHangingSink(t *testing.T) {
 			t.Error(err)
 		}
 		eventually.Succeeds(t, "the server has changed its state", time.Minute, func() error {
-			now, err := v.source(token).Standing(t.Context())
+			now, err := v.source(token).State(t.Context())
 			if err == nil && i > 0 && sameTerm(before, now) {
 				err = errors.New("it is still active")
 			}

@@ -113,7 +113,7 @@ func TestVersityGW(t *testing.T) {
 func TestVersityGWRetention(t *testing.T) {
 	dir := t.TempDir()
 	s := lockedBucket(t, start(t, "versitygw", append(versitygw[:len(versitygw):len(versitygw)], dir)...))
-	tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.Standing{leads()}}, key(t), s)
+	tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.SourceState{leads()}}, key(t), s)
 	tk.Retention = Retention{For: 24 * time.Hour, Least: 1, Most: 1}
 	for i := range 2 {
 		tk.Now = func() time.Time { return time.Now().Add(time.Duration(i) * time.Minute) }

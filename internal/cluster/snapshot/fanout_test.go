@@ -44,7 +44,7 @@ func TestDownloadRunsOnePartAhead(t *testing.T) {
 	archive, k := largeArchive(t, 3*objectstore.DefaultPart), key(t)
 	synctest.Test(t, func(t *testing.T) {
 		download := newCounter()
-		source := &server{standing: []cluster.Standing{leads()}, open: func() (io.ReadCloser, error) {
+		source := &server{standing: []cluster.SourceState{leads()}, open: func() (io.ReadCloser, error) {
 			return io.NopCloser(io.TeeReader(bytes.NewReader(archive), download)), nil
 		}}
 		sink := stalled{File{t.TempDir()}, make(chan struct{})}
@@ -64,7 +64,7 @@ func TestDownloadRunsOnePartAhead(t *testing.T) {
 
 // The archive is larger than the queues, so that the failure comes during the download. synctest fails if a goroutine is left.
 func TestSinkFailsHalfway(t *testing.T) {
-	source, k := &server{archive: largeArchive(t, 2*objectstore.DefaultPart), standing: []cluster.Standing{leads()}}, key(t)
+	source, k := &server{archive: largeArchive(t, 2*objectstore.DefaultPart), standing: []cluster.SourceState{leads()}}, key(t)
 	synctest.Test(t, func(t *testing.T) {
 		full, good := &trouble{File: File{t.TempDir()}, room: 1 << 20}, File{t.TempDir()}
 		for _, sinks := range [][]Sink{{full}, {full, good}} {
@@ -110,7 +110,7 @@ func (mute) List(ctx context.Context) ([]Object, error) {
 }
 
 func TestSlowSinkCostsTheOthersNothing(t *testing.T) {
-	source, k := &server{archive: largeArchive(t, 2*objectstore.DefaultPart), standing: []cluster.Standing{leads()}}, key(t)
+	source, k := &server{archive: largeArchive(t, 2*objectstore.DefaultPart), standing: []cluster.SourceState{leads()}}, key(t)
 	for name, c := range map[string]struct {
 		slow    Sink
 		failure string // empty: the slow sink gets an archive too
@@ -153,7 +153,7 @@ func TestSlowSinkCostsTheOthersNothing(t *testing.T) {
 }
 
 func TestSinksOfOneSpeedShareADownload(t *testing.T) {
-	source, k := &server{archive: largeArchive(t, 2*objectstore.DefaultPart), standing: []cluster.Standing{leads()}}, key(t)
+	source, k := &server{archive: largeArchive(t, 2*objectstore.DefaultPart), standing: []cluster.SourceState{leads()}}, key(t)
 	synctest.Test(t, func(t *testing.T) {
 		r, err := taker(t, source, k, trickling{File{t.TempDir()}, time.Second}, trickling{File{t.TempDir()}, time.Second}).Run(t.Context(), false)
 		if err != nil || r.Sinks[0].Archive != r.Sinks[1].Archive {

@@ -103,7 +103,7 @@ func newSite(t *testing.T) *site {
 func (s *site) become(id string, index int) {
 	m, standing := usual(), leads()
 	m.meta, standing.ClusterID = fmt.Sprintf(`{"Index":%d,"Term":3,"Size":%d}`, index, len(m.state)), id
-	s.Source = &server{archive: m.bytes(s.t), standing: []cluster.Standing{standing}}
+	s.Source = &server{archive: m.bytes(s.t), standing: []cluster.SourceState{standing}}
 }
 
 // after lets time pass and runs the timer. It returns the name of the new archive, if there is one.

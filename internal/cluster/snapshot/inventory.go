@@ -31,22 +31,22 @@ func (v inventory) counted() []backup {
 	return slices.DeleteFunc(slices.Clone(v.own), func(b backup) bool { return b.misdated })
 }
 
-// shelf is a sink as one cluster sees it. It reads each manifest once, since a manifest never changes.
-type shelf struct {
+// sinkIndex is a sink as one cluster sees it. It reads each manifest once, since a manifest never changes.
+type sinkIndex struct {
 	Sink
 	name, id  string // of the cluster
 	manifests map[string]Manifest
 }
 
-func newShelf(s Sink, clusterName, clusterID string) *shelf {
-	return &shelf{s, clusterName, clusterID, map[string]Manifest{}}
+func newShelf(s Sink, clusterName, clusterID string) *sinkIndex {
+	return &sinkIndex{s, clusterName, clusterID, map[string]Manifest{}}
 }
 
 // errUnread marks a manifest that the sink did not return, as opposed to an invalid one.
 var errUnread = errors.New("cannot fetch the manifest")
 
 // survey lists the sink and reads the manifests.
-func (s *shelf) survey(ctx context.Context, now func() time.Time) (inventory, error) {
+func (s *sinkIndex) survey(ctx context.Context, now func() time.Time) (inventory, error) {
 	objects, err := s.List(ctx)
 	if err != nil {
 		return inventory{}, fmt.Errorf("cannot list: %w", err)
@@ -94,7 +94,7 @@ func (s *shelf) survey(ctx context.Context, now func() time.Time) (inventory, er
 }
 
 // wrote reports whether an archive that no longer exists belonged to this cluster.
-func (s *shelf) wrote(ctx context.Context, archive string, hasManifest bool) bool {
+func (s *sinkIndex) wrote(ctx context.Context, archive string, hasManifest bool) bool {
 	if !hasManifest {
 		return namedBy(s.id, archive)
 	}
@@ -102,7 +102,7 @@ func (s *shelf) wrote(ctx context.Context, archive string, hasManifest bool) boo
 	return err == nil && s.id != "" && m.ClusterID == s.id
 }
 
-func (s *shelf) manifest(ctx context.Context, archive string) (Manifest, error) {
+func (s *sinkIndex) manifest(ctx context.Context, archive string) (Manifest, error) {
 	if m, ok := s.manifests[archive]; ok {
 		return m, nil
 	}

@@ -15,7 +15,7 @@ func TestBackupIsDueWhenTheClusterHasAnotherKindOfSeal(t *testing.T) {
 	}{{"transit", true}, {"transit", false}, {"", false}, {"awskms", true}} {
 		standing := leads()
 		standing.Seal = c.seal
-		source.standing = []cluster.Standing{standing}
+		source.standing = []cluster.SourceState{standing}
 		if r, err := tk.Run(t.Context(), false); err != nil || r.Sinks[0].Stored != c.stored {
 			t.Errorf("run %d with the seal %q: %+v, %v", i+1, c.seal, r, err)
 		}

@@ -19,7 +19,7 @@ func TestFileSinkOfANodeLeavesRoomAndKeepsTheLeast(t *testing.T) {
 		}
 		return spare
 	}}
-	tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.Standing{leads()}}, key(t), sink)
+	tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.SourceState{leads()}}, key(t), sink)
 	size := must.Get(tk.Run(t.Context(), true)).Sinks[0].Bytes
 
 	room = 5 * size

@@ -13,7 +13,7 @@ import (
 )
 
 // serve does everything for one sink: it stores a snapshot if one is due, and then deletes what has expired.
-func (r *run) serve(ctx context.Context, sink Sink, standing cluster.Standing, now bool) SinkResult {
+func (r *run) serve(ctx context.Context, sink Sink, standing cluster.SourceState, now bool) SinkResult {
 	directory, makesRoom := sink.(nodeDirectory)
 	ctx, sink, stop := guardStalls(ctx, sink)
 	defer stop()
@@ -109,7 +109,7 @@ const (
 
 // backUp stores a snapshot in a sink. The first attempt shares the download with the other sinks. A sink that came too late for that or lagged
 // behind gets a download of its own, and an aborted download is repeated if this node is still active.
-func (r *run) backUp(ctx context.Context, s *shelf, standing cluster.Standing) (Manifest, error) {
+func (r *run) backUp(ctx context.Context, s *sinkIndex, standing cluster.SourceState) (Manifest, error) {
 	defer r.timed()()
 	for patience := firstPatience; ; {
 		b := newBranch(ctx)
@@ -125,7 +125,7 @@ func (r *run) backUp(ctx context.Context, s *shelf, standing cluster.Standing) (
 		if !aborted && !errors.Is(err, errLagging) || patience > lastPatience {
 			return m, err
 		}
-		again, unknown := r.Source.Standing(ctx)
+		again, unknown := r.Source.State(ctx)
 		if unknown != nil || !again.Unsealed || !again.Active || again.ClusterID != standing.ClusterID {
 			if !aborted {
 				err = cmp.Or(unknown, errChanged)
@@ -138,7 +138,7 @@ func (r *run) backUp(ctx context.Context, s *shelf, standing cluster.Standing) (
 }
 
 // receive writes the archive of a branch to a sink, reads it back, and writes its manifest.
-func (t *Taker) receive(b *branch, s *shelf) (m Manifest, err error) {
+func (t *Taker) receive(b *branch, s *sinkIndex) (m Manifest, err error) {
 	defer func() {
 		b.cancel(err)
 		if err != nil {

@@ -24,7 +24,7 @@ func testStore(t *testing.T, s objectstore.Bucket, part int) {
 
 // testBackup takes archives, reads them back, and deletes the oldest.
 func testBackup(t *testing.T, s objectstore.Bucket, part int) {
-	source := &server{archive: largeArchive(t, 2*part+part/2), standing: []cluster.Standing{leads()}}
+	source := &server{archive: largeArchive(t, 2*part+part/2), standing: []cluster.SourceState{leads()}}
 	k := key(t)
 	tk := taker(t, source, k, s)
 	tk.Retention = Retention{For: 24 * time.Hour, Least: 1, Most: 1}

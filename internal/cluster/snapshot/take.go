@@ -18,7 +18,7 @@ import (
 
 // Source is the server to take a snapshot of. [cluster.Source] implements it.
 type Source interface {
-	Standing(context.Context) (cluster.Standing, error)
+	State(context.Context) (cluster.SourceState, error)
 	Open(context.Context) (io.ReadCloser, error)
 }
 
@@ -63,7 +63,7 @@ type run struct {
 // Run takes a snapshot for the sinks whose last verified one is older than Every, or for all sinks if now is set. Then it deletes the archives that
 // Retention does not keep. It does nothing if this is not the active node. The result is valid even with an error.
 func (t *Taker) Run(ctx context.Context, now bool) (Result, error) {
-	standing, err := t.Source.Standing(ctx)
+	standing, err := t.Source.State(ctx)
 	r := &run{Taker: t, arrivals: make(chan *branch), departed: make(chan struct{}), result: Result{At: t.Now().UTC()}}
 	if err != nil || !standing.Unsealed || !standing.Active {
 		return r.result, err
@@ -83,7 +83,7 @@ func (t *Taker) Run(ctx context.Context, now bool) (Result, error) {
 			r.report(i, r.serve(ctx, s, standing, now))
 			first.Done()
 			for range wait.Every(recheck).Delayed().Attempts(busy) {
-				if again, err := t.Source.Standing(ctx); err == nil && again.Unsealed && again.Active {
+				if again, err := t.Source.State(ctx); err == nil && again.Unsealed && again.Active {
 					r.report(i, r.serve(ctx, s, again, false))
 				}
 			}
@@ -104,7 +104,7 @@ func (t *Taker) Run(ctx context.Context, now bool) (Result, error) {
 }
 
 // share downloads one snapshot for all sinks that ask for it in time.
-func (r *run) share(ctx context.Context, standing cluster.Standing) {
+func (r *run) share(ctx context.Context, standing cluster.SourceState) {
 	var branches []*branch
 	late := time.After(maxDelay)
 	for left := len(r.Sinks); left > 0; left-- {

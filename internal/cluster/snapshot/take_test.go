@@ -25,11 +25,11 @@ import (
 type server struct {
 	mu       sync.Mutex
 	archive  []byte
-	standing []cluster.Standing // one for each question; the last one stays
+	standing []cluster.SourceState // one for each question; the last one stays
 	open     func() (io.ReadCloser, error)
 }
 
-func (s *server) Standing(context.Context) (cluster.Standing, error) {
+func (s *server) State(context.Context) (cluster.SourceState, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.standing[0]
@@ -46,8 +46,8 @@ func (s *server) Open(context.Context) (io.ReadCloser, error) {
 	return io.NopCloser(bytes.NewReader(s.archive)), nil
 }
 
-func leads() cluster.Standing {
-	return cluster.Standing{Unsealed: true, Active: true, Since: "then", Version: "1.21.1", ClusterID: "c1"}
+func leads() cluster.SourceState {
+	return cluster.SourceState{Unsealed: true, Active: true, Since: "then", Version: "1.21.1", ClusterID: "c1"}
 }
 
 // key makes an identity for a test.
@@ -104,7 +104,7 @@ func empty(t testing.TB, s Sink) {
 
 func TestRun(t *testing.T) {
 	k, sink := key(t), File{t.TempDir()}
-	source := &server{archive: usual().bytes(t), standing: []cluster.Standing{leads()}}
+	source := &server{archive: usual().bytes(t), standing: []cluster.SourceState{leads()}}
 	tk := taker(t, source, k, sink)
 	r, err := tk.Run(t.Context(), false)
 	if err != nil || !r.Active || len(r.Sinks) != 1 || r.Sinks[0].Error != "" || r.Sinks[0].Verified.IsZero() {
@@ -141,8 +141,8 @@ func TestRun(t *testing.T) {
 
 func TestStandbyDoesNothing(t *testing.T) {
 	sink := File{t.TempDir()}
-	for _, s := range []cluster.Standing{{Unsealed: true}, {Active: true}} {
-		r, err := taker(t, &server{standing: []cluster.Standing{s}}, key(t), sink).Run(t.Context(), true)
+	for _, s := range []cluster.SourceState{{Unsealed: true}, {Active: true}} {
+		r, err := taker(t, &server{standing: []cluster.SourceState{s}}, key(t), sink).Run(t.Context(), true)
 		if err != nil || r.Active || len(r.Sinks) > 0 {
 			t.Errorf("%+v: %+v, %v", s, r, err)
 		}
@@ -163,12 +163,12 @@ func TestNeverCounted(t *testing.T) {
 		"truncated":                   {archive: whole[:len(whole)-5]},
 		"invalid snapshot":            {archive: []byte(strings.Repeat("no", 100_000))},
 		"unexpected data after":       {archive: append(whole[:len(whole):len(whole)], whole...)},
-		"the active node has changed": {archive: whole, standing: []cluster.Standing{leads(), restored}},
-		"changed during the snapshot": {archive: whole, standing: []cluster.Standing{leads(), other}},
+		"the active node has changed": {archive: whole, standing: []cluster.SourceState{leads(), restored}},
+		"changed during the snapshot": {archive: whole, standing: []cluster.SourceState{leads(), other}},
 		"cannot take a snapshot":      {open: func() (io.ReadCloser, error) { return nil, errors.New("HTTP status 403") }},
 	} {
 		if source.standing == nil {
-			source.standing = []cluster.Standing{leads()}
+			source.standing = []cluster.SourceState{leads()}
 		}
 		sink := File{filepath.Join(t.TempDir(), "made")}
 		r, err := taker(t, source, key(t), sink).Run(t.Context(), false)
@@ -240,7 +240,7 @@ func TestOneSinkFails(t *testing.T) {
 	} {
 		k, good := key(t), File{t.TempDir()}
 		bad.File = File{t.TempDir()}
-		tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.Standing{leads()}}, k, bad, good)
+		tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.SourceState{leads()}}, k, bad, good)
 		r, err := tk.Run(t.Context(), false)
 		if err == nil || !strings.Contains(err.Error(), strings.TrimSpace(reason)) || r.Sinks[0].Error == "" || !r.Sinks[0].Taken.IsZero() || r.Sinks[1].Error != "" || r.Sinks[1].Taken.IsZero() {
 			t.Errorf("%s: %+v, %v", reason, r, err)
@@ -272,7 +272,7 @@ func TestFullDisk(t *testing.T) {
 		random[i] = byte(x >> 24)
 	}
 	m.setState(append(m.state, entry("logical/random", string(random))...))
-	source := &server{archive: m.bytes(t), standing: []cluster.Standing{leads()}}
+	source := &server{archive: m.bytes(t), standing: []cluster.SourceState{leads()}}
 	tk := taker(t, source, key(t), sink)
 	r, err := tk.Run(t.Context(), false)
 	if err == nil || !strings.Contains(r.Sinks[0].Error, "no space left on device") {
@@ -289,7 +289,7 @@ func TestFullDisk(t *testing.T) {
 
 func TestPruneByCount(t *testing.T) {
 	sink := File{t.TempDir()}
-	tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.Standing{leads()}}, key(t), sink)
+	tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.SourceState{leads()}}, key(t), sink)
 	tk.Retention = Retention{For: 1000 * time.Hour, Least: 1, Most: 3}
 	start := time.Now()
 	for i := range 5 {
@@ -317,7 +317,7 @@ func (r retaining) Remove(ctx context.Context, name string) error {
 // An archive that cannot be deleted keeps its manifest, so it still counts as a backup.
 func TestPruneRetained(t *testing.T) {
 	sink := retaining{File{t.TempDir()}}
-	tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.Standing{leads()}}, key(t), sink)
+	tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.SourceState{leads()}}, key(t), sink)
 	tk.Retention = Retention{For: time.Hour, Least: 1, Most: 1}
 	for i := range 2 {
 		tk.Now = func() time.Time { return time.Now().Add(time.Duration(i) * time.Minute) }

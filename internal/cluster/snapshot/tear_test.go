@@ -23,7 +23,7 @@ func TestNoBackupIsDeletedAfterATornRekey(t *testing.T) {
 	} {
 		size := int64(1 << 30)
 		sink := nodeDirectory{File{t.TempDir()}, func(string) int64 { return size }}
-		tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.Standing{leads()}}, key(t), sink)
+		tk := taker(t, &server{archive: usual().bytes(t), standing: []cluster.SourceState{leads()}}, key(t), sink)
 		var last Result
 		for range 3 {
 			last = must.Get(tk.Run(t.Context(), true))

@@ -13,9 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/conventions/surface"
-	"github.com/strongroom/strongroom/internal/deploy/installer"
-	"github.com/strongroom/strongroom/internal/deploy/rack"
-	"github.com/strongroom/strongroom/internal/deploy/road/overview"
+	"github.com/strongroom/strongroom/internal/harden/answerfile"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/inspect"
 	"github.com/strongroom/strongroom/internal/image/lock"
@@ -23,12 +21,14 @@ import (
 	"github.com/strongroom/strongroom/internal/image/netboot"
 	"github.com/strongroom/strongroom/internal/image/scan"
 	"github.com/strongroom/strongroom/internal/image/statement"
-	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/node/install"
-	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/operate/adopt"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
 	"github.com/strongroom/strongroom/internal/operate/fleet"
+	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/reconcile/clusterstatus"
 )
 
 // Programs of users read these documents: what one has, each later one has too.
@@ -39,7 +39,7 @@ func TestSurfaceOfDocuments(t *testing.T) {
 		image.ManifestSchema:                image.Result{},
 		measure.Schema:                      measure.Statement{},
 		netboot.Schema:                      netboot.Manifest{},
-		"strongroom.metal/v1":               installer.Manifest{},
+		"strongroom.metal/v1":               answerfile.Manifest{},
 		lock.Schema:                         lock.File{},
 		statement.PredicateType:             statement.Predicate{},
 		statement.Schema:                    statement.Result{},
@@ -51,15 +51,15 @@ func TestSurfaceOfDocuments(t *testing.T) {
 		bootstrap.EnvelopeSchema:            bootstrap.Envelope{},
 		snapshot.Schema:                     snapshot.Manifest{},
 		snapshot.RehearsalSchema:            snapshot.Rehearsal{},
-		"imagebuild lab status":             lab.Status{},
+		"imagebuild lab status":             imagelab.Status{},
 		scan.Schema:                         scan.Report{},
 		fleet.Schema:                        fleet.Fleet{},
 		"strongroom.adopt/v1":               adopt.Plan{},
 		"strongroom.roles-plan/v1":          roles.Plan{},
-		"strongroom.node-check/v1 file":     preflight.Result{},
+		"strongroom.node-check/v1 file":     validate.Result{},
 		"strongroom.rack-plan/v1 machine":   rack.Step{},
 		"strongroom.rack-status/v1 machine": rack.Status{},
-		overview.Schema:                     overview.Report{},
+		clusterstatus.Schema:                clusterstatus.Report{},
 	} {
 		all[schema] = "document"
 		surface.Fields(all, schema, reflect.TypeOf(document), "json")

@@ -21,11 +21,11 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/strongroom/strongroom/internal/catalogue/report"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // TestBootACME boots a node without a certificate. It orders one from the PKI of another Vault, which connects to its port 80 meanwhile. That Vault is away
@@ -38,18 +38,18 @@ func TestBootACME(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { segment.Close() })
-	lease, err := segment.Lease(vm.DefaultName, lab.PortAPI)
+	lease, err := segment.Lease(qemu.DefaultName, imagelab.PortAPI)
 	if err != nil {
 		t.Fatal(err)
 	}
 	authority := newAuthority(t)
 	comeBack := orderFrom(t, authority, segment, lease)
 
-	identity := lab.IdentityOf(lease, lab.Services{}, fmt.Sprintf("tls {\n  issuer \"acme\" {\n    directory = \"https://host.lab:%d/v1/pki/acme/directory\"\n  }\n}\n", lab.TransitPort))
+	identity := imagelab.IdentityOf(lease, imagelab.Services{}, fmt.Sprintf("tls {\n  issuer \"acme\" {\n    directory = \"https://host.lab:%d/v1/pki/acme/directory\"\n  }\n}\n", imagelab.TransitPort))
 	config := "virtual_ips = [\"192.0.2.10\"]\n" + strings.Replace(identity.Config(), "firewall {\n", fmt.Sprintf("firewall {\n  acme_servers = [%q]\n", network.Gateway), 1)
-	booted := startAs(t, authority, vm.Config{
-		Name: vm.DefaultName, Network: segment, Disk: newDisk(t, filepath.Join(image, "disk.raw")), UUID: vm.NewUUID(),
-		Credentials: []vm.Credential{
+	booted := startAs(t, authority, qemu.Config{
+		Name: qemu.DefaultName, Network: segment, Disk: newDisk(t, filepath.Join(image, "disk.raw")), UUID: qemu.NewUUID(),
+		Credentials: []qemu.Credential{
 			{Name: node.CredentialConfig, Value: reference.NewSecret([]byte(config))},
 			{Name: node.CredentialCA, Value: reference.NewSecret(authority.CA())},
 		},
@@ -72,7 +72,7 @@ func TestBootACME(t *testing.T) {
 }
 
 // awaitReason waits until the report of a node contains a text. A node without a certificate serves it over plain HTTP.
-func awaitReason(t *testing.T, n *lab.Node, text string) {
+func awaitReason(t *testing.T, n *imagelab.Node, text string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), bootTimeout)
 	defer cancel()
@@ -96,9 +96,9 @@ func awaitReason(t *testing.T, n *lab.Node, text string) {
 
 // orderFrom sets up a Vault whose PKI speaks ACME, as docs/guides/issuers.md has it, and leads it to the node. The function that it returns makes that Vault
 // reachable at host.lab.
-func orderFrom(t *testing.T, authority *lab.Authority, segment *network.Network, lease *network.Lease) (expose func()) {
+func orderFrom(t *testing.T, authority *imagelab.Authority, segment *network.Network, lease *network.Lease) (expose func()) {
 	t.Helper()
-	server, err := lab.StartTransit(t.Context(), t.TempDir(), os.Getenv("VAULT_BINARY"), authority)
+	server, err := imagelab.StartTransit(t.Context(), t.TempDir(), os.Getenv("VAULT_BINARY"), authority)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,7 +146,7 @@ func orderFrom(t *testing.T, authority *lab.Authority, segment *network.Network,
 		data map[string]any
 	}{
 		{"pki/config/ca", map[string]any{"pem_bundle": string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})) + string(authority.CA())}},
-		{"pki/config/cluster", map[string]any{"path": fmt.Sprintf("https://host.lab:%d/v1/pki", lab.TransitPort)}},
+		{"pki/config/cluster", map[string]any{"path": fmt.Sprintf("https://host.lab:%d/v1/pki", imagelab.TransitPort)}},
 		{"pki/roles/strongroom-node", map[string]any{"key_type": "ec", "allowed_domains": "lab", "allow_subdomains": true, "max_ttl": "600h"}},
 		{"pki/config/acme", map[string]any{
 			"enabled": true, "default_directory_policy": "role:strongroom-node", "allow_role_ext_key_usage": true, "eab_policy": "not-required",
@@ -160,7 +160,7 @@ func orderFrom(t *testing.T, authority *lab.Authority, segment *network.Network,
 		}
 	}
 	return func() {
-		if err := segment.Expose(lab.TransitPort, server.Address); err != nil {
+		if err := segment.Expose(imagelab.TransitPort, server.Address); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // TestBootARM64 bakes and boots an image for arm64 on either architecture: every must control passes, and the node shuts down cleanly.
@@ -16,7 +16,7 @@ func TestBootARM64(t *testing.T) {
 	if err := bake(t.Context(), recipe{name: "arm64", architecture: image.ARM64}); err != nil {
 		t.Fatal(err)
 	}
-	node := start(t, vm.Config{Architecture: vm.ARM64, Disk: newDisk(t, filepath.Join(workDir, "arm64", "disk.raw")), UUID: vm.NewUUID()})
+	node := start(t, qemu.Config{Architecture: qemu.ARM64, Disk: newDisk(t, filepath.Join(workDir, "arm64", "disk.raw")), UUID: qemu.NewUUID()})
 	requirePass(t, verdictOf(t, node))
 	powerOff(t, node)
 	requireUndisturbed(t, node, "vault")

@@ -15,18 +15,18 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/image/measure"
-	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 )
 
 // requireAttested verifies the attestation of a running node against the measurements of its bake, and that manipulated ones fail.
-func requireAttested(t *testing.T, node *lab.Node, imageDir string) {
+func requireAttested(t *testing.T, node *imagelab.Node, imageDir string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	nonce := make(attest.Hex, 32)
 	rand.Read(nonce)
-	status, body, err := node.Get(ctx, lab.PortTelemetry, "/attest?nonce="+nonce.String())
+	status, body, err := node.Get(ctx, imagelab.PortTelemetry, "/attest?nonce="+nonce.String())
 	if err != nil || status != http.StatusOK {
 		t.Fatalf("/attest: status %d, error %v: %s", status, err, body)
 	}
@@ -101,7 +101,7 @@ func requireAttested(t *testing.T, node *lab.Node, imageDir string) {
 		t.Error("the firmware's event log is missing")
 	}
 	// A second request gets a response too, with the same key.
-	if status, body, err := node.Get(ctx, lab.PortTelemetry, "/attest?nonce="+nonce.String()); err != nil || status != http.StatusOK {
+	if status, body, err := node.Get(ctx, imagelab.PortTelemetry, "/attest?nonce="+nonce.String()); err != nil || status != http.StatusOK {
 		t.Errorf("/attest again: status %d, error %v: %s", status, err, body)
 	} else if again, err := attest.Parse(body); err != nil || again.Key.PEM != parse().Key.PEM {
 		t.Errorf("the second response has another key; error %v", err)

@@ -28,7 +28,7 @@ import (
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/secureboot"
-	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
@@ -59,7 +59,7 @@ func finished(t testing.TB) (dir string, manifest *image.Result) {
 		}
 		dir = filepath.Join(workDir, "plain")
 	}
-	manifest, err := lab.ReadManifest(filepath.Join(dir, image.ManifestName))
+	manifest, err := imagelab.ReadManifest(filepath.Join(dir, image.ManifestName))
 	if err != nil {
 		t.Fatal(err)
 	}

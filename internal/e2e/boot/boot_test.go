@@ -24,8 +24,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 	"github.com/strongroom/strongroom/internal/testkit/vmlimit"
@@ -39,9 +39,9 @@ const (
 	clusterPollInterval = time.Second
 )
 
-func newAuthority(t testing.TB) *lab.Authority {
+func newAuthority(t testing.TB) *imagelab.Authority {
 	t.Helper()
-	authority, err := lab.NewAuthority()
+	authority, err := imagelab.NewAuthority()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,28 +66,28 @@ func slot(t testing.TB, n int) (release func()) {
 }
 
 // start boots a node that ends with the test.
-func start(t testing.TB, config vm.Config) *lab.Node {
+func start(t testing.TB, config qemu.Config) *imagelab.Node {
 	t.Helper()
-	return startConfigured(t, lab.NodeConfig{Config: config})
+	return startConfigured(t, imagelab.NodeConfig{Config: config})
 }
 
-func startConfigured(t testing.TB, config lab.NodeConfig) *lab.Node {
+func startConfigured(t testing.TB, config imagelab.NodeConfig) *imagelab.Node {
 	t.Helper()
-	return supervised(t, config, func(config lab.NodeConfig) (*lab.Node, error) {
-		return lab.StartNode(t.Context(), newAuthority(t), config)
+	return supervised(t, config, func(config imagelab.NodeConfig) (*imagelab.Node, error) {
+		return imagelab.StartNode(t.Context(), newAuthority(t), config)
 	})
 }
 
 // startAs boots a node with the credentials of the configuration only.
-func startAs(t testing.TB, authority *lab.Authority, config vm.Config) *lab.Node {
+func startAs(t testing.TB, authority *imagelab.Authority, config qemu.Config) *imagelab.Node {
 	t.Helper()
-	return supervised(t, lab.NodeConfig{Config: config}, func(config lab.NodeConfig) (*lab.Node, error) {
-		return lab.StartMachine(t.Context(), authority, config)
+	return supervised(t, imagelab.NodeConfig{Config: config}, func(config imagelab.NodeConfig) (*imagelab.Node, error) {
+		return imagelab.StartMachine(t.Context(), authority, config)
 	})
 }
 
 // supervised boots a node when a machine may run, logs its progress, shows the console if the test fails, and ends the node with the test.
-func supervised(t testing.TB, config lab.NodeConfig, start func(lab.NodeConfig) (*lab.Node, error)) *lab.Node {
+func supervised(t testing.TB, config imagelab.NodeConfig, start func(imagelab.NodeConfig) (*imagelab.Node, error)) *imagelab.Node {
 	t.Helper()
 	release := slot(t, 1)
 	config.Log = testLog()
@@ -115,16 +115,16 @@ func supervised(t testing.TB, config lab.NodeConfig, start func(lab.NodeConfig) 
 	return node
 }
 
-func newDisk(t testing.TB, image string) *vm.Disk {
+func newDisk(t testing.TB, image string) *qemu.Disk {
 	t.Helper()
-	disk, err := vm.NewDisk(t.Context(), t.TempDir(), image)
+	disk, err := qemu.NewDisk(t.Context(), t.TempDir(), image)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return disk
 }
 
-func verdictOf(t testing.TB, node *lab.Node) *report.Document {
+func verdictOf(t testing.TB, node *imagelab.Node) *report.Document {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), bootTimeout)
 	defer cancel()
@@ -136,9 +136,9 @@ func verdictOf(t testing.TB, node *lab.Node) *report.Document {
 	return document
 }
 
-func powerOff(t *testing.T, node *lab.Node) {
+func powerOff(t *testing.T, node *imagelab.Node) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), lab.PowerOffTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), imagelab.PowerOffTimeout)
 	defer cancel()
 	pressed := time.Now()
 	if _, err := node.PowerOff(ctx); err != nil {
@@ -170,21 +170,21 @@ func powerOff(t *testing.T, node *lab.Node) {
 func TestBoot(t *testing.T) {
 	t.Parallel()
 	dir, manifest := finished(t)
-	diskPath, err := lab.DiskOf(dir)
+	diskPath, err := imagelab.DiskOf(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	tpm, err := vm.NewTPM(t.TempDir())
+	tpm, err := qemu.NewTPM(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	config := vm.Config{Disk: newDisk(t, diskPath), UUID: vm.NewUUID(), TPM: tpm}
-	node := startConfigured(t, lab.NodeConfig{Config: config, Blocks: []string{withUI}})
+	config := qemu.Config{Disk: newDisk(t, diskPath), UUID: qemu.NewUUID(), TPM: tpm}
+	node := startConfigured(t, imagelab.NodeConfig{Config: config, Blocks: []string{withUI}})
 	document := verdictOf(t, node)
 
 	t.Run("every must control passes", func(t *testing.T) {
 		if document.Verdict != check.Pass {
-			t.Errorf("%v", &lab.VerdictError{Report: document})
+			t.Errorf("%v", &imagelab.VerdictError{Report: document})
 		}
 		judged := 0
 		for _, c := range document.Controls {
@@ -216,7 +216,7 @@ func TestBoot(t *testing.T) {
 	})
 	t.Run("Vault runs, sealed and not initialised", func(t *testing.T) {
 		var health struct{ Initialized, Sealed bool }
-		status, body, err := node.Get(t.Context(), lab.PortAPI, "/v1/sys/health")
+		status, body, err := node.Get(t.Context(), imagelab.PortAPI, "/v1/sys/health")
 		if err != nil || json.Unmarshal(body, &health) != nil {
 			t.Fatalf("health: %v %s", err, body)
 		}
@@ -236,7 +236,7 @@ func TestBoot(t *testing.T) {
 		if !strings.Contains(string(metrics), document.Baseline) {
 			t.Errorf("the metrics do not name the baseline %s:\n%s", document.Baseline, metrics)
 		}
-		boot, err := lab.BootTimes(metrics)
+		boot, err := imagelab.BootTimes(metrics)
 		if err != nil || len(boot.Phases) < 3 || !slices.ContainsFunc(boot.Waits, func(p boottime.Part) bool { return p.Name == "vault.service" }) {
 			t.Errorf("the metrics tell of a boot with the phases %v and the waits %v, %v", boot.Phases, boot.Waits, err)
 		}
@@ -263,13 +263,13 @@ func TestBoot(t *testing.T) {
 			t.Fatal(err)
 		}
 		// Raft's port opens when Vault is unsealed.
-		if want := []int{lab.PortAPI, lab.PortTelemetry}; !slices.Equal(ports.Open, want) {
+		if want := []int{imagelab.PortAPI, imagelab.PortTelemetry}; !slices.Equal(ports.Open, want) {
 			t.Errorf("open ports %v, want %v", ports.Open, want)
 		}
 		t.Logf("%d ports: open %v, refused %v, %d silent", len(scanned()), ports.Open, ports.Closed, len(ports.Filtered))
 	})
 	t.Run("no SSH", func(t *testing.T) {
-		if err := sshHandshake(node.Address(vm.PortSSH)); err == nil {
+		if err := sshHandshake(node.Address(qemu.PortSSH)); err == nil {
 			t.Error("an SSH server answers")
 		} else {
 			t.Log(err)
@@ -298,7 +298,7 @@ func TestBoot(t *testing.T) {
 			t.Errorf("machine id %q, then %q", document.Host.MachineID, again.Host.MachineID)
 		}
 		if again.Verdict != check.Pass {
-			t.Fatalf("%v", &lab.VerdictError{Report: again})
+			t.Fatalf("%v", &imagelab.VerdictError{Report: again})
 		}
 		requireUI(t, node, false)
 		requireDataGrown(t, node, sizes)
@@ -336,7 +336,7 @@ func scanned() []int {
 		ports = append(ports, port)
 	}
 	return append(ports, 1883, 2049, 2222, 2375, 2376, 2379, 3000, 3306, 4646, 5000, 5353, 5355, 5432, 6000, 6379, 6443,
-		8000, 8080, 8086, 8125, 8126, lab.PortAPI, lab.PortRaft, 8300, 8443, 8500, 8600, 9000, 9090, 9093, 9100, 9102, 9200, 9323, lab.PortTelemetry,
+		8000, 8080, 8086, 8125, 8126, imagelab.PortAPI, imagelab.PortRaft, 8300, 8443, 8500, 8600, 9000, 9090, 9093, 9100, 9102, 9200, 9323, imagelab.PortTelemetry,
 		10250, 11211, 19531, 19532, 27017)
 }
 
@@ -366,18 +366,18 @@ func requireOutcome(t *testing.T, d *report.Document, id string, want control.Ou
 
 // requireVaultDown watches for a while: the agent judges a closed gate again and again, and a
 // server that it lets start later is as wrong as one that starts at once.
-func requireVaultDown(t *testing.T, node *lab.Node) {
+func requireVaultDown(t *testing.T, node *imagelab.Node) {
 	t.Helper()
 	select {
 	case <-time.After(patienceAfter):
 	case <-node.Done():
 		t.Fatal("the node went down")
 	}
-	ports, err := node.Scan(t.Context(), []int{lab.PortAPI, lab.PortRaft, lab.PortTelemetry})
+	ports, err := node.Scan(t.Context(), []int{imagelab.PortAPI, imagelab.PortRaft, imagelab.PortTelemetry})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := []int{lab.PortTelemetry}; !slices.Equal(ports.Open, want) {
+	if want := []int{imagelab.PortTelemetry}; !slices.Equal(ports.Open, want) {
 		t.Errorf("open ports %v, want %v: Vault stays down and the reason leaves the node", ports.Open, want)
 	}
 }
@@ -403,7 +403,7 @@ func requireOnlyFailure(t *testing.T, document *report.Document, id string) {
 func TestBootWithFlippedByte(t *testing.T) {
 	t.Parallel()
 	dir, manifest := finished(t)
-	diskPath, err := lab.DiskOf(dir)
+	diskPath, err := imagelab.DiskOf(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -421,11 +421,11 @@ func TestBootWithFlippedByte(t *testing.T) {
 	if !flipped {
 		t.Fatalf("no root partition among %+v", manifest.Partitions)
 	}
-	node := start(t, vm.Config{Disk: disk, UUID: vm.NewUUID()})
+	node := start(t, qemu.Config{Disk: disk, UUID: qemu.NewUUID()})
 	ctx, cancel := context.WithTimeout(t.Context(), refusalTimeout)
 	defer cancel()
 	for {
-		if _, _, err := node.Get(ctx, lab.PortTelemetry, "/livez"); err == nil {
+		if _, _, err := node.Get(ctx, imagelab.PortTelemetry, "/livez"); err == nil {
 			t.Fatal("the node came up on a root that is not what was baked")
 		}
 		select {
@@ -444,7 +444,7 @@ func TestBootWithFlippedByte(t *testing.T) {
 }
 
 // swapDisk is a disk with one swap partition, named "intruder".
-func swapDisk(t *testing.T) *vm.Disk {
+func swapDisk(t *testing.T) *qemu.Disk {
 	t.Helper()
 	const start, size = 1 << 20, 64 << 20
 	dir := t.TempDir()

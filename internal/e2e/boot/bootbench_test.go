@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
@@ -30,19 +30,19 @@ func BenchmarkBoot(b *testing.B) {
 		b.Fatal(err)
 	}
 	dir := filepath.Join(workDir, "boot")
-	manifest, err := lab.ReadManifest(filepath.Join(dir, image.ManifestName))
+	manifest, err := imagelab.ReadManifest(filepath.Join(dir, image.ManifestName))
 	if err != nil {
 		b.Fatal(err)
 	}
 	for b.Loop() {
-		proof, err := lab.Prove(b.Context(), lab.Options{Disk: filepath.Join(dir, "disk.raw"), Log: testLog()})
+		proof, err := imagelab.Prove(b.Context(), imagelab.Options{Disk: filepath.Join(dir, "disk.raw"), Log: testLog()})
 		if err != nil {
 			b.Fatal(err)
 		}
-		if err := lab.WriteSummary(b.Output(), manifest, nil, proof); err != nil {
+		if err := imagelab.WriteSummary(b.Output(), manifest, nil, proof); err != nil {
 			b.Fatal(err)
 		}
-		what := fmt.Sprintf("in a guest: boot to the verdict, processors: %d", vm.Config{Alone: true}.Processors())
+		what := fmt.Sprintf("in a guest: boot to the verdict, processors: %d", qemu.Config{Alone: true}.Processors())
 		benchtest.Report(b, benchtest.Row{What: what, Took: proof.Steps[0].Duration})
 	}
 }
@@ -71,7 +71,7 @@ echo "bench: hostcheck-gate.service $(systemctl show -P InactiveEnterTimestampMo
 func BenchmarkBootWaits(b *testing.B) {
 	disk := scripted(b, "DefaultDependencies=no", idleScript, recipe{name: "idle"})
 	for b.Loop() {
-		node := start(b, vm.Config{Disk: newDisk(b, disk), UUID: vm.NewUUID(), InstructionClock: true})
+		node := start(b, qemu.Config{Disk: newDisk(b, disk), UUID: qemu.NewUUID(), InstructionClock: true})
 		got := printed(b, node)
 		up, idle := got("up"), got("idle")
 		var lastUp, lastIdle time.Duration

@@ -27,10 +27,10 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 const firstStartSink = "strongroom.bootstrap.sink-1"
@@ -47,10 +47,10 @@ func TestBootstrap(t *testing.T) {
 		holders[name] = holder
 	}
 	var sinkToken string
-	c := newCluster(t, lab.ClusterOptions{
-		Nodes: 2, Seal: lab.SealTransit,
+	c := newCluster(t, imagelab.ClusterOptions{
+		Nodes: 2, Seal: imagelab.SealTransit,
 		Blocks: []string{fmt.Sprintf("snapshot {\n  recipients = [%q]\n  sink \"file\" {}\n}\n", holders["backup"].Recipient())},
-		Prepare: func(name string, given []vm.Credential) ([]vm.Credential, error) {
+		Prepare: func(name string, given []qemu.Credential) ([]qemu.Credential, error) {
 			if name != "node-1" {
 				return given, nil
 			}
@@ -59,7 +59,7 @@ func TestBootstrap(t *testing.T) {
 					given[i].Value = reference.NewSecret(append(slices.Clone(g.Value.Reveal()), firstStart(holders)...))
 				}
 			}
-			return append(given, vm.Credential{Name: firstStartSink, Value: reference.NewSecret([]byte(sinkToken))}), nil
+			return append(given, qemu.Credential{Name: firstStartSink, Value: reference.NewSecret([]byte(sinkToken))}), nil
 		},
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), clusterTimeout)
@@ -149,7 +149,7 @@ func TestBootstrap(t *testing.T) {
 func firstStart(holders map[string]*age.X25519Identity) string {
 	sink := func(name string) string {
 		return fmt.Sprintf("age = %q\n    sink \"vault\" {\n      address = \"https://host.lab:%d\"\n      path    = \"first/%s\"\n      token   = \"credential:%s\"\n    }\n",
-			holders[name].Recipient(), lab.TransitPort, name, firstStartSink)
+			holders[name].Recipient(), imagelab.TransitPort, name, firstStartSink)
 	}
 	return `bootstrap {
   here      = true
@@ -174,7 +174,7 @@ func firstStart(holders map[string]*age.X25519Identity) string {
 }
 
 // placesFor creates a token that can only write the secrets of the first start to the transit server.
-func placesFor(t *testing.T, ctx context.Context, other *lab.Transit) string {
+func placesFor(t *testing.T, ctx context.Context, other *imagelab.Transit) string {
 	t.Helper()
 	sys := other.Client.Sys()
 	if err := sys.MountWithContext(ctx, "secret", &vault.MountInput{Type: "kv-v2"}); err != nil {
@@ -191,7 +191,7 @@ func placesFor(t *testing.T, ctx context.Context, other *lab.Transit) string {
 }
 
 // delivered is a delivered secret, as its holder reads it.
-func delivered(t *testing.T, ctx context.Context, other *lab.Transit, name string, holder age.Identity) string {
+func delivered(t *testing.T, ctx context.Context, other *imagelab.Transit, name string, holder age.Identity) string {
 	t.Helper()
 	secret, err := other.Client.KVv2("secret").Get(ctx, "first/"+name)
 	if err != nil {
@@ -214,7 +214,7 @@ func delivered(t *testing.T, ctx context.Context, other *lab.Transit, name strin
 }
 
 // anonymous is a client of the first node without a token; with a name, it has a client certificate.
-func anonymous(t *testing.T, c *lab.Cluster, name string) *vault.Client {
+func anonymous(t *testing.T, c *imagelab.Cluster, name string) *vault.Client {
 	t.Helper()
 	trust := c.Authority().ClientTLS()
 	if name != "" {
@@ -228,7 +228,7 @@ func anonymous(t *testing.T, c *lab.Cluster, name string) *vault.Client {
 		}
 		trust.Certificates = []tls.Certificate{pair}
 	}
-	client, err := lab.NewClient("https://"+c.Node("node-1").Address(c.Services().API), trust)
+	client, err := imagelab.NewClient("https://"+c.Node("node-1").Address(c.Services().API), trust)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -236,7 +236,7 @@ func anonymous(t *testing.T, c *lab.Cluster, name string) *vault.Client {
 }
 
 // awaitReady waits until the agent of every node reports that it has joined, and the first start is over: its last step is a snapshot.
-func awaitReady(t *testing.T, ctx context.Context, c *lab.Cluster) {
+func awaitReady(t *testing.T, ctx context.Context, c *imagelab.Cluster) {
 	t.Helper()
 	if err := wait.Until(ctx, clusterPollInterval, func(ctx context.Context) error {
 		for _, m := range c.Members() {
@@ -244,7 +244,7 @@ func awaitReady(t *testing.T, ctx context.Context, c *lab.Cluster) {
 			if err != nil {
 				return err
 			}
-			if state := lab.StateSet(metrics, "hostcheck_join_state"); state != "ready" {
+			if state := imagelab.StateSet(metrics, "hostcheck_join_state"); state != "ready" {
 				return fmt.Errorf("%s: join state %q", m.Name(), state)
 			}
 			if m.Name() == "node-1" && !bytes.Contains(metrics, []byte("hostcheck_snapshot_verified_timestamp_seconds{")) {
@@ -262,7 +262,7 @@ func awaitReady(t *testing.T, ctx context.Context, c *lab.Cluster) {
 func awaitVoters(t *testing.T, ctx context.Context, client *vault.Client, want int) {
 	t.Helper()
 	if err := wait.Until(ctx, clusterPollInterval, func(ctx context.Context) error {
-		peers, err := lab.ReadPeers(ctx, client)
+		peers, err := imagelab.ReadPeers(ctx, client)
 		if err != nil {
 			return err
 		}
@@ -350,7 +350,7 @@ func (s *secrets) in(t *testing.T, where string, content []byte) {
 }
 
 // onDisk searches every byte of a disk, and the output of journalctl, since the journal has compressed fields.
-func (s *secrets) onDisk(t *testing.T, name string, disk *vm.Disk) {
+func (s *secrets) onDisk(t *testing.T, name string, disk *qemu.Disk) {
 	t.Helper()
 	path := raw(t, disk)
 	defer os.Remove(path)

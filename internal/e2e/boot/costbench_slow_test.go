@@ -18,8 +18,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
-	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/node/render"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 	"github.com/strongroom/strongroom/internal/testkit/loadtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -101,7 +101,7 @@ type requestCost struct {
 
 // countingGuest is a node whose clock counts instructions.
 type countingGuest struct {
-	node  *lab.Node
+	node  *imagelab.Node
 	root  *servertest.Client
 	work  loadtest.Workload
 	costs []requestCost
@@ -129,7 +129,7 @@ func startCountingGuest(b *testing.B, r recipe) *countingGuest {
 	disk := scripted(b, "After=vault.service hostcheck.service", busyScript, r)
 	m := newSeededMachine(b, filepath.Dir(disk), func(m *seededMachine) {
 		if r.parameters["data_encryption"] == "" {
-			m.blocks = []string{lab.OperatorBlock()}
+			m.blocks = []string{imagelab.OperatorBlock()}
 		}
 	})
 	m.config.InstructionClock = true

@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/host/capture"
 	"github.com/strongroom/strongroom/internal/catalogue/host/nft"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // compared are units that the catalogue makes hostcheck look at: all of them whole but chrony's, which it knows by its state.
@@ -50,7 +50,7 @@ ExecStart=/usr/bin/sh -c 'echo "differential: done" >/dev/console'
 }
 
 // leftOnVar reads what a node that was switched off has left on its partition var.
-func leftOnVar(t *testing.T, disk *vm.Disk) func(path string) []byte {
+func leftOnVar(t *testing.T, disk *qemu.Disk) func(path string) []byte {
 	t.Helper()
 	raw := filepath.Join(t.TempDir(), "used.raw")
 	output(t, "qemu-img", "convert", "-O", "raw", disk.Path, raw)

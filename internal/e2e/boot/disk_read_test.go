@@ -8,7 +8,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 )
 
 func run(ctx context.Context, name string, arguments ...string) error {
@@ -30,7 +30,7 @@ func output(t *testing.T, name string, arguments ...string) []byte {
 // partition is where a partition begins, in bytes.
 func partition(t *testing.T, disk, label string) int64 {
 	t.Helper()
-	start, err := lab.PartitionStart(disk, label)
+	start, err := imagelab.PartitionStart(disk, label)
 	if err != nil {
 		t.Fatalf("%s: %v", disk, err)
 	}

@@ -16,7 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // drifts are changes of a running node, each with the control that then fails, and the sources of which at least one notifies the agent.
@@ -51,7 +51,7 @@ func TestBootWithDrift(t *testing.T) {
 		t.Fatal(err)
 	}
 	disk := newDisk(t, filepath.Join(workDir, "drift", "disk.raw"))
-	node := start(t, vm.Config{Disk: disk, UUID: vm.NewUUID()})
+	node := start(t, qemu.Config{Disk: disk, UUID: qemu.NewUUID()})
 	verdictOf(t, node)
 	awaitShown(t, node, bootTimeout, "drift: done")
 	metrics, err := node.Metrics(t.Context())

@@ -26,8 +26,8 @@ import (
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/secureboot"
 	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // TestEncryptedData follows the data partitions of one machine. They are not created without a recovery recipient; once created, they open at the next boot and
@@ -50,7 +50,7 @@ func TestEncryptedData(t *testing.T) {
 	m := newSlotMachine(t, filepath.Dir(encrypted("encrypted", &ours)))
 	config := &m.config
 	list := identity.SignatureList()
-	config.SecureBoot = &vm.SecureBoot{PK: list, KEK: list, DB: list}
+	config.SecureBoot = &qemu.SecureBoot{PK: list, KEK: list, DB: list}
 	blocks := config.Blocks
 
 	// 1: no recovery recipient, and further kernel arguments.
@@ -129,7 +129,7 @@ func policyKey(t *testing.T) measure.PolicyKey {
 func opened(t *testing.T, when string, document *report.Document) {
 	t.Helper()
 	if document.Verdict != check.Pass {
-		t.Fatalf("%s: %v", when, &lab.VerdictError{Report: document})
+		t.Fatalf("%s: %v", when, &imagelab.VerdictError{Report: document})
 	}
 	if c := controlOf(t, document, "data-sealed"); c.Outcome != control.Pass {
 		t.Fatalf("%s: data-sealed: %s: %+v", when, c.Outcome, c.Observations)
@@ -140,7 +140,7 @@ func opened(t *testing.T, when string, document *report.Document) {
 }
 
 // refused requires that the data is not unlocked, that the console shows why, and that the server is down.
-func refused(t *testing.T, node *lab.Node, document *report.Document, why ...string) {
+func refused(t *testing.T, node *imagelab.Node, document *report.Document, why ...string) {
 	t.Helper()
 	if document.Verdict == check.Pass {
 		t.Fatal("the gate is open")
@@ -159,7 +159,7 @@ func refused(t *testing.T, node *lab.Node, document *report.Document, why ...str
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), patienceAfter)
 	defer cancel()
-	if conn, err := node.Dial(ctx, lab.PortAPI); err == nil {
+	if conn, err := node.Dial(ctx, imagelab.PortAPI); err == nil {
 		conn.Close()
 		t.Error("the server accepts connections")
 	}
@@ -177,9 +177,9 @@ func controlOf(t *testing.T, document *report.Document, id string) report.Contro
 }
 
 // turnOff shuts the machine down. Unlike powerOff it does not expect hostcheck leave to run, since the server may not have.
-func turnOff(t *testing.T, node *lab.Node) {
+func turnOff(t *testing.T, node *imagelab.Node) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), lab.PowerOffTimeout)
+	ctx, cancel := context.WithTimeout(t.Context(), imagelab.PowerOffTimeout)
 	defer cancel()
 	if _, err := node.PowerOff(ctx); err != nil {
 		t.Fatal(err)
@@ -190,7 +190,7 @@ func turnOff(t *testing.T, node *lab.Node) {
 }
 
 // raw is a raw copy of a disk.
-func raw(t *testing.T, disk *vm.Disk) string {
+func raw(t *testing.T, disk *qemu.Disk) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "disk.raw")
 	output(t, "qemu-img", "convert", "-O", "raw", disk.Path, path)

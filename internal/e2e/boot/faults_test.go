@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -113,7 +113,7 @@ func TestBootWithManyFaults(t *testing.T) {
 		drift = append(drift, faults[id]...)
 	}
 	disk := variant(t, "faults", drift...)
-	node, api := startOperated(t, vm.Config{Disk: newDisk(t, disk), UUID: vm.NewUUID(), Extra: []*vm.Disk{swapDisk(t)}})
+	node, api := startOperated(t, qemu.Config{Disk: newDisk(t, disk), UUID: qemu.NewUUID(), Extra: []*qemu.Disk{swapDisk(t)}})
 	document := verdictOf(t, node)
 	if document.Verdict != check.Fail || document.Stage != control.StageBoot {
 		t.Errorf("verdict %s at stage %s, want fail at stage boot", document.Verdict, document.Stage)
@@ -136,7 +136,7 @@ func TestBootWithManyFaults(t *testing.T) {
 	requireGateLog(t, t.Context(), api, "links-protected")
 }
 
-func requireClosedGateInMetrics(t *testing.T, node *lab.Node) {
+func requireClosedGateInMetrics(t *testing.T, node *imagelab.Node) {
 	t.Helper()
 	metrics, err := node.Metrics(t.Context())
 	must.NoError(t, err)

@@ -20,10 +20,10 @@ import (
 	"github.com/strongroom/strongroom/internal/image/secureboot"
 	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
 	"github.com/strongroom/strongroom/internal/node/binding"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/attestation"
 	"github.com/strongroom/strongroom/internal/operate/firmware"
 	"github.com/strongroom/strongroom/internal/operate/holder"
-	"github.com/strongroom/strongroom/internal/operate/vetting"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -45,7 +45,7 @@ func TestDataSurvivesChangedFirmwareKeys(t *testing.T) {
 	m := newSlotMachine(t, first)
 	u := firmware.Unlocker{
 		Person:     holder.Offline(keyshares.Folder(t.TempDir()), nil, m.say),
-		Policy:     vetting.Policy{Images: images},
+		Policy:     attestation.Policy{Images: images},
 		Identities: func() ([]age.Identity, error) { return []age.Identity{m.recipient}, nil },
 	}
 
@@ -81,8 +81,8 @@ func TestDataSurvivesChangedFirmwareKeys(t *testing.T) {
 	_, err := u.Unlock(t.Context(), locked, m.say)
 	must.NoError(t, err)
 	requireUndisturbed(t, m.node, "vault")
-	_, err = client.Call[messages.Outcome](t.Context(), locked.Node, operator.Reboot, messages.StopParameters{}, client.Options{})
-	if !errors.Is(err, client.ErrOutcomeUnknown) {
+	_, err = nodeclient.Call[messages.Outcome](t.Context(), locked.Node, operator.Reboot, messages.StopParameters{}, nodeclient.Options{})
+	if !errors.Is(err, nodeclient.ErrOutcomeUnknown) {
 		must.NoError(t, err)
 	}
 	requireReset(t, m.node)

@@ -10,15 +10,15 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // addedSpace is what the tests add to a disk between two boots.
 const addedSpace = 2 << 30
 
 // filesystemSizes returns the bytes of each partition's file system, as the agent reads them in its sandbox.
-func filesystemSizes(t *testing.T, node *lab.Node) map[string]float64 {
+func filesystemSizes(t *testing.T, node *imagelab.Node) map[string]float64 {
 	t.Helper()
 	metrics, err := node.Metrics(t.Context())
 	if err != nil {
@@ -40,13 +40,13 @@ func filesystemSizes(t *testing.T, node *lab.Node) map[string]float64 {
 }
 
 // enlarge adds space to the disk of a machine that is off.
-func enlarge(t *testing.T, disk *vm.Disk) {
+func enlarge(t *testing.T, disk *qemu.Disk) {
 	t.Helper()
 	output(t, "qemu-img", "resize", "-q", disk.Path, fmt.Sprintf("+%d", int64(addedSpace)))
 }
 
 // requireDataGrown requires that the added space is in the file system of the data, except for the tables of ext4, and in no other.
-func requireDataGrown(t *testing.T, node *lab.Node, before map[string]float64) {
+func requireDataGrown(t *testing.T, node *imagelab.Node, before map[string]float64) {
 	t.Helper()
 	after := filesystemSizes(t, node)
 	t.Logf("the data file system had %.0f MiB, and has %.0f MiB", before["data"]/(1<<20), after["data"]/(1<<20))

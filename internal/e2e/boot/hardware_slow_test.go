@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/inspect"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // An emulated processor takes no microcode, so the test only looks where the kernel would.
@@ -55,7 +55,7 @@ objcopy -O binary --only-section .initrd uki.efi initrd`, "sh", filepath.Join(di
 	if !disk.Native {
 		t.Fatal("the machine's disk does not have blocks of 4,096 bytes")
 	}
-	node := start(t, vm.Config{Disk: disk, UUID: vm.NewUUID(), Watchdog: true})
+	node := start(t, qemu.Config{Disk: disk, UUID: qemu.NewUUID(), Watchdog: true})
 	document := verdictOf(t, node)
 	requirePass(t, document)
 	requireOutcome(t, document, "watchdog-running", control.Pass)

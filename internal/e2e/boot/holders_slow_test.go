@@ -16,10 +16,10 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/image/measure"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/holder"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -46,7 +46,7 @@ const sharesOnTheNode = `bootstrap {
 func TestKeyHoldersRekeyAndUnsealAnAttestedNode(t *testing.T) {
 	alice := must.Get(age.GenerateX25519Identity())
 	bob := must.Get(age.GenerateX25519Identity())
-	c := newCluster(t, lab.ClusterOptions{Nodes: 1, Operator: true, TPM: true,
+	c := newCluster(t, imagelab.ClusterOptions{Nodes: 1, Operator: true, TPM: true,
 		Blocks: []string{fmt.Sprintf(sharesOnTheNode, alice.Recipient(), bob.Recipient())}})
 	ctx := t.Context()
 	must.NoError(t, c.Start(ctx, "node-1"))
@@ -60,7 +60,7 @@ func TestKeyHoldersRekeyAndUnsealAnAttestedNode(t *testing.T) {
 	h := holder.New(a.session, holder.NewIdentity(keys, nil), func(sentence string) { t.Log(sentence) })
 	directory, _ := finished(t)
 	h.Images = append(h.Images, must.Get(measure.Parse(must.Get(os.ReadFile(filepath.Join(directory, "measurements.json"))))))
-	if status := must.Get(client.Status(ctx, a.nodes[0])); len(status.Problems) > 0 {
+	if status := must.Get(nodeclient.Status(ctx, a.nodes[0])); len(status.Problems) > 0 {
 		t.Errorf("the status has these problems: %q", status.Problems)
 	}
 	saved := must.Get(h.Fetch(ctx, must.Get(holder.Outstanding(ctx, a.nodes))))
@@ -68,13 +68,13 @@ func TestKeyHoldersRekeyAndUnsealAnAttestedNode(t *testing.T) {
 		t.Fatalf("fetched %v, want two shares that identify their storage, and a token", saved)
 	}
 
-	m := must.Get(h.Meet(ctx, keyshares.Rekey))
+	m := must.Get(h.Connect(ctx, keyshares.Rekey))
 	must.NoError(t, m.Start(ctx, m.Present()))
 	must.NoError(t, m.Approve(ctx))
 	if m.Running.Stage != keyshares.Finished {
 		t.Fatalf("the rekey is at %+v", m.Running)
 	}
-	restart := procedure.Turn{Operation: operator.Restart, RiskQuorum: true, Parameters: func(p messages.StopParameters) any { return p }}
+	restart := nodeops.Turn{Operation: operator.Restart, RiskQuorum: true, Parameters: func(p messages.StopParameters) any { return p }}
 	requireChanged(t, must.Get(a.InTurn(ctx, a.nodes, restart))...)
 	u := holder.Unsealer{Holder: h, Only: a.nodes}
 	targets := must.Get(u.Plan(ctx))

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // softHSMControls tell the library where its configuration is, as docs/guides/hsm.md does.
@@ -65,11 +65,11 @@ func TestBootPKCS11Library(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	tpm, err := vm.NewTPM(t.TempDir())
+	tpm, err := qemu.NewTPM(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	node := start(t, vm.Config{Disk: newDisk(t, filepath.Join(workDir, "hsm", "disk.raw")), UUID: vm.NewUUID(), TPM: tpm})
+	node := start(t, qemu.Config{Disk: newDisk(t, filepath.Join(workDir, "hsm", "disk.raw")), UUID: qemu.NewUUID(), TPM: tpm})
 	document := verdictOf(t, node)
 	requirePass(t, document)
 	requireOutcome(t, document, "pkcs11-library-baked", control.Pass)

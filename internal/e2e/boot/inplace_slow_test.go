@@ -20,12 +20,12 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/image/statement"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	nodeslot "github.com/strongroom/strongroom/internal/node/slot"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/operate/slotimage"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -48,7 +48,7 @@ func TestUpgradeInPlace(t *testing.T) {
 	m := newSlotMachine(t, first)
 
 	t.Log("the initrd of a trial fails")
-	requireReset(t, start(t, vm.Config{Disk: withRootlessTrial(t, m.config.Disk, first), UUID: vm.NewUUID()}), "after a failure of the initrd")
+	requireReset(t, start(t, qemu.Config{Disk: withRootlessTrial(t, m.config.Disk, first), UUID: qemu.NewUUID()}), "after a failure of the initrd")
 
 	t.Log("the first boot, and a power cut while an image is staged")
 	opened(t, "the first boot", verdictOf(t, m.boot()))
@@ -56,7 +56,7 @@ func TestUpgradeInPlace(t *testing.T) {
 	awaitShown(t, m.node, bootTimeout, seedMoved)
 	id, unseal := m.survey().NodeID, m.initialise()
 	cutting := m.runner
-	cutting.Progress = func(_ *client.Node, sentence string) {
+	cutting.Progress = func(_ *nodeclient.Node, sentence string) {
 		if t.Log(sentence); strings.Contains(sentence, "reading") {
 			_ = m.node.Kill() // The result of Stage shows whether it has worked.
 		}
@@ -170,45 +170,45 @@ func bakeSigned(t *testing.T, r recipe) string {
 // slotMachine is a machine that the test switches on for each boot, and an admin of its operator's API.
 type slotMachine struct {
 	t         *testing.T
-	config    lab.NodeConfig
-	authority *lab.Authority
+	config    imagelab.NodeConfig
+	authority *imagelab.Authority
 	recipient *age.X25519Identity // of the recovery key
-	node      *lab.Node           // of the latest boot
-	api       []*client.Node
-	runner    procedure.Runner
+	node      *imagelab.Node      // of the latest boot
+	api       []*nodeclient.Node
+	runner    nodeops.Runner
 }
 
 func newSlotMachine(t *testing.T, dir string) *slotMachine {
 	t.Helper()
 	cable, lease := newSegment(t)
 	access := newAccess(t, cable, lease)
-	tpm, err := vm.NewTPM(t.TempDir())
+	tpm, err := qemu.NewTPM(t.TempDir())
 	must.NoError(t, err)
 	recipient, err := age.GenerateX25519Identity()
 	must.NoError(t, err)
 	a := adminWith(t, access)
 	a.Wait = 4 * bootTimeout
-	return &slotMachine{t: t, authority: access.Authority, recipient: recipient, api: a.nodes, runner: a.Runner, config: lab.NodeConfig{
-		Config: vm.Config{
+	return &slotMachine{t: t, authority: access.Authority, recipient: recipient, api: a.nodes, runner: a.Runner, config: imagelab.NodeConfig{
+		Config: qemu.Config{
 			Disk:    newDisk(t, withSeed(t, filepath.Join(dir, "disk.raw"), access.Operators.CA)),
-			Network: cable, UUID: vm.NewUUID(), TPM: tpm, SecureBoot: enrolled(t, dir),
+			Network: cable, UUID: qemu.NewUUID(), TPM: tpm, SecureBoot: enrolled(t, dir),
 		},
-		Blocks: []string{lab.OperatorBlock(), fmt.Sprintf("recovery {\n  recipients = [%q]\n  deliver_to = [\"node\"]\n}\n", recipient.Recipient())},
+		Blocks: []string{imagelab.OperatorBlock(), fmt.Sprintf("recovery {\n  recipients = [%q]\n  deliver_to = [\"node\"]\n}\n", recipient.Recipient())},
 	}}
 }
 
-func (m *slotMachine) boot() *lab.Node {
+func (m *slotMachine) boot() *imagelab.Node {
 	m.t.Helper()
-	m.node = supervised(m.t, m.config, func(config lab.NodeConfig) (*lab.Node, error) {
-		return lab.StartNode(m.t.Context(), m.authority, config)
+	m.node = supervised(m.t, m.config, func(config imagelab.NodeConfig) (*imagelab.Node, error) {
+		return imagelab.StartNode(m.t.Context(), m.authority, config)
 	})
 	return m.node
 }
 
-func (m *slotMachine) member() (member procedure.Member) {
+func (m *slotMachine) member() (member nodeops.Member) {
 	m.t.Helper()
 	eventually.Succeeds(m.t, "the operator's API answers", 2*time.Minute, func() error {
-		member = procedure.SurveyAll(m.t.Context(), m.api, messages.SurveyParameters{})[0]
+		member = nodeops.SurveyAll(m.t.Context(), m.api, messages.SurveyParameters{})[0]
 		return member.Err
 	})
 	return member
@@ -245,26 +245,26 @@ func (m *slotMachine) initialise() func() {
 	}
 }
 
-func (m *slotMachine) upgradeTo(dir string) procedure.Upgrade {
+func (m *slotMachine) upgradeTo(dir string) nodeops.Upgrade {
 	m.t.Helper()
 	parts, disk, err := slotimage.Open(dir)
 	if err != nil {
 		m.t.Fatal(err)
 	}
 	m.t.Cleanup(func() { disk.Close() })
-	return procedure.Upgrade{Image: parts, RiskQuorum: true}
+	return nodeops.Upgrade{Image: parts, RiskQuorum: true}
 }
 
 // activate stages an image, and returns when the node has rebooted for its trial. The channel gets the outcome that
 // the operator sees.
-func (m *slotMachine) activate(u procedure.Upgrade) <-chan error {
+func (m *slotMachine) activate(u nodeops.Upgrade) <-chan error {
 	m.t.Helper()
 	started := time.Now()
 	requireChanged(m.t, m.runner.Stage(m.t.Context(), m.member(), u))
 	m.t.Logf("staged in %.0f s", time.Since(started).Seconds())
 	outcome := make(chan error, 1)
 	quiet := m.runner
-	quiet.Progress = func(*client.Node, string) {} // It may outlive a test that fails.
+	quiet.Progress = func(*nodeclient.Node, string) {} // It may outlive a test that fails.
 	go func() {
 		changes, err := quiet.Activate(m.t.Context(), m.api, u)
 		for _, c := range changes {

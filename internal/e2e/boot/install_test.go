@@ -17,9 +17,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // installerTimeout allows for an emulated, shared processor.
@@ -28,9 +28,9 @@ const installerTimeout = 4 * time.Hour
 // installation is a machine for the Debian installer, and the server of its files.
 type installation struct {
 	segment   *network.Network
-	authority *lab.Authority
-	kernel    vm.Kernel
-	disk      *vm.Disk // the one that the preseed names
+	authority *imagelab.Authority
+	kernel    qemu.Kernel
+	disk      *qemu.Disk // the one that the preseed names
 	dir       string
 
 	mu    sync.Mutex
@@ -58,7 +58,7 @@ func newInstallation(t *testing.T) *installation {
 	if err := os.WriteFile(authorities, i.authority.CA(), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if i.disk, err = vm.NewEmptyDisk(t.Context(), i.dir, "NODE1", 16<<30); err != nil {
+	if i.disk, err = qemu.NewEmptyDisk(t.Context(), i.dir, "NODE1", 16<<30); err != nil {
 		t.Fatal(err)
 	}
 	bundle := filepath.Join(i.dir, "bundle")
@@ -108,13 +108,13 @@ func (i *installation) take(t *testing.T) func(string) {
 var question = regexp.MustCompile(`Prompt: '\?' for help|\[Press enter to continue\]`)
 
 // run runs the installer until the machine restarts, or until returns true for its console.
-func (i *installation) run(t *testing.T, until func(console string) bool, extra ...*vm.Disk) {
+func (i *installation) run(t *testing.T, until func(console string) bool, extra ...*qemu.Disk) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), installerTimeout)
 	defer cancel()
 	console := filepath.Join(i.dir, "installer-console.log")
-	machine, err := vm.Start(ctx, vm.Config{
-		Network: i.segment, Disk: i.disk, Extra: extra, Kernel: &i.kernel, UUID: vm.NewUUID(), MemoryMiB: 1536, Forwards: []int{}, ConsoleLog: console, Log: testLog(),
+	machine, err := qemu.Start(ctx, qemu.Config{
+		Network: i.segment, Disk: i.disk, Extra: extra, Kernel: &i.kernel, UUID: qemu.NewUUID(), MemoryMiB: 1536, Forwards: []int{}, ConsoleLog: console, Log: testLog(),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -159,9 +159,9 @@ func (i *installation) run(t *testing.T, until func(console string) bool, extra 
 func tail(text []byte, n int) []byte { return text[max(0, len(text)-n):] }
 
 // foreignDisk is a disk with a file system that is not ours.
-func foreignDisk(t *testing.T, serial string) (disk *vm.Disk, digest func() string) {
+func foreignDisk(t *testing.T, serial string) (disk *qemu.Disk, digest func() string) {
 	t.Helper()
-	disk, err := vm.NewEmptyDisk(t.Context(), t.TempDir(), serial, 64<<20)
+	disk, err := qemu.NewEmptyDisk(t.Context(), t.TempDir(), serial, 64<<20)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -201,8 +201,8 @@ func TestInstall(t *testing.T) {
 	if digest() != before {
 		t.Error("the foreign disk has changed")
 	}
-	node, err := lab.StartNode(t.Context(), i.authority, lab.NodeConfig{Config: vm.Config{
-		Network: i.segment, Disk: i.disk, UUID: vm.NewUUID(), ConsoleLog: filepath.Join(i.dir, "console.log"), Log: testLog(),
+	node, err := imagelab.StartNode(t.Context(), i.authority, imagelab.NodeConfig{Config: qemu.Config{
+		Network: i.segment, Disk: i.disk, UUID: qemu.NewUUID(), ConsoleLog: filepath.Join(i.dir, "console.log"), Log: testLog(),
 	}})
 	if err != nil {
 		t.Fatal(err)

@@ -19,8 +19,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // The release whose installer is run, and where it and its packages come from.
@@ -141,7 +141,7 @@ func serveMirror(t *testing.T, segment *network.Network) *mirror {
 var installerScript string
 
 // netbootInstaller has the kernel of the Debian installer, and its initrd with the preseed added as in docs/reference/metal.md.
-func netbootInstaller(t *testing.T, preseed string) vm.Kernel {
+func netbootInstaller(t *testing.T, preseed string) qemu.Kernel {
 	t.Helper()
 	work := t.TempDir()
 	cmd := exec.CommandContext(t.Context(), "bash", "-c", installerScript, "installer.sh", debianArchive(), installSuite, installPackage, archiveKeys, cacheDir(t), work, preseed)
@@ -152,7 +152,7 @@ func netbootInstaller(t *testing.T, preseed string) vm.Kernel {
 		t.Fatalf("make the installer: %v: %s", err, out)
 	}
 	t.Logf("%s", out)
-	return vm.Kernel{Image: filepath.Join(work, "linux"), Initrd: filepath.Join(work, "initrd.img")}
+	return qemu.Kernel{Image: filepath.Join(work, "linux"), Initrd: filepath.Join(work, "initrd.img")}
 }
 
 // serveLog receives the installer's syslog.

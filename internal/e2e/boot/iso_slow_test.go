@@ -12,8 +12,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/inspect"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // The medium is a USB drive, for which the image has no driver, and the firmware enforces Secure Boot.
@@ -35,12 +35,12 @@ func TestISOInstallsOnceAndTheDiskBoots(t *testing.T) {
 			}
 		}
 	}
-	disk, err := vm.NewEmptyDisk(t.Context(), t.TempDir(), "data", 5<<30)
+	disk, err := qemu.NewEmptyDisk(t.Context(), t.TempDir(), "data", 5<<30)
 	if err != nil {
 		t.Fatal(err)
 	}
-	withMedium := vm.Config{
-		CD: filepath.Join(dir, "disk.iso"), Extra: []*vm.Disk{disk}, SecureBoot: enrolled(t, dir), UUID: vm.NewUUID(),
+	withMedium := qemu.Config{
+		CD: filepath.Join(dir, "disk.iso"), Extra: []*qemu.Disk{disk}, SecureBoot: enrolled(t, dir), UUID: qemu.NewUUID(),
 	}
 	installer := start(t, withMedium)
 	log := installer.ConsoleLog()
@@ -68,9 +68,9 @@ func TestISOInstallsOnceAndTheDiskBoots(t *testing.T) {
 	}
 	again.Close()
 
-	node := start(t, vm.Config{Disk: disk, SecureBoot: enrolled(t, dir), UUID: withMedium.UUID})
+	node := start(t, qemu.Config{Disk: disk, SecureBoot: enrolled(t, dir), UUID: withMedium.UUID})
 	if document := verdictOf(t, node); document.Verdict != check.Pass {
-		t.Error(&lab.VerdictError{Report: document})
+		t.Error(&imagelab.VerdictError{Report: document})
 	}
 	powerOff(t, node)
 }

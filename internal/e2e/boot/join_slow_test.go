@@ -11,25 +11,25 @@ import (
 
 	vault "github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
 
 // proveCluster initialises the first member with a transit seal, whose Vault is outside. The other members must join unattended.
 // The nodes in unfit come after the members. They boot the given disks, and must stay outside.
-func proveCluster(t *testing.T, members []string, unfit map[string]string) (context.Context, *lab.Cluster) {
+func proveCluster(t *testing.T, members []string, unfit map[string]string) (context.Context, *imagelab.Cluster) {
 	t.Helper()
 	const statsPort = 8125
 	first, last := members[0], members[len(members)-1]
-	c := newCluster(t, lab.ClusterOptions{
-		Image: withChosenServer(t), Nodes: len(members) + len(unfit), Disks: unfit, Seal: lab.SealTransit, Operator: true,
+	c := newCluster(t, imagelab.ClusterOptions{
+		Image: withChosenServer(t), Nodes: len(members) + len(unfit), Disks: unfit, Seal: imagelab.SealTransit, Operator: true,
 		Blocks: []string{fmt.Sprintf("telemetry {\n  statsd_address = \"%s:%d\"\n}\n", network.Host, statsPort)},
-		Prepare: func(name string, credentials []vm.Credential) ([]vm.Credential, error) {
+		Prepare: func(name string, credentials []qemu.Credential) ([]qemu.Credential, error) {
 			if name == last { // The test can read from it only if its agent opens the firewall after the join.
 				hideUninitialised(credentials)
 			}
@@ -74,7 +74,7 @@ func proveCluster(t *testing.T, members []string, unfit map[string]string) (cont
 }
 
 // hideUninitialised sets that key in the node.hcl among the credentials, as the modules do.
-func hideUninitialised(credentials []vm.Credential) {
+func hideUninitialised(credentials []qemu.Credential) {
 	for i, c := range credentials {
 		if c.Name == node.CredentialConfig {
 			config := bytes.Replace(c.Value.Reveal(), []byte("firewall {"), []byte("firewall {\n# strongroom: hide_uninitialised"), 1)

@@ -12,10 +12,10 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/base/wait"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
@@ -24,7 +24,7 @@ import (
 func BenchmarkJoinInGuest(b *testing.B) {
 	const byAgent, byServer = "node-2", "node-3"
 	for b.Loop() {
-		c := newCluster(b, lab.ClusterOptions{Nodes: 3, Seal: lab.SealTransit, Prepare: func(name string, given []vm.Credential) ([]vm.Credential, error) {
+		c := newCluster(b, imagelab.ClusterOptions{Nodes: 3, Seal: imagelab.SealTransit, Prepare: func(name string, given []qemu.Credential) ([]qemu.Credential, error) {
 			if name == byServer {
 				for i, credential := range given {
 					if credential.Name == node.CredentialConfig {
@@ -75,7 +75,7 @@ func withoutJoin(config []byte) []byte {
 func isUnsealed(seal *vault.SealStatusResponse) bool { return seal.Initialized && !seal.Sealed }
 
 // awaitSeal queries a node until its server responds with a status that is wanted. Each request takes time from the guest's processor.
-func awaitSeal(ctx context.Context, c *lab.Cluster, name string, wanted func(*vault.SealStatusResponse) bool) error {
+func awaitSeal(ctx context.Context, c *imagelab.Cluster, name string, wanted func(*vault.SealStatusResponse) bool) error {
 	return wait.Until(ctx, pollInterval, func(ctx context.Context) error {
 		client, err := c.Client(name)
 		if err != nil {
@@ -91,7 +91,7 @@ func awaitSeal(ctx context.Context, c *lab.Cluster, name string, wanted func(*va
 	})
 }
 
-func retryJoin(b *testing.B, ctx context.Context, c *lab.Cluster, name string) {
+func retryJoin(b *testing.B, ctx context.Context, c *imagelab.Cluster, name string) {
 	b.Helper()
 	client, err := c.Client(name)
 	if err != nil {

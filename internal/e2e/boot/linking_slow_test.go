@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 )
 
 // TestProveDynamicServer bakes cat(1), which needs the dynamic loader and the C library, as the server. Its complaint about the server's
@@ -19,8 +19,8 @@ func TestProveDynamicServer(t *testing.T) {
 		t.Fatal(err)
 	}
 	slot(t, 1)
-	_, err := lab.Prove(t.Context(), lab.Options{Disk: filepath.Join(workDir, "dynamic", "disk.raw"), Timeout: bootTimeout, Log: testLog()})
-	if !errors.Is(err, lab.ErrServerFails) || !strings.Contains(err.Error(), "invalid option -- 'c'") {
+	_, err := imagelab.Prove(t.Context(), imagelab.Options{Disk: filepath.Join(workDir, "dynamic", "disk.raw"), Timeout: bootTimeout, Log: testLog()})
+	if !errors.Is(err, imagelab.ErrServerFails) || !strings.Contains(err.Error(), "invalid option -- 'c'") {
 		t.Errorf("error %v, want the words of cat", err)
 	}
 	t.Log(err)

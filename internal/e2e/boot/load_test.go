@@ -19,7 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
@@ -39,12 +39,12 @@ func loadEntries() int {
 
 // underLoad initialises and unseals the server, audits to a file and to the journal, writes and reads
 // entries, uses the example plugin if the image has it, takes a snapshot, and asks the node whether it is still what was baked.
-func underLoad(t *testing.T, node *lab.Node) {
+func underLoad(t *testing.T, node *imagelab.Node) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), loadTimeout)
 	defer cancel()
 	client := unsealed(t, ctx, node)
-	if err := lab.EnableAudit(ctx, client); err != nil {
+	if err := imagelab.EnableAudit(ctx, client); err != nil {
 		t.Fatal(err)
 	}
 	if err := client.Sys().MountWithContext(ctx, "load", &vault.MountInput{Type: "kv", Options: map[string]string{"version": "2"}}); err != nil {
@@ -76,7 +76,7 @@ func underLoad(t *testing.T, node *lab.Node) {
 }
 
 // unsealed initialises and unseals the server, and returns a client with the root token.
-func unsealed(t *testing.T, ctx context.Context, node *lab.Node) *vault.Client {
+func unsealed(t *testing.T, ctx context.Context, node *imagelab.Node) *vault.Client {
 	t.Helper()
 	client := vaultOf(t, node)
 	initialised, err := client.Sys().InitWithContext(ctx, &vault.InitRequest{SecretShares: 1, SecretThreshold: 1})
@@ -122,9 +122,9 @@ func writeAndRead(t *testing.T, ctx context.Context, client *vault.Client) {
 }
 
 // vaultOf is a client of the node's API.
-func vaultOf(t testing.TB, n *lab.Node) *vault.Client {
+func vaultOf(t testing.TB, n *imagelab.Node) *vault.Client {
 	t.Helper()
-	client, err := lab.NewClient("https://"+n.Address(lab.PortAPI), n.Trust())
+	client, err := imagelab.NewClient("https://"+n.Address(imagelab.PortAPI), n.Trust())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -134,13 +134,13 @@ func vaultOf(t testing.TB, n *lab.Node) *vault.Client {
 
 func awaitActive(t *testing.T, ctx context.Context, client *vault.Client) {
 	t.Helper()
-	if err := lab.AwaitLeadership(ctx, client); err != nil {
+	if err := imagelab.AwaitLeadership(ctx, client); err != nil {
 		t.Fatalf("the unsealed server does not become active: %v", err)
 	}
 }
 
 // requireStillPassing waits for a report that was begun after the work.
-func requireStillPassing(t *testing.T, ctx context.Context, node *lab.Node) {
+func requireStillPassing(t *testing.T, ctx context.Context, node *imagelab.Node) {
 	t.Helper()
 	var worked time.Time
 	eventually.Succeeds(t, "the node tells its time", 2*time.Minute, func() (err error) {
@@ -151,7 +151,7 @@ func requireStillPassing(t *testing.T, ctx context.Context, node *lab.Node) {
 		d, _, err := node.Report(ctx)
 		if err == nil && d.Started.After(worked) {
 			if d.Verdict != check.Pass {
-				t.Errorf("after the work: %v", &lab.VerdictError{Report: d})
+				t.Errorf("after the work: %v", &imagelab.VerdictError{Report: d})
 			}
 			for _, c := range d.Controls {
 				if c.Outcome == control.Unknown {
@@ -169,8 +169,8 @@ func requireStillPassing(t *testing.T, ctx context.Context, node *lab.Node) {
 }
 
 // clockOf is the node's clock, by the date of an answer.
-func clockOf(ctx context.Context, n *lab.Node) (time.Time, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+n.Address(lab.PortTelemetry)+"/livez", nil)
+func clockOf(ctx context.Context, n *imagelab.Node) (time.Time, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+n.Address(imagelab.PortTelemetry)+"/livez", nil)
 	if err != nil {
 		return time.Time{}, err
 	}
@@ -191,7 +191,7 @@ var (
 
 // requireUndisturbed reads what the kernel wrote to the console. That it tells of AppArmor at all is seen
 // by its telling that the policy was loaded.
-func requireUndisturbed(t *testing.T, node *lab.Node, server string) {
+func requireUndisturbed(t *testing.T, node *imagelab.Node, server string) {
 	t.Helper()
 	console, err := os.ReadFile(node.ConsoleLog())
 	if err != nil {

@@ -19,9 +19,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
 )
 
@@ -42,17 +42,17 @@ func TestBootShipsLogs(t *testing.T) {
 	}}); err != nil {
 		t.Fatal(err)
 	}
-	lease, err := segment.Lease("node-1", lab.PortAPI)
+	lease, err := segment.Lease("node-1", imagelab.PortAPI)
 	if err != nil {
 		t.Fatal(err)
 	}
-	identity := lab.IdentityOf(lease, lab.Services{}, "logs {\n  receiver = \"https://host.lab:19532\"\n}\n")
+	identity := imagelab.IdentityOf(lease, imagelab.Services{}, "logs {\n  receiver = \"https://host.lab:19532\"\n}\n")
 	credentials, err := authority.Credentials(identity)
 	if err != nil {
 		t.Fatal(err)
 	}
 	disk := newDisk(t, filepath.Join(workDir, "ships", "disk.raw"))
-	node := startAs(t, authority, vm.Config{Disk: disk, UUID: vm.NewUUID(), Network: segment, Credentials: credentials})
+	node := startAs(t, authority, qemu.Config{Disk: disk, UUID: qemu.NewUUID(), Network: segment, Credentials: credentials})
 	requirePass(t, verdictOf(t, node))
 	for _, id := range []string{"logs-shipped", "audit-log-rotated", "audit-journal-unlimited"} {
 		requireOutcome(t, verdictOf(t, node), id, control.Pass)
@@ -103,7 +103,7 @@ func TestBootShipsLogs(t *testing.T) {
 }
 
 // requireRotated finds the rotated audit log on the disk of a node that is off.
-func requireRotated(t *testing.T, disk *vm.Disk) {
+func requireRotated(t *testing.T, disk *qemu.Disk) {
 	t.Helper()
 	raw := filepath.Join(t.TempDir(), "used.raw")
 	output(t, "qemu-img", "convert", "-O", "raw", disk.Path, raw)
@@ -123,7 +123,7 @@ func requireRotated(t *testing.T, disk *vm.Disk) {
 }
 
 // receiveLogs starts a journal receiver on the lab's host, and returns a function that queries its entries as JSON.
-func receiveLogs(t *testing.T, segment *network.Network, authority *lab.Authority) func(t *testing.T, match string) string {
+func receiveLogs(t *testing.T, segment *network.Network, authority *imagelab.Authority) func(t *testing.T, match string) string {
 	t.Helper()
 	const remote = "/lib/systemd/systemd-journal-remote"
 	for _, path := range []string{remote, "/usr/sbin/haproxy"} {

@@ -16,10 +16,10 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -50,7 +50,7 @@ func TestBootMember(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	config := vm.Config{Disk: newDisk(t, filepath.Join(workDir, "member", "disk.raw")), UUID: vm.NewUUID()}
+	config := qemu.Config{Disk: newDisk(t, filepath.Join(workDir, "member", "disk.raw")), UUID: qemu.NewUUID()}
 	first := start(t, config)
 	document := verdictOf(t, first)
 	requirePass(t, document)
@@ -67,7 +67,7 @@ func TestBootMember(t *testing.T) {
 	key, token := becomeCluster(t, first)
 	powerOff(t, first)
 
-	config.Credentials = []vm.Credential{{Name: node.CredentialToken, Value: reference.NewSecret([]byte(token))}}
+	config.Credentials = []qemu.Credential{{Name: node.CredentialToken, Value: reference.NewSecret([]byte(token))}}
 	second := start(t, config)
 	requirePass(t, verdictOf(t, second))
 	if _, err := vaultOf(t, second).Sys().UnsealWithContext(t.Context(), key); err != nil {
@@ -75,7 +75,7 @@ func TestBootMember(t *testing.T) {
 	}
 	document = awaitStage(t, second, control.StageMember)
 	if document.Verdict != check.Pass {
-		t.Errorf("%v", &lab.VerdictError{Report: document})
+		t.Errorf("%v", &imagelab.VerdictError{Report: document})
 	}
 	for _, id := range []string{"api-audit-devices-two", "api-audit-values-hashed", "api-audit-files-confined", "api-root-tokens-none",
 		"api-user-lockout-effective", "api-autopilot-healthy", "api-autopilot-cleanup-bounded", "api-autopilot-thresholds-sane"} {
@@ -92,7 +92,7 @@ func TestBootMember(t *testing.T) {
 
 // becomeCluster initialises the server and configures it for the controls of stage member. It returns the unseal key and a token with the agent's policy, and revokes
 // the root token.
-func becomeCluster(t *testing.T, node *lab.Node) (key, token string) {
+func becomeCluster(t *testing.T, node *imagelab.Node) (key, token string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), loadTimeout)
 	defer cancel()
@@ -107,8 +107,8 @@ func becomeCluster(t *testing.T, node *lab.Node) (key, token string) {
 	must.NoError(t, err)
 	awaitActive(t, ctx, client)
 	sys := client.Sys()
-	must.NoError(t, lab.EnableAudit(ctx, client))
-	must.NoError(t, lab.ConfigureAutopilot(ctx, client, true, 3))
+	must.NoError(t, imagelab.EnableAudit(ctx, client))
+	must.NoError(t, imagelab.ConfigureAutopilot(ctx, client, true, 3))
 	must.NoError(t, sys.EnableAuthWithOptionsWithContext(ctx, "userpass", &vault.EnableAuthOptions{Type: "userpass"}))
 	must.NoError(t, sys.PutPolicyWithContext(ctx, "strongroom-agent", bootstrap.AgentPolicy))
 	secret, err := client.Auth().Token().CreateOrphanWithContext(ctx, &vault.TokenCreateRequest{
@@ -120,7 +120,7 @@ func becomeCluster(t *testing.T, node *lab.Node) (key, token string) {
 }
 
 // awaitStage waits for a passing report of a stage, since the server may not be ready for the first ones. After the timeout it returns the last one.
-func awaitStage(t *testing.T, node *lab.Node, stage control.Stage) *report.Document {
+func awaitStage(t *testing.T, node *imagelab.Node, stage control.Stage) *report.Document {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), bootTimeout)
 	defer cancel()

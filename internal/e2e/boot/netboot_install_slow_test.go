@@ -15,10 +15,10 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/image/imagetest"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node/install"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // segment is a network that serves the bundle, and the image through the handler change.
@@ -33,9 +33,9 @@ func (in installer) segment(t *testing.T, change func(http.Handler) http.Handler
 	return segment
 }
 
-func (in installer) start(t *testing.T, change func(http.Handler) http.Handler, disk *vm.Disk) *lab.Node {
+func (in installer) start(t *testing.T, change func(http.Handler) http.Handler, disk *qemu.Disk) *imagelab.Node {
 	t.Helper()
-	return start(t, vm.Config{Network: in.segment(t, change), UUID: vm.NewUUID(), Extra: []*vm.Disk{disk}})
+	return start(t, qemu.Config{Network: in.segment(t, change), UUID: qemu.NewUUID(), Extra: []*qemu.Disk{disk}})
 }
 
 // stalled serves that many bytes of the image, and then stalls.
@@ -72,7 +72,7 @@ func TestBootNetbootInstall(t *testing.T) {
 // survivesPowerCut cuts the power during an installation: the disk does not boot. The next network boot starts over, also after an incomplete download, and
 // then the node boots from its disk.
 func (in installer) survivesPowerCut(t *testing.T) {
-	disk, err := vm.NewEmptyDisk(t.Context(), t.TempDir(), "data", 5<<30)
+	disk, err := qemu.NewEmptyDisk(t.Context(), t.TempDir(), "data", 5<<30)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +81,7 @@ func (in installer) survivesPowerCut(t *testing.T) {
 	if err := cut.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	alone := start(t, vm.Config{Disk: disk, UUID: vm.NewUUID()})
+	alone := start(t, qemu.Config{Disk: disk, UUID: qemu.NewUUID()})
 	awaitShown(t, alone, bootTimeout, "BdsDxe: failed to load Boot0001", ": Not Found") // the firmware has gone on to the network
 	alone.Close()
 	var asked atomic.Int32
@@ -105,10 +105,10 @@ func (in installer) survivesPowerCut(t *testing.T) {
 			t.Errorf("the console does not show %q", want)
 		}
 	}
-	installed := start(t, vm.Config{Disk: disk, UUID: vm.NewUUID()})
+	installed := start(t, qemu.Config{Disk: disk, UUID: qemu.NewUUID()})
 	document := verdictOf(t, installed)
 	if document.Verdict != check.Pass || document.Host.RootHash != in.bundle.RootHash {
-		t.Errorf("root hash %s, %v", document.Host.RootHash, &lab.VerdictError{Report: document})
+		t.Errorf("root hash %s, %v", document.Host.RootHash, &imagelab.VerdictError{Report: document})
 	}
 	powerOff(t, installed)
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/image/netboot"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // TestBootNetbootSecureBoot boots over the network with Secure Boot and a modified command line in the iPXE script. The signed unified kernel image uses its
@@ -63,13 +63,13 @@ func TestBootNetbootSecureBoot(t *testing.T) {
 		}
 	}
 	list := pair.image.SignatureList()
-	firmware := &vm.SecureBoot{PK: list, KEK: list, DB: list}
+	firmware := &qemu.SecureBoot{PK: list, KEK: list, DB: list}
 	t.Run("signed", func(t *testing.T) {
 		change := with(map[string][]byte{"/" + netboot.ScriptName: []byte(weaker)})
-		node := start(t, vm.Config{Network: netSegment(t, dir, m, files, change), SecureBoot: firmware, UUID: vm.NewUUID(), Extra: []*vm.Disk{emptyData(t)}})
+		node := start(t, qemu.Config{Network: netSegment(t, dir, m, files, change), SecureBoot: firmware, UUID: qemu.NewUUID(), Extra: []*qemu.Disk{emptyData(t)}})
 		document := verdictOf(t, node)
 		if document.Verdict != check.Pass || document.Host.RootHash != m.RootHash {
-			t.Errorf("root hash %s, %v", document.Host.RootHash, &lab.VerdictError{Report: document})
+			t.Errorf("root hash %s, %v", document.Host.RootHash, &imagelab.VerdictError{Report: document})
 		}
 		requireOutcome(t, document, "firmware-secure-boot-on", control.Pass)
 	})
@@ -85,7 +85,7 @@ func TestBootNetbootSecureBoot(t *testing.T) {
 				}
 			})
 		}
-		node := start(t, vm.Config{Network: netSegment(t, dir, m, files, change), SecureBoot: firmware, UUID: vm.NewUUID(), Extra: []*vm.Disk{emptyData(t)}})
+		node := start(t, qemu.Config{Network: netSegment(t, dir, m, files, change), SecureBoot: firmware, UUID: qemu.NewUUID(), Extra: []*qemu.Disk{emptyData(t)}})
 		requireNoNode(t, node)
 		if !asked.Load() {
 			t.Error("the unsigned program was not downloaded, so the firmware did not reject it")

@@ -18,9 +18,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/image/netboot"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // TestBootNetbootBIOS boots from the network without UEFI: iPXE in the ROM of the network card loads kernel, initrd and root. The second boot has the data of the
@@ -28,11 +28,11 @@ import (
 func TestBootNetbootBIOS(t *testing.T) {
 	t.Parallel()
 	dir, m := bundleOf(t)
-	config := vm.Config{Network: netSegment(t, dir, m, debianIPXE(t), nil), BIOS: true, UUID: vm.NewUUID(), Extra: []*vm.Disk{emptyData(t)}}
+	config := qemu.Config{Network: netSegment(t, dir, m, debianIPXE(t), nil), BIOS: true, UUID: qemu.NewUUID(), Extra: []*qemu.Disk{emptyData(t)}}
 	node := start(t, config)
 	first := verdictOf(t, node)
 	if first.Verdict != check.Pass || first.Host.RootHash != m.RootHash {
-		t.Errorf("root hash %s, %v", first.Host.RootHash, &lab.VerdictError{Report: first})
+		t.Errorf("root hash %s, %v", first.Host.RootHash, &imagelab.VerdictError{Report: first})
 	}
 	sizes := filesystemSizes(t, node)
 	powerOff(t, node)
@@ -42,7 +42,7 @@ func TestBootNetbootBIOS(t *testing.T) {
 	again := verdictOf(t, node)
 	requireDataGrown(t, node, sizes)
 	if again.Verdict != check.Pass || again.Host.NodeID == "" || again.Host.NodeID != first.Host.NodeID {
-		t.Errorf("node id %q, then %q; %v", first.Host.NodeID, again.Host.NodeID, &lab.VerdictError{Report: again})
+		t.Errorf("node id %q, then %q; %v", first.Host.NodeID, again.Host.NodeID, &imagelab.VerdictError{Report: again})
 	}
 }
 
@@ -51,7 +51,7 @@ func TestBootNetbootHTTP(t *testing.T) {
 	t.Parallel()
 	dir, m := bundleOf(t)
 	segment := netSegment(t, dir, m, debianIPXE(t), nil)
-	lease, err := segment.Lease("node-1", lab.PortAPI)
+	lease, err := segment.Lease("node-1", imagelab.PortAPI)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,10 +60,10 @@ func TestBootNetbootHTTP(t *testing.T) {
 			segment.SetBoot(lease, network.Boot{HTTP: fmt.Sprintf("http://%s/%s", network.Host, f.Name)})
 		}
 	}
-	node := start(t, vm.Config{Network: segment, HTTPBoot: true, UUID: vm.NewUUID(), Extra: []*vm.Disk{emptyData(t)}})
+	node := start(t, qemu.Config{Network: segment, HTTPBoot: true, UUID: qemu.NewUUID(), Extra: []*qemu.Disk{emptyData(t)}})
 	document := verdictOf(t, node)
 	if document.Verdict != check.Pass || document.Host.RootHash != m.RootHash {
-		t.Errorf("root hash %s, %v", document.Host.RootHash, &lab.VerdictError{Report: document})
+		t.Errorf("root hash %s, %v", document.Host.RootHash, &imagelab.VerdictError{Report: document})
 	}
 	powerOff(t, node)
 }
@@ -135,19 +135,19 @@ func TestBootNetbootRefuses(t *testing.T) {
 				uki := c.change
 				change = func(h http.Handler) http.Handler { return script(uki(h)) }
 			}
-			node := start(t, vm.Config{Network: netSegment(t, dir, m, debianIPXE(t), change), BIOS: c.bios, UUID: vm.NewUUID(), Extra: []*vm.Disk{emptyData(t)}})
+			node := start(t, qemu.Config{Network: netSegment(t, dir, m, debianIPXE(t), change), BIOS: c.bios, UUID: qemu.NewUUID(), Extra: []*qemu.Disk{emptyData(t)}})
 			requireNoNode(t, node)
 		})
 	}
 }
 
 // requireNoNode waits as long as a node would take to come up.
-func requireNoNode(t *testing.T, node *lab.Node) {
+func requireNoNode(t *testing.T, node *imagelab.Node) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), refusalTimeout)
 	defer cancel()
 	for {
-		if _, _, err := node.Get(ctx, lab.PortTelemetry, "/livez"); err == nil {
+		if _, _, err := node.Get(ctx, imagelab.PortTelemetry, "/livez"); err == nil {
 			t.Fatal("the node came up with modified files")
 		}
 		select {
@@ -179,9 +179,9 @@ func TestBootNetbootForeignDisk(t *testing.T) {
 	disk := newDisk(t, base)
 	disk.Serial = "data"
 	before := digestOf(t, disk)
-	node := start(t, vm.Config{Network: netSegment(t, dir, m, debianIPXE(t), nil), UUID: vm.NewUUID(), Extra: []*vm.Disk{disk}})
+	node := start(t, qemu.Config{Network: netSegment(t, dir, m, debianIPXE(t), nil), UUID: qemu.NewUUID(), Extra: []*qemu.Disk{disk}})
 	awaitShown(t, node, bootTimeout, "data disk: /dev/vda is not modified: it has data: ext4", "Dependency failed for vault.service")
-	if ports, err := node.Scan(t.Context(), []int{lab.PortAPI, lab.PortRaft}); err != nil || len(ports.Open) > 0 {
+	if ports, err := node.Scan(t.Context(), []int{imagelab.PortAPI, imagelab.PortRaft}); err != nil || len(ports.Open) > 0 {
 		t.Errorf("open ports %+v, error %v: the server is running", ports, err)
 	}
 	node.Close()
@@ -191,7 +191,7 @@ func TestBootNetbootForeignDisk(t *testing.T) {
 }
 
 // digestOf is the SHA-256 of a disk's content.
-func digestOf(t *testing.T, disk *vm.Disk) string {
+func digestOf(t *testing.T, disk *qemu.Disk) string {
 	t.Helper()
 	raw := filepath.Join(t.TempDir(), "raw")
 	if output, err := exec.CommandContext(t.Context(), "qemu-img", "convert", "-O", "raw", disk.Path, raw).CombinedOutput(); err != nil {

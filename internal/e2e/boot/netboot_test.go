@@ -17,15 +17,15 @@ import (
 
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/netboot"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // emptyData is the data disk that the images of these tests select.
-func emptyData(t testing.TB) *vm.Disk {
+func emptyData(t testing.TB) *qemu.Disk {
 	t.Helper()
-	disk, err := vm.NewEmptyDisk(t.Context(), t.TempDir(), "data", 3<<30)
+	disk, err := qemu.NewEmptyDisk(t.Context(), t.TempDir(), "data", 3<<30)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -64,7 +64,7 @@ func netSegment(t testing.TB, dir string, m netboot.Manifest, ipxe fs.FS, change
 	}
 	t.Cleanup(func() { segment.Close() })
 	serveBundle(t, segment, dir, m, ipxe, change)
-	lease, err := segment.Lease("node-1", lab.PortAPI)
+	lease, err := segment.Lease("node-1", imagelab.PortAPI)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -100,7 +100,7 @@ func serveBundle(t testing.TB, segment *network.Network, dir string, m netboot.M
 var colors = regexp.MustCompile(`\x1b\[[0-9;:]*m`)
 
 // awaitShown waits until the console has shown each text.
-func awaitShown(t testing.TB, node *lab.Node, timeout time.Duration, texts ...string) {
+func awaitShown(t testing.TB, node *imagelab.Node, timeout time.Duration, texts ...string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()

@@ -18,9 +18,9 @@ import (
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/inspect"
 	"github.com/strongroom/strongroom/internal/image/netboot"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -28,7 +28,7 @@ import (
 type installer struct {
 	dir       string
 	bundle    netboot.Manifest
-	authority *lab.Authority
+	authority *imagelab.Authority
 }
 
 // newInstaller bakes a bundle under the test's name: each has a CA of its own.
@@ -52,7 +52,7 @@ func newInstaller(t *testing.T, r recipe) installer {
 const installTimeout = 20 * time.Minute
 
 // requireDown waits until the guest restarts, which ends the machine.
-func requireDown(t *testing.T, node *lab.Node) {
+func requireDown(t *testing.T, node *imagelab.Node) {
 	t.Helper()
 	select {
 	case <-node.Done():
@@ -111,9 +111,9 @@ func installOnVLAN(t *testing.T, r recipe) {
 		http.ServeFile(w, r, filepath.Join(in.dir, packed.Name))
 	}))
 	dir := t.TempDir()
-	disk, err := vm.NewEmptyDisk(t.Context(), dir, "data", 16<<30)
+	disk, err := qemu.NewEmptyDisk(t.Context(), dir, "data", 16<<30)
 	must.NoError(t, err)
-	machine := vm.Config{Network: segment, UUID: vm.NewUUID(), Extra: []*vm.Disk{disk}, CD: in.medium(t),
+	machine := qemu.Config{Network: segment, UUID: qemu.NewUUID(), Extra: []*qemu.Disk{disk}, CD: in.medium(t),
 		Variables: filepath.Join(dir, "variables"), SecondSerial: filepath.Join(dir, "serial")}
 	installing := start(t, machine)
 	awaitShown(t, installing, bootTimeout, "verifying the installation")

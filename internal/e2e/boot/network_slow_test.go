@@ -15,11 +15,11 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/seed"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 const (
@@ -65,11 +65,11 @@ func bondedNetwork(lease *network.Lease) string {
     addresses = ["192.0.2.7/24"]
   }
 }
-`, lease.MAC, vm.SecondMAC(lease), lease.Address, network.Gateway, trunkVLAN)
+`, lease.MAC, qemu.SecondMAC(lease), lease.Address, network.Gateway, trunkVLAN)
 }
 
 // seedDisk is a cidata volume with the credentials of a node.
-func seedDisk(t *testing.T, credentials []vm.Credential) *vm.Disk {
+func seedDisk(t *testing.T, credentials []qemu.Credential) *qemu.Disk {
 	t.Helper()
 	files := map[string][]byte{}
 	for _, c := range credentials {
@@ -106,7 +106,7 @@ func TestBootWithNetworkBlock(t *testing.T) {
 }
 
 // bootWithLateNetwork has a node download node.hcl with an address from DHCP, and then change to a bond.
-func bootWithLateNetwork(t *testing.T, authority *lab.Authority, image string) {
+func bootWithLateNetwork(t *testing.T, authority *imagelab.Authority, image string) {
 	segment, lease := newSegment(t)
 	handed, document := withoutConfig(t, authority, lease)
 	asked := serveConfig(t, segment, lease, authority, fmt.Appendf(document, `network {
@@ -123,8 +123,8 @@ func bootWithLateNetwork(t *testing.T, authority *lab.Authority, image string) {
   }
 }
 `, lease.MAC, lease.Address, network.Gateway))
-	late := startAs(t, authority, vm.Config{
-		Disk: newDisk(t, image), UUID: vm.NewUUID(), Network: segment, Credentials: handed, SecondPort: true,
+	late := startAs(t, authority, qemu.Config{
+		Disk: newDisk(t, image), UUID: qemu.NewUUID(), Network: segment, Credentials: handed, SecondPort: true,
 	})
 	report := verdictOf(t, late)
 	requirePass(t, report)
@@ -140,17 +140,17 @@ func bootWithLateNetwork(t *testing.T, authority *lab.Authority, image string) {
 
 // bootOnBond gives a node everything on a volume, connects it to a trunk, and cuts the link that it uses. The node has
 // strict egress, and its seal is behind a proxy.
-func bootOnBond(t *testing.T, authority *lab.Authority, image string) {
+func bootOnBond(t *testing.T, authority *imagelab.Authority, image string) {
 	segment, lease := newSegment(t)
 	segment.SetTrunk(lease, network.Trunk{VLAN: trunkVLAN})
 	seal, secrets := sealBehindProxy(t, segment, authority)
-	credentials, err := authority.Credentials(lab.IdentityOf(lease, lab.Services{}, bondedNetwork(lease), seal))
+	credentials, err := authority.Credentials(imagelab.IdentityOf(lease, imagelab.Services{}, bondedNetwork(lease), seal))
 	if err != nil {
 		t.Fatal(err)
 	}
 	credentials = append(credentials, secrets...)
-	bonded := startAs(t, authority, vm.Config{
-		Disk: newDisk(t, image), Extra: []*vm.Disk{seedDisk(t, credentials)}, UUID: vm.NewUUID(),
+	bonded := startAs(t, authority, qemu.Config{
+		Disk: newDisk(t, image), Extra: []*qemu.Disk{seedDisk(t, credentials)}, UUID: qemu.NewUUID(),
 		Network: segment, SecondPort: true,
 	})
 	document := verdictOf(t, bonded)
@@ -167,7 +167,7 @@ func bootOnBond(t *testing.T, authority *lab.Authority, image string) {
 	awaitShown(t, bonded, time.Second, "seed found", "cidata")
 
 	serves := func(ctx context.Context) error {
-		status, _, err := bonded.Get(ctx, lab.PortAPI, "/v1/sys/seal-status")
+		status, _, err := bonded.Get(ctx, imagelab.PortAPI, "/v1/sys/seal-status")
 		if err == nil && status != http.StatusOK {
 			err = fmt.Errorf("status %d", status)
 		}
@@ -203,7 +203,7 @@ func bootOnBond(t *testing.T, authority *lab.Authority, image string) {
 	await("the server answers on the second port", 30*time.Second, serves)
 	await("the bond is reported as degraded", 8*time.Minute, reports("network-links-up", control.Fail))
 	if document.Verdict != check.Pass {
-		t.Errorf("a dead port changes the verdict: %v", &lab.VerdictError{Report: document})
+		t.Errorf("a dead port changes the verdict: %v", &imagelab.VerdictError{Report: document})
 	}
 	requireOutcome(t, document, "network-as-described", control.Pass)
 	await("the clock follows the block's server", 6*time.Minute, reports("clock-synchronised", control.Pass))

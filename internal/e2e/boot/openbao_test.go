@@ -20,8 +20,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // TestBootOpenBao boots an image of OpenBao with other ports than the default: every must control passes, and the server works inside its sandbox: it initialises,
@@ -35,11 +35,11 @@ func TestBootOpenBao(t *testing.T) {
 	if err := bake(t.Context(), recipe{name: "openbao", server: "openbao", parameters: ports}); err != nil {
 		t.Fatal(err)
 	}
-	services, err := lab.ServicesOf(ports)
+	services, err := imagelab.ServicesOf(ports)
 	if err != nil {
 		t.Fatal(err)
 	}
-	node := startConfigured(t, lab.NodeConfig{Services: services, Config: vm.Config{Disk: newDisk(t, filepath.Join(workDir, "openbao", "disk.raw")), UUID: vm.NewUUID()}})
+	node := startConfigured(t, imagelab.NodeConfig{Services: services, Config: qemu.Config{Disk: newDisk(t, filepath.Join(workDir, "openbao", "disk.raw")), UUID: qemu.NewUUID()}})
 	requirePass(t, verdictOf(t, node))
 
 	t.Run("it works inside its sandbox", func(t *testing.T) { useOpenBao(t, node) })
@@ -90,7 +90,7 @@ func requirePass(t *testing.T, d *report.Document) {
 }
 
 // useOpenBao initialises the server as a cluster of one, and uses it.
-func useOpenBao(t *testing.T, node *lab.Node) {
+func useOpenBao(t *testing.T, node *imagelab.Node) {
 	var keys struct {
 		KeysBase64 []string `json:"keys_base64"`
 		RootToken  string   `json:"root_token"`
@@ -121,7 +121,7 @@ func useOpenBao(t *testing.T, node *lab.Node) {
 }
 
 // awaitServing waits until a server is unsealed and serves.
-func awaitServing(t *testing.T, node *lab.Node) {
+func awaitServing(t *testing.T, node *imagelab.Node) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
@@ -137,7 +137,7 @@ func awaitServing(t *testing.T, node *lab.Node) {
 }
 
 // mustRequest sends a request that must succeed, and decodes the response.
-func mustRequest(t *testing.T, node *lab.Node, token, method, path string, body, answer any) {
+func mustRequest(t *testing.T, node *imagelab.Node, token, method, path string, body, answer any) {
 	t.Helper()
 	status, content := send(t, node, token, method, path, body)
 	if status >= 300 {
@@ -150,7 +150,7 @@ func mustRequest(t *testing.T, node *lab.Node, token, method, path string, body,
 	}
 }
 
-func send(t *testing.T, node *lab.Node, token, method, path string, body any) (status int, content []byte) {
+func send(t *testing.T, node *imagelab.Node, token, method, path string, body any) (status int, content []byte) {
 	t.Helper()
 	text, err := json.Marshal(body)
 	if err != nil {

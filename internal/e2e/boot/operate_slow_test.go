@@ -17,24 +17,24 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
 // TestBootOperations runs each operation once on one node, so that every sandbox and AppArmor profile is seen to allow it.
 func TestBootOperations(t *testing.T) {
-	c := newCluster(t, lab.ClusterOptions{Nodes: 1, Seal: lab.SealTransit, Operator: true, Blocks: []string{`snapshot {
+	c := newCluster(t, imagelab.ClusterOptions{Nodes: 1, Seal: imagelab.SealTransit, Operator: true, Blocks: []string{`snapshot {
   recipients = ["age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"]
-  role       = "` + lab.AgentRole + `"
+  role       = "` + imagelab.AgentRole + `"
   sink "file" {}
 }
 `}})
 	bringUp(t, c)
 	ctx, a, server := t.Context(), adminOf(t, c), clientOf(t, c, "node-1")
 	turn := func(t *testing.T, operation string, parameters func(messages.StopParameters) any) {
-		changes, err := a.InTurn(ctx, a.nodes, procedure.Turn{Operation: operation, RiskQuorum: true, Parameters: parameters})
+		changes, err := a.InTurn(ctx, a.nodes, nodeops.Turn{Operation: operation, RiskQuorum: true, Parameters: parameters})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -68,7 +68,7 @@ func TestBootOperations(t *testing.T) {
 	})
 	t.Run("reload", func(t *testing.T) {
 		m, _ := c.Member("node-1")
-		config := lab.IdentityOf(m.Lease(), c.Services(), slices.Concat(c.Blocks(), []string{"# sent\n"})...).Config()
+		config := imagelab.IdentityOf(m.Lease(), c.Services(), slices.Concat(c.Blocks(), []string{"# sent\n"})...).Config()
 		turn(t, operator.Reload, func(messages.StopParameters) any { return messages.ReloadParameters{Content: []byte(config)} })
 	})
 	t.Run("generate-root", func(t *testing.T) {
@@ -81,17 +81,17 @@ func TestBootOperations(t *testing.T) {
 		if err := server.Sys().SealWithContext(ctx); err != nil {
 			t.Fatal(err)
 		}
-		a.recover(t, ctx, a.nodes, procedure.Wish{Action: messages.RecoveryMode})
+		a.recover(t, ctx, a.nodes, nodeops.Request{Action: messages.RecoveryMode})
 		reports(t, "recovery-mode-off")
 		if _, err := server.Sys().GenerateRecoveryOperationTokenStatusWithContext(ctx); err != nil {
 			t.Error(err)
 		}
 	})
 	t.Run("undo", func(t *testing.T) {
-		a.recover(t, ctx, a.nodes, procedure.Wish{Action: messages.Undo, Keep: a.nodes[0].Address})
+		a.recover(t, ctx, a.nodes, nodeops.Request{Action: messages.Undo, Keep: a.nodes[0].Address})
 	})
 	t.Run("reset", func(t *testing.T) {
-		m := procedure.SurveyAll(ctx, a.nodes, messages.SurveyParameters{})[0]
+		m := nodeops.SurveyAll(ctx, a.nodes, messages.SurveyParameters{})[0]
 		requireChanged(t, a.Reset(ctx, m, messages.ResetParameters{Abandon: true}))
 		if initialized, err := server.Sys().InitStatusWithContext(ctx); err != nil || initialized {
 			t.Errorf("initialised: %t, %v", initialized, err)
@@ -101,16 +101,16 @@ func TestBootOperations(t *testing.T) {
 }
 
 // requireDiagnosis asks a node for all that a reader may see. The log of its gate must contain a text.
-func requireDiagnosis(t *testing.T, ctx context.Context, n *client.Node, text string) {
+func requireDiagnosis(t *testing.T, ctx context.Context, n *nodeclient.Node, text string) {
 	t.Helper()
 	requireGateLog(t, ctx, n, text)
 	var log strings.Builder
-	collect := client.Options{Item: func(item json.RawMessage) error { log.Write(item); return nil }, Data: &log}
-	if support, err := client.Call[diagnose.SupportResult](ctx, n, operator.Support, nil, collect); err != nil ||
+	collect := nodeclient.Options{Item: func(item json.RawMessage) error { log.Write(item); return nil }, Data: &log}
+	if support, err := nodeclient.Call[diagnose.SupportResult](ctx, n, operator.Support, nil, collect); err != nil ||
 		len(support.Problems) > 0 || !strings.Contains(log.String(), `"report.json"`) {
 		t.Errorf("support: %d bytes, %+v, %v", log.Len(), support, err)
 	}
-	probe, err := client.Call[diagnose.ProbeResult](ctx, n, operator.Probe, nil, client.Options{})
+	probe, err := nodeclient.Call[diagnose.ProbeResult](ctx, n, operator.Probe, nil, nodeclient.Options{})
 	if err != nil || !slices.ContainsFunc(probe.Attempts, func(a diagnose.Attempt) bool { return a.Step == "tls" && a.Problem == "" }) {
 		t.Errorf("probe: %+v, %v", probe, err)
 	}

@@ -14,31 +14,31 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // admin operates the nodes of a cluster with [ClusterOptions.Operator].
 type admin struct {
-	procedure.Runner
-	nodes   []*client.Node
-	session *client.Session
+	nodeops.Runner
+	nodes   []*nodeclient.Node
+	session *nodeclient.Session
 }
 
-func adminWith(t testing.TB, access lab.Access) admin {
+func adminWith(t testing.TB, access imagelab.Access) admin {
 	t.Helper()
 	dir := t.TempDir()
 	path := filepath.Join(dir, "context.yaml")
 	if err := errors.Join(atomicfile.WriteFile(filepath.Join(dir, "ca.pem"), access.Authority.Bundle(), 0o600), access.WriteContext(path)); err != nil {
 		t.Fatal(err)
 	}
-	session, err := client.Open(path, "")
+	session, err := nodeclient.Open(path, "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -47,40 +47,42 @@ func adminWith(t testing.TB, access lab.Access) admin {
 	if err != nil {
 		t.Fatal(err)
 	}
-	progress := func(n *client.Node, sentence string) { t.Log(time.Now().Format(time.TimeOnly), n.Address, sentence) }
-	return admin{procedure.Runner{Progress: progress, Wait: 5 * time.Minute, Pace: 3 * time.Second}, nodes, session}
+	progress := func(n *nodeclient.Node, sentence string) {
+		t.Log(time.Now().Format(time.TimeOnly), n.Address, sentence)
+	}
+	return admin{nodeops.Runner{Progress: progress, Wait: 5 * time.Minute, Pace: 3 * time.Second}, nodes, session}
 }
 
 // newAccess makes the CAs and the proxy by which operators reach a single node.
-func newAccess(t testing.TB, segment *network.Network, lease *network.Lease) lab.Access {
+func newAccess(t testing.TB, segment *network.Network, lease *network.Lease) imagelab.Access {
 	t.Helper()
-	return lab.Access{
+	return imagelab.Access{
 		Authority: newAuthority(t), Hosts: []string{lease.Host()},
-		Proxy: must.Get(segment.Proxy()), Operators: must.Get(lab.NewOperators(operator.DefaultPort)),
+		Proxy: must.Get(segment.Proxy()), Operators: must.Get(imagelab.NewOperators(operator.DefaultPort)),
 	}
 }
 
 // startOperated boots a node with the operator's API, and returns an admin's client for it.
-func startOperated(t *testing.T, config vm.Config) (*lab.Node, *client.Node) {
+func startOperated(t *testing.T, config qemu.Config) (*imagelab.Node, *nodeclient.Node) {
 	t.Helper()
 	segment, lease := newSegment(t)
 	access := newAccess(t, segment, lease)
 	config.Network = segment
-	config.Credentials = must.Get(access.Authority.Credentials(lab.IdentityOf(lease, lab.Services{}, lab.OperatorBlock())))
-	config.Credentials = append(config.Credentials, vm.Credential{Name: node.CredentialOperatorCA, Value: reference.NewSecret(access.Operators.CA)})
+	config.Credentials = must.Get(access.Authority.Credentials(imagelab.IdentityOf(lease, imagelab.Services{}, imagelab.OperatorBlock())))
+	config.Credentials = append(config.Credentials, qemu.Credential{Name: node.CredentialOperatorCA, Value: reference.NewSecret(access.Operators.CA)})
 	return startAs(t, access.Authority, config), adminWith(t, access).nodes[0]
 }
 
 // requireGateLog asks a node for its status and for the log of its gate, which must contain a text.
-func requireGateLog(t *testing.T, ctx context.Context, n *client.Node, text string) {
+func requireGateLog(t *testing.T, ctx context.Context, n *nodeclient.Node, text string) {
 	t.Helper()
-	if _, err := client.Status(ctx, n); err != nil {
+	if _, err := nodeclient.Status(ctx, n); err != nil {
 		t.Errorf("status: %v", err)
 	}
 	var log strings.Builder
-	collect := client.Options{Item: func(item json.RawMessage) error { log.Write(item); return nil }}
+	collect := nodeclient.Options{Item: func(item json.RawMessage) error { log.Write(item); return nil }}
 	query := diagnose.Query{Units: []string{"hostcheck-gate.service"}}
-	if _, err := client.Call[json.RawMessage](ctx, n, operator.Logs, query, collect); err != nil || !strings.Contains(log.String(), text) {
+	if _, err := nodeclient.Call[json.RawMessage](ctx, n, operator.Logs, query, collect); err != nil || !strings.Contains(log.String(), text) {
 		t.Errorf("logs: %v; want %q in %s", err, text, &log)
 	}
 }

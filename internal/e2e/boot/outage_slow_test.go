@@ -20,9 +20,9 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/image/secureboot"
 	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 const failingControl = `family: site
@@ -74,7 +74,7 @@ func TestBootOutlastsAnOutage(t *testing.T) {
 		}
 		_, _ = w.Write(authority.CA())
 	}))
-	lease, err := segment.Lease(vm.DefaultName, lab.PortAPI)
+	lease, err := segment.Lease(qemu.DefaultName, imagelab.PortAPI)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,20 +82,20 @@ func TestBootOutlastsAnOutage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	credentials, err := authority.Credentials(lab.IdentityOf(lease, lab.Services{},
+	credentials, err := authority.Credentials(imagelab.IdentityOf(lease, imagelab.Services{},
 		fmt.Sprintf("recovery {\n  recipients = [%q]\n  deliver_to = [\"node\"]\n}\n", recipient.Recipient()),
 		"logs {\n  receiver = \"https://host.lab:19532\"\n  ca = \"https://host.lab:8443/ca.pem\"\n}\n"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	tpm, err := vm.NewTPM(t.TempDir())
+	tpm, err := qemu.NewTPM(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
 	list := signer.SignatureList()
-	config := vm.Config{
-		Name: vm.DefaultName, Network: segment, Disk: newDisk(t, filepath.Join(workDir, "outage", "disk.raw")), UUID: vm.NewUUID(), Credentials: credentials,
-		TPM: tpm, SecureBoot: &vm.SecureBoot{PK: list, KEK: list, DB: list},
+	config := qemu.Config{
+		Name: qemu.DefaultName, Network: segment, Disk: newDisk(t, filepath.Join(workDir, "outage", "disk.raw")), UUID: qemu.NewUUID(), Credentials: credentials,
+		TPM: tpm, SecureBoot: &qemu.SecureBoot{PK: list, KEK: list, DB: list},
 	}
 
 	for _, boot := range []string{"the first boot", "the second boot"} {
@@ -118,7 +118,7 @@ func TestBootOutlastsAnOutage(t *testing.T) {
 			}
 		}
 		for path, want := range map[string]int{"/livez": http.StatusOK, "/healthz": http.StatusNotImplemented} { // the server is not initialized
-			if status, body, err := booted.Get(t.Context(), lab.PortTelemetry, path); status != want {
+			if status, body, err := booted.Get(t.Context(), imagelab.PortTelemetry, path); status != want {
 				t.Errorf("%s: %s: status %d, %s, error %v", boot, path, status, body, err)
 			}
 		}
@@ -128,7 +128,7 @@ func TestBootOutlastsAnOutage(t *testing.T) {
 }
 
 // awaitReport waits for a report of the node that satisfies a condition.
-func awaitReport(t *testing.T, n *lab.Node, wanted func(*report.Document) bool) (document *report.Document) {
+func awaitReport(t *testing.T, n *imagelab.Node, wanted func(*report.Document) bool) (document *report.Document) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), bootTimeout)
 	defer cancel()

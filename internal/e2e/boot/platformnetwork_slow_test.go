@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -30,7 +30,7 @@ func TestBootAdaptsThePlatformsNetworkData(t *testing.T) {
 	segment, lease := newSegment(t)
 	segment.SetTrunk(lease, network.Trunk{VLAN: trunkVLAN})
 	const join = "join {\n  leader { address = \"https://node-2.lab:8200\" }\n}\n"
-	files, err := authority.Credentials(lab.IdentityOf(lease, lab.Services{}, join))
+	files, err := authority.Credentials(imagelab.IdentityOf(lease, imagelab.Services{}, join))
 	must.NoError(t, err)
 	hideUninitialised(files)
 	data := fmt.Appendf(nil, `version: 2
@@ -45,9 +45,9 @@ vlans:
     nameservers:
       addresses: [%[3]s, 192.0.2.1, 192.0.2.2, 192.0.2.3]
 `, trunkVLAN, lease.Address, network.Gateway)
-	files = append(files, vm.Credential{Name: "network-config", Value: reference.NewSecret(data)})
-	node := startAs(t, authority, vm.Config{Disk: newDisk(t, filepath.Join(workDir, r.name, "disk.raw")),
-		Extra: []*vm.Disk{seedDisk(t, files)}, UUID: vm.NewUUID(), Network: segment})
+	files = append(files, qemu.Credential{Name: "network-config", Value: reference.NewSecret(data)})
+	node := startAs(t, authority, qemu.Config{Disk: newDisk(t, filepath.Join(workDir, r.name, "disk.raw")),
+		Extra: []*qemu.Disk{seedDisk(t, files)}, UUID: qemu.NewUUID(), Network: segment})
 	document := verdictOf(t, node)
 	requirePass(t, document)
 	requireOutcome(t, document, "network-as-described", control.Pass)
@@ -59,13 +59,13 @@ vlans:
 		}
 	}
 	t.Run("a client does not reach the uninitialised server", func(t *testing.T) {
-		_, health, err := node.Get(t.Context(), lab.PortTelemetry, "/healthz")
+		_, health, err := node.Get(t.Context(), imagelab.PortTelemetry, "/healthz")
 		if err != nil || !strings.Contains(string(health), "not initialized") {
 			t.Fatalf("the agent says %q: %v", health, err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
 		defer cancel()
-		if conn, err := node.Dial(ctx, lab.PortAPI); err == nil {
+		if conn, err := node.Dial(ctx, imagelab.PortAPI); err == nil {
 			conn.Close()
 			t.Error("the port is open")
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 )
 
 // examplePlugin is tools/vault-plugin-example in the images of these tests.
@@ -37,7 +37,7 @@ func bakeExample(source string, product server.Product, parameters map[string]st
 }
 
 // bakedExample returns the example plugin of a node's image, as the node's report lists it.
-func bakedExample(t *testing.T, ctx context.Context, node *lab.Node) (_ plugins.Plugin, found bool) {
+func bakedExample(t *testing.T, ctx context.Context, node *imagelab.Node) (_ plugins.Plugin, found bool) {
 	t.Helper()
 	document, _, err := node.Report(ctx)
 	if err != nil {
@@ -108,9 +108,9 @@ const withUI = "server {\n  ui = true\n}\n"
 
 // requireUI checks whether the node serves the web UI. A build of Vault without the UI's files serves a page that says
 // so, with the UI's headers, if and only if ui is true.
-func requireUI(t *testing.T, node *lab.Node, on bool) {
+func requireUI(t *testing.T, node *imagelab.Node, on bool) {
 	t.Helper()
-	status, body, err := node.Get(t.Context(), lab.PortAPI, "/ui/")
+	status, body, err := node.Get(t.Context(), imagelab.PortAPI, "/ui/")
 	if err != nil {
 		t.Fatal(err)
 	}

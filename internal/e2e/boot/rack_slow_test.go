@@ -19,17 +19,17 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
-	"github.com/strongroom/strongroom/internal/deploy/rack"
-	"github.com/strongroom/strongroom/internal/deploy/rack/inventory"
+	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/emptyrack"
 	"github.com/strongroom/strongroom/internal/node/install"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
-	"github.com/strongroom/strongroom/internal/node/preflight"
-	"github.com/strongroom/strongroom/internal/operate/certify"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/node/validate"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/pki/certify"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
+	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
+	"github.com/strongroom/strongroom/internal/platform/lab/emptyrack"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/vmlimit"
@@ -60,7 +60,7 @@ func rackImage(t *testing.T) string {
 	must.NoError(t, os.WriteFile(dir+".key", private, 0o600))
 	must.NoError(t, bake(t.Context(), recipe{name: "rack", parameters: rackParameters(t, dir+".key"),
 		formats: []string{image.FormatRaw, image.FormatNetboot},
-		netboot: image.Netboot{InstallDisk: install.RackDisk, InstallURL: lab.RackInstallURL}}))
+		netboot: image.Netboot{InstallDisk: install.RackDisk, InstallURL: imagelab.RackInstallURL}}))
 	return dir
 }
 
@@ -68,15 +68,15 @@ func rackImage(t *testing.T) string {
 func openRack(t *testing.T, site, imageDir string) *rack.Rack {
 	inv, err := inventory.Load(filepath.Join(site, "rack.hcl"))
 	must.NoError(t, err)
-	manifest, err := lab.ReadManifest(filepath.Join(imageDir, image.ManifestName))
+	manifest, err := imagelab.ReadManifest(filepath.Join(imageDir, image.ManifestName))
 	must.NoError(t, err)
 	profile := checktest.Compile(t, control.Profile{Server: "vault", Platform: "vm", Layout: "sealed",
 		Distribution: "debian/trixie", Parameters: rackParameters(t, inv.SeedKey)}).Profile
-	session, err := client.Open(filepath.Join(site, "contexts.yaml"), "")
+	session, err := nodeclient.Open(filepath.Join(site, "contexts.yaml"), "")
 	must.NoError(t, err)
 	start := time.Now()
 	r := &rack.Rack{Inventory: inv, RootHash: manifest.RootHash, Limits: rack.DefaultLimits(),
-		Image: preflight.Image{Server: vaultProduct(t), Parameters: profile.Parameters},
+		Image: validate.Image{Server: vaultProduct(t), Parameters: profile.Parameters},
 		Say:   func(name, sentence string) { t.Logf("%4.0f s %s: %s", time.Since(start).Seconds(), name, sentence) }}
 	r.Use(session)
 	r.Limits.Pace = 15 * time.Second // Each request starts a process, which takes an emulated node seconds.
@@ -91,7 +91,7 @@ func asRollout(t *testing.T, site string, m *emptyrack.Machine) (quorum.API, err
 	must.NoError(t, err)
 	pair, err := tls.LoadX509KeyPair(filepath.Join(site, "admin.pem"), filepath.Join(site, "admin.pem"))
 	must.NoError(t, err)
-	c, err := lab.NewClient(fmt.Sprintf("https://%s:%d", m.Address, lab.PortAPI),
+	c, err := imagelab.NewClient(fmt.Sprintf("https://%s:%d", m.Address, imagelab.PortAPI),
 		&tls.Config{RootCAs: certificates.Pool(ca), Certificates: []tls.Certificate{pair}})
 	must.NoError(t, err)
 	login := func(role string) {
@@ -103,7 +103,7 @@ func asRollout(t *testing.T, site string, m *emptyrack.Machine) (quorum.API, err
 	_, err = c.Logical().Write("auth/cert/certs/rollout", map[string]any{"certificate": string(ca),
 		"allowed_dns_sans": "admin.people.lab", "token_policies": "strongroom-rollout"})
 	login("rollout")
-	return &rollout.Source{Client: c, APIPort: lab.PortAPI}, err
+	return &rollout.Source{Client: c, APIPort: imagelab.PortAPI}, err
 }
 
 // Each machine boots the installer in another way, with Secure Boot. The first has only a VLAN over a bond, without DHCP,
@@ -131,7 +131,7 @@ func TestRackUpTakesEmptyMachinesToACluster(t *testing.T) {
 	for _, m := range hardware.Machines {
 		m.NetworkFirst = true
 	}
-	seal, err := lab.NewRackSite(ctx, hardware, lab.RackSiteOptions{Dir: site, Image: imageDir, SeedKey: imageDir + ".key",
+	seal, err := imagelab.NewRackSite(ctx, hardware, imagelab.RackSiteOptions{Dir: site, Image: imageDir, SeedKey: imageDir + ".key",
 		OperatorPort: operator.DefaultPort, VaultBinary: program, Boot: []string{"medium", "http", "pxe"}, Networks: networks,
 		OwnIssuer: true})
 	must.NoError(t, err)
@@ -167,7 +167,7 @@ func TestRackUpTakesEmptyMachinesToACluster(t *testing.T) {
 
 	// The third node has its next certificate from the intermediate CA, and starts with it after the power cut.
 	third := must.Get(r.Node(hardware.Machines[2].Address.String()))
-	must.NoError(t, certify.Renew(ctx, []*client.Node{third})[0].Err)
+	must.NoError(t, certify.Renew(ctx, []*nodeclient.Node{third})[0].Err)
 
 	running := hardware.Machines[2].VM()
 	members()
@@ -208,7 +208,7 @@ func requireSeedWithoutSecrets(t *testing.T, site string, m *emptyrack.Machine) 
 	disk := raw(t, m.Disk)
 	defer os.Remove(disk)
 	contains := func(text string) bool { return exec.Command("grep", "-qF", "--", text, disk).Run() == nil }
-	token := must.Get(os.ReadFile(filepath.Join(site, m.Name, lab.SealToken)))
+	token := must.Get(os.ReadFile(filepath.Join(site, m.Name, imagelab.SealToken)))
 	if !contains(`names = ["` + m.Name) {
 		t.Errorf("%s: the search does not even find the seed's node.hcl", m.Name)
 	}

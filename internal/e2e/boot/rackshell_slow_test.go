@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/emptyrack"
+	"github.com/strongroom/strongroom/internal/platform/lab/emptyrack"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
 
@@ -26,8 +26,8 @@ func TestRackShellReachesTheBMCsAndLeavesNothing(t *testing.T) {
 	t.Setenv("TMPDIR", temporary)
 	t.Setenv("VAULT_TOKEN", "for a real cluster")
 	var out strings.Builder
-	shell := lab.RackShell{Hardware: emptyrack.Options{Machines: 2}, Stdout: &out, Stderr: t.Output(),
-		Site: lab.RackSiteOptions{Image: imageDir, SeedKey: imageDir + ".key", VaultBinary: program},
+	shell := imagelab.RackShell{Hardware: emptyrack.Options{Machines: 2}, Stdout: &out, Stderr: t.Output(),
+		Site: imagelab.RackSiteOptions{Image: imageDir, SeedKey: imageDir + ".key", VaultBinary: program},
 		Command: []string{"/bin/sh", "-ec", `test -z "$VAULT_TOKEN"; test -s "$VAULT_CACERT"; test -s rack.hcl
 			curl -fsSk -u "admin:$(cat node-2/bmc-password)" https://10.0.2.12/redfish/v1/Systems/1`}}
 	if err := shell.Run(t.Context()); err != nil || !strings.Contains(out.String(), `"PowerState":"Off"`) {

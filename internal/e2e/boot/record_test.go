@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // recordUnit records the node once the agent has checked the running Vault.
@@ -38,7 +38,7 @@ func TestRecordNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	disk := newDisk(t, filepath.Join(workDir, "record", "disk.raw"))
-	node := start(t, vm.Config{Disk: disk, UUID: "5712075e-0000-4000-8000-000000000001"})
+	node := start(t, qemu.Config{Disk: disk, UUID: "5712075e-0000-4000-8000-000000000001"})
 	verdictOf(t, node)
 	awaitShown(t, node, bootTimeout, "capture: done")
 	powerOff(t, node)

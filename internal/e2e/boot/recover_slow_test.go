@@ -9,18 +9,18 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
-func adminOf(t *testing.T, c *lab.Cluster) admin {
+func adminOf(t *testing.T, c *imagelab.Cluster) admin {
 	t.Helper()
 	return adminWith(t, c.Access())
 }
 
-func requireChanged(t *testing.T, changes ...procedure.Change) {
+func requireChanged(t *testing.T, changes ...nodeops.Change) {
 	t.Helper()
 	for _, c := range changes {
 		if c.Err != nil {
@@ -31,11 +31,11 @@ func requireChanged(t *testing.T, changes ...procedure.Change) {
 }
 
 // recover plans and executes a recovery, as soon as none of the nodes sees an active node that is gone.
-func (a admin) recover(t *testing.T, ctx context.Context, nodes []*client.Node, wish procedure.Wish) {
+func (a admin) recover(t *testing.T, ctx context.Context, nodes []*nodeclient.Node, wish nodeops.Request) {
 	t.Helper()
-	var plan procedure.Plan
+	var plan nodeops.Plan
 	eventually.Succeeds(t, "a recovery can be planned", 2*time.Minute, func() (err error) {
-		plan, err = procedure.NewPlan(procedure.SurveyAll(ctx, nodes, messages.SurveyParameters{Raft: true}), wish)
+		plan, err = nodeops.NewPlan(nodeops.SurveyAll(ctx, nodes, messages.SurveyParameters{Raft: true}), wish)
 		return err
 	})
 	t.Log(plan.Steps())
@@ -44,7 +44,7 @@ func (a admin) recover(t *testing.T, ctx context.Context, nodes []*client.Node, 
 
 // loseQuorumAndRecover kills two of three members and recovers the third. One of the two then returns, is kept down,
 // and joins again after a reset.
-func loseQuorumAndRecover(t *testing.T, ctx context.Context, c *lab.Cluster) {
+func loseQuorumAndRecover(t *testing.T, ctx context.Context, c *imagelab.Cluster) {
 	a := adminOf(t, c)
 	for _, name := range []string{"node-1", "node-3"} {
 		requireUndisturbed(t, c.Node(name), "vault")
@@ -52,7 +52,7 @@ func loseQuorumAndRecover(t *testing.T, ctx context.Context, c *lab.Cluster) {
 			t.Fatal(err)
 		}
 	}
-	a.recover(t, ctx, a.nodes[1:2], procedure.Wish{Action: messages.SetPeers})
+	a.recover(t, ctx, a.nodes[1:2], nodeops.Request{Action: messages.SetPeers})
 	if secret, err := clientOf(t, c, "node-2").Logical().ReadWithContext(ctx, "proof/entry"); err != nil || secret == nil {
 		t.Fatalf("after the recovery: read %+v, %v", secret, err)
 	}
@@ -61,10 +61,10 @@ func loseQuorumAndRecover(t *testing.T, ctx context.Context, c *lab.Cluster) {
 	if err := c.SwitchOn(ctx, "node-1"); err != nil {
 		t.Fatal(err)
 	}
-	var returned procedure.Member
+	var returned nodeops.Member
 	eventually.Succeeds(t, "the returning member is held", 8*time.Minute, func() error {
 		time.Sleep(a.Pace)
-		if returned = procedure.SurveyAll(ctx, a.nodes[:1], messages.SurveyParameters{})[0]; returned.Result.Held {
+		if returned = nodeops.SurveyAll(ctx, a.nodes[:1], messages.SurveyParameters{})[0]; returned.Result.Held {
 			return nil
 		}
 		return errors.Join(returned.Err, errors.New("it is not"))

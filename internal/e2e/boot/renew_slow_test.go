@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // pki is a server from which nodes fetch their TLS material.
@@ -59,7 +59,7 @@ var fastRenewal = overlay.File(unitDir+"hostcheck-renew.timer.d/99-fast.conf",
 
 // renewable boots a node whose certificate lies behind a URL. What it returns changes the certificate there: server and agent show the new
 // one without a restart, and one that is not good is left where it is.
-func renewable(t *testing.T, disk *vm.Disk) (booted *lab.Node, renew func()) {
+func renewable(t *testing.T, disk *qemu.Disk) (booted *imagelab.Node, renew func()) {
 	t.Helper()
 	segment, err := network.New(testLog())
 	if err != nil {
@@ -67,11 +67,11 @@ func renewable(t *testing.T, disk *vm.Disk) (booted *lab.Node, renew func()) {
 	}
 	t.Cleanup(func() { segment.Close() })
 	authority := newAuthority(t)
-	lease, err := segment.Lease("node-1", lab.PortAPI)
+	lease, err := segment.Lease("node-1", imagelab.PortAPI)
 	if err != nil {
 		t.Fatal(err)
 	}
-	identity := lab.IdentityOf(lease, lab.Services{}, `
+	identity := imagelab.IdentityOf(lease, imagelab.Services{}, `
 tls {
   cert = "https://host.lab:8443/node.pem"
   key  = "https://host.lab:8443/node.key"
@@ -89,9 +89,9 @@ tls {
 	server.offer(issue(lease.Host()))
 	serve(t, segment, authority, server)
 
-	booted = startAs(t, authority, vm.Config{
-		Disk: disk, UUID: vm.NewUUID(), Network: segment,
-		Credentials: []vm.Credential{
+	booted = startAs(t, authority, qemu.Config{
+		Disk: disk, UUID: qemu.NewUUID(), Network: segment,
+		Credentials: []qemu.Credential{
 			{Name: node.CredentialConfig, Value: reference.NewSecret([]byte(identity.Config()))},
 			{Name: node.CredentialCA, Value: reference.NewSecret(authority.CA())},
 		},
@@ -117,9 +117,9 @@ tls {
 }
 
 // shown gives the numbers of the certificates that the server and the agent show.
-func shown(t *testing.T, node *lab.Node) (serials [2]string) {
+func shown(t *testing.T, node *imagelab.Node) (serials [2]string) {
 	t.Helper()
-	for i, port := range []int{lab.PortAPI, lab.PortTelemetry} {
+	for i, port := range []int{imagelab.PortAPI, imagelab.PortTelemetry} {
 		ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 		conn, err := (&tls.Dialer{NetDialer: &net.Dialer{}, Config: node.Trust()}).DialContext(ctx, "tcp", node.Address(port))
 		cancel()
@@ -133,7 +133,7 @@ func shown(t *testing.T, node *lab.Node) (serials [2]string) {
 	return serials
 }
 
-func await(t *testing.T, node *lab.Node, what string, done func() bool) {
+func await(t *testing.T, node *imagelab.Node, what string, done func() bool) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), refusalTimeout)
 	defer cancel()
@@ -142,7 +142,7 @@ func await(t *testing.T, node *lab.Node, what string, done func() bool) {
 		case <-ctx.Done():
 			t.Fatal(node.WithConsole(fmt.Errorf("waiting for %s: %w", what, ctx.Err())))
 		case <-node.Done():
-			t.Fatal(node.WithConsole(vm.ErrStopped))
+			t.Fatal(node.WithConsole(qemu.ErrStopped))
 		case <-time.After(pollInterval):
 		}
 	}

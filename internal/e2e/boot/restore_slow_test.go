@@ -23,7 +23,7 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/base/wait"
-	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
@@ -35,7 +35,7 @@ func TestRestoreOnANode(t *testing.T) {
 	if out, err := exec.Command("go", "build", "-o", dir, "github.com/strongroom/strongroom/cmd/imagebuild").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	c := newCluster(t, lab.ClusterOptions{Nodes: 1, Seal: lab.SealTransit})
+	c := newCluster(t, imagelab.ClusterOptions{Nodes: 1, Seal: imagelab.SealTransit})
 	const name = "node-1"
 	archive, identity, oldToken := lostCluster(t, c, dir)
 	ctx, cancel := context.WithTimeout(t.Context(), 45*time.Minute)
@@ -76,7 +76,7 @@ func TestRestoreOnANode(t *testing.T) {
 	time.Sleep(45 * time.Second) // the kernel writes the file to the disk
 	must.NoError(t, c.Kill(name))
 	must.NoError(t, c.Start(ctx, name))
-	await("the node is active again", func(ctx context.Context) error { return lab.AwaitLeadership(ctx, clientOf(t, c, name)) })
+	await("the node is active again", func(ctx context.Context) error { return imagelab.AwaitLeadership(ctx, clientOf(t, c, name)) })
 	if taken := empty - freeData(t, ctx, c.Node(name)); taken > 40e6 {
 		t.Errorf("the interrupted upload still takes %.0f bytes", taken)
 	}
@@ -104,7 +104,7 @@ func TestRestoreOnANode(t *testing.T) {
 
 var freeDataLine = regexp.MustCompile(`(?m)^hostcheck_filesystem_avail_bytes\{partition="data"\} (\S+)`)
 
-func freeData(t *testing.T, ctx context.Context, n *lab.Node) float64 {
+func freeData(t *testing.T, ctx context.Context, n *imagelab.Node) float64 {
 	t.Helper()
 	page, err := n.Metrics(ctx)
 	found := freeDataLine.FindSubmatch(page)
@@ -119,7 +119,7 @@ func freeData(t *testing.T, ctx context.Context, n *lab.Node) float64 {
 }
 
 // lostCluster runs a server on this machine with the seal of the lab, fills it, and returns its encrypted snapshot and its root token.
-func lostCluster(t *testing.T, c *lab.Cluster, dir string) (archive string, identity *age.X25519Identity, token string) {
+func lostCluster(t *testing.T, c *imagelab.Cluster, dir string) (archive string, identity *age.X25519Identity, token string) {
 	ctx := t.Context()
 	sealing, err := c.Transit().Token(ctx)
 	must.NoError(t, err)
@@ -132,11 +132,11 @@ func lostCluster(t *testing.T, c *lab.Cluster, dir string) (archive string, iden
   mount_path = "transit/"
   tls_ca_cert = %q
 }
-`, c.Transit().Address, sealing.Reveal(), lab.TransitKey, ca)
+`, c.Transit().Address, sealing.Reveal(), imagelab.TransitKey, ca)
 	server := servertest.Start(t, c.Options().VaultBinary, &servertest.Config{Extra: seal})
 	defer server.Stop(os.Kill)
 	server.Activate(t)
-	client, err := lab.NewClient(server.URL, nil)
+	client, err := imagelab.NewClient(server.URL, nil)
 	must.NoError(t, err)
 	client.SetToken(server.Token)
 	must.NoError(t, client.Sys().Mount("kv", &vault.MountInput{Type: "kv"}))

@@ -20,8 +20,8 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/lab"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
@@ -32,7 +32,7 @@ func BenchmarkRollout(b *testing.B) {
 		b.Fatal(err)
 	}
 	for b.Loop() {
-		c := newCluster(b, lab.ClusterOptions{Nodes: 3, Seal: lab.SealTransit, PerformanceMultiplier: 3})
+		c := newCluster(b, imagelab.ClusterOptions{Nodes: 3, Seal: imagelab.SealTransit, PerformanceMultiplier: 3})
 		if err := c.Up(b.Context()); err != nil {
 			b.Fatal(err)
 		}
@@ -57,10 +57,10 @@ func BenchmarkRollout(b *testing.B) {
 }
 
 // rolloutTo returns a rollout to another image, which calls started for each new machine.
-func rolloutTo(t testing.TB, c *lab.Cluster, name string, started func(node string)) *rollout.Rollout {
+func rolloutTo(t testing.TB, c *imagelab.Cluster, name string, started func(node string)) *rollout.Rollout {
 	t.Helper()
 	dir := filepath.Join(workDir, name)
-	manifest, err := lab.ReadManifest(filepath.Join(dir, image.ManifestName))
+	manifest, err := imagelab.ReadManifest(filepath.Join(dir, image.ManifestName))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -69,7 +69,7 @@ func rolloutTo(t testing.TB, c *lab.Cluster, name string, started func(node stri
 		Timeout: c.Options().Timeout, Settle: 30 * time.Second, Interval: 2 * time.Second,
 		Print: func(line string) { t.Log(line) },
 		Replace: func(ctx context.Context, gone rollout.Member) error {
-			i := slices.IndexFunc(c.Members(), func(m *lab.Member) bool {
+			i := slices.IndexFunc(c.Members(), func(m *imagelab.Member) bool {
 				return slices.Contains([]string{m.Lease().Host(), m.Lease().Address.String()}, gone.Host)
 			})
 			if i < 0 {
@@ -92,7 +92,7 @@ func rolloutTo(t testing.TB, c *lab.Cluster, name string, started func(node stri
 }
 
 // sourceOf connects to the nodes at their addresses on the lab's network.
-func sourceOf(t testing.TB, c *lab.Cluster) *rollout.Source {
+func sourceOf(t testing.TB, c *imagelab.Cluster) *rollout.Source {
 	t.Helper()
 	hosts := map[string]netip.Addr{}
 	for _, m := range c.Members() {

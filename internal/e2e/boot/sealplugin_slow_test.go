@@ -13,11 +13,11 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node/nodetest"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
@@ -46,12 +46,12 @@ func TestBootSealPlugin(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	var credentials []vm.Credential
+	var credentials []qemu.Credential
 	for _, name := range slices.Sorted(maps.Keys(kms.Credentials)) {
-		credentials = append(credentials, vm.Credential{Name: name, Value: reference.NewSecret([]byte(kms.Credentials[name]))})
+		credentials = append(credentials, qemu.Credential{Name: name, Value: reference.NewSecret([]byte(kms.Credentials[name]))})
 	}
-	disk, uuid := newDisk(t, filepath.Join(workDir, "sealplugin", "disk.raw")), vm.NewUUID()
-	boot := func() *lab.Node {
+	disk, uuid := newDisk(t, filepath.Join(workDir, "sealplugin", "disk.raw")), qemu.NewUUID()
+	boot := func() *imagelab.Node {
 		t.Helper()
 		net, err := network.New(testLog())
 		if err != nil {
@@ -62,9 +62,9 @@ func TestBootSealPlugin(t *testing.T) {
 		if err := net.Expose(port, kms.Listener.Addr().String()); err != nil {
 			t.Fatal(err)
 		}
-		booted := startConfigured(t, lab.NodeConfig{
+		booted := startConfigured(t, imagelab.NodeConfig{
 			Blocks: []string{kms.Seal(fmt.Sprintf("https://host.lab:%d", port))},
-			Config: vm.Config{Disk: disk, UUID: uuid, Network: net, Credentials: credentials},
+			Config: qemu.Config{Disk: disk, UUID: uuid, Network: net, Credentials: credentials},
 		})
 		requirePass(t, verdictOf(t, booted))
 		return booted

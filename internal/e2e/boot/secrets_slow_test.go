@@ -17,8 +17,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/seed"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -65,7 +65,7 @@ func (m *slotMachine) changeCredentials() {
 		values[name] = []byte(sentSecret)
 	}
 	m.member()
-	changes, err := m.runner.Reload(m.t.Context(), m.api, procedure.Reload{Credentials: credential.Request{Values: values}})
+	changes, err := m.runner.Reload(m.t.Context(), m.api, nodeops.Reload{Credentials: credential.Request{Values: values}})
 	must.NoError(m.t, err)
 	requireChanged(m.t, changes...)
 }
@@ -75,7 +75,7 @@ func (m *slotMachine) requireChangedCredentials() {
 	if state := m.survey().Credentials; !slices.Equal(state.Changed, sentNames) {
 		m.t.Errorf("the credentials are %+v, want %v changed", state, sentNames)
 	}
-	status, err := client.Status(m.t.Context(), m.api[0])
+	status, err := nodeclient.Status(m.t.Context(), m.api[0])
 	if err != nil || !strings.Contains(fmt.Sprint(status.Notices), sentNames[0]) {
 		m.t.Errorf("the status has the notices %q, %v", status.Notices, err)
 	}

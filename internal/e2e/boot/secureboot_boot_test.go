@@ -30,9 +30,9 @@ import (
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/secureboot"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
@@ -95,9 +95,9 @@ func signedImage(t *testing.T) (dir string, statement measure.Statement) {
 }
 
 // enrolled has the keys of an image's enrolment bundle.
-func enrolled(t testing.TB, dir string) *vm.SecureBoot {
+func enrolled(t testing.TB, dir string) *qemu.SecureBoot {
 	t.Helper()
-	s := &vm.SecureBoot{}
+	s := &qemu.SecureBoot{}
 	for name, value := range map[string]*[]byte{"PK": &s.PK, "KEK": &s.KEK, "db": &s.DB} {
 		var err error
 		if *value, err = os.ReadFile(filepath.Join(dir, image.EnrolmentDir, name+".esl")); err != nil {
@@ -110,7 +110,7 @@ func enrolled(t testing.TB, dir string) *vm.SecureBoot {
 // program reads the unified kernel image from a disk.
 func program(t *testing.T, dir string) []byte {
 	t.Helper()
-	manifest, err := lab.ReadManifest(filepath.Join(dir, image.ManifestName))
+	manifest, err := imagelab.ReadManifest(filepath.Join(dir, image.ManifestName))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,7 +126,7 @@ func program(t *testing.T, dir string) []byte {
 }
 
 // efiDisk is a disk with a single EFI program.
-func efiDisk(t *testing.T, program []byte) *vm.Disk {
+func efiDisk(t *testing.T, program []byte) *qemu.Disk {
 	t.Helper()
 	dir := t.TempDir()
 	efi, whole := filepath.Join(dir, "program.efi"), filepath.Join(dir, "efi.raw")
@@ -200,17 +200,17 @@ func signed(t *testing.T, id secureboot.Identity, program []byte) []byte {
 }
 
 // machine starts a machine that ends with the test.
-func machine(t *testing.T, config vm.Config) *vm.Machine {
+func machine(t *testing.T, config qemu.Config) *qemu.Machine {
 	t.Helper()
 	slot(t, 1)
 	config.Log = testLog()
-	config.UUID, config.MemoryMiB = vm.NewUUID(), 1024
+	config.UUID, config.MemoryMiB = qemu.NewUUID(), 1024
 	config.ConsoleLog = filepath.Join(t.TempDir(), "console.log")
 	var err error
 	if config.Network, err = network.New(config.Log); err != nil {
 		t.Fatal(err)
 	}
-	m, err := vm.Start(t.Context(), config)
+	m, err := qemu.Start(t.Context(), config)
 	if err != nil {
 		config.Network.Close()
 		t.Fatal(err)
@@ -227,7 +227,7 @@ func machine(t *testing.T, config vm.Config) *vm.Machine {
 }
 
 // awaitText waits until the console shows one of the texts, and returns it.
-func awaitText(t *testing.T, m *vm.Machine, texts ...string) string {
+func awaitText(t *testing.T, m *qemu.Machine, texts ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), bootTimeout)
 	defer cancel()
@@ -279,7 +279,7 @@ func TestSecureBootRefuses(t *testing.T) {
 	for name, efi := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			m := machine(t, vm.Config{Disk: efiDisk(t, efi), SecureBoot: trust})
+			m := machine(t, qemu.Config{Disk: efiDisk(t, efi), SecureBoot: trust})
 			if got := awaitText(t, m, firmwareRefuses, kernelRuns); got != firmwareRefuses {
 				t.Errorf("the console shows %q", got)
 			}
@@ -326,10 +326,10 @@ func probeOf(t *testing.T, uki []byte) []byte {
 var probeLine = regexp.MustCompile(`PROBE (\S+) (.*)`)
 
 // probe boots and returns what the probe prints: "cmdline", "pcr4", ….
-func probe(t *testing.T, config vm.Config) map[string]string {
+func probe(t *testing.T, config qemu.Config) map[string]string {
 	t.Helper()
 	var err error
-	if config.TPM, err = vm.NewTPM(t.TempDir()); err != nil {
+	if config.TPM, err = qemu.NewTPM(t.TempDir()); err != nil {
 		t.Fatal(err)
 	}
 	m := machine(t, config)
@@ -389,11 +389,11 @@ func TestMeasuredBoot(t *testing.T) {
 	}
 	zero := measure.PCR{}.String()
 	type expectation struct {
-		config vm.Config
+		config qemu.Config
 		want   map[string]string
 	}
 	cases := map[string]expectation{
-		"Secure Boot, with a loader's command line": {vm.Config{SecureBoot: enrolled(t, dir), LoaderArguments: strange}, map[string]string{
+		"Secure Boot, with a loader's command line": {qemu.Config{SecureBoot: enrolled(t, dir), LoaderArguments: strange}, map[string]string{
 			"cmdline": baked.CommandLine, "pcr11": read.PCR11()[0].SHA256.String(), "pcr12": zero,
 			"pcr4": measure.PCR4(digest).String(), "pcr7": baked.Firmware[0].PCR7.String(),
 		}},
@@ -401,16 +401,16 @@ func TestMeasuredBoot(t *testing.T) {
 	if testsuite.Slow {
 		clear(cases) // make test boots those.
 		// Arguments by SMBIOS are used with Secure Boot too. Only PCR 12 shows them.
-		cases["Secure Boot, with arguments by SMBIOS"] = expectation{vm.Config{SecureBoot: enrolled(t, dir), OEMStrings: []string{"io.systemd.stub.kernel-cmdline-extra=stranger"}}, map[string]string{
+		cases["Secure Boot, with arguments by SMBIOS"] = expectation{qemu.Config{SecureBoot: enrolled(t, dir), OEMStrings: []string{"io.systemd.stub.kernel-cmdline-extra=stranger"}}, map[string]string{
 			"cmdline": baked.CommandLine + " stranger", "pcr11": read.PCR11()[0].SHA256.String(), "pcr12": pcr12("stranger"),
 			"pcr4": measure.PCR4(digest).String(), "pcr7": baked.Firmware[0].PCR7.String(),
 		}}
 		off := measure.Firmware{}.PCR7(nil).String()
 		open := measure.PCR4(digest, kernelDigest).String()
-		cases["no Secure Boot"] = expectation{vm.Config{}, map[string]string{
+		cases["no Secure Boot"] = expectation{qemu.Config{}, map[string]string{
 			"cmdline": baked.CommandLine, "pcr11": read.PCR11()[0].SHA256.String(), "pcr12": zero, "pcr4": open, "pcr7": off,
 		}}
-		cases["no Secure Boot, with a loader's command line"] = expectation{vm.Config{LoaderArguments: strange}, map[string]string{
+		cases["no Secure Boot, with a loader's command line"] = expectation{qemu.Config{LoaderArguments: strange}, map[string]string{
 			"cmdline": strange, "pcr11": read.PCR11()[0].SHA256.String(), "pcr12": pcr12(strange), "pcr4": open, "pcr7": off,
 		}}
 	}

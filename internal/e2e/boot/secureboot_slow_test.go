@@ -12,9 +12,9 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/image/measure"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	identity "github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // TestSecureBoot boots a node with Secure Boot and a TPM. The node's report shows both, and that the PCRs are those that the bake has calculated; so does an
@@ -26,13 +26,13 @@ func TestSecureBoot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	tpm, err := vm.NewTPM(t.TempDir())
+	tpm, err := qemu.NewTPM(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	node := start(t, vm.Config{
-		Disk: newDisk(t, filepath.Join(dir, "disk.raw")), UUID: vm.NewUUID(), SecureBoot: enrolled(t, dir), TPM: tpm,
-		Credentials: []vm.Credential{{Name: identity.CredentialMeasurements, Value: reference.NewSecret(measurements)}},
+	node := start(t, qemu.Config{
+		Disk: newDisk(t, filepath.Join(dir, "disk.raw")), UUID: qemu.NewUUID(), SecureBoot: enrolled(t, dir), TPM: tpm,
+		Credentials: []qemu.Credential{{Name: identity.CredentialMeasurements, Value: reference.NewSecret(measurements)}},
 	})
 	document := verdictOf(t, node)
 	requirePass(t, document)

@@ -15,13 +15,13 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/image/measure"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/seed"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/attestation"
 	"github.com/strongroom/strongroom/internal/operate/holder"
-	"github.com/strongroom/strongroom/internal/operate/vetting"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -35,8 +35,8 @@ func selfUnsealRecipe(name string) recipe {
 // seededMachine has Secure Boot and a TPM, and gets nothing through SMBIOS. Its signed seed is a volume of its own, so
 // that the node has a key for TLS, and can report, while its data is locked.
 type seededMachine struct {
-	config vm.Config
-	access lab.Access
+	config qemu.Config
+	access imagelab.Access
 	admin  admin
 	image  measure.Statement
 	blocks []string          // of node.hcl
@@ -51,18 +51,18 @@ func newSeededMachine(t testing.TB, dir string, prepare func(*seededMachine)) *s
 	access := newAccess(t, cable, lease)
 	recipient := must.Get(age.GenerateX25519Identity()).Recipient()
 	m := &seededMachine{
-		config: vm.Config{Disk: newDisk(t, filepath.Join(dir, "disk.raw")), Network: cable, UUID: vm.NewUUID(),
-			TPM: must.Get(vm.NewTPM(t.TempDir())), SecureBoot: enrolled(t, dir)},
+		config: qemu.Config{Disk: newDisk(t, filepath.Join(dir, "disk.raw")), Network: cable, UUID: qemu.NewUUID(),
+			TPM: must.Get(qemu.NewTPM(t.TempDir())), SecureBoot: enrolled(t, dir)},
 		access: access,
 		admin:  adminWith(t, access),
 		image:  must.Get(measure.Parse(must.Get(os.ReadFile(filepath.Join(dir, measure.FileName))))),
-		blocks: []string{lab.OperatorBlock(), fmt.Sprintf("recovery {\n  recipients = [%q]\n  deliver_to = [\"node\"]\n}\n", recipient)},
+		blocks: []string{imagelab.OperatorBlock(), fmt.Sprintf("recovery {\n  recipients = [%q]\n  deliver_to = [\"node\"]\n}\n", recipient)},
 		files:  map[string][]byte{node.CredentialOperatorCA: access.Operators.CA},
 	}
 	if prepare != nil {
 		prepare(m)
 	}
-	for _, c := range must.Get(access.Authority.Credentials(lab.IdentityOf(lease, lab.Services{}, m.blocks...))) {
+	for _, c := range must.Get(access.Authority.Credentials(imagelab.IdentityOf(lease, imagelab.Services{}, m.blocks...))) {
 		if c.Name == node.CredentialConfig {
 			c.Name = seed.Config
 		}
@@ -70,11 +70,11 @@ func newSeededMachine(t testing.TB, dir string, prepare func(*seededMachine)) *s
 	}
 	path := filepath.Join(t.TempDir(), "seed.raw")
 	must.NoError(t, os.WriteFile(path, must.Get(seed.Image(m.files, seedKey)), 0o600))
-	m.config.Extra = []*vm.Disk{newDisk(t, path)}
+	m.config.Extra = []*qemu.Disk{newDisk(t, path)}
 	return m
 }
 
-func (m *seededMachine) boot(t testing.TB, config vm.Config) *lab.Node {
+func (m *seededMachine) boot(t testing.TB, config qemu.Config) *imagelab.Node {
 	t.Helper()
 	return startAs(t, m.access.Authority, config)
 }
@@ -82,7 +82,7 @@ func (m *seededMachine) boot(t testing.TB, config vm.Config) *lab.Node {
 func (m *seededMachine) status(t testing.TB) (status operator.NodeStatus) {
 	t.Helper()
 	eventually.Succeeds(t, "the operator's API answers", refusalTimeout, func() (err error) {
-		status, err = client.Status(t.Context(), m.admin.nodes[0])
+		status, err = nodeclient.Status(t.Context(), m.admin.nodes[0])
 		if err == nil && status.Server.State == operator.ServerUnknown {
 			return fmt.Errorf("the status has the problems %q", status.Problems)
 		}
@@ -91,12 +91,12 @@ func (m *seededMachine) status(t testing.TB) (status operator.NodeStatus) {
 	return status
 }
 
-func (m *seededMachine) initialiseAndEnrol(t testing.TB, n *lab.Node) {
+func (m *seededMachine) initialiseAndEnrol(t testing.TB, n *imagelab.Node) {
 	t.Helper()
 	made, err := vaultOf(t, n).Sys().InitWithContext(t.Context(), &vault.InitRequest{SecretShares: 3, SecretThreshold: 2})
 	must.NoError(t, err)
 	m.shares = made.KeysB64[:2]
-	m.giveShares(t, &vetting.Policy{Images: []measure.Statement{m.image}})
+	m.giveShares(t, &attestation.Policy{Images: []measure.Statement{m.image}})
 	awaitLeading(t, n)
 	if state := m.status(t).SelfUnseal; !state.IsReady() {
 		t.Fatalf("after the enrolment the node reports %+v", state)
@@ -104,7 +104,7 @@ func (m *seededMachine) initialiseAndEnrol(t testing.TB, n *lab.Node) {
 }
 
 // giveShares acts as one holder after the other. With a policy they also enrol the node.
-func (m *seededMachine) giveShares(t testing.TB, enrols *vetting.Policy) {
+func (m *seededMachine) giveShares(t testing.TB, enrols *attestation.Policy) {
 	t.Helper()
 	m.status(t)
 	for _, share := range m.shares {
@@ -118,9 +118,9 @@ func (m *seededMachine) giveShares(t testing.TB, enrols *vetting.Policy) {
 	}
 }
 
-func awaitLeading(t testing.TB, n *lab.Node) {
+func awaitLeading(t testing.TB, n *imagelab.Node) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), loadTimeout)
 	defer cancel()
-	must.NoError(t, lab.AwaitLeadership(ctx, vaultOf(t, n)))
+	must.NoError(t, imagelab.AwaitLeadership(ctx, vaultOf(t, n)))
 }

@@ -13,11 +13,11 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/operate/firmware"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -48,7 +48,7 @@ func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
 	requireUndisturbed(t, first, "vault")
 	must.NoError(t, first.Kill())
 
-	unsealsItself := func(t *testing.T) *lab.Node {
+	unsealsItself := func(t *testing.T) *imagelab.Node {
 		n := m.boot(t, m.config)
 		opened(t, "the unchanged node", verdictOf(t, n))
 		awaitShown(t, n, bootTimeout, sharesReleased)
@@ -63,7 +63,7 @@ func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
 	requireUndisturbed(t, second, "vault")
 	t.Log("the node has unsealed itself after a power cut")
 
-	needsHolders := func(t *testing.T, config vm.Config, why ...string) {
+	needsHolders := func(t *testing.T, config qemu.Config, why ...string) {
 		n := m.boot(t, config)
 		opened(t, "the changed node", verdictOf(t, n))
 		awaitShown(t, n, bootTimeout, why[0])
@@ -78,7 +78,7 @@ func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
 	}
 	t.Run("a credential by SMBIOS", func(t *testing.T) {
 		config := m.config
-		config.Credentials = []vm.Credential{ // Each would close the gate if it had an effect.
+		config.Credentials = []qemu.Credential{ // Each would close the gate if it had an effect.
 			{Name: "tmpfiles.extra", Value: reference.NewSecret([]byte("f " + node.ResetPath + "\n"))},
 			{Name: node.CredentialConfig, Value: reference.NewSecret([]byte("{"))},
 		}
@@ -110,7 +110,7 @@ func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
 		turnOff(t, n)
 	})
 
-	staysLocked := func(t *testing.T, config vm.Config, why ...string) {
+	staysLocked := func(t *testing.T, config qemu.Config, why ...string) {
 		n := m.boot(t, config)
 		refused(t, n, verdictOf(t, n), why...)
 		turnOff(t, n)
@@ -118,8 +118,8 @@ func TestOnlyTheUnchangedNodeUnsealsItself(t *testing.T) {
 	t.Run("the disk in another machine", func(t *testing.T) {
 		config := m.config
 		config.Disk = newDisk(t, m.config.Disk.Path)
-		config.UUID = vm.NewUUID()
-		config.TPM = must.Get(vm.NewTPM(t.TempDir()))
+		config.UUID = qemu.NewUUID()
+		config.TPM = must.Get(qemu.NewTPM(t.TempDir()))
 		staysLocked(t, config)
 	})
 	t.Run("an added kernel argument", func(t *testing.T) {

@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // serve offers an HTTPS service on the lab's host.
-func serve(t *testing.T, segment *network.Network, authority *lab.Authority, handler http.Handler) {
+func serve(t *testing.T, segment *network.Network, authority *imagelab.Authority, handler http.Handler) {
 	t.Helper()
 	cert, key, err := authority.IssueFor("host.lab", network.Host)
 	if err != nil {
@@ -41,7 +41,7 @@ func newSegment(t testing.TB) (*network.Network, *network.Lease) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { segment.Close() })
-	lease, err := segment.Lease(vm.DefaultName, lab.PortAPI)
+	lease, err := segment.Lease(qemu.DefaultName, imagelab.PortAPI)
 	if err != nil {
 		t.Fatal(err)
 	}

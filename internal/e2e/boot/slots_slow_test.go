@@ -14,9 +14,9 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/inspect"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	nodeslot "github.com/strongroom/strongroom/internal/node/slot"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 const testSlotSize = 512 << 20
@@ -27,20 +27,20 @@ func TestTwoSlotsOnDebian12(t *testing.T) {
 	t.Parallel()
 	r := recipe{name: "slots-12", distribution: "debian/bookworm", slotSize: testSlotSize, formats: []string{image.FormatRaw, image.FormatISO}}
 	dir := bakeAndInspect(t, r)
-	disk, err := vm.NewEmptyDisk(t.Context(), t.TempDir(), "data", 5<<30)
+	disk, err := qemu.NewEmptyDisk(t.Context(), t.TempDir(), "data", 5<<30)
 	if err != nil {
 		t.Fatal(err)
 	}
-	installer := start(t, vm.Config{CD: filepath.Join(dir, "disk.iso"), Extra: []*vm.Disk{disk}, UUID: vm.NewUUID()})
+	installer := start(t, qemu.Config{CD: filepath.Join(dir, "disk.iso"), Extra: []*qemu.Disk{disk}, UUID: qemu.NewUUID()})
 	requireReset(t, installer, "installed to /dev/vda")
 
-	tpm, err := vm.NewTPM(t.TempDir())
+	tpm, err := qemu.NewTPM(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	config := vm.Config{Disk: withRootlessTrial(t, disk, dir), UUID: vm.NewUUID(), TPM: tpm}
+	config := qemu.Config{Disk: withRootlessTrial(t, disk, dir), UUID: qemu.NewUUID(), TPM: tpm}
 	requireReset(t, start(t, config), "after a failure of the initrd")
-	for _, config.SecureBoot = range []*vm.SecureBoot{nil, enrolled(t, dir)} {
+	for _, config.SecureBoot = range []*qemu.SecureBoot{nil, enrolled(t, dir)} {
 		node := start(t, config)
 		document := verdictOf(t, node)
 		requirePass(t, document)
@@ -82,7 +82,7 @@ func bakeAndInspect(t *testing.T, r recipe) string {
 
 func rootHashOf(t *testing.T, dir string) string {
 	t.Helper()
-	manifest, err := lab.ReadManifest(filepath.Join(dir, image.ManifestName))
+	manifest, err := imagelab.ReadManifest(filepath.Join(dir, image.ManifestName))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +90,7 @@ func rootHashOf(t *testing.T, dir string) string {
 }
 
 // withRootlessTrial returns a copy of a disk with an armed kernel whose root does not exist. Its signature is invalid.
-func withRootlessTrial(t *testing.T, disk *vm.Disk, dir string) *vm.Disk {
+func withRootlessTrial(t *testing.T, disk *qemu.Disk, dir string) *qemu.Disk {
 	t.Helper()
 	path, hash := raw(t, disk), rootHashOf(t, dir)
 	kernel := output(t, "mtype", "-i", path+"@@1M", "::/"+nodeslot.Entries+"/"+nodeslot.FirstEntry(hash))
@@ -103,7 +103,7 @@ func withRootlessTrial(t *testing.T, disk *vm.Disk, dir string) *vm.Disk {
 }
 
 // requireEntries compares the files of the boot loader's directory on a disk that is not in use.
-func requireEntries(t *testing.T, disk *vm.Disk, want ...string) {
+func requireEntries(t *testing.T, disk *qemu.Disk, want ...string) {
 	t.Helper()
 	path := raw(t, disk)
 	defer os.Remove(path)
@@ -115,7 +115,7 @@ func requireEntries(t *testing.T, disk *vm.Disk, want ...string) {
 }
 
 // requireReset waits until a machine has rebooted by itself, which ends QEMU. Its console must show the texts.
-func requireReset(t *testing.T, node *lab.Node, texts ...string) {
+func requireReset(t *testing.T, node *imagelab.Node, texts ...string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*bootTimeout)
 	defer cancel()
@@ -129,7 +129,7 @@ func requireReset(t *testing.T, node *lab.Node, texts ...string) {
 	}
 }
 
-func requireConsole(t *testing.T, node *lab.Node, texts ...string) {
+func requireConsole(t *testing.T, node *imagelab.Node, texts ...string) {
 	t.Helper()
 	console, err := os.ReadFile(node.ConsoleLog())
 	if err != nil {

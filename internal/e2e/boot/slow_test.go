@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // TestBootProfiles boots what takes too long for `make test`: the other distribution, Vault with locked memory, and the images of other platforms that a virtual machine
@@ -29,7 +29,7 @@ func TestBootProfiles(t *testing.T) {
 			if r.formats != nil {
 				disk = "disk." + r.formats[0]
 			}
-			node := start(t, vm.Config{Disk: newDisk(t, filepath.Join(dir, disk)), UUID: vm.NewUUID()})
+			node := start(t, qemu.Config{Disk: newDisk(t, filepath.Join(dir, disk)), UUID: qemu.NewUUID()})
 			document := verdictOf(t, node)
 			requirePass(t, document)
 			if baked := rootHashOf(t, dir); document.Host.RootHash != baked {

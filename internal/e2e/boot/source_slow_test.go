@@ -11,16 +11,16 @@ import (
 
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/netboot"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // withoutConfig returns a node's credentials without node.hcl, and that separately.
-func withoutConfig(t *testing.T, authority *lab.Authority, lease *network.Lease) (handed []vm.Credential, document []byte) {
+func withoutConfig(t *testing.T, authority *imagelab.Authority, lease *network.Lease) (handed []qemu.Credential, document []byte) {
 	t.Helper()
-	credentials, err := authority.Credentials(lab.IdentityOf(lease, lab.Services{}))
+	credentials, err := authority.Credentials(imagelab.IdentityOf(lease, imagelab.Services{}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +35,7 @@ func withoutConfig(t *testing.T, authority *lab.Authority, lease *network.Lease)
 }
 
 // serveConfig serves a node.hcl with a certificate of the authority, and sets its URL in the DHCP option of the lease. It counts the downloads.
-func serveConfig(t *testing.T, segment *network.Network, lease *network.Lease, authority *lab.Authority, document []byte) *atomic.Int32 {
+func serveConfig(t *testing.T, segment *network.Network, lease *network.Lease, authority *imagelab.Authority, document []byte) *atomic.Int32 {
 	t.Helper()
 	asked := &atomic.Int32{}
 	serve(t, segment, authority, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -64,16 +64,16 @@ func TestBootNetboot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	boot := func(t *testing.T, server *lab.Authority) (*lab.Node, *atomic.Int32) {
+	boot := func(t *testing.T, server *imagelab.Authority) (*imagelab.Node, *atomic.Int32) {
 		segment := netSegment(t, dir, m, debianIPXE(t), nil)
-		lease, err := segment.Lease("node-1", lab.PortAPI)
+		lease, err := segment.Lease("node-1", imagelab.PortAPI)
 		if err != nil {
 			t.Fatal(err)
 		}
 		handed, document := withoutConfig(t, authority, lease)
 		asked := serveConfig(t, segment, lease, server, document)
-		return startAs(t, authority, vm.Config{
-			Network: segment, UUID: vm.NewUUID(), Extra: []*vm.Disk{emptyData(t)}, Credentials: handed,
+		return startAs(t, authority, qemu.Config{
+			Network: segment, UUID: qemu.NewUUID(), Extra: []*qemu.Disk{emptyData(t)}, Credentials: handed,
 		}), asked
 	}
 	t.Run("trusted CA", func(t *testing.T) {
@@ -97,7 +97,7 @@ func TestBootNetboot(t *testing.T) {
 		if asked.Load() > 0 {
 			t.Error("the node sent a request to an untrusted server")
 		}
-		if ports, err := fetching.Scan(t.Context(), []int{lab.PortAPI, lab.PortRaft}); err != nil || len(ports.Open) > 0 {
+		if ports, err := fetching.Scan(t.Context(), []int{imagelab.PortAPI, imagelab.PortRaft}); err != nil || len(ports.Open) > 0 {
 			t.Errorf("open ports %+v, error %v: the server is running", ports, err)
 		}
 	})

@@ -12,7 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -57,12 +57,12 @@ func BenchmarkSelfUnseal(b *testing.B) {
 
 func (m *seededMachine) addTransitSeal(b *testing.B) {
 	program := must.Get(serverBinary(vaultProduct(b), image.AMD64))
-	transit := must.Get(lab.StartTransit(b.Context(), filepath.Join(b.TempDir(), "transit"), program, m.access.Authority))
+	transit := must.Get(imagelab.StartTransit(b.Context(), filepath.Join(b.TempDir(), "transit"), program, m.access.Authority))
 	b.Cleanup(func() { transit.Close() })
-	must.NoError(b, m.config.Network.Expose(lab.TransitPort, transit.Address))
+	must.NoError(b, m.config.Network.Expose(imagelab.TransitPort, transit.Address))
 	m.blocks = append(m.blocks, transit.Block())
-	m.files[lab.SealToken] = must.Get(transit.Token(b.Context())).Reveal()
-	m.files[lab.SealCA] = m.access.Authority.CA()
+	m.files[imagelab.SealToken] = must.Get(transit.Token(b.Context())).Reveal()
+	m.files[imagelab.SealCA] = m.access.Authority.CA()
 }
 
 func (m *seededMachine) timeToUnsealed(b *testing.B) time.Duration {

@@ -19,8 +19,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 )
 
@@ -53,7 +53,7 @@ func BenchmarkVerifyInGuest(b *testing.B) {
 		drift: []overlay.Fragment{overlay.File("/usr/lib/bench/goss.yaml", gossfile), overlay.File("/usr/lib/bench/baseline.json", same)},
 	})
 	for b.Loop() {
-		node := start(b, vm.Config{Disk: newDisk(b, disk), UUID: vm.NewUUID()})
+		node := start(b, qemu.Config{Disk: newDisk(b, disk), UUID: qemu.NewUUID()})
 		got := printed(b, node)
 		median := func(name string) time.Duration { return microseconds(benchtest.Median(got(name))) }
 		ours, theirs := got("facts")[0], got("goss-facts")[0]
@@ -88,7 +88,7 @@ func scripted(b testing.TB, order, script string, r recipe) (disk string) {
 }
 
 // printed waits for the end of the script, and returns a function that finds the numbers of its lines "bench: NAME NUMBER".
-func printed(b *testing.B, node *lab.Node) func(name string) []int {
+func printed(b *testing.B, node *imagelab.Node) func(name string) []int {
 	awaitShown(b, node, bootTimeout, "bench: done")
 	console, err := os.ReadFile(node.ConsoleLog())
 	if err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
-	"github.com/strongroom/strongroom/internal/operate/remote"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
+	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -86,10 +86,10 @@ func (s *storm) roll(ctx context.Context, patience time.Duration) error {
 // source reaches the API at the cluster's name, and with balancerOnly nowhere else.
 func (s *storm) source() *rollout.Source {
 	transport := s.transport()
-	client, err := api.NewClient(&api.Config{Address: "https://" + clusterHost + ":8200", HttpClient: &http.Client{Transport: remote.EitherName(transport, clusterHost)}})
+	client, err := api.NewClient(&api.Config{Address: "https://" + clusterHost + ":8200", HttpClient: &http.Client{Transport: vaultclient.EitherName(transport, clusterHost)}})
 	must.Do(err)
 	client.SetToken(s.rolloutToken)
-	return &rollout.Source{Client: client, Agents: &http.Client{Transport: remote.EitherName(transport, clusterHost)}, APIPort: 8200, AgentPort: 9810}
+	return &rollout.Source{Client: client, Agents: &http.Client{Transport: vaultclient.EitherName(transport, clusterHost)}, APIPort: 8200, AgentPort: 9810}
 }
 
 // transport contains the load balancer, which passes each connection to any voter that runs.

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/deploy/road/bake"
-	"github.com/strongroom/strongroom/internal/deploy/road/bake/baketest"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake/baketest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"

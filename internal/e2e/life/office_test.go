@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/proctest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -94,7 +94,9 @@ func (p *person) collectsKeys(people ...*person) {
 	}
 }
 
-func (p *person) record() road.Record { return must.Get(road.Directory(p.path("prod")).Record()) }
+func (p *person) record() clusterdir.Record {
+	return must.Get(clusterdir.Directory(p.path("prod")).Record())
+}
 
 // edits replaces the first match of a pattern in a file.
 func (p *person) edits(name, pattern, replacement string) {

@@ -22,8 +22,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/netboot"
@@ -73,7 +73,7 @@ func bakeForContainers(version string) {
 	result := image.Result{Name: "strongroom-" + expected.Server.ID, Version: version, Architecture: runtime.GOARCH,
 		Profile: expected.Server.ID + "/" + control.Container, Parameters: expected.Parameters,
 		Slots: &image.SlotsResult{ServerRelease: world.SlotServerRelease}}
-	must.Do(os.RemoveAll(road.ImageDir))
+	must.Do(os.RemoveAll(clusterdir.ImageDir))
 	disk, kernel := makeDisk(&result)
 	publish("disk.raw", disk)
 	result.Files = []image.File{{Name: "disk.raw", Format: image.FormatRaw, Size: diskSize, SHA256: digest.Bytes(disk)}}
@@ -88,8 +88,8 @@ func bakeForContainers(version string) {
 	publishJSON(measure.FileName, measure.Statement{Schema: measure.Schema, Version: version, RootHash: result.RootHash,
 		Kernels: []measure.Kernel{measured}})
 	publish(statement.ReportName, nil)
-	stated := must.Get(statement.Describe(ctx, road.ImageDir, statement.Facts{Baseline: digest.Bytes(nil), Time: time.Now()}))
-	publish(statement.FileName, must.Get(statement.Sign(ctx, stated, must.Get(sign.OpenKey(road.SigningKey)))))
+	stated := must.Get(statement.Describe(ctx, clusterdir.ImageDir, statement.Facts{Baseline: digest.Bytes(nil), Time: time.Now()}))
+	publish(statement.FileName, must.Get(statement.Sign(ctx, stated, must.Get(sign.OpenKey(clusterdir.SigningKey)))))
 }
 
 // measuredImage returns PCR 11 as package attesttest leaves it. All images for containers share that value.
@@ -98,11 +98,11 @@ func measuredImage() measure.PhaseValue {
 	return measure.PhaseValue{SHA256: sha256.Sum256(append(make([]byte, sha256.Size), event[:]...))}
 }
 
-func signerOf(dir road.Directory) *x509.Certificate {
-	return must.Get(secureboot.ParseCertificate(must.Get(os.ReadFile(dir.Path(road.SecureBootCertificate)))))
+func signerOf(dir clusterdir.Directory) *x509.Certificate {
+	return must.Get(secureboot.ParseCertificate(must.Get(os.ReadFile(dir.Path(clusterdir.SecureBootCertificate)))))
 }
 
-func publish(name string, content []byte) { write(filepath.Join(road.ImageDir, name), content) }
+func publish(name string, content []byte) { write(filepath.Join(clusterdir.ImageDir, name), content) }
 
 func publishJSON(name string, value any) { publish(name, must.Get(json.Marshal(value))) }
 
@@ -158,7 +158,7 @@ func publishBundle(ctx context.Context, result image.Result, disk []byte) *netbo
 	certificate := signerOf(".")
 	publish("secure-boot/db.cer", certificate.Raw)
 	add(netboot.UnifiedKernel, must.Get(json.Marshal(installer{CommandLine: m.CommandLine, Certificate: certificate.Raw,
-		SeedKeys: []byte(result.Parameters["seed_keys"]), SigningKey: must.Get(os.ReadFile(road.SigningPublicKey))})))
-	m = must.Get(netboot.Finish(ctx, road.ImageDir+"/netboot", m, nil))
+		SeedKeys: []byte(result.Parameters["seed_keys"]), SigningKey: must.Get(os.ReadFile(clusterdir.SigningPublicKey))})))
+	m = must.Get(netboot.Finish(ctx, clusterdir.ImageDir+"/netboot", m, nil))
 	return &m
 }

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/lab/emptyrack"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/onlab"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab"
+	"github.com/strongroom/strongroom/internal/platform/lab/emptyrack"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -70,8 +70,8 @@ func (*emulated) answers() string {
 
 // adapt allows for emulated servers, and for slow boots.
 func (*emulated) adapt(p *person) {
-	if !vm.KVMUsable() {
-		p.edits(inventory, `\nnode \{`, "\nnode {\n"+onlab.EmulatedRaft)
+	if !qemu.KVMUsable() {
+		p.edits(inventory, `\nnode \{`, "\nnode {\n"+lab.EmulatedRaft)
 		p.edits(template, `parameters = \{`, "parameters = {\n    trial_timeout = \"30m\"")
 	}
 }

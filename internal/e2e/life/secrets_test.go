@@ -6,7 +6,7 @@ import (
 	"os"
 	"regexp"
 
-	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -22,7 +22,7 @@ func (s *story) requireNoSecretInClear() {
 		files := os.DirFS(p.path("prod"))
 		must.NoError(s.t, fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
 			// Programs contain these words, and the bake searches the image itself.
-			hasPrograms := name == road.ImageDir || name == road.OutDir+"/packer"
+			hasPrograms := name == clusterdir.ImageDir || name == clusterdir.OutDir+"/packer"
 			if hasPrograms || name == ".git" {
 				return fs.SkipDir
 			}

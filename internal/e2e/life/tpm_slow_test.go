@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/attest/attesttest"
-	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -53,7 +53,7 @@ func (s *story) fitTPMs() {
 	key := must.Get(must.Get(measure.NewPolicyKey(secureboottest.Key(s.t, 2048))).WithShares())
 	policies := must.Get(key.Sign([]measure.PhaseValue{measuredImage()}))
 	c.fit = func(n *world.Node) {
-		firmware := attesttest.Firmware{Signer: signerOf(road.Directory(s.alice.path("prod"))).Raw}
+		firmware := attesttest.Firmware{Signer: signerOf(clusterdir.Directory(s.alice.path("prod"))).Raw}
 		boot := func(tpm io.ReadWriter) []byte { return attesttest.Boot(s.t, tpm, firmware).EventLog }
 		n.AttachTPM(tpmtest.Start(s.t), boot, policies)
 	}

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/strongroom/strongroom/internal/base/wait"
-	"github.com/strongroom/strongroom/internal/deploy/road"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -34,7 +34,7 @@ type values struct {
 func (s *story) startWriter(admin *person) *writer {
 	w := &writer{office: s.office}
 	for i := range s.machines {
-		c := servertest.NewClient("https://"+s.address(i)+":8200", []byte(admin.reads("prod/"+road.ClusterCA)))
+		c := servertest.NewClient("https://"+s.address(i)+":8200", []byte(admin.reads("prod/"+clusterdir.ClusterCA)))
 		c.TLS.ServerName = "vault.example.net"
 		c.HTTP.Timeout = s.patience / 60
 		w.nodes = append(w.nodes, c)

@@ -15,12 +15,12 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/archivist"
+	"github.com/strongroom/strongroom/internal/agent/operator/backupapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/copies"
+	"github.com/strongroom/strongroom/internal/operate/backupfetch"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
@@ -45,8 +45,8 @@ func TestMistakesWithArchives(t *testing.T) {
 type archives struct {
 	t        *testing.T
 	random   *rand.Rand
-	nodes    []*client.Node
-	memories []archivist.Memory
+	nodes    []*nodeclient.Node
+	memories []backupapi.Memory
 	into     snapshot.File
 	taken    []snapshot.Manifest
 
@@ -61,11 +61,11 @@ func newArchives(t *testing.T, random *rand.Rand) *archives {
 	a.newest.Taken = time.Now().UTC().Add(-24 * time.Hour).Truncate(time.Second)
 	site := operatortest.NewSite(t)
 	for _, id := range []string{"a", "b", "c"} {
-		memory := archivist.Memory{Root: inMemory(t)}
+		memory := backupapi.Memory{Root: inMemory(t)}
 		open := func() (string, []snapshot.Sink, error) {
 			return "prod", []snapshot.Sink{snapshot.File{Directory: memory.Root}}, nil
 		}
-		started := site.Start(id, archivist.Archivist{Memory: memory, Open: open}.Handlers())
+		started := site.Start(id, backupapi.Archivist{Memory: memory, Open: open}.Handlers())
 		a.nodes = append(a.nodes, site.Client(started, operator.Admin))
 		a.memories = append(a.memories, memory)
 	}
@@ -94,14 +94,16 @@ func (a *archives) take() {
 	a.taken = append(a.taken, a.newest)
 }
 
-func (a *archives) offers() copies.Offers { return must.Get(copies.OnNodes(a.t.Context(), a.nodes)) }
+func (a *archives) offers() backupfetch.Offers {
+	return must.Get(backupfetch.OnNodes(a.t.Context(), a.nodes))
+}
 
 func (a *archives) fetch() error {
 	fetched, err := a.offers().Fetch(a.t.Context(), a.into.Directory)
 	if err != nil {
 		return err
 	}
-	return copies.Report(a.t.Context(), a.nodes, a.into.Directory, fetched[0].Manifest)
+	return backupfetch.Report(a.t.Context(), a.nodes, a.into.Directory, fetched[0].Manifest)
 }
 
 func (a *archives) requireCopied() {
@@ -180,7 +182,7 @@ func (a *archives) nameOtherFile() {
 	a.put(a.sink(), name, a.content)
 	var received bytes.Buffer
 	wanted := messages.DownloadParameters{Sink: a.sink().Name(), Archive: name}
-	_, err := client.Call[messages.Downloaded](a.t.Context(), a.nodes[a.keeper], operator.Download, wanted, client.Options{Data: &received})
+	_, err := nodeclient.Call[messages.Downloaded](a.t.Context(), a.nodes[a.keeper], operator.Download, wanted, nodeclient.Options{Data: &received})
 	if err == nil || received.Len() > 0 {
 		a.t.Fatalf("the node has sent %d bytes of %s: %v", received.Len(), name, err)
 	}
@@ -195,7 +197,7 @@ func (a *archives) rehearse() {
 	failed.Error = "it does not fit"
 	for _, r := range []snapshot.Rehearsal{failed, succeeded} {
 		must.NoError(a.t, snapshot.WriteRehearsal(a.t.Context(), a.into, r))
-		must.NoError(a.t, copies.Report(a.t.Context(), a.nodes, a.into.Directory, a.newest))
+		must.NoError(a.t, backupfetch.Report(a.t.Context(), a.nodes, a.into.Directory, a.newest))
 	}
 	if stored := a.offers()[0].Rehearsal; stored == nil || *stored != failed {
 		a.t.Fatalf("the sink has the result %+v", stored)

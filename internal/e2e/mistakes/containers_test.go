@@ -20,9 +20,9 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
-	"github.com/strongroom/strongroom/internal/operate/authority"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
+	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -81,7 +81,7 @@ type containers struct {
 	story
 	t                *testing.T
 	ca               *certtest.CA
-	operators, admin authority.Pair
+	operators, admin pki.Pair
 	machines         map[int]*world.Node
 	moved            atomic.Bool
 	images           map[bool]*slotwritertest.Image // by whether they work
@@ -295,11 +295,11 @@ func (c *containers) File(m mistake) []byte {
 	return []byte(config)
 }
 
-func (c *containers) Upgrade(ctx context.Context, r procedure.Runner, nodes []*client.Node, works bool) ([]procedure.Change, error) {
-	return r.Upgrade(ctx, nodes, procedure.Upgrade{Image: c.images[works].Parts()})
+func (c *containers) Upgrade(ctx context.Context, r nodeops.Runner, nodes []*nodeclient.Node, works bool) ([]nodeops.Change, error) {
+	return r.Upgrade(ctx, nodes, nodeops.Upgrade{Image: c.images[works].Parts()})
 }
 
-func (c *containers) Session(nodes []client.Entry) *client.Session {
+func (c *containers) Session(nodes []nodeclient.Entry) *nodeclient.Session {
 	return openSession(c.t, c.t.TempDir(), c.admin, c.ca.PEM, nodes)
 }
 

@@ -21,10 +21,10 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/reference"
-	"github.com/strongroom/strongroom/internal/node/voucher"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
@@ -114,9 +114,9 @@ func (n *reloaded) rightAttempt() attempt {
 }
 
 func (n *reloaded) reload(a attempt) error {
-	a.Vouchers = map[string]*voucher.Voucher{}
+	a.Vouchers = map[string]*configsig.Voucher{}
 	for name, value := range a.Values {
-		a.Vouchers[name] = must.Get(voucher.Sign(a.signer, voucher.Credential, credential.Digest(a.cluster, name, value)))
+		a.Vouchers[name] = must.Get(configsig.Sign(a.signer, configsig.Credential, credential.Digest(a.cluster, name, value)))
 	}
 	var outcome messages.Outcome
 	err := n.callAs(a.role, n, n.joiner, operator.Reload, messages.ReloadParameters{Credentials: a.Request}, &outcome)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 )
 
@@ -36,7 +36,7 @@ func (s *scene) observe() observation {
 }
 
 // judgeSuccess checks that the exit status 0 is true.
-func (s *scene) judgeSuccess(c command, changes []procedure.Change) {
+func (s *scene) judgeSuccess(c command, changes []nodeops.Change) {
 	intended := []cluster.Condition{cluster.Active, cluster.Standby, cluster.AwaitsKeys, cluster.Uninitialized}
 	for _, change := range changes {
 		isSpared := c.keep != "" && !change.Result.HeldAt.IsZero() // The plan has said that it stays down.

@@ -13,8 +13,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
-	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -154,7 +154,7 @@ func (s *keyScene) typeWrongShare() {
 // useWrongContext leads a holder to the other cluster's machine, which is sealed or has a ceremony of its own.
 func (s *keyScene) useWrongContext() {
 	p := s.anybody()
-	stranger := []client.Entry{{Address: s.Address(s.stranger())}}
+	stranger := []nodeclient.Entry{{Address: s.Address(s.stranger())}}
 	p.session = s.Session(stranger)
 	_ = p.does(s.t.Context(), "start in the other cluster", starting(s.drawRoster()))
 	p.session = s.Session(pick(s.random, stranger, append(s.entries(), stranger...)))

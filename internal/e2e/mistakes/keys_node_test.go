@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/custody"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/agent/operator/shareapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/pgpkey"
 	"github.com/strongroom/strongroom/internal/cluster"
@@ -22,7 +22,7 @@ import (
 // addCustody gives a node the real operations for key holders, and watches which shares reach it.
 func (b *boot) addCustody() {
 	b.node.Data = b.readKeys
-	n := &custody.Node{Root: b.root, Product: "vault", Data: b.readKeys, Joiner: b.joiner, Reached: b.reach, NewKey: sameKey}
+	n := &shareapi.Node{Root: b.root, Product: "vault", Data: b.readKeys, Joiner: b.joiner, Reached: b.reach, NewKey: sameKey}
 	for name, handle := range n.Handlers() {
 		b.handlers[name] = func(ctx context.Context, call *worker.Call) (any, error) {
 			b.site.change(func() { b.judgeRequest(call) })

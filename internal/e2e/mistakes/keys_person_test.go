@@ -9,8 +9,8 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
-	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // person is an admin who may hold shares. The methods do what the commands do, and judge each success.
@@ -19,7 +19,7 @@ type person struct {
 	name    string
 	key     *age.X25519Identity
 	folder  keyshares.Folder
-	session *client.Session
+	session *nodeclient.Session
 	given   *holder.Given // --share
 	// reading is what happens while the person reads a plan.
 	reading func()
@@ -100,8 +100,8 @@ func (p person) unsealAndWait(ctx context.Context) error {
 	return nil
 }
 
-func (p person) meet(ctx context.Context) (*holder.Meeting, error) {
-	m, err := p.holder().Meet(ctx, p.purpose)
+func (p person) meet(ctx context.Context) (*holder.Connection, error) {
+	m, err := p.holder().Connect(ctx, p.purpose)
 	if err != nil {
 		return nil, err
 	}

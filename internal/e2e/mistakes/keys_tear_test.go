@@ -9,8 +9,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
-	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -79,7 +79,7 @@ func (s *keyScene) tearRekey() (torn *shareSet) {
 	return torn
 }
 
-func (s *keyScene) rekeyStatus() *holder.Meeting {
+func (s *keyScene) rekeyStatus() *holder.Connection {
 	s.await("a member is active", func() bool { return len(s.inCondition(cluster.Active)) == 1 })
 	m, err := s.anybody().meet(s.t.Context())
 	must.NoError(s.t, err)
@@ -96,7 +96,7 @@ func (s *keyScene) judgeTear(torn *shareSet) {
 		survivor := pick(s.random, s.running()...)
 		node := must.Get(s.anybody().session.Nodes(s.Address(survivor)))[0]
 		operation := pick(s.random, operator.Restart, operator.Reboot)
-		_, err := client.Call[messages.Outcome](s.t.Context(), node, operation, messages.StopParameters{RiskQuorum: true}, client.Options{})
+		_, err := nodeclient.Call[messages.Outcome](s.t.Context(), node, operation, messages.StopParameters{RiskQuorum: true}, nodeclient.Options{})
 		if err == nil || !strings.Contains(err.Error(), "was torn") {
 			s.t.Errorf("not refused: the %s of machine %d after a torn rekey has ended with %v", operation, survivor, err)
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
-	"github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
@@ -53,7 +53,7 @@ type keyScene struct {
 	opened  sync.Map             // the secrets, by the ids of their envelopes
 }
 
-func newKeyScene(t *testing.T, seed uint64, directory string, admin authority.Pair) *keyScene {
+func newKeyScene(t *testing.T, seed uint64, directory string, admin pki.Pair) *keyScene {
 	random := rand.New(rand.NewPCG(seed, 53))
 	told := story{Voters: 3, Shamir: random.IntN(4) > 0, Mistake: wrongCluster, CutOff: nobody, Broken: nobody}
 	told.Namesake = told.Shamir && random.IntN(2) == 0 // Only a server can tell the first recovery keys of namesakes apart.

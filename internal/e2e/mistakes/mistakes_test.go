@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 	"github.com/strongroom/strongroom/internal/testkit/world"
@@ -22,10 +22,10 @@ const (
 	atOnceVariable = "STRONGROOM_MISTAKES_AT_ONCE"
 )
 
-func newAdmin(t *testing.T) (operators, admin authority.Pair) {
-	operators, err := authority.New("operators", time.Now().Add(24*time.Hour))
+func newAdmin(t *testing.T) (operators, admin pki.Pair) {
+	operators, err := pki.New("operators", time.Now().Add(24*time.Hour))
 	must.NoError(t, err)
-	admin, err = authority.Issue(operators, "test", operator.Admin, time.Now(), 12*time.Hour)
+	admin, err = pki.Issue(operators, "test", operator.Admin, time.Now(), 12*time.Hour)
 	must.NoError(t, err)
 	return operators, admin
 }

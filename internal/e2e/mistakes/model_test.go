@@ -15,8 +15,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
-	"github.com/strongroom/strongroom/internal/operate/authority"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -26,7 +26,7 @@ type model struct {
 	story
 	t         *testing.T
 	directory string
-	admin     authority.Pair
+	admin     pki.Pair
 	running   sync.WaitGroup
 
 	mu            sync.Mutex
@@ -41,7 +41,7 @@ type model struct {
 	keys          *ledger // nil: the story has no key holders, and the model unseals in their place
 }
 
-func newModel(t *testing.T, told story, seed uint64, directory string, admin authority.Pair) *model {
+func newModel(t *testing.T, told story, seed uint64, directory string, admin pki.Pair) *model {
 	s := &model{story: told, t: t, directory: directory, admin: admin, random: rand.New(rand.NewPCG(seed, 0)),
 		locks: map[string]lockEntry{}, validCerts: true}
 	for i := range s.stranger() + 1 {
@@ -158,7 +158,7 @@ func (s *model) Publish(valid bool) { s.change(func() { s.validCerts = valid }) 
 
 func (s *model) File(m mistake) []byte { return []byte(m) }
 
-func (s *model) Session(nodes []client.Entry) *client.Session {
+func (s *model) Session(nodes []nodeclient.Entry) *nodeclient.Session {
 	directory, err := os.MkdirTemp(s.directory, "context")
 	must.NoError(s.t, err)
 	session := openSession(s.t, directory, s.admin, s.admin.Certificate, nodes)

@@ -9,14 +9,14 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
 // command is a command line of imagebuild node, which the operator confirms.
 type command struct {
 	verb    verb
-	session *client.Session
+	session *nodeclient.Session
 	node    string // --node; empty: --all
 	keep    string // --keep
 	file    []byte // --file
@@ -30,9 +30,9 @@ type command struct {
 }
 
 // run does what the command does, and returns an error if its exit status is not 0.
-func (s *scene) run(ctx context.Context, c command) ([]procedure.Change, error) {
+func (s *scene) run(ctx context.Context, c command) ([]nodeops.Change, error) {
 	s.logf("$ %s --node %q --keep %q", c.verb, c.node, c.keep)
-	r := procedure.Runner{Wait: patience, Pace: time.Second, Progress: func(n *client.Node, sentence string) {
+	r := nodeops.Runner{Wait: patience, Pace: time.Second, Progress: func(n *nodeclient.Node, sentence string) {
 		s.logf("  %s: %s", n.Address, sentence)
 		if c.progress != nil {
 			c.progress(n.Address)
@@ -47,7 +47,7 @@ func (s *scene) run(ctx context.Context, c command) ([]procedure.Change, error) 
 	return changes, err
 }
 
-func (s *scene) execute(ctx context.Context, r procedure.Runner, c command) ([]procedure.Change, error) {
+func (s *scene) execute(ctx context.Context, r nodeops.Runner, c command) ([]nodeops.Change, error) {
 	nodes, err := c.selected(ctx)
 	if err != nil {
 		return nil, err
@@ -58,13 +58,13 @@ func (s *scene) execute(ctx context.Context, r procedure.Runner, c command) ([]p
 	case resets:
 		return s.reset(ctx, r, c, nodes[0])
 	case reloads:
-		return r.Reload(ctx, nodes, procedure.Reload{Content: c.file, Forget: c.forget})
+		return r.Reload(ctx, nodes, nodeops.Reload{Content: c.file, Forget: c.forget})
 	case upgrades:
 		return s.Upgrade(ctx, r, nodes, !c.bad)
 	case reboots:
-		return r.InTurn(ctx, nodes, procedure.Turn{Operation: operator.Reboot})
+		return r.InTurn(ctx, nodes, nodeops.Turn{Operation: operator.Reboot})
 	}
-	return r.InTurn(ctx, nodes, procedure.Turn{Operation: operator.Restart, Parameters: func(p messages.StopParameters) any {
+	return r.InTurn(ctx, nodes, nodeops.Turn{Operation: operator.Restart, Parameters: func(p messages.StopParameters) any {
 		if c.asking != nil {
 			c.asking()
 		}
@@ -72,23 +72,23 @@ func (s *scene) execute(ctx context.Context, r procedure.Runner, c command) ([]p
 	}})
 }
 
-func (c command) selected(ctx context.Context) ([]*client.Node, error) {
+func (c command) selected(ctx context.Context) ([]*nodeclient.Node, error) {
 	if c.node != "" {
 		return c.session.Nodes(c.node)
 	}
 	return c.session.Including(ctx, nil)
 }
 
-func (s *scene) recover(ctx context.Context, r procedure.Runner, c command, nodes []*client.Node) ([]procedure.Change, error) {
+func (s *scene) recover(ctx context.Context, r nodeops.Runner, c command, nodes []*nodeclient.Node) ([]nodeops.Change, error) {
 	all, err := c.session.Including(ctx, nodes)
 	if err != nil {
 		return nil, err
 	}
-	wish := procedure.Wish{Action: messages.SetPeers, Keep: c.keep, Recoveries: c.session.Recoveries()}
+	wish := nodeops.Request{Action: messages.SetPeers, Keep: c.keep, Recoveries: c.session.Recoveries()}
 	if c.node != "" {
 		wish.Only = []string{nodes[0].Address}
 	}
-	plan, err := procedure.NewPlan(procedure.SurveyAll(ctx, all, messages.SurveyParameters{Raft: true}), wish)
+	plan, err := nodeops.NewPlan(nodeops.SurveyAll(ctx, all, messages.SurveyParameters{Raft: true}), wish)
 	if err != nil {
 		return nil, err
 	}
@@ -101,14 +101,14 @@ func (s *scene) recover(ctx context.Context, r procedure.Runner, c command, node
 	return r.Recover(ctx, plan), nil
 }
 
-func (s *scene) reset(ctx context.Context, r procedure.Runner, c command, n *client.Node) ([]procedure.Change, error) {
-	m := procedure.SurveyAll(ctx, []*client.Node{n}, messages.SurveyParameters{})[0]
+func (s *scene) reset(ctx context.Context, r nodeops.Runner, c command, n *nodeclient.Node) ([]nodeops.Change, error) {
+	m := nodeops.SurveyAll(ctx, []*nodeclient.Node{n}, messages.SurveyParameters{})[0]
 	if m.Err != nil {
 		return nil, m.Err
 	}
-	if err := procedure.CheckReset(ctx, c.session, m); err != nil {
+	if err := nodeops.CheckReset(ctx, c.session, m); err != nil {
 		return nil, err
 	}
 	time.Sleep(c.reading)
-	return []procedure.Change{r.Reset(ctx, m, messages.ResetParameters{})}, nil
+	return []nodeops.Change{r.Reset(ctx, m, messages.ResetParameters{})}, nil
 }

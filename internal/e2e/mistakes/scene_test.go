@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -26,7 +26,7 @@ type scene struct {
 	story
 	t       *testing.T
 	began   time.Time
-	watcher *client.Session // of the test itself
+	watcher *nodeclient.Session // of the test itself
 
 	mu       sync.Mutex
 	log      []string
@@ -225,16 +225,16 @@ func (s *scene) awaitNodes() {
 		nodes, err := s.watcher.Nodes(s.Address(i))
 		must.NoError(s.t, err)
 		s.await(fmt.Sprint("machine ", i, " answers"), func() bool {
-			status, err := client.Status(s.t.Context(), nodes[0])
+			status, err := nodeclient.Status(s.t.Context(), nodes[0])
 			return err == nil && status.Cluster != ""
 		})
 	}
 }
 
 // entries returns the nodes of a context that is right.
-func (s *scene) entries() (all []client.Entry) {
+func (s *scene) entries() (all []nodeclient.Entry) {
 	for _, i := range s.members() {
-		all = append(all, client.Entry{Address: s.Address(i), NodeID: s.NodeID(i)})
+		all = append(all, nodeclient.Entry{Address: s.Address(i), NodeID: s.NodeID(i)})
 	}
 	return all
 }
@@ -292,7 +292,7 @@ func (s *scene) mistaken(c command) command {
 		aimAt(s.Victim)
 	case wrongCluster:
 		aimAt(s.stranger())
-		c.session = s.Session(append(entries, client.Entry{Address: s.Address(s.stranger())}))
+		c.session = s.Session(append(entries, nodeclient.Entry{Address: s.Address(s.stranger())}))
 	case onlyOneNode:
 		c.node = s.Address(s.Victim)
 	case wrongImage:
@@ -308,7 +308,7 @@ func (s *scene) mistaken(c command) command {
 		c.session = s.Session(entries)
 	case lostContext:
 		known := s.running()[s.Victim%len(s.running())]
-		c.session = s.Session([]client.Entry{{Address: s.Address(known)}})
+		c.session = s.Session([]nodeclient.Entry{{Address: s.Address(known)}})
 		if s.History == moved { // Nothing tells the client where the others are.
 			s.requireOnlyWritesOf(known)
 		}

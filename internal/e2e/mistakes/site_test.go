@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/operate/authority"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
+	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -31,10 +31,10 @@ type site interface {
 	// File returns a node.hcl that contains a mistake, or else a harmless change that needs a restart.
 	File(mistake) []byte
 	// Upgrade takes the nodes to an image that works, or to one that does not.
-	Upgrade(ctx context.Context, r procedure.Runner, nodes []*client.Node, works bool) ([]procedure.Change, error)
+	Upgrade(ctx context.Context, r nodeops.Runner, nodes []*nodeclient.Node, works bool) ([]nodeops.Change, error)
 
 	// Session returns an admin's session whose context knows these nodes.
-	Session(nodes []client.Entry) *client.Session
+	Session(nodes []nodeclient.Entry) *nodeclient.Session
 	Address(machine int) string
 	NodeID(machine int) string
 
@@ -57,16 +57,16 @@ type site interface {
 }
 
 // openSession writes a context, and opens it.
-func openSession(t *testing.T, directory string, admin authority.Pair, clusterCA []byte, nodes []client.Entry) *client.Session {
+func openSession(t *testing.T, directory string, admin pki.Pair, clusterCA []byte, nodes []nodeclient.Entry) *nodeclient.Session {
 	path := filepath.Join(directory, "contexts.yaml")
-	must.NoError(t, client.Update(path, func(f *client.File) error {
+	must.NoError(t, nodeclient.Update(path, func(f *nodeclient.File) error {
 		f.Current = "test"
-		f.Contexts["test"] = &client.Context{
+		f.Contexts["test"] = &nodeclient.Context{
 			ClusterCA: string(clusterCA), Certificate: string(admin.Certificate), Key: string(admin.Key), Nodes: nodes,
 		}
 		return nil
 	}))
-	session, err := client.Open(path, "")
+	session, err := nodeclient.Open(path, "")
 	must.NoError(t, err)
 	return session
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/slot"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
 // The root hashes of the model's images. The one that does not work passes the gate, and cannot use the network.
@@ -83,8 +83,8 @@ func (b *boot) finishTrial() bool {
 }
 
 // Upgrade stages the image without the operator's API. The tests of package change cover that part.
-func (s *model) Upgrade(ctx context.Context, r procedure.Runner, nodes []*client.Node, works bool) ([]procedure.Change, error) {
-	var u procedure.Upgrade
+func (s *model) Upgrade(ctx context.Context, r nodeops.Runner, nodes []*nodeclient.Node, works bool) ([]nodeops.Change, error) {
+	var u nodeops.Upgrade
 	u.Image.RootHash = offlineImage
 	if works {
 		u.Image.RootHash = goodImage

@@ -6,8 +6,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/vetting"
+	"github.com/strongroom/strongroom/internal/operate/attestation"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // vetWithoutTPM waives all that can be waived, for machines that have no TPM.
@@ -21,9 +21,9 @@ func (p person) vetWithoutTPM(ctx context.Context) error {
 		if err != nil {
 			continue
 		}
-		_, err = vetting.Check(ctx, pinned, vetting.Policy{Waived: vetting.Checks()})
+		_, err = attestation.Check(ctx, pinned, attestation.Policy{Waived: attestation.Checks()})
 		p.requireSeen(err != nil, "vetting refuses %s", n.Address)
-		_, err = client.Call[attest.Identity](ctx, n, operator.Identify, messages.IdentifyParameters{}, client.Options{})
+		_, err = nodeclient.Call[attest.Identity](ctx, n, operator.Identify, messages.IdentifyParameters{}, nodeclient.Options{})
 		p.requireSeen(err != nil, "%s describes no TPM", n.Address)
 	}
 	return nil

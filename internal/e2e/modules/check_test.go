@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
-	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/testkit/terraform"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
@@ -21,11 +21,11 @@ func eachProgram(t *testing.T, test func(*testing.T, terraform.Program)) {
 }
 
 // checkNodeConfig fails unless `imagebuild node check` accepts a node.hcl.
-func checkNodeConfig(t *testing.T, text string) preflight.Result {
+func checkNodeConfig(t *testing.T, text string) validate.Result {
 	t.Helper()
 	profile := checktest.Compile(t, checktest.Profile()).Profile
-	image := preflight.Image{Server: checktest.Product(t, profile), Parameters: profile.Parameters}
-	result, err := preflight.Check("node.hcl", []byte(text), image)
+	image := validate.Image{Server: checktest.Product(t, profile), Parameters: profile.Parameters}
+	result, err := validate.Check("node.hcl", []byte(text), image)
 	if err != nil || !result.Valid {
 		t.Errorf("node check: %v %v\n%s", err, result.Mistakes, text)
 	}

@@ -20,14 +20,14 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/base/wait"
-	checks "github.com/strongroom/strongroom/internal/deploy/firstcontact/account"
-	"github.com/strongroom/strongroom/internal/deploy/launch"
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/admission"
-	"github.com/strongroom/strongroom/internal/deploy/road/backups"
-	"github.com/strongroom/strongroom/internal/deploy/road/converge"
-	"github.com/strongroom/strongroom/internal/deploy/road/incloud"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 	"github.com/strongroom/strongroom/internal/operate/holder"
+	checks "github.com/strongroom/strongroom/internal/platform/preflight/account"
+	"github.com/strongroom/strongroom/internal/platform/publish"
+	"github.com/strongroom/strongroom/internal/platform/scalinggroup"
+	"github.com/strongroom/strongroom/internal/reconcile"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -37,7 +37,7 @@ import (
 
 // group is an account whose machines are containers.
 type group struct {
-	dir   road.Directory
+	dir   clusterdir.Directory
 	image *world.Image
 	login []string
 
@@ -98,19 +98,19 @@ func (g *group) WriteSecret(_ context.Context, content []byte) (string, error) {
 	return "file:/secret", nil
 }
 
-func (g *group) Publish(_ context.Context, r launch.Request, _ incloud.BootKeys) (string, error) {
+func (g *group) Publish(_ context.Context, r publish.Request, _ scalinggroup.BootKeys) (string, error) {
 	g.image.SetRootHash(r.Image.RootHash)
 	g.image.SetVersion(r.Image.Version)
-	g.image.Add("/etc/vault-ca.pem", must.Get(os.ReadFile(g.dir.Path(road.ClusterCA))), 0o644)
-	g.image.Add("/etc/operator-ca.pem", must.Get(os.ReadFile(g.dir.Path(road.OperatorCA))), 0o644)
+	g.image.Add("/etc/vault-ca.pem", must.Get(os.ReadFile(g.dir.Path(clusterdir.ClusterCA))), 0o644)
+	g.image.Add("/etc/operator-ca.pem", must.Get(os.ReadFile(g.dir.Path(clusterdir.OperatorCA))), 0o644)
 	return "image", nil
 }
 
-func (g *group) Machines(context.Context) (machines []incloud.Machine, _ error) {
+func (g *group) Machines(context.Context) (machines []scalinggroup.Machine, _ error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for _, c := range g.running {
-		machines = append(machines, incloud.Machine{Name: c.address, ID: c.id(), Address: c.address})
+		machines = append(machines, scalinggroup.Machine{Name: c.address, ID: c.id(), Address: c.address})
 	}
 	return machines, nil
 }
@@ -151,27 +151,27 @@ func (g *group) firstIsFounding() bool {
 }
 
 // up runs in this process, because imagebuild knows no such cloud. It returns the plans that it was asked about.
-func (g *group) up(c computer, wishes road.Wishes) []string {
+func (g *group) up(c computer, wishes clusterdir.Options) []string {
 	t := c.t
 	t.Helper()
-	cloud := incloud.Cloud{
+	cloud := scalinggroup.Cloud{
 		Check:   checks.Cloud{Name: "none", New: func() checks.Checker { return &group{} }},
-		Program: "sh", Precious: []string{"terraform_data"}, Image: road.ImageDraft{Formats: []string{"raw"}},
-		Account: func(*incloud.Root) incloud.Account { return g },
+		Program: "sh", Precious: []string{"terraform_data"}, Image: clusterdir.ImageDraft{Formats: []string{"raw"}},
+		Account: func(*scalinggroup.Root) scalinggroup.Account { return g },
 	}
 	wishes.Timeout = world.Patience
-	r := &road.Run{
-		Dir: g.dir, Site: must.Get(cloud.Open(g.dir)), Access: must.Get(admission.Open(g.dir, holder.NewIdentity("", nil))),
-		Wishes: wishes, Program: c.bin + "/imagebuild", Say: func(text string) { t.Log(text) }, Output: t.Output(),
+	r := &clusterdir.Run{
+		Dir: g.dir, Provider: must.Get(cloud.Open(g.dir)), Access: must.Get(credentials.Open(g.dir, holder.NewIdentity("", nil))),
+		Options: wishes, Program: c.bin + "/imagebuild", Say: func(text string) { t.Log(text) }, Output: t.Output(),
 		Progress: progress.New(t.Output()),
 	}
 	var plans []string
-	outcome, err := converge.Up(t.Context(), r, converge.Options{Confirm: func(plan commandline.Plan) error {
+	outcome, err := reconcile.Up(t.Context(), r, reconcile.Approval{Confirm: func(plan commandline.Plan) error {
 		plans = append(plans, strings.Join(plan.Steps, "\n"))
 		return nil
 	}})
-	if serving := outcome.View.Select(road.Node.Serves); err != nil || outcome.Waits || len(serving) != 3 {
-		t.Fatalf("%v serve, and the tasks are %v: %v", road.Names(serving), outcome.Tasks, err)
+	if serving := outcome.View.Select(clusterdir.Node.Serves); err != nil || outcome.Waits || len(serving) != 3 {
+		t.Fatalf("%v serve, and the tasks are %v: %v", clusterdir.Names(serving), outcome.Tasks, err)
 	}
 	return plans
 }
@@ -193,7 +193,7 @@ func TestUpKeepsAGroupOfContainers(t *testing.T) {
 	}
 	c.init(server, "--account 123456789012 --subnet subnet-1 --network 10.99.0.0/24")
 	c.expect(0, `cd vault-prod; grep -o 'age1\w*' main.tf | tr -d '\n' > backup.pub; cut -d ' ' -f 1,2 ~/.ssh/*.pub | tr -d '\n' > alice.pub; rm main.tf`)
-	g := &group{dir: road.Directory(filepath.Join(c.home, clusterDir))}
+	g := &group{dir: clusterdir.Directory(filepath.Join(c.home, clusterDir))}
 	must.NoError(t, os.CopyFS(string(g.dir), os.DirFS("testdata/group")))
 	must.NoError(t, os.CopyFS(string(g.dir), fstest.MapFS{"seal.txt": {Data: []byte(world.SealBlock)}, "seal.pem": {Data: w.SealCA}}))
 	g.login = []string{"VAULT_TOKEN=" + world.SealToken, "VAULT_CACERT=" + g.dir.Path("seal.pem")}
@@ -211,23 +211,23 @@ func TestUpKeepsAGroupOfContainers(t *testing.T) {
 	})
 	expectFirst := func(address string) {
 		t.Helper()
-		plans := g.up(c, road.Wishes{})
+		plans := g.up(c, clusterdir.Options{})
 		if first := must.Get(g.Machines(t.Context()))[0]; len(plans) > 0 || first.Address != address || strings.Contains(g.config, "bootstrap {") {
 			t.Fatalf("the first machine is %s, the plans are %q, and node.hcl is\n%s", first.Address, plans, g.config)
 		}
 	}
 
-	if plans := g.up(c, road.Wishes{}); len(plans) != 1 {
+	if plans := g.up(c, clusterdir.Options{}); len(plans) != 1 {
 		t.Errorf("the first start has asked about %q", plans)
 	}
 	expectFirst("10.99.0.11")
-	g.up(c, road.Wishes{Replace: []string{"10.99.0.11"}})
+	g.up(c, clusterdir.Options{Replace: []string{"10.99.0.11"}})
 	expectFirst("10.99.0.12")
 	c.edit("10.99.0.1", "10.99.0.2")
-	g.up(c, road.Wishes{})
+	g.up(c, clusterdir.Options{})
 	expectFirst("10.99.0.15")
 
-	restore := road.Wishes{Restore: g.dir.Path(backups.CopiesDir)}
+	restore := clusterdir.Options{Restore: g.dir.Path(backups.CopiesDir)}
 	for _, machine := range g.running {
 		machine.Kill()
 		restore.Replace = append(restore.Replace, machine.address)

@@ -11,24 +11,24 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/incloud"
-	awsplatform "github.com/strongroom/strongroom/internal/deploy/road/incloud/aws"
-	azureplatform "github.com/strongroom/strongroom/internal/deploy/road/incloud/azure"
-	"github.com/strongroom/strongroom/internal/deploy/road/incloud/gcp"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	awsplatform "github.com/strongroom/strongroom/internal/platform/aws"
+	azureplatform "github.com/strongroom/strongroom/internal/platform/azure"
+	"github.com/strongroom/strongroom/internal/platform/gcp"
+	"github.com/strongroom/strongroom/internal/platform/scalinggroup"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/terraform"
 	"github.com/strongroom/strongroom/modules"
 )
 
 // writtenRoot validates what init writes for some answers. It returns nil in the run that only starts the isolated run.
-func (c mockedCloud) writtenRoot(t *testing.T, platform incloud.Cloud, answers map[string]string) *terraform.Workspace {
+func (c mockedCloud) writtenRoot(t *testing.T, platform scalinggroup.Cloud, answers map[string]string) *terraform.Workspace {
 	w := c.workspace(t, terraform.Terraform, "written")
 	if w == nil {
 		return nil
 	}
 	key := func(quoted string) string { return strings.Trim(quoted, `"`) }
-	settings := road.Settings{
+	settings := clusterdir.Settings{
 		Cluster: "vault-prod", Hostname: "vault.example.net", Nodes: 3, Provisioner: key(carol) + " ${a comment}", BackupRecipient: key(bob),
 		Holders: keyshares.Roster{Threshold: 2, Holders: []keyshares.Holder{{Name: "alice", Key: key(alice)}, {Name: "carol", Key: key(carol) + " c@d"}}},
 		Answers: map[string][]string{},
@@ -38,7 +38,7 @@ func (c mockedCloud) writtenRoot(t *testing.T, platform incloud.Cloud, answers m
 		must.NoError(t, q.Check(answer))
 		settings.Answers[q.Flag] = []string{answer}
 	}
-	w.Write(incloud.RootFile, string(must.Get(platform.Draft(settings)).Files[incloud.RootFile]))
+	w.Write(scalinggroup.RootFile, string(must.Get(platform.Draft(settings)).Files[scalinggroup.RootFile]))
 	w.Run("fmt", "-check", "-diff")
 	must.NoError(t, os.CopyFS(filepath.Join(w.Dir, "out", "modules"), modules.Files))
 	c.adapt(w)

@@ -19,11 +19,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
-	"github.com/strongroom/strongroom/internal/deploy/road"
-	"github.com/strongroom/strongroom/internal/deploy/road/bake"
-	"github.com/strongroom/strongroom/internal/deploy/road/bake/baketest"
-	"github.com/strongroom/strongroom/internal/deploy/road/incloud"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake/baketest"
 	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/platform/scalinggroup"
 	"github.com/strongroom/strongroom/internal/testkit/moto"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/proctest"
@@ -57,8 +57,8 @@ func bakeForMoto(version string) {
 		Parameters: must.Get(bake.Expected(".")).Parameters,
 		Files:      []image.File{{Name: "disk.raw", Format: image.FormatRaw, Size: 1 << 20, VirtualSize: 1 << 20, SHA256: digest.Bytes(disk)}},
 	}}))
-	must.Do(os.RemoveAll(road.ImageDir))
-	must.Do(os.CopyFS(road.ImageDir, fstest.MapFS{
+	must.Do(os.RemoveAll(clusterdir.ImageDir))
+	must.Do(os.CopyFS(clusterdir.ImageDir, fstest.MapFS{
 		"disk.raw": {Data: disk}, image.ManifestName: {Data: manifest},
 		"secure-boot/db.cer": {Data: []byte("certificate")}, "secure-boot/db.esl": {Data: []byte("list")},
 	}))
@@ -87,7 +87,7 @@ func newComputer(t *testing.T, programs string, env []string) computer {
 // init adds a lock, because Debian's archive cannot be reached.
 func (c computer) init(server, flags string) {
 	c.expect(0, "imagebuild init vault-prod --platform aws --name vault.example.net --holder alice=.ssh/id_ed25519.pub --region "+
-		moto.Region+" --clients 10.0.0.0/8 --operators 10.8.0.0/24 --server-binary "+road.Quote(server)+" "+flags)
+		moto.Region+" --clients 10.0.0.0/8 --operators 10.8.0.0/24 --server-binary "+clusterdir.Quote(server)+" "+flags)
 	must.NoError(c.t, os.WriteFile(filepath.Join(c.home, clusterDir, bake.LockFile), baketest.Lock("vault/cloud").Bytes(), 0o644))
 }
 
@@ -96,7 +96,7 @@ func (c computer) clone() computer {
 	other := c
 	other.home = c.t.TempDir()
 	c.expect(0, "cd vault-prod; git init -q; git add -A; git -c user.name=a -c user.email=a@example.net commit -qm cluster")
-	other.expect(0, road.Quote("cp", "-a", c.home+"/.ssh", ".")+"; "+road.Quote("git", "clone", "-q", c.home+"/"+clusterDir))
+	other.expect(0, clusterdir.Quote("cp", "-a", c.home+"/.ssh", ".")+"; "+clusterdir.Quote("git", "clone", "-q", c.home+"/"+clusterDir))
 	return other
 }
 
@@ -124,7 +124,7 @@ func (c computer) expect(status int, line string, texts ...string) {
 }
 
 func (c computer) edit(old, new string) {
-	c.expect(0, road.Quote("sed", "-i", "s/"+old+"/"+new+"/", clusterDir+"/main.tf"))
+	c.expect(0, clusterdir.Quote("sed", "-i", "s/"+old+"/"+new+"/", clusterDir+"/main.tf"))
 }
 
 // addNAT gives the subnets the route that the check of the account requires.
@@ -148,7 +148,7 @@ func (a *account) expectKeyOnlyInItsSecret(computers ...computer) {
 	_, key, _ := strings.Cut(*must.Get(store.GetSecretValue(ctx, &secretsmanager.GetSecretValueInput{SecretId: arn})).SecretString, "KEY-----\n")
 	part := strings.Fields(key)[1]
 	for _, c := range computers {
-		c.expect(1, road.Quote("grep", "-rlF", "-e", part, "."))
+		c.expect(1, clusterdir.Quote("grep", "-rlF", "-e", part, "."))
 	}
 	for _, bucket := range must.Get(a.s3.ListBuckets(ctx, nil)).Buckets {
 		for _, v := range must.Get(a.s3.ListObjectVersions(ctx, &s3.ListObjectVersionsInput{Bucket: bucket.Name})).Versions {
@@ -205,7 +205,7 @@ func TestInitAndUpInMoto(t *testing.T) {
 	var notes struct {
 		NodeConfig string `json:"node_config"`
 	}
-	must.NoError(t, json.Unmarshal(must.Get(os.ReadFile(filepath.Join(first.home, clusterDir, incloud.NotesObject))), &notes))
+	must.NoError(t, json.Unmarshal(must.Get(os.ReadFile(filepath.Join(first.home, clusterDir, scalinggroup.RecordObject))), &notes))
 	checkProtections(t, notes.NodeConfig)
 	a.expectKeyOnlyInItsSecret(first, second)
 

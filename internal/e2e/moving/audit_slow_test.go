@@ -10,7 +10,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/strongroom/strongroom/internal/cluster/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/failover"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/world"
@@ -35,7 +35,7 @@ func (m *move) declareAudit(plan adoptPlan) {
 		must.NoError(m.t, m.servers[host].Signal(syscall.SIGHUP))
 	}
 	m.onActive("the device is replaced", func(v *vault.Client) error {
-		stored, err := auditdevice.Read(m.t.Context(), takeover.ReaderOf(v, m.root))
+		stored, err := auditdevice.Read(m.t.Context(), failover.ReaderOf(v, m.root))
 		if err == nil && !slices.Equal(stored.Paths(), []string{block[1] + "/"}) {
 			err = fmt.Errorf("the devices are %q", stored.Paths())
 		}

@@ -14,10 +14,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/cluster/failover"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
-	"github.com/strongroom/strongroom/internal/cluster/takeover"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -45,7 +45,7 @@ func (s *site) requireAudit(paths ...string) auditdevice.Table {
 	s.t.Helper()
 	s.requireWhole()
 	active, _ := s.roles()
-	stored := must.Get(auditdevice.Read(s.t.Context(), takeover.ReaderOf(s.servers[active], token)))
+	stored := must.Get(auditdevice.Read(s.t.Context(), failover.ReaderOf(s.servers[active], token)))
 	if !slices.Equal(stored.Paths(), paths) {
 		s.t.Fatalf("the devices are %q, want %q", stored.Paths(), paths)
 	}
@@ -65,7 +65,7 @@ func TestOpenBaoChangesAnAuditDeviceOnlyUnderANewName(t *testing.T) {
 		socket   = "audit \"socket\" { address = \"" + receiver + "\" }\n"
 		conflict = "file/ differs from the stored one in elide_list_responses"
 	)
-	with := func(blocks string) procedure.Reload { return procedure.Reload{Content: []byte(config + blocks)} }
+	with := func(blocks string) nodeops.Reload { return nodeops.Reload{Content: []byte(config + blocks)} }
 	s.requireReturn(s.admin, with(changed), conflict)
 	s.requireReturn(s.admin, with(socket), "cannot connect to the socket of its new audit device")
 

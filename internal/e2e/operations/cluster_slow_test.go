@@ -18,9 +18,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/operate/authority"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
+	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -57,14 +57,14 @@ var token = []byte("operations")
 // site is a cluster of three, and the people who operate it.
 type site struct {
 	*world.World
-	procedure.Runner
+	nodeops.Runner
 	t               testing.TB
 	machines        []*world.Node
 	servers         []*vault.Client
-	admin, operator []*client.Node
+	admin, operator []*nodeclient.Node
 	ca              *certtest.CA
-	operators       authority.Pair
-	sessions        map[operator.Role]*client.Session
+	operators       pki.Pair
+	sessions        map[operator.Role]*nodeclient.Session
 	contextFiles    map[operator.Role]string
 }
 
@@ -81,13 +81,15 @@ func newSiteWith(t testing.TB, variable string, parameters map[string]string, pr
 	if !world.Enter(t) {
 		return nil
 	}
-	s := &site{World: world.New(t), t: t, sessions: map[operator.Role]*client.Session{}, contextFiles: map[operator.Role]string{}}
-	s.Runner = procedure.Runner{Wait: world.Patience, Pace: 250 * time.Millisecond,
-		Progress: func(n *client.Node, sentence string) { t.Log(time.Now().Format(time.TimeOnly), n.Address, sentence) }}
+	s := &site{World: world.New(t), t: t, sessions: map[operator.Role]*nodeclient.Session{}, contextFiles: map[operator.Role]string{}}
+	s.Runner = nodeops.Runner{Wait: world.Patience, Pace: 250 * time.Millisecond,
+		Progress: func(n *nodeclient.Node, sentence string) {
+			t.Log(time.Now().Format(time.TimeOnly), n.Address, sentence)
+		}}
 	image := s.NewImage(programs+"/hostcheck", os.Getenv(variable), parameters)
 	ca := certtest.NewCA(t, certtest.Today())
 	s.ca = ca
-	operators, err := authority.New("operators", time.Now().Add(time.Hour))
+	operators, err := pki.New("operators", time.Now().Add(time.Hour))
 	must.NoError(s.t, err)
 	s.operators = operators
 	for i := range 3 {
@@ -117,16 +119,16 @@ func newSiteWith(t testing.TB, variable string, parameters map[string]string, pr
 	return s
 }
 
-func (s *site) nodesAs(role operator.Role, operators authority.Pair, ca *certtest.CA) []*client.Node {
-	own, err := authority.Issue(operators, "test", role, time.Now(), 50*time.Minute)
+func (s *site) nodesAs(role operator.Role, operators pki.Pair, ca *certtest.CA) []*nodeclient.Node {
+	own, err := pki.Issue(operators, "test", role, time.Now(), 50*time.Minute)
 	must.NoError(s.t, err)
 	path := filepath.Join(s.t.TempDir(), "context.yaml")
-	must.NoError(s.t, client.Update(path, func(f *client.File) error {
+	must.NoError(s.t, nodeclient.Update(path, func(f *nodeclient.File) error {
 		f.Current, f.Contexts["test"] = "test",
-			&client.Context{ClusterCA: string(ca.PEM), Certificate: string(own.Certificate), Key: string(own.Key)}
+			&nodeclient.Context{ClusterCA: string(ca.PEM), Certificate: string(own.Certificate), Key: string(own.Key)}
 		return nil
 	}))
-	session, err := client.Open(path, "")
+	session, err := nodeclient.Open(path, "")
 	must.NoError(s.t, err)
 	s.sessions[role] = session
 	s.contextFiles[role] = path
@@ -135,7 +137,7 @@ func (s *site) nodesAs(role operator.Role, operators authority.Pair, ca *certtes
 	return nodes
 }
 
-func errorOf(changes []procedure.Change, err error) error {
+func errorOf(changes []nodeops.Change, err error) error {
 	for _, c := range changes {
 		err = errors.Join(err, c.Err)
 	}
@@ -149,18 +151,18 @@ func (s *site) requireError(err error, code operator.Code, part string) {
 	}
 }
 
-func (s *site) turn(nodes []*client.Node, operation string, parameters func(messages.StopParameters) any) error {
-	return errorOf(s.InTurn(s.t.Context(), nodes, procedure.Turn{Operation: operation, Parameters: parameters}))
+func (s *site) turn(nodes []*nodeclient.Node, operation string, parameters func(messages.StopParameters) any) error {
+	return errorOf(s.InTurn(s.t.Context(), nodes, nodeops.Turn{Operation: operation, Parameters: parameters}))
 }
 
-func (s *site) survey(raft bool) []procedure.Member {
-	return procedure.SurveyAll(s.t.Context(), s.admin, messages.SurveyParameters{Raft: raft})
+func (s *site) survey(raft bool) []nodeops.Member {
+	return nodeops.SurveyAll(s.t.Context(), s.admin, messages.SurveyParameters{Raft: raft})
 }
 
 // roles returns the index of the active node, and those of the others.
 func (s *site) roles() (active int, standbys []int) {
 	eventually.Succeeds(s.t, "a node is active", world.Patience, func() error {
-		active = slices.IndexFunc(s.survey(false), func(m procedure.Member) bool { return m.Result.Condition == cluster.Active })
+		active = slices.IndexFunc(s.survey(false), func(m nodeops.Member) bool { return m.Result.Condition == cluster.Active })
 		return map[bool]error{true: errors.New("none is")}[active < 0]
 	})
 	return active, []int{(active + 1) % 3, (active + 2) % 3}
@@ -184,10 +186,10 @@ func (s *site) requireWhole() {
 }
 
 // recover plans and executes a recovery, as soon as no node sees an active node any more.
-func (s *site) recover(wish procedure.Wish) (plan procedure.Plan) {
+func (s *site) recover(wish nodeops.Request) (plan nodeops.Plan) {
 	s.t.Helper()
 	eventually.Succeeds(s.t, "a recovery can be planned", world.Patience, func() (err error) {
-		plan, err = procedure.NewPlan(s.survey(true), wish)
+		plan, err = nodeops.NewPlan(s.survey(true), wish)
 		return err
 	})
 	s.t.Log(plan.Steps())

@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -36,7 +36,7 @@ func TestCredentialsChangeOnTrialAndOutlastAPowerCut(t *testing.T) {
 	imagebuild := func(succeeds bool, want string, arguments ...string) {
 		t.Helper()
 		cmd := exec.Command(programs+"/imagebuild", arguments...)
-		cmd.Env = append(os.Environ(), client.FileVariable+"="+s.contextFiles[operator.Admin])
+		cmd.Env = append(os.Environ(), nodeclient.FileVariable+"="+s.contextFiles[operator.Admin])
 		out, err := cmd.CombinedOutput()
 		printed += string(out)
 		t.Logf("%v\n%s", arguments, out)
@@ -98,7 +98,7 @@ func TestCredentialsChangeOnTrialAndOutlastAPowerCut(t *testing.T) {
 	_, standbys := s.roles()
 	imagebuild(true, "", "node", "reset", "--yes", "--node", host(standbys[0]))
 	s.requireWhole()
-	if notices := must.Get(client.Status(t.Context(), s.admin[standbys[0]])).Notices; !strings.Contains(fmt.Sprint(notices), sealToken) {
+	if notices := must.Get(nodeclient.Status(t.Context(), s.admin[standbys[0]])).Notices; !strings.Contains(fmt.Sprint(notices), sealToken) {
 		t.Errorf("the status has the notices %q", notices)
 	}
 

@@ -18,8 +18,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -32,7 +32,7 @@ func (s *site) rollOut(image *slotwritertest.Image, until string) (rebooted []st
 	ctx, interrupt := context.WithCancel(s.t.Context())
 	defer interrupt()
 	runner := s.Runner
-	runner.Progress = func(n *client.Node, sentence string) {
+	runner.Progress = func(n *nodeclient.Node, sentence string) {
 		s.Progress(n, sentence)
 		if strings.HasPrefix(sentence, "rebooting into") {
 			rebooted = append(rebooted, strings.TrimSuffix(n.Address, ":9811"))
@@ -48,7 +48,7 @@ func (s *site) rollOut(image *slotwritertest.Image, until string) (rebooted []st
 	err = (&rollout.Rollout{
 		Cluster: &rollout.Source{Client: servers, Agents: web, APIPort: 8200, AgentPort: 9810},
 		Target:  rollout.Target{Root: image.RootHash, Version: image.Version},
-		InPlace: rollout.NodeSlots{Session: s.sessions[operator.Operator], Runner: runner, Request: procedure.Upgrade{Image: image.Parts()}},
+		InPlace: rollout.NodeSlots{Session: s.sessions[operator.Operator], Runner: runner, Request: nodeops.Upgrade{Image: image.Parts()}},
 		Timeout: world.Patience, Settle: world.Patience, Interval: time.Second,
 		Print: func(line string) { s.t.Log(time.Now().Format(time.TimeOnly), line) },
 	}).Run(ctx)
@@ -142,7 +142,7 @@ func BenchmarkUpgrade(b *testing.B) {
 		return
 	}
 	var stopped time.Time
-	s.Pace, s.Progress = 100*time.Millisecond, func(_ *client.Node, sentence string) {
+	s.Pace, s.Progress = 100*time.Millisecond, func(_ *nodeclient.Node, sentence string) {
 		if strings.HasPrefix(sentence, "stopping") {
 			stopped = time.Now()
 		}
@@ -155,7 +155,7 @@ func BenchmarkUpgrade(b *testing.B) {
 		reboots = append(reboots, time.Since(stopped))
 		s.requireWhole()
 		image := world.NewUpgrade(b, fmt.Sprint(i+2), 1<<20)
-		must.NoError(s.t, errorOf(s.Upgrade(b.Context(), node, procedure.Upgrade{Image: image.Parts()})))
+		must.NoError(s.t, errorOf(s.Upgrade(b.Context(), node, nodeops.Upgrade{Image: image.Parts()})))
 		upgrades = append(upgrades, time.Since(stopped))
 		s.requireWhole()
 	}

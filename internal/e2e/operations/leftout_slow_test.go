@@ -11,7 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -30,7 +30,7 @@ func TestASecondClusterCannotOverwriteTheRecoveredNode(t *testing.T) {
 	for _, i := range leftOut {
 		s.machines[i].Kill()
 	}
-	s.recover(procedure.Wish{Action: messages.SetPeers})
+	s.recover(nodeops.Request{Action: messages.SetPeers})
 	s.Write(s.servers[recovered], token, afterRecovery, value)
 	s.machines[recovered].Kill()
 
@@ -58,11 +58,11 @@ func TestASecondClusterCannotOverwriteTheRecoveredNode(t *testing.T) {
 		now := s.survey(false)
 		return !slices.ContainsFunc(leftOut, func(i int) bool { return !now[i].Result.Held || now[i].Result.Condition != cluster.Down })
 	})
-	_, err := procedure.NewPlan(s.survey(true), procedure.Wish{Action: messages.SetPeers})
+	_, err := nodeops.NewPlan(s.survey(true), nodeops.Request{Action: messages.SetPeers})
 	if err == nil || !strings.Contains(err.Error(), "of its log entries") {
 		t.Fatalf("got %v, want a refusal that counts the writes of the second cluster", err)
 	}
-	s.recover(procedure.Wish{Action: messages.SetPeers, Keep: s.admin[recovered].Address})
+	s.recover(nodeops.Request{Action: messages.SetPeers, Keep: s.admin[recovered].Address})
 	s.requireWhole()
 	must.NoError(t, read())
 }

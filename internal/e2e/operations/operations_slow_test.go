@@ -17,9 +17,9 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/copies"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/backupfetch"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -70,7 +70,7 @@ func TestSnapshotRestartAndRebootKeepTheQuorum(t *testing.T) {
 	}
 	operators.Wait()
 	active, _ := s.roles()
-	changes, err := s.InTurn(t.Context(), s.operator, procedure.Turn{Operation: operator.Reboot})
+	changes, err := s.InTurn(t.Context(), s.operator, nodeops.Turn{Operation: operator.Reboot})
 	if must.NoError(s.t, errorOf(changes, err)); changes[2].Node != s.operator[active] {
 		t.Errorf("%s was rebooted last, and %s was the active node", changes[2].Node.Address, host(active))
 	}
@@ -81,8 +81,8 @@ func TestSnapshotRestartAndRebootKeepTheQuorum(t *testing.T) {
 	active, standbys = s.roles()
 	s.machines[standbys[0]].Kill()
 	s.requireError(s.turn(s.operator[active:active+1], operator.Restart, nil), operator.Refused, "no quorum")
-	_, err = client.Call[messages.Outcome](t.Context(), s.operator[active], operator.Restart,
-		messages.StopParameters{RiskQuorum: true}, client.Options{})
+	_, err = nodeclient.Call[messages.Outcome](t.Context(), s.operator[active], operator.Restart,
+		messages.StopParameters{RiskQuorum: true}, nodeclient.Options{})
 	s.requireError(err, operator.Forbidden, "only an admin")
 }
 
@@ -94,20 +94,20 @@ func TestSnapshotsAreFetchedAndRememberedThroughAReboot(t *testing.T) {
 	keeper, result, err := s.Snapshot(t.Context(), s.admin)
 	must.NoError(t, err)
 	into := snapshot.File{Directory: t.TempDir()}
-	m := must.Get(must.Get(copies.OnNodes(t.Context(), s.admin)).Fetch(t.Context(), into.Directory))[0].Manifest
+	m := must.Get(must.Get(backupfetch.OnNodes(t.Context(), s.admin)).Fetch(t.Context(), into.Directory))[0].Manifest
 	if m.Archive != result.Sinks[0].Archive || !into.Has(m.Archive) {
 		t.Fatalf("fetched %s, want %s", m.Archive, result.Sinks[0].Archive)
 	}
 	rehearsal := snapshot.Rehearsal{Schema: snapshot.RehearsalSchema, Archive: m.Archive, SHA256: m.Encrypted.SHA256, At: m.Taken}
 	must.NoError(t, snapshot.WriteRehearsal(t.Context(), into, rehearsal))
-	must.NoError(t, copies.Report(t.Context(), s.admin, into.Directory, m))
+	must.NoError(t, backupfetch.Report(t.Context(), s.admin, into.Directory, m))
 
-	must.NoError(t, s.turn([]*client.Node{keeper}, operator.Reboot, nil))
-	if must.Get(copies.OnNodes(t.Context(), s.admin))[0].Rehearsal == nil {
+	must.NoError(t, s.turn([]*nodeclient.Node{keeper}, operator.Reboot, nil))
+	if must.Get(backupfetch.OnNodes(t.Context(), s.admin))[0].Rehearsal == nil {
 		t.Error("no result lies beside the archive")
 	}
 	eventually.Succeeds(t, "the status shows the backups", time.Minute, func() error {
-		status, err := client.Status(t.Context(), keeper)
+		status, err := nodeclient.Status(t.Context(), keeper)
 		if b := status.Backups; b == nil || !b.Taken.At.Equal(m.Taken) || b.Fetched != b.Taken || b.Rehearsed != b.Taken {
 			return fmt.Errorf("got %+v, %v", b, err)
 		}
@@ -122,7 +122,7 @@ func TestReloadReturnsToTheOldFileIfTheNodeFails(t *testing.T) {
 	}
 	_, standbys := s.roles()
 	i := standbys[0]
-	reload := func(as []*client.Node, p messages.ReloadParameters) error {
+	reload := func(as []*nodeclient.Node, p messages.ReloadParameters) error {
 		return s.turn(as[i:i+1], operator.Reload, func(messages.StopParameters) any { return p })
 	}
 	file := func(old, new string) messages.ReloadParameters {
@@ -161,7 +161,7 @@ func TestMembersThatReturnAfterARecoveryFormNoSecondCluster(t *testing.T) {
 	}
 	active, standbys := s.roles()
 	survivor, dead := standbys[0], []int{active, standbys[1]}
-	if _, err := procedure.NewPlan(s.survey(true)[survivor:survivor+1], procedure.Wish{Action: messages.SetPeers}); err == nil {
+	if _, err := nodeops.NewPlan(s.survey(true)[survivor:survivor+1], nodeops.Request{Action: messages.SetPeers}); err == nil {
 		t.Fatal("a recovery was planned while a node is active")
 	}
 	for _, i := range dead {
@@ -171,7 +171,7 @@ func TestMembersThatReturnAfterARecoveryFormNoSecondCluster(t *testing.T) {
 	}
 	s.machines[dead[0]].Kill()
 	s.machines[dead[1]].Kill()
-	s.recover(procedure.Wish{Action: messages.SetPeers})
+	s.recover(nodeops.Request{Action: messages.SetPeers})
 	must.NoError(s.t, s.servers[survivor].Read(t.Context(), "strongroom/data/proof", token, nil))
 	s.requireError(s.Reset(t.Context(), s.survey(false)[survivor], messages.ResetParameters{}).Err, operator.Refused, "last copy")
 
@@ -194,7 +194,7 @@ func TestMembersThatReturnAfterARecoveryFormNoSecondCluster(t *testing.T) {
 		}
 	}
 	before := s.survey(false)
-	if plan := s.recover(procedure.Wish{Action: messages.SetPeers}); len(plan.Reset) != 2 {
+	if plan := s.recover(nodeops.Request{Action: messages.SetPeers}); len(plan.Reset) != 2 {
 		t.Fatalf("the plan is %q", plan.Steps())
 	}
 	s.requireWhole()
@@ -246,7 +246,7 @@ func TestGenerateRootAndRecoveryModeLastForOneStart(t *testing.T) {
 
 	s.machines[1].Kill()
 	s.machines[2].Kill()
-	s.recover(procedure.Wish{Action: messages.RecoveryMode})
+	s.recover(nodeops.Request{Action: messages.RecoveryMode})
 	require("sys/generate-recovery-token/attempt", true, "recovery mode")
 	must.NoError(s.t, s.turn(s.admin[:1], operator.Restart, nil))
 	eventually.Succeeds(s.t, "the server is active again", world.Patience, func() error {

@@ -17,8 +17,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -58,7 +58,7 @@ func (s *site) requireCertificatesOf(ca *certtest.CA) {
 }
 
 // requireReturn runs a reload that the first node has to take back.
-func (s *site) requireReturn(nodes []*client.Node, wish procedure.Reload, why string) {
+func (s *site) requireReturn(nodes []*nodeclient.Node, wish nodeops.Reload, why string) {
 	s.t.Helper()
 	changes, err := s.Reload(s.t.Context(), nodes, wish)
 	must.NoError(s.t, err)
@@ -66,7 +66,7 @@ func (s *site) requireReturn(nodes []*client.Node, wish procedure.Reload, why st
 	s.requireError(changes[0].Err, operator.Failed, why)
 	s.t.Log(changes[0].Err)
 	for _, c := range changes[1:] {
-		if !errors.Is(c.Err, client.ErrSkipped) {
+		if !errors.Is(c.Err, nodeclient.ErrSkipped) {
 			s.t.Errorf("%s had its turn after a failure: %v", c.Node.Address, c.Err)
 		}
 	}
@@ -79,8 +79,8 @@ func TestReloadIsKeptOnlyIfNewConnectionsProveIt(t *testing.T) {
 	if s == nil {
 		return
 	}
-	edited := func(pairs ...string) procedure.Reload {
-		return procedure.Reload{Content: []byte(strings.NewReplacer(pairs...).Replace(config))}
+	edited := func(pairs ...string) nodeops.Reload {
+		return nodeops.Reload{Content: []byte(strings.NewReplacer(pairs...).Replace(config))}
 	}
 	// This file also needs a restart, so the return needs another one.
 	withoutClients := edited(`api_clients   = ["10.99.0.1"]`, "", "10.99.0.0/24", "10.99.0.8/29", "multiplier = 3", "multiplier = 4")
@@ -96,18 +96,18 @@ func TestReloadIsKeptOnlyIfNewConnectionsProveIt(t *testing.T) {
 
 	// A dead member blocks nothing, and the node returns by itself if its client is interrupted.
 	s.machines[standbys[1]].Kill()
-	must.NoError(s.t, errorOf(s.Reload(t.Context(), one, procedure.Reload{})))
+	must.NoError(s.t, errorOf(s.Reload(t.Context(), one, nodeops.Reload{})))
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	tired := s.Runner
-	tired.Progress = func(_ *client.Node, sentence string) {
+	tired.Progress = func(_ *nodeclient.Node, sentence string) {
 		if strings.Contains(sentence, "opening new connections") {
 			interrupt()
 		}
 	}
 	s.requireError(errorOf(tired.Reload(ctx, one, edited("raft {", "# sent\nraft {"))), operator.Failed, "the outcome is unknown")
 	eventually.Succeeds(s.t, "the node has returned", world.Patience, func() error {
-		status, err := client.Status(t.Context(), one[0])
+		status, err := nodeclient.Status(t.Context(), one[0])
 		if err == nil && status.ConfigDigest != node.Digest([]byte(config)) {
 			err = errors.New("it uses the file that was sent")
 		}
@@ -123,7 +123,7 @@ func TestReloadChangesTheCAOnlyInTheOrderOfTheRunbook(t *testing.T) {
 	next := certtest.NewCA(t, certtest.Today())
 	both := slices.Concat(s.ca.PEM, next.PEM)
 	nodes := s.nodesAs(operator.Admin, s.operators, &certtest.CA{PEM: both})
-	wish := procedure.Reload{Content: []byte(fromFiles)}
+	wish := nodeops.Reload{Content: []byte(fromFiles)}
 	_, standbys := s.roles()
 	i := standbys[0]
 	one := nodes[i:][:1]

@@ -330,7 +330,7 @@ func (d *Diff) fileAt(a, b *side, at int64) (file, control string) {
 	for _, c := range d.Files {
 		name := strings.TrimPrefix(c.Name, "/")
 		for _, s := range []*side{a, b} {
-			if n, err := s.in.tree.Look(name); err == nil && n.Mode.IsRegular() {
+			if n, err := s.in.tree.LookUp(name); err == nil && n.Mode.IsRegular() {
 				if slices.Contains(s.in.tree.Owners(at, at+1), n) {
 					return c.Name, c.Control
 				}
@@ -428,8 +428,8 @@ func (d *Diff) files(ctx context.Context, a, b *side) error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		x, errA := a.in.tree.Look(name)
-		y, errB := b.in.tree.Look(name)
+		x, errA := a.in.tree.LookUp(name)
+		y, errB := b.in.tree.LookUp(name)
 		path := "/" + strings.TrimPrefix(name, ".")
 		c := Change{Name: path, Control: cmp.Or(b.control(path), a.control(path)), Package: cmp.Or(b.owning[path], a.owning[path])}
 		switch {

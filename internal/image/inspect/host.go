@@ -40,7 +40,7 @@ func (t treeHost) node(p string, follow bool) (*squashfs.Node, error) {
 	if follow {
 		return t.fs.Follow(name)
 	}
-	return t.fs.Look(name)
+	return t.fs.LookUp(name)
 }
 
 func (t treeHost) info(p string, follow bool) (host.FileInfo, error) {

@@ -167,7 +167,7 @@ func (in *inspector) units() {
 }
 
 func (in *inspector) isMasked(name string) bool {
-	n, err := in.tree.Look(name)
+	n, err := in.tree.LookUp(name)
 	return err == nil && (n.Target == "/dev/null" || n.Mode.IsRegular() && n.Size == 0)
 }
 

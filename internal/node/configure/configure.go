@@ -15,10 +15,10 @@ import (
 	"github.com/strongroom/strongroom/internal/base/fetch"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/node/source"
+	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/vault/release"
 )
 
@@ -91,8 +91,8 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 		o.applyOutbound(ctx, config, zone), o.operatorOfRun(ctx, config))
 	o.writeDestinations(ctx, config, zone, nil)
 	version := o.serverVersion(ctx)
-	subject := preflight.Node{Config: config, Baked: o.Baked, OpenBao: version, OwnsNetwork: o.Interfaces != nil}
-	setupErr = errors.Join(setupErr, subject.Refuses(preflight.EveryBoot), o.checkCredentials(config))
+	subject := validate.Node{Config: config, Baked: o.Baked, OpenBao: version, OwnsNetwork: o.Interfaces != nil}
+	setupErr = errors.Join(setupErr, subject.Refuses(validate.EveryBoot), o.checkCredentials(config))
 	if len(config.VirtualIPs) > 0 {
 		if err := o.Accept(config.VirtualIPs.Prefixes()); err != nil {
 			return nil, errors.Join(setupErr, err)
@@ -107,7 +107,7 @@ func Run(ctx context.Context, o Options) (*node.Identity, error) {
 	o.endorseOperator(ctx, in.material)
 	o.publishEnrolment(ctx, config, own, in)
 	o.writeDestinations(ctx, config, zone, in.material.CA)
-	for _, notice := range preflight.Notices(config, o.Baked) {
+	for _, notice := range validate.Notices(config, o.Baked) {
 		o.Log.WarnContext(ctx, notice.Text(document.Source))
 	}
 	if err := errors.Join(setupErr, pluginErr, err); err != nil {

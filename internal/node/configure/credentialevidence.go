@@ -8,10 +8,10 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/seed"
-	"github.com/strongroom/strongroom/internal/node/voucher"
 )
 
 // sourceReader reads credentials as the source provides them.
@@ -78,7 +78,7 @@ func (e examiner) checkChange(name string, c change) error {
 	if c.Voucher == nil {
 		return errors.New("it has neither an admin's signature nor an HMAC of this node")
 	}
-	return e.checkSigner(c.Voucher, voucher.Credential, credential.Digest(e.clusterName(), name, c.Value))
+	return e.checkSigner(c.Voucher, configsig.Credential, credential.Digest(e.clusterName(), name, c.Value))
 }
 
 // following returns an examiner that also accepts the admins of the CAs that have succeeded the source's.

@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/reference"
-	"github.com/strongroom/strongroom/internal/node/voucher"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -27,9 +27,9 @@ func setting(name, value string) credential.Request {
 func token(value string) credential.Request { return setting(node.CredentialToken, value) }
 
 func signedBy(admin tls.Certificate, cluster string, r credential.Request) credential.Request {
-	r.Vouchers = map[string]*voucher.Voucher{}
+	r.Vouchers = map[string]*configsig.Voucher{}
 	for name, value := range r.Values {
-		r.Vouchers[name] = must.Get(voucher.Sign(admin, voucher.Credential, credential.Digest(cluster, name, value)))
+		r.Vouchers[name] = must.Get(configsig.Sign(admin, configsig.Credential, credential.Digest(cluster, name, value)))
 	}
 	return r
 }
@@ -293,7 +293,7 @@ func TestSentFileOutlastsTheReturnToTheSourcesOperators(t *testing.T) {
 	both := read(t, m.Root, "etc/operators.crt") + read(t, m.Root, "etc/next.crt")
 	m.change(signedBy(first, "test", setting(node.CredentialOperatorCA, both)))
 	sent := edit(source, "192.0.2.9", "198.51.100.66")
-	m.reload(sent, m.vouch(second, voucher.Sent, sent))
+	m.reload(sent, m.vouch(second, configsig.Sent, sent))
 	m.change(credential.Request{Restore: []string{node.CredentialOperatorCA}})
 	m.expectBootWith(sent)
 	m.expectBootWith(sent)

@@ -8,10 +8,10 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/stored"
+	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/keystore"
 	"github.com/strongroom/strongroom/internal/node/seed"
-	"github.com/strongroom/strongroom/internal/node/voucher"
 )
 
 // credentialsSecret is the name of [storedChanges] in the node's store.
@@ -22,9 +22,9 @@ const credentialsSecret = "credentials"
 type change struct {
 	Value []byte `json:"value"` // empty: the credential is removed
 	// Instead contains the digests of the source's values, for this credential and those that it works together with.
-	Instead map[string]string `json:"instead_of"`
-	Tags    []string          `json:"tags,omitempty"`
-	Voucher *voucher.Voucher  `json:"voucher,omitempty"`
+	Instead map[string]string  `json:"instead_of"`
+	Tags    []string           `json:"tags,omitempty"`
+	Voucher *configsig.Voucher `json:"voucher,omitempty"`
 }
 
 // changes are all changes of a node's credentials.

@@ -108,7 +108,7 @@ func (l *lister) entries(ctx context.Context, name string, u node.Use) []expiry.
 		return lookUp(l, ctx, e, u)
 	}
 	if key.unknown != "" {
-		return []expiry.Entry{e.Undated(key.unknown)}
+		return []expiry.Entry{e.NoExpiry(key.unknown)}
 	}
 	if u.Key == "tls.cert" && l.config.TLS.Issuer != nil {
 		return l.issuedEntries(ctx, e)
@@ -116,7 +116,7 @@ func (l *lister) entries(ctx context.Context, name string, u node.Use) []expiry.
 	certs, err := l.certificates(ctx, u)
 	switch {
 	case errors.Is(err, errNotAskedYet):
-		return []expiry.Entry{e.Undated(notAskedYet)}
+		return []expiry.Entry{e.NoExpiry(notAskedYet)}
 	case err != nil:
 		reason, _ := hints.Split(err.Error())
 		return e.Unreadable(l.last, reason, l.Now())
@@ -178,7 +178,7 @@ func (l *lister) issuedEntries(ctx context.Context, e expiry.Entry) []expiry.Ent
 		issuerRemedy = "run `imagebuild certificate sign`, and then `imagebuild certificate renew --all`"
 	}
 	if len(l.chain) == 0 {
-		return []expiry.Entry{e.Undetermined("no certificate of the issuer is in use")}
+		return []expiry.Entry{e.ExpiryUnknown("no certificate of the issuer is in use")}
 	}
 	entries := e.Chain(l.chain, l.clusterCAs, l.chain)
 	for i := 1; i < len(entries); i++ {

@@ -26,7 +26,7 @@ import (
 
 func (r *renewing) dates() map[string]expiry.Entry {
 	entries := map[string]expiry.Entry{}
-	for _, e := range expiry.Judge(must.Get(expiry.Read(r.o.Root+expiry.ConfigurePath)), time.Now()) {
+	for _, e := range expiry.Evaluate(must.Get(expiry.Read(r.o.Root+expiry.ConfigurePath)), time.Now()) {
 		entries[e.Name] = e
 	}
 	return entries

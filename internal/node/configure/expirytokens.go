@@ -39,7 +39,7 @@ func (l *lister) consulToken(ctx context.Context, e expiry.Entry, u node.Use) []
 	file := func(key string) []byte { return l.settingFile(node.Use{Setting: consul.Get(key)}) }
 	address := consul.Text("address")
 	if address == "" {
-		return []expiry.Entry{e.Undated("node.hcl does not contain Consul's address")}
+		return []expiry.Entry{e.NoExpiry("node.hcl does not contain Consul's address")}
 	}
 	options := l.foreignServer(file("tls_ca_file"), file("tls_cert_file"), file("tls_key_file"))
 	options.Address = address

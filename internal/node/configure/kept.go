@@ -17,9 +17,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/slot"
-	"github.com/strongroom/strongroom/internal/node/voucher"
 )
 
 // kept is a node.hcl that is used instead of the source's, for as long as the source's does not change. So whoever
@@ -31,9 +31,9 @@ type kept struct {
 	Content []byte `json:"content"`
 	Instead string `json:"instead_of"` // the digest of the source's node.hcl
 	// Sent says that an admin has sent it. Otherwise it is the last one that worked before the source's failed.
-	Sent    bool             `json:"sent"`
-	Tags    []string         `json:"tags,omitempty"` // see [Options.tags]
-	Voucher *voucher.Voucher `json:"voucher,omitempty"`
+	Sent    bool               `json:"sent"`
+	Tags    []string           `json:"tags,omitempty"` // see [Options.tags]
+	Voucher *configsig.Voucher `json:"voucher,omitempty"`
 }
 
 var keptFormat = stored.Format[kept]{Schema: "strongroom.kept-config/v1", Identity: []string{"content"}}
@@ -61,11 +61,11 @@ func (k kept) write(root string) error {
 	return keptFormat.WriteFile(filepath.Join(root, node.KeptConfigPath), k, 0o600)
 }
 
-func (k kept) purpose() voucher.Purpose {
+func (k kept) purpose() configsig.Purpose {
 	if k.Sent {
-		return voucher.Sent
+		return configsig.Sent
 	}
-	return voucher.Previous
+	return configsig.Previous
 }
 
 // keptInsteadOf returns the node.hcl that replaces the source's, or nil. It deletes one that was kept for another

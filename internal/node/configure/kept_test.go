@@ -14,9 +14,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/configure"
-	"github.com/strongroom/strongroom/internal/node/voucher"
-	operators "github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -213,8 +213,8 @@ func TestFileOfAnEarlierReleaseIsTaggedWhileItIsInUse(t *testing.T) {
 }
 
 func TestVoucherOutlastsTheReplacementOfAllCredentials(t *testing.T) {
-	newCA := func() operators.Pair {
-		ca, err := operators.New("operators", time.Now().Add(time.Hour))
+	newCA := func() pki.Pair {
+		ca, err := pki.New("operators", time.Now().Add(time.Hour))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -222,27 +222,27 @@ func TestVoucherOutlastsTheReplacementOfAllCredentials(t *testing.T) {
 	}
 	ca := newCA()
 	for name, c := range map[string]struct {
-		issuer  operators.Pair
+		issuer  pki.Pair
 		role    operator.Role
-		purpose voucher.Purpose
+		purpose configsig.Purpose
 		signed  string
 		revoked bool
 		used    bool
 	}{
-		"an admin":            {ca, operator.Admin, voucher.Sent, widened, false, true},
-		"an operator":         {ca, operator.Operator, voucher.Sent, widened, false, false},
-		"another CA's admin":  {newCA(), operator.Admin, voucher.Sent, widened, false, false},
-		"a revoked admin":     {ca, operator.Admin, voucher.Sent, widened, true, false},
-		"for another file":    {ca, operator.Admin, voucher.Sent, config, false, false},
-		"for another purpose": {ca, operator.Admin, voucher.Previous, widened, false, false},
+		"an admin":            {ca, operator.Admin, configsig.Sent, widened, false, true},
+		"an operator":         {ca, operator.Operator, configsig.Sent, widened, false, false},
+		"another CA's admin":  {newCA(), operator.Admin, configsig.Sent, widened, false, false},
+		"a revoked admin":     {ca, operator.Admin, configsig.Sent, widened, true, false},
+		"for another file":    {ca, operator.Admin, configsig.Sent, config, false, false},
+		"for another purpose": {ca, operator.Admin, configsig.Previous, widened, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newOperated(t)
-			issued, err := operators.Issue(c.issuer, "holder", c.role, time.Now(), time.Minute)
+			issued, err := pki.Issue(c.issuer, "holder", c.role, time.Now(), time.Minute)
 			must.NoError(m.t, err)
 			holder, err := tls.X509KeyPair(issued.Certificate, issued.Key)
 			must.NoError(m.t, err)
-			v, err := voucher.Sign(holder, c.purpose, node.Digest([]byte(c.signed)))
+			v, err := configsig.Sign(holder, c.purpose, node.Digest([]byte(c.signed)))
 			must.NoError(m.t, err)
 			source := operatedConfig
 			if c.revoked {
@@ -253,7 +253,7 @@ func TestVoucherOutlastsTheReplacementOfAllCredentials(t *testing.T) {
 			m.provide(node.CredentialConfig, source)
 			m.provide(node.CredentialOperatorCA, string(ca.Certificate))
 			must.NoError(m.t, m.boot())
-			m.reload(widened, configure.Terms{Vouchers: map[voucher.Purpose]*voucher.Voucher{voucher.Sent: v}})
+			m.reload(widened, configure.Terms{Vouchers: map[configsig.Purpose]*configsig.Voucher{configsig.Sent: v}})
 			m.issue(m.cluster, certtest.Today(), "node.example")
 
 			m.provide(node.CredentialOperatorCA, "")

@@ -7,8 +7,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/source"
-	"github.com/strongroom/strongroom/internal/node/voucher"
 )
 
 // grantsNothing reports whether the file differs from the source's only in ways that give nobody access: by further
@@ -25,7 +25,7 @@ func (o Options) grantsNothing(k kept, found source.Document) bool {
 // mayWithdrawAccess reports whether an admin may have sent the file to a release that kept no evidence, in order to take
 // away something that the source's file grants. Revocations do not count, because they are held in any case.
 func (o Options) mayWithdrawAccess(k kept, found source.Document) bool {
-	_, attached := voucher.Detach(k.Content)
+	_, attached := configsig.Detach(k.Content)
 	claimsEvidence := len(k.Tags) > 0 || k.Voucher != nil || attached != nil
 	if !k.Sent || claimsEvidence {
 		return false

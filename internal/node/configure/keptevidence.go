@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/source"
-	"github.com/strongroom/strongroom/internal/node/voucher"
 )
 
 // errNoOperatorsCA means that the node can tell neither that a voucher is genuine nor that it is not.
@@ -64,8 +64,8 @@ func (e examiner) checkVoucher(k kept) error {
 	purpose := k.purpose()
 	signed := k.Content
 	if v == nil {
-		purpose = voucher.Sent
-		signed, v = voucher.Detach(k.Content)
+		purpose = configsig.Sent
+		signed, v = configsig.Detach(k.Content)
 	}
 	if v == nil {
 		return errors.New("it has neither an operator's signature nor an HMAC of this node")
@@ -77,7 +77,7 @@ func (e examiner) checkVoucher(k kept) error {
 }
 
 // checkSigner verifies a voucher with the operators' CA.
-func (e examiner) checkSigner(v *voucher.Voucher, purpose voucher.Purpose, digest string) error {
+func (e examiner) checkSigner(v *configsig.Voucher, purpose configsig.Purpose, digest string) error {
 	verify := func(cas []byte) error { return v.Verify(purpose, digest, cas, e.revokedIn(e.found.Content)) }
 	cas, unreadable := e.operators()
 	if unreadable == nil {

@@ -13,9 +13,9 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/configure"
-	"github.com/strongroom/strongroom/internal/node/voucher"
-	operators "github.com/strongroom/strongroom/internal/operate/authority"
+	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -28,10 +28,10 @@ func edit(document, old, new string) string { return strings.Replace(document, o
 
 // newAdmin writes a new CA of the operators to a file, and returns an admin's certificate of that CA.
 func (m *operated) newAdmin(file string) tls.Certificate {
-	ca, err := operators.New("operators", time.Now().Add(time.Hour))
+	ca, err := pki.New("operators", time.Now().Add(time.Hour))
 	must.NoError(m.t, err)
 	put(m.t, m.Root, file, string(ca.Certificate))
-	issued, err := operators.Issue(ca, "holder", operator.Admin, time.Now(), time.Minute)
+	issued, err := pki.Issue(ca, "holder", operator.Admin, time.Now(), time.Minute)
 	must.NoError(m.t, err)
 	admin, err := tls.X509KeyPair(issued.Certificate, issued.Key)
 	must.NoError(m.t, err)
@@ -50,10 +50,10 @@ func newKeyless(t *testing.T) (*operated, tls.Certificate) {
 	return m, admin
 }
 
-func (m *operated) vouch(admin tls.Certificate, p voucher.Purpose, document string) configure.Terms {
-	v, err := voucher.Sign(admin, p, node.Digest([]byte(document)))
+func (m *operated) vouch(admin tls.Certificate, p configsig.Purpose, document string) configure.Terms {
+	v, err := configsig.Sign(admin, p, node.Digest([]byte(document)))
 	must.NoError(m.t, err)
-	return configure.Terms{Vouchers: map[voucher.Purpose]*voucher.Voucher{p: v}}
+	return configure.Terms{Vouchers: map[configsig.Purpose]*configsig.Voucher{p: v}}
 }
 
 // startImageTrial makes the next boot the trial of an upgrade.
@@ -129,7 +129,7 @@ func TestImageOnTrialFailsInsteadOfIgnoringTheKeptFile(t *testing.T) {
 func TestUpgradeUsesTheFileThatAnEarlierReleaseHasKeptWithItsVoucher(t *testing.T) {
 	m, admin := newKeyless(t)
 	body := edit(keyless, "192.0.2.9", "198.51.100.66")
-	signed, err := m.vouch(admin, voucher.Sent, body).Vouchers[voucher.Sent].Attach([]byte(body))
+	signed, err := m.vouch(admin, configsig.Sent, body).Vouchers[configsig.Sent].Attach([]byte(body))
 	must.NoError(m.t, err)
 	m.startImageTrial()
 	for _, sent := range []bool{true, false} {
@@ -170,7 +170,7 @@ func TestKeylessNodeBootsWithThePreviousFileOrTheReloadWarns(t *testing.T) {
 			m, admin := newKeyless(t)
 			m.newAdmin("etc/other.crt")
 			m.provide(node.CredentialConfig, c.source)
-			trial, _ := m.try("", m.vouch(admin, voucher.Previous, keyless))
+			trial, _ := m.try("", m.vouch(admin, configsig.Previous, keyless))
 			warnings := fmt.Sprint(trial.Warnings().IfFailed)
 			if strings.Contains(warnings, "next boot") != c.warns {
 				t.Errorf("the warnings are %s", warnings)
@@ -186,22 +186,22 @@ func TestKeylessNodeBootsWithThePreviousFileOrTheReloadWarns(t *testing.T) {
 func TestOutageOfTheOperatorsCADoesNotKeepAKeylessNodeDown(t *testing.T) {
 	m, admin := newKeyless(t)
 	sent := edit(keyless, "192.0.2.7", "192.0.2.8")
-	m.reload(sent, m.vouch(admin, voucher.Sent, sent))
+	m.reload(sent, m.vouch(admin, configsig.Sent, sent))
 	must.NoError(m.t, os.Remove(m.Root+"/etc/operators.crt"))
 	m.expectBootWith(sent)
 
-	m.plant(keyless, sent, true, map[string]any{"voucher": m.vouch(m.newAdmin("etc/other.crt"), voucher.Sent, sent).Vouchers[voucher.Sent]})
+	m.plant(keyless, sent, true, map[string]any{"voucher": m.vouch(m.newAdmin("etc/other.crt"), configsig.Sent, sent).Vouchers[configsig.Sent]})
 	if err := m.boot(); !strings.Contains(fmt.Sprint(err), "cannot check") {
 		t.Errorf("a stranger's signature gets: %v", err)
 	}
-	m.reload(sent, m.vouch(admin, voucher.Sent, sent)) // The doubt does not block its remedy.
+	m.reload(sent, m.vouch(admin, configsig.Sent, sent)) // The doubt does not block its remedy.
 	m.expectBootWith(sent)
 }
 
 func TestReloadRefusesAFileThatTheNextBootWouldIgnore(t *testing.T) {
 	m, _ := newKeyless(t)
 	sent := edit(keyless, "operators.crt", "new.crt")
-	terms := m.vouch(m.newAdmin("etc/new.crt"), voucher.Sent, sent)
+	terms := m.vouch(m.newAdmin("etc/new.crt"), configsig.Sent, sent)
 	trial, err := m.try(sent, terms)
 	if got := fmt.Sprint(err); !strings.Contains(got, "next boot") || !strings.Contains(got, "unknown authority") {
 		t.Errorf("got %v", err)
@@ -221,7 +221,7 @@ func TestReloadRefusesAFileThatTheNextBootWouldIgnore(t *testing.T) {
 func TestVoucherDoesNotCountInAnotherCluster(t *testing.T) {
 	m, admin := newKeyless(t)
 	other := edit(keyless, `"test"`, `"staging"`)
-	signed := map[string]any{"voucher": m.vouch(admin, voucher.Previous, other).Vouchers[voucher.Previous]}
+	signed := map[string]any{"voucher": m.vouch(admin, configsig.Previous, other).Vouchers[configsig.Previous]}
 	m.plant(keyless, other, false, signed)
 	m.expectBootWith(keyless)
 

@@ -121,7 +121,7 @@ func TestPublicDeploymentsPassTheGateWithAllTheirSettings(t *testing.T) {
 			for name, values := range written.All() {
 				name, inBlock := strings.CutPrefix(name, "server.")
 				for _, value := range values {
-					v := image.Judge(name, []string{value.Text})
+					v := image.Evaluate(name, []string{value.Text})
 					if !inBlock || v.Harmless || v.Setting.Class == settings.Ours || v.Setting.Type.Reference {
 						continue
 					}

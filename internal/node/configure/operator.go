@@ -16,8 +16,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
-	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/node/validate"
 )
 
 const (
@@ -64,7 +64,7 @@ func (o Options) applyOperator(ctx context.Context, block *node.Operator, cluste
 		ca, err = []byte(last.CA), nil
 	}
 	if err == nil {
-		err = preflight.CheckOperatorCA(ca, []byte(last.ClusterCA))
+		err = validate.CheckOperatorCA(ca, []byte(last.ClusterCA))
 	}
 	if err == nil {
 		err = o.checkTriedOperatorCA(ca)
@@ -230,7 +230,7 @@ func (o Options) renewOperator(ctx context.Context, config *node.Config, m refer
 	o.endorseOperator(ctx, m)
 	ca, err := o.reader().WithCAs(m.CA).Certificates(ctx, last.Block.CA)
 	if err == nil {
-		err = preflight.CheckOperatorCA(ca, m.CA)
+		err = validate.CheckOperatorCA(ca, m.CA)
 	}
 	if last.ClusterCA = string(m.CA); err == nil {
 		last.CA = string(ca)

@@ -23,9 +23,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/preflight"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/source"
+	"github.com/strongroom/strongroom/internal/node/validate"
 )
 
 // RecoveryKeyPath is the unencrypted recovery key, while systemd-repart creates the partitions with it: in memory, in a directory that systemd
@@ -64,8 +64,8 @@ func Recover(ctx context.Context, o Options) (Recovery, error) {
 	if err != nil {
 		return none, err
 	}
-	subject := preflight.Node{Config: config, Baked: o.Baked, Encrypts: true}
-	errs := append(o.checkProtection(), subject.Refuses(preflight.FirstBoot))
+	subject := validate.Node{Config: config, Baked: o.Baked, Encrypts: true}
+	errs := append(o.checkProtection(), subject.Refuses(validate.FirstBoot))
 	if err := errors.Join(errs...); err != nil {
 		return none, fmt.Errorf("cannot create the data partitions: %w", err)
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/vault/release"
 )
 
@@ -51,7 +51,7 @@ func (o Options) findSealPlugins(ctx context.Context, config *node.Config, v rel
 
 // sealPlugin returns the SHA-256 of the seal's plugin in the image; empty: the server has the seal built in.
 func (o Options) sealPlugin(ctx context.Context, seal string, v release.Version) (string, error) {
-	if o.Server.ID != "openbao" || !slices.Contains(preflight.PluginSeals, seal) {
+	if o.Server.ID != "openbao" || !slices.Contains(validate.PluginSeals, seal) {
 		return "", nil
 	}
 	path := plugins.Directory(o.Server) + "/" + seal

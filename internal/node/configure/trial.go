@@ -17,8 +17,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/source"
-	"github.com/strongroom/strongroom/internal/node/voucher"
 )
 
 const (
@@ -72,7 +72,7 @@ type Terms struct {
 	// NoProof accepts a sent file that the next boot would not use.
 	NoProof bool `json:"no_proof"`
 	// Vouchers are the client's signatures of the files that the node may have to keep.
-	Vouchers map[voucher.Purpose]*voucher.Voucher `json:"vouchers"`
+	Vouchers map[configsig.Purpose]*configsig.Voucher `json:"vouchers"`
 }
 
 // Current returns the node.hcl in use, and a value that changes when the server needs a restart.
@@ -126,7 +126,7 @@ func (t *Trial) acceptConfig(recorded *Trial) error {
 
 // keptSent returns the sent file as the node keeps it.
 func (t *Trial) keptSent() kept {
-	return kept{Content: t.Sent, Instead: t.Source, Sent: true, Tags: t.Tags, Voucher: t.Terms.Vouchers[voucher.Sent]}
+	return kept{Content: t.Sent, Instead: t.Source, Sent: true, Tags: t.Tags, Voucher: t.Terms.Vouchers[configsig.Sent]}
 }
 
 // Warnings returns those of [Run], until the trial is accepted or reverted.
@@ -262,7 +262,7 @@ func (o Options) keepPrevious(e examiner, k *kept) error {
 		return nil
 	}
 	if k == nil {
-		k = &kept{Content: t.Previous, Instead: t.Source, Voucher: t.Terms.Vouchers[voucher.Previous]}
+		k = &kept{Content: t.Previous, Instead: t.Source, Voucher: t.Terms.Vouchers[configsig.Previous]}
 		if err := o.keep(k); err != nil {
 			return err
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/node/voucher"
+	"github.com/strongroom/strongroom/internal/node/configsig"
 )
 
 // Values are credentials by their names. An empty value stands for a credential that is removed.
@@ -37,7 +37,7 @@ type Request struct {
 	// AllowUnencrypted lets a node without encrypted data keep a secret on its disk.
 	AllowUnencrypted bool `json:"allow_unencrypted,omitempty"`
 	// Vouchers are the admin's signatures of the [Digest] of each value.
-	Vouchers map[string]*voucher.Voucher `json:"vouchers,omitempty"`
+	Vouchers map[string]*configsig.Voucher `json:"vouchers,omitempty"`
 }
 
 // IsZero reports whether the request leaves all credentials as they are.

@@ -27,7 +27,7 @@ func parse(files ...[]byte) []*x509.Certificate {
 // summary returns the name, the state and the days left of each entry.
 func summary(entries []Entry) string {
 	var parts []string
-	for _, e := range Judge(entries, now) {
+	for _, e := range Evaluate(entries, now) {
 		if e.Spare {
 			e.Name = "other"
 		}
@@ -97,7 +97,7 @@ func TestOnlyALateRenewalIsDue(t *testing.T) {
 
 func TestLimitKeepsTheMostUrgent(t *testing.T) {
 	entries := append(make([]Entry, 2*MaxEntries), Entry{Name: "late"}.Until(time.Time{}, now))
-	got := Limit(Judge(entries, now))
+	got := Limit(Evaluate(entries, now))
 	if len(got) != MaxEntries || got[0].Name != "late" || !strings.HasPrefix(got[MaxEntries-1].Unknown, "202 less urgent") {
 		t.Errorf("got %d entries, from %+v to %+v", len(got), got[0], got[len(got)-1])
 	}

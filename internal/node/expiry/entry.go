@@ -112,16 +112,16 @@ func shorten(text string) string {
 	return text
 }
 
-// Undetermined returns the entry with the fault that leaves it without a date.
-func (e Entry) Undetermined(reason string) Entry {
+// ExpiryUnknown returns the entry with the fault that leaves it without a date.
+func (e Entry) ExpiryUnknown(reason string) Entry {
 	e.Unknown = shorten(reason)
 	return e
 }
 
-// Undated is [Entry.Undetermined] for a reason that is no fault.
-func (e Entry) Undated(reason string) Entry {
+// NoExpiry is [Entry.Undetermined] for a reason that is no fault.
+func (e Entry) NoExpiry(reason string) Entry {
 	e.Expected = true
-	return e.Undetermined(reason)
+	return e.ExpiryUnknown(reason)
 }
 
 // StateAt returns the entry's state at a time.
@@ -142,8 +142,8 @@ func (e Entry) StateAt(now time.Time) State {
 	return Warning
 }
 
-// Judge returns a copy of the entries with their states, the most urgent first.
-func Judge(entries []Entry, now time.Time) []Entry {
+// Evaluate returns a copy of the entries with their states, the most urgent first.
+func Evaluate(entries []Entry, now time.Time) []Entry {
 	judged := slices.Clone(entries)
 	for i, e := range judged {
 		judged[i].State = e.StateAt(now)

@@ -62,7 +62,7 @@ func Named(entries []Entry, name string) []Entry {
 func (e Entry) orLast(last []Entry, reason string) []Entry {
 	known := Named(last, e.Name)
 	if len(known) == 0 || known[0].Unknown != "" {
-		return []Entry{e.Undetermined(reason)}
+		return []Entry{e.ExpiryUnknown(reason)}
 	}
 	known[0].Note = "this is the last known date: " + shorten(reason)
 	return known
@@ -75,7 +75,7 @@ func (e Entry) Unreadable(last []Entry, reason string, now time.Time) []Entry {
 	if slices.ContainsFunc(Named(last, e.Name), due) {
 		return e.orLast(last, reason)
 	}
-	return []Entry{e.Undetermined(reason)}
+	return []Entry{e.ExpiryUnknown(reason)}
 }
 
 // Limit shortens the result of [Judge] to [MaxEntries], and says so in the last entry.

@@ -55,7 +55,7 @@ func (e Entry) VaultToken(ask Ask, last []Entry, now time.Time) []Entry {
 	}
 	if token.Uses != 0 {
 		e.LimitedUses = true
-		return []Entry{e.Undetermined("the token ends after a number of uses, so replace it with one without that limit")}
+		return []Entry{e.ExpiryUnknown("the token ends after a number of uses, so replace it with one without that limit")}
 	}
 	created := time.Unix(token.Created, 0)
 	fixed := e

@@ -40,7 +40,7 @@ func TestTokensOfARealServer(t *testing.T) {
 		outage := e.VaultToken(func(string, any) error { return errors.New("no route") }, entries, asked)
 		for after, want := range c.states {
 			for _, got := range [][]Entry{entries, outage} {
-				if Judge(got, asked.Add(after))[0].State != want || got[0].Renews != c.renews {
+				if Evaluate(got, asked.Add(after))[0].State != want || got[0].Renews != c.renews {
 					t.Errorf("%s after %s: want %s, got %+v", id, after, want, got)
 				}
 			}

@@ -15,7 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
-	"github.com/strongroom/strongroom/internal/operate/remote"
+	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 	"github.com/strongroom/strongroom/internal/vault"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
 )
@@ -113,7 +113,7 @@ func ReadCluster(ctx context.Context, c Connection) (*Cluster, error) {
 		return nil, hints.With(errors.New("read the cluster: its address is not the URL of a server"),
 			"write it as https://HOST:8200")
 	}
-	c.Address = remote.TrimAddress(u.String())
+	c.Address = vaultclient.TrimAddress(u.String())
 	r := reader{c, &Cluster{address: c.Address}, vault.Over(c.Transport, c.Address, requestTimeout)}
 	if err := r.readStatus(ctx); err != nil {
 		return nil, fmt.Errorf("read the cluster at %s: %w", c.Address, err)

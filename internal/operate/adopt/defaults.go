@@ -23,13 +23,13 @@ func (p *planner) leases() {
 	}
 	top.values["default_lease_ttl"], top.values["max_lease_ttl"] = []string{usual}, []string{longest}
 	for _, key := range []string{"default_lease_ttl", "max_lease_ttl"} {
-		v := p.table.Judge(key, top.values[key])
+		v := p.table.Evaluate(key, top.values[key])
 		if v.Problem != nil && v.Problem.Parameter == "" { // without the key, a node would use the image's short default
 			top.take(key)
 			p.node.block("server", "").key(key).required("The old value is not a duration. What does the cluster use?", "1h")
 		}
 	}
-	if p.table.Judge("max_lease_ttl", []string{longest}).Problem != nil {
+	if p.table.Evaluate("max_lease_ttl", []string{longest}).Problem != nil {
 		p.find(Change, "lease times", "The files keep the cluster's lease times, which are longer than an image allows by default.",
 			"Shorten them after the move if you can, once you have tuned the mounts that need more.")
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/testkit/benchtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/vault/config"
@@ -87,8 +87,8 @@ func parseNode(t testing.TB, p *Plan) (*node.Config, error) {
 // outboundRules returns what a node allows, after the checks of `imagebuild node check`.
 func outboundRules(t *testing.T, p *Plan) (rules []string) {
 	t.Helper()
-	image := preflight.Image{Server: must.Get(server.Find(p.Server)), Parameters: must.Get(parametersOf(p.Profile, p.Parameters))}
-	result := must.Get(preflight.Check(NodeFile, p.NodeHCL, image))
+	image := validate.Image{Server: must.Get(server.Find(p.Server)), Parameters: must.Get(parametersOf(p.Profile, p.Parameters))}
+	result := must.Get(validate.Check(NodeFile, p.NodeHCL, image))
 	if !result.Valid {
 		t.Fatalf("%v\n%s", result.Mistakes, p.NodeHCL)
 	}

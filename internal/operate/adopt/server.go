@@ -60,7 +60,7 @@ func (p *planner) listener(s *stanza, isMain bool, mainCertificate string) {
 			"Nothing is needed.")
 	}
 	for _, key := range []string{"proxy_protocol_authorized_addrs", "x_forwarded_for_authorized_addrs"} {
-		if v := p.table.Judge(s.name(key), s.values[key]); v.Problem == nil {
+		if v := p.table.Evaluate(s.name(key), s.values[key]); v.Problem == nil {
 			for _, proxy := range v.Values {
 				if network, err := netip.ParsePrefix(proxy); err == nil && !network.Addr().IsLoopback() {
 					p.firewallBlock.list("api_clients", proxy)
@@ -127,7 +127,7 @@ func (p *planner) passOn(s *stanza, to *item) {
 
 // moveBounds classifies a setting, after it has moved the bounds of the image that are in the way.
 func (p *planner) moveBounds(name string, values []string) settings.Verdict {
-	v := p.table.Judge(name, values)
+	v := p.table.Evaluate(name, values)
 	for range values { // each element of a list can be out of bounds
 		if v.Problem == nil || v.Problem.Parameter == "" || v.Setting.Class == settings.Unknown {
 			break
@@ -138,7 +138,7 @@ func (p *planner) moveBounds(name string, values []string) settings.Verdict {
 			p.find(Change, name, sentence(v.Problem.Text)+" The template therefore sets "+parameter+" to "+needs+".",
 				"If you do not need the setting, remove it from node.hcl and the parameter from the template.")
 		}
-		v = p.table.Judge(name, values)
+		v = p.table.Evaluate(name, values)
 	}
 	return v
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/vault/release"
 )
 
@@ -68,7 +68,7 @@ func (p *planner) preflight() error {
 	version, _ := release.Parse(p.Version)
 	r := rendering{examples: true}
 	r.body(p.node)
-	result, err := preflight.Check(NodeFile, r.text.Bytes(), preflight.Image{Server: p.product, Parameters: parameters, Release: version})
+	result, err := validate.Check(NodeFile, r.text.Bytes(), validate.Image{Server: p.product, Parameters: parameters, Release: version})
 	if err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // Contents is what was collected from one node.
@@ -56,13 +56,13 @@ var journals = []struct {
 }
 
 // Collect asks a node for everything. It fails only if the node cannot be reached; a part that fails is a problem.
-func Collect(ctx context.Context, n *client.Node) (*Contents, error) {
+func Collect(ctx context.Context, n *nodeclient.Node) (*Contents, error) {
 	if _, err := n.Hello(ctx); err != nil {
 		return nil, err
 	}
 	c := &Contents{}
 	for _, operation := range []string{operator.Status, operator.Probe} {
-		result, err := client.Call[json.RawMessage](ctx, n, operation, nil, client.Options{})
+		result, err := nodeclient.Call[json.RawMessage](ctx, n, operation, nil, nodeclient.Options{})
 		if err == nil {
 			var indented bytes.Buffer
 			if err = errors.Join(c.begin(operation+".json"), json.Indent(&indented, result, "", "  ")); err == nil {
@@ -78,7 +78,7 @@ func Collect(ctx context.Context, n *client.Node) (*Contents, error) {
 		}
 		c.note(j.name, err)
 	}
-	result, err := client.Call[diagnose.SupportResult](ctx, n, operator.Support, nil, client.Options{
+	result, err := nodeclient.Call[diagnose.SupportResult](ctx, n, operator.Support, nil, nodeclient.Options{
 		Data: c,
 		Item: func(raw json.RawMessage) error {
 			var f diagnose.File
@@ -95,9 +95,9 @@ func Collect(ctx context.Context, n *client.Node) (*Contents, error) {
 	return c, ctx.Err()
 }
 
-func (c *Contents) addJournal(ctx context.Context, n *client.Node, name string, q diagnose.Query) error {
+func (c *Contents) addJournal(ctx context.Context, n *nodeclient.Node, name string, q diagnose.Query) error {
 	begun := false
-	_, err := client.Call[diagnose.LogsResult](ctx, n, operator.Logs, q, client.Options{
+	_, err := nodeclient.Call[diagnose.LogsResult](ctx, n, operator.Logs, q, nodeclient.Options{
 		Item: func(raw json.RawMessage) error {
 			var e diagnose.Entry
 			err := json.Unmarshal(raw, &e)
@@ -151,7 +151,7 @@ func (c *Contents) Write(p []byte) (int, error) {
 
 // Write writes the encrypted, compressed archive, which has one directory for each node. The directory of a node that
 // did not answer contains the reason.
-func Write(w io.Writer, recipients []age.Recipient, now time.Time, outcomes []client.Outcome[*Contents]) error {
+func Write(w io.Writer, recipients []age.Recipient, now time.Time, outcomes []nodeclient.Outcome[*Contents]) error {
 	encrypted, err := age.Encrypt(w, recipients...)
 	if err != nil {
 		return err

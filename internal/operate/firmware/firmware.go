@@ -12,9 +12,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/node/binding"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/attestation"
 	"github.com/strongroom/strongroom/internal/operate/holder"
-	"github.com/strongroom/strongroom/internal/operate/vetting"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // Target is one boot of one machine.
@@ -22,17 +22,17 @@ type Target struct {
 	holder.Recipient
 	Warnings []string
 
-	vetted vetting.Result
+	vetted attestation.Result
 	keys   []string // Only a machine that has been vetted gets any.
 }
 
 // Find returns the machine that answers at a node's address, if it can bind its data anew.
-func Find(ctx context.Context, n *client.Node) (*Target, error) {
+func Find(ctx context.Context, n *nodeclient.Node) (*Target, error) {
 	pinned, err := n.Pin(ctx)
 	if err != nil {
 		return nil, err
 	}
-	status, err := client.Status(ctx, pinned.Node)
+	status, err := nodeclient.Status(ctx, pinned.Node)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func (t *Target) WarnIfNew(person *holder.Holder) error {
 
 // Announce announces a change, or cancels that.
 func (t *Target) Announce(ctx context.Context, p messages.AnnounceParameters, progress func(string)) (messages.Outcome, error) {
-	return client.Call[messages.Outcome](ctx, t.Node, operator.Announce, p, client.Options{Expect: t.Status.Node, Progress: progress})
+	return nodeclient.Call[messages.Outcome](ctx, t.Node, operator.Announce, p, nodeclient.Options{Expect: t.Status.Node, Progress: progress})
 }
 
 // KernelOf returns the kernel that an upgrade in place to an image starts.

@@ -14,16 +14,16 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/attestation"
 	"github.com/strongroom/strongroom/internal/operate/holder"
-	"github.com/strongroom/strongroom/internal/operate/vetting"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // Unlocker gives nodes their recovery keys. It is not safe for concurrent use.
 type Unlocker struct {
 	// Person knows the machines from earlier contacts.
 	Person *holder.Holder
-	Policy vetting.Policy
+	Policy attestation.Policy
 	// AcceptedTPMs are fingerprints that are trusted although Person does not know them.
 	AcceptedTPMs []string
 	Identities   func() ([]age.Identity, error)
@@ -36,7 +36,7 @@ func (u Unlocker) Prepare(ctx context.Context, t *Target) error {
 	if obstacle := t.Status.Binding.Obstacle; obstacle != "" {
 		return hints.With(errors.New("the node gets no recovery key, because "+obstacle), "correct that, and reboot the node")
 	}
-	result, err := vetting.Check(ctx, t.Pinned, u.Policy)
+	result, err := attestation.Check(ctx, t.Pinned, u.Policy)
 	if err != nil {
 		return fmt.Errorf("the node gets no recovery key: %w", err)
 	}
@@ -71,7 +71,7 @@ func (u Unlocker) recognize(t *Target) error {
 func (u Unlocker) keysOf(ctx context.Context, t *Target) ([]string, error) {
 	files := u.Files
 	if len(files) == 0 {
-		kept, err := client.Call[messages.Escrow](ctx, t.Node, operator.Escrow, nil, client.Options{})
+		kept, err := nodeclient.Call[messages.Escrow](ctx, t.Node, operator.Escrow, nil, nodeclient.Options{})
 		if err != nil {
 			return nil, err
 		}
@@ -127,13 +127,13 @@ func decrypt(file []byte, identities []age.Identity) (string, error) {
 // Unlock sends the key to the boot that [Unlocker.Prepare] has checked. A locked node then needs a reboot.
 func (u Unlocker) Unlock(ctx context.Context, t *Target, progress func(string)) (messages.Outcome, error) {
 	var outcome messages.Outcome
-	err := t.vetted.Entrust(ctx, t.Pinned, func(n *client.Node) (err error) {
-		options := client.Options{Expect: t.Status.Node, Progress: progress}
-		outcome, err = client.Call[messages.Outcome](ctx, n, operator.Unlock, messages.UnlockParameters{Keys: t.keys}, options)
+	err := t.vetted.SendToAttested(ctx, t.Pinned, func(n *nodeclient.Node) (err error) {
+		options := nodeclient.Options{Expect: t.Status.Node, Progress: progress}
+		outcome, err = nodeclient.Call[messages.Outcome](ctx, n, operator.Unlock, messages.UnlockParameters{Keys: t.keys}, options)
 		return err
 	})
 	if err == nil {
-		u.Person.Know(&t.Recipient)
+		u.Person.Pin(&t.Recipient)
 	}
 	return outcome, err
 }

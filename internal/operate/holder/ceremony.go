@@ -13,11 +13,11 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
-// Meeting is a cluster as one participant of a ceremony finds it.
-type Meeting struct {
+// Connection is a cluster as one participant of a ceremony finds it.
+type Connection struct {
 	*Holder
 	messages.CeremonyParameters
 	Active  *Recipient
@@ -33,14 +33,14 @@ type Meeting struct {
 	reported raftdata.Tear // by the members' statuses
 }
 
-// Meet finds and checks the active node. Call [Meeting.Read] next, after a login if there is one.
-func (h *Holder) Meet(ctx context.Context, purpose keyshares.Purpose) (*Meeting, error) {
+// Connect finds and checks the active node. Call [Connection.Read] next, after a login if there is one.
+func (h *Holder) Connect(ctx context.Context, purpose keyshares.Purpose) (*Connection, error) {
 	members, err := h.Session.Members(ctx)
 	if err != nil {
 		return nil, err
 	}
-	m := &Meeting{Holder: h, CeremonyParameters: messages.CeremonyParameters{Purpose: purpose}}
-	var active []*client.Node
+	m := &Connection{Holder: h, CeremonyParameters: messages.CeremonyParameters{Purpose: purpose}}
+	var active []*nodeclient.Node
 	var silent []error
 	var statuses []operator.NodeStatus
 	for _, member := range members {
@@ -82,20 +82,20 @@ func (h *Holder) Meet(ctx context.Context, purpose keyshares.Purpose) (*Meeting,
 }
 
 // Tear returns the torn rekey, unless this meeting has repaired it.
-func (m *Meeting) Tear() raftdata.Tear {
+func (m *Connection) Tear() raftdata.Tear {
 	if m.hasRekeyed() {
 		return raftdata.Tear{}
 	}
 	return cmp.Or(m.Seal.Data.Tear, m.reported)
 }
 
-func (m *Meeting) hasRekeyed() bool {
+func (m *Connection) hasRekeyed() bool {
 	return m.Purpose == keyshares.Rekey && m.Running != nil && m.Running.Stage == keyshares.Finished
 }
 
 // Valid returns the id of the rekey whose shares are valid, which is empty for the bootstrap's. It is nil if the node
 // cannot say, and after a torn rekey.
-func (m *Meeting) Valid() *string {
+func (m *Connection) Valid() *string {
 	switch {
 	case m.hasRekeyed():
 		return &m.Running.ID
@@ -106,18 +106,18 @@ func (m *Meeting) Valid() *string {
 }
 
 // HasFinished reports whether the valid shares are those of the rekey whose id begins like this.
-func (m *Meeting) HasFinished(id string) bool {
+func (m *Connection) HasFinished(id string) bool {
 	valid := m.Valid()
 	return m.Purpose == keyshares.Rekey && m.Running == nil && id != "" && valid != nil && strings.HasPrefix(*valid, id)
 }
 
 // Read sets Running.
-func (m *Meeting) Read(ctx context.Context) error {
+func (m *Connection) Read(ctx context.Context) error {
 	return m.request(ctx, operator.Ceremony, m.CeremonyParameters)
 }
 
 // Start starts the ceremony.
-func (m *Meeting) Start(ctx context.Context, roster keyshares.Roster) error {
+func (m *Connection) Start(ctx context.Context, roster keyshares.Roster) error {
 	if m.Tear().Damage == raftdata.NoShares {
 		return m.Tear().Err()
 	}
@@ -125,14 +125,14 @@ func (m *Meeting) Start(ctx context.Context, roster keyshares.Roster) error {
 }
 
 // Cancel ends the running ceremony.
-func (m *Meeting) Cancel(ctx context.Context) error {
+func (m *Connection) Cancel(ctx context.Context) error {
 	return m.request(ctx, operator.Convene, messages.ConveneParameters{CeremonyParameters: m.CeremonyParameters, Cancel: m.Running.ID})
 }
 
-func (m *Meeting) request(ctx context.Context, operation string, parameters any) error {
-	options := client.Options{Expect: m.Active.Status.Node, Progress: m.Say}
+func (m *Connection) request(ctx context.Context, operation string, parameters any) error {
+	options := nodeclient.Options{Expect: m.Active.Status.Node, Progress: m.Say}
 	running, err := entrust[*keyshares.Ceremony](ctx, m.Active, operation, parameters, options)
-	if errors.Is(err, client.ErrOutcomeUnknown) {
+	if errors.Is(err, nodeclient.ErrOutcomeUnknown) {
 		return hints.With(errors.New(operator.ErrorOf(err).Message), "imagebuild "+string(m.Purpose)+" status shows how things stand")
 	}
 	if err != nil {
@@ -143,7 +143,7 @@ func (m *Meeting) request(ctx context.Context, operation string, parameters any)
 }
 
 // Present returns the present holders, as a share in this person's folder lists them. It is zero if there is none.
-func (m *Meeting) Present() keyshares.Roster {
+func (m *Connection) Present() keyshares.Roster {
 	all, _ := m.envelopes()
 	fitting, _ := oneSet(all, m.Active.Status.Cluster, m.Seal.Data)
 	if len(fitting) == 0 {
@@ -153,7 +153,7 @@ func (m *Meeting) Present() keyshares.Roster {
 }
 
 // Prepare returns why this person cannot take part in the running stage, or nil. It changes nothing.
-func (m *Meeting) Prepare(ctx context.Context) error {
+func (m *Connection) Prepare(ctx context.Context) error {
 	switch {
 	case m.Running == nil && m.Tear().Exists():
 		return m.Tear().Err()
@@ -177,7 +177,7 @@ func (m *Meeting) Prepare(ctx context.Context) error {
 }
 
 // Approve does all that this person can do now. Whoever gives the last old share goes on to prove the new one.
-func (m *Meeting) Approve(ctx context.Context) error {
+func (m *Connection) Approve(ctx context.Context) error {
 	m.pin(m.Active)
 	approves := m.Running.Stage == keyshares.Approving
 	if approves {
@@ -209,7 +209,7 @@ func (m *Meeting) Approve(ctx context.Context) error {
 	return m.give(ctx, shares)
 }
 
-func (m *Meeting) give(ctx context.Context, shares Shares) error {
+func (m *Connection) give(ctx context.Context, shares Shares) error {
 	p := messages.ApproveParameters{CeremonyParameters: m.CeremonyParameters, ID: m.Running.ID, Stage: m.Running.Stage}
 	for _, share := range shares.List {
 		p.Share = share
@@ -227,12 +227,12 @@ func (m *Meeting) give(ctx context.Context, shares Shares) error {
 }
 
 // newShares decrypts this person's shares of the running rekey, and also returns those that the active node still keeps.
-func (m *Meeting) newShares(ctx context.Context) (Shares, []Kept, error) {
-	kept, err := Outstanding(ctx, []*client.Node{m.Active.Node})
+func (m *Connection) newShares(ctx context.Context) (Shares, []PendingShare, error) {
+	kept, err := Outstanding(ctx, []*nodeclient.Node{m.Active.Node})
 	if err != nil && len(kept) == 0 {
 		return Shares{}, nil, err
 	}
-	kept = slices.DeleteFunc(kept, func(k Kept) bool { return k.Ceremony != m.Running.ID })
+	kept = slices.DeleteFunc(kept, func(k PendingShare) bool { return k.Ceremony != m.Running.ID })
 	all, _ := m.Folder.List()
 	for _, k := range kept {
 		all = append(all, k.Envelope)

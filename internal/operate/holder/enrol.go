@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/vetting"
+	"github.com/strongroom/strongroom/internal/operate/attestation"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // Enrolment is the decision that a machine's TPM may remember shares.
@@ -38,7 +38,7 @@ func (u *Unsealer) vet(ctx context.Context, r *Recipient, seal messages.Seal, re
 		return nil, hints.With(errors.New("the node's image cannot remember shares"),
 			`bake it with the parameter self_unseal = "tpm"; until then, unseal without --remember`)
 	}
-	vetted, err := vetting.Check(ctx, r.Pinned, *u.Enrols)
+	vetted, err := attestation.Check(ctx, r.Pinned, *u.Enrols)
 	if err == nil && vetted.Machine != r.Machine {
 		err = errors.New("two of its attestations differ")
 	}
@@ -52,7 +52,7 @@ func (u *Unsealer) vet(ctx context.Context, r *Recipient, seal messages.Seal, re
 func (r *Recipient) enrol(ctx context.Context, shares Shares, rekey string) error {
 	for _, share := range shares.List {
 		p := messages.RememberParameters{Share: share, Rekey: rekey}
-		state, err := entrust[unsealstate.State](ctx, r, operator.Remember, p, client.Options{Expect: r.Status.Node})
+		state, err := entrust[unsealstate.State](ctx, r, operator.Remember, p, nodeclient.Options{Expect: r.Status.Node})
 		if err != nil {
 			return fmt.Errorf("the node has not remembered your share: %w", err)
 		}
@@ -63,14 +63,14 @@ func (r *Recipient) enrol(ctx context.Context, shares Shares, rekey string) erro
 
 // Reenrolment is a node that remembers the shares which a rekey replaces.
 type Reenrolment struct {
-	Node *client.Node
-	// Recipient is set by [Meeting.Prepare], unless Err says why the node gets no new share.
+	Node *nodeclient.Node
+	// Recipient is set by [Connection.Prepare], unless Err says why the node gets no new share.
 	Recipient *Recipient
 	Err       error
 }
 
 // admitEnrolled checks the machines as for an unseal. Enough holders have vetted them before.
-func (m *Meeting) admitEnrolled(ctx context.Context) {
+func (m *Connection) admitEnrolled(ctx context.Context) {
 	m.AcceptChanged = false // That was about the active node.
 	for _, e := range m.Enrolled {
 		e.Recipient, e.Err = m.admitMember(ctx, e.Node)
@@ -78,7 +78,7 @@ func (m *Meeting) admitEnrolled(ctx context.Context) {
 }
 
 // admitMember does not rely on a node's word that it is enrolled. The rekey may be meant to shut that machine out.
-func (m *Meeting) admitMember(ctx context.Context, n *client.Node) (*Recipient, error) {
+func (m *Connection) admitMember(ctx context.Context, n *nodeclient.Node) (*Recipient, error) {
 	r, err := m.admit(ctx, n)
 	switch {
 	case err != nil:
@@ -93,7 +93,7 @@ func (m *Meeting) admitMember(ctx context.Context, n *client.Node) (*Recipient, 
 	return r, nil
 }
 
-func (m *Meeting) isMember(r *Recipient) bool {
+func (m *Connection) isMember(r *Recipient) bool {
 	members := m.Active.Status.Members
 	if members == nil || !members.Current { // The active node's agent has no login.
 		return !slices.Contains(m.Absent, r.Address)
@@ -103,7 +103,7 @@ func (m *Meeting) isMember(r *Recipient) bool {
 
 // reenrol precedes the proof, so that the nodes have the new shares at the moment when those become valid. A node that
 // fails does not hold the rekey up.
-func (m *Meeting) reenrol(ctx context.Context, shares Shares) {
+func (m *Connection) reenrol(ctx context.Context, shares Shares) {
 	for _, e := range m.Enrolled {
 		if e.Recipient == nil {
 			continue
@@ -120,7 +120,7 @@ func (m *Meeting) reenrol(ctx context.Context, shares Shares) {
 const switchTime = time.Minute
 
 // AwaitReenrolment returns an error if a rekey has just finished, and a node that remembered the old shares lacks the new.
-func (m *Meeting) AwaitReenrolment(ctx context.Context) error {
+func (m *Connection) AwaitReenrolment(ctx context.Context) error {
 	if m.Running == nil || m.Running.Stage != keyshares.Finished {
 		return nil
 	}
@@ -140,12 +140,12 @@ func (m *Meeting) AwaitReenrolment(ctx context.Context) error {
 		"if imagebuild node status says that they cannot unseal themselves, the new holders run imagebuild unseal --remember")
 }
 
-func (m *Meeting) hasSwitched(ctx context.Context, r *Recipient) bool {
+func (m *Connection) hasSwitched(ctx context.Context, r *Recipient) bool {
 	if len(r.Status.SelfUnseal.Given) < m.Running.For.Threshold || slices.Contains(m.Absent, r.Address) {
 		return false
 	}
 	for range wait.Every(time.Second).For(switchTime).Attempts(ctx) {
-		status, err := client.Status(ctx, r.Node)
+		status, err := nodeclient.Status(ctx, r.Node)
 		if err == nil && status.SelfUnseal.IsReady() && len(status.SelfUnseal.Given) == 0 {
 			return true
 		}

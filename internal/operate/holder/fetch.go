@@ -12,23 +12,23 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // maxKept limits the files that one node can make the client write.
 const maxKept = 256
 
-// Kept is an envelope that waits on a node.
-type Kept struct {
+// PendingShare is an envelope that waits on a node.
+type PendingShare struct {
 	keyshares.Envelope
-	At *client.Node
+	At *nodeclient.Node
 }
 
 // Outstanding returns what the nodes keep. The error names the nodes that could not say, and the list is valid with it.
-func Outstanding(ctx context.Context, nodes []*client.Node) ([]Kept, error) {
-	var all []Kept
+func Outstanding(ctx context.Context, nodes []*nodeclient.Node) ([]PendingShare, error) {
+	var all []PendingShare
 	var errs []error
-	for _, o := range client.Each(ctx, nodes, keptBy) {
+	for _, o := range nodeclient.Each(ctx, nodes, keptBy) {
 		all = append(all, o.Result...)
 		if o.Err != nil && !isEarlierRelease(o.Err) { // Those keep nothing.
 			errs = append(errs, fmt.Errorf("%s: %w", o.Node.Address, o.Err))
@@ -37,14 +37,14 @@ func Outstanding(ctx context.Context, nodes []*client.Node) ([]Kept, error) {
 	return all, errors.Join(errs...)
 }
 
-func keptBy(ctx context.Context, n *client.Node) ([]Kept, error) {
-	var all []Kept
-	_, err := client.Call[struct{}](ctx, n, operator.Shares, nil, client.Options{Item: func(item json.RawMessage) error {
+func keptBy(ctx context.Context, n *nodeclient.Node) ([]PendingShare, error) {
+	var all []PendingShare
+	_, err := nodeclient.Call[struct{}](ctx, n, operator.Shares, nil, nodeclient.Options{Item: func(item json.RawMessage) error {
 		e, err := keyshares.ParseEnvelope(item)
 		if err != nil || e.Check == "" || len(all) == maxKept {
 			return errors.New("the node has sent something else than its encrypted shares")
 		}
-		all = append(all, Kept{e, n})
+		all = append(all, PendingShare{e, n})
 		return nil
 	}})
 	return all, err
@@ -55,7 +55,7 @@ func isEarlierRelease(err error) bool {
 }
 
 // Own returns the envelopes that this person can decrypt, and the others. It changes nothing.
-func (h *Holder) Own(all []Kept) (own, others []Kept, err error) {
+func (h *Holder) Own(all []PendingShare) (own, others []PendingShare, err error) {
 	var errs []error
 	for _, k := range all {
 		_, err := h.Open(k.Envelope)
@@ -73,10 +73,10 @@ func (h *Holder) Own(all []Kept) (own, others []Kept, err error) {
 
 // Expect returns what [Holder.Fetch] would save, also with an error. It changes nothing, but a plan can then count on
 // those shares.
-func (h *Holder) Expect(all []Kept) ([]Kept, error) {
+func (h *Holder) Expect(all []PendingShare) ([]PendingShare, error) {
 	own, _, err := h.Own(all)
 	errs := []error{err}
-	var expected []Kept
+	var expected []PendingShare
 	for _, k := range own {
 		if err := h.checkFolder(k.Cluster); err != nil {
 			errs = append(errs, fmt.Errorf("save %s: %w", k, err))
@@ -90,10 +90,10 @@ func (h *Holder) Expect(all []Kept) ([]Kept, error) {
 
 // Fetch saves this person's envelopes, and only then has the nodes delete them. It returns what it has saved, also with
 // an error.
-func (h *Holder) Fetch(ctx context.Context, all []Kept) ([]Kept, error) {
+func (h *Holder) Fetch(ctx context.Context, all []PendingShare) ([]PendingShare, error) {
 	own, others, err := h.Own(all)
 	errs := []error{err}
-	var saved []Kept
+	var saved []PendingShare
 	for _, k := range own {
 		if err := h.save(k.Envelope); err != nil {
 			errs = append(errs, err)
@@ -102,7 +102,7 @@ func (h *Holder) Fetch(ctx context.Context, all []Kept) ([]Kept, error) {
 		saved = append(saved, k)
 		secret, _ := h.Open(k.Envelope) // Own has opened it.
 		receipt := messages.ReceiptParameters{Envelope: k.ID(), Receipt: keyshares.Receipt(secret)}
-		if _, err := client.Call[struct{}](ctx, k.At, operator.Receipt, receipt, client.Options{}); err != nil {
+		if _, err := nodeclient.Call[struct{}](ctx, k.At, operator.Receipt, receipt, nodeclient.Options{}); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %s is saved, but the node may still keep it: %w", k.At.Address, k, err))
 		}
 	}
@@ -134,9 +134,9 @@ func (h *Holder) checkFolder(cluster string) error {
 }
 
 // WhyNothing is for a fetch that has found nothing for this person. It returns nil if an earlier one has.
-func (h *Holder) WhyNothing(outstanding []Kept) error {
+func (h *Holder) WhyNothing(outstanding []PendingShare) error {
 	last, _, err := h.Newest(func(keyshares.Envelope) bool { return true })
-	forOtherKey := slices.IndexFunc(outstanding, func(k Kept) bool { return k.What == last.What })
+	forOtherKey := slices.IndexFunc(outstanding, func(k PendingShare) bool { return k.What == last.What })
 	switch {
 	case err == nil && forOtherKey >= 0:
 		return h.wrongIdentity(outstanding[forOtherKey].Envelope)
@@ -176,10 +176,10 @@ func (h *Holder) Newest(wanted func(keyshares.Envelope) bool) (keyshares.Envelop
 }
 
 // Discard has a node delete an envelope that its owner has not fetched, and returns the file with a spare copy.
-func (h *Holder) Discard(ctx context.Context, k Kept) (spare string, err error) {
+func (h *Holder) Discard(ctx context.Context, k PendingShare) (spare string, err error) {
 	if err := h.spares().Put(k.Envelope); err != nil {
 		return "", err
 	}
-	_, err = client.Call[struct{}](ctx, k.At, operator.Receipt, messages.ReceiptParameters{Envelope: k.ID(), Discard: true}, client.Options{})
+	_, err = nodeclient.Call[struct{}](ctx, k.At, operator.Receipt, messages.ReceiptParameters{Envelope: k.ID(), Discard: true}, nodeclient.Options{})
 	return h.spares().Path(k.Envelope), err
 }

@@ -11,12 +11,12 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // Holder is one person with one context. It is not safe for concurrent use.
 type Holder struct {
-	Session *client.Session
+	Session *nodeclient.Session
 	// Folder contains this person's envelopes. None is ever deleted, because older backups need older shares.
 	Folder   keyshares.Folder
 	Identity *Identity
@@ -37,7 +37,7 @@ type Holder struct {
 }
 
 // New returns a holder whose folder belongs to the session's context, so that no other context's nodes get its shares.
-func New(session *client.Session, identity *Identity, say func(string)) *Holder {
+func New(session *nodeclient.Session, identity *Identity, say func(string)) *Holder {
 	h := Offline(keyshares.Folder(session.Directory("shares")), identity, say)
 	h.Session = session
 	return h

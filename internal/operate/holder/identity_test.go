@@ -93,7 +93,7 @@ func TestEveryKindOfKeyOpensItsOwnShareOnly(t *testing.T) {
 			owner := must.Get(ParseHolder("alice=" + file(t, pair[0])))
 			e := must.Get(keyshares.Envelope{Recipient: owner.Key}.Encrypt([]byte("share")))
 			h := Holder{Identity: NewIdentity(file(t, pair[1]), answering("sesame")), opened: map[string]opening{}}
-			own, others, err := h.Own([]Kept{{Envelope: foreign}, {Envelope: e}})
+			own, others, err := h.Own([]PendingShare{{Envelope: foreign}, {Envelope: e}})
 			if err != nil || len(own) != 1 || len(others) != 1 || string(must.Get(h.Open(e))) != "share" {
 				t.Errorf("got %d own and %d other shares, %v", len(own), len(others), err)
 			}

@@ -13,11 +13,11 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // giveOne sends a share. Only the node knows whether it is the last proof, because other holders may act at the same time.
-func (m *Meeting) giveOne(ctx context.Context, p messages.ApproveParameters) error {
+func (m *Connection) giveOne(ctx context.Context, p messages.ApproveParameters) error {
 	if m.Seal.HoldsLastProof {
 		p.LastProof = messages.HoldProof
 	}
@@ -39,7 +39,7 @@ func (m *Meeting) giveOne(ctx context.Context, p messages.ApproveParameters) err
 }
 
 // prepareLastProof gets the backup off the nodes, and tells the members where it is.
-func (m *Meeting) prepareLastProof(ctx context.Context) error {
+func (m *Connection) prepareLastProof(ctx context.Context) error {
 	roster := m.Running.For
 	a := raftdata.Announcement{Rekey: m.Running.ID, Threshold: roster.Threshold, Shares: len(roster.Holders)}
 	backup := m.Running.Backup
@@ -65,7 +65,7 @@ func (m *Meeting) prepareLastProof(ctx context.Context) error {
 }
 
 // secure copies a backup to this computer unless an object store has it, and says where it is.
-func (m *Meeting) secure(ctx context.Context, backup keyshares.Backup) (place string, _ error) {
+func (m *Connection) secure(ctx context.Context, backup keyshares.Backup) (place string, _ error) {
 	if backup.Archive == "" {
 		return "", errors.New(backup.Problem)
 	}
@@ -73,7 +73,7 @@ func (m *Meeting) secure(ctx context.Context, backup keyshares.Backup) (place st
 		return "in " + backup.Sink, nil
 	}
 	p := messages.RekeyBackupParameters{ID: m.Running.ID}
-	manifest, err := client.Call[snapshot.Manifest](ctx, m.Active.Node, operator.RekeyBackup, p, client.Options{})
+	manifest, err := nodeclient.Call[snapshot.Manifest](ctx, m.Active.Node, operator.RekeyBackup, p, nodeclient.Options{})
 	if err != nil {
 		return "", err
 	}
@@ -86,14 +86,14 @@ func (m *Meeting) secure(ctx context.Context, backup keyshares.Backup) (place st
 	}
 	p.Content = true
 	err = snapshot.File{Directory: directory}.Copy(ctx, manifest, func(w io.Writer) error {
-		_, err := client.Call[snapshot.Manifest](ctx, m.Active.Node, operator.RekeyBackup, p, client.Options{Data: w})
+		_, err := nodeclient.Call[snapshot.Manifest](ctx, m.Active.Node, operator.RekeyBackup, p, nodeclient.Options{Data: w})
 		return err
 	})
 	return "in " + directory + " on the computer that gave the last proof", err
 }
 
 // announce tells the members that would survive the active node. A member of an earlier release cannot be told.
-func (m *Meeting) announce(ctx context.Context, a raftdata.Announcement) error {
+func (m *Connection) announce(ctx context.Context, a raftdata.Announcement) error {
 	members, err := m.Session.Members(ctx)
 	if err != nil {
 		return err
@@ -102,7 +102,7 @@ func (m *Meeting) announce(ctx context.Context, a raftdata.Announcement) error {
 		if member.Err != nil || member.Result.Cluster != m.Active.Status.Cluster {
 			continue
 		}
-		_, err := client.Call[struct{}](ctx, member.Node, operator.ExpectRekey, messages.ExpectRekeyParameters{Announcement: a}, client.Options{})
+		_, err := nodeclient.Call[struct{}](ctx, member.Node, operator.ExpectRekey, messages.ExpectRekeyParameters{Announcement: a}, nodeclient.Options{})
 		serves := isActive(member) || member.Result.Server.State == operator.ServerStandby
 		switch {
 		case err == nil, !serves:

@@ -13,7 +13,7 @@ import (
 )
 
 // Login gets a token from the active server with a person's certificate. logout revokes it.
-func (m *Meeting) Login(ctx context.Context, certificate tls.Certificate) (logout func(), err error) {
+func (m *Connection) Login(ctx context.Context, certificate tls.Certificate) (logout func(), err error) {
 	server, err := m.Active.Server(m.Active.Status.APIAddr, &certificate)
 	if err != nil {
 		return nil, err

@@ -8,13 +8,13 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // A node of an earlier release has no operations for holders, so these functions turn to its server's own API.
 
-func readSeal(ctx context.Context, n *client.Node, p messages.SealParameters) (messages.Seal, error) {
-	return client.Call[messages.Seal](ctx, n, operator.Seal, p, client.Options{})
+func readSeal(ctx context.Context, n *nodeclient.Node, p messages.SealParameters) (messages.Seal, error) {
+	return nodeclient.Call[messages.Seal](ctx, n, operator.Seal, p, nodeclient.Options{})
 }
 
 func (r *Recipient) readSeal(ctx context.Context) (messages.Seal, error) {
@@ -38,7 +38,7 @@ func (r *Recipient) readSeal(ctx context.Context) (messages.Seal, error) {
 
 func (r *Recipient) unseal(ctx context.Context, p messages.UnsealParameters) (messages.Seal, error) {
 	if r.direct == nil {
-		return entrust[messages.Seal](ctx, r, operator.Unseal, p, client.Options{Expect: r.Status.Node})
+		return entrust[messages.Seal](ctx, r, operator.Unseal, p, nodeclient.Options{Expect: r.Status.Node})
 	}
 	u, err := keyshares.Unseal(ctx, r.direct, p.Secret, p.Migrate)
 	return messages.SealOf(u), err

@@ -6,13 +6,13 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/conventions/surface"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 func TestOldKnownMachinesAreRewrittenWhole(t *testing.T) {
 	const sample = "cbeeee6f/shares/known-machines"
 	h := Holder{Folder: keyshares.Folder(t.TempDir())}
-	another := &Recipient{Pinned: &client.Pinned{Key: "another"}, Machine: appraise.Machine{TPM: "ef"}}
+	another := &Recipient{Pinned: &nodeclient.Pinned{Key: "another"}, Machine: appraise.Machine{TPM: "ef"}}
 	surface.Stored(t, sample, knownFormat, surface.InFile(h.knownPath(), func() error {
 		return h.record(another)
 	}))

@@ -13,13 +13,13 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // Recipient is a machine that has been checked, and may get a share.
 type Recipient struct {
-	*client.Pinned
+	*nodeclient.Pinned
 	Status  operator.NodeStatus
 	Machine appraise.Machine // zero: it has no TPM
 	// First means that this person has not trusted the machine before.
@@ -41,13 +41,13 @@ func (r *Recipient) String() string {
 }
 
 // admit checks the machine that answers at a node's address. It changes nothing.
-func (h *Holder) admit(ctx context.Context, n *client.Node) (*Recipient, error) {
+func (h *Holder) admit(ctx context.Context, n *nodeclient.Node) (*Recipient, error) {
 	pinned, err := n.Pin(ctx)
 	if err != nil {
 		return nil, err
 	}
 	r := &Recipient{Pinned: pinned}
-	r.Status, err = client.Status(ctx, r.Node)
+	r.Status, err = nodeclient.Status(ctx, r.Node)
 	if err != nil {
 		return nil, err
 	}
@@ -84,9 +84,9 @@ func (h *Holder) admit(ctx context.Context, n *client.Node) (*Recipient, error) 
 
 var errGateClosed = hints.With(errors.New("the node gets no share, because its gate has not passed"), "imagebuild node status shows why")
 
-func attested(ctx context.Context, n *client.Pinned, images []measure.Statement) (appraise.Machine, error) {
+func attested(ctx context.Context, n *nodeclient.Pinned, images []measure.Statement) (appraise.Machine, error) {
 	nonce := attest.Hex(rand.Text())
-	answer, err := client.Call[messages.Attestation](ctx, n.Node, operator.Attest, messages.AttestParameters{Nonce: nonce.String()}, client.Options{})
+	answer, err := nodeclient.Call[messages.Attestation](ctx, n.Node, operator.Attest, messages.AttestParameters{Nonce: nonce.String()}, nodeclient.Options{})
 	switch {
 	case err != nil && !isEarlierRelease(err):
 		return appraise.Machine{}, err
@@ -103,12 +103,12 @@ func attested(ctx context.Context, n *client.Pinned, images []measure.Statement)
 }
 
 // entrust sends a secret on a connection on which the recipient's TPM, if it has one, has just answered.
-func entrust[R any](ctx context.Context, r *Recipient, operation string, parameters any, o client.Options) (R, error) {
+func entrust[R any](ctx context.Context, r *Recipient, operation string, parameters any, o nodeclient.Options) (R, error) {
 	if r.Machine.TPM == "" {
-		return client.Call[R](ctx, r.Node, operation, parameters, o)
+		return nodeclient.Call[R](ctx, r.Node, operation, parameters, o)
 	}
 	var result R
-	err := r.OnOneConnection(ctx, func(one *client.Pinned) error {
+	err := r.OnOneConnection(ctx, func(one *nodeclient.Pinned) error {
 		machine, err := attested(ctx, one, nil)
 		if err != nil {
 			return err
@@ -116,7 +116,7 @@ func entrust[R any](ctx context.Context, r *Recipient, operation string, paramet
 		if err := compare(r.Machine, machine); err != nil {
 			return fmt.Errorf("the machine has changed since it was checked: %w", err)
 		}
-		result, err = client.Call[R](ctx, one.Node, operation, parameters, o)
+		result, err = nodeclient.Call[R](ctx, one.Node, operation, parameters, o)
 		return err
 	})
 	return result, err

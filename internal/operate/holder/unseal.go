@@ -13,29 +13,29 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/vetting"
+	"github.com/strongroom/strongroom/internal/operate/attestation"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // Unsealer gives a holder's share to the sealed members of a cluster.
 type Unsealer struct {
 	*Holder
-	Only     []*client.Node // empty: all members
-	NewNodes bool           // also use the machines that the active node's join block leads to
+	Only     []*nodeclient.Node // empty: all members
+	NewNodes bool               // also use the machines that the active node's join block leads to
 	Migrate  bool
 	// Stays prepares the members that are unsealed too, for [Unsealer.Wait].
 	Stays bool
 	// Enrols has each machine that meets this policy remember the shares, whether it is sealed or not. It may be nil.
-	Enrols *vetting.Policy
+	Enrols *attestation.Policy
 
-	active *client.Node // nil: none
+	active *nodeclient.Node // nil: none
 }
 
-type member = client.Outcome[operator.NodeStatus]
+type member = nodeclient.Outcome[operator.NodeStatus]
 
 // Target is one member of the cluster.
 type Target struct {
-	Node   *client.Node
+	Node   *nodeclient.Node
 	Status operator.NodeStatus
 	Err    error
 	// Recipient is nil unless the machine may get Shares.
@@ -117,10 +117,10 @@ const maxNewcomers = 32
 func (u *Unsealer) newcomers(ctx context.Context, known []member) []member {
 	seal, _ := readSeal(ctx, u.active, messages.SealParameters{Candidates: true}) // A failure finds none.
 	nodes, _ := u.Session.Nodes(seal.Candidates[:min(len(seal.Candidates), maxNewcomers)]...)
-	nodes = slices.DeleteFunc(nodes, func(n *client.Node) bool {
+	nodes = slices.DeleteFunc(nodes, func(n *nodeclient.Node) bool {
 		return slices.ContainsFunc(known, func(m member) bool { return m.Node == n })
 	})
-	return slices.DeleteFunc(client.Each(ctx, nodes, client.Status), func(found member) bool {
+	return slices.DeleteFunc(nodeclient.Each(ctx, nodes, nodeclient.Status), func(found member) bool {
 		sameNode := func(m member) bool { return m.Result.NodeID == found.Result.NodeID }
 		return found.Err != nil || slices.ContainsFunc(known, sameNode)
 	})

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // maxAttempts is how often one start of a server gets the share. A server forgets all shares after a wrong one, and if
@@ -94,7 +94,7 @@ func (u *Unsealer) Wait(ctx context.Context, first []*Target, pace time.Duration
 	for range wait.Every(pace).Delayed().Attempts(ctx) {
 		began := time.Now()
 		members, err := u.members(ctx)
-		rest := client.RestAfter(time.Since(began))
+		rest := nodeclient.RestAfter(time.Since(began))
 		var targets []*Target
 		for _, m := range members {
 			targets = append(targets, w.consider(ctx, m))

@@ -32,8 +32,8 @@ func HasCertificate(n *operator.NodeStatus) bool {
 
 func passed(v *operator.Verification) bool { return v.Verdict == string(check.Pass) }
 
-// Lacks says what keeps a node from being a verified member, or returns "".
-func (e Expectation) Lacks(n *operator.NodeStatus) string {
+// NotReadyReason says what keeps a node from being a verified member, or returns "".
+func (e Expectation) NotReadyReason(n *operator.NodeStatus) string {
 	cannotJoin := n.Join != nil && n.Join.Reason != "" && slices.Contains([]string{"failed", "refused", "unfit"}, n.Join.State)
 	switch state := n.Server.State; {
 	case n.IsLocked():

@@ -10,13 +10,13 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
-	"github.com/strongroom/strongroom/internal/operate/client"
 	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
-// Survey is what the nodes have just answered. A status is nil if its node is unreachable.
-type Survey struct {
-	Node   *client.Node         // of the machine that is to be destroyed
+// Statuses is what the nodes have just answered. A status is nil if its node is unreachable.
+type Statuses struct {
+	Node   *nodeclient.Node     // of the machine that is to be destroyed
 	Status *operator.NodeStatus // of that node
 	Others []*operator.NodeStatus
 	// RisksBackup means that the admin has accepted the loss of the machine's backups.
@@ -24,7 +24,7 @@ type Survey struct {
 }
 
 // Holdings returns what would be lost with the machine's disk. A node that cannot say must remain replaceable.
-func (s Survey) Holdings(ctx context.Context, say func(string)) quorum.Holdings {
+func (s Statuses) Holdings(ctx context.Context, say func(string)) quorum.Holdings {
 	var h quorum.Holdings
 	if s.Status == nil {
 		return h
@@ -41,7 +41,7 @@ func (s Survey) Holdings(ctx context.Context, say func(string)) quorum.Holdings 
 }
 
 // shareOwners leaves tokens out, because the holders can generate another one.
-func (s Survey) shareOwners(ctx context.Context) ([]string, error) {
+func (s Statuses) shareOwners(ctx context.Context) ([]string, error) {
 	var owners []string
 	for _, kept := range s.Status.Shares.Outstanding {
 		if kept.Kind == keyshares.UnsealKey || kept.Kind == keyshares.RecoveryKey {
@@ -53,7 +53,7 @@ func (s Survey) shareOwners(ctx context.Context) ([]string, error) {
 	if statusListsShares || s.Node == nil {
 		return owners, nil
 	}
-	all, err := holder.Outstanding(ctx, []*client.Node{s.Node})
+	all, err := holder.Outstanding(ctx, []*nodeclient.Node{s.Node})
 	for _, kept := range all {
 		if kept.IsShare() {
 			owners = append(owners, kept.Owner())
@@ -63,7 +63,7 @@ func (s Survey) shareOwners(ctx context.Context) ([]string, error) {
 }
 
 // keepsOnlyCopy reports whether no store, no admin and no other node has the machine's last backup, or a later one.
-func (s Survey) keepsOnlyCopy() bool {
+func (s Statuses) keepsOnlyCopy() bool {
 	own := s.Status.Backups
 	if own == nil {
 		return false

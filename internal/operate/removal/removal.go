@@ -1,5 +1,5 @@
 // Package removal takes a member out of its cluster before a workstation destroys its disk, on any platform. It gathers
-// the facts for [quorum.State.CanGiveUp], which decides, and waits until that agrees.
+// the facts for [quorum.State.SafeToDestroy], which decides, and waits until that agrees.
 package removal
 
 import (
@@ -26,7 +26,7 @@ const OneCopyWarning = "This leaves ONE COPY of the data, on the only member tha
 type Removal struct {
 	API  quorum.API
 	By   string // the command, for the lock
-	Keep int    // as in [quorum.State.CanGiveUp]
+	Keep int    // as in [quorum.State.SafeToDestroy]
 	// Inspect asks the nodes anew each time. It is nil if the machine is gone.
 	Inspect func(context.Context) (quorum.Holdings, error)
 	// OnlyDead refuses a healthy member, because its machine was believed to be gone.
@@ -38,13 +38,13 @@ type Removal struct {
 
 // Run returns nil when the cluster lists no member that runs on the machine, and its disk may be destroyed.
 func (r Removal) Run(ctx context.Context, runsOnMachine func(quorum.Member) bool) error {
-	d := r.Departure("")
+	d := r.Member("")
 	return r.Retry(ctx, func() error {
 		// This also covers a machine that is no member, and saves the active node a needless step-down.
 		if err := r.CheckDisk(ctx); err != nil {
 			return err
 		}
-		state, err := quorum.Look(ctx, r.API)
+		state, err := quorum.GetState(ctx, r.API)
 		if err != nil {
 			return err
 		}
@@ -73,9 +73,9 @@ func (r Removal) CheckDisk(ctx context.Context) error {
 	return holdings.Check()
 }
 
-// Departure serves a caller that stops a member first, and removes it later.
-func (r Removal) Departure(id string) *quorum.Departure {
-	d := &quorum.Departure{API: r.API, Member: id, By: r.By, Keep: r.Keep, Inspect: r.Inspect,
+// Member serves a caller that stops a member first, and removes it later.
+func (r Removal) Member(id string) *quorum.Removal {
+	d := &quorum.Removal{API: r.API, Member: id, By: r.By, Keep: r.Keep, Inspect: r.Inspect,
 		Expiry: quorum.DefaultExpiry, Pace: min(r.Pace, time.Second/2), Log: slog.New(slog.DiscardHandler)}
 	d.StepDown = func(ctx context.Context) error {
 		r.Say("it is the active node: stepping down")

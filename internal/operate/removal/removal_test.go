@@ -34,7 +34,7 @@ func TestOnlyCopyOfTheNewestBackupIsFound(t *testing.T) {
 		"a store has it":                  {own: backups{Taken: last, InStore: true}},
 		"the store may have missed it":    {own: backups{Taken: last, InStore: true, Failing: true}, want: true},
 	} {
-		s := Survey{Status: &operator.NodeStatus{Backups: &c.own}, Others: []*operator.NodeStatus{nil, {}, {Backups: &c.other}}}
+		s := Statuses{Status: &operator.NodeStatus{Backups: &c.own}, Others: []*operator.NodeStatus{nil, {}, {Backups: &c.other}}}
 		if err := s.Holdings(t.Context(), nil).Check(); (err != nil) != c.want {
 			t.Errorf("%s: the error is %v", name, err)
 		}

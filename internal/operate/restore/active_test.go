@@ -16,7 +16,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/operate/remote"
+	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/vault"
@@ -49,10 +49,10 @@ func (n *network) serve(name string, handler http.HandlerFunc, addresses ...stri
 
 const balancer = clusterName + ":8200"
 
-func (n *network) finder() *remote.Finder {
+func (n *network) finder() *vaultclient.Finder {
 	cas := x509.NewCertPool()
 	cas.AppendCertsFromPEM(n.ca.PEM)
-	f, err := remote.NewFinder("https://"+balancer, &http.Transport{TLSClientConfig: &tls.Config{RootCAs: cas},
+	f, err := vaultclient.NewFinder("https://"+balancer, &http.Transport{TLSClientConfig: &tls.Config{RootCAs: cas},
 		DialContext: func(ctx context.Context, kind, address string) (net.Conn, error) {
 			to := n.routes[address]
 			if len(to) == 0 {

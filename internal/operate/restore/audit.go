@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"maps"
 
+	"github.com/strongroom/strongroom/internal/cluster/failover"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
-	"github.com/strongroom/strongroom/internal/cluster/takeover"
 	"github.com/strongroom/strongroom/internal/vault"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
 )
@@ -34,7 +34,7 @@ func (r *run) checkAudit(ctx context.Context) error {
 // declaredAudit returns the devices in the configuration of the active node. Their options are the stored ones, or it
 // would not have become active.
 func (r *run) declaredAudit(ctx context.Context) (auditdevice.Table, error) {
-	read := takeover.ReaderOf(r.active.Client, r.Token.Reveal())
+	read := failover.ReaderOf(r.active.Client, r.Token.Reveal())
 	devices, err := auditdevice.Read(ctx, read)
 	if err != nil || len(devices) == 0 {
 		return nil, err

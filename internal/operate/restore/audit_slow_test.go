@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/cluster/failover"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
-	"github.com/strongroom/strongroom/internal/cluster/takeover"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -41,7 +41,7 @@ func TestRealOpenBaoWithAnotherAuditDevice(t *testing.T) {
 	source := w.start(seal+auditBlock("file", "false"), "").initialise().fill(1, 100)
 	unlisted, listed := source.backUp(), source.backUp()
 	manifest := must.Get(snapshot.ParseManifest(must.Get(os.ReadFile(listed+".json")), filepath.Base(listed)))
-	manifest.Audit = must.Get(auditdevice.Read(t.Context(), takeover.ReaderOf(source.Client, []byte(source.root))))
+	manifest.Audit = must.Get(auditdevice.Read(t.Context(), failover.ReaderOf(source.Client, []byte(source.root))))
 	must.NoError(t, os.WriteFile(listed+".json", must.Get(json.Marshal(manifest)), 0o600))
 	differing, renamed := auditBlock("file", "true"), auditBlock("file-2", "true")
 	wantCanary := func(t *testing.T, target *process) {

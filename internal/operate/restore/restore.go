@@ -11,7 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/reference"
-	"github.com/strongroom/strongroom/internal/operate/remote"
+	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 )
 
 // Options of a restore.
@@ -80,12 +80,12 @@ type run struct {
 	Options
 	pace    pace
 	archive *archive
-	finder  *remote.Finder
-	active  *remote.Server // replaced when the upload is repeated
-	before  string         // id of the target cluster before the restore
-	seal    string         // type of the target's seal
-	marker  string         // see mark; empty: none was written
-	keyFits bool           // the target's seal has decrypted the archive's checksums; valid once the archive is approved
+	finder  *vaultclient.Finder
+	active  *vaultclient.Server // replaced when the upload is repeated
+	before  string              // id of the target cluster before the restore
+	seal    string              // type of the target's seal
+	marker  string              // see mark; empty: none was written
+	keyFits bool                // the target's seal has decrypted the archive's checksums; valid once the archive is approved
 	out     Result
 
 	declaresAudit bool // the target is an OpenBao with audit blocks
@@ -96,7 +96,7 @@ func (r *run) run(ctx context.Context) (_ Result, err error) {
 		return Result{}, unchanged(err)
 	}
 	defer r.archive.file.Close()
-	if r.finder, err = remote.NewFinder(r.Address, r.Transport); err != nil {
+	if r.finder, err = vaultclient.NewFinder(r.Address, r.Transport); err != nil {
 		return Result{}, unchanged(err)
 	}
 	if r.active, err = r.finder.Await(ctx, "", r.pace.election); err != nil {

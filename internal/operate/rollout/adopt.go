@@ -7,14 +7,14 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/cluster/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/failover"
 )
 
 // adoption is the part of the record about members without an agent. It describes the cluster before the first change.
 type adoption struct {
 	// Servers are the ids of those members. Later, an agent that is silent never makes its node one of them.
 	Servers []string            `json:"servers"`
-	Leases  takeover.LeaseTimes `json:"leases"`
+	Leases  failover.LeaseTimes `json:"leases"`
 	Skipped []string            `json:"skipped,omitempty"` // the mounts that did not work
 }
 
@@ -58,9 +58,9 @@ func (r *run) adoptionOf(ctx context.Context, c Cluster, earlier *adoption) (*ad
 }
 
 // service returns the lease times of the active node, and the mounts that it has not started.
-func (r *run) service(ctx context.Context) (takeover.LeaseTimes, []string, error) {
-	needs, err := takeover.Read(ctx, r.Cluster.Read)
-	if err != nil || r.Target.tolerates(string(takeover.Plugins)) {
+func (r *run) service(ctx context.Context) (failover.LeaseTimes, []string, error) {
+	needs, err := failover.Read(ctx, r.Cluster.Read)
+	if err != nil || r.Target.tolerates(string(failover.Plugins)) {
 		return needs.Leases, nil, err
 	}
 	skipped, err := needs.Skipped(ctx, r.Cluster.Read)

@@ -107,7 +107,7 @@ func (r *run) until(ctx context.Context, look func(context.Context, Cluster) (wa
 
 func (r *run) untilWithin(ctx context.Context, limit time.Duration, look func(context.Context, Cluster) (string, error)) error {
 	return r.poll(ctx, limit, func(ctx context.Context) (string, error) {
-		c, err := lookExcept(ctx, r.Cluster, r.Target.Foreign)
+		c, err := getClusterExcept(ctx, r.Cluster, r.Target.Foreign)
 		if err != nil {
 			return err.Error(), nil
 		}

@@ -24,7 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/image/sbom"
 	"github.com/strongroom/strongroom/internal/image/statement"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/vault/release"
 )
 
@@ -81,16 +81,16 @@ func ReadBaked(name string, configs []string) (Baked, error) {
 		t.NodeConfigs = append(t.NodeConfigs, NodeConfig{config, content})
 	}
 	dir := filepath.Dir(name)
-	t.sinkVolume = preflight.SinkVolumeOfBake(filepath.Join(dir, statement.ReportName), m.Parameters)
+	t.sinkVolume = validate.SinkVolumeOfBake(filepath.Join(dir, statement.ReportName), m.Parameters)
 	t.Release = releaseInSBOM(filepath.Join(dir, sbom.CycloneDXName), t.Server, m.Binaries)
 	return t, addProof(&t.Target, filepath.Join(dir, proofName))
 }
 
 // Image describes the image for the checks of node.hcl.
-func (b Baked) Image() (preflight.Image, error) {
+func (b Baked) Image() (validate.Image, error) {
 	product, err := server.Find(b.Server)
 	version, _ := release.Parse(b.Release)
-	return preflight.Image{Server: product, Parameters: b.Parameters, Release: version, SinkVolume: b.sinkVolume}, err
+	return validate.Image{Server: product, Parameters: b.Parameters, Release: version, SinkVolume: b.sinkVolume}, err
 }
 
 // readNodeConfig reads a node.hcl. A wrong file would make every node look outdated. Package preflight checks its content.

@@ -24,7 +24,7 @@ func (r *run) tryToBegin(ctx context.Context) (waitsFor string, _ error) {
 	if unread == nil && isHeld {
 		return earlier.Runner + " is running, or has just been interrupted", nil
 	}
-	c, err := lookExcept(ctx, r.Cluster, r.Target.Foreign)
+	c, err := getClusterExcept(ctx, r.Cluster, r.Target.Foreign)
 	if err != nil {
 		return err.Error(), nil
 	}

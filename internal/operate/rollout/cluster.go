@@ -64,14 +64,16 @@ type Cluster struct {
 	state   quorum.State
 }
 
-// Look queries the cluster for its members, and each member's agent for its report.
-func Look(ctx context.Context, api API) (Cluster, error) { return lookExcept(ctx, api, nil) }
+// GetCluster queries the cluster for its members, and each member's agent for its report.
+func GetCluster(ctx context.Context, api API) (Cluster, error) {
+	return getClusterExcept(ctx, api, nil)
+}
 
 var errNoAgent = errors.New("it has no agent")
 
-// lookExcept is Look without the agents of some members. A firewall in front of those would slow down every look.
-func lookExcept(ctx context.Context, api API, withoutAgent []string) (Cluster, error) {
-	state, err := quorum.Look(ctx, api)
+// getClusterExcept is Look without the agents of some members. A firewall in front of those would slow down every look.
+func getClusterExcept(ctx context.Context, api API, withoutAgent []string) (Cluster, error) {
+	state, err := quorum.GetState(ctx, api)
 	if err != nil {
 		return Cluster{}, err
 	}

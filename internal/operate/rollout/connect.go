@@ -3,13 +3,13 @@ package rollout
 import (
 	"net/http"
 
-	"github.com/strongroom/strongroom/internal/operate/remote"
+	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 )
 
 // FromEnvironment returns a source whose clients are configured by Vault's environment variables. The agents are
 // reached with the same certificates as the servers.
 func FromEnvironment(apiPort, agentPort int) (*Source, error) {
-	c, err := remote.ReadEnvironment(remote.Needs{DefaultAddress: true, Hint: "docs/guides/upgrades.md has the policy for its token"})
+	c, err := vaultclient.ReadEnvironment(vaultclient.Needs{DefaultAddress: true, Hint: "docs/guides/upgrades.md has the policy for its token"})
 	if err != nil {
 		return nil, err
 	}
@@ -17,6 +17,6 @@ func FromEnvironment(apiPort, agentPort int) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	agents := remote.EitherName(&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: c.Transport.TLSClientConfig}, name)
+	agents := vaultclient.EitherName(&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: c.Transport.TLSClientConfig}, name)
 	return &Source{Client: client, Agents: &http.Client{Transport: agents}, APIPort: apiPort, AgentPort: agentPort}, nil
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
-	"github.com/strongroom/strongroom/internal/cluster/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/failover"
 	"github.com/strongroom/strongroom/internal/vault"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
 	"github.com/strongroom/strongroom/internal/vault/config"
@@ -28,11 +28,11 @@ func (t Target) Fits(ctx context.Context, api API, c Cluster) error {
 	if err := t.keepsSeal(ctx, api, c); err != nil {
 		return err
 	}
-	needs, err := takeover.Read(ctx, api.Read)
+	needs, err := failover.Read(ctx, api.Read)
 	if err != nil {
 		return unanswered{fmt.Errorf("cannot read what the cluster needs of its active node: %w", err)}
 	}
-	for _, kind := range takeover.Kinds {
+	for _, kind := range failover.Kinds {
 		if path := needs.Unread[kind]; path != "" && len(t.Foreign) > 0 && !t.tolerates(string(kind)) {
 			return hints.With(fmt.Errorf("cannot tell whether a new node could become active: the token cannot read %s", path),
 				"use a token with the policy strongroom-rollout, which imagebuild roles install writes")
@@ -51,12 +51,12 @@ type memberReader interface{ readerOf(Member) vault.Reader }
 // 2.6, a standby that answers reads still lists the removed ones. They are in the storage, so a conflict stands.
 //
 // It makes no connection without need, because that would close a listener of OpenBao that admits only proxies.
-func (t Target) withActiveDevices(ctx context.Context, api API, active Member, needs takeover.Needs) takeover.Needs {
+func (t Target) withActiveDevices(ctx context.Context, api API, active Member, needs failover.Needs) failover.Needs {
 	if slices.ContainsFunc(t.Audit, needs.ConflictsWith) {
 		return needs
 	}
 	t.readOrigins(ctx, api.Read, needs)
-	concernsAudit := func(o takeover.Obstacle) bool { return o.Kind == takeover.Audit }
+	concernsAudit := func(o failover.Obstacle) bool { return o.Kind == failover.Audit }
 	members, ok := api.(memberReader)
 	if !ok || t.Server != "openbao" || !slices.ContainsFunc(t.obstacles(ctx, needs), concernsAudit) {
 		return needs
@@ -70,14 +70,14 @@ func (t Target) withActiveDevices(ctx context.Context, api API, active Member, n
 }
 
 // readOrigins may fail, because the policy strongroom-rollout does not allow its request.
-func (t Target) readOrigins(ctx context.Context, read vault.Reader, needs takeover.Needs) {
+func (t Target) readOrigins(ctx context.Context, read vault.Reader, needs failover.Needs) {
 	if len(t.Audit) > 0 {
 		_ = needs.ReadAuditOrigins(ctx, read)
 	}
 }
 
 // obstacles returns those of a node with any of the node.hcl files, each once.
-func (t Target) obstacles(ctx context.Context, needs takeover.Needs) []takeover.Obstacle {
+func (t Target) obstacles(ctx context.Context, needs failover.Needs) []failover.Obstacle {
 	node := t.abilities()
 	all := needs.Obstacles(ctx, node)
 	for _, declared := range t.Audit {
@@ -108,8 +108,8 @@ func (t *Target) Declare(devices auditdevice.Table) error {
 }
 
 // abilities describes the image. The lease times of its nodes cannot be longer than its parameters.
-func (t Target) abilities() takeover.Node {
-	n := takeover.Node{Leases: leasesOf(t.Parameters), Tolerate: t.Tolerate}
+func (t Target) abilities() failover.Node {
+	n := failover.Node{Leases: leasesOf(t.Parameters), Tolerate: t.Tolerate}
 	if len(t.Foreign) > 0 { // otherwise the members have the same directories as the image
 		n.Server, _ = server.Find(t.Server)
 	}
@@ -126,23 +126,23 @@ func (t Target) abilities() takeover.Node {
 	return n
 }
 
-func leasesOf(parameters map[string]string) takeover.LeaseTimes {
+func leasesOf(parameters map[string]string) failover.LeaseTimes {
 	usual, _ := config.Amount(parameters["default_lease_ttl"])
 	longest, _ := config.Amount(parameters["max_lease_ttl"])
-	return takeover.LeaseTimes{Default: int64(usual), Max: int64(longest)}
+	return failover.LeaseTimes{Default: int64(usual), Max: int64(longest)}
 }
 
 func (t Target) tolerates(kind string) bool { return slices.Contains(t.Tolerate, kind) }
 
 // refusalOf lists all obstacles, so that one round of changes can remove them.
-func refusalOf(obstacles []takeover.Obstacle) error {
+func refusalOf(obstacles []failover.Obstacle) error {
 	if len(obstacles) == 0 {
 		return nil
 	}
 	var reasons, remedies []string
 	for _, o := range obstacles {
 		reasons = append(reasons, o.Reason)
-		if o.Kind == takeover.Leases {
+		if o.Kind == failover.Leases {
 			o.Hint += ", and pass --tolerate leases"
 		}
 		if !slices.Contains(remedies, o.Hint) {

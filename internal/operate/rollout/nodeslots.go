@@ -6,28 +6,28 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
 // NodeSlots implements [Slots].
 type NodeSlots struct {
-	Session *client.Session
-	Runner  procedure.Runner
-	Request procedure.Upgrade
+	Session *nodeclient.Session
+	Runner  nodeops.Runner
+	Request nodeops.Upgrade
 }
 
 // find surveys the node of a member. The context may know it by another address than its peers do.
-func (s NodeSlots) find(ctx context.Context, m Member) procedure.Member {
+func (s NodeSlots) find(ctx context.Context, m Member) nodeops.Member {
 	name := m.Host
 	if s.Session.Knows(m.ID) {
 		name = m.ID
 	}
 	nodes, err := s.Session.Nodes(name)
 	if err != nil {
-		return procedure.Member{Err: err}
+		return nodeops.Member{Err: err}
 	}
-	found := procedure.SurveyAll(ctx, nodes, messages.SurveyParameters{})[0]
+	found := nodeops.SurveyAll(ctx, nodes, messages.SurveyParameters{})[0]
 	if found.Err == nil && found.Result.NodeID != m.ID {
 		found.Err = operator.Errorf(operator.WrongNode, "select the cluster's context with --context", "the node at %s is %q",
 			found.Node.Address, found.Result.NodeID)
@@ -53,7 +53,7 @@ func (s NodeSlots) Upgrade(ctx context.Context, m Member) error {
 	if found.Err != nil {
 		return found.Err
 	}
-	changes, err := s.Runner.Activate(ctx, []*client.Node{found.Node}, s.Request)
+	changes, err := s.Runner.Activate(ctx, []*nodeclient.Node{found.Node}, s.Request)
 	if err != nil {
 		return err
 	}

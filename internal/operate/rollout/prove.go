@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/cluster/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/failover"
 )
 
 const (
@@ -79,7 +79,7 @@ func (r *run) newNodeServes(ctx context.Context, old Member) error {
 			rounds = 0
 			return err.Error(), nil
 		}
-		if shorter := leases.Against(before.Leases); len(shorter) > 0 && !r.Target.tolerates(string(takeover.Leases)) {
+		if shorter := leases.Against(before.Leases); len(shorter) > 0 && !r.Target.tolerates(string(failover.Leases)) {
 			return "", errors.New(shorter[0].Reason)
 		}
 		skipped = slices.DeleteFunc(skipped, func(mount string) bool { return slices.Contains(before.Skipped, mount) })

@@ -90,7 +90,7 @@ func (r *run) depart(ctx context.Context, c Cluster, old Member, attempt departu
 	return err.Error(), nil
 }
 
-// keeps returns the number of healthy members that must remain without old, as [quorum.State.CanGiveUp] takes it.
+// keeps returns the number of healthy members that must remain without old, as [quorum.State.SafeToDestroy] takes it.
 func (r *run) keeps(old Member) int {
 	switch {
 	case !old.serves():

@@ -45,7 +45,7 @@ type run struct {
 	Rollout
 	name      string // in the lock and the record
 	record    record
-	departure quorum.Departure
+	departure quorum.Removal
 	continues bool   // an earlier run has left a record
 	changed   bool   // this run has asked for a change of the cluster or of a machine
 	removing  string // id of the last member whose removal this run has requested
@@ -64,7 +64,7 @@ func (o *Rollout) Run(ctx context.Context) error {
 	}
 	r := &run{Rollout: *o, name: "rollout " + strings.ToLower(rand.Text()[:8])}
 	r.record.key = quorum.Key[progress]{API: r.Cluster, Name: "the record", Path: RecordPath, Pace: r.Interval / 4}
-	r.departure = quorum.Departure{API: r.Cluster, By: r.name, Expiry: quorum.DefaultExpiry, Pace: r.Interval / 4, Log: slog.New(slog.DiscardHandler)}
+	r.departure = quorum.Removal{API: r.Cluster, By: r.name, Expiry: quorum.DefaultExpiry, Pace: r.Interval / 4, Log: slog.New(slog.DiscardHandler)}
 	err := r.begin(ctx)
 	if err == nil {
 		err = r.whileRecorded(ctx)
@@ -154,7 +154,7 @@ func (r *run) decide(ctx context.Context, c Cluster) (next step, waitsFor string
 			return nil, waitsFor, err
 		}
 	}
-	r.warnOnce(r.Target.Doubt(c))
+	r.warnOnce(r.Target.ConfigWarning(c))
 	switch {
 	case surplus < 0 && r.Add == nil:
 		return nil, fmt.Sprintf("the cluster has %d of %d members: start the missing machine, or pass another --size", len(c.Members), r.Size), nil

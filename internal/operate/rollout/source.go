@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
-	"github.com/strongroom/strongroom/internal/operate/remote"
+	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -28,7 +28,7 @@ const (
 	sealTimeout = 3 * time.Second
 )
 
-// Source reaches the agents of a real cluster, and its servers through a [remote.Client].
+// Source reaches the agents of a real cluster, and its servers through a [vaultclient.Client].
 type Source struct {
 	Client *api.Client  // with a token
 	Agents *http.Client // for the agents' ports
@@ -40,7 +40,7 @@ type Source struct {
 	reports report.Poller
 
 	opening sync.Once
-	servers *remote.Client
+	servers *vaultclient.Client
 }
 
 // Node queries the agent at a host.
@@ -87,9 +87,9 @@ func (s *Source) agentRequest(ctx context.Context, host, path string) (*http.Req
 	return request, err
 }
 
-func (s *Source) cluster() *remote.Client {
+func (s *Source) cluster() *vaultclient.Client {
 	s.opening.Do(func() {
-		s.servers = remote.NewClient(s.Client, remote.Options{Timeout: requestTimeout, MemberPort: s.APIPort})
+		s.servers = vaultclient.NewClient(s.Client, vaultclient.Options{Timeout: requestTimeout, MemberPort: s.APIPort})
 	})
 	return s.servers
 }

@@ -104,7 +104,7 @@ func TestLook(t *testing.T) {
 		t.Fatal(err)
 	}
 	s, _ := answers{"lb:8200" + membersPath: configurationPage, "lb:8200" + autopilotPath: autopilotPage, "n1.example:9810/report": string(page)}.source(t)
-	c, err := Look(t.Context(), s)
+	c, err := GetCluster(t.Context(), s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,11 +128,11 @@ func TestLook(t *testing.T) {
 
 func TestSourceTurnsToTheMembersWhenItsAddressFails(t *testing.T) {
 	s, site := answers{"lb:8200" + membersPath: configurationPage, "lb:8200" + autopilotPath: autopilotPage}.source(t)
-	if _, err := Look(t.Context(), s); err != nil {
+	if _, err := GetCluster(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
 	site.serve(answers{"lb:8200" + membersPath: "503", "10.0.0.2:8200" + membersPath: configurationPage, "10.0.0.2:8200" + autopilotPath: autopilotPage})
-	if _, err := Look(t.Context(), s); err != nil {
+	if _, err := GetCluster(t.Context(), s); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Write(t.Context(), "sys/storage/raft/remove-peer", map[string]string{"server_id": "n1"}, nil); err == nil {
@@ -150,7 +150,7 @@ func TestSourceNeedsOnlyTheLoadBalancer(t *testing.T) {
 		if site.serve(pages); election {
 			site.serve(answers{"lb:8200" + membersPath: "503"})
 		}
-		if _, err := Look(t.Context(), s); (err != nil) != election {
+		if _, err := GetCluster(t.Context(), s); (err != nil) != election {
 			t.Fatalf("election %t: %v", election, err)
 		}
 	}
@@ -162,11 +162,11 @@ func TestSourceNeedsOnlyTheLoadBalancer(t *testing.T) {
 // A token that may not ask is told so at once, and an agent that wants a password is told apart from one that is away.
 func TestLookRefused(t *testing.T) {
 	s, site := answers{"lb:8200" + membersPath: "403"}.source(t)
-	if _, err := Look(t.Context(), s); err == nil || !strings.Contains(err.Error(), "permission denied") || len(site.requests()) != 1 {
+	if _, err := GetCluster(t.Context(), s); err == nil || !strings.Contains(err.Error(), "permission denied") || len(site.requests()) != 1 {
 		t.Errorf("%v after %q", err, site.requests())
 	}
 	s, _ = answers{"lb:8200" + membersPath: configurationPage, "lb:8200" + autopilotPath: autopilotPage, "n1.example:9810/report": "401"}.source(t)
-	c, err := Look(t.Context(), s)
+	c, err := GetCluster(t.Context(), s)
 	if err != nil || c.Members[0].AgentError == nil || !strings.Contains(c.Members[0].AgentError.Error(), "HTTP status 401") {
 		t.Errorf("%v, %+v", err, c.Members[0])
 	}

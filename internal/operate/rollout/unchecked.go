@@ -5,33 +5,33 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/node/preflight"
+	"github.com/strongroom/strongroom/internal/node/validate"
 )
 
-// Doubt says that the nodes of the target may refuse a node.hcl that nobody has checked against their image.
-type Doubt struct {
+// ConfigWarning says that the nodes of the target may refuse a node.hcl that nobody has checked against their image.
+type ConfigWarning struct {
 	member string // whose image the target was compared with
-	change preflight.Change
+	change validate.Change
 }
 
-// Doubt returns nil if node.hcl has been checked, if a member shows that the image starts, or if the image accepts
+// ConfigWarning returns nil if node.hcl has been checked, if a member shows that the image starts, or if the image accepts
 // what the images of the members accept.
-func (t Target) Doubt(c Cluster) *Doubt {
+func (t Target) ConfigWarning(c Cluster) *ConfigWarning {
 	hasStarted := func(m Member) bool { return m.Root == t.Root && m.Passes() }
 	if len(t.Configs) > 0 || slices.ContainsFunc(c.Members, hasStarted) {
 		return nil
 	}
 	for _, m := range c.Members {
-		change := preflight.Compare(m.Profile.Parameters, t.Parameters)
+		change := validate.Compare(m.Profile.Parameters, t.Parameters)
 		mayRefuse := change.EarlierRelease || len(change.Stricter) > 0
 		if mayRefuse && !slices.Contains(t.Checked, m.Config) {
-			return &Doubt{m.ID, change}
+			return &ConfigWarning{m.ID, change}
 		}
 	}
 	return nil
 }
 
-func (d *Doubt) String() string {
+func (d *ConfigWarning) String() string {
 	const doubt = "the new nodes may refuse their node.hcl, because the image "
 	if d.change.EarlierRelease {
 		return hints.Text(doubt+"was baked by an earlier release than the image of "+d.member,
@@ -42,7 +42,7 @@ func (d *Doubt) String() string {
 }
 
 // warnOnce prints the first doubt of a run.
-func (r *run) warnOnce(d *Doubt) {
+func (r *run) warnOnce(d *ConfigWarning) {
 	if d == nil || r.warned {
 		return
 	}

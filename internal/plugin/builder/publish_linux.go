@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/packer-plugin-sdk/multistep"
 
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 )
 
 // stepManifest writes the artifacts and their manifest beside the output directory, and the
@@ -53,11 +53,11 @@ func (*stepBootTest) Cleanup(multistep.StateBag) {}
 
 func (s *stepBootTest) boot(ctx context.Context) error {
 	staging := s.bake.assembly.StagingDir()
-	services, err := lab.ServicesOf(s.bake.plan.spec.Parameters)
+	services, err := imagelab.ServicesOf(s.bake.plan.spec.Parameters)
 	if err != nil {
 		return err
 	}
-	proof, err := lab.Prove(ctx, lab.Options{
+	proof, err := imagelab.Prove(ctx, imagelab.Options{
 		Services:     services,
 		Architecture: s.bake.plan.spec.Architecture,
 		Disk:         filepath.Join(staging, "disk."+bootFormat(s.bake.plan.spec.Formats)),

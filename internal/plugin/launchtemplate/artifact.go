@@ -13,7 +13,7 @@ import (
 	registryimage "github.com/hashicorp/packer-plugin-sdk/packer/registry/image"
 
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/deploy/launch"
+	"github.com/strongroom/strongroom/internal/platform/publish"
 	"github.com/strongroom/strongroom/internal/plugin/packer"
 )
 
@@ -33,7 +33,7 @@ type artifact struct {
 var _ packersdk.Artifact = (*artifact)(nil)
 
 // newArtifact describes the result. The id of a dry run is the digest of its files.
-func newArtifact(provider string, request launch.Request, result launch.Result, files []string, source packersdk.Artifact) (*artifact, error) {
+func newArtifact(provider string, request publish.Request, result publish.Result, files []string, source packersdk.Artifact) (*artifact, error) {
 	a := &artifact{
 		files: files, generated: packer.GeneratedData(source),
 		state: map[string]any{"provider": provider, "region": result.Region, "dry_run": files != nil},

@@ -5,18 +5,18 @@ import (
 
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
-	"github.com/strongroom/strongroom/internal/deploy/launch"
-	"github.com/strongroom/strongroom/internal/deploy/launch/azure"
 	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/platform/azure/azurepublish"
+	"github.com/strongroom/strongroom/internal/platform/publish"
 )
 
 var _ provider = (*AzureConfig)(nil)
 
 func (*AzureConfig) name() string { return "azure" }
 
-// translate translates the block for internal/deploy/launch/azure.
-func (c *AzureConfig) translate() azure.Config {
-	return azure.Config{
+// translate translates the block for internal/platform/azure/azurepublish.
+func (c *AzureConfig) translate() azurepublish.Config {
+	return azurepublish.Config{
 		Subscription: c.SubscriptionID, ResourceGroup: c.ResourceGroup, Location: c.Location, Gallery: c.Gallery, Definition: c.ImageDefinition,
 		Version: c.GalleryVersion, Size: c.VMSize, Subnet: c.SubnetID, SecurityGroup: c.NetworkSecurityGroupID, Identity: c.IdentityID,
 		DiskEncryptionSet: c.DiskEncryptionSetID, DiskSize: int32(min(c.DiskSize, 1<<30)), SecureBoot: c.SecureBoot,
@@ -29,20 +29,20 @@ func (c *AzureConfig) check(template string, tags map[string]string) error {
 }
 
 // open accepts a fixed VHD of strongroom-image.
-func (*AzureConfig) open(ctx context.Context, artifact packersdk.Artifact) (launch.Image, error) {
+func (*AzureConfig) open(ctx context.Context, artifact packersdk.Artifact) (publish.Image, error) {
 	return openDisk(ctx, artifact, image.FormatVHD)
 }
 
-func (c *AzureConfig) publish(ctx context.Context, request launch.Request, dry *launch.Calls) (launch.Result, error) {
-	var clients azure.Clients
+func (c *AzureConfig) publish(ctx context.Context, request publish.Request, dry *publish.Calls) (publish.Result, error) {
+	var clients azurepublish.Clients
 	var err error
 	if dry != nil {
-		clients, err = azure.Recording(c.SubscriptionID, c.Location, dry)
+		clients, err = azurepublish.Recording(c.SubscriptionID, c.Location, dry)
 	} else {
-		clients, err = azure.Connect(c.SubscriptionID, c.Location)
+		clients, err = azurepublish.Connect(c.SubscriptionID, c.Location)
 	}
 	if err != nil {
-		return launch.Result{}, err
+		return publish.Result{}, err
 	}
-	return azure.Publish(ctx, clients, c.translate(), request)
+	return azurepublish.Publish(ctx, clients, c.translate(), request)
 }

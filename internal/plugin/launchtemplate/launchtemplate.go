@@ -1,4 +1,4 @@
-// Package launchtemplate is the post-processor strongroom-launch-template. internal/deploy/launch does the work.
+// Package launchtemplate is the post-processor strongroom-launch-template. internal/platform/publish does the work.
 package launchtemplate
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/hashicorp/packer-plugin-sdk/template/config"
 
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/deploy/launch"
+	"github.com/strongroom/strongroom/internal/platform/publish"
 	"github.com/strongroom/strongroom/internal/plugin/packer"
 )
 
@@ -32,9 +32,9 @@ type provider interface {
 	// check reports all errors at once. template is empty until the image is known.
 	check(template string, tags map[string]string) error
 	// open finds the image in an artifact.
-	open(ctx context.Context, artifact packersdk.Artifact) (launch.Image, error)
+	open(ctx context.Context, artifact packersdk.Artifact) (publish.Image, error)
 	// publish makes the launch template. With dry it only records the calls.
-	publish(ctx context.Context, request launch.Request, dry *launch.Calls) (launch.Result, error)
+	publish(ctx context.Context, request publish.Request, dry *publish.Calls) (publish.Result, error)
 }
 
 // ConfigSpec describes the block `post-processor "strongroom-launch-template"`.
@@ -81,7 +81,7 @@ func (c *Config) templateName() string { return cmp.Or(c.TemplateName, c.Name) }
 
 // undecided reports whether Packer does not have the value of an attribute yet.
 func (c *Config) undecided() bool {
-	flat, err := launch.Pruned(c)
+	flat, err := publish.Pruned(c)
 	return err != nil || strings.Contains(fmt.Sprint(flat), packer.Unknown)
 }
 
@@ -100,7 +100,7 @@ func (p *PostProcessor) run(ctx context.Context, ui packersdk.Ui, source packers
 	if err != nil {
 		return nil, err
 	}
-	request := launch.Request{
+	request := publish.Request{
 		Image: image, Name: cmp.Or(p.config.templateName(), image.Name, p.config.PackerBuildName), Tags: p.config.Tags, Log: packer.Logger(ui),
 	}
 	if image.Name == "" {
@@ -110,11 +110,11 @@ func (p *PostProcessor) run(ctx context.Context, ui packersdk.Ui, source packers
 		return nil, err
 	}
 	if p.config.NodeConfig != "" {
-		if request.NodeConfig, err = launch.NodeConfig(p.config.NodeConfig, image); err != nil {
+		if request.NodeConfig, err = publish.NodeConfig(p.config.NodeConfig, image); err != nil {
 			return nil, fmt.Errorf("node_config: %w", err)
 		}
 	}
-	warn := func(result launch.Result) {
+	warn := func(result publish.Result) {
 		if p.config.NodeConfig == "" && result.ID != result.Image {
 			ui.Say("The template has no node_config: unless its nodes find a node.hcl elsewhere, Vault stays down on them (docs/reference/node-config.md)")
 		}
@@ -138,14 +138,14 @@ func (p *PostProcessor) run(ctx context.Context, ui packersdk.Ui, source packers
 
 	quiet := request
 	quiet.Log = slog.New(slog.DiscardHandler)
-	var calls launch.Calls
+	var calls publish.Calls
 	result, err := to.publish(ctx, quiet, &calls)
 	if err != nil {
 		return nil, err
 	}
 	warn(result)
 	dir := cmp.Or(p.config.OutputDirectory, p.dryRunDirectory(image, to.name()))
-	files, err := launch.WriteDryRun(dir, calls.List(), result.Terraform)
+	files, err := publish.WriteDryRun(dir, calls.List(), result.Terraform)
 	if err != nil {
 		return nil, fmt.Errorf("output_directory: %w", err)
 	}
@@ -153,7 +153,7 @@ func (p *PostProcessor) run(ctx context.Context, ui packersdk.Ui, source packers
 	return newArtifact(to.name(), request, result, files, source)
 }
 
-func (p *PostProcessor) dryRunDirectory(image launch.Image, provider string) string {
+func (p *PostProcessor) dryRunDirectory(image publish.Image, provider string) string {
 	name := "launch-template-" + provider
 	if image.File == "" {
 		return "output-" + p.config.PackerBuildName + "-" + name
@@ -162,13 +162,13 @@ func (p *PostProcessor) dryRunDirectory(image launch.Image, provider string) str
 }
 
 // openDisk finds a disk of the builder strongroom-image in its artifact, or in one that a post-processor made of it.
-func openDisk(ctx context.Context, artifact packersdk.Artifact, format string) (launch.Image, error) {
+func openDisk(ctx context.Context, artifact packersdk.Artifact, format string) (publish.Image, error) {
 	files := artifact.Files()
 	manifest := slices.ContainsFunc(files, func(name string) bool { return filepath.Base(name) == "manifest.json" })
 	if !manifest {
-		return launch.Image{}, fmt.Errorf("unsupported artifact of %s: use one of the builder strongroom-image, with %q in formats", artifact.BuilderId(), format)
+		return publish.Image{}, fmt.Errorf("unsupported artifact of %s: use one of the builder strongroom-image, with %q in formats", artifact.BuilderId(), format)
 	}
-	return launch.OpenImage(ctx, files, format)
+	return publish.OpenImage(ctx, files, format)
 }
 
 // readOptional reads the file of an attribute, if it is set.

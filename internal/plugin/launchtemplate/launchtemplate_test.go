@@ -16,7 +16,7 @@ import (
 
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
-	"github.com/strongroom/strongroom/internal/deploy/launch/awstest"
+	"github.com/strongroom/strongroom/internal/platform/aws/awstest"
 	"github.com/strongroom/strongroom/internal/plugin/launchtemplate"
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
-	"github.com/strongroom/strongroom/internal/deploy/launch/aws"
+	"github.com/strongroom/strongroom/internal/platform/aws/awspublish"
 	"github.com/strongroom/strongroom/internal/plugin/launchtemplate"
 	"github.com/strongroom/strongroom/internal/testkit/moto"
 )
@@ -23,7 +23,7 @@ func TestLaunchTemplateIsPublishedInMoto(t *testing.T) {
 	if moto.Start(t) == nil {
 		return
 	}
-	clients, err := aws.Connect(t.Context(), moto.Region)
+	clients, err := awspublish.Connect(t.Context(), moto.Region)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-// Package metal is the post-processor strongroom-metal: it writes what an installer needs to make a node of a physical machine. internal/deploy/installer
+// Package metal is the post-processor strongroom-metal: it writes what an installer needs to make a node of a physical machine. internal/harden/answerfile
 // does the work.
 package metal
 
@@ -19,8 +19,8 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
-	"github.com/strongroom/strongroom/internal/deploy/harden"
-	"github.com/strongroom/strongroom/internal/deploy/installer"
+	"github.com/strongroom/strongroom/internal/harden"
+	"github.com/strongroom/strongroom/internal/harden/answerfile"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/plugin/attributes"
 	"github.com/strongroom/strongroom/internal/plugin/packer"
@@ -57,7 +57,7 @@ func (p *PostProcessor) Configure(raws ...any) error {
 // planned is a valid configuration.
 type planned struct {
 	attributes.Compiled
-	config installer.Config
+	config answerfile.Config
 }
 
 // check reports all errors at once.
@@ -76,12 +76,12 @@ func (c *Config) check(load func() (*baseline.Catalogue, error)) (planned, error
 		return planned{}, wrong.Err()
 	}
 	product := c.Server()
-	m := installer.Config{
+	m := answerfile.Config{
 		Distribution: d, URL: c.URL, Disk: c.Disk, Overwrite: c.Overwrite, Source: c.Source, Proxy: c.Proxy, Data: product.Data, Audit: product.Audit,
 	}
 	values := []string{c.URL, c.Disk, c.Source, c.Proxy}
 	if c.Network != nil {
-		m.Network = &installer.Network{Address: c.Network.Address, Gateway: c.Network.Gateway, Nameserver: c.Network.Nameservers}
+		m.Network = &answerfile.Network{Address: c.Network.Address, Gateway: c.Network.Gateway, Nameserver: c.Network.Nameservers}
 		values = append(values, c.Network.Address, c.Network.Gateway)
 		values = append(values, c.Network.Nameservers...)
 	}
@@ -120,11 +120,11 @@ func (p *PostProcessor) run(ctx context.Context, ui packersdk.Ui, source packers
 		}
 	}
 	if p.config.CA != "" {
-		if plan.config.CA, err = installer.ReadCA(p.config.CA); err != nil {
+		if plan.config.CA, err = answerfile.ReadCA(p.config.CA); err != nil {
 			return nil, fmt.Errorf("ca: %w", err)
 		}
 	}
-	bundle, err := installer.Make(plan.config, harden.Spec{
+	bundle, err := answerfile.Make(plan.config, harden.Spec{
 		Overlay:  func(distribution.Distribution) (*overlay.Tree, error) { return plan.Overlay, nil },
 		Programs: p.config.Programs(),
 		Accounts: []string{p.config.Server().Account},
@@ -134,7 +134,7 @@ func (p *PostProcessor) run(ctx context.Context, ui packersdk.Ui, source packers
 	if err != nil {
 		return nil, err
 	}
-	files, err := installer.Write(p.config.OutputDirectory, bundle)
+	files, err := answerfile.Write(p.config.OutputDirectory, bundle)
 	if err != nil {
 		return nil, fmt.Errorf("output_directory: %w", err)
 	}

@@ -22,7 +22,7 @@ import (
 	"github.com/strongroom/strongroom/hardening"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
-	"github.com/strongroom/strongroom/internal/deploy/installer"
+	"github.com/strongroom/strongroom/internal/harden/answerfile"
 	"github.com/strongroom/strongroom/internal/image/imagetest"
 	"github.com/strongroom/strongroom/internal/plugin/packer"
 )
@@ -125,7 +125,7 @@ func TestMetalArtifact(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := installer.Check(first, answers); err != nil {
+		if err := answerfile.Check(first, answers); err != nil {
 			t.Errorf("%s: %v", distribution, err)
 		}
 		if data, ok := made.State("generated_data").(map[string]any); !ok || data["ImageVersion"] != "1.4.0" {
@@ -167,7 +167,7 @@ func TestMetalSignsTheBaseline(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	archive, err := os.ReadFile(filepath.Join(filepath.Dir(made.Files()[0]), installer.OverlayName))
+	archive, err := os.ReadFile(filepath.Join(filepath.Dir(made.Files()[0]), answerfile.OverlayName))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/deploy/installer"
+	"github.com/strongroom/strongroom/internal/harden/answerfile"
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
 )
 
@@ -54,11 +54,11 @@ build {
 	if code != 0 || !strings.Contains(out, "preseed for Debian 13") {
 		t.Fatalf("packer build ended with %d", code)
 	}
-	manifest, err := os.ReadFile(filepath.Join(dir, "node", installer.ManifestName))
+	manifest, err := os.ReadFile(filepath.Join(dir, "node", answerfile.ManifestName))
 	if err != nil {
 		t.Fatal(err)
 	}
-	var listed installer.Manifest
+	var listed answerfile.Manifest
 	if err := json.Unmarshal(manifest, &listed); err != nil {
 		t.Fatal(err)
 	}

@@ -22,9 +22,9 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	bake "github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/plugin/plugintest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/stockdebian"
@@ -164,7 +164,7 @@ func TestHardenedMachineBoots(t *testing.T) {
 	if err != nil || !bytes.Contains(console, []byte("the hardening is active from the next boot on")) {
 		t.Errorf("the activation has not said that it succeeded: %v", err)
 	}
-	authority, err := lab.NewAuthority()
+	authority, err := imagelab.NewAuthority()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -188,12 +188,12 @@ func TestHardenedMachineBoots(t *testing.T) {
 	// The firewall answers nothing, so waiting has to end.
 	knock, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	if conn, err := node.Dial(knock, vm.PortSSH); err == nil {
+	if conn, err := node.Dial(knock, qemu.PortSSH); err == nil {
 		conn.Close()
 		t.Error("port 22 is open")
 	}
 	t.Logf("stage %s, %d controls", document.Stage, len(document.Controls))
-	if status, _, err := node.Get(ctx, lab.PortAPI, "/v1/sys/health"); err != nil || status != http.StatusNotImplemented {
+	if status, _, err := node.Get(ctx, imagelab.PortAPI, "/v1/sys/health"); err != nil || status != http.StatusNotImplemented {
 		t.Errorf("Vault: status %d, %v; want 501, not initialised", status, err)
 	}
 	stopping, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
@@ -205,7 +205,7 @@ func TestHardenedMachineBoots(t *testing.T) {
 }
 
 // requireGone looks on the disk itself.
-func requireGone(t *testing.T, disk *vm.Disk, paths ...string) {
+func requireGone(t *testing.T, disk *qemu.Disk, paths ...string) {
 	t.Helper()
 	raw := filepath.Join(t.TempDir(), "disk.raw")
 	if out, err := exec.Command("qemu-img", "convert", "-O", "raw", disk.Path, raw).CombinedOutput(); err != nil {

@@ -9,7 +9,7 @@ import (
 
 	packersdk "github.com/hashicorp/packer-plugin-sdk/packer"
 
-	"github.com/strongroom/strongroom/internal/deploy/harden"
+	"github.com/strongroom/strongroom/internal/harden"
 )
 
 // machine is a harden.Machine that is reached over Packer's communicator.

@@ -1,4 +1,4 @@
-// Package provisioner is the provisioner strongroom-harden. internal/deploy/harden does the work.
+// Package provisioner is the provisioner strongroom-harden. internal/harden does the work.
 package provisioner
 
 import (
@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
-	"github.com/strongroom/strongroom/internal/deploy/harden"
+	"github.com/strongroom/strongroom/internal/harden"
 	"github.com/strongroom/strongroom/internal/plugin/attributes"
 	"github.com/strongroom/strongroom/internal/plugin/packer"
 )

@@ -23,8 +23,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
-	"github.com/strongroom/strongroom/internal/operate/authority"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
@@ -32,7 +32,7 @@ import (
 
 // Site has the two CAs, and the nodes that were started with them.
 type Site struct {
-	Operators authority.Pair
+	Operators pki.Pair
 	Cluster   *certtest.CA
 	Nodes     []*Node
 	t         testing.TB
@@ -40,7 +40,7 @@ type Site struct {
 
 // NewSite makes the CAs.
 func NewSite(t testing.TB) *Site {
-	ca, err := authority.New("operators", time.Now().Add(24*time.Hour))
+	ca, err := pki.New("operators", time.Now().Add(24*time.Hour))
 	must.NoError(t, err)
 	return &Site{Operators: ca, Cluster: certtest.NewCA(t, certtest.Today()), t: t}
 }
@@ -169,20 +169,20 @@ func (n *Node) Log() string {
 }
 
 // Issue returns a certificate with a role, for the holder "test-ROLE".
-func (s *Site) Issue(role operator.Role) authority.Pair {
-	pair, err := authority.Issue(s.Operators, "test-"+string(role), role, time.Now(), time.Hour)
+func (s *Site) Issue(role operator.Role) pki.Pair {
+	pair, err := pki.Issue(s.Operators, "test-"+string(role), role, time.Now(), time.Hour)
 	must.NoError(s.t, err)
 	return pair
 }
 
 // ContextFile writes a context file for a certificate, with the nodes that were started so far.
-func (s *Site) ContextFile(holder authority.Pair) string {
+func (s *Site) ContextFile(holder pki.Pair) string {
 	path := filepath.Join(s.t.TempDir(), "contexts.yaml")
-	c := &client.Context{ClusterCA: string(s.Cluster.PEM), Certificate: string(holder.Certificate), Key: string(holder.Key)}
+	c := &nodeclient.Context{ClusterCA: string(s.Cluster.PEM), Certificate: string(holder.Certificate), Key: string(holder.Key)}
 	for _, n := range s.Nodes {
 		c.Entry(n.Address)
 	}
-	must.NoError(s.t, client.Update(path, func(f *client.File) error {
+	must.NoError(s.t, nodeclient.Update(path, func(f *nodeclient.File) error {
 		f.Current, f.Contexts["test"] = "test", c
 		return nil
 	}))
@@ -190,8 +190,8 @@ func (s *Site) ContextFile(holder authority.Pair) string {
 }
 
 // Client returns a client of a node, with a new certificate that has a role.
-func (s *Site) Client(n *Node, role operator.Role) *client.Node {
-	session, err := client.Open(s.ContextFile(s.Issue(role)), "test")
+func (s *Site) Client(n *Node, role operator.Role) *nodeclient.Node {
+	session, err := nodeclient.Open(s.ContextFile(s.Issue(role)), "test")
 	must.NoError(s.t, err)
 	s.t.Cleanup(session.Close)
 	nodes, err := session.Nodes(n.Address)

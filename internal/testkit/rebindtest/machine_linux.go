@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/eventlog/eventlogtest"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node/binding"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
@@ -71,7 +71,7 @@ type Machine struct {
 
 	t     testing.TB
 	disk  Disk
-	admin *client.Node
+	admin *nodeclient.Node
 	api   *operatortest.Node
 }
 
@@ -153,7 +153,7 @@ func (m *Machine) Status() binding.Status { return must.Get(binding.ReadStatus(m
 
 // Call sends an admin's request.
 func (m *Machine) Call(operation string, parameters any) error {
-	_, err := client.Call[messages.Outcome](m.t.Context(), m.admin, operation, parameters, client.Options{Expect: *m.api.Identity.Load()})
+	_, err := nodeclient.Call[messages.Outcome](m.t.Context(), m.admin, operation, parameters, nodeclient.Options{Expect: *m.api.Identity.Load()})
 	if strings.Contains(m.api.Log(), RecoveryKey) {
 		m.t.Error("the node's log contains the recovery key")
 	}

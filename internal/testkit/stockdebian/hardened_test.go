@@ -22,9 +22,9 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
-	"github.com/strongroom/strongroom/internal/deploy/harden"
+	"github.com/strongroom/strongroom/internal/harden"
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/lab"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
@@ -124,7 +124,7 @@ func TestVerifyHardenedMachine(t *testing.T) {
 	if _, err := m.Stop(t.Context(), "poweroff"); err != nil {
 		t.Fatal(err)
 	}
-	authority, err := lab.NewAuthority()
+	authority, err := imagelab.NewAuthority()
 	if err != nil {
 		t.Fatal(err)
 	}

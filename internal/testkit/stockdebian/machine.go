@@ -16,9 +16,9 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"github.com/strongroom/strongroom/internal/lab"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // Config says what machine to start.
@@ -27,7 +27,7 @@ type Config struct {
 	Name    string           // on the network; default "plain"
 	Network *network.Network // closed by the caller
 	Dir     string           // for the disk and the console logs
-	Extra   []*vm.Disk       // further disks
+	Extra   []*qemu.Disk     // further disks
 	// Prepare is a script that root runs after the first boot, over SSH.
 	Prepare string
 	Log     *slog.Logger
@@ -37,20 +37,20 @@ type Config struct {
 type Machine struct {
 	config  Config
 	boots   int
-	running *vm.Machine
+	running *qemu.Machine
 
-	Disk *vm.Disk
+	Disk *qemu.Disk
 	UUID string
 }
 
 // Start boots a new machine and waits until the build user can log in over SSH. The end of ctx terminates the machine.
 func Start(ctx context.Context, config Config) (*Machine, error) {
 	config.Name = cmp.Or(config.Name, "plain")
-	disk, err := vm.NewDisk(ctx, config.Dir, config.Image.Disk)
+	disk, err := qemu.NewDisk(ctx, config.Dir, config.Image.Disk)
 	if err != nil {
 		return nil, err
 	}
-	m := &Machine{config: config, Disk: disk, UUID: vm.NewUUID()}
+	m := &Machine{config: config, Disk: disk, UUID: qemu.NewUUID()}
 	if err := m.boot(ctx); err != nil {
 		return nil, errors.Join(err, m.Close())
 	}
@@ -77,8 +77,8 @@ const (
 // boot starts QEMU on the disk and waits for SSH.
 func (m *Machine) boot(ctx context.Context) error {
 	m.boots++
-	machine, err := vm.Start(ctx, vm.Config{
-		Name: m.config.Name, Network: m.config.Network, Disk: m.Disk, Extra: m.config.Extra, UUID: m.UUID, Forwards: []int{vm.PortSSH},
+	machine, err := qemu.Start(ctx, qemu.Config{
+		Name: m.config.Name, Network: m.config.Network, Disk: m.Disk, Extra: m.config.Extra, UUID: m.UUID, Forwards: []int{qemu.PortSSH},
 		ConsoleLog: m.ConsoleLog(), Log: m.config.Log,
 	})
 	if err != nil {
@@ -98,7 +98,7 @@ func (m *Machine) ConsoleLog() string {
 }
 
 // Address is the address of the SSH server, on the host's loopback.
-func (m *Machine) Address() string { return m.running.Address(vm.PortSSH) }
+func (m *Machine) Address() string { return m.running.Address(qemu.PortSSH) }
 
 const (
 	pollInterval = 500 * time.Millisecond
@@ -182,11 +182,11 @@ func (t *combinedOutput) String() string {
 }
 
 // Stop runs `systemctl poweroff` or `systemctl reboot` in the guest, and waits until the machine has stopped.
-func (m *Machine) Stop(ctx context.Context, verb string) (vm.Shutdown, error) {
+func (m *Machine) Stop(ctx context.Context, verb string) (qemu.Shutdown, error) {
 	// The connection may end before the exit status is sent.
 	var missing *ssh.ExitMissingError
 	if _, err := m.Run(ctx, "sudo systemctl "+verb, ""); err != nil && !errors.As(err, &missing) && !errors.Is(err, io.EOF) {
-		return vm.Shutdown{}, err
+		return qemu.Shutdown{}, err
 	}
 	shutdown, err := m.running.Wait(ctx)
 	if err != nil {
@@ -208,9 +208,9 @@ func (m *Machine) Reboot(ctx context.Context) error {
 }
 
 // StartNode boots the machine as a node, after Stop. The caller closes the node.
-func (m *Machine) StartNode(ctx context.Context, authority *lab.Authority) (*lab.Node, error) {
+func (m *Machine) StartNode(ctx context.Context, authority *imagelab.Authority) (*imagelab.Node, error) {
 	m.boots++
-	return lab.StartNode(ctx, authority, lab.NodeConfig{Config: vm.Config{
+	return imagelab.StartNode(ctx, authority, imagelab.NodeConfig{Config: qemu.Config{
 		Name: m.config.Name, Network: m.config.Network, Disk: m.Disk, Extra: m.config.Extra, UUID: m.UUID, ConsoleLog: m.ConsoleLog(), Log: m.config.Log,
 	}})
 }

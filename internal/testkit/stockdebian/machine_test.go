@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/image"
-	"github.com/strongroom/strongroom/internal/lab/network"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/vmlimit"
 )
 
@@ -74,7 +74,7 @@ func imageOf(t *testing.T, name string) *Image {
 }
 
 // start boots a machine that ends with the test.
-func start(t *testing.T, name, prepare string, extra ...*vm.Disk) *Machine {
+func start(t *testing.T, name, prepare string, extra ...*qemu.Disk) *Machine {
 	t.Helper()
 	segment, err := network.New(slog.Default())
 	if err != nil {

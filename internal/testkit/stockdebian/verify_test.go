@@ -17,7 +17,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
-	"github.com/strongroom/strongroom/internal/lab/vm"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 )
@@ -33,7 +33,7 @@ var (
 	byHand string
 )
 
-// recordings gets what hostcheck has read on each machine, for the tests of internal/catalogue/existing.
+// recordings gets what hostcheck has read on each machine, for the tests of internal/catalogue/unmanaged.
 var recordings = flag.String("record", "", "write recordings of the machines to `DIRECTORY`")
 
 // record records the machine, if that is wanted.
@@ -252,9 +252,9 @@ func TestVerifyContainer(t *testing.T) {
 // has ended, it ignores the setting of E12, and the test needs SSH.
 func TestVerifyVaultHardenedByHand(t *testing.T) {
 	t.Parallel()
-	var empty []*vm.Disk
+	var empty []*qemu.Disk
 	for _, serial := range []string{"data", "swap"} {
-		disk, err := vm.NewEmptyDisk(t.Context(), t.TempDir(), serial, 1<<30)
+		disk, err := qemu.NewEmptyDisk(t.Context(), t.TempDir(), serial, 1<<30)
 		if err != nil {
 			t.Fatal(err)
 		}

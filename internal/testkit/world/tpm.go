@@ -8,7 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/check/checktest"
 	"github.com/strongroom/strongroom/internal/catalogue/overlay"
-	"github.com/strongroom/strongroom/internal/cluster/remembered"
+	"github.com/strongroom/strongroom/internal/cluster/selfunseal"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
 	"github.com/strongroom/strongroom/internal/testkit/tpmtest"
@@ -51,7 +51,7 @@ func (n *Node) provideTPM(eventLog, policies []byte) {
 	for _, f := range []overlay.Fragment{
 		overlay.File("/sys/class/tpmrm/tpmrm0", ""),
 		overlay.File("/sys/kernel/security/tpm0/binary_bios_measurements", string(eventLog)),
-		overlay.File(remembered.PoliciesPath, string(policies)),
+		overlay.File(selfunseal.PoliciesPath, string(policies)),
 	} {
 		put(n.Path(hardwareDir+"/tpm"), f)
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"reflect"
 
-	"github.com/strongroom/strongroom/internal/cluster/takeover"
+	"github.com/strongroom/strongroom/internal/cluster/failover"
 	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
 )
@@ -35,7 +35,7 @@ func (r *reloading) checkAudit(ctx context.Context) error {
 		refusal = "the cluster's devices cannot be read; if they are those of the previous node.hcl " +
 			"(otherwise an admin can pass --no-proof), " + refusal
 	}
-	if err := takeover.CheckDeclared(ctx, declared, stored); err != nil {
+	if err := failover.CheckDeclared(ctx, declared, stored); err != nil {
 		return fmt.Errorf("%s: %w", refusal, err)
 	}
 	for _, path := range auditdevice.Lost(declared, previous) {

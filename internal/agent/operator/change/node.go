@@ -184,12 +184,12 @@ func (n *Node) survey(ctx context.Context, call *worker.Call, p messages.SurveyP
 	return s, nil
 }
 
-func (n *Node) look(ctx context.Context) cluster.Outlook {
+func (n *Node) look(ctx context.Context) cluster.LocalState {
 	j, err := n.Joiner()
 	if err != nil {
-		return cluster.Outlook{Condition: cluster.Down}
+		return cluster.LocalState{Condition: cluster.Down}
 	}
-	return j.Look(ctx)
+	return j.LocalState(ctx)
 }
 
 func (n *Node) inspect(ctx context.Context) (raftdata.State, error) {

@@ -87,7 +87,7 @@ func (o *operation) discard(ctx context.Context) (string, error) {
 func refuseLeader(ctx context.Context, j *cluster.Joiner, data raftdata.State, peers []raftdata.Peer) error {
 	active, _ := j.ActiveNode(ctx, addresses(data))
 	isPeer := func(p raftdata.Peer) bool { return p.Address == active && p.ID != j.Identity.NodeID }
-	if active == "" || slices.ContainsFunc(peers, isPeer) && !j.Look(ctx).Condition.Serves() {
+	if active == "" || slices.ContainsFunc(peers, isPeer) && !j.LocalState(ctx).Condition.Serves() {
 		return nil
 	}
 	return operator.Errorf(operator.Refused, "a cluster with an active node needs no recovery; reset a member that cannot follow it",

@@ -16,8 +16,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
@@ -25,7 +25,7 @@ import (
 type survivor struct {
 	Units
 	node    *Node
-	client  *client.Node
+	client  *nodeclient.Node
 	data    raftdata.State
 	damaged error
 }
@@ -70,15 +70,15 @@ func twoOfFive(t *testing.T) (a, b *survivor) {
 }
 
 // planned plans a recovery now, and returns the function that executes it after the confirmation.
-func planned(t *testing.T, action messages.Action, kept, other *survivor) func() []procedure.Change {
-	nodes := []*client.Node{kept.client, other.client}
-	members := procedure.SurveyAll(t.Context(), nodes, messages.SurveyParameters{Raft: true})
-	plan, err := procedure.NewPlan(members, procedure.Wish{Action: action, Keep: kept.client.Address})
+func planned(t *testing.T, action messages.Action, kept, other *survivor) func() []nodeops.Change {
+	nodes := []*nodeclient.Node{kept.client, other.client}
+	members := nodeops.SurveyAll(t.Context(), nodes, messages.SurveyParameters{Raft: true})
+	plan, err := nodeops.NewPlan(members, nodeops.Request{Action: action, Keep: kept.client.Address})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return func() []procedure.Change {
-		return procedure.Runner{Progress: func(*client.Node, string) {}}.Recover(t.Context(), plan)
+	return func() []nodeops.Change {
+		return nodeops.Runner{Progress: func(*nodeclient.Node, string) {}}.Recover(t.Context(), plan)
 	}
 }
 
@@ -120,8 +120,8 @@ func TestTheCopiesOfANodeWithoutOtherDataAreNotDiscarded(t *testing.T) {
 	if err := a.node.mark(node.HeldPath); err != nil {
 		t.Fatal(err)
 	}
-	members := procedure.SurveyAll(t.Context(), []*client.Node{a.client}, messages.SurveyParameters{})
-	changes, err := procedure.Runner{Progress: func(*client.Node, string) {}}.DiscardCopies(t.Context(), members)
+	members := nodeops.SurveyAll(t.Context(), []*nodeclient.Node{a.client}, messages.SurveyParameters{})
+	changes, err := nodeops.Runner{Progress: func(*nodeclient.Node, string) {}}.DiscardCopies(t.Context(), members)
 	if err != nil || changes[0].Err == nil {
 		t.Errorf("got %+v and %v, want a refusal of the node", changes, err)
 	}

@@ -22,11 +22,11 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/credential"
-	"github.com/strongroom/strongroom/internal/node/voucher"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
@@ -40,16 +40,16 @@ type reloadable struct {
 }
 
 type reloadableSite struct {
-	procedure.Runner
+	nodeops.Runner
 	machines []*reloadable
-	nodes    []*client.Node
+	nodes    []*nodeclient.Node
 }
 
 // newReloadableSite returns three nodes, of a cluster whose fourth member is dead. earlier makes them nodes of a
 // release that knows no verdicts.
 func newReloadableSite(t *testing.T, role operator.Role, earlier bool) *reloadableSite {
 	api := operatortest.NewSite(t)
-	s := &reloadableSite{Runner: procedure.Runner{Progress: func(*client.Node, string) {}, Wait: time.Second, Pace: time.Millisecond}}
+	s := &reloadableSite{Runner: nodeops.Runner{Progress: func(*nodeclient.Node, string) {}, Wait: time.Second, Pace: time.Millisecond}}
 	var members []raftdata.Peer
 	for i := range 4 {
 		members = append(members, raftdata.Peer{ID: fmt.Sprint("node-", i), Address: fmt.Sprintf("node-%d:8201", i)})
@@ -70,7 +70,7 @@ func newReloadableSite(t *testing.T, role operator.Role, earlier bool) *reloadab
 		api.Start(m.id, m.handlers(earlier))
 		s.machines = append(s.machines, m)
 	}
-	session, err := client.Open(api.ContextFile(api.Issue(role)), "test")
+	session, err := nodeclient.Open(api.ContextFile(api.Issue(role)), "test")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -184,7 +184,7 @@ func TestReloadStopsAtTheFirstNodeWhoseNewConnectionsAreWorse(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newReloadableSite(t, c.role, c.earlier)
-			wish := procedure.Reload{NoProof: c.noProof}
+			wish := nodeops.Reload{NoProof: c.noProof}
 			if c.file != "" {
 				wish.Content = []byte(c.file)
 			}
@@ -201,7 +201,7 @@ func TestReloadStopsAtTheFirstNodeWhoseNewConnectionsAreWorse(t *testing.T) {
 
 func TestMembersThatAreNotSelectedProveAReloadToo(t *testing.T) {
 	s := newReloadableSite(t, operator.Admin, false)
-	changes, err := s.Reload(t.Context(), s.nodes[:1], procedure.Reload{Content: []byte("no way in")})
+	changes, err := s.Reload(t.Context(), s.nodes[:1], nodeops.Reload{Content: []byte("no way in")})
 	if err != nil || changes[0].Err == nil || s.machines[0].document() != "previous" {
 		t.Errorf("the node uses %q after %v and %v", s.machines[0].document(), changes, err)
 	}
@@ -212,13 +212,13 @@ func TestNodeReturnsIfNoVerdictArrives(t *testing.T) {
 	m := s.machines[0]
 	m.node.Limits.Proof = 10 * time.Millisecond
 	var c messages.Challenge
-	silent := client.Options{Item: func(item json.RawMessage) error { return json.Unmarshal(item, &c) }}
+	silent := nodeclient.Options{Item: func(item json.RawMessage) error { return json.Unmarshal(item, &c) }}
 	p := messages.ReloadParameters{Content: []byte("good"), Confirm: true}
-	_, err := client.Call[messages.Outcome](t.Context(), s.nodes[0], operator.Reload, p, silent)
+	_, err := nodeclient.Call[messages.Outcome](t.Context(), s.nodes[0], operator.Reload, p, silent)
 	if !strings.Contains(fmt.Sprint(err), "has not confirmed") || m.document() != "previous" || m.node.has(node.KeptConfigPath) {
 		t.Errorf("the node uses %q after: %v", m.document(), err)
 	}
-	_, err = client.Call[struct{}](t.Context(), s.nodes[0], operator.Confirm, messages.Verdict{Token: c.Token}, client.Options{})
+	_, err = nodeclient.Call[struct{}](t.Context(), s.nodes[0], operator.Confirm, messages.Verdict{Token: c.Token}, nodeclient.Options{})
 	if err == nil || operator.ErrorOf(err).Code != operator.Refused {
 		t.Errorf("a late verdict gets: %v", err)
 	}
@@ -227,7 +227,7 @@ func TestNodeReturnsIfNoVerdictArrives(t *testing.T) {
 func TestEarlierClientLearnsThatTheServerIsStillDown(t *testing.T) {
 	s := newReloadableSite(t, operator.Admin, false)
 	p := messages.ReloadParameters{Content: []byte("good")}
-	_, err := client.Call[messages.Outcome](t.Context(), s.nodes[0], operator.Reload, p, client.Options{})
+	_, err := nodeclient.Call[messages.Outcome](t.Context(), s.nodes[0], operator.Reload, p, nodeclient.Options{})
 	if m := s.machines[0]; !strings.Contains(fmt.Sprint(err), "its server is down") || m.document() != "good" || !m.node.has(node.KeptConfigPath) {
 		t.Errorf("the node uses %q after: %v", m.document(), err)
 	}
@@ -236,7 +236,7 @@ func TestEarlierClientLearnsThatTheServerIsStillDown(t *testing.T) {
 func TestReloadReportsTheWarningsOfItsOutcome(t *testing.T) {
 	for file, want := range map[string]string{"good": "warning: no data: false", "no seal": "warning: beware"} {
 		s := newReloadableSite(t, operator.Admin, false)
-		changes, err := s.Reload(t.Context(), s.nodes[:1], procedure.Reload{Content: []byte(file)})
+		changes, err := s.Reload(t.Context(), s.nodes[:1], nodeops.Reload{Content: []byte(file)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -260,16 +260,16 @@ func TestNodeThatIsNotConfiguredKnowsThatItHasNoData(t *testing.T) {
 func TestFileForAnEarlierReleaseWithSlotsContainsItsVoucher(t *testing.T) {
 	s := newReloadableSite(t, operator.Admin, true)
 	s.machines[0].slots = &operator.Slots{}
-	changes, err := s.Reload(t.Context(), s.nodes[:1], procedure.Reload{Content: []byte("good")})
+	changes, err := s.Reload(t.Context(), s.nodes[:1], nodeops.Reload{Content: []byte("good")})
 	if err != nil || changes[0].Err != nil {
 		t.Fatal(changes, err)
 	}
-	document, attached := voucher.Detach([]byte(s.machines[0].document()))
+	document, attached := configsig.Detach([]byte(s.machines[0].document()))
 	if string(document) != "good" || attached == nil {
 		t.Fatalf("the node has %q", s.machines[0].document())
 	}
 	// A wrong signature would be reported before the missing CA.
-	if err := attached.Verify(voucher.Sent, node.Digest(document), nil, nil); !strings.Contains(fmt.Sprint(err), "not an operator") {
+	if err := attached.Verify(configsig.Sent, node.Digest(document), nil, nil); !strings.Contains(fmt.Sprint(err), "not an operator") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -288,7 +288,7 @@ func TestCredentialsNeedAnAdminAKnownNameAndThisRelease(t *testing.T) {
 		"given twice":                          {operator.Admin, false, credential.Request{Values: token.Values, Restore: token.Values.Names()}},
 	} {
 		s := newReloadableSite(t, c.role, c.earlier)
-		changes, err := s.Reload(t.Context(), s.nodes, procedure.Reload{Credentials: c.request})
+		changes, err := s.Reload(t.Context(), s.nodes, nodeops.Reload{Credentials: c.request})
 		if err != nil {
 			t.Fatal(err)
 		}

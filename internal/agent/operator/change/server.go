@@ -106,7 +106,7 @@ func (o *operation) pause(ctx context.Context, does string, p messages.StopParam
 	if err := o.checkKeys(ctx); err != nil {
 		return nil, err
 	}
-	switch own := j.Look(ctx); {
+	switch own := j.LocalState(ctx); {
 	case own.LostByStop && !p.RiskQuorum:
 		return nil, operator.Errorf(operator.Refused,
 			"when the other members have a leader, run imagebuild node reset for it instead: docs/guides/members.md#a-member-reports-that-it-was-removed",
@@ -155,7 +155,7 @@ func (n *Node) await(ctx context.Context, limit time.Duration, final func(cluste
 	}
 	var now cluster.Condition
 	for range wait.Every(n.Limits.Pace).For(limit).Attempts(ctx) {
-		now = j.Look(ctx).Condition
+		now = j.LocalState(ctx).Condition
 		if final(now) {
 			break
 		}

@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -46,20 +46,20 @@ func requireRefusedStops(t *testing.T, hasLeader bool) {
 			Log: slog.New(slog.DiscardHandler)}), nil
 	}
 
-	turns := must.Get(procedure.Turns(t.Context(), []*client.Node{s.Client(m.api, operator.Admin)}))
+	turns := must.Get(nodeops.Turns(t.Context(), []*nodeclient.Node{s.Client(m.api, operator.Admin)}))
 	if !turns[0].Result.LostByStop {
 		t.Error("the survey does not tell the plan that a stop loses the server")
 	}
 	const reason = "nobody can unseal it after a stop"
 	for _, op := range []string{operator.Restart, operator.Reboot} {
-		_, err := client.Call[messages.Outcome](t.Context(), s.Client(m.api, operator.Admin), op, messages.StopParameters{}, client.Options{})
+		_, err := nodeclient.Call[messages.Outcome](t.Context(), s.Client(m.api, operator.Admin), op, messages.StopParameters{}, nodeclient.Options{})
 		if err == nil || operator.ErrorOf(err).Code != operator.Refused || !strings.Contains(err.Error(), reason) {
 			t.Errorf("%v: got %v, want a refusal", op, err)
 		}
 	}
-	s.expect(operator.Admin, procedure.Upgrade{}, reason, "")
+	s.expect(operator.Admin, nodeops.Upgrade{}, reason, "")
 	isTorn.Store(true) // Then not even an admin can insist.
-	s.expect(operator.Admin, procedure.Upgrade{RiskQuorum: true}, "was torn", "")
+	s.expect(operator.Admin, nodeops.Upgrade{RiskQuorum: true}, "was torn", "")
 	isTorn.Store(false)
-	s.expect(operator.Admin, procedure.Upgrade{RiskQuorum: true}, "upgraded, and permanent", "node-1")
+	s.expect(operator.Admin, nodeops.Upgrade{RiskQuorum: true}, "upgraded, and permanent", "node-1")
 }

@@ -25,7 +25,7 @@ func (n *Node) snapshot(ctx context.Context, call *worker.Call, _ struct{}) (sna
 	if j.Identity.Snapshot == nil {
 		return none, operator.Errorf(operator.Refused, "add one, as docs/guides/backup.md describes", "node.hcl has no snapshot block")
 	}
-	if own := j.Look(ctx).Condition; own != cluster.Active {
+	if own := j.LocalState(ctx).Condition; own != cluster.Active {
 		return none, operator.Errorf(operator.Refused, "select all members, and the client finds the active node",
 			"only the active node takes snapshots, and this server is %s", own)
 	}

@@ -22,8 +22,8 @@ import (
 	"github.com/strongroom/strongroom/internal/node/slot"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/node/slotwriter/slotwritertest"
-	"github.com/strongroom/strongroom/internal/operate/client"
-	"github.com/strongroom/strongroom/internal/operate/procedure"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
@@ -102,16 +102,16 @@ func (m *slotted) state() slotstate.State {
 }
 
 // expect upgrades all nodes, and compares a part of the results and errors, and the reboots.
-func (s *slottedSite) expect(role operator.Role, u procedure.Upgrade, want, reboots string) {
+func (s *slottedSite) expect(role operator.Role, u nodeops.Upgrade, want, reboots string) {
 	s.t.Helper()
-	var nodes []*client.Node
+	var nodes []*nodeclient.Node
 	for _, m := range s.machines {
 		nodes = append(nodes, s.Client(m.api, role))
 	}
 	if s.reboots = nil; u.Image.Root == nil {
 		u.Image = s.new.Parts()
 	}
-	r := procedure.Runner{Progress: func(*client.Node, string) {}, Wait: time.Minute, Pace: 10 * time.Millisecond}
+	r := nodeops.Runner{Progress: func(*nodeclient.Node, string) {}, Wait: time.Minute, Pace: 10 * time.Millisecond}
 	changes, err := r.Upgrade(s.t.Context(), nodes, u)
 	got := fmt.Sprintln(err)
 	for _, c := range changes {
@@ -134,17 +134,17 @@ func (s *slottedSite) expect(role operator.Role, u procedure.Upgrade, want, rebo
 
 func TestUpgradeStagesFirstAndCanRunTwice(t *testing.T) {
 	s := newSlottedSite(t, 3)
-	s.expect(operator.Operator, procedure.Upgrade{DryRun: true}, strings.Repeat("accepts 2.0\n", 3), "")
-	s.expect(operator.Operator, procedure.Upgrade{StageOnly: true}, strings.Repeat("has staged 2.0\n", 3), "")
-	s.expect(operator.Operator, procedure.Upgrade{}, strings.Repeat("upgraded, and permanent\n", 3), "node-2 node-3 node-1")
-	s.expect(operator.Operator, procedure.Upgrade{}, strings.Repeat("already runs the image\n", 3), "")
+	s.expect(operator.Operator, nodeops.Upgrade{DryRun: true}, strings.Repeat("accepts 2.0\n", 3), "")
+	s.expect(operator.Operator, nodeops.Upgrade{StageOnly: true}, strings.Repeat("has staged 2.0\n", 3), "")
+	s.expect(operator.Operator, nodeops.Upgrade{}, strings.Repeat("upgraded, and permanent\n", 3), "node-2 node-3 node-1")
+	s.expect(operator.Operator, nodeops.Upgrade{}, strings.Repeat("already runs the image\n", 3), "")
 	log := s.Nodes[0].Log()
 	if strings.Count(log, "to the idle slot") != 1 || !strings.Contains(log, "client=test-operator") ||
 		!strings.Contains(log, "root_hash="+s.new.RootHash) {
 		t.Errorf("the journal should name the client and the image, which is written once:\n%s", log)
 	}
 
-	back := procedure.Upgrade{Image: s.old.Parts()}
+	back := nodeops.Upgrade{Image: s.old.Parts()}
 	s.expect(operator.Admin, back, "refused: the image's version 1.0 is older", "")
 	back.Older = true
 	s.expect(operator.Operator, back, "forbidden: only an admin", "")
@@ -154,19 +154,19 @@ func TestUpgradeStagesFirstAndCanRunTwice(t *testing.T) {
 func TestUpgradeStopsAtAFallbackUntilTheOperatorInsists(t *testing.T) {
 	s := newSlottedSite(t, 3)
 	s.machines[2].badGate = true
-	s.expect(operator.Operator, procedure.Upgrade{}, "): the gate is closed by swap-off\nfailed: skipped", "node-2 node-3")
+	s.expect(operator.Operator, nodeops.Upgrade{}, "): the gate is closed by swap-off\nfailed: skipped", "node-2 node-3")
 	status := operator.NodeStatus{Slots: &operator.Slots{State: s.machines[2].state()}}
 	if got := status.Findings(time.Time{}); len(got) != 1 || !strings.Contains(got[0], "fell back from node 2.0") {
 		t.Errorf("got the findings %q", got)
 	}
-	s.expect(operator.Operator, procedure.Upgrade{}, "has failed on this node before", "")
-	s.expect(operator.Operator, procedure.Upgrade{Insist: slotwriter.Insist{Retry: true}}, "has fallen back", "node-3")
+	s.expect(operator.Operator, nodeops.Upgrade{}, "has failed on this node before", "")
+	s.expect(operator.Operator, nodeops.Upgrade{Insist: slotwriter.Insist{Retry: true}}, "has fallen back", "node-3")
 	s.machines[2].badGate = false
-	r := procedure.Runner{Progress: func(*client.Node, string) {}}
-	if c := r.Forget(t.Context(), []*client.Node{s.Client(s.Nodes[2], operator.Operator)})[0]; c.Err != nil {
+	r := nodeops.Runner{Progress: func(*nodeclient.Node, string) {}}
+	if c := r.Forget(t.Context(), []*nodeclient.Node{s.Client(s.Nodes[2], operator.Operator)})[0]; c.Err != nil {
 		t.Fatal(c.Err)
 	}
-	s.expect(operator.Operator, procedure.Upgrade{}, "upgraded, and permanent", "node-3 node-1")
+	s.expect(operator.Operator, nodeops.Upgrade{}, "upgraded, and permanent", "node-3 node-1")
 }
 
 func TestNoNodeIsWrittenIfOneRefusesTheImage(t *testing.T) {
@@ -174,7 +174,7 @@ func TestNoNodeIsWrittenIfOneRefusesTheImage(t *testing.T) {
 	if err := s.machines[1].node.remove(slotstate.ServerPath); err != nil {
 		t.Fatal(err)
 	}
-	s.expect(operator.Operator, procedure.Upgrade{}, "accepts 2.0\nrefused: this node has one slot", "")
+	s.expect(operator.Operator, nodeops.Upgrade{}, "accepts 2.0\nrefused: this node has one slot", "")
 	if staged := s.machines[0].state().Staged; staged != nil {
 		t.Errorf("%s is staged", staged)
 	}
@@ -184,17 +184,17 @@ func TestTrialIsNotArmedUnlessTheNodeReboots(t *testing.T) {
 	s := newSlottedSite(t, 1)
 	m := s.machines[0]
 	m.running = true
-	s.expect(operator.Operator, procedure.Upgrade{}, "refused: the cluster cannot lose it", "")
-	s.expect(operator.Operator, procedure.Upgrade{RiskQuorum: true}, "forbidden", "")
+	s.expect(operator.Operator, nodeops.Upgrade{}, "refused: the cluster cannot lose it", "")
+	s.expect(operator.Operator, nodeops.Upgrade{RiskQuorum: true}, "forbidden", "")
 	m.running = false
 	m.Put(node.HeldPath, "")
-	s.expect(operator.Operator, procedure.Upgrade{}, "refused: a recovery keeps", "")
+	s.expect(operator.Operator, nodeops.Upgrade{}, "refused: a recovery keeps", "")
 	if err := m.node.remove(node.HeldPath); err != nil {
 		t.Fatal(err)
 	}
 	m.noReboot = errors.New("systemd does not answer")
-	_, err := client.Call[messages.Outcome](t.Context(), s.Client(m.api, operator.Operator), operator.Upgrade,
-		messages.UpgradeParameters{RootHash: s.new.RootHash}, client.Options{})
+	_, err := nodeclient.Call[messages.Outcome](t.Context(), s.Client(m.api, operator.Operator), operator.Upgrade,
+		messages.UpgradeParameters{RootHash: s.new.RootHash}, nodeclient.Options{})
 	eventually.Succeeds(t, "the node has given up", time.Minute, func() error {
 		return map[bool]error{false: fmt.Errorf("not yet: %v", err)}[strings.Contains(m.api.Log(), "systemd does not answer")]
 	})
@@ -208,8 +208,8 @@ func TestUploadThatEndsEarlyStagesNothing(t *testing.T) {
 	m, c := s.machines[0], s.Client(s.Nodes[0], operator.Operator)
 	upload := func(image *slotwritertest.Image, change func(io.Reader) io.Reader) error {
 		sizes, stream := image.Parts().Stream()
-		_, err := client.Call[messages.Staging](t.Context(), c, operator.Stage, messages.StageParameters{Sizes: sizes},
-			client.Options{Upload: change(stream), UploadSize: sizes.Statement + sizes.Manifest + sizes.Kernel + sizes.Tree + sizes.Root})
+		_, err := nodeclient.Call[messages.Staging](t.Context(), c, operator.Stage, messages.StageParameters{Sizes: sizes},
+			nodeclient.Options{Upload: change(stream), UploadSize: sizes.Statement + sizes.Manifest + sizes.Kernel + sizes.Tree + sizes.Root})
 		return err
 	}
 	err := upload(s.new, func(r io.Reader) io.Reader {
@@ -228,15 +228,15 @@ func TestUploadThatEndsEarlyStagesNothing(t *testing.T) {
 	if err := upload(&large, func(r io.Reader) io.Reader { return r }); err == nil || operator.ErrorOf(err).Code != operator.Refused {
 		t.Errorf("got %v, want a refusal", err)
 	}
-	s.expect(operator.Operator, procedure.Upgrade{}, "upgraded, and permanent", "node-1")
+	s.expect(operator.Operator, nodeops.Upgrade{}, "upgraded, and permanent", "node-1")
 }
 
 func TestAdminCancelsAStagingThatBlocksTheOtherOperations(t *testing.T) {
 	s := newSlottedSite(t, 1)
 	m, admin := s.machines[0], s.Client(s.Nodes[0], operator.Admin)
-	r := procedure.Runner{Progress: func(*client.Node, string) {}}
-	cancel := func(by *client.Node) procedure.Change { return r.Cancel(t.Context(), []*client.Node{by})[0] }
-	forget := func() error { return r.Forget(t.Context(), []*client.Node{admin})[0].Err }
+	r := nodeops.Runner{Progress: func(*nodeclient.Node, string) {}}
+	cancel := func(by *nodeclient.Node) nodeops.Change { return r.Cancel(t.Context(), []*nodeclient.Node{by})[0] }
+	forget := func() error { return r.Forget(t.Context(), []*nodeclient.Node{admin})[0].Err }
 
 	// The client sends a part of the image, and then stays connected without sending more.
 	sizes, stream := s.new.Parts().Stream()
@@ -244,8 +244,8 @@ func TestAdminCancelsAStagingThatBlocksTheOtherOperations(t *testing.T) {
 	defer release.Close()
 	uploader, writing, ended := s.Client(m.api, operator.Operator), make(chan struct{}), make(chan error, 1)
 	go func() {
-		_, err := client.Call[messages.Staging](t.Context(), uploader, operator.Stage, messages.StageParameters{Sizes: sizes},
-			client.Options{
+		_, err := nodeclient.Call[messages.Staging](t.Context(), uploader, operator.Stage, messages.StageParameters{Sizes: sizes},
+			nodeclient.Options{
 				Upload:     io.MultiReader(io.LimitReader(stream, 2<<20), stalled),
 				UploadSize: sizes.Statement + sizes.Manifest + sizes.Kernel + sizes.Tree + sizes.Root,
 				Progress:   func(string) { close(writing) },
@@ -274,7 +274,7 @@ func TestAdminCancelsAStagingThatBlocksTheOtherOperations(t *testing.T) {
 	}
 
 	// The next staging is not cancelled, and a further cancellation leaves a complete image alone.
-	s.expect(operator.Operator, procedure.Upgrade{StageOnly: true}, "has staged 2.0", "")
+	s.expect(operator.Operator, nodeops.Upgrade{StageOnly: true}, "has staged 2.0", "")
 	if c := cancel(admin); c.Err != nil || !strings.HasPrefix(c.Result.Summary, "no staging is running") || m.state().Staged == nil {
 		t.Errorf("got %+v and the state %+v", c, m.state())
 	}
@@ -282,13 +282,13 @@ func TestAdminCancelsAStagingThatBlocksTheOtherOperations(t *testing.T) {
 
 func TestCancelEndsNoOtherOperation(t *testing.T) {
 	s := newSlottedSite(t, 1)
-	s.expect(operator.Operator, procedure.Upgrade{StageOnly: true}, "has staged 2.0", "")
+	s.expect(operator.Operator, nodeops.Upgrade{StageOnly: true}, "has staged 2.0", "")
 	lock, err := s.machines[0].node.lock()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer lock.Close()
-	r, admin := procedure.Runner{Progress: func(*client.Node, string) {}}, []*client.Node{s.Client(s.Nodes[0], operator.Admin)}
+	r, admin := nodeops.Runner{Progress: func(*nodeclient.Node, string) {}}, []*nodeclient.Node{s.Client(s.Nodes[0], operator.Admin)}
 	if c := r.Cancel(t.Context(), admin)[0]; c.Err != nil || !strings.HasPrefix(c.Result.Summary, "no staging is running") {
 		t.Errorf("got %+v", c)
 	}

@@ -26,8 +26,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
-	"github.com/strongroom/strongroom/internal/operate/authority"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -75,7 +75,7 @@ func rawClient(t *testing.T, n *operatortest.Node, certificate *tls.Certificate)
 	return raw{c, config, n.Address}
 }
 
-func pairOf(p authority.Pair) *tls.Certificate {
+func pairOf(p pki.Pair) *tls.Certificate {
 	return new(must.Get(tls.X509KeyPair(p.Certificate, p.Key)))
 }
 
@@ -124,7 +124,7 @@ func TestEachRoleAgainstEachOperation(t *testing.T) {
 				code, runs = "ok", 1
 			}
 			calls.Store(0)
-			got, err := client.Call[string](t.Context(), c, op.Name, nil, client.Options{Expect: here})
+			got, err := nodeclient.Call[string](t.Context(), c, op.Name, nil, nodeclient.Options{Expect: here})
 			if codeOf(err) != code || calls.Load() != runs || err == nil && got != op.Name {
 				t.Errorf("%s, %s: got %q and %v after %d calls, want %s", role, op.Name, got, err, calls.Load(), code)
 			}
@@ -289,7 +289,7 @@ func TestNodeWithWrongClockAcceptsCertificateForItsTime(t *testing.T) {
 	site, n, _ := counting(t)
 	const skew = -20 * 365 * 24 * time.Hour
 	n.Skew.Store(int64(skew))
-	then := must.Get(authority.Issue(site.Operators, "holder", operator.Admin, time.Now().Add(skew), time.Hour))
+	then := must.Get(pki.Issue(site.Operators, "holder", operator.Admin, time.Now().Add(skew), time.Hour))
 	if _, err := rawClient(t, n, pairOf(then)).hello(); err != nil {
 		t.Error(err)
 	}
@@ -331,7 +331,7 @@ func TestReadersAndStrangersCannotKeepAnAdminOut(t *testing.T) {
 	if _, err := first.Read(make([]byte, 1)); errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Error("the oldest idle connection is still open")
 	}
-	_, err := client.Call[any](t.Context(), site.Client(n, operator.Admin), operator.Reset, nil, client.Options{Expect: here})
+	_, err := nodeclient.Call[any](t.Context(), site.Client(n, operator.Admin), operator.Reset, nil, nodeclient.Options{Expect: here})
 	if err != nil || strings.Contains(n.Log(), "operation=logs client=test-reader request") {
 		t.Errorf("got %v, and the log:\n%s", err, n.Log())
 	}
@@ -357,10 +357,10 @@ func TestChangeOutlivesItsClientAndReadingDoesNot(t *testing.T) {
 	})
 	for _, operation := range []string{operator.Logs, operator.Restart} {
 		ctx, cancel := context.WithCancel(t.Context())
-		_, err := client.Call[any](ctx, site.Client(n, operator.Operator), operation, nil,
-			client.Options{Progress: func(string) { cancel() }})
+		_, err := nodeclient.Call[any](ctx, site.Client(n, operator.Operator), operation, nil,
+			nodeclient.Options{Progress: func(string) { cancel() }})
 		cancel()
-		if err == nil || errors.Is(err, client.ErrOutcomeUnknown) != (operation == operator.Restart) {
+		if err == nil || errors.Is(err, nodeclient.ErrOutcomeUnknown) != (operation == operator.Restart) {
 			t.Errorf("%s: got %v", operation, err)
 		}
 		if operation == operator.Restart {
@@ -390,13 +390,13 @@ func TestAnswerCarriesItemsDataAndHints(t *testing.T) {
 	var data bytes.Buffer
 	var seen string
 	c := site.Client(n, operator.Reader)
-	_, err := client.Call[any](t.Context(), c, operator.Support, nil, client.Options{Data: &data,
+	_, err := nodeclient.Call[any](t.Context(), c, operator.Support, nil, nodeclient.Options{Data: &data,
 		Progress: func(s string) { seen += s }, Item: func(item json.RawMessage) error { seen += string(item); return nil }})
 	if got := seen + fmt.Sprint(err); got != `a\x1b[2Jb7disk \x1b full`+"\n  hint: free some space" || !bytes.Equal(data.Bytes(), file) {
 		t.Errorf("got %q and %d bytes", got, data.Len())
 	}
 	os.Remove(n.Socket("support"))
-	if _, err := client.Call[any](t.Context(), c, operator.Support, nil, client.Options{}); codeOf(err) != operator.Unavailable {
+	if _, err := nodeclient.Call[any](t.Context(), c, operator.Support, nil, nodeclient.Options{}); codeOf(err) != operator.Unavailable {
 		t.Errorf("without a worker: got %v", err)
 	}
 }
@@ -443,7 +443,7 @@ func TestSentFileIsNotInTheJournal(t *testing.T) {
 	site, n, _ := counting(t)
 	content := strings.Repeat("QUJD", 40)
 	parameters := map[string]any{"content": content, "forget": true}
-	_, _ = client.Call[string](t.Context(), site.Client(n, operator.Admin), operator.Reload, parameters, client.Options{})
+	_, _ = nodeclient.Call[string](t.Context(), site.Client(n, operator.Admin), operator.Reload, parameters, nodeclient.Options{})
 	if log := n.Log(); strings.Contains(log, content[:16]) || !strings.Contains(log, `forget\":true`) {
 		t.Errorf("want the parameters without the file in:\n%s", log)
 	}

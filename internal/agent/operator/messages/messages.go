@@ -41,7 +41,7 @@ type Survey struct {
 	Credentials *credential.State `json:"credentials,omitempty"`
 	// KeepsCopies says that the node knows [ResetParameters.KeepCopy], which an older hostcheck refuses.
 	KeepsCopies bool `json:"keeps_copies,omitempty"`
-	// LostByStop is as in [cluster.Outlook].
+	// LostByStop is as in [cluster.LocalState].
 	LostByStop bool `json:"lost_by_stop,omitempty"`
 	// Slots is nil on a node with one slot, and if SlotsProblem says why they cannot be read.
 	Slots        *operator.Slots `json:"slots,omitempty"`

@@ -6,9 +6,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/seed"
-	"github.com/strongroom/strongroom/internal/node/voucher"
 )
 
 // ReloadParameters are those of [operator.Reload].
@@ -25,7 +25,7 @@ type ReloadParameters struct {
 	// MembersConnect says that the verdict includes new connections of the other members.
 	MembersConnect bool `json:"members_connect,omitempty"`
 	// Vouchers are the client's signatures of Content, and of the node.hcl in use.
-	Vouchers map[voucher.Purpose]*voucher.Voucher `json:"vouchers,omitempty"`
+	Vouchers map[configsig.Purpose]*configsig.Voucher `json:"vouchers,omitempty"`
 }
 
 // Validate checks the parameters.

@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/operate/client"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
@@ -56,7 +56,7 @@ func TestStatusOfANodeThroughItsLife(t *testing.T) {
 		n.Provide(credentials)
 		n.Start()
 	}
-	session, err := client.Open(site.ContextFile(site.Issue(operator.Reader)), "test")
+	session, err := nodeclient.Open(site.ContextFile(site.Issue(operator.Reader)), "test")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +68,7 @@ func TestStatusOfANodeThroughItsLife(t *testing.T) {
 		t.Helper()
 		eventually.Succeeds(t, what, world.Patience, func() (err error) {
 			session.Close()
-			if s, err = client.Status(t.Context(), nodes[0]); err == nil && !holds(s) {
+			if s, err = nodeclient.Status(t.Context(), nodes[0]); err == nil && !holds(s) {
 				err = fmt.Errorf("got %+v", s)
 			}
 			return err

@@ -35,7 +35,7 @@ func Example(s settings.Setting) string {
 		"true", "20m", "100000", "3", "json", "warn", "tls13", "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
 		"allow_authorized", "10.4.0.0/24", "127.0.0.1:8125", "+vault.core",
 	} {
-		if v := (settings.Image{Server: s.Only}).Judge(Name(s), []string{value}); v.Problem == nil {
+		if v := (settings.Image{Server: s.Only}).Evaluate(Name(s), []string{value}); v.Problem == nil {
 			return value
 		}
 	}

@@ -17,8 +17,8 @@ var (
 	_ fs.ReadLinkFS = (*FS)(nil)
 )
 
-// Look finds a file without following a symbolic link in the last element, like lstat(2).
-func (f *FS) Look(name string) (*Node, error) { return f.resolve("lstat", name, false) }
+// LookUp finds a file without following a symbolic link in the last element, like lstat(2).
+func (f *FS) LookUp(name string) (*Node, error) { return f.resolve("lstat", name, false) }
 
 // Follow finds a file and follows symbolic links, like stat(2). Links resolve inside of this file system, as with chroot(2).
 func (f *FS) Follow(name string) (*Node, error) { return f.resolve("stat", name, true) }
@@ -107,7 +107,7 @@ func (f *FS) Stat(name string) (fs.FileInfo, error) {
 
 // Lstat implements fs.ReadLinkFS.
 func (f *FS) Lstat(name string) (fs.FileInfo, error) {
-	n, err := f.Look(name)
+	n, err := f.LookUp(name)
 	if err != nil {
 		return nil, err
 	}
@@ -116,7 +116,7 @@ func (f *FS) Lstat(name string) (fs.FileInfo, error) {
 
 // ReadLink implements fs.ReadLinkFS.
 func (f *FS) ReadLink(name string) (string, error) {
-	n, err := f.Look(name)
+	n, err := f.LookUp(name)
 	if err != nil {
 		return "", err
 	}

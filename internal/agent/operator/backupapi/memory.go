@@ -1,0 +1,85 @@
+package backupapi
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/stored"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/node"
+)
+
+// Memory keeps the latest events through reboots and changes of the leader, so that the status needs no sink.
+type Memory struct {
+	Root string // "/" on a node
+}
+
+// Each event has its own file, because different units write them.
+const (
+	takenFile     = "/var/lib/hostcheck/backups/taken.json"
+	fetchedFile   = "/var/lib/hostcheck/backups/fetched.json"
+	rehearsedFile = "/var/lib/hostcheck/backups/rehearsed.json"
+	maxEvent      = 4 << 10
+)
+
+var eventFormat = stored.Format[operator.BackupEvent]{Schema: "strongroom.backup-event/v1"}
+
+// Status returns nil if node.hcl has no snapshot block.
+func (m Memory) Status(block *node.Snapshot) *operator.BackupStatus {
+	if block == nil {
+		return nil
+	}
+	return &operator.BackupStatus{
+		EverySeconds: int64(block.Every / time.Second),
+		InStore:      slices.ContainsFunc(block.Sinks, func(s node.SnapshotSink) bool { return s.Type != "file" }),
+		Taken:        m.read(takenFile),
+		Fetched:      m.read(fetchedFile),
+		Rehearsed:    m.read(rehearsedFile),
+		Failing:      m.lastRunFailed(),
+	}
+}
+
+func (m Memory) lastRunFailed() bool {
+	r, _ := snapshot.ReadResult(filepath.Join(m.Root, snapshot.ResultPath)) // The agent logs the error.
+	if r == nil || !r.Active {
+		return false
+	}
+	return slices.ContainsFunc(r.Sinks, func(s snapshot.SinkResult) bool { return s.Error != "" })
+}
+
+// NoteRun remembers what a run of hostcheck snapshot has stored or found.
+func (m Memory) NoteRun(r snapshot.Result) error {
+	var errs []error
+	for _, sink := range r.Sinks {
+		errs = append(errs,
+			m.note(takenFile, operator.BackupEvent{At: sink.Taken, ClusterID: r.ClusterID}),
+			m.note(rehearsedFile, messages.EventOf(r.ClusterID, sink.LastRehearsal)))
+	}
+	return errors.Join(errs...)
+}
+
+// read returns no event for a damaged file, which the next event replaces.
+func (m Memory) read(file string) operator.BackupEvent {
+	content, _ := text.ReadFileUpTo(filepath.Join(m.Root, file), maxEvent)
+	e, _ := eventFormat.Decode(content)
+	return e
+}
+
+func (m Memory) note(file string, e operator.BackupEvent) error {
+	known := m.read(file)
+	isOutdated := known.ClusterID == e.ClusterID && snapshot.Supersedes(known.At, e.At)
+	if e.At.IsZero() || e == known || isOutdated {
+		return nil
+	}
+	path := filepath.Join(m.Root, file)
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	return eventFormat.WriteFile(path, e, 0o600)
+}

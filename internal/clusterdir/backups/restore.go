@@ -1,0 +1,197 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/backupfetch"
+)
+
+// restorer is one restore of one archive.
+type restorer struct {
+	*clusterdir.Run
+	progress progress
+	path     string
+	manifest snapshot.Manifest
+	// choseNewest means that the user has named a directory, and so wants the newest archive that there is.
+	choseNewest bool
+}
+
+// Restore returns the step that takes one new node to the cluster of the archive in [clusterdir.Options.Restore]. It returns none if
+// that cluster serves already.
+func Restore(ctx context.Context, r *clusterdir.Run, v clusterdir.View) ([]clusterdir.Step, error) {
+	p, err := readProgress(r)
+	if err != nil {
+		return nil, err
+	}
+	s := &restorer{Run: r, progress: p}
+	if err := s.chooseArchive(v); err != nil {
+		return nil, err
+	}
+	if err := s.checkCluster(); err != nil {
+		return nil, err
+	}
+	finished, err := s.hasFinished(ctx, v)
+	if err != nil || finished {
+		return nil, err
+	}
+	if err := s.checkEmpty(ctx, v); err != nil {
+		return nil, err
+	}
+	return []clusterdir.Step{{Title: s.title(v), Check: s.checkArchive, Do: s.run}}, nil
+}
+
+func (s *restorer) title(v clusterdir.View) string {
+	verb := "Restore"
+	if slices.ContainsFunc(v.Nodes, s.progress.owns) {
+		verb = "Finish the restore of"
+	}
+	m := s.manifest
+	title := fmt.Sprintf("%s %s, which is %s old, on the new machine. What was written after %s UTC is lost.",
+		verb, m.Archive, inWords(time.Since(m.Taken)), m.Taken.UTC().Format(time.DateTime))
+	if s.Provider.Cluster().NeedsHolders {
+		title += " That machine gets your key share."
+	}
+	return title
+}
+
+func (s *restorer) chooseArchive(v clusterdir.View) error {
+	whereFrom := "name an archive with its manifest; " + fetchCommand(s.Dir, "--from-store") + " gets them from an object store"
+	s.path = s.Options.Restore
+	info, err := os.Stat(s.path)
+	begun := slices.ContainsFunc(v.Nodes, s.progress.owns)
+	switch {
+	case err != nil || !info.IsDir():
+	case begun:
+		s.path = filepath.Join(s.path, s.progress.Archive)
+	default:
+		s.choseNewest = true
+		s.path, err = snapshot.Newest(s.path)
+	}
+	if err != nil {
+		return hints.With(fmt.Errorf("--restore: %w", err), whereFrom)
+	}
+	content, err := text.ReadFile(s.path + ".json")
+	if err != nil {
+		return hints.With(fmt.Errorf("read the archive's manifest: %w", err), whereFrom)
+	}
+	s.manifest, err = snapshot.ParseManifest(content, filepath.Base(s.path))
+	return err
+}
+
+// checkCluster refuses an archive that is not of the directory's cluster.
+func (s *restorer) checkCluster() error {
+	record, err := s.Dir.Record()
+	if err != nil {
+		return err
+	}
+	m := s.manifest
+	cluster := s.Provider.Cluster()
+	const nameAnother = "name another archive; imagebuild snapshot list shows their clusters"
+	switch {
+	case m.ClusterID == "":
+		return hints.With(fmt.Errorf("the manifest of %s contains no cluster id", s.path), nameAnother)
+	case m.ClusterName != cluster.Name:
+		return hints.With(fmt.Errorf("%s is from the cluster %q, and %s describes %q", s.path, m.ClusterName, s.Dir, cluster.Name), nameAnother)
+	case record.ClusterID != "" && record.ClusterID != m.ClusterID:
+		return hints.With(fmt.Errorf("%s is from another cluster: its id is %s, and %s has %s", s.path, m.ClusterID,
+			s.Dir.Path(clusterdir.RecordFile), record.ClusterID), nameAnother)
+	case cluster.NeedsHolders != (m.Content.Seal == "shamir"):
+		return hints.With(fmt.Errorf("%s requires the seal %s, and %s describes another", s.path, m.Content.Seal, s.Dir),
+			"give the nodes the seal block of the archive's time")
+	}
+	return nil
+}
+
+func (s *restorer) hasFinished(ctx context.Context, v clusterdir.View) (bool, error) {
+	serving := v.Select(clusterdir.Node.Serves)
+	if len(serving) == 0 {
+		return false, nil
+	}
+	hasGrown := len(serving) > 1 || len(v.Members()) > 1
+	if s.progress.owns(serving[0]) && !hasGrown {
+		return false, nil
+	}
+	seal, err := newTarget(s.Run, serving[0]).seal(ctx)
+	return seal.ClusterID == s.manifest.ClusterID, err
+}
+
+// checkEmpty refuses a cluster of which anything is left. Its data is at least as new as any archive.
+func (s *restorer) checkEmpty(ctx context.Context, v clusterdir.View) error {
+	var keepers []clusterdir.Node
+	for _, n := range v.Select(clusterdir.Node.Answers) {
+		switch {
+		case n.Is(operator.ServerUninitialized):
+		case s.progress.owns(n) && s.progress.Archive != s.manifest.Archive:
+			return hints.With(fmt.Errorf("the restore of %s on %s has not finished", s.progress.Archive, n.Name),
+				"name that archive again; to give it up, run "+resetCommand(n))
+		case !s.progress.owns(n) && s.mayHaveData(ctx, n):
+			keepers = append(keepers, n)
+		}
+	}
+	if len(keepers) == 0 {
+		return nil
+	}
+	return hints.With(fmt.Errorf("nothing is restored, because there is still data on %s", strings.Join(clusterdir.Names(keepers), ", ")),
+		"bring that data back with "+s.Dir.Command("up")+" or imagebuild node recover; to continue a restore from another computer, copy "+
+			ProgressFile+" from there; to destroy the data, run "+resetCommand(keepers[0]))
+}
+
+func resetCommand(n clusterdir.Node) string {
+	return "imagebuild node reset --abandon --node " + n.Host()
+}
+
+func (s *restorer) mayHaveData(ctx context.Context, n clusterdir.Node) bool {
+	if !n.Is(operator.ServerDown) && !n.Is(operator.ServerUnknown) {
+		return true
+	}
+	data, err := raftData(ctx, n)
+	if err != nil { // Its disk may be broken, or only locked.
+		return !slices.Contains(s.Options.Replace, n.Name)
+	}
+	return data.Last.Index > 0
+}
+
+// checkArchive decrypts and verifies the whole archive.
+func (s *restorer) checkArchive(ctx context.Context) error {
+	identities, err := backupKey(s.Run)
+	if err != nil {
+		return err
+	}
+	if _, err := snapshot.CheckFile(s.path, identities); err != nil {
+		return hints.With(err, "fetch the archive again, or name an earlier one")
+	}
+	if !s.choseNewest {
+		return nil
+	}
+	return s.checkNewest(ctx)
+}
+
+// checkNewest keeps an old copy on this computer from being restored while an object store has a newer archive.
+func (s *restorer) checkNewest(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	offers, err := InStores(ctx, s.Run)
+	if err != nil && !errors.Is(err, errNoStore) {
+		warn(s.Run, fmt.Errorf("an object store may have newer archives, but cannot be asked: %w", err))
+	}
+	newer := offers.Select(func(o backupfetch.ArchiveRef) bool {
+		return o.ClusterID == s.manifest.ClusterID && snapshot.Supersedes(o.Taken, s.manifest.Taken)
+	})
+	if len(newer) == 0 {
+		return nil
+	}
+	return hints.With(fmt.Errorf("%s has %s, which is newer than all archives in %s", newer[0].Place, newer[0].Archive, s.Options.Restore),
+		"get it with "+fetchCommand(s.Dir, "--from-store", "--newest")+"; to restore an older archive, name its file")
+}

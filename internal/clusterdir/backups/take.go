@@ -1,0 +1,168 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/backupfetch"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+)
+
+const (
+	pace = time.Second
+	// electionTime is how long an earlier step may leave the cluster without an active node.
+	electionTime = time.Minute
+)
+
+// BeforeChange returns the step that precedes a rollout or a removal. Those may erase the node that has the backup, so the
+// step also copies it unless it is in an object store.
+func BeforeChange(r *clusterdir.Run) clusterdir.Step {
+	return clusterdir.Step{Title: "Take a backup before the change.", Do: func(ctx context.Context) error {
+		err := withActiveNode(ctx, r, takeAndSecure)
+		switch {
+		case err == nil || ctx.Err() != nil:
+			return err
+		case r.Options.Overrule:
+			r.Say("Going on WITHOUT a new backup: " + err.Error())
+			return nil
+		}
+		return hints.With(err, "if this change is what repairs the backups, pass --overrule")
+	}}
+}
+
+func takeAndSecure(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error {
+	sinks, err := takeIntoSinks(ctx, r, v)
+	if err != nil {
+		return err
+	}
+	settings := v.Select(clusterdir.Node.IsActive)[0].Status.Backups
+	switch {
+	case settings == nil, slices.ContainsFunc(sinks, snapshot.IsStore):
+		return nil
+	case settings.InStore && !r.Options.Overrule:
+		return errors.New("no object store has the new backup")
+	}
+	return copyNewest(ctx, r, v)
+}
+
+// withActiveNode calls do with a new view that has an active node, unless the cluster takes no backups.
+func withActiveNode(ctx context.Context, r *clusterdir.Run, do func(context.Context, *clusterdir.Run, clusterdir.View) error) error {
+	var v clusterdir.View
+	err := wait.Every(pace).For(electionTime).Retry(ctx, func() (err error) {
+		v, err = r.Observe(ctx)
+		if err == nil && !slices.ContainsFunc(v.Nodes, clusterdir.Node.IsActive) {
+			return hints.With(errors.New("the cluster has no active node"), r.Dir.Command("status")+" says what to do")
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	err = do(ctx, r, v)
+	if errors.Is(err, errNoBackups) {
+		r.Say("This step is left out, because " + errNoBackups.Error() + ".")
+		return nil
+	}
+	return err
+}
+
+// errNoBackups has the text with which the nodes of all releases refuse a snapshot.
+var errNoBackups = errors.New("node.hcl has no snapshot block")
+
+func lacksBlock(err error) bool {
+	refusal, refused := errors.AsType[*operator.Error](err)
+	return refused && refusal.Message == errNoBackups.Error()
+}
+
+// take succeeds if at least one sink has the backup. The status shows the others.
+func take(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error {
+	_, err := takeIntoSinks(ctx, r, v)
+	return err
+}
+
+// takeIntoSinks returns the names of the sinks that have the backup.
+func takeIntoSinks(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (sinks []string, err error) {
+	active := v.Select(clusterdir.Node.IsActive)[0]
+	result, err := nodeclient.Call[snapshot.Result](ctx, active.Node, operator.Snapshot, nil, nodeclient.Options{})
+	if lacksBlock(err) {
+		return nil, errNoBackups
+	}
+	if err != nil {
+		return nil, fmt.Errorf("take a backup on %s: %w", active.Name, err)
+	}
+	var failures []error
+	for _, s := range result.Sinks {
+		if !s.Stored || s.Error != "" {
+			failures = append(failures, fmt.Errorf("%s has no new backup: %s", s.Sink, s.Error))
+			continue
+		}
+		sinks = append(sinks, s.Sink)
+		r.Say(fmt.Sprintf("%s has written %s to %s.", active.Name, s.Archive, s.Sink))
+	}
+	if len(failures) == len(result.Sinks) {
+		return nil, errors.Join(failures...)
+	}
+	warn(r, errors.Join(failures...))
+	return sinks, nil
+}
+
+func warn(r *clusterdir.Run, err error) {
+	if err != nil {
+		r.Say("Warning: " + err.Error())
+	}
+}
+
+func answering(v clusterdir.View) []*nodeclient.Node {
+	return clusterdir.Clients(v.Select(clusterdir.Node.Answers))
+}
+
+// offers returns the cluster's own archives.
+func (k observedState) offers(ctx context.Context, v clusterdir.View) (backupfetch.Offers, error) {
+	offers, err := backupfetch.OnNodes(ctx, answering(v))
+	return offers.Select(func(o backupfetch.ArchiveRef) bool { return k.isOwn(o.ClusterID) }), err
+}
+
+func copyNewest(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error {
+	newest, err := fetchNewest(ctx, r, v)
+	if err != nil {
+		return err
+	}
+	warn(r, backupfetch.Report(ctx, answering(v), r.Dir.Path(CopiesDir), newest))
+	if settings := v.Select(clusterdir.Node.IsActive)[0].Status.Backups; settings != nil && !settings.InStore {
+		r.Say("Later backups lie only on the nodes until you fetch them, so run this daily: " + fetchCommand(r.Dir))
+	}
+	return nil
+}
+
+func fetchNewest(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (snapshot.Manifest, error) {
+	var none snapshot.Manifest
+	k, err := learn(r, v)
+	if err != nil {
+		return none, err
+	}
+	offers, unlisted := k.offers(ctx, v)
+	if len(offers) == 0 && lacksBlock(unlisted) {
+		return none, errNoBackups
+	}
+	fetched, err := offers.Newest().Fetch(ctx, r.Dir.Path(CopiesDir))
+	if err != nil {
+		return none, errors.Join(unlisted, err)
+	}
+	warn(r, unlisted)
+	for _, c := range backupfetch.New(fetched) {
+		r.Say("Copied and verified " + copyPath(r.Dir, c.Manifest) + ".")
+	}
+	return fetched[0].Manifest, nil
+}
+
+func copyPath(dir clusterdir.Directory, m snapshot.Manifest) string {
+	return dir.Path(CopiesDir + "/" + m.Archive)
+}

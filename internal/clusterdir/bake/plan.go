@@ -1,0 +1,225 @@
+package bake
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/image/sbom"
+)
+
+// differentDir keeps a bake that should have reproduced the cluster's image, and did not.
+const differentDir = clusterdir.OutDir + "/image-different"
+
+// Work is what is missing for [clusterdir.ImageDir] to contain the image that the directory describes.
+type Work struct {
+	// Changed means that the steps make a new image. Otherwise they only reproduce the cluster's image on this computer.
+	Changed bool
+	Steps   []clusterdir.Step
+}
+
+// baker is one run's bake.
+type baker struct {
+	*state // as it was planned
+	run    *clusterdir.Run
+	view   clusterdir.View
+	fixes  fixes
+}
+
+// Plan compares the directory with the record and the nodes, and sets the run's image. It changes nothing in the
+// directory. Unless an update is wished, it needs no tool, key or network.
+func Plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (Work, error) {
+	s, err := readState(r.Dir, v)
+	if err != nil {
+		return Work{}, err
+	}
+	if err := s.checkPlatform(r.Provider.Cluster()); err != nil {
+		return Work{}, err
+	}
+	b := &baker{state: s, run: r, view: v}
+	if r.Options.Update {
+		if err := b.findFixes(ctx); err != nil {
+			return Work{}, err
+		}
+	} else if s.serverFileDiffers() {
+		r.Say(fmt.Sprintf("%s is not the server that the template pins. To take it, run: %s", s.server.binary, b.updateCommand()))
+	}
+
+	r.Image = s.image
+	switch {
+	case s.image.RootHash == "" || len(b.fixes.summary) > 0:
+		r.Image = s.history.next(s.image.Inputs)
+		return Work{Changed: true, Steps: []clusterdir.Step{{Title: b.title(), Check: b.checkNew, Do: b.bakeNew}}}, nil
+	case isHere(r.Dir, s.image):
+		return Work{}, nil
+	}
+	title := fmt.Sprintf("Bake the cluster's image %s again, because this computer lacks it.", s.image.Version)
+	return Work{Steps: []clusterdir.Step{{Title: title, Check: b.checkAgain, Do: b.bakeAgain}}}, nil
+}
+
+func (b *baker) updateCommand() string { return b.dir.Command("up", "--update") }
+
+// title names everything that the new image brings besides the user's own edits.
+func (b *baker) title() string {
+	news := slices.Clone(b.fixes.summary)
+	if b.image.RootHash == "" && b.lock != nil {
+		news = append(news, "the changes in "+b.dir.Path(clusterdir.TemplateDir))
+	}
+	if !b.packagesAreLocked() {
+		news = append(news, "Debian's current packages")
+	}
+	if !b.run.Options.Update && b.hostcheckDiffers() {
+		news = append(news, ownHostcheck)
+	}
+	what := b.server.product.Name
+	if b.server.binary == "" {
+		what += " " + cmp.Or(b.fixes.server, b.server.pinned)
+	}
+	return fmt.Sprintf("Bake a new image of %s, with %s.", what, strings.Join(news, " and "))
+}
+
+// check reports everything that any bake would lack.
+func (b *baker) check(ctx context.Context) error {
+	_, noPacker := Tool(ctx, b.run, "packer")
+	_, wrongProfile := b.expected()
+	_, wrongPrograms := b.programs(image.Binary{Source: b.server.binary, SHA256: cmp.Or(b.fixes.server, b.server.pinned)})
+	mistakes := errors.Join(noPacker, wrongProfile, wrongPrograms)
+	if mistakes == nil { // Otherwise Packer would repeat them.
+		mistakes = packerValidate(ctx, b.run)
+	}
+	return errors.Join(image.CheckHost(ctx, b.spec), mistakes)
+}
+
+func (b *baker) checkNew(ctx context.Context) error {
+	if err := b.checkNotBehind(); err != nil && !b.run.Options.Overrule {
+		return err
+	}
+	return errors.Join(b.check(ctx), b.checkNotOlder(ctx), b.checkSeal(ctx))
+}
+
+func (b *baker) checkAgain(ctx context.Context) error {
+	if b.hostcheckDiffers() {
+		return hints.With(fmt.Errorf("this imagebuild cannot reproduce the image %s, which contains another hostcheck", b.image.Version),
+			fmt.Sprintf("use imagebuild %s, %s", b.lock.Builder, b.otherWays()))
+	}
+	return b.check(ctx)
+}
+
+func (b *baker) otherWays() string {
+	return fmt.Sprintf("copy %s from the computer that baked it, or give all nodes a new image with: %s", clusterdir.ImageDir, b.updateCommand())
+}
+
+// bakeNew completes the lock, and then decides again: the result may be the image that another computer has begun to roll
+// out, and machines that were off may answer now.
+func (b *baker) bakeNew(ctx context.Context) error {
+	if err := b.relock(ctx); err != nil {
+		return err
+	}
+	v, err := b.run.Observe(ctx)
+	if err != nil {
+		return err
+	}
+	s, err := readState(b.dir, b.view, v)
+	if err != nil {
+		return err
+	}
+	if err := s.checkNotBehind(); err != nil && !b.run.Options.Overrule {
+		return err
+	}
+	if b.fixes.afresh {
+		return b.bake(ctx, s.history.next(s.image.Inputs))
+	}
+	return b.bake(ctx, s.image)
+}
+
+func (b *baker) bakeAgain(ctx context.Context) error { return b.bake(ctx, b.image) }
+
+// bake makes an image unless it is here, and notes it. Until then, nothing uses what lies in [clusterdir.ImageDir].
+func (b *baker) bake(ctx context.Context, wanted clusterdir.Image) error {
+	if !isHere(b.dir, wanted) {
+		if err := keepRecordedMeasurements(b.dir); err != nil {
+			return err
+		}
+		rootHash, err := b.build(ctx, wanted)
+		if err != nil {
+			return err
+		}
+		if wanted.RootHash != "" && rootHash != wanted.RootHash {
+			return b.setAside(wanted, rootHash)
+		}
+		wanted.RootHash = rootHash
+	}
+	if err := b.keepSBOM(); err != nil {
+		return err
+	}
+	if err := keepMeasurements(b.dir, wanted); err != nil {
+		return err
+	}
+	if err := b.dir.UpdateRecord(func(r *clusterdir.Record) { r.Image = wanted }); err != nil {
+		return err
+	}
+	b.run.Image = wanted
+	return os.RemoveAll(b.dir.Path(differentDir))
+}
+
+func (b *baker) keepSBOM() error {
+	content, err := text.ReadFile(b.dir.Path(clusterdir.ImageDir + "/" + sbom.CycloneDXName))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil // A copy of the image need not be complete.
+	}
+	if err != nil {
+		return err
+	}
+	return atomicfile.WriteFile(b.dir.Path(SBOMFile), content, 0o644)
+}
+
+func (b *baker) build(ctx context.Context, wanted clusterdir.Image) (rootHash string, err error) {
+	if err := packerBuild(ctx, b.run, wanted.Version); err != nil {
+		return "", err
+	}
+	if _, err := b.reread(wanted.Inputs); err != nil {
+		return "", err
+	}
+	made := manifestAt(b.dir.Path(clusterdir.ImageDir))
+	if made.Version != wanted.Version {
+		return "", hints.With(fmt.Errorf("the bake has not left the image %s in %s", wanted.Version, b.dir.Path(clusterdir.ImageDir)),
+			"let the template's block build use the source, and set keep_input_artifact in each post-processor")
+	}
+	return made.RootHash, nil
+}
+
+// reread returns the recipe as it is now, if it still has the digest that a version is to carry.
+func (b *baker) reread(inputs string) (*recipe, error) {
+	c, err := readRecipe(b.dir)
+	if err != nil {
+		return nil, err
+	}
+	now, err := c.inputs()
+	if err == nil && now != inputs {
+		err = hints.With(fmt.Errorf("%s has changed while up was running", b.dir.Path(clusterdir.TemplateDir)), "run up again")
+	}
+	return c, err
+}
+
+func (b *baker) setAside(wanted clusterdir.Image, rootHash string) error {
+	aside := b.dir.Path(differentDir)
+	if err := os.RemoveAll(aside); err != nil {
+		return err
+	}
+	if err := os.Rename(b.dir.Path(clusterdir.ImageDir), aside); err != nil {
+		return err
+	}
+	return hints.With(fmt.Errorf("this computer has not reproduced the image %s: its root hash is %.16s instead of %.16s, so it "+
+		"was moved to %s, and no node gets it", wanted.Version, rootHash, wanted.RootHash, aside),
+		"bake with the same releases of Debian and imagebuild as before, "+b.otherWays())
+}

@@ -1,0 +1,107 @@
+package bake
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"runtime"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/image/download"
+)
+
+// Server returns the absolute path of the template's server on this computer, after it has verified the program.
+func Server(ctx context.Context, r *clusterdir.Run) (path string, err error) {
+	if runtime.GOOS != "linux" {
+		return "", hints.NeedsLinux("running the image's server")
+	}
+	c, err := readRecipe(r.Dir)
+	if err != nil {
+		return "", err
+	}
+	return c.verifiedServer(ctx, r)
+}
+
+func (c *recipe) verifiedServer(ctx context.Context, r *clusterdir.Run) (path string, err error) {
+	server, _, err := c.fetchServer(ctx, r, c.server.pinned, runtime.GOARCH)
+	if err != nil {
+		return "", err
+	}
+	if _, err := image.InspectBinariesFor(runtime.GOARCH, []image.Binary{server}); err != nil {
+		return "", c.explainPrograms(err)
+	}
+	return filepath.Abs(server.Source)
+}
+
+// fetchServer returns the program that a value of the pin selects, with the digest that it must have, and the value that
+// selects only this program.
+func (c *recipe) fetchServer(ctx context.Context, r *clusterdir.Run, pinned, architecture string) (_ image.Binary, exact string, _ error) {
+	if c.server.binary != "" {
+		return image.Binary{Source: c.server.binary, Path: c.server.product.Binary, SHA256: pinned}, pinned, nil
+	}
+	request, err := c.request(pinned, architecture)
+	if err != nil {
+		return image.Binary{}, "", err
+	}
+	r.Say(fmt.Sprintf("Getting and verifying %s %s.", c.server.product.Name, pinned))
+	found, err := download.Resolve(ctx, request)
+	if err != nil {
+		return image.Binary{}, "", c.explainDownload(err)
+	}
+	return image.Binary{Source: found.Path, Path: c.server.product.Binary, SHA256: found.SHA256}, found.Version, nil
+}
+
+// explainDownload replaces the hints, which are written for Packer's data source.
+func (c *recipe) explainDownload(err error) error {
+	file := c.server.pin.NameRange.Filename
+	hint := "check the version in " + file + ", or set a mirror there; a mirror without index.json needs an exact version"
+	if _, hasNoConnection := errors.AsType[*net.OpError](err); hasNoConnection {
+		hint = "check this computer's network and HTTPS_PROXY, or set a mirror in " + file
+	}
+	problem, _ := hints.Split(err.Error())
+	return hints.With(errors.New("get the server: "+problem), hint)
+}
+
+// explainPrograms names the template. A colleague's computer may lack a program at the path that init was given.
+func (c *recipe) explainPrograms(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		err = hints.With(err, "copy the program to that path on this computer, or correct the path in the template")
+	}
+	return fmt.Errorf("%s: %w", c.server.pin.NameRange.Filename, err)
+}
+
+// request returns what the template's data source would download.
+func (c *recipe) request(version, architecture string) (r download.Request, err error) {
+	r = c.server.release
+	r.Version = version
+	r.Architecture = architecture
+	r.Cache = cmp.Or(r.Cache, cacheDir(c.dir, "release"))
+	if c.server.mirrorCA != "" {
+		r.CACertificates, err = text.ReadFile(c.server.mirrorCA)
+		if err != nil {
+			return r, err
+		}
+	}
+	if c.server.keyFile != "" {
+		r.Key, err = text.ReadFile(c.server.keyFile)
+	}
+	return r, err
+}
+
+// serverFileDiffers notices most replacements of a local server without reading its hundreds of megabytes.
+func (c *recipe) serverFileDiffers() bool {
+	if c.lock == nil || c.server.binary == "" {
+		return false
+	}
+	locked, _ := c.lock.Program(c.server.product.Binary)
+	info, err := os.Stat(c.server.binary)
+	return err == nil && locked.SHA256 == c.server.pinned && info.Size() != locked.Size
+}

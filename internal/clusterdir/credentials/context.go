@@ -1,0 +1,169 @@
+package credentials
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"crypto/tls"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/pki"
+)
+
+const (
+	// ownLifetime is the lifetime of the certificates that admins issue to themselves.
+	ownLifetime = 24 * time.Hour
+	// refreshAfter leaves each command of a long run most of that lifetime.
+	refreshAfter = time.Hour
+
+	operatorFile = "operator.pem"
+)
+
+func (a *Access) contextFile() (string, error) {
+	path, err := nodeclient.Path(a.ContextFile)
+	if err != nil {
+		return "", err
+	}
+	return filepath.Abs(path)
+}
+
+// ownPath returns the path of one of this person's files for this cluster, and makes its folder.
+func (a *Access) ownPath(name string) (string, error) {
+	contexts, err := a.contextFile()
+	if err != nil {
+		return "", err
+	}
+	dir, err := os.Stat(string(a.dir))
+	if err != nil {
+		return "", err
+	}
+	if isInside(dir, filepath.Dir(contexts)) {
+		return "", hints.With(fmt.Errorf("the context file %s is inside %s, where your private keys could be committed", contexts, a.dir),
+			"name a file elsewhere with --context-file")
+	}
+	path := filepath.Join(filepath.Dir(contexts), "access", a.grant.Context, name)
+	return path, os.MkdirAll(filepath.Dir(path), 0o700)
+}
+
+// isInside follows the links in an absolute path, which need not exist.
+func isInside(dir fs.FileInfo, path string) bool {
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
+	if info, err := os.Stat(path); err == nil && os.SameFile(dir, info) {
+		return true
+	}
+	parent := filepath.Dir(path)
+	return parent != path && isInside(dir, parent)
+}
+
+func (a *Access) saveOwn(name string, content []byte) (path string, err error) {
+	path, err = a.ownPath(name)
+	if err != nil {
+		return "", err
+	}
+	return path, atomicfile.WriteFile(path, content, 0o600)
+}
+
+// Connect implements [clusterdir.Access]. The context keeps its server name, its proxy and its nodes if none are given.
+func (a *Access) Connect(cluster clusterdir.Cluster, location clusterdir.Location) (*nodeclient.Session, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	contexts, err := a.contextFile()
+	if err != nil {
+		return nil, err
+	}
+	certificate, err := a.refreshCertificate()
+	if err != nil {
+		return nil, err
+	}
+	err = nodeclient.Update(contexts, func(f *nodeclient.File) error {
+		c := cmp.Or(f.Contexts[a.grant.Context], &nodeclient.Context{})
+		f.Contexts[a.grant.Context] = c
+		c.Certificate = certificate
+		c.ServerName = cmp.Or(cluster.Hostname, c.ServerName)
+		c.Proxy = cmp.Or(location.Proxy, c.Proxy)
+		if err := a.trustCA(c, filepath.Dir(contexts)); err != nil {
+			return err
+		}
+		a.cluster = cluster
+		a.cluster.Hostname = c.ServerName
+		a.proxy = c.Proxy
+		if len(location.Nodes) == 0 {
+			return nil
+		}
+		return c.Follow(location.Nodes)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return nodeclient.Open(contexts, a.grant.Context)
+}
+
+// refreshCertificate returns the file with a valid certificate for the operator's API.
+func (a *Access) refreshCertificate() (path string, err error) {
+	if time.Since(a.saved) < refreshAfter {
+		return a.ownPath(operatorFile)
+	}
+	if a.grant.Role == operator.Admin {
+		ca, err := pki.OpenOperators(a.folder())
+		if err != nil {
+			return "", err
+		}
+		a.certificate, err = keys.Issue(ca, pki.Person{Name: a.grant.Name, Role: operator.Admin}, ownLifetime)
+		if err != nil {
+			return "", err
+		}
+	}
+	pair, err := tls.X509KeyPair(a.certificate, a.certificate)
+	if err != nil {
+		return "", fmt.Errorf("the certificate of %s in %s: %w", a.grant.Name, a.folder(), err)
+	}
+	if end := pair.Leaf.NotAfter; time.Now().After(end) {
+		return "", hints.With(fmt.Errorf("the certificate of %s in %s expired on %s", a.grant.Name, a.dir, end.Format(time.DateOnly)),
+			"pull the directory; an admin renews the certificate with "+a.dir.Command("up"))
+	}
+	path, err = a.saveOwn(operatorFile, a.certificate)
+	if err != nil {
+		return "", err
+	}
+	a.saved = time.Now().Round(0) // The monotonic clock stands still while a laptop sleeps.
+	return path, nil
+}
+
+// trustCA copies the cluster's CAs into a context. An existing context takes no further CA from a directory, because whoever
+// has a CA's key can pose as a node, and ask for the context's key shares.
+func (a *Access) trustCA(c *nodeclient.Context, home string) error {
+	path := a.dir.Path(clusterdir.ClusterCA)
+	cas, _, err := pki.ReadCertificates(path)
+	if err != nil {
+		return err
+	}
+	if c.ClusterCA == "" {
+		c.ClusterCA = string(certificates.Encode(cas))
+	}
+	_, trusted, err := c.Material(home)
+	if err != nil {
+		return fmt.Errorf("context %q: %w", a.grant.Context, err)
+	}
+	for _, ca := range cas {
+		widened := trusted.Clone()
+		widened.AddCert(ca)
+		if !widened.Equal(trusted) {
+			return hints.With(fmt.Errorf("%s contains a CA that is new to you: %q with the SHA-256 %x", path, ca.Subject, sha256.Sum256(ca.Raw)),
+				"if an admin confirms it, run "+clusterdir.Quote("imagebuild", "node", "context", "set", a.grant.Context, "--embed", "--cluster-ca", path))
+		}
+	}
+	c.ClusterCA = string(certificates.Encode(cas))
+	return nil
+}

@@ -1,0 +1,170 @@
+package credentials
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"path"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
+	"github.com/strongroom/strongroom/internal/operate/pki"
+	"github.com/strongroom/strongroom/internal/operate/vaultclient"
+	"github.com/strongroom/strongroom/internal/vault"
+)
+
+const (
+	requestTimeout = 30 * time.Second
+	logoutTimeout  = 10 * time.Second
+)
+
+// Login implements [clusterdir.Access].
+func (a *Access) Login(ctx context.Context, v clusterdir.View, role string) (*clusterdir.Login, error) {
+	login, err := a.login(ctx, v, role)
+	if err != nil {
+		return nil, err
+	}
+	if proxy := v.Location.Proxy; proxy != "" { // A rollout reads only these for its requests to the agents.
+		login.Environment = append(login.Environment, "HTTPS_PROXY="+proxy, "NO_PROXY=", "no_proxy=")
+	}
+	return login, nil
+}
+
+func (a *Access) login(ctx context.Context, v clusterdir.View, role string) (*clusterdir.Login, error) {
+	if err := a.requireAdmin("log in"); err != nil {
+		return nil, err
+	}
+	var failures []error
+	for _, n := range serving(v) {
+		login, err := a.loginAt(ctx, v, n, role)
+		if err == nil {
+			return login, nil
+		}
+		hint := "check that firewall.api_clients contains this computer"
+		if vault.StatusCode(err) != 0 {
+			hint = "check this computer's clock; a cluster that up has not started needs the roles of docs/reference/directory.md#logins"
+		}
+		failures = append(failures, hints.With(fmt.Errorf("log in at %s: %w", n.Name, err), hint))
+	}
+	if len(failures) > 0 {
+		return nil, failures[0]
+	}
+	return nil, hints.With(errors.New("cannot log in, because no node serves"), a.dir.Command("status")+" shows why")
+}
+
+// serving returns the active node first.
+func serving(v clusterdir.View) []clusterdir.Node {
+	in := func(state string) []clusterdir.Node {
+		return v.Select(func(n clusterdir.Node) bool { return n.Is(state) })
+	}
+	return append(in(operator.ServerActive), in(operator.ServerStandby)...)
+}
+
+func (a *Access) loginAt(ctx context.Context, v clusterdir.View, n clusterdir.Node, role string) (*clusterdir.Login, error) {
+	certRole := role
+	if role == clusterdir.RolloutLogin {
+		certRole = clusterdir.AdminLogin
+	}
+	certificate, file, err := a.loginCertificate(certRole)
+	if err != nil {
+		return nil, err
+	}
+	variables, err := a.serverVariables(n)
+	if err != nil {
+		return nil, err
+	}
+	cluster, _ := a.connected()
+	transport := n.ServerTransport(&certificate)
+	transport.TLSClientConfig.ServerName = cluster.Hostname
+	server, _, err := vaultclient.Connection{Address: serverAddress(n), Transport: transport}.Open()
+	if err != nil {
+		return nil, err
+	}
+	options := vaultclient.Options{Timeout: requestTimeout, Retries: 2, MemberPort: serverPort(n)}
+	api := vaultclient.NewClient(server, options)
+	api.Learn(hosts(v))
+
+	token, err := requestToken(ctx, api, path.Join("auth", cmp.Or(cluster.AuthMount, "cert"), "login"), map[string]any{"name": certRole})
+	if err != nil {
+		return nil, err
+	}
+	server.SetToken(token)
+	if role == clusterdir.RolloutLogin {
+		token, err = requestToken(ctx, api, "auth/token/create-orphan", map[string]any{
+			"policies": []string{policies.Rollout}, "no_default_policy": true,
+			"ttl": ownLifetime.String(), "display_name": "rollout-" + a.grant.Name,
+		})
+		logout(ctx, api)
+		if err != nil {
+			return nil, err
+		}
+		server.SetToken(token)
+	}
+	return &clusterdir.Login{
+		Client:      api,
+		Environment: append(variables, "VAULT_TOKEN="+token, "VAULT_CLIENT_CERT="+file, "VAULT_CLIENT_KEY="+file),
+		Close:       sync.OnceFunc(func() { logout(ctx, api) }),
+	}, nil
+}
+
+func hosts(v clusterdir.View) []string {
+	var all []string
+	for _, n := range v.Nodes {
+		all = append(all, n.Host())
+	}
+	return all
+}
+
+func requestToken(ctx context.Context, api *vaultclient.Client, endpoint string, request map[string]any) (string, error) {
+	var response struct {
+		Auth struct {
+			Token string `json:"client_token"`
+		}
+	}
+	if err := api.Write(ctx, endpoint, request, &response); err != nil {
+		return "", err
+	}
+	if response.Auth.Token == "" {
+		return "", fmt.Errorf("%s has returned no token, as it does with a second factor", endpoint)
+	}
+	return response.Auth.Token, nil
+}
+
+// logout also works after an interruption.
+func logout(ctx context.Context, api *vaultclient.Client) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), logoutTimeout)
+	defer cancel()
+	_ = api.Write(ctx, "auth/token/revoke-self", struct{}{}, nil) // The token expires in any case.
+}
+
+// loginCertificate issues the certificate for a role of the server, and saves it with its key.
+func (a *Access) loginCertificate(role string) (_ tls.Certificate, file string, _ error) {
+	domain := clusterdir.AdminDomain
+	if role == clusterdir.BreakGlassLogin {
+		domain = clusterdir.BreakGlassDomain
+	}
+	root, err := pki.OpenRoot(a.folder())
+	if err != nil {
+		return tls.Certificate{}, "", err
+	}
+	// The common name selects the entity, which a person must not share with a node of the same name.
+	name := strings.ToLower(a.grant.Name)
+	content, err := keys.Issue(root.CA, pki.Person{Name: name + "@" + role, Logins: []string{name + "." + domain}}, ownLifetime)
+	if err != nil {
+		return tls.Certificate{}, "", err
+	}
+	file, err = a.saveOwn(role+".pem", content)
+	if err != nil {
+		return tls.Certificate{}, "", err
+	}
+	certificate, err := tls.X509KeyPair(content, content)
+	return certificate, file, err
+}

@@ -1,0 +1,42 @@
+package inventory
+
+import (
+	"fmt"
+	"maps"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/node/seed"
+	"github.com/strongroom/strongroom/internal/node/validate"
+)
+
+// SeedFiles returns node.hcl and the credentials of a machine that [Inventory.Check] has accepted. The machine gets
+// them only once, so they must be complete, and its certificate must be one that the node will accept.
+func (inv *Inventory) SeedFiles(m *Machine) (map[string][]byte, error) {
+	files, err := inv.credentials(m)
+	if err != nil {
+		return nil, fmt.Errorf("%s:%d: %s: %w", inv.Path, m.at.Key("credentials").Start.Line, m.Name, err)
+	}
+	files[seed.Config] = m.NodeHCL
+	return files, nil
+}
+
+func (inv *Inventory) credentials(m *Machine) (map[string][]byte, error) {
+	files := map[string][]byte{}
+	for _, list := range [][]string{inv.Credentials, m.Credentials} {
+		read, _, err := seed.ReadCredentials(list)
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(files, read)
+	}
+	if missing := seed.Missing(m.references, files); missing != nil {
+		return nil, hints.With(fmt.Errorf("node.hcl needs the credentials %s", strings.Join(missing, ", ")),
+			`add "`+missing[0]+`=FILE" to credentials`)
+	}
+	if err := seed.CheckSize(files); err != nil {
+		return nil, err
+	}
+	return files, validate.CheckCredentials(m.Config, files, time.Now())
+}

@@ -1,0 +1,113 @@
+package inventory
+
+import (
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/names"
+	"github.com/strongroom/strongroom/internal/base/sign"
+	"github.com/strongroom/strongroom/internal/node/datadisk"
+	"github.com/strongroom/strongroom/internal/node/hclfile"
+	"github.com/strongroom/strongroom/internal/operate/redfish"
+)
+
+var (
+	// A machine's name is also a file name, and a part of URLs.
+	isMachineName = regexp.MustCompile(`^[a-z0-9][a-z0-9.-]{0,62}$`).MatchString
+	isVariable    = regexp.MustCompile(`^[A-Za-z_]\w*$`).MatchString
+)
+
+// formats returns the formats of the keys. dir is the directory that relative paths begin in.
+func formats(dir string) map[string]hclfile.Format {
+	path := func(text string) (string, error) {
+		switch {
+		case text == "" || strings.Contains(text, "\n"):
+			return "", hints.With(errors.New("this is not a path"), "name a file, and do not paste its content")
+		case filepath.IsAbs(text):
+			return text, nil
+		}
+		return filepath.Join(dir, text), nil
+	}
+	all := map[string]func(string) (string, error){
+		"path": path, "mac": mac, "host": host, "network": network, "bmc": redfish.ParseAddress,
+		"fingerprint": func(text string) (string, error) { return text, redfish.CheckFingerprint(text) },
+		"disk": func(text string) (string, error) {
+			_, err := datadisk.ParseSelector(text)
+			return text, err
+		},
+		"key": func(text string) (string, error) {
+			if sign.IsTransit(text) {
+				return text, sign.CheckTransit(text)
+			}
+			return path(strings.TrimPrefix(text, "file:"))
+		},
+		"credential": func(text string) (string, error) {
+			if name, file, named := strings.Cut(text, "="); named && !strings.ContainsAny(name, `/\`) {
+				file, err := path(file)
+				return name + "=" + file, err
+			}
+			return path(text)
+		},
+		"password": func(text string) (string, error) {
+			switch kind, name, _ := strings.Cut(text, ":"); {
+			case kind == "env" && isVariable(name):
+				return text, nil
+			case kind == "file":
+				name, err := path(name)
+				return "file:" + name, err
+			}
+			return "", hints.With(errors.New("this must be a reference, and not the password itself"),
+				`write "env:NAME" for an environment variable, or "file:PATH"`)
+		},
+	}
+	named := map[string]hclfile.Format{}
+	for name, parse := range all {
+		named[name] = func(key, text string) (string, error) {
+			value, err := parse(text)
+			if err != nil {
+				return "", fmt.Errorf("%s: %w", key, err)
+			}
+			return value, nil
+		}
+	}
+	return named
+}
+
+// mac also accepts the twelve digits that are printed on a machine's label.
+func mac(text string) (string, error) {
+	address, err := net.ParseMAC(text)
+	if err != nil {
+		address, err = hex.DecodeString(text)
+	}
+	if err != nil || len(address) != 6 || address[0]&1 != 0 || strings.Trim(address.String(), "0:") == "" {
+		return "", hints.With(fmt.Errorf("%q is not the MAC address of a port", text), `write it as "52:54:00:12:34:56"`)
+	}
+	return address.String(), nil
+}
+
+func host(text string) (string, error) {
+	if address, err := netip.ParseAddr(text); err == nil {
+		return address.String(), nil
+	}
+	if !names.IsHost(text) {
+		return "", hints.With(fmt.Errorf("%q is not a host", text), "write a name or an IP address, without a port")
+	}
+	return strings.ToLower(text), nil
+}
+
+func network(text string) (string, error) {
+	if address, err := netip.ParseAddr(text); err == nil {
+		return netip.PrefixFrom(address, address.BitLen()).String(), nil
+	}
+	if _, err := netip.ParsePrefix(text); err != nil {
+		return "", hints.With(fmt.Errorf("%q is not an address or a network", text), `write "10.1.0.11" or "10.1.0.0/24"`)
+	}
+	return text, nil
+}

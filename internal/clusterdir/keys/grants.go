@@ -1,0 +1,153 @@
+package keys
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
+	"github.com/strongroom/strongroom/internal/base/names"
+	"github.com/strongroom/strongroom/internal/base/stored"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+)
+
+const (
+	grantsFile    = clusterdir.KeysDir + "/grants.json"
+	maxGrantsSize = 1 << 20
+)
+
+// grantsFormat also states the version of the directory's layout, because no command opens a directory without this file.
+var grantsFormat = stored.Format[grants]{Schema: "strongroom.grants/v1", Identity: []string{"key", "serial"}}
+
+// grants records what was given to whom, so that a plan needs no private key.
+type grants struct {
+	// Directory tells this directory and its copies from others whose cluster has the same name.
+	Directory string  `json:"directory"`
+	People    []Grant `json:"people"`
+	// Withdrawn are the certificates that the nodes should refuse.
+	Withdrawn []certificate `json:"withdrawn,omitempty"`
+	// KeyExposed means that a key which is no longer an admin's has had the present directory key.
+	KeyExposed bool `json:"key_exposed,omitempty"`
+
+	content []byte // that was read
+}
+
+// Grant describes the encrypted file of one person.
+type Grant struct {
+	Person
+	// Context names the person's context, and with it the folder of their shares. It outlasts a change of name, key or role.
+	Context      string        `json:"context"`
+	DirectoryKey string        `json:"directory_key,omitempty"` // the public half of what an admin has got
+	Certificates []certificate `json:"certificates,omitempty"`  // the newest last
+}
+
+type certificate struct {
+	Owner   string    `json:"owner"`
+	Serial  string    `json:"serial"`
+	Expires time.Time `json:"expires"`
+}
+
+func (c certificate) hasExpired() bool { return time.Now().After(c.Expires) }
+
+func readGrants(dir clusterdir.Directory) (*grants, error) {
+	content, err := text.ReadFileUpTo(dir.Path(grantsFile), maxGrantsSize)
+	if err != nil {
+		return nil, hints.With(fmt.Errorf("%s is not the directory of a cluster: %w", dir, err),
+			"name a directory that imagebuild init has written")
+	}
+	g, err := parseGrants(content)
+	if err != nil {
+		return nil, stored.IfDamaged(fmt.Errorf("read %s: %w", dir.Path(grantsFile), err), "restore the file from version control")
+	}
+	return g, nil
+}
+
+func parseGrants(content []byte) (*grants, error) {
+	g, err := grantsFormat.Decode(content)
+	if err != nil {
+		return nil, err
+	}
+	g.content = content
+	if !names.IsName(g.Directory) {
+		return nil, errors.New("the name of the directory is invalid")
+	}
+	for i, p := range g.People {
+		if CheckName(p.Name) != nil || !slices.Contains(roles, p.Role) || !names.IsName(p.Context) {
+			return nil, fmt.Errorf("person %d has an invalid name, role or context", i+1)
+		}
+	}
+	return &g, nil
+}
+
+func (g *grants) encode() ([]byte, error) {
+	slices.SortFunc(g.People, func(a, b Grant) int { return strings.Compare(a.Name, b.Name) })
+	g.Withdrawn = slices.DeleteFunc(g.Withdrawn, certificate.hasExpired)
+	return grantsFormat.Encode(*g, g.content)
+}
+
+// of returns the grant with a name, which is zero if there is none.
+func (g *grants) of(name string) Grant {
+	for _, granted := range g.People {
+		if strings.EqualFold(granted.Name, name) {
+			return granted
+		}
+	}
+	return Grant{}
+}
+
+func (g *grants) contextFor(p Person) string {
+	for _, granted := range g.People {
+		if granted.Key == p.Key {
+			return granted.Context
+		}
+	}
+	return cmp.Or(g.of(p.Name).Context, g.Directory+"-"+p.Name)
+}
+
+// withdraw removes a grant, and notes what its owner keeps.
+func (g *grants) withdraw(old Grant) {
+	g.remove(old.Name)
+	g.Withdrawn = append(g.Withdrawn, old.Certificates...)
+	if old.Role == operator.Admin {
+		g.KeyExposed = true
+	}
+}
+
+func (g *grants) remove(name string) {
+	g.People = slices.DeleteFunc(g.People, func(granted Grant) bool { return granted.Name == name })
+}
+
+// Identify returns the grant that a private key opens, and its content.
+func Identify(dir clusterdir.Directory, identity *holder.Identity) (Grant, []byte, error) {
+	g, err := readGrants(dir)
+	if err != nil {
+		return Grant{}, nil, err
+	}
+	private, err := identity.Keys()
+	if err != nil {
+		return Grant{}, nil, err
+	}
+	slices.SortStableFunc(g.People, func(a, b Grant) int { return byRole(a.Person, b.Person) })
+	var paths, people []string
+	for _, granted := range g.People {
+		paths = append(paths, dir.Path(granted.grantFile()))
+		people = append(people, granted.Name)
+	}
+	i, content, err := keyfile.DecryptFirst(paths, private)
+	if errors.Is(err, keyfile.ErrOtherKey) {
+		return Grant{}, nil, hints.With(
+			fmt.Errorf("the key in %s belongs to none of the people of %s: %s", identity, dir, strings.Join(people, ", ")),
+			"name your private key with --identity; if you are new, an admin must add your public key and run "+dir.Command("up"))
+	}
+	if err != nil {
+		return Grant{}, nil, fmt.Errorf("open %s with %s: %w", dir, identity, err)
+	}
+	return g.People[i], content, nil
+}

@@ -1,0 +1,223 @@
+package keys
+
+import (
+	"crypto"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/strongroom/strongroom/internal/base/keyfile"
+	"github.com/strongroom/strongroom/internal/base/names"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/node/nodekey"
+	"github.com/strongroom/strongroom/internal/operate/pki"
+)
+
+const (
+	recipientFile = clusterdir.KeysDir + "/" + keyfile.RecipientFile
+	rootKey       = clusterdir.KeysDir + "/" + pki.RootKeyFile + keyfile.Suffix
+	operatorKey   = clusterdir.KeysDir + "/" + pki.KeyFile + keyfile.Suffix
+	scopeFile     = clusterdir.KeysDir + "/" + pki.ScopeFile
+
+	caLifetime = 10 * year
+	// Firmware ignores the dates, and a new certificate would have to be enrolled on every machine.
+	secureBootLifetime = 20 * year
+	// rsaBits is the only size that all firmware and all TPMs support.
+	rsaBits = 2048
+)
+
+// Set is the folder of keys for a new directory, in memory.
+type Set struct {
+	// Files contain no private key in clear. Their names are relative to the directory.
+	Files map[string][]byte
+	// These are the public halves of [clusterdir.BackupKey] and [clusterdir.RecoveryKey].
+	BackupRecipient, RecoveryRecipient string
+
+	key keyfile.Key
+}
+
+// Make makes all keys of a cluster. A person may be listed with several roles. root is the CA of an existing cluster, or nil.
+func Make(cluster string, people []Person, root *pki.Pair) (*Set, error) {
+	key, err := keyfile.Key{}.Next()
+	if err != nil {
+		return nil, err
+	}
+	s := &Set{key: key, Files: map[string][]byte{recipientFile: []byte(key.Recipient() + "\n")}}
+	if err := s.addPeople(cluster, people); err != nil {
+		return nil, err
+	}
+	s.BackupRecipient, err = s.addAgeKey(clusterdir.BackupKey)
+	if err != nil {
+		return nil, err
+	}
+	s.RecoveryRecipient, err = s.addAgeKey(clusterdir.RecoveryKey)
+	if err != nil {
+		return nil, err
+	}
+	return s, errors.Join(
+		s.addRoot(cluster, root),
+		s.addEd25519(clusterdir.SigningKey, clusterdir.SigningPublicKey),
+		s.addEd25519(clusterdir.SeedKey, clusterdir.SeedPublicKey),
+		s.addSecureBoot(cluster),
+		s.addPCRPolicy(),
+	)
+}
+
+// CheckSecretName accepts the name of an encrypted file directly in [clusterdir.KeysDir].
+func CheckSecretName(name string) error {
+	file, isInside := strings.CutPrefix(name, clusterdir.KeysDir+"/")
+	if !isInside || !names.IsName(file) || !strings.HasSuffix(file, keyfile.Suffix) {
+		return fmt.Errorf("%q is not the name of an encrypted file in %s", name, clusterdir.KeysDir)
+	}
+	return nil
+}
+
+// AddSecret adds a file that is encrypted to the directory key.
+func (s *Set) AddSecret(name string, content []byte) (err error) {
+	if err := CheckSecretName(name); err != nil {
+		return err
+	}
+	if s.Files[name] != nil {
+		return fmt.Errorf("two secrets have the name %s", name)
+	}
+	s.Files[name], err = keyfile.Encrypt(content, s.key.Recipient())
+	return err
+}
+
+// LimitNodes sets the domains and networks that the certificates of nodes may name.
+func (s *Set) LimitNodes(entries []string) error {
+	var scope pki.Scope
+	for _, entry := range entries {
+		if err := scope.Add(entry); err != nil {
+			return err
+		}
+	}
+	s.Files[scopeFile] = scope.File()
+	return nil
+}
+
+func commonName(cluster, purpose string) string { return fmt.Sprintf("%.48s %s", cluster, purpose) }
+
+func (s *Set) addRoot(cluster string, root *pki.Pair) error {
+	if root == nil {
+		fresh, err := pki.NewRoot(commonName(cluster, "root CA"), time.Now().Add(caLifetime))
+		if err != nil {
+			return err
+		}
+		root = &fresh
+	}
+	s.Files[clusterdir.ClusterCA] = root.Certificate
+	return s.AddSecret(rootKey, root.Key)
+}
+
+func (s *Set) addOperatorCA(cluster string) (pki.CA, error) {
+	pair, err := pki.New(commonName(cluster, "operators"), time.Now().Add(caLifetime))
+	if err != nil {
+		return pki.CA{}, err
+	}
+	s.Files[clusterdir.OperatorCA] = pair.Certificate
+	if err := s.AddSecret(operatorKey, slices.Concat(pair.Certificate, pair.Key)); err != nil {
+		return pki.CA{}, err
+	}
+	return pair.CA()
+}
+
+func (s *Set) addPeople(cluster string, listed []Person) error {
+	for _, p := range listed {
+		if err := CheckName(p.Name); err != nil {
+			return err
+		}
+		s.Files[p.publicFile()] = []byte(p.Key + "\n")
+	}
+	for _, role := range roles {
+		s.Files[folderOf(role)+"/.gitkeep"] = []byte{}
+	}
+	people, err := distinct(listed)
+	if err != nil {
+		return err
+	}
+	operators, err := s.addOperatorCA(cluster)
+	if err != nil {
+		return err
+	}
+	name := cluster + "-" + strings.ToLower(rand.Text()[:8])
+	g := grantor{&grants{Directory: name}, s.key, operators}
+	for _, p := range people {
+		s.Files[p.grantFile()], err = g.grant(p)
+		if err != nil {
+			return fmt.Errorf("%s: %w", p.Name, err)
+		}
+	}
+	s.Files[grantsFile], err = g.encode()
+	return err
+}
+
+func (s *Set) addAgeKey(name string) (recipient string, err error) {
+	key, err := age.GenerateX25519Identity()
+	if err != nil {
+		return "", err
+	}
+	return key.Recipient().String(), s.AddSecret(name, []byte(key.String()+"\n"))
+}
+
+func (s *Set) addPrivateKey(name string, key crypto.Signer) error {
+	content, err := nodekey.Encode(key)
+	if err != nil {
+		return err
+	}
+	return s.AddSecret(name, content)
+}
+
+func (s *Set) addKeyPair(private, public string, key crypto.Signer) error {
+	der, err := x509.MarshalPKIXPublicKey(key.Public())
+	if err != nil {
+		return err
+	}
+	s.Files[public] = pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der})
+	return s.addPrivateKey(private, key)
+}
+
+func (s *Set) addEd25519(private, public string) error {
+	_, key, err := ed25519.GenerateKey(rand.Reader)
+	if err != nil {
+		return err
+	}
+	return s.addKeyPair(private, public, key)
+}
+
+func (s *Set) addPCRPolicy() error {
+	key, err := rsa.GenerateKey(rand.Reader, rsaBits)
+	if err != nil {
+		return err
+	}
+	return s.addKeyPair(clusterdir.PCRPolicyKey, clusterdir.KeysDir+"/pcr-policy.pub", key)
+}
+
+func (s *Set) addSecureBoot(cluster string) error {
+	key, err := rsa.GenerateKey(rand.Reader, rsaBits)
+	if err != nil {
+		return err
+	}
+	self := &x509.Certificate{
+		Subject:   pkix.Name{CommonName: commonName(cluster, "Secure Boot")},
+		NotBefore: time.Now().Add(-year), // An image has the date of its packages.
+		NotAfter:  time.Now().Add(secureBootLifetime),
+		KeyUsage:  x509.KeyUsageDigitalSignature,
+	}
+	der, err := x509.CreateCertificate(rand.Reader, self, self, key.Public(), key)
+	if err != nil {
+		return err
+	}
+	s.Files[clusterdir.SecureBootCertificate] = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})
+	return s.addPrivateKey(clusterdir.SecureBootKey, key)
+}

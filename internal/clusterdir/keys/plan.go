@@ -1,0 +1,155 @@
+package keys
+
+import (
+	"context"
+	"crypto/x509"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/pki"
+)
+
+// planner compares the people of a directory with their grants.
+type planner struct {
+	*grants
+	run       *clusterdir.Run
+	people    []Person
+	recipient string
+	caEnd     time.Time // of the operators' CA that ends first
+}
+
+// Plan returns the steps for people who were added, changed or removed, and for certificates that are due. It needs no
+// private key. Each title names the public key that will get a secret.
+func Plan(r *clusterdir.Run) ([]clusterdir.Step, error) {
+	p, err := newPlanner(r)
+	if err != nil {
+		return nil, err
+	}
+	if err := p.checkRecipient(); err != nil {
+		return nil, err
+	}
+	// Grants come first, so that the directory has an admin after every interruption.
+	var steps []clusterdir.Step
+	for _, person := range p.people {
+		if title := p.due(person); title != "" {
+			steps = append(steps, p.step(title, func(e *editor) error { return e.give(person) }))
+		}
+	}
+	exposed := p.KeyExposed
+	for _, old := range p.People {
+		if old.Role == operator.Admin && !slices.Contains(p.people, old.Person) {
+			exposed = true
+		}
+		if !slices.ContainsFunc(p.people, func(person Person) bool { return strings.EqualFold(person.Name, old.Name) }) {
+			steps = append(steps, p.step(withdrawal(old), func(e *editor) error { return e.take(old.Person) }))
+		}
+	}
+	if exposed {
+		steps = append(steps, p.replacement())
+	}
+	return steps, nil
+}
+
+func newPlanner(r *clusterdir.Run) (p *planner, err error) {
+	p = &planner{run: r}
+	p.grants, err = readGrants(r.Dir)
+	if err != nil {
+		return nil, err
+	}
+	p.people, err = readPeople(r.Dir)
+	if err != nil {
+		return nil, err
+	}
+	p.recipient, err = keyfile.ReadRecipient(r.Dir.Path(clusterdir.KeysDir))
+	if err != nil {
+		return nil, err
+	}
+	cas, _, err := pki.ReadCertificates(r.Dir.Path(clusterdir.OperatorCA))
+	if err != nil {
+		return nil, err
+	}
+	p.caEnd = slices.MinFunc(cas, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) }).NotAfter
+	return p, nil
+}
+
+// checkRecipient refuses a directory key that has been replaced. Only an interrupted replacement leaves a key that no grant
+// names, and that replacement is still due.
+func (p *planner) checkRecipient() error {
+	if p.KeyExposed || slices.ContainsFunc(p.People, func(g Grant) bool { return g.DirectoryKey == p.recipient }) {
+		return nil
+	}
+	return hints.With(fmt.Errorf("%s and %s name different directory keys, and a former admin may have the earlier one",
+		p.run.Dir.Path(recipientFile), p.run.Dir.Path(grantsFile)), "restore the latest version of both files from version control")
+}
+
+func (p *planner) step(title string, change func(*editor) error) clusterdir.Step {
+	return clusterdir.Step{Title: title, Do: func(context.Context) error { return edit(p.run.Dir, change) }}
+}
+
+// due returns the title of the step that a person needs, or "".
+func (p *planner) due(person Person) string {
+	old := p.of(person.Name)
+	_, missing := os.Stat(p.run.Dir.Path(person.grantFile()))
+	isGranted := old.Person == person && missing == nil
+	switch {
+	case person.Role == operator.Admin && isGranted && old.DirectoryKey == p.recipient:
+		return ""
+	case person.Role == operator.Admin:
+		return fmt.Sprintf("Give the admin %s all private keys of the directory.", person)
+	case !isGranted && person.Role == operator.Holder:
+		return fmt.Sprintf("Give %s the certificate of a holder. Only imagebuild rekey gives out key shares.", person)
+	case !isGranted:
+		return fmt.Sprintf("Give %s the certificate of a reader.", person)
+	case p.needsRenewal(old):
+		return fmt.Sprintf("Renew the certificate of the %s %s.", person.Role, person)
+	}
+	return ""
+}
+
+func (p *planner) needsRenewal(g Grant) bool {
+	if len(g.Certificates) == 0 {
+		return true
+	}
+	end := g.Certificates[len(g.Certificates)-1].Expires
+	return time.Until(end) < renewalMargin && end.Before(p.caEnd)
+}
+
+func withdrawal(old Grant) string {
+	title := fmt.Sprintf("Remove the %s %s from the directory.", old.Role, old.Name)
+	if old.Role != operator.Reader {
+		title += " A key share stays valid until imagebuild rekey."
+	}
+	return title
+}
+
+func (p *planner) replacement() clusterdir.Step {
+	var admins []Person
+	var shown []string
+	for _, person := range p.people {
+		if person.Role == operator.Admin {
+			admins = append(admins, person)
+			shown = append(shown, person.String())
+		}
+	}
+	title := "Make a new directory key for " + strings.Join(shown, ", ") + ". It protects only later secrets: with an " +
+		"earlier copy, a former admin still opens both CAs, the signing keys and the backups. " +
+		"See docs/reference/directory.md#remove-an-admin."
+	step := p.step(title, func(e *editor) error { return e.replaceKey(admins) })
+	step.Check = func(context.Context) error {
+		name, _ := p.run.Access.Person()
+		isCaller := func(admin Person) bool { return admin.Key == p.of(name).Key }
+		if slices.ContainsFunc(admins, isCaller) {
+			return nil
+		}
+		return hints.With(fmt.Errorf("the present key of %s would no longer be an admin's, and nobody can remove themselves", name),
+			"have an admin who stays run the command, which also shows that their key works; if you are the only admin, add a second one first")
+	}
+	return step
+}

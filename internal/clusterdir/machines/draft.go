@@ -1,0 +1,175 @@
+// Package machines writes and reads the inventory of the platforms whose machines have fixed addresses. It has the format
+// of imagebuild rack.
+package machines
+
+import (
+	"cmp"
+	_ "embed"
+	"errors"
+	"fmt"
+	"net/netip"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/node"
+)
+
+//go:embed inventory.hcl.tmpl
+var templates string
+
+// Placeholder stands in a new inventory for a value that a person must supply.
+const Placeholder = "<fill in>"
+
+// Layout is a platform's part of a new inventory.
+type Layout struct {
+	File   string
+	Top    string // HCL for the top level, which must set disk
+	Shared string // further HCL for all node.hcl files
+	// Hardware has one entry for each node.
+	Hardware []Hardware
+	Image    clusterdir.ImageDraft
+	// HasDHCP means that the platform itself gives each machine its address.
+	HasDHCP bool
+}
+
+// Hardware is a platform's part of a machine block.
+type Hardware struct {
+	MAC  string
+	Keys string // further HCL
+}
+
+// draft is what the templates see.
+type draft struct {
+	clusterdir.Settings
+	Layout                       Layout
+	Machines                     []machineDraft
+	Clients, Operators, Networks []string
+	DNS, NTP                     []string
+	Gateway                      string
+	Store                        *store
+	Logins                       []login
+	// Merged replaces the usual shared part for an existing cluster.
+	Merged string
+}
+
+type login struct{ Role, Policy, Names string }
+
+type machineDraft struct {
+	Hardware
+	All        *draft
+	Name       string
+	Address    netip.Prefix
+	Bootstraps bool
+}
+
+func (m machineDraft) at(port uint16) string {
+	return netip.AddrPortFrom(m.Address.Addr(), port).String()
+}
+
+// API returns the node's api_addr.
+func (m machineDraft) API() string { return "https://" + m.at(APIPort(m.All.Parameters)) }
+
+// Raft returns the node's cluster_addr.
+func (m machineDraft) Raft() string {
+	return "https://" + m.at(port(m.All.Parameters, "cluster_port", 8201))
+}
+
+// Draft returns an inventory whose machines are called CLUSTER-1, CLUSTER-2 and so on.
+func Draft(s clusterdir.Settings, layout Layout) (clusterdir.Draft, error) {
+	d, err := newDraft(s, layout)
+	if err != nil {
+		return clusterdir.Draft{}, err
+	}
+	var agents []string
+	for _, m := range d.Machines {
+		if err := m.check(); err != nil {
+			return clusterdir.Draft{}, err
+		}
+		agents = append(agents, `"`+m.at(9810)+`"`)
+	}
+	file, err := render("file", d)
+	if err != nil {
+		return clusterdir.Draft{}, err
+	}
+	result := clusterdir.Draft{
+		Files:     map[string][]byte{layout.File: file},
+		Secrets:   map[string][]byte{},
+		NodeNames: append([]string{s.Hostname}, d.Networks...),
+		Discovery: "static_configs:\n  - targets: [" + strings.Join(agents, ", ") + "]\n",
+		Image:     layout.Image,
+	}
+	if d.Store != nil {
+		result.Secrets[clusterdir.KeysDir+"/backup-access.age"] = []byte(s.Answer(accessKeyFlag) + "\n")
+		result.Secrets[clusterdir.KeysDir+"/backup-secret.age"] = []byte(s.Answer(secretKeyFlag) + "\n")
+	}
+	if d.Gateway == "" && !layout.HasDHCP {
+		result.Advice = append(result.Advice, "Have your DHCP server give each machine the address of its api_addr in "+layout.File+".")
+	}
+	return result, nil
+}
+
+func newDraft(s clusterdir.Settings, layout Layout) (*draft, error) {
+	all, err := addresses(s)
+	if err != nil {
+		return nil, err
+	}
+	d := &draft{
+		Settings:  s,
+		Layout:    layout,
+		Clients:   unique(s.Answers[ClientsFlag], s.Answers[OperatorsFlag]),
+		Operators: unique(s.Answers[OperatorsFlag]),
+		Networks:  nodeNetworks(s),
+		DNS:       s.Answers[DNSFlag],
+		NTP:       s.Answers[NTPFlag],
+		Gateway:   s.Answer(GatewayFlag),
+		Logins: []login{
+			{clusterdir.AdminLogin, "admin", "*." + clusterdir.AdminDomain},
+			{clusterdir.BreakGlassLogin, "break-glass", "*." + clusterdir.BreakGlassDomain},
+		},
+	}
+	cannotResolve := d.Gateway != "" && len(d.DNS) == 0
+	if cannotResolve && (len(d.NTP) == 0 || checkAddress(d.NTP[0]) != nil) {
+		return nil, hints.With(errors.New("with static addresses and no DNS server, the nodes would find no time server"),
+			"add --"+DNSFlag+", or --"+NTPFlag+" with an IP address")
+	}
+	if location := s.Answer(storeFlag); location != "" {
+		d.Store, err = parseStore(location)
+		if err != nil {
+			return nil, err
+		}
+		d.Store.Prefix = cmp.Or(d.Store.Prefix, s.Cluster) + "/"
+		d.Store.Region = s.Answer(regionFlag)
+	}
+	for i, address := range all {
+		d.Machines = append(d.Machines, machineDraft{Hardware: layout.Hardware[i], All: d, Address: address,
+			Name: fmt.Sprintf("%s-%d", s.Cluster, i+1), Bootstraps: i == 0 && s.Adopted == nil})
+	}
+	if s.Adopted != nil {
+		d.Merged, err = d.adoptedShared()
+	}
+	return d, err
+}
+
+// check finds the mistakes that no single answer shows, such as a gateway in another network.
+func (m machineDraft) check() error {
+	if m.MAC == Placeholder {
+		m.MAC = "02:00:00:00:00:01"
+	}
+	content, err := render("node", m)
+	if err != nil {
+		return err
+	}
+	image := node.ImageOf(m.All.Server, m.All.Parameters)
+	image.Bounds = nil // The defaults of the parameters are not known here.
+	_, err = node.Parse("node.hcl", content, image)
+	if mistakes, ok := errors.AsType[node.ConfigErrors](err); ok {
+		return fmt.Errorf("the settings do not fit together for %s: %s", m.Name, mistakes[0].Problem)
+	}
+	return err
+}
+
+func render(name string, data any) ([]byte, error) {
+	content, err := clusterdir.RenderHCL(templates+`{{template "`+name+`" .}}`, data)
+	return []byte(strings.TrimSpace(string(content)) + "\n"), err
+}

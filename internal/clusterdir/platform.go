@@ -1,0 +1,111 @@
+package clusterdir
+
+import "context"
+
+// Platform is one kind of place in which clusters run.
+type Platform interface {
+	// Name is the value of init's flag --platform.
+	Name() string
+	Questions() []Question
+	// Draft writes nothing. It has checked the files that it returns.
+	Draft(Settings) (Draft, error)
+	// Recognizes reports whether a directory contains this platform's files.
+	Recognizes(Directory) bool
+	// Open reads and checks those files. It needs no key, no image and no network.
+	Open(Directory) (Provider, error)
+}
+
+// Provider is the machines of one cluster.
+type Provider interface {
+	Cluster() Cluster
+	// Locate says where the nodes are, or will be. It changes nothing, and takes at most a few seconds. The run has no
+	// session yet.
+	Locate(context.Context, *Run) (Location, error)
+	// Plan compares the machines with the directory, and changes nothing. The image may not have been baked yet. If there
+	// is nothing to do, Plan takes at most a few seconds, and needs none of the directory's private keys.
+	Plan(context.Context, *Run, View) (Work, error)
+	// NodeConfig returns the node.hcl that a node should have, or nil if the directory does not describe the node. It may be
+	// outdated until the steps of [Work.Prepare] have run.
+	NodeConfig(context.Context, *Run, Node) ([]byte, error)
+}
+
+// Cluster is what the files of a directory say about their cluster.
+type Cluster struct {
+	Name     string
+	Hostname string // in the certificate of every node
+	Size     int
+	// AuthMount is the path of the cert auth method. Empty means "cert".
+	AuthMount string
+	// Seal names the seal and its key, for people and for comparisons.
+	Seal string
+	// NeedsHolders means that key holders must unseal each server after it has started.
+	NeedsHolders bool
+	// Adopted means that the cluster was there before the directory, so up never initialises it.
+	Adopted bool
+	// InContainers means that the nodes are the containers of a lab.
+	InContainers bool
+}
+
+// Location says how this computer reaches the nodes.
+type Location struct {
+	// Nodes are the addresses of the operator's API, as a context takes them. They are empty if no machine has one yet.
+	Nodes []string `json:"nodes,omitempty"`
+	// Names are the names of the machines, by their entry in Nodes.
+	Names map[string]string `json:"names,omitempty"`
+	// Proxy is the URL of a proxy for all connections to the nodes. It is usually empty.
+	Proxy string `json:"-"`
+	// Tickets are the fingerprints by which nodes without a certificate are recognized, by their entry in Nodes.
+	Tickets map[string]string `json:"-"`
+}
+
+// Work is what a platform has to do, in the order of the fields. Between them, up bakes, reloads and upgrades.
+type Work struct {
+	// Revive switches existing machines on.
+	Revive []Step
+	// Prepare follows the bake. It publishes the image, and changes what surrounds the machines.
+	Prepare []Step
+	// Add starts the machines that are missing, completes those of an interrupted run, and replaces [Options.Replace]. When
+	// the steps have ended, each node gets its first certificate without further help. They do not wait for key holders.
+	Add []Step
+	// Remove takes away the members that the directory no longer describes, one at a time.
+	Remove []Step
+
+	// Rollout returns the arguments of imagebuild rollout that replace machines, including "--" and the command. If it is
+	// nil, nodes are upgraded in place, and a changed node.hcl is reloaded.
+	Rollout func(context.Context) ([]string, error)
+	// ConfigMayChange means that Prepare may change what [Provider.NodeConfig] returns.
+	ConfigMayChange bool
+	// Blocked says why the directory cannot be applied. up still revives and unseals what it can, and then fails with it.
+	Blocked error
+	// Repair are the steps of Add that run despite Blocked, so that two lost machines can be replaced one after the other.
+	Repair   []Step
+	Warnings []string
+}
+
+// Step is one line of a plan.
+type Step struct {
+	// Title is a sentence in the imperative that names its targets.
+	Title string
+	// Check finds missing tools and permissions. The checks of all steps run before the question. It may be nil.
+	Check func(context.Context) error
+	// Do looks again before it acts, because earlier steps or other people may have done the work.
+	Do func(context.Context) error
+	// NeedsImage has the image baked first if this computer lacks it.
+	NeedsImage bool
+	// Replaces marks the steps that destroy a machine and start its successor. up puts a backup before them, and decides
+	// whether they run before or after the other steps of [Work.Add].
+	Replaces bool
+}
+
+// Pending is the error of a step that cannot go on until people have acted. Nothing has failed.
+type Pending struct {
+	Tasks []Task
+}
+
+func (p *Pending) Error() string { return "the cluster waits for people" }
+
+// Task is something that a person should do.
+type Task struct {
+	Text     string   `json:"text"` // a complete sentence that says who and why
+	Commands []string `json:"commands,omitempty"`
+}

@@ -1,0 +1,88 @@
+package clusterdir
+
+import (
+	"context"
+	"io"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/progress"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/vaultclient"
+)
+
+// Run is one person's use of a directory.
+type Run struct {
+	Dir      Directory
+	Provider Provider
+	Access   Access
+	Options  Options
+	// Image is the image that the nodes should run. It is set before [Provider.Plan], and again after a bake.
+	Image Image
+	// Attended means that a person follows the run, and can act while it waits.
+	Attended bool
+	// Program is the path of imagebuild.
+	Program string
+	// Say shows a sentence, and makes it printable. Calls may overlap.
+	Say func(string)
+	// Output gets what the commands print.
+	Output io.Writer
+	// Progress shows what a step waits for. It may be nil.
+	Progress *progress.Display
+}
+
+// Options are what the command line asks for beyond the directory.
+type Options struct {
+	Update  bool     // take the fixes of Debian and of the server
+	Replace []string // the machines to erase and start afresh
+	// Restore is an archive or a directory of archives. While it is set, a platform starts only one machine, which has no
+	// bootstrap block and admits this computer to its uninitialised server. Earlier machines may be gone for good.
+	Restore string
+	// Overrule applies the directory although the cluster has got a later version of it.
+	Overrule bool
+	// Timeout limits each wait that sees no progress.
+	Timeout time.Duration
+}
+
+// Image describes the image of a directory.
+type Image struct {
+	Version string `json:"version,omitempty"`
+	// RootHash is empty if the directory has changed since the last bake.
+	RootHash string `json:"root_hash,omitempty"`
+	// Inputs is the digest of what the image was baked from.
+	Inputs string `json:"inputs,omitempty"`
+}
+
+// The roles with which people log in to the server.
+const (
+	AdminLogin      = "admins"
+	BreakGlassLogin = "break-glass"
+	RolloutLogin    = "rollout" // lasts for hours
+)
+
+// Access is what one person may do with a directory and its cluster.
+type Access interface {
+	// Person returns the name and the role. Only an admin can use the private keys, and log in.
+	Person() (name string, role operator.Role)
+	Identity() *holder.Identity
+	// Connect brings the person's context up to date, and opens it. It connects to nothing.
+	Connect(Cluster, Location) (*nodeclient.Session, error)
+	// Environment returns the variables with which a command uses that context, and the private keys if asked.
+	Environment(withKeys bool) ([]string, error)
+	// Login logs in at a node of the view that serves.
+	Login(ctx context.Context, v View, role string) (*Login, error)
+	// ReadSecret and WriteSecret take the name of an encrypted file in [KeysDir], such as [BackupKey].
+	ReadSecret(name string) ([]byte, error)
+	WriteSecret(name string, content []byte) error
+}
+
+// Login is a token of the server.
+type Login struct {
+	// Client turns to the other members when its node fails.
+	Client *vaultclient.Client
+	// Environment contains VAULT_ADDR, VAULT_TOKEN and what else Vault's client needs, as NAME=VALUE.
+	Environment []string
+	// Close revokes the token.
+	Close func()
+}

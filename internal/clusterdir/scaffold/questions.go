@@ -1,0 +1,183 @@
+package scaffold
+
+import (
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/names"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/operate/pki"
+)
+
+// The flags that all platforms have.
+const (
+	platformFlag  = "platform"
+	nameFlag      = "name"
+	clusterFlag   = "cluster"
+	serverFlag    = "server"
+	nodesFlag     = "nodes"
+	holderFlag    = "holder"
+	thresholdFlag = "threshold"
+	adminFlag     = "admin"
+	readerFlag    = "reader"
+)
+
+const maxNodes = 9
+
+// isLab reports whether the cluster is only for trying things out.
+func isLab(s clusterdir.Settings) bool {
+	return s.Answer(platformFlag) == "lab" || s.Answer(platformFlag) == control.Container
+}
+
+func always(value string) func(clusterdir.Settings) []string {
+	return func(clusterdir.Settings) []string { return []string{value} }
+}
+
+func (r Request) platformQuestion() clusterdir.Question {
+	var all []string
+	for _, p := range r.Platforms {
+		all = append(all, p.Name())
+	}
+	return clusterdir.Question{Flag: platformFlag, Check: oneOf(all...),
+		Usage:  "`PLATFORM` on which the cluster runs: " + strings.Join(all, ", "),
+		Prompt: "Platform (" + strings.Join(all, ", ") + ")"}
+}
+
+func (r Request) commonQuestions() []clusterdir.Question {
+	return []clusterdir.Question{
+		{Flag: nameFlag, Check: checkHostname, Default: labHostname,
+			Usage:  "DNS `NAME` under which clients will reach the cluster",
+			Prompt: "DNS name under which clients will reach the cluster, such as vault.example.net"},
+		{Flag: clusterFlag, Check: checkCluster, Default: r.nameOfDirectory,
+			Usage:  "`NAME` of the cluster; the default is the name of DIR",
+			Prompt: "Name of the cluster"},
+		{Flag: serverFlag, Check: oneOf("vault", "openbao"), Default: always("vault"),
+			Usage:  "`SERVER` to run: vault, which is the default, or openbao",
+			Prompt: "Server (vault, openbao)"},
+		{Flag: nodesFlag, Check: numberUpTo(maxNodes), Default: always("3"),
+			Usage:  "`NUMBER` of nodes; the default is 3",
+			Prompt: "Number of nodes"},
+		{Flag: holderFlag, Optional: true, Repeated: true, Check: checkPersonWithKey,
+			Usage:  "a key holder as `NAME=KEY`, with a public SSH or age key or its file; the default is you alone",
+			Prompt: "Key holders as NAME=FILE, with a public SSH or age key (none: you alone)"},
+		{Flag: thresholdFlag, Check: numberUpTo(20), Fits: fitsHolders, Default: majority,
+			Usage:  "`NUMBER` of key holders who must act together; the default is the majority",
+			Prompt: "Number of key holders who must act together"},
+		{Flag: adminFlag, Optional: true, Repeated: true, Check: checkPerson,
+			Usage:  "an admin, who gets all private keys, as `NAME=KEY` or a holder's name; the default is all holders",
+			Prompt: "Admins, who get all private keys, as NAME=FILE or a holder's name (none: all holders)"},
+		{Flag: readerFlag, Optional: true, Repeated: true, Check: checkPersonWithKey,
+			Usage:  "a person or a CI job that may only look, as `NAME=KEY`",
+			Prompt: "People or CI jobs that may only look, as NAME=FILE"},
+	}
+}
+
+func labHostname(s clusterdir.Settings) []string {
+	if isLab(s) {
+		return []string{"vault.lab"}
+	}
+	return nil
+}
+
+func (r Request) nameOfDirectory(clusterdir.Settings) []string {
+	name := strings.ToLower(filepath.Base(string(r.Dir)))
+	if checkCluster(name) != nil {
+		return nil
+	}
+	return []string{name}
+}
+
+func majority(s clusterdir.Settings) []string {
+	return []string{strconv.Itoa(len(s.Answers[holderFlag])/2 + 1)}
+}
+
+func fitsHolders(s clusterdir.Settings, value string) error {
+	threshold, _ := strconv.Atoi(value) // The question has checked it.
+	holders := max(len(s.Answers[holderFlag]), 1)
+	least := min(holders, 2)
+	if threshold < least || threshold > holders {
+		return fmt.Errorf("the threshold %d is not a number from %d to %d, the number of holders", threshold, least, holders)
+	}
+	return nil
+}
+
+func oneOf(values ...string) func(string) error {
+	return func(value string) error {
+		if !slices.Contains(values, value) {
+			return fmt.Errorf("%q is not one of %s", value, strings.Join(values, ", "))
+		}
+		return nil
+	}
+}
+
+func numberUpTo(most int) func(string) error {
+	return func(value string) error {
+		if n, err := strconv.Atoi(value); err != nil || n < 1 || n > most {
+			return fmt.Errorf("%q is not a number from 1 to %d", value, most)
+		}
+		return nil
+	}
+}
+
+// clusterName leaves room for the numbers of machines in a DNS label.
+var clusterName = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$`)
+
+func checkCluster(value string) error {
+	if !clusterName.MatchString(value) {
+		return hints.With(fmt.Errorf("%q cannot be the name of a cluster", value), "use up to 40 lower-case letters, digits and dashes")
+	}
+	return nil
+}
+
+func checkHostname(value string) error {
+	var scope pki.Scope
+	if scope.Add(value) != nil || len(scope.Domains) == 0 {
+		return hints.With(fmt.Errorf("%q is not a DNS name", value), "write it as vault.example.net; it need not exist yet")
+	}
+	reserved := []string{clusterdir.AdminDomain, clusterdir.BreakGlassDomain}
+	if slices.ContainsFunc(reserved, scope.Contains) || names.InDomains(scope.Domains[0], reserved) {
+		return fmt.Errorf("%q overlaps the names with which people log in", value)
+	}
+	return nil
+}
+
+// Flag is a flag of init, which stands for the questions of one or more platforms.
+type Flag struct {
+	Name, Usage string
+	Repeated    bool
+	// Platforms is empty if all platforms have the flag.
+	Platforms []string
+}
+
+// Flags returns the flags for all questions.
+func Flags(platforms []clusterdir.Platform) []Flag {
+	r := Request{Platforms: platforms}
+	var flags []Flag
+	add := func(questions []clusterdir.Question, owner ...string) {
+		for _, q := range questions {
+			i := slices.IndexFunc(flags, func(f Flag) bool { return f.Name == q.Flag })
+			if i < 0 {
+				i = len(flags)
+				flags = append(flags, Flag{Name: q.Flag, Usage: q.Usage})
+			}
+			flags[i].Repeated = flags[i].Repeated || q.Repeated
+			flags[i].Platforms = append(flags[i].Platforms, owner...)
+		}
+	}
+	add([]clusterdir.Question{r.platformQuestion()})
+	add(r.commonQuestions())
+	add(bake.Questions())
+	for _, p := range platforms {
+		add(p.Questions(), p.Name())
+	}
+	add([]clusterdir.Question{fromQuestion()}, adoptingPlatforms...)
+	add(adoptionQuestions(), adoptingPlatforms...)
+	return flags
+}

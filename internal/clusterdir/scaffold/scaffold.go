@@ -1,0 +1,215 @@
+// Package scaffold writes the directory of a new cluster, for imagebuild init.
+package scaffold
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
+	"github.com/strongroom/strongroom/internal/operate/adopt"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+)
+
+// Request is a command line of init.
+type Request struct {
+	Dir       clusterdir.Directory
+	Platforms []clusterdir.Platform
+	// Flags contains the values of those [Flags] that were given.
+	Flags map[string][]string
+	// Terminal is nil if nobody can be asked.
+	Terminal Terminal
+	Identity *holder.Identity
+}
+
+// Result describes a new directory.
+type Result struct {
+	Cluster, Hostname, Platform string
+	Nodes                       int
+	Holders                     keyshares.Roster
+	Admins                      []string
+	// Editable are the files that describe the machines and the image.
+	Editable []string
+	// Advice is what a person must do before up, and Later what follows it.
+	Advice, Later []string
+	Warnings      []string
+}
+
+// draft is a new directory in memory.
+type draft struct {
+	settings clusterdir.Settings
+	adopted  *adopt.Result // nil: the cluster is new
+	people   *people
+	platform clusterdir.Draft
+	files    map[string][]byte
+}
+
+// Init writes a whole directory, or nothing. It replaces no file.
+func Init(ctx context.Context, r Request) (*Result, error) {
+	if err := checkTarget(r.Dir); err != nil {
+		return nil, err
+	}
+	platform, err := r.choosePlatform()
+	if err != nil {
+		return nil, err
+	}
+	d := &draft{files: map[string][]byte{}}
+	if err := d.interview(r, platform); err != nil {
+		return nil, err
+	}
+	d.people, err = readPeople(&d.settings, r.Identity)
+	if err != nil {
+		return nil, FlagError{err}
+	}
+	if err := d.compose(platform); err != nil {
+		return nil, FlagError{err}
+	}
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	return d.save(r)
+}
+
+func (d *draft) interview(r Request, platform clusterdir.Platform) (err error) {
+	d.settings.Answers = map[string][]string{platformFlag: {platform.Name()}}
+	d.settings, err = r.settle([]clusterdir.Question{fromQuestion()}, d.settings)
+	if err != nil {
+		return err
+	}
+	questions := slices.Concat(r.commonQuestions(), adoptionQuestions(), platform.Questions(), bake.Questions())
+	if from := d.settings.Answer(fromFlag); from != "" {
+		if err := d.readAdopted(from); err != nil {
+			return fmt.Errorf("--%s: %w", fromFlag, err)
+		}
+		d.adjust(questions)
+	}
+	d.settings, err = r.settle(questions, d.settings)
+	return err
+}
+
+// makeKeys also enters into the settings what the platform must know of them.
+func (d *draft) makeKeys() (*keys.Set, error) {
+	root, err := d.importedRoot()
+	if err != nil {
+		return nil, err
+	}
+	set, err := keys.Make(d.settings.Cluster, d.people.all(), root)
+	if err != nil {
+		return nil, err
+	}
+	d.settings.BackupRecipient = set.BackupRecipient
+	d.settings.RecoveryRecipient = set.RecoveryRecipient
+	if d.adopted == nil {
+		return set, nil
+	}
+	return set, errors.Join(d.trustOldCA(set), d.addCredentials(set))
+}
+
+// compose makes all files.
+func (d *draft) compose(platform clusterdir.Platform) error {
+	set, err := d.makeKeys()
+	if err != nil {
+		return err
+	}
+	d.platform, err = platform.Draft(d.settings)
+	if err != nil {
+		return err
+	}
+	if err := set.LimitNodes(d.platform.NodeNames); err != nil {
+		return err
+	}
+	for name, content := range d.platform.Secrets {
+		if err := set.AddSecret(name, content); err != nil {
+			return err
+		}
+	}
+	if d.adopted != nil {
+		if err := d.adoptImage(); err != nil {
+			return err
+		}
+	}
+	image, err := bake.Draft(d.settings, d.platform.Image)
+	if err != nil {
+		return err
+	}
+	maps.Copy(d.files, image)
+	maps.Copy(d.files, d.platform.Files)
+	maps.Copy(d.files, set.Files)
+	return d.addCompanions()
+}
+
+// save writes the user's new key first, because the directory would be useless without it.
+func (d *draft) save(r Request) (*Result, error) {
+	result := d.result(r.Dir)
+	identity := r.Identity
+	if d.people.ownKey != nil {
+		path, err := d.people.saveOwnKey()
+		if err != nil {
+			return nil, fmt.Errorf("save a key for you: %w", err)
+		}
+		identity = holder.NewIdentity(path, nil)
+		result.Advice = append(result.Advice, "Back up "+path+". It is your new private key, and it has no passphrase.")
+	}
+	if err := write(r.Dir, d.files); err != nil {
+		return nil, fmt.Errorf("write %s: %w", r.Dir, err)
+	}
+	if err := checkCaller(r.Dir, identity); err != nil {
+		reason, _ := hints.Split(err.Error())
+		result.Warnings = append(result.Warnings, "You cannot run up without the private key of an admin, which --identity names: "+reason+".")
+	}
+	return result, nil
+}
+
+func checkCaller(dir clusterdir.Directory, identity *holder.Identity) error {
+	grant, content, err := keys.Identify(dir, identity)
+	clear(content)
+	if err == nil && grant.Role != operator.Admin {
+		return fmt.Errorf("%s is a %s", grant.Name, grant.Role)
+	}
+	return err
+}
+
+func (d *draft) result(dir clusterdir.Directory) *Result {
+	s := d.settings
+	r := &Result{
+		Cluster: s.Cluster, Hostname: s.Hostname, Platform: s.Answer(platformFlag), Nodes: s.Nodes,
+		Holders: s.Holders, Admins: namesOf(d.people.admins),
+		Editable: append(slices.Sorted(maps.Keys(d.platform.Files)), bake.TemplateFile),
+		Advice:   d.platform.Advice, Warnings: d.warnings(),
+	}
+	if d.adopted != nil {
+		r.Cluster = d.adopted.Config.ClusterName
+		r.Advice = append(d.moveAdvice(dir), r.Advice...)
+		r.Later = d.afterUp(dir)
+	}
+	return r
+}
+
+func (d *draft) warnings() []string {
+	s := d.settings
+	if isLab(s) {
+		return nil
+	}
+	var all []string
+	switch holders := s.Holders.Names(); {
+	case s.Adopted != nil: // The cluster keeps the shares that it has.
+	case len(holders) == 1:
+		all = append(all, holders[0]+" is the only key holder, so one lost key may lose all data. For production, name three with --holder.")
+	case len(holders) == s.Holders.Threshold:
+		all = append(all, "Every key holder is needed, so one lost key may lose all data. For production, name more holders than --threshold.")
+	}
+	if len(d.people.admins) == 1 {
+		all = append(all, d.people.admins[0].Name+" is the only admin. If that key is lost, nobody can upgrade the nodes or decrypt a backup.")
+	}
+	if s.Nodes < 3 {
+		all = append(all, "With fewer than three nodes, the cluster stops whenever one of them does.")
+	}
+	return all
+}

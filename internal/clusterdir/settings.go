@@ -1,0 +1,82 @@
+package clusterdir
+
+import "github.com/strongroom/strongroom/internal/cluster/keyshares"
+
+// The DNS names in the certificates with which people log in. No node can have a name in this reserved domain.
+const (
+	AdminDomain      = "admins.strongroom.invalid"
+	BreakGlassDomain = "break-glass.strongroom.invalid"
+)
+
+// Question is a setting of init, which takes it from a flag or asks for it. Platforms may share a flag.
+type Question struct {
+	Flag   string // without dashes
+	Usage  string // for the help, with the value's name in backquotes
+	Prompt string
+	// Default proposes values, and may use the earlier answers. It may be nil.
+	Default func(Settings) []string
+	// Applies reports whether the earlier answers make the question meaningful. Nil means always.
+	Applies func(Settings) bool
+	// Check examines one value. It may be nil.
+	Check func(value string) error
+	// Fits compares a valid value with the earlier answers, so that a terminal need not begin again. It may be nil.
+	Fits     func(s Settings, value string) error
+	Optional bool
+	Repeated bool
+	// Secret means that the flag names a file with the value, and that a terminal does not show it. The answer is the
+	// value itself.
+	Secret bool
+}
+
+// Settings are what init knows when it writes a directory. Nothing stores them, because people edit the files.
+type Settings struct {
+	Cluster  string // the cluster's name, a DNS label
+	Hostname string // under which clients reach the cluster
+	Server   string // "vault" or "openbao"
+	Nodes    int
+	Holders  keyshares.Roster
+	// These are public keys: of the first administrator, of [BackupKey], and of [RecoveryKey].
+	Provisioner, BackupRecipient, RecoveryRecipient string
+	// Adopted is the node.hcl that adopt has written for an existing cluster, which then gets no bootstrap. It may be nil.
+	Adopted []byte
+	// Parameters are those of the image that an existing cluster requires.
+	Parameters map[string]string
+	// Credentials are those that Adopted refers to, as NAME=FILE with a name in the directory.
+	Credentials []string
+	// Answers are the values of the questions, by flag.
+	Answers map[string][]string
+}
+
+// Answer returns the value of a question that is not repeated, or "".
+func (s Settings) Answer(flag string) string {
+	if len(s.Answers[flag]) == 0 {
+		return ""
+	}
+	return s.Answers[flag][0]
+}
+
+// Draft is a platform's part of a new directory. Names are relative to it, with forward slashes.
+type Draft struct {
+	Files map[string][]byte
+	// Secrets are stored encrypted. Their names are in [KeysDir] and end with ".age".
+	Secrets map[string][]byte
+	Ignored []string // further lines of .gitignore
+	// NodeNames are the domains and networks that the certificates of nodes may name.
+	NodeNames []string
+	// Discovery is the part of a Prometheus scrape job that finds the agents, in YAML without indentation.
+	Discovery string
+	Image     ImageDraft
+	// Advice says in complete sentences what a person must do before up.
+	Advice []string
+}
+
+// ImageDraft is what a platform requires of the Packer template.
+type ImageDraft struct {
+	Platform string // of the profile: "vm", "cloud" or "metal"
+	Formats  []string
+	// The protections that the platform supports.
+	SecureBoot, EncryptedData, TwoSlots, SignedSeeds bool
+	Parameters                                       map[string]string
+	// Source and Build are further HCL for the blocks of these names.
+	Source, Build string
+}

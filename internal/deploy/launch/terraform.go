@@ -1,8 +1,0 @@
-package launch
-
-import "strings"
-
-// TerraformText escapes ${ and %{, which begin a template in Terraform's JSON.
-func TerraformText(s string) string {
-	return strings.NewReplacer("${", "$${", "%{", "%%{").Replace(s)
-}

@@ -1,0 +1,28 @@
+package configsig_test
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/node/configsig"
+)
+
+func FuzzDetachLeavesOnlyOneCommentUnsigned(f *testing.F) {
+	signed, err := (&configsig.Voucher{Chain: []byte("chain"), Signature: []byte("signed")}).Attach([]byte("a = 1"))
+	if err != nil {
+		f.Fatal(err)
+	}
+	if document, v := configsig.Detach(signed); string(document) != "a = 1" || v == nil || string(v.Signature) != "signed" {
+		f.Fatalf("got %q and %v", document, v)
+	}
+	f.Add(signed)
+	f.Add(append(bytes.Clone(signed), "ICAg\n"...))
+	f.Add(append(bytes.Clone(signed[:len(signed)-5]), "\nICAg\n"...))
+	f.Fuzz(func(t *testing.T, content []byte) {
+		document, v := configsig.Detach(content)
+		rest := bytes.TrimSpace(content[len(document):])
+		if v != nil && (!bytes.HasPrefix(rest, []byte("#")) || bytes.ContainsAny(rest, "\r\n")) {
+			t.Errorf("the voucher does not cover %q", rest)
+		}
+	})
+}

@@ -1,0 +1,62 @@
+package validate_test
+
+import (
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/node/validate"
+)
+
+func TestImageOfAnEarlierReleaseRefusesWhatCameLater(t *testing.T) {
+	const first, second, today = 0, 1, 2
+	newest := defaultImage(t)
+	without := func(parameters ...string) validate.Image {
+		image := newest
+		image.Parameters = maps.Clone(newest.Parameters)
+		for _, name := range parameters {
+			delete(image.Parameters, name)
+		}
+		return image
+	}
+	images := []validate.Image{
+		first: without("extra_server_settings", "server_linking"), second: without("extra_server_settings"), today: newest,
+	}
+	snapshot := func(line string) string {
+		return plain + "snapshot {\n" + line + "\nrecipients = [\"" + ageKey + "\"]\nsink \"file\" {}\n}\n"
+	}
+	edited := func(from, to string) string { return strings.Replace(plain, from, to, 1) }
+	for name, c := range map[string]struct {
+		content string
+		since   int
+		want    string
+	}{
+		"hours":                    {snapshot(`keep_for = "720h"`), first, ""},
+		"an address for a network": {edited("10.3.0.0/16", "10.3.0.1"), first, ""},
+		"a file URL":               {plain + `tls { ca = "file:///etc/ca.pem" }`, first, ""},
+		"Windows line breaks":      {strings.ReplaceAll(plain, "\n", "\r\n"), first, ""},
+		"virtual IPs":              {plain + `virtual_ips = ["10.0.0.9"]`, second, "node.hcl:5: "},
+		"a secret store":           {plain + `tls { ca = "` + secret + `" }`, second, "what tls.ca refers to"},
+		"UTF-16":                   {"\xff\xfe" + strings.Join(strings.Split(plain, ""), "\x00") + "\x00", second, "UTF-8"},
+		"days":                     {snapshot(`keep_for = "30d"`), today, `write "720h0m0s"`},
+		"a bare number":            {snapshot(`keep_least = 3`), today, "node.hcl:6: "},
+		"a quoted boolean":         {plain + `telemetry { disable_hostname = "true" }`, today, "without quotes"},
+		"a value for a list":       {edited(`["10.3.0.0/16"]`, `"10.3.0.0/16"`), today, "in brackets"},
+		"spaces":                   {edited(`/16"`, `/16 "`), today, "remove the spaces"},
+		"upper case":               {plain + `on_drift = "STOP"`, today, `write "stop"`},
+		"a slash after the port":   {edited(":8200", ":8200/"), today, `write "https://node.example:8200"`},
+		"a slash after a template": {edited("10.1.2.3:8201", "{{ GetPrivateIP }}:8201/"), today, "follows the port"},
+		"a no-break space":         {edited("api_addr ", "api_addr\u00a0"), today, "node.hcl:2: "},
+		"a port in egress":         {edited("/16", "/16:443"), today, "names and ports in egress"},
+		"a later key":              {addresses + "firewall { public_api = true }", today, "the key firewall.public_api"},
+		"a later credential":       {plain + `tls { ca = "credential:strongroom.clients.ca" }`, today, "what tls.ca refers to"},
+		"a later block":            {plain + "server { ui = true }", today, "the server block"},
+	} {
+		for release, image := range images {
+			got := mistakes(t, c.content, image)
+			if refused := release < c.since; (got != "") != refused || refused && !strings.Contains(got, c.want) {
+				t.Errorf("%s, release %d: got %q, want %q before release %d", name, release, got, c.want, c.since)
+			}
+		}
+	}
+}

@@ -1,0 +1,99 @@
+package validate
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/cloud/all"
+)
+
+// addition is what node.hcl gained after one release. An image contains the hostcheck of the release that baked it, so
+// its nodes refuse all later additions.
+type addition struct {
+	// parameter is a parameter of the bake that came with the addition. An image without it is older.
+	parameter string
+	// names are keys, and blocks with all that they contain. A label follows the name of its block, except the labels
+	// that users choose, and * stands for any label.
+	names        []string
+	credentials  []string // beginnings of their names
+	secretStores bool     // references to the secret stores of clouds
+	encodings    bool     // UTF-16, and the line breaks of old Macs
+	holders      bool     // SSH keys and hardware keys, and secrets without a sink
+	spellings    bool     // see earlier.checkSpelling
+}
+
+// additions are in the order of the releases. A test fails for a name in the schema that is neither here nor in the
+// first release.
+var additions = []addition{
+	{ // f9090bda
+		parameter: "server_linking",
+		names: []string{
+			"virtual_ips", "license", "firewall.acme_servers", "raft.standby_reads", "tls.issuer",
+			"bootstrap.share.sink.*.endpoint", "bootstrap.provisioner.sink.*.endpoint",
+		},
+		credentials:  []string{"strongroom.eab.", "strongroom.license"},
+		secretStores: true,
+		encodings:    true,
+	},
+	{ // 14af6f49
+		parameter: "extra_server_settings",
+		names: []string{
+			"server", "operator", "network", "proxy", "firewall.public_api", "firewall.strict_egress", "join.tolerate",
+			"seal.pkcs11", "seal.kmip", "seal.*.disabled", "tls.fallback", "tls.client_cert", "tls.client_key",
+			"bootstrap.replaces",
+		},
+		credentials: []string{
+			"strongroom.tls.client.", "strongroom.clients.ca", "strongroom.consul.", "strongroom.operator.ca",
+			"strongroom.proxy", "strongroom.seal2.",
+		},
+		spellings: true,
+	},
+	{
+		parameter:   "alias_series",
+		credentials: []string{"strongroom.operator.ticket"},
+		holders:     true,
+		names: []string{"firewall.hide_uninitialised", "audit.name", "audit.*.name",
+			"bootstrap.share.sink.node", "bootstrap.provisioner.sink.node", "bootstrap.keep_on_node", "tls.issuer.cluster",
+			"snapshot.sink.file.make_room"},
+	},
+}
+
+// unknownTo returns all additions that the nodes of an image refuse, as one. It is nil for an image of this release.
+func unknownTo(parameters map[string]string) (unknown *addition) {
+	for _, a := range additions {
+		if _, known := parameters[a.parameter]; known && unknown == nil {
+			continue
+		}
+		if unknown == nil {
+			unknown = &addition{}
+		}
+		unknown.names = append(unknown.names, a.names...)
+		unknown.credentials = append(unknown.credentials, a.credentials...)
+		unknown.secretStores = unknown.secretStores || a.secretStores
+		unknown.encodings = unknown.encodings || a.encodings
+		unknown.holders = unknown.holders || a.holders
+		unknown.spellings = unknown.spellings || a.spellings
+	}
+	return unknown
+}
+
+// KnowsHolders reports whether the nodes of an image keep shares for their holders.
+func KnowsHolders(parameters map[string]string) bool {
+	unknown := unknownTo(parameters)
+	return unknown == nil || !unknown.holders
+}
+
+// hasName reports whether a key or a block is one of the names.
+func (a *addition) hasName(place []string) bool {
+	return slices.ContainsFunc(a.names, func(name string) bool {
+		return slices.EqualFunc(strings.Split(name, "."), place, func(want, got string) bool { return want == got || want == "*" })
+	})
+}
+
+// hasReference reports whether a value refers to one of the credentials or secret stores.
+func (a *addition) hasReference(value string) bool {
+	if all.Providers().SecretStoreOf(value) != nil {
+		return a.secretStores
+	}
+	return slices.ContainsFunc(a.credentials, func(name string) bool { return strings.HasPrefix(value, "credential:"+name) })
+}

@@ -1,0 +1,150 @@
+// Package backupfetch fetches the encrypted archives of a cluster into a directory, through its nodes or from its object
+// stores, and tells the nodes about copies and rehearsals.
+package backupfetch
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+)
+
+// ArchiveRef is a complete archive in one place.
+type ArchiveRef struct {
+	snapshot.Manifest
+	Rehearsal *snapshot.Rehearsal // nil: none lies beside it
+	Place     string
+	download  func(context.Context, io.Writer) error
+}
+
+// Offers are sorted by date, the newest first. An archive appears once for each of its places.
+type Offers []ArchiveRef
+
+// maxListed is ten times the greatest keep_most.
+const maxListed = 100_000
+
+// OnNodes asks each node, because each has its own file sink. With an error, it still returns what the others offer.
+func OnNodes(ctx context.Context, nodes []*nodeclient.Node) (Offers, error) {
+	var all Offers
+	var errs []error
+	for _, o := range nodeclient.Each(ctx, nodes, onNode) {
+		all = append(all, o.Result...)
+		if o.Err != nil {
+			errs = append(errs, fmt.Errorf("list the archives of %s: %w", o.Node.Address, explain(o.Err)))
+		}
+	}
+	return all.sorted(), errors.Join(errs...)
+}
+
+func onNode(ctx context.Context, n *nodeclient.Node) (Offers, error) {
+	var offers Offers
+	collect := func(item json.RawMessage) error {
+		var a messages.StoredArchive
+		if err := json.Unmarshal(item, &a); err != nil {
+			return err
+		}
+		if len(offers) == maxListed {
+			return fmt.Errorf("there are more than %d", maxListed)
+		}
+		offers.add(a.Listed, a.Sink+" of "+n.Address, func(ctx context.Context, w io.Writer) error {
+			wanted := messages.DownloadParameters{Sink: a.Sink, Archive: a.Name}
+			result, err := nodeclient.Call[messages.Downloaded](ctx, n, operator.Download, wanted, nodeclient.Options{Data: w})
+			if err == nil && !result.Found {
+				return snapshot.ErrNotFound
+			}
+			return err
+		})
+		return nil
+	}
+	sinks, err := nodeclient.Call[messages.Sinks](ctx, n, operator.Archives, nil, nodeclient.Options{Item: collect})
+	for _, problem := range sinks.Problems {
+		err = errors.Join(err, errors.New(problem))
+	}
+	return offers, err
+}
+
+// explain recognizes an earlier image, and a host that has today's hostcheck but was hardened by an earlier release.
+func explain(err error) error {
+	if code := operator.ErrorOf(err).Code; code != operator.Unknown && code != operator.Unavailable {
+		return err
+	}
+	return hints.With(fmt.Errorf("the node seems to be of an earlier release, which hands out no archives: %s", operator.ErrorOf(err).Message),
+		"roll out a current image; until then, imagebuild snapshot fetch --node-config FILE reads an object store directly")
+}
+
+// InStores lists object stores. With an error, it still returns what the others offer.
+func InStores(ctx context.Context, blocks []node.SnapshotSink, user snapshot.User) (Offers, error) {
+	var offers Offers
+	var errs []error
+	for _, block := range blocks {
+		store, err := user.Open(block)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("list %s: %w", block.Name(), err))
+			continue
+		}
+		listing := snapshot.List(ctx, store)
+		if listing.Error != "" {
+			errs = append(errs, fmt.Errorf("list %s: %s", listing.Sink, listing.Error))
+		}
+		for _, a := range listing.Archives {
+			offers.add(a, listing.Sink, func(ctx context.Context, w io.Writer) error {
+				archive, err := store.Open(ctx, a.Name)
+				if err != nil {
+					return err
+				}
+				defer archive.Close()
+				_, err = io.Copy(w, archive)
+				return err
+			})
+		}
+	}
+	return offers.sorted(), errors.Join(errs...)
+}
+
+// add leaves out an archive without a manifest, which is no backup, and may still be being written.
+func (all *Offers) add(a snapshot.Listed, place string, download func(context.Context, io.Writer) error) {
+	if a.Manifest == nil || a.Manifest.Archive != a.Name || snapshot.CheckName(a.Name) != nil {
+		return
+	}
+	offer := ArchiveRef{Manifest: *a.Manifest, Place: place, download: download}
+	if a.Rehearsal != nil && a.Rehearsal.Archive == a.Name {
+		offer.Rehearsal = a.Rehearsal
+	}
+	*all = append(*all, offer)
+}
+
+func (all Offers) sorted() Offers {
+	slices.SortStableFunc(all, func(a, b ArchiveRef) int {
+		return cmp.Or(b.credibleDate().Compare(a.credibleDate()), cmp.Compare(b.Content.Index, a.Content.Index))
+	})
+	return all
+}
+
+// credibleDate keeps an archive from the future from staying the newest one.
+func (o ArchiveRef) credibleDate() time.Time {
+	if snapshot.Supersedes(o.Taken, time.Time{}) {
+		return o.Taken
+	}
+	return time.Time{}
+}
+
+// Select returns the offers that match.
+func (all Offers) Select(matches func(ArchiveRef) bool) Offers {
+	return slices.DeleteFunc(slices.Clone(all), func(o ArchiveRef) bool { return !matches(o) })
+}
+
+// Newest returns the offers of the newest archive.
+func (all Offers) Newest() Offers {
+	return all.Select(func(o ArchiveRef) bool { return o.Archive == all[0].Archive })
+}

@@ -1,0 +1,48 @@
+package backupfetch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+)
+
+// Report tells the nodes of the newest copy in a directory, and of the latest rehearsal there. Each node remembers both, so
+// that any of them may be lost. They take turns, because they may write the same object.
+func Report(ctx context.Context, nodes []*nodeclient.Node, directory string, newest snapshot.Manifest) error {
+	news := messages.RecordParameters{ClusterID: newest.ClusterID, Fetched: newest.Taken}
+	news.Rehearsal = latestRehearsal(ctx, directory, newest)
+	var errs []error
+	for _, n := range nodes {
+		hello, err := n.Hello(ctx)
+		if err == nil {
+			_, err = nodeclient.Call[struct{}](ctx, n, operator.Record, news, nodeclient.Options{Expect: hello.Node})
+		}
+		if err != nil {
+			errs = append(errs, fmt.Errorf("report to %s: %w", n.Address, explain(err)))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// latestRehearsal returns nil if the directory has none for the cluster of a manifest.
+func latestRehearsal(ctx context.Context, directory string, of snapshot.Manifest) *snapshot.Rehearsal {
+	var latest snapshot.Rehearsal
+	for _, a := range snapshot.ListDirectory(ctx, directory).Archives {
+		if a.Rehearsal == nil || a.Manifest.ClusterID != of.ClusterID || a.Manifest.ClusterName != of.ClusterName {
+			continue
+		}
+		// The rehearsal of a damaged copy says nothing about the archive.
+		if a.Rehearsal.SHA256 == a.Manifest.Encrypted.SHA256 && snapshot.Supersedes(a.Rehearsal.At, latest.At) {
+			latest = *a.Rehearsal
+		}
+	}
+	if latest.At.IsZero() {
+		return nil
+	}
+	return &latest
+}

@@ -1,0 +1,21 @@
+package nodeclient
+
+import (
+	"crypto/x509"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/node/expiry"
+)
+
+// Expiring returns the dates of the caller's own certificate and of its chain.
+func (s *Session) Expiring() []expiry.Entry {
+	e := expiry.Entry{
+		Kind: expiry.Certificate, Name: "context.certificate",
+		Remedy: "renew it with `imagebuild certificate issue`: docs/guides/certificates.md#people",
+	}
+	chain, err := x509.ParseCertificates(slices.Concat(s.certificate.Certificate...))
+	if err != nil {
+		return []expiry.Entry{e.ExpiryUnknown(err.Error())}
+	}
+	return e.Chain(chain, nil, nil)
+}

@@ -1,0 +1,59 @@
+package nodeops
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster"
+)
+
+// startTime is how long a server may take to start and to find the active node, once its node answers.
+const startTime = time.Minute
+
+// briefly returns a runner for a wait that needs neither a boot nor key holders.
+func (r Runner) briefly() Runner {
+	if r.Wait > startTime {
+		r.Wait = startTime
+		r.brief = true
+	}
+	return r
+}
+
+// starting reports whether a server passes through this condition while it starts.
+func starting(c cluster.Condition) bool { return c == cluster.Down || c == cluster.Sealed }
+
+// intended reports whether a command may end with a server in this condition. The server either serves, or waits for
+// something that is no part of the command: its key holders, or its first cluster.
+func intended(c cluster.Condition) bool {
+	return c.Serves() || c == cluster.AwaitsKeys || c == cluster.Uninitialized
+}
+
+// keptDown reports whether a mark closes the node's gate, so that waiting for its server is of no use.
+func keptDown(s messages.Survey) bool { return s.Held || s.Resetting }
+
+// confirmAll turns each change into a failure unless its server is now seen in an intended condition.
+func (r Runner) confirmAll(ctx context.Context, changes []Change) []Change {
+	return eachOf(ctx, changes, func(ctx context.Context, c Change) Change {
+		if c.Err != nil {
+			return c
+		}
+		return r.briefly().confirm(ctx, c, intended)
+	})
+}
+
+// confirm turns a change into a failure unless its server reaches a wanted condition.
+func (r Runner) confirm(ctx context.Context, c Change, wanted func(cluster.Condition) bool) Change {
+	s, err := r.await(ctx, c.Node, func(s messages.Survey) bool { return wanted(s.Condition) || keptDown(s) })
+	if err == nil && !wanted(s.Condition) {
+		err = hints.With(errors.New("an unfinished recovery or reset keeps the server down"), "run imagebuild node recover")
+	}
+	c.Result.Condition = s.Condition
+	if err != nil {
+		c.Err = fmt.Errorf("%s, but %w", c.Result.Summary, err)
+	}
+	return c
+}

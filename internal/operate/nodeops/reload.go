@@ -1,0 +1,187 @@
+package nodeops
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/configsig"
+	"github.com/strongroom/strongroom/internal/node/credential"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+)
+
+// Reload is what the user asks of a reload. [ReloadParameters] describes the fields.
+type Reload struct {
+	Content     []byte
+	Forget      bool
+	NoProof     bool
+	RiskQuorum  bool
+	Credentials credential.Request // without vouchers
+}
+
+// Reload reloads one node after the other. A node keeps its change only if new connections from this client, from the
+// other members and to the node's destinations get as far as they did before.
+func (r Runner) Reload(ctx context.Context, nodes []*nodeclient.Node, wish Reload) ([]Change, error) {
+	// The members prove a change even if they are not selected.
+	members := sync.OnceValue(func() []*nodeclient.Node { return nodes[0].Cluster(ctx) })
+	change := func(ctx context.Context, v NodeStep) Change { return r.reload(ctx, v, wish, members()) }
+	return r.InTurn(ctx, nodes, Turn{Operation: operator.Reload, RiskQuorum: wish.RiskQuorum, Change: change})
+}
+
+func (r Runner) reload(ctx context.Context, v NodeStep, wish Reload, members []*nodeclient.Node) Change {
+	p := messages.ReloadParameters{StopParameters: v.Stop, Content: wish.Content, Forget: wish.Forget}
+	var err error
+	if p.Credentials, err = signCredentials(v.Member, wish.Credentials); err != nil {
+		return Change{Node: v.Node, Err: err}
+	}
+	if !v.Result.AwaitsVerdicts {
+		return r.reloadEarlierRelease(ctx, v, p, wish.NoProof, members)
+	}
+	if p.Vouchers, err = vouchers(v.Member, wish.Content); err != nil {
+		return Change{Node: v.Node, Err: err}
+	}
+	if wish.NoProof {
+		p.NoProof = true
+		return r.ask(ctx, v.Member, operator.Reload, p)
+	}
+	before, err := observe(ctx, v.Member, members)
+	if err != nil {
+		return Change{Node: v.Node, Err: err}
+	}
+	p.Confirm, p.MembersConnect = true, before.includesMembers()
+	return r.reloadOnTrial(ctx, v.Member, p, before)
+}
+
+// vouchers signs the files that the node may have to keep.
+func vouchers(m Member, sent []byte) (map[configsig.Purpose]*configsig.Voucher, error) {
+	digests := map[configsig.Purpose]string{}
+	if m.Result.ConfigDigest != "" {
+		digests[configsig.Previous] = m.Result.ConfigDigest
+	}
+	if sent != nil {
+		digests[configsig.Sent] = node.Digest(sent)
+	}
+	signed := map[configsig.Purpose]*configsig.Voucher{}
+	for purpose, digest := range digests {
+		v, err := m.Node.Vouch(purpose, digest)
+		if err != nil {
+			return nil, err
+		}
+		signed[purpose] = v
+	}
+	return signed, nil
+}
+
+// signCredentials returns the request with the vouchers for one node.
+func signCredentials(m Member, request credential.Request) (credential.Request, error) {
+	if request.IsZero() {
+		return request, nil
+	}
+	if m.Result.Credentials == nil {
+		return request, operator.Errorf(operator.Refused, "upgrade the node first, or change the credential at its source",
+			"the node is of an earlier release, whose credentials cannot be changed")
+	}
+	request.Vouchers = map[string]*configsig.Voucher{}
+	for name, value := range request.Values {
+		v, err := m.Node.Vouch(configsig.Credential, credential.Digest(m.Result.Credentials.Cluster, name, value))
+		if err != nil {
+			return request, err
+		}
+		request.Vouchers[name] = v
+	}
+	return request, nil
+}
+
+// signedForUpgrade attaches the voucher to a file for a node of an earlier release, if that node can be upgraded in
+// place. The next image could not verify the file otherwise.
+func signedForUpgrade(m Member, sent []byte) ([]byte, error) {
+	if sent == nil || m.Result.Slots == nil {
+		return sent, nil
+	}
+	v, err := m.Node.Vouch(configsig.Sent, node.Digest(sent))
+	if err != nil {
+		return nil, err
+	}
+	signed, err := v.Attach(sent)
+	if len(signed) > node.MaxConfigSize {
+		return sent, nil // The node would refuse it. The trial of an upgrade still protects the file.
+	}
+	return signed, err
+}
+
+// reloadOnTrial requests the reload, and answers the node's challenge while that request runs. Only the node's result
+// says whether the change was kept.
+func (r Runner) reloadOnTrial(ctx context.Context, m Member, p messages.ReloadParameters, before proof) Change {
+	proving, stop := context.WithCancel(ctx)
+	defer stop()
+	var prover sync.WaitGroup
+	var once sync.Once
+	var undelivered error
+	o := nodeclient.Options{
+		Expect:   m.Result.Node,
+		Progress: func(sentence string) { r.Progress(m.Node, sentence) },
+		Item: func(item json.RawMessage) error {
+			var c messages.Challenge
+			if err := json.Unmarshal(item, &c); err != nil {
+				return fmt.Errorf("cannot read the node's challenge: %w", err)
+			}
+			once.Do(func() {
+				prover.Go(func() { undelivered = r.answer(proving, m, c, before) })
+			})
+			return nil
+		},
+	}
+	result, err := nodeclient.Call[messages.Outcome](ctx, m.Node, operator.Reload, p, o)
+	stop()
+	prover.Wait()
+	if err != nil {
+		err = errors.Join(err, undelivered)
+	}
+	return Change{Node: m.Node, Result: result, Err: err}
+}
+
+// answer delivers the verdict on a new connection. If it cannot, the node returns to the previous node.hcl by itself.
+func (r Runner) answer(ctx context.Context, m Member, c messages.Challenge, before proof) error {
+	verdict := messages.Verdict{Token: c.Token}
+	if worse := r.compare(ctx, before, c.Sealed); worse != nil {
+		verdict.Objection = fmt.Sprintf("%.*s", messages.MaxObjection, operator.ErrorOf(worse).Message)
+	}
+	fresh, done := m.Node.Afresh()
+	defer done()
+	_, err := nodeclient.Call[struct{}](ctx, fresh, operator.Confirm, verdict, nodeclient.Options{Expect: m.Result.Node})
+	if err != nil && ctx.Err() == nil {
+		return fmt.Errorf("this client could not connect to the node again: %s", operator.ErrorOf(err).Message)
+	}
+	return nil
+}
+
+// reloadEarlierRelease reloads a node that keeps its change without a verdict. The proof then only protects the nodes
+// that have not had their turn.
+func (r Runner) reloadEarlierRelease(ctx context.Context, v NodeStep, p messages.ReloadParameters, noProof bool, members []*nodeclient.Node) Change {
+	var err error
+	if p.Content, err = signedForUpgrade(v.Member, p.Content); err != nil {
+		return Change{Node: v.Node, Err: err}
+	}
+	if noProof {
+		return r.ask(ctx, v.Member, operator.Reload, p)
+	}
+	before, err := observe(ctx, v.Member, members)
+	if err != nil {
+		return Change{Node: v.Node, Err: err}
+	}
+	c := r.ask(ctx, v.Member, operator.Reload, p)
+	if c.Err != nil {
+		return c
+	}
+	if worse := r.compare(ctx, before, !messages.ListensToMembers(c.Result.Condition)); worse != nil {
+		c.Err = hints.With(fmt.Errorf("the node has kept a change that breaks new connections: %s", operator.ErrorOf(worse).Message),
+			"its release does not return by itself: correct the mistake, and reload this node again")
+	}
+	return c
+}

@@ -1,0 +1,194 @@
+package certify
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/cluster/roles"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/pki"
+)
+
+const (
+	intermediateName = "Strongroom node CA"
+	engine           = node.ClusterPKIMount + "/"
+	// caMargin is how long before its end a CA is due.
+	caMargin = 365 * 24 * time.Hour
+	// truncate makes a CA shorten a certificate that would outlive it. By default it would refuse the renewal.
+	truncate = "truncate"
+	// otherRoot is the reason to replace an intermediate CA while a cluster changes its root CA.
+	otherRoot = "the present one is from another root CA"
+	// fewerNames is the reason to replace it with one at which some node may be unable to renew.
+	fewerNames = "the present one permits names that are not in " + pki.ScopeFile
+)
+
+var errOtherRoot = errors.New("the intermediate CA is from another root CA")
+
+// refusal returns an error for the reasons that count only after every member has been examined.
+func refusal(reason string) error {
+	switch reason {
+	case otherRoot:
+		return hints.With(errOtherRoot, "to change the root CA, run imagebuild certificate sign while all nodes answer and trust it")
+	case fewerNames:
+		return hints.With(errors.New("the intermediate CA permits names that are not in "+pki.ScopeFile),
+			"correct the file; to remove names, run imagebuild certificate sign while all nodes answer and none needs them")
+	}
+	return nil
+}
+
+// examineIntermediate logs in, and returns why the cluster needs a new intermediate CA, or "". It changes nothing.
+func (s Signer) examineIntermediate(ctx context.Context, nodes []*nodeclient.Node) (api roles.API, reason string, err error) {
+	api, err = s.login(ctx, nodes)
+	if err != nil {
+		return nil, "", err
+	}
+	logins, err := roles.Read(ctx, api, s.Mount)
+	if err != nil {
+		return nil, "", err
+	}
+	if err := logins.CheckApart(s.Root.Certificate, s.Root.Nodes.Domains); err != nil {
+		return nil, "", err
+	}
+	reason, err = s.whyIntermediateIsDue(ctx, api)
+	return api, reason, err
+}
+
+func (s Signer) whyIntermediateIsDue(ctx context.Context, api roles.API) (string, error) {
+	var config struct{ Data struct{ Default string } }
+	if err := api(ctx, http.MethodGet, engine+"config/issuers", nil, &config); err != nil {
+		return "", err
+	}
+	if config.Data.Default == "" {
+		return "the cluster has none", nil
+	}
+	var issuer struct{ Data struct{ Certificate string } }
+	if err := api(ctx, http.MethodGet, engine+"issuer/default", nil, &issuer); err != nil {
+		return "", err
+	}
+	chain, err := certificates.Parse([]byte(issuer.Data.Certificate))
+	if err != nil {
+		return "", err
+	}
+	domains, err := roles.IssuingDomains(ctx, api)
+	if err != nil {
+		return "", err
+	}
+	switch present := chain[0]; {
+	case present.CheckSignatureFrom(s.Root.Certificate) != nil:
+		return otherRoot, nil
+	case !s.Root.Nodes.Covers(present):
+		return fewerNames, nil
+	case !s.Root.Nodes.Constrains(present):
+		return "the present one is for other names", nil
+	case !slices.Equal(domains, s.Root.Nodes.Domains):
+		return "an earlier run has not finished", nil
+	case s.endsWithin(present, caMargin):
+		return "the present one is valid only until " + present.NotAfter.Format(time.DateOnly), nil
+	}
+	return "", nil
+}
+
+// replaceIntermediate has the cluster make a key, and certifies it. The present CA issues until the new one is complete,
+// and its certificates stay valid. The role is written last, so that the next run notices an interruption.
+func (s Signer) replaceIntermediate(ctx context.Context, api roles.API) error {
+	post := func(path string, in map[string]string, out any) error {
+		return api(ctx, http.MethodPost, engine+path, in, out)
+	}
+	var generated struct{ Data struct{ CSR string } }
+	err := post("intermediate/generate/internal", map[string]string{"common_name": intermediateName, "key_type": "ec"}, &generated)
+	if err != nil {
+		return err
+	}
+	key, err := pki.ParseRequest([]byte(generated.Data.CSR))
+	if err != nil {
+		return err
+	}
+	cert, err := s.Root.SignIntermediate(key, intermediateName)
+	if err != nil {
+		return err
+	}
+	var imported struct {
+		Data struct {
+			IDs []string `json:"imported_issuers"`
+		}
+	}
+	signed := string(certificates.Encode([]*x509.Certificate{cert}))
+	if err := post("intermediate/set-signed", map[string]string{"certificate": signed}, &imported); err != nil {
+		return err
+	}
+	if len(imported.Data.IDs) != 1 {
+		return fmt.Errorf("the server has imported %d certificates, want 1", len(imported.Data.IDs))
+	}
+	id := imported.Data.IDs[0]
+	if err := post("issuer/"+url.PathEscape(id), map[string]string{"leaf_not_after_behavior": truncate}, nil); err != nil {
+		return err
+	}
+	if err := post("config/issuers", map[string]string{"default": id}, nil); err != nil {
+		return err
+	}
+	if err := roles.SetIssuingDomains(ctx, api, s.Root.Nodes.Domains); err != nil {
+		return err
+	}
+	s.Say(fmt.Sprintf("The cluster has an intermediate CA for %s until %s.", s.Root.Nodes, cert.NotAfter.Format(time.DateOnly)))
+	return nil
+}
+
+// KeepIntermediate signs the intermediate CA of the nodes' cluster if one is due. It waits for a cluster that is still
+// starting. It neither moves a cluster to another root CA, nor takes names away.
+func (s Signer) KeepIntermediate(ctx context.Context, nodes []*nodeclient.Node, patience time.Duration) error {
+	return s.keepIntermediate(ctx, nodes, terms{patience: patience, awaitsStart: true})
+}
+
+// terms say how far keepIntermediate goes.
+type terms struct {
+	patience    time.Duration
+	awaitsStart bool   // also wait for servers that are sealed or not initialised
+	planned     string // the reason that a plan has checked against the members
+	// awaitsOnlyAnswer ends the wait at any error other than a missing answer.
+	awaitsOnlyAnswer bool
+}
+
+func (s Signer) keepIntermediate(ctx context.Context, nodes []*nodeclient.Node, t terms) error {
+	api, reason, err := s.awaitCluster(ctx, nodes, t)
+	switch {
+	case err != nil:
+		return fmt.Errorf("cannot check the intermediate CA: %w", err)
+	case reason == "":
+		return nil
+	case reason != t.planned && refusal(reason) != nil:
+		return refusal(reason)
+	}
+	if err := s.replaceIntermediate(ctx, api); err != nil {
+		return fmt.Errorf("cannot sign the intermediate CA: %w", err)
+	}
+	return nil
+}
+
+// awaitCluster repeats examineIntermediate.
+func (s Signer) awaitCluster(ctx context.Context, nodes []*nodeclient.Node, t terms) (api roles.API, reason string, err error) {
+	said := ""
+	for attempt := range wait.Every(pace).For(t.patience).Attempts(ctx) {
+		api, reason, err = s.examineIntermediate(ctx, nodes)
+		needsPeople := errors.Is(err, errDormant) && !t.awaitsStart
+		isFinal := errors.Is(err, roles.ErrNodeAsPerson) || t.awaitsOnlyAnswer && !errors.Is(err, errNoServer)
+		if err == nil || needsPeople || isFinal || attempt.Last() {
+			break
+		}
+		if obstacle, _ := hints.Split(err.Error()); obstacle != said {
+			said = obstacle
+			s.Say("Waiting for the cluster, to check its intermediate CA: " + page.Printable(obstacle))
+		}
+	}
+	return api, reason, err
+}

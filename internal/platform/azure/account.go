@@ -1,0 +1,156 @@
+package azure
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
+
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/platform/azure/azurepublish"
+	"github.com/strongroom/strongroom/internal/platform/publish"
+	"github.com/strongroom/strongroom/internal/platform/scalinggroup"
+)
+
+// The versions of the APIs.
+const (
+	authorizationVersion = "?api-version=2022-04-01"
+	computeVersion       = "?api-version=2024-11-01"
+	galleryVersion       = "?api-version=2024-03-03"
+	interfacesVersion    = "?api-version=2018-10-01"
+	keyVaultVersion      = "?api-version=2023-07-01"
+	networkVersion       = "?api-version=2024-05-01"
+	resourcesVersion     = "?api-version=2021-04-01"
+	storageVersion       = "?api-version=2023-05-01"
+)
+
+// client names its subscription in each request, so no login can lead it to another one.
+type client struct {
+	subscription, group, scaleSet, subnetID string
+	// store is the name of the storage account, the key vault and the gallery.
+	store, container string
+	zones            int
+
+	location   string
+	credential azcore.TokenCredential
+	tokens     sync.Map // by audience
+	transport  http.RoundTripper
+}
+
+func open(root *scalinggroup.Root) scalinggroup.Account {
+	c := &client{
+		subscription: root.ForCheck("azurerm.subscription_id"), group: root.Text("resource_group"), scaleSet: root.Text("name"),
+		store: root.Text("backend.storage_account_name"), container: root.Text("backend.container_name"),
+		zones: 3, transport: publish.Retrying(time.Second),
+	}
+	c.subnetID = fmt.Sprintf("/subscriptions/%s/resourceGroups/%s/providers/Microsoft.Network/virtualNetworks/%s/subnets/%s",
+		c.subscription, root.Text("subnet.resource_group_name"), root.Text("subnet.virtual_network_name"), root.Text("subnet.name"))
+	if root.Has("zones") {
+		c.zones = len(root.List("zones"))
+	}
+	return c
+}
+
+func (c *client) Zones() int { return c.zones }
+
+func (c *client) groupID() string {
+	return "/subscriptions/" + c.subscription + "/resourceGroups/" + c.group
+}
+
+func (c *client) id(kind, name string) string {
+	return c.groupID() + "/providers/Microsoft." + kind + "/" + name
+}
+
+func (c *client) get(ctx context.Context, resource string, output any) error {
+	return scalinggroup.Call(ctx, c, http.MethodGet, management+resource, nil, output)
+}
+
+func (c *client) put(ctx context.Context, resource string, input any) error {
+	return scalinggroup.Call(ctx, c, http.MethodPut, management+resource, input, nil)
+}
+
+func (c *client) Networks(ctx context.Context) ([]string, error) {
+	var subnet struct {
+		Properties struct {
+			AddressPrefix   string
+			AddressPrefixes []string
+		}
+	}
+	err := c.get(ctx, c.subnetID+networkVersion, &subnet)
+	if subnet.Properties.AddressPrefix != "" {
+		return []string{subnet.Properties.AddressPrefix}, err
+	}
+	return subnet.Properties.AddressPrefixes, err
+}
+
+// Machines reads one page of each list, which holds far more than the largest cluster.
+func (c *client) Machines(ctx context.Context) ([]scalinggroup.Machine, error) {
+	set := c.id("Compute/virtualMachineScaleSets", c.scaleSet)
+	var instances struct {
+		Value []struct {
+			ID, Name   string
+			Zones      []string
+			Properties struct{ VMID, ProvisioningState string }
+		}
+	}
+	if err := c.get(ctx, set+"/virtualMachines"+computeVersion, &instances); err != nil {
+		return nil, scalinggroup.Unless(http.StatusNotFound, err)
+	}
+	addresses, err := c.addresses(ctx, set)
+	if err != nil {
+		return nil, err
+	}
+	var machines []scalinggroup.Machine
+	for _, vm := range instances.Value {
+		if vm.Properties.ProvisioningState != "Deleting" {
+			machines = append(machines, scalinggroup.Machine{
+				Name: vm.Name, ID: vm.Properties.VMID, Address: addresses[strings.ToLower(vm.ID)], Zone: strings.Join(vm.Zones, ""),
+			})
+		}
+	}
+	return machines, nil
+}
+
+// addresses has the machines' resource ids in lower case, because the APIs differ in their spelling.
+func (c *client) addresses(ctx context.Context, set string) (map[string]string, error) {
+	var interfaces struct {
+		Value []struct {
+			Properties struct {
+				VirtualMachine   struct{ ID string }
+				IPConfigurations []struct {
+					Properties struct{ PrivateIPAddress string }
+				}
+			}
+		}
+	}
+	err := c.get(ctx, set+"/networkInterfaces"+interfacesVersion, &interfaces)
+	addresses := map[string]string{}
+	for _, port := range interfaces.Value {
+		for _, configuration := range port.Properties.IPConfigurations {
+			addresses[strings.ToLower(port.Properties.VirtualMachine.ID)] = configuration.Properties.PrivateIPAddress
+		}
+	}
+	return addresses, scalinggroup.Unless(http.StatusNotFound, err)
+}
+
+func (c *client) Publish(ctx context.Context, request publish.Request, _ scalinggroup.BootKeys) (string, error) {
+	clients, err := azurepublish.Connect(c.subscription, c.location)
+	if err != nil {
+		return "", err
+	}
+	// Two copies of a directory can give one serial number to different disks.
+	disk, err := strconv.ParseUint(request.Image.Digest[:7], 16, 32)
+	if err != nil {
+		return "", err
+	}
+	result, err := azurepublish.Publish(ctx, clients, azurepublish.Config{
+		Subscription: c.subscription, ResourceGroup: c.group, Location: c.location, Gallery: c.store,
+		Definition: request.Image.Name, Version: fmt.Sprintf("%d.0.%d", bake.Serial(request.Image.Version), disk),
+	}, request)
+	return result.Image, err
+}

@@ -1,0 +1,181 @@
+// Package baremetal is the platform of physical machines with BMCs. Package rack does the work.
+package baremetal
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/catalogue/baseline"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/machines"
+	"github.com/strongroom/strongroom/internal/node/datadisk"
+	"github.com/strongroom/strongroom/internal/operate/redfish"
+)
+
+const (
+	inventoryFile = "rack.hcl"
+	passwordFile  = clusterdir.KeysDir + "/bmc-password.age"
+
+	installHostFlag = "install-host"
+	diskFlag        = "disk"
+	usernameFlag    = "bmc-username"
+	passwordFlag    = "bmc-password-file"
+	machineFlag     = "machine"
+	unsealFlag      = "self-unseal"
+)
+
+// Platform is the platform "rack".
+type Platform struct{}
+
+// Name implements [clusterdir.Platform].
+func (Platform) Name() string { return "rack" }
+
+// Recognizes implements [clusterdir.Platform].
+func (Platform) Recognizes(dir clusterdir.Directory) bool {
+	_, err := os.Stat(dir.Path(inventoryFile))
+	return err == nil
+}
+
+// Questions implements [clusterdir.Platform].
+func (Platform) Questions() []clusterdir.Question {
+	return append(machines.Questions(),
+		clusterdir.Question{Flag: installHostFlag, Check: machines.CheckHost, Default: machines.OwnAddress,
+			Usage:  "`HOST` at which the machines reach the computer that installs them",
+			Prompt: "Name or address at which the machines reach this computer"},
+		clusterdir.Question{Flag: diskFlag, Check: checkDisk, Default: func(clusterdir.Settings) []string { return []string{"size:16GiB-64TiB"} },
+			Usage:  "`SELECTOR` that matches exactly one disk of each machine, as size:900GB-1TB or id:NAME",
+			Prompt: "Disk to install to, which must be the only one that matches"},
+		clusterdir.Question{Flag: usernameFlag,
+			Usage:  "log in to the BMCs as `NAME`",
+			Prompt: "User name for the BMCs"},
+		clusterdir.Question{Flag: passwordFlag, Secret: true,
+			Usage:  "`FILE` with the password for the BMCs",
+			Prompt: "Password for the BMCs"},
+		clusterdir.Question{Flag: machineFlag, Optional: true, Repeated: true, Check: checkMachine,
+			Usage:  "a `MACHINE` as MAC@BMC, or as MAC@BMC=FINGERPRINT if its BMC has a self-signed certificate",
+			Prompt: "Machines as MAC@BMC (none: you fill them in later)"},
+		clusterdir.Question{Flag: unsealFlag, Check: checkSelfUnseal, Default: func(clusterdir.Settings) []string { return []string{"none"} },
+			Usage:  "`METHOD` by which nodes unseal themselves: none, which is the default, or tpm (experimental). " + unsealPrice,
+			Prompt: unsealPrice + "\nUnsealing without the key holders (none, or the experimental tpm)"},
+	)
+}
+
+const unsealPrice = "With tpm, each machine remembers the key shares, and comes back from a power cut by itself. " +
+	"The price is that whoever steals the whole machine has a server that unseals itself."
+
+func checkSelfUnseal(value string) error {
+	if value != "none" && value != "tpm" {
+		return fmt.Errorf("%q is not one of none, tpm", value)
+	}
+	return nil
+}
+
+func checkDisk(value string) error {
+	_, err := datadisk.ParseSelector(value)
+	return err
+}
+
+type hardware struct{ MAC, BMC, Fingerprint string }
+
+func checkMachine(value string) error {
+	_, err := parseMachine(value)
+	return err
+}
+
+func parseMachine(value string) (hardware, error) {
+	port, bmc, _ := strings.Cut(value, "@")
+	mac, err := net.ParseMAC(port)
+	if err != nil || len(mac) != 6 || bmc == "" {
+		// The value is not repeated, because it may be a URL with a password.
+		return hardware{}, hints.With(errors.New("this is not a MAC address and a BMC"), "write 3c:ec:ef:00:00:01@bmc-1.example.net")
+	}
+	bmc, fingerprint, pinned := strings.Cut(bmc, "=")
+	address, err := redfish.ParseAddress(bmc)
+	if err == nil && pinned {
+		err = redfish.CheckFingerprint(fingerprint)
+	}
+	return hardware{mac.String(), address, fingerprint}, err
+}
+
+const topTemplate = `# The installer writes only to an empty disk, and only if no other disk matches. A machine block can set its own.
+disk = {{string (.Answer "` + diskFlag + `")}}
+
+# The installer uses DHCP. With "node", it boots from a virtual medium and uses the network block of its machine.
+install_network = "dhcp"
+
+bmc {
+username = {{string (.Answer "` + usernameFlag + `")}}
+password = "file:` + passwordFile + `"
+}`
+
+const bmcTemplate = `bmc {
+address = {{string .BMC}}
+{{- if .Fingerprint}}
+fingerprint = {{string .Fingerprint}}
+{{- else}}
+# If its certificate is self-signed, up shows the fingerprint to add here.
+{{- end}}
+}`
+
+const netbootTemplate = `# Some network cards need firmware: docs/guides/hardware.md lists them.
+network_firmware = false
+
+netboot {
+install_disk = "rack"
+# The machines fetch the image from the computer that runs imagebuild up.
+install_url = {{string .}}
+}`
+
+// Draft implements [clusterdir.Platform].
+func (Platform) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
+	top, topErr := clusterdir.RenderHCL(topTemplate, s)
+	netboot, netbootErr := clusterdir.RenderHCL(netbootTemplate, "https://"+net.JoinHostPort(s.Answer(installHostFlag), "8443")+"/")
+	all, hardwareErr := draftHardware(s)
+	if err := errors.Join(topErr, netbootErr, hardwareErr); err != nil {
+		return clusterdir.Draft{}, err
+	}
+	image := clusterdir.ImageDraft{Platform: "metal", Formats: []string{"raw", "netboot"}, Source: string(netboot),
+		SecureBoot: true, EncryptedData: true, TwoSlots: true, SignedSeeds: true}
+	if s.Answer(unsealFlag) == "tpm" {
+		image.Parameters = map[string]string{baseline.SelfUnseal: "tpm"}
+	}
+	draft, err := machines.Draft(s, machines.Layout{File: inventoryFile, Top: string(top), Hardware: all, Image: image})
+	if err != nil {
+		return clusterdir.Draft{}, err
+	}
+	draft.Secrets[passwordFile] = []byte(s.Answer(passwordFlag) + "\n")
+	if len(s.Answers[machineFlag]) < s.Nodes {
+		draft.Advice = append(draft.Advice, fmt.Sprintf("In %s, replace each %s with the machine's MAC address or the address of its BMC.",
+			inventoryFile, machines.Placeholder))
+	}
+	draft.Advice = append(draft.Advice, "Switch the machines off. Each needs an empty disk, UEFI and a TPM 2.0.")
+	return draft, nil
+}
+
+func draftHardware(s clusterdir.Settings) ([]machines.Hardware, error) {
+	given := s.Answers[machineFlag]
+	if len(given) > s.Nodes {
+		return nil, hints.With(fmt.Errorf("--%s names %d machines for %d nodes", machineFlag, len(given), s.Nodes), "correct it, or --nodes")
+	}
+	var all []machines.Hardware
+	for i := range s.Nodes {
+		h := hardware{MAC: machines.Placeholder, BMC: machines.Placeholder}
+		if i < len(given) {
+			h, _ = parseMachine(given[i]) // The question has checked it.
+			if slices.ContainsFunc(all, func(other machines.Hardware) bool { return other.MAC == h.MAC }) {
+				return nil, fmt.Errorf("--%s names %s twice", machineFlag, h.MAC)
+			}
+		}
+		bmc, err := clusterdir.RenderHCL(bmcTemplate, h)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, machines.Hardware{MAC: h.MAC, Keys: string(bmc)})
+	}
+	return all, nil
+}

@@ -1,0 +1,248 @@
+package rack
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/operate/redfish"
+)
+
+// cleanupContext is for the requests that put a BMC back in order, which are also sent after an interruption.
+func cleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+}
+
+func lacking(err error) bool {
+	return errors.Is(err, redfish.ErrUnsupported) || errors.Is(err, redfish.ErrLicence)
+}
+
+// arm sets the machine's next boot to the installer, by the first method that works. The caller calls disarm, also
+// after an error.
+func (s *server) arm(ctx context.Context, v *installWindow) error {
+	methods, err := v.untried()
+	if err != nil {
+		return err
+	}
+	var refusals []error
+	for i, method := range methods {
+		v.armed = true
+		v.method = method.kind
+		v.trial.method = method
+		err := v.bmc.BootOnce(ctx, method.request, s.bootURL(v.machine, method))
+		if err == nil {
+			v.trial.failed = append(v.trial.failed, methods[:i]...)
+			return nil
+		}
+		if !v.concernsMethod(ctx, err) {
+			return err
+		}
+		if i == 0 || refusals[len(refusals)-1].Error() != err.Error() {
+			refusals = append(refusals, err)
+		}
+		reason, _ := hints.Split(err.Error())
+		v.say(fmt.Sprintf("cannot use %s: %s", method.words, reason))
+		s.disarm(ctx, v)
+	}
+	err = errors.Join(refusals...)
+	if offered, _ := v.offeredMethods(); !s.rack.hasProxy() && slices.ContainsFunc(offered, bootMethod.isPXE) {
+		return hints.With(err, "to boot by PXE, "+proxyHint)
+	}
+	return err
+}
+
+// concernsMethod reports whether another boot method may work after an error.
+func (m *machine) concernsMethod(ctx context.Context, err error) bool {
+	if errors.Is(err, redfish.ErrSelfTest) {
+		return false
+	}
+	_, unreachable := m.bmc.Power(ctx)
+	return unreachable == nil
+}
+
+// rehearse returns an error if the BMC of a running machine accepts no boot method, so that a power cut would be in
+// vain. A machine with an empty disk may never leave its self-test, in which the BMC cannot tell.
+func (s *server) rehearse(ctx context.Context, v *installWindow) error {
+	defer s.disarm(ctx, v)
+	if err := s.arm(ctx, v); !errors.Is(err, redfish.ErrSelfTest) {
+		return err
+	}
+	return nil
+}
+
+// disarm undoes arm, so that no later boot depends on this server.
+func (s *server) disarm(ctx context.Context, v *installWindow) {
+	if v.bmc == nil || !v.armed {
+		return
+	}
+	v.armed = false
+	// Each step has its own time, because a BMC may refuse the first for the whole self-test.
+	cancelling, cancel := cleanupContext(ctx)
+	defer cancel()
+	bootErr := v.bmc.CancelBoot(cancelling)
+	ejecting, cancel := cleanupContext(ctx)
+	defer cancel()
+	base := s.base(v.machine, redfish.Medium)
+	if err := errors.Join(bootErr, v.bmc.Eject(ejecting, "http:"+base), v.bmc.Eject(ejecting, "https:"+base)); err != nil {
+		v.say("warning: the one-time boot or the virtual medium may still be set: " + err.Error())
+	}
+}
+
+// boot starts the installer of a machine that is off, or that has no BMC. It returns when the installer has finished,
+// or when a held visit has its finding.
+func (s *server) boot(ctx context.Context, v *installWindow) error {
+	for {
+		if err := s.start(ctx, v); err != nil {
+			s.disarm(ctx, v)
+			return err
+		}
+		if next, err := s.awaitOrGiveWay(ctx, v); !next {
+			return err
+		}
+	}
+}
+
+// start needs the machine to be off, because some BMCs refuse changes during the self-test, and because the installer
+// of an earlier run must not call once the visit has begun.
+func (s *server) start(ctx context.Context, v *installWindow) error {
+	if v.bmc == nil {
+		v.method = redfish.PXE
+		s.expect(v)
+		v.say("start it from the network now; the server answers to " + v.MAC)
+		return nil
+	}
+	if err := s.arm(ctx, v); err != nil {
+		return err
+	}
+	if v.enrolFirst {
+		if err := s.enrol(ctx, v); err != nil {
+			return err
+		}
+	}
+	if err := v.noteBoot(); err != nil {
+		return err
+	}
+	v.trial.served.Store(0)
+	s.expect(v)
+	v.say("powering on, to boot the installer by " + v.trial.method.words)
+	return v.bmc.PowerOn(ctx)
+}
+
+// carryOut lets the installer of a held visit do its work, now that the disk has been checked. The machine boots a
+// second time if its firmware must change first, or if its installer cannot go on. The result is the visit that ends.
+func (s *server) carryOut(ctx context.Context, v *installWindow) (*installWindow, error) {
+	enrol, err := s.needsEnrolment(ctx, v)
+	if err != nil {
+		return v, err
+	}
+	if !enrol && v.canGoOn() {
+		v.release()
+		return v, s.await(ctx, v, s.rack.Limits.Wait)
+	}
+	if v.bmc == nil {
+		v.say("its installer is that of an earlier image: start it from the network once more")
+	} else if err := v.bmc.PowerOff(ctx); err != nil {
+		return v, err
+	}
+	s.dismiss(v.machine)
+	again := newVisit(v.machine, v.Assignment)
+	again.enrolFirst = enrol
+	again.secure = v.secure
+	return again, s.boot(ctx, again)
+}
+
+// errNoCall is the error of await for an installer that has not called at all.
+var errNoCall = errors.New("its installer has not called")
+
+var errNodeInstead = errors.New("it has started its node instead of the installer")
+
+func (s *server) noCall(within time.Duration) error {
+	return hints.With(fmt.Errorf("%w within %s", errNoCall, within), s.bootHint())
+}
+
+// await returns when the installer has finished, when a held visit has its finding, or when a node answers instead.
+// first is how long the installer may take to call.
+func (s *server) await(ctx context.Context, v *installWindow, first time.Duration) error {
+	defer s.disarm(ctx, v)
+	return s.watch(ctx, v, first)
+}
+
+// watch is await that leaves the machine armed unless the installer calls.
+func (s *server) watch(ctx context.Context, v *installWindow, first time.Duration) error {
+	deadline := time.NewTimer(first)
+	arrived := v.arrived
+	look := time.NewTicker(s.rack.Limits.Pace)
+	defer look.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-arrived: // The installer runs from memory.
+			s.disarm(ctx, v)
+			arrived = nil
+			deadline.Reset(s.rack.Limits.Wait)
+		case <-v.news:
+			deadline.Reset(s.rack.Limits.Wait)
+		case err := <-v.alarm:
+			return err
+		case f := <-v.found:
+			v.finding = &f
+			return nil
+		case err := <-v.ended:
+			return s.end(ctx, v, err)
+		case <-look.C:
+			// The firmware may have booted a node from the disk, or the installer's last message may have been lost.
+			if !v.nodeHasStarted(ctx) || len(v.found) > 0 || len(v.ended) > 0 {
+				continue
+			}
+			if v.Erase {
+				return hints.With(errNodeInstead, s.bootHint())
+			}
+			return nil
+		case <-deadline.C:
+			if closed(v.arrived) {
+				return hints.With(fmt.Errorf("its installer has made no progress for %s", s.rack.Limits.Wait),
+					"read its console")
+			}
+			return s.noCall(first)
+		}
+	}
+}
+
+func (s *server) bootHint() string {
+	return "read its console; it must boot by UEFI, get an address by DHCP, trust the image if Secure Boot is on, and " +
+		"reach " + s.url.Host + "; without untagged DHCP, set install_network in the inventory or install_vlan in the bake"
+}
+
+// nodeHasStarted reports whether a node answers at the machine's address that has started from the machine's disk.
+func (v *installWindow) nodeHasStarted(ctx context.Context) bool {
+	// The old node may run on other hardware, or until somebody restarts its machine.
+	oldNodeMayRun := v.mayHaveMoved() || v.bmc == nil
+	if v.Erase && (oldNodeMayRun || closed(v.arrived)) {
+		return false
+	}
+	n, _ := v.ask(ctx)
+	return n != nil
+}
+
+// end switches a machine off whose installer has nothing more to do, so that the next run can start it.
+func (s *server) end(ctx context.Context, v *installWindow, err error) error {
+	if err == nil && v.Install {
+		return nil
+	}
+	if v.isHeld() {
+		return errors.Join(err, s.withdraw(ctx, v))
+	}
+	if v.bmc != nil {
+		if offErr := v.bmc.PowerOff(ctx); offErr != nil {
+			return errors.Join(err, offErr) // The record stays, because the next run knows the hardware by it.
+		}
+	}
+	if err != nil {
+		return errors.Join(err, v.forgetBoot())
+	}
+	return v.set(record{})
+}

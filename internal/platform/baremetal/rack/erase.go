@@ -1,0 +1,203 @@
+package rack
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/node/install"
+	"github.com/strongroom/strongroom/internal/operate/removal"
+)
+
+// Erasure describes "erase" or "replace".
+type Erasure struct {
+	Name    string
+	Replace bool // install the machine again, and wait until it is a verified member
+	Abandon bool // do not ask the cluster, and do not remove the member
+	// Keep is the number of healthy members that must remain. If it is 0, the inventory decides.
+	Keep int
+	// RisksBackup erases the machine even if it has the only copy of the newest backup.
+	RisksBackup bool
+	// Confirm gets a printable description of what will happen, after all checks and before any change.
+	Confirm func(description string) error
+}
+
+// Erase removes one machine from its cluster if the cluster can lose it, and destroys the content of its disk. The
+// member is removed only after the installer has shown that the disk is the right one and can be used. Until then, a
+// failure leaves the machine as it was.
+func (r *Rack) Erase(ctx context.Context, e Erasure) error {
+	machines, done, err := r.observe(ctx, []string{e.Name})
+	if err != nil {
+		return err
+	}
+	defer done()
+	return each(machines, func(m *machine) error { return m.erase(ctx, e) })
+}
+
+func (m *machine) erase(ctx context.Context, e Erasure) error {
+	if err := m.checkErasure(e); err != nil {
+		return err
+	}
+	k, err := m.kitFor(ctx, e)
+	if err != nil {
+		return err
+	}
+	defer k.close()
+	s, err := m.rack.serve(k, []*machine{m})
+	if err != nil {
+		return err
+	}
+	defer s.close()
+	v := heldVisit(m, install.Assignment{Erase: true, Install: e.Replace})
+	leaving, err := s.getConsent(ctx, v, e)
+	if err != nil {
+		return err
+	}
+	m.trial.erasure = e
+	m.trial.leaving = leaving
+	if err := m.stop(ctx, leaving); err != nil {
+		return err
+	}
+	if err := s.giveUpNode(ctx, v, leaving); err != nil {
+		return errors.Join(err, s.withdraw(ctx, v))
+	}
+	v, err = s.carryOut(ctx, v)
+	if err != nil || !e.Replace {
+		return err
+	}
+	if err := m.follow(ctx, s, v, m.nodeID()); err != nil {
+		return err
+	}
+	return m.rack.keepIntermediate(ctx, []*machine{m})
+}
+
+// checkErasure returns why the machine must not or cannot be taken through the installer.
+func (m *machine) checkErasure(e Erasure) error {
+	if err := cmp.Or(m.recordErr, m.bmcErr, m.checkIdentity(), m.checkOwnRecord(), m.checkPowerCut()); err != nil {
+		return err
+	}
+	// A node that refuses the connection can be replaced. An address that cannot be tried would fail the new node too.
+	untried := m.node == nil && dialFailed(m.nodeErr) && !silent(m.nodeErr)
+	if untried && !m.off() && !e.Abandon {
+		return m.unasked()
+	}
+	if e.Replace {
+		if err := m.checkBootstrap((*machine).mayBeMember); err != nil {
+			return err
+		}
+	}
+	_, err := m.methods()
+	return err
+}
+
+// getConsent asks the cluster and the operator, and tries the BMC. It returns nil if no member is to be removed.
+func (s *server) getConsent(ctx context.Context, v *installWindow, e Erasure) (*departure, error) {
+	leaving, err := v.departure(ctx, e)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.planFirstBoot(ctx, v); err != nil {
+		return nil, err
+	}
+	if err := e.Confirm(page.PrintableLines(v.describe(e, leaving))); err != nil {
+		return nil, err
+	}
+	// The answer may have taken long, so everybody is asked again.
+	v.refresh(ctx)
+	if err := cmp.Or(ctx.Err(), v.checkErasure(e)); err != nil {
+		return nil, err
+	}
+	again, err := v.departure(ctx, e)
+	if err != nil {
+		return nil, err
+	}
+	if again != nil && (leaving == nil || leaving.Member != again.Member) {
+		return nil, hints.With(fmt.Errorf("it has become the member %s meanwhile", again.Member), "run the command again")
+	}
+	if v.bmc == nil || v.off() {
+		return again, nil
+	}
+	if again == nil {
+		return nil, s.rehearse(ctx, v)
+	}
+	// A working member must not be stopped if its BMC then turns out to be unable to boot the installer.
+	defer s.disarm(ctx, v)
+	return again, s.arm(ctx, v)
+}
+
+// giveUpNode boots the installer, checks the disk, and only then removes the member. It writes nothing to a node's disk.
+func (s *server) giveUpNode(ctx context.Context, v *installWindow, leaving *departure) error {
+	if err := s.boot(ctx, v); err != nil {
+		return err
+	}
+	if v.finding == nil {
+		return hints.With(errors.New("the installer of an earlier run has finished"), "run the command again")
+	}
+	if !v.canGoOn() && v.bmc != nil { // It is restarting from its disk, or has to be started again in any case.
+		if err := v.bmc.PowerOff(ctx); err != nil {
+			return err
+		}
+	}
+	if err := v.checkDiskToErase(ctx, *v.finding); err != nil {
+		return err
+	}
+	unrecordedMember := leaving != nil && !v.record.hasSecrets()
+	nodeIsElsewhere := !v.finding.Node && (v.newHardware() || unrecordedMember)
+	if nodeIsElsewhere && !v.Install {
+		return hints.With(errors.New("its disk has no node, so its secrets may be on the disk of another machine"),
+			"set mac and bmc to those of the machine that was installed; replace accepts a disk without a node")
+	}
+	if !v.finding.Node && v.record.Stage != erasing {
+		v.say("warning: its disk shows no node; if the node's disk is elsewhere, that disk still has its secrets")
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if leaving != nil {
+		return leaving.remove(ctx)
+	}
+	return v.noteErasing(false)
+}
+
+// kitFor reads the machine's credentials only if it is installed again.
+func (m *machine) kitFor(ctx context.Context, e Erasure) (*installAssets, error) {
+	if e.Replace {
+		return m.rack.prepare(ctx, []*machine{m})
+	}
+	return m.rack.openKit(ctx, m)
+}
+
+func (v *installWindow) describe(e Erasure, leaving *departure) string {
+	m := v.machine
+	text := fmt.Sprintf("This destroys everything on the disk %s of %s (%s), including its audit log.\n", m.Disk, m.Name, m.MAC)
+	if h := m.hardware; m.BMC != nil {
+		text += fmt.Sprintf("The BMC %s restarts its %s %s with the serial number %q, which is %s.\n", m.BMC.Address,
+			h.Manufacturer, h.Model, h.Serial, strings.ToLower(string(h.Power)))
+	}
+	switch {
+	case e.Abandon:
+		text += "The cluster is not asked. It may lose its quorum, and this may be the last copy of its data."
+	case leaving == nil:
+		text += "The machine is not a member of the cluster " + m.Config.ClusterName + "."
+	case leaving.beforeStop:
+		text += fmt.Sprintf("The member %s is removed from the cluster %s before the disk can be checked, because the "+
+			"cluster has no quorum while it is stopped.", leaving.Member, m.Config.ClusterName)
+	default:
+		text += fmt.Sprintf("When the installer has checked the disk, the member %s is removed from the cluster %s, "+
+			"which can lose it.", leaving.Member, m.Config.ClusterName)
+	}
+	if leaving != nil && leaving.Keep == 1 {
+		text += "\n" + removal.OneCopyWarning
+	}
+	if v.enrolFirst {
+		text += "\nThe firmware gets the image's certificate before the disk can be checked, which locks encrypted data."
+	}
+	if e.Replace {
+		text += "\nThe machine is then installed again, and gets its secrets once more."
+	}
+	return text
+}

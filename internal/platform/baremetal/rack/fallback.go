@@ -1,0 +1,171 @@
+package rack
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+)
+
+// Firmware that ignores a boot method goes on to the disk, so the machine may be running a node or somebody's system
+// when the next method is due. This file restarts it only if a new run of the command could.
+
+// trial is the state of a run's attempts to boot a machine's installer.
+type trial struct {
+	method bootMethod // of the latest start
+	failed []bootMethod
+	served atomic.Int64 // bytes of boot files since the latest start
+	alone  bool         // the machine holds [server.restarts]
+
+	// What the operator has agreed to, under "erase" and "replace".
+	erasure Erasure
+	leaving *departure
+}
+
+// untried returns the methods that have not failed in this run.
+func (m *machine) untried() ([]bootMethod, error) {
+	methods, err := m.methods()
+	return slices.DeleteFunc(methods, func(b bootMethod) bool { return slices.Contains(m.trial.failed, b) }), err
+}
+
+// probeSize is more than firmware reads from a drive that it only looks at.
+const probeSize = 8 << 20
+
+// loaded reports whether the firmware has obeyed the boot method. Another method would not help such a machine.
+func (s *server) loaded(v *installWindow) bool {
+	return closed(v.arrived) || v.trial.served.Load() >= min(s.program().Size, probeSize)
+}
+
+// loadLimit is the time in which firmware must begin to load the installer.
+func (r *Rack) loadLimit(b bootMethod) time.Duration {
+	if r.patience != nil {
+		return r.patience(b)
+	}
+	return r.Limits.Wait / 2
+}
+
+// awaitOrGiveWay is await for a machine that has just been started. next reports that the firmware has ignored the
+// method, and that the machine is off again for the next one.
+func (s *server) awaitOrGiveWay(ctx context.Context, v *installWindow) (next bool, _ error) {
+	defer s.disarm(ctx, v)
+	defer func() {
+		if closed(v.arrived) {
+			v.noteMethod(true)
+		}
+	}()
+	limit := s.rack.loadLimit(v.trial.method)
+	err := s.watch(ctx, v, limit)
+	noInstaller := errors.Is(err, errNoCall) || errors.Is(err, errNodeInstead)
+	var refusal error
+	if noInstaller && v.bmc != nil && !s.loaded(v) {
+		v.noteMethod(false)
+		if others, _ := v.untried(); len(others) > 1 {
+			v.say("its firmware has not loaded the installer by " + v.trial.method.words)
+			refusal = s.stopForNextMethod(ctx, v)
+			if refusal == nil {
+				v.trial.failed = append(v.trial.failed, v.trial.method)
+				return true, nil
+			}
+			reason, _ := hints.Split(refusal.Error())
+			v.say("it is not restarted for the next boot method: " + reason)
+		}
+	}
+	if errors.Is(err, errNoCall) { // The firmware may only be slow.
+		err = s.watch(ctx, v, s.rack.Limits.Wait-limit)
+	}
+	if errors.Is(err, errNoCall) {
+		err = s.noCall(s.rack.Limits.Wait)
+	}
+	if err != nil && refusal != nil && !s.loaded(v) {
+		refusal = hints.With(fmt.Errorf("it was not restarted: %w", refusal), "the next run begins with another boot method")
+		return false, errors.Join(err, refusal)
+	}
+	return false, err
+}
+
+// stopForNextMethod cuts the power if fresh evidence allows that.
+func (s *server) stopForNextMethod(ctx context.Context, v *installWindow) error {
+	now, err := v.lookAgain(ctx)
+	if err != nil {
+		return err
+	}
+	var leaving *departure
+	if v.Erase {
+		leaving, err = now.checkSecondStop(ctx, &v.trial)
+	} else {
+		err = now.checkSecondStart()
+	}
+	if err != nil {
+		return err
+	}
+	if now.hardware.RunsSystem && now.node == nil {
+		return hints.With(errors.New("its BMC reports a running operating system"),
+			"if the machine's console shows that it is not in use, shut it down there")
+	}
+	diskUnknown := !v.Erase && v.isHeld()
+	if diskUnknown && now.unvouched() && !v.trial.alone {
+		if err := s.beginAlone(ctx, v); err != nil {
+			return err
+		}
+		return s.stopForNextMethod(ctx, v) // The turn may have been long in coming.
+	}
+	// An installer that called from now on would lose its power, and its successor would count as an imitator.
+	s.dismiss(v.machine)
+	if s.loaded(v) {
+		err = errors.New("it is loading the installer after all")
+	} else {
+		err = now.stop(ctx, leaving)
+	}
+	if err != nil {
+		s.expect(v)
+	}
+	return err
+}
+
+// lookAgain returns the machine as a new run would see it. The run's own survey is shared, and stays as it is.
+func (m *machine) lookAgain(ctx context.Context) (*machine, error) {
+	s, err := m.rack.newSurvey()
+	if err != nil {
+		return nil, err
+	}
+	now := s.all[slices.Index(m.all, m)]
+	now.bmc = m.bmc
+	if now.hardware, err = m.bmc.Describe(ctx); err != nil {
+		return nil, err
+	}
+	s.refresh(ctx)
+	now.askClusterForMembers(ctx)
+	return now, cmp.Or(ctx.Err(), now.recordErr, now.checkIdentity())
+}
+
+// checkSecondStart applies the rules of --restart.
+func (m *machine) checkSecondStart() error {
+	if m.off() {
+		return nil
+	}
+	if m.node != nil || m.record.hasSecrets() {
+		return errors.New("it may have started its node")
+	}
+	return m.checkRestart()
+}
+
+// checkSecondStop applies the rules of "erase" once more. It returns nil if the machine is not a member.
+func (m *machine) checkSecondStop(ctx context.Context, agreed *trial) (*departure, error) {
+	if err := m.checkErasure(agreed.erasure); err != nil {
+		return nil, err
+	}
+	leaving, err := m.departure(ctx, agreed.erasure)
+	if leaving == nil {
+		return nil, err
+	}
+	sameMember := agreed.leaving != nil && !agreed.leaving.removed && agreed.leaving.Member == leaving.Member
+	if !sameMember || leaving.beforeStop {
+		return nil, fmt.Errorf("it is the member %s, and its cluster has changed since you agreed", leaving.Member)
+	}
+	return leaving, nil
+}

@@ -1,0 +1,108 @@
+package baremetal
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
+	"github.com/strongroom/strongroom/internal/clusterdir/machines"
+	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
+)
+
+// blocksDir keeps the inventory from which each machine was started. After its block has been deleted, nothing else names
+// the BMC through which its disk can be erased.
+const blocksDir = "rack.state/inventories"
+
+func (p *planner) blockPath(name string) string {
+	return p.run.Dir.Path(blocksDir + "/" + name + ".hcl")
+}
+
+func (p *planner) rememberBlocks(names ...string) error {
+	if err := os.MkdirAll(p.run.Dir.Path(blocksDir), 0o755); err != nil {
+		return err
+	}
+	for _, name := range names {
+		if err := atomicfile.WriteFile(p.blockPath(name), p.Content, 0o644); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *planner) forgetBlock(name string) error {
+	if err := os.Remove(p.blockPath(name)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// formerMachines returns the installed machines of which the inventory has neither the name, the hardware nor the address.
+func (p *planner) formerMachines() ([]inventory.Machine, error) {
+	files, err := os.ReadDir(p.run.Dir.Path(blocksDir))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	var former []inventory.Machine
+	for _, file := range files {
+		name, isInventory := strings.CutSuffix(file.Name(), ".hcl")
+		isNamed := slices.ContainsFunc(p.Written.Machines, func(m inventory.Machine) bool { return m.Name == name })
+		if !isInventory || isNamed || !rack.HasSecrets(p.Written, name) {
+			continue
+		}
+		old, err := p.readBlock(name)
+		if err != nil {
+			return nil, fmt.Errorf("read %s: %w", p.blockPath(name), err)
+		}
+		wasRenamed := func(m inventory.Machine) bool { return m.MAC == old.MAC || m.Address == old.Address }
+		if !slices.ContainsFunc(p.Written.Machines, wasRenamed) {
+			former = append(former, *old)
+		}
+	}
+	return former, nil
+}
+
+func (p *planner) readBlock(name string) (*inventory.Machine, error) {
+	content, err := text.ReadFileUpTo(p.blockPath(name), inventory.MaxSize)
+	if err != nil {
+		return nil, err
+	}
+	inv, err := p.Parse(p.Written.Path, content, nil)
+	if err != nil {
+		return nil, err
+	}
+	named, err := inv.Select(name)
+	if err != nil {
+		return nil, err
+	}
+	return named[0], nil
+}
+
+func (p *planner) planRemovals() {
+	former, err := p.formerMachines()
+	p.block(err)
+	for _, m := range former {
+		title := fmt.Sprintf("Remove %s from the cluster, ERASE ITS DISK with its audit log, and switch it off.", m.Name)
+		step := p.eraseStep(title, rack.Erasure{Name: m.Name, Keep: p.Cluster().Size}, former...)
+		step.Check = withHint(step.Check, "if the machine is gone for good, delete "+p.blockPath(m.Name))
+		p.work.Remove = append(p.work.Remove, step)
+	}
+	p.block(p.CheckMembers(p.view, func(member operator.Member) bool { return machines.Runs(member, former...) }))
+}
+
+func withHint(check func(context.Context) error, hint string) func(context.Context) error {
+	return func(ctx context.Context) error {
+		if err := check(ctx); err != nil {
+			return hints.With(err, hint)
+		}
+		return nil
+	}
+}

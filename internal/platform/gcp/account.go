@@ -1,0 +1,129 @@
+package gcp
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"path"
+	"sync"
+	"time"
+
+	"golang.org/x/oauth2/google"
+	"google.golang.org/api/option"
+	htransport "google.golang.org/api/transport/http"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/platform/gcp/gcpcheck"
+	"github.com/strongroom/strongroom/internal/platform/gcp/gcppublish"
+	"github.com/strongroom/strongroom/internal/platform/publish"
+	"github.com/strongroom/strongroom/internal/platform/scalinggroup"
+)
+
+const computeAPI = "https://compute.googleapis.com/compute/v1/projects/"
+
+// client names its project in each request, so no login can lead it to another one.
+type client struct {
+	project, region, group, bucket string
+	networkProject, subnetwork     string
+	zones                          int
+
+	credentials *google.Credentials
+	transport   http.RoundTripper
+}
+
+func open(root *scalinggroup.Root) scalinggroup.Account {
+	c := &client{
+		project: root.Text("project"), region: root.Text("region"), group: root.Text("name"), bucket: root.Text("backend.bucket"),
+		subnetwork: root.Text("subnetwork"), zones: 3,
+	}
+	c.networkProject = c.project
+	if root.Has("network_project") {
+		c.networkProject = root.Text("network_project")
+	}
+	if root.Has("zones") {
+		c.zones = len(root.List("zones"))
+	}
+	return c
+}
+
+func (c *client) Zones() int { return c.zones }
+
+func (c *client) Login(ctx context.Context) (err error) {
+	lasting := context.WithoutCancel(ctx) // The library renews its tokens with it.
+	c.credentials, err = google.FindDefaultCredentials(lasting, "https://www.googleapis.com/auth/cloud-platform")
+	if err == nil {
+		_, err = c.Credentials(ctx)
+	}
+	if err != nil {
+		return hints.With(err, `run "gcloud auth login --update-adc", or set GOOGLE_APPLICATION_CREDENTIALS`)
+	}
+	c.transport, err = htransport.NewTransport(lasting, publish.Retrying(time.Second), option.WithCredentials(c.credentials))
+	return err
+}
+
+func (c *client) Credentials(ctx context.Context) ([]string, error) {
+	token, err := gcpcheck.AccessToken(ctx, c.credentials)
+	return []string{"GOOGLE_OAUTH_ACCESS_TOKEN=" + token}, err
+}
+
+func (c *client) get(ctx context.Context, address string, output any) error {
+	return scalinggroup.Call(ctx, c.transport, http.MethodGet, address, nil, output)
+}
+
+func (c *client) post(ctx context.Context, address string, input, output any) error {
+	return scalinggroup.Call(ctx, c.transport, http.MethodPost, address, input, output)
+}
+
+func (c *client) Networks(ctx context.Context) ([]string, error) {
+	var subnetwork struct{ IPCIDRRange string }
+	err := c.get(ctx, computeAPI+c.networkProject+"/regions/"+c.region+"/subnetworks/"+c.subnetwork, &subnetwork)
+	return []string{subnetwork.IPCIDRRange}, err
+}
+
+func (c *client) Machines(ctx context.Context) ([]scalinggroup.Machine, error) {
+	var group struct {
+		ManagedInstances []struct{ Instance, CurrentAction string }
+	}
+	err := c.post(ctx, computeAPI+c.project+"/regions/"+c.region+"/instanceGroupManagers/"+c.group+"/listManagedInstances", nil, &group)
+	if err != nil {
+		return nil, scalinggroup.Unless(http.StatusNotFound, err)
+	}
+	var machines []scalinggroup.Machine
+	for _, managed := range group.ManagedInstances {
+		if managed.Instance != "" && managed.CurrentAction != "DELETING" {
+			zone := path.Dir(path.Dir(managed.Instance)) // The URL ends with ZONE/instances/NAME.
+			machines = append(machines, scalinggroup.Machine{Name: path.Base(managed.Instance), Zone: path.Base(zone)})
+		}
+	}
+	errs := make([]error, len(machines))
+	var requests sync.WaitGroup
+	for i := range machines {
+		requests.Go(func() { errs[i] = c.complete(ctx, &machines[i]) })
+	}
+	requests.Wait()
+	return machines, errors.Join(errs...)
+}
+
+// complete adds the id and the address, if the machine exists yet.
+func (c *client) complete(ctx context.Context, m *scalinggroup.Machine) error {
+	var instance struct {
+		ID                string
+		NetworkInterfaces []struct{ NetworkIP string }
+	}
+	err := c.get(ctx, computeAPI+c.project+"/zones/"+m.Zone+"/instances/"+m.Name, &instance)
+	m.ID = instance.ID
+	if len(instance.NetworkInterfaces) > 0 {
+		m.Address = instance.NetworkInterfaces[0].NetworkIP
+	}
+	return scalinggroup.Unless(http.StatusNotFound, err)
+}
+
+func (c *client) Publish(ctx context.Context, request publish.Request, keys scalinggroup.BootKeys) (string, error) {
+	clients, err := gcppublish.Connect(ctx, option.WithCredentials(c.credentials))
+	if err != nil {
+		return "", err
+	}
+	settings := gcppublish.Config{Project: c.project, Bucket: c.bucket, StorageLocation: c.region, BootCertificate: keys.Certificate}
+	result, err := gcppublish.Publish(ctx, clients, settings, request)
+	return result.Image, err
+}

@@ -1,0 +1,60 @@
+package lab
+
+import (
+	"fmt"
+	"os"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/machines"
+)
+
+const containersFile = "container.hcl"
+
+// Containers is the platform "container".
+type Containers struct{}
+
+// Name implements [clusterdir.Platform].
+func (Containers) Name() string { return control.Container }
+
+// Questions implements [clusterdir.Platform].
+func (Containers) Questions() []clusterdir.Question { return nil }
+
+// Recognizes implements [clusterdir.Platform].
+func (Containers) Recognizes(dir clusterdir.Directory) bool {
+	_, err := os.Stat(dir.Path(containersFile))
+	return err == nil
+}
+
+// Draft implements [clusterdir.Platform].
+func (Containers) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
+	return draft(s, machines.Layout{File: containersFile, Image: clusterdir.ImageDraft{Platform: control.Container}})
+}
+
+// Open implements [clusterdir.Platform].
+func (Containers) Open(dir clusterdir.Directory) (clusterdir.Provider, error) {
+	lab, err := Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	s, err := lab.open(containersFile, nspawn(lab))
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range s.Written.Machines {
+		if m.Config.Network != nil {
+			return nil, hints.With(fmt.Errorf("%s: %s: a container cannot have a network block", s.Written.Path, m.Name),
+				"remove the block, because the lab sets the network up; to try it, use the platform lab")
+		}
+	}
+	return containerSite{s}, nil
+}
+
+type containerSite struct{ provider }
+
+func (s containerSite) Cluster() clusterdir.Cluster {
+	cluster := s.provider.Cluster()
+	cluster.InContainers = true
+	return cluster
+}

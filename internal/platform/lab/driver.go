@@ -1,0 +1,80 @@
+package lab
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"net/netip"
+	"path/filepath"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/vm"
+)
+
+// driver implements [vm.Hypervisor].
+type driver struct {
+	engine
+	lab hypervisor.Lab
+}
+
+func (d driver) State(ctx context.Context, m vm.Machine) (vm.State, error) {
+	exists, err := d.lab.Has(m.Label)
+	if !exists {
+		return vm.Absent, err
+	}
+	status, err := d.lab.Status(ctx)
+	if slices.Contains(status.On, m.Label) {
+		return vm.On, nil
+	}
+	return vm.Off, err
+}
+
+func (d driver) Restarts(ctx context.Context, m vm.Machine) (int, error) {
+	status, err := d.lab.Status(ctx)
+	return status.Restarts[m.Label], err
+}
+
+func (d driver) Create(ctx context.Context, r *clusterdir.Run, m vm.Machine, seed []byte) ([]clusterdir.Task, error) {
+	image, err := filepath.Abs(r.Dir.Path(clusterdir.ImageDir + "/disk.raw"))
+	if err != nil {
+		return nil, err
+	}
+	if err := d.create(ctx, m.Label, image, seed); err != nil {
+		return nil, err
+	}
+	return nil, d.SwitchOn(ctx, r, m)
+}
+
+func (d driver) SwitchOn(ctx context.Context, r *clusterdir.Run, m vm.Machine) error {
+	placed, err := place(m)
+	if err != nil {
+		return err
+	}
+	placed.Alone = r.Provider.Cluster().Size == 1
+	return d.lab.SwitchOn(ctx, placed, d.commandLine(r.Program, "lab", "serve", string(d.lab)))
+}
+
+func (d driver) Destroy(ctx context.Context, _ *clusterdir.Run, m vm.Machine) ([]clusterdir.Task, error) {
+	return nil, d.lab.Destroy(ctx, m.Label)
+}
+
+func (driver) Tidy(vm.Machine) error { return nil }
+
+func (d driver) Console(m vm.Machine) string { return d.lab.Console(m.Label) }
+
+func place(m vm.Machine) (hypervisor.Machine, error) {
+	address, err := netip.ParseAddr(m.Address)
+	if err != nil || !network.Machines.Contains(address) {
+		return hypervisor.Machine{}, hints.With(fmt.Errorf("%s is not an address of the lab's machines", m.Address),
+			"choose one in "+network.Machines.String())
+	}
+	mac, err := net.ParseMAC(m.MAC)
+	if err != nil {
+		return hypervisor.Machine{}, err
+	}
+	return hypervisor.Machine{Name: m.Label, Address: address, MAC: network.MAC(mac)}, nil
+}

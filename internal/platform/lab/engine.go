@@ -1,0 +1,58 @@
+package lab
+
+import (
+	"context"
+	"errors"
+
+	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/platform/lab/container"
+	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
+	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
+	"github.com/strongroom/strongroom/internal/platform/vm"
+)
+
+// engine is what differs between containers and virtual machines.
+type engine interface {
+	// Check finds what this computer lacks.
+	Check(context.Context) error
+	create(ctx context.Context, name, image string, seed []byte) error
+	// commandLine adds what the background process needs to run such machines.
+	commandLine(argv ...string) []string
+	// warnings are shown before machines start.
+	warnings() []string
+}
+
+type nspawn Lab
+
+func (nspawn) Check(ctx context.Context) error { return container.Check(ctx) }
+
+func (n nspawn) create(ctx context.Context, name, image string, seed []byte) error {
+	return n.machines.Container(name).Create(ctx, image, seed)
+}
+
+func (nspawn) commandLine(argv ...string) []string { return container.CommandLine(argv...) }
+
+func (nspawn) warnings() []string { return []string{control.ContainerWarning} }
+
+type qemuEngine Lab
+
+func (qemuEngine) Check(context.Context) error {
+	return errors.Join(hypervisor.Check(), vm.CheckFirmware())
+}
+
+func (q qemuEngine) create(ctx context.Context, name, image string, seed []byte) error {
+	firmware, err := vm.Firmware(q.dir)
+	if err != nil {
+		return err
+	}
+	return q.machines.Create(ctx, name, hypervisor.Parts{Image: image, Seed: seed, Firmware: firmware})
+}
+
+func (qemuEngine) commandLine(argv ...string) []string { return argv }
+
+func (qemuEngine) warnings() []string {
+	if !qemu.Emulated(qemu.AMD64) {
+		return nil
+	}
+	return []string{"KVM is not available, so QEMU emulates the processors, and a boot takes minutes."}
+}

@@ -1,0 +1,77 @@
+package lab
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/platform/lab/container"
+	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
+	"github.com/strongroom/strongroom/internal/platform/vm"
+)
+
+// Lab is the machines of a directory. It needs neither keys nor a valid inventory.
+type Lab struct {
+	dir      clusterdir.Directory
+	machines hypervisor.Lab
+}
+
+// Open refuses the directories of other platforms.
+func Open(dir clusterdir.Directory) (Lab, error) {
+	if !(Platform{}).Recognizes(dir) && !(Containers{}).Recognizes(dir) {
+		return Lab{}, hints.With(fmt.Errorf("%s contains no %s and no %s", dir, inventoryFile, containersFile),
+			"name a directory that imagebuild init has written for the platform container or lab")
+	}
+	state, err := filepath.Abs(dir.Path(stateDir))
+	return Lab{dir, hypervisor.Lab(state)}, err
+}
+
+// Find returns the machine with a name.
+func (l Lab) Find(name string) (vm.Machine, error) {
+	all, err := vm.Recorded(l.dir.Path(recordsFile))
+	if err != nil {
+		return vm.Machine{}, err
+	}
+	var names []string
+	for _, m := range all {
+		if m.Name == name {
+			return m, nil
+		}
+		names = append(names, m.Name)
+	}
+	return vm.Machine{}, hints.With(fmt.Errorf("the lab has no machine %q", name), "it has "+cmp.Or(strings.Join(names, ", "), "none yet"))
+}
+
+// CutPower stops one machine without a shutdown.
+func (l Lab) CutPower(ctx context.Context, m vm.Machine) error {
+	return l.machines.CutPower(ctx, m.Label)
+}
+
+// Stop cuts the power of all machines, and leaves no process behind.
+func (l Lab) Stop(ctx context.Context) error { return l.machines.Stop(ctx) }
+
+// Remove destroys all machines, and makes the directory forget their cluster. The keys and the image stay.
+func (l Lab) Remove(ctx context.Context) error {
+	unlock, err := l.dir.Lock()
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if err := l.Stop(ctx); err != nil {
+		return err
+	}
+	tickets, _ := fs.Glob(os.DirFS(string(l.dir)), vm.TicketFiles) // The pattern is valid.
+	for _, name := range append(tickets, backups.ProgressFile, stateDir) {
+		if err := container.RemoveAll(ctx, l.dir.Path(name)); err != nil {
+			return err
+		}
+	}
+	return l.dir.UpdateRecord(func(r *clusterdir.Record) { *r = clusterdir.Record{Image: r.Image} })
+}

@@ -1,0 +1,17 @@
+//go:build slow
+
+package lab
+
+import "testing"
+
+// TestLabOfOneMachineKeepsItsSecret runs the commands of docs/start/lab.md and docs/start/keep.md.
+func TestLabOfOneMachineKeepsItsSecret(t *testing.T) {
+	u := newUser(t, t.TempDir(), "--platform lab --nodes 1")
+	u.start()
+	u.types("imagebuild lab unplug try --yes; "+up, "Switch try-1 on.")
+	u.types(getSecret, "example")
+	u.types("sed -i s/30d/20d/ try/lab.hcl; "+up, "imagebuild node reload")
+	u.upgrade()
+	u.backUpAndRemove()
+	u.restore()
+}

@@ -1,0 +1,42 @@
+package qemu
+
+import (
+	"fmt"
+	"os/exec"
+	"runtime"
+	"slices"
+)
+
+// Processors returns how many processors the machine of a configuration gets, which under emulation may be fewer than it requests.
+func (c Config) Processors() int {
+	c = c.withDefaults()
+	switch {
+	case c.InstructionClock: // QEMU counts instructions in one thread
+		return 1
+	case !Emulated(c.Architecture) || c.Architecture == ARM64:
+		return c.CPUs
+	}
+	version, _ := exec.Command(platforms[AMD64].program, "--version").Output() // Start reports a missing QEMU
+	return emulatedProcessors(string(version), c.CPUs, c.share(runtime.NumCPU()))
+}
+
+// share returns how many of the host's processors a machine may keep busy.
+func (c Config) share(ofHost int) int {
+	if c.Alone {
+		return ofHost
+	}
+	const machines = 4 // a cluster of three, and a replacement
+	return max(1, ofHost/machines)
+}
+
+// emulatedProcessors returns how many x86 processors a QEMU can emulate safely. Each keeps one of the host busy.
+//
+// Linux patches its own code behind a breakpoint while other processors run it. Before 8.1 (commit deba78709a), QEMU lets them run into a
+// breakpoint that has been taken away: "Oops: int3". Such a panic would make the proof of a good image fail, and a test of a corrupt one pass.
+func emulatedProcessors(version string, requested, ofHost int) int {
+	var major, minor int
+	if _, err := fmt.Sscanf(version, "QEMU emulator version %d.%d", &major, &minor); err != nil || slices.Compare([]int{major, minor}, []int{8, 1}) < 0 {
+		return 1
+	}
+	return min(requested, ofHost)
+}

@@ -1,0 +1,79 @@
+// Package scalinggroup keeps a cluster in a cloud, with a Terraform root that calls one of our modules. What differs between
+// the clouds is a [Cloud], in a package below this one.
+//
+// Each cluster has a store in its account, which contains Terraform's state and the notes of what up has done. A plan
+// compares the directory with those notes and with the list of machines, so it does not have to start Terraform.
+package scalinggroup
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/platform/preflight/account"
+	"github.com/strongroom/strongroom/internal/platform/publish"
+)
+
+// Cloud is a [clusterdir.Platform].
+type Cloud struct {
+	// Check is imagebuild cloud check. Its name is also that of the platform and of the module.
+	Check account.Cloud
+	// Permissions are what the methods of [Account] require beyond the module and the publication.
+	Permissions []string
+	// Program is what the module's scripts call.
+	Program string
+	// Precious are the types of the resources without which the cluster or its data is lost.
+	Precious []string
+
+	OwnQuestions []clusterdir.Question
+	// Template defines "backend", "provider" and "arguments" for main.tf.tmpl.
+	Template string
+	// CheckCluster and CheckHolder examine names that become a part of the names of resources.
+	CheckCluster, CheckHolder func(name string) error
+	// CheckAnswers finds what the module would refuse only after the image is published. It may be nil.
+	CheckAnswers func(clusterdir.Settings) error
+	Discovery    func(clusterdir.Settings) string
+	// Image has one format.
+	Image clusterdir.ImageDraft
+
+	// Account sends no request.
+	Account func(*Root) Account
+}
+
+// Account is the part of a cloud that one cluster uses. Its methods can be repeated.
+type Account interface {
+	// Zones returns the number of zones in which machines can start.
+	Zones() int
+	// Login precedes all methods below. It fails for credentials of another account.
+	Login(context.Context) error
+	// Credentials returns the variables with which other commands reach the backups.
+	Credentials(context.Context) ([]string, error)
+	// Networks returns the address ranges of the nodes' subnets.
+	Networks(context.Context) ([]string, error)
+	// Machines returns the machines of the group, except those that are being destroyed. A missing group has none.
+	Machines(context.Context) ([]Machine, error)
+
+	// CreateStore creates what Terraform's backend and the methods below need.
+	CreateStore(context.Context) error
+	// ReadNotes returns nil if the object [RecordObject] or its store does not exist.
+	ReadNotes(context.Context) ([]byte, error)
+	WriteNotes(context.Context, []byte) error
+	// WriteSecret stores the nodes' shared certificate, and returns its reference for node.hcl.
+	WriteSecret(context.Context, []byte) (reference string, err error)
+	// Publish returns the id of the image. The keys are zero unless the image is signed for Secure Boot.
+	Publish(context.Context, publish.Request, BootKeys) (id string, err error)
+}
+
+// Machine is one machine of the group.
+type Machine struct {
+	Name string
+	// ID begins the id of its node. ID and Address may be empty while the machine is being created.
+	ID      string
+	Address string
+	Zone    string
+}
+
+// BootKeys is the certificate for Secure Boot, in DER and as an EFI signature list.
+type BootKeys struct{ Certificate, SignatureList []byte }
+
+// Name implements [clusterdir.Platform].
+func (c Cloud) Name() string { return c.Check.Name }

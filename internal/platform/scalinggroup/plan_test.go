@@ -1,0 +1,208 @@
+package scalinggroup
+
+import (
+	"bytes"
+	"crypto/tls"
+	"errors"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/pki"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+// summary has one line for each step.
+func summary(work clusterdir.Work) string {
+	var lines []string
+	phases := []string{"revive", "prepare", "add", "remove"}
+	for i, steps := range [][]clusterdir.Step{work.Revive, work.Prepare, work.Add, work.Remove} {
+		for _, step := range steps {
+			lines = append(lines, phases[i]+": "+step.Title)
+		}
+	}
+	if work.ConfigMayChange {
+		lines = append(lines, "rollout")
+	}
+	if work.Blocked != nil {
+		lines = append(lines, "blocked: "+strings.ReplaceAll(work.Blocked.Error(), "\n", " "))
+	}
+	return strings.Join(lines, "\n")
+}
+
+func TestPlanChoosesTheSteps(t *testing.T) {
+	type change = func(*scene)
+	edit := func(old, new string) change { return func(s *scene) { s.edit(old, new) } }
+	note := func(f func(*record)) change { return func(s *scene) { s.updateRecord(f) } }
+	start := func(names ...string) change { return func(s *scene) { s.start(names...) } }
+	replace := func(names ...string) change { return func(s *scene) { s.run.Options.Replace = names } }
+	status := func(i int, f func(*operator.NodeStatus)) change { return func(s *scene) { f(s.view.Nodes[i].Status) } }
+	silent := (*scene).silence
+	restore := func(s *scene) { s.run.Options.Restore = "archive" }
+	noNotes := func(s *scene) { s.account.notes = nil }
+	recorded := func(s *scene) {
+		must.NoError(t, s.run.Dir.UpdateRecord(func(r *clusterdir.Record) { r.ClusterID = "id" }))
+	}
+	loseLast := func(s *scene) {
+		last := len(s.view.Nodes) - 1
+		must.NoError(t, os.Remove(s.run.Dir.Path("machines/"+s.view.Nodes[last].Name)))
+		s.view.Nodes = s.view.Nodes[:last]
+	}
+	bootstraps := note(func(n *record) { n.Applied.Bootstrap = true })
+	restoring := note(func(n *record) { n.Applied.Restore = true })
+	sealed := func(n *operator.NodeStatus) { n.Server.State = operator.ServerSealed }
+	listsC1 := func(n *operator.NodeStatus) {
+		n.Members = &operator.Members{Current: true, List: []operator.Member{{NodeID: "c1-0a1b2c3d", Host: "c2"}}}
+	}
+	for _, c := range []struct {
+		name    string
+		changes []change
+		want    string // patterns for the beginnings of the lines
+	}{
+		{"nothing", nil, ""},
+		{"comments and line ends", []change{edit("\n", " # note\r\n")}, ""},
+		{"first start", []change{loseLast, loseLast, loseLast, noNotes},
+			"prepare: Create; prepare: Put; prepare: Publish; prepare: Apply.*creates 3; add: Wait; remove: Turn the bootstrap off; rollout"},
+		{"nodes are starting", []change{bootstraps, silent}, "add: Wait; remove: Turn"},
+		{"cluster has started", []change{bootstraps}, "prepare: Apply.*bootstrap off"},
+		{"only the record knows the cluster", []change{bootstraps, silent, recorded}, "prepare: Apply.*bootstrap off"},
+		{"only the notes know the cluster", []change{silent}, ""},
+		{"interrupted apply", []change{note(func(n *record) { n.Unfinished = true })}, "prepare: Apply"},
+		{"edit", []change{edit("first", "second")}, "prepare: Apply; rollout"},
+		{"new image", []change{func(s *scene) { s.run.Image.RootHash = "" }}, "prepare: Publish; prepare: Apply"},
+		{"more nodes", []change{edit("= 3", "= 5")}, "prepare: Apply.*from 3 to 5; add: Wait"},
+		{"fewer nodes", []change{start("a2", "c2"), note(func(n *record) { n.Applied.Size = 5 })},
+			"remove: Take a2; remove: Take c1; remove: Apply"},
+		{"fewer nodes without a cluster", []change{start("a2"), silent, bootstraps}, "blocked: no node serves"},
+		{"failed spare", []change{start("d1"), status(3, sealed)}, "remove: Take d1"},
+		{"interrupted rollout", []change{start("a2"), status(2, func(n *operator.NodeStatus) { n.Image.RootHash = "old" })}, "remove: Take c1"},
+		{"member without a machine", []change{loseLast, start("c2"), status(0, listsC1)}, "prepare: Remove the member c1-"},
+		{"member whose machine was erased", []change{status(0, listsC1), status(2, func(n *operator.NodeStatus) { n.NodeID = "c1-ffffffff" })},
+			"prepare: Remove the member c1-0a1b2c3d"},
+		{"member whose machine is silent", []change{status(0, listsC1), func(s *scene) { s.view.Nodes[2].Status = nil }}, ""},
+		{"crowded zone", []change{loseLast, start("a2")}, "add: Take a2.*another zone; add: Wait"},
+		{"zone stays crowded", []change{loseLast, start("a2"), note(func(n *record) { n.Spread = n.Applied })}, ""},
+		{"replace", []change{replace("a1", "b1", "c1"), status(2, sealed)}, "add: Take c1; add: Take b1; add: Take a1; add: Wait"},
+		{"replace a stranger", []change{replace("x")}, "blocked: .*no machine \"x\""},
+		{"replace in a silent cluster", []change{replace("a1"), silent}, "blocked: no node serves"},
+		{"replace after a failed start", []change{replace("a1"), silent, bootstraps}, "add: Destroy a1; add: Wait; remove: Turn"},
+		{"restore beside machines", []change{silent, restore, replace("a1")}, "blocked: .*--replace-machine a1 --replace-machine b1 --replace-machine c1"},
+		{"restore", []change{loseLast, silent, restore, replace("a1", "b1")}, "add: Destroy a1; add: Destroy b1; add: Apply.*restore; add: Wait"},
+		{"restore again", []change{loseLast, loseLast, restore, restoring, replace("gone")}, "add: Apply; add: Wait"},
+		{"restore without its key", []change{loseLast, loseLast, loseLast, noNotes, restore}, "blocked: .*existing_key"},
+		{"unfinished restore", []change{silent, restoring}, "blocked: a restore has not"},
+		{"another directory's group", []change{silent, noNotes}, "blocked: .*has not created"},
+		{"renamed", []change{edit("vault.example", "other.example")}, "blocked: .*was created as"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := newCluster(t, "a1", "b1", "c1")
+			for _, change := range c.changes {
+				change(s)
+			}
+			got := summary(s.plan())
+			matches := regexp.MustCompile("^" + strings.ReplaceAll(c.want, "; ", ".*\n") + ".*$").MatchString(got)
+			if !matches || (c.want == "" && got != "") {
+				t.Errorf("the plan is\n%s\nwant %s", got, c.want)
+			}
+		})
+	}
+}
+
+func TestReaderPlansWithoutALoginOrAKey(t *testing.T) {
+	s := newCluster(t, "a1", "b1", "c1")
+	s.role = operator.Reader
+	location := must.Get(s.open().Locate(t.Context(), s.run))
+	s.account.noLogin = errors.New("no credentials")
+	_, err := s.open().Locate(t.Context(), s.run)
+	expectError(t, err, "no credentials")
+	expectError(t, err, "pull the directory")
+
+	must.NoError(t, s.run.Dir.UpdateRecord(func(r *clusterdir.Record) { r.Location = location }))
+	must.NoError(t, os.Remove(s.run.Dir.Path("keys/"+pki.RootKeyFile)))
+	if got := summary(s.plan()); got != "" {
+		t.Errorf("the plan is %s", got)
+	}
+	s.edit("= 3", "= 5")
+	expectError(t, s.plan().Prepare[0].Check(t.Context()), "no credentials")
+
+	// The directory may not know the machine, and an empty plan would be a success.
+	s.run.Options.Replace = []string{"d1"}
+	expectError(t, s.plan().Blocked, "no credentials")
+}
+
+func TestClientsHaveIPv4Addresses(t *testing.T) {
+	check := AskClients().Check
+	must.NoError(t, check("10.0.0.0/8"))
+	expectError(t, check("fd00::/64"), "IPv4")
+	expectError(t, check("office"), "office")
+}
+
+func TestFirstNodesKeepTheirFileUntilSomethingElseChanges(t *testing.T) {
+	s := newCluster(t, "a1")
+	expect := func(n clusterdir.Node, want string) {
+		t.Helper()
+		if got := must.Get(s.open().NodeConfig(t.Context(), s.run, n)); string(got) != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	expect(s.view.Nodes[0], founderConfig)
+	expect(clusterdir.Node{}, memberConfig)
+	s.updateRecord(func(n *record) { n.NodeConfig += "server {}" })
+	expect(s.view.Nodes[0], memberConfig+"server {}")
+}
+
+func TestSharedCertificateIsRenewedAfterHalfItsLife(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newCluster(t, "a1", "b1", "c1")
+		first := must.Get(tls.X509KeyPair(s.account.secret, s.account.secret))
+		time.Sleep(certificateLife/2 + time.Hour)
+		must.NoError(t, s.plan().Revive[0].Do(t.Context()))
+		second := must.Get(tls.X509KeyPair(s.account.secret, s.account.secret))
+		if got := summary(s.plan()); got != "" || !second.Leaf.NotAfter.After(first.Leaf.NotAfter) {
+			t.Errorf("the certificate ends on %s, and the plan is %q", second.Leaf.NotAfter, got)
+		}
+		if strings.Contains(s.read(RecordObject), "PRIVATE") {
+			t.Error("the notes contain the key")
+		}
+	})
+}
+
+func TestOpenNamesTheMistake(t *testing.T) {
+	for _, c := range [][3]string{
+		{"= 3", "= 4", "3, 5, 7 or 9"},
+		{"= 3", "= local.size", "node_count must be set to a plain number"},
+		{"= 3", "= = 3", "main.tf:8"},
+		{"var.up.bootstrap", "true", "bootstrap = var.up.bootstrap"},
+	} {
+		s := newScene(t)
+		s.edit(c[0], c[1])
+		_, err := s.cloud().Open(s.run.Dir)
+		expectError(t, err, c[2])
+	}
+}
+
+func FuzzRootAndNotes(f *testing.F) {
+	f.Add(must.Get(os.ReadFile("testdata/root/main.tf")))
+	f.Add(record{Schema: notesSchema, NodeConfig: founderConfig}.bytes())
+	f.Fuzz(func(t *testing.T, content []byte) {
+		_ = newRoot().add(RootFile, content)
+		n, err := parseNotes(content)
+		if err == nil && content != nil && !bytes.Equal(must.Get(parseNotes(n.bytes())).bytes(), n.bytes()) {
+			t.Error("the notes change when they are written")
+		}
+	})
+}
+
+func TestExistingKeyIsAnotherSeal(t *testing.T) {
+	s := newScene(t)
+	own := s.open().Cluster().Seal
+	s.edit("= 3", "= 3\nexisting_key = { arn = \"other\" }")
+	if got := s.open().Cluster().Seal; own == "" || !strings.Contains(got, "other") {
+		t.Errorf("the seal was %q, and is %q", own, got)
+	}
+}

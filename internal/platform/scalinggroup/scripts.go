@@ -1,0 +1,78 @@
+package scalinggroup
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+)
+
+// The files with the module's outputs.
+const (
+	addScript      = workDir + "/add.sh"
+	removeScript   = workDir + "/remove.sh"
+	nodeConfigFile = workDir + "/node.hcl"
+)
+
+func (p *planner) writeScripts(ctx context.Context) error {
+	if err := p.checkProgram(); err != nil {
+		return err
+	}
+	o, err := p.terraform.outputs(ctx)
+	if err != nil {
+		return err
+	}
+	files := map[string]string{addScript: o.Add, removeScript: o.Remove, nodeConfigFile: o.NodeConfig}
+	for name, content := range files {
+		if content == "" {
+			return fmt.Errorf("the output \"vault\" in %s lacks the content of %s", RootFile, name)
+		}
+		if err := writeFile(p.dir, name, []byte(content)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// rollout implements [clusterdir.Work.Rollout]. It names the node.hcl of new machines, which no running node may have yet.
+func (p *planner) rollout(ctx context.Context) ([]string, error) {
+	if _, err := p.freshState(ctx, p.run); err != nil {
+		return nil, err
+	}
+	arguments := []string{
+		"--size", strconv.Itoa(p.cluster.Size), "--node-config", nodeConfigFile, "--add", "sh " + addScript, "--", "sh", removeScript,
+	}
+	return arguments, p.writeScripts(ctx)
+}
+
+// refill starts the machines that the group lacks. up does not use the module's output "replace", because on Google Cloud
+// its successor has the same name, so that a repeated command would destroy it.
+func (p *planner) refill(ctx context.Context) error {
+	size := "STRONGROOM_SIZE=" + strconv.Itoa(p.cluster.Size)
+	return p.run.Execute(ctx, clusterdir.Command{Program: "sh", Arguments: []string{addScript}, Environment: []string{size}})
+}
+
+// destroy removes a machine, and waits until the group no longer lists it.
+func (p *planner) destroy(ctx context.Context, m Machine) error {
+	// The script takes the machine's id from a node id.
+	command := clusterdir.Command{Program: "sh", Arguments: []string{removeScript}, Environment: []string{"STRONGROOM_NODE_ID=" + m.ID + "-0"}}
+	if err := p.run.Execute(ctx, command); err != nil {
+		return err
+	}
+	err := p.run.Retry(ctx, wait.Every(pace).For(p.run.Options.Timeout), func() error {
+		seen, err := p.freshState(ctx, p.run)
+		if err == nil && seen.has(m) {
+			return fmt.Errorf("the cloud has not destroyed %s", m.Name)
+		}
+		return err
+	})
+	return cmp.Or(ctx.Err(), err)
+}
+
+func (s accountState) has(m Machine) bool {
+	return slices.ContainsFunc(s.machines, func(other Machine) bool { return other.ID == m.ID })
+}

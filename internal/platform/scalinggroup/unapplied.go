@@ -1,0 +1,20 @@
+package scalinggroup
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/internal/clusterdir"
+)
+
+// Unapplied says in a sentence how the root differs from the last apply, or returns "". The nodes cannot show that, because
+// only Terraform renders their node.hcl.
+func (s *Provider) Unapplied(ctx context.Context, r *clusterdir.Run) (string, error) {
+	seen, err := s.recentState(ctx, r)
+	if err != nil {
+		return "", err
+	}
+	if seen.Unfinished || seen.Applied.Inputs != s.root.inputs(s.cloud.Name()) {
+		return "The Terraform configuration has not been applied as it is now.", nil
+	}
+	return "", nil
+}

@@ -1,0 +1,174 @@
+package vm
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/progress"
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+)
+
+// pace is the shortest pause. A slow look lengthens it, because each look starts a process on a node that is booting.
+const pace = 500 * time.Millisecond
+
+func (p *planner) admitStep(awaited ...inventory.Machine) clusterdir.Step {
+	return clusterdir.Step{Title: fmt.Sprintf("Wait for the nodes of %s, and sign their first certificates.", namesOf(awaited)),
+		Do: func(ctx context.Context) error { return p.admitAll(ctx, awaited) }}
+}
+
+// admitAll begins its time limit anew with each node that has started. It lets a signing end that has begun in time.
+func (p *planner) admitAll(ctx context.Context, left []inventory.Machine) error {
+	signings := newSignings()
+	defer signings.group.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var nextLook time.Time
+	progressed := time.Now()
+	for range wait.Every(pace).Attempts(ctx) {
+		signings.collect()
+		began := time.Now()
+		if began.Before(nextLook) || len(signings.running) == len(left) {
+			continue
+		}
+		v, err := p.live.observe(ctx)
+		if err != nil {
+			return err
+		}
+		rest := min(nodeclient.RestAfter(time.Since(began)), clusterdir.RestWhileBooting)
+		nextLook = time.Now().Add(rest)
+		a, err := p.examineAll(ctx, v, left, signings)
+		if err != nil {
+			return err
+		}
+		p.showReasons(v, a.waiting, a.reasons)
+		if len(a.waiting) < len(left) {
+			progressed = time.Now()
+		}
+		left = a.waiting
+		switch {
+		case len(left) == 0:
+			return nil
+		case time.Since(progressed) <= p.run.Options.Timeout:
+			for _, m := range a.unsigned {
+				signings.start(m.Name, func() error { return p.live.certify(ctx, nodeAt(v, m.Address), m) })
+			}
+		case len(signings.running) == 0:
+			return p.stopWaiting(left[0], a.reasons[left[0].Name])
+		}
+	}
+	return ctx.Err()
+}
+
+// arrivals are the new nodes that have not started.
+type arrivals struct {
+	waiting  []inventory.Machine
+	unsigned []inventory.Machine // those of them whose signing can begin
+	reasons  map[string]string   // by name
+}
+
+func (p *planner) examineAll(ctx context.Context, v clusterdir.View, machines []inventory.Machine, s *signings) (arrivals, error) {
+	a := arrivals{reasons: map[string]string{}}
+	for _, m := range machines {
+		if s.running[m.Name] != nil {
+			a.waiting = append(a.waiting, m)
+			a.reasons[m.Name] = s.reason(m.Name)
+			continue
+		}
+		reason, err := p.examineNew(ctx, v, m)
+		if err != nil {
+			return a, err
+		}
+		if reason == getsCertificate {
+			a.unsigned = append(a.unsigned, m)
+			reason = s.reason(m.Name)
+		}
+		if reason != "" {
+			a.waiting = append(a.waiting, m)
+			a.reasons[m.Name] = reason
+		}
+	}
+	return a, nil
+}
+
+func (p *planner) showReasons(v clusterdir.View, waiting []inventory.Machine, reasons map[string]string) {
+	var states []progress.State
+	for _, m := range waiting {
+		states = append(states, progress.State{Reason: m.Name + ": " + reasons[m.Name], Detail: p.bootProgress(v, m)})
+	}
+	p.run.Progress.Show(states...)
+}
+
+// bootProgress quotes the console of a machine whose node does not answer, if the hypervisor can read it.
+func (p *planner) bootProgress(v clusterdir.View, m inventory.Machine) string {
+	reader, canRead := p.hypervisor.(ConsoleReader)
+	if !canRead || nodeAt(v, m.Address).Answers() {
+		return ""
+	}
+	line := reader.LastConsoleLine(p.known[m.Address].Machine)
+	if line == "" {
+		return ""
+	}
+	return m.Name + " is booting: " + line
+}
+
+func (p *planner) stopWaiting(m inventory.Machine, reason string) error {
+	if len(p.tasks) > 0 {
+		return p.pending()
+	}
+	return hints.With(fmt.Errorf("%s has not started within %s: %s", m.Name, p.run.Options.Timeout, reason), p.replaceHint(m))
+}
+
+const getsCertificate = "the node gets its certificate, and starts with it"
+
+// examineNew returns what a new node waits for. It records a node that has its certificate, and returns "".
+func (p *planner) examineNew(ctx context.Context, v clusterdir.View, m inventory.Machine) (reason string, err error) {
+	n := nodeAt(v, m.Address)
+	for _, r := range p.known.sorted() {
+		isInTheWay := r.Address == m.Address || p.isRestore()
+		if isInTheWay && r.isPredecessor(nodeAt(v, r.Address)) {
+			return "the earlier machine of " + r.Name + " still runs, and must be destroyed first", nil
+		}
+	}
+	switch {
+	case !n.Answers():
+		return p.explainSilence(ctx, m, n)
+	case n.Status.Certificate != nil:
+		return "", p.noteStarted(m, n)
+	}
+	return getsCertificate, nil
+}
+
+func (p *planner) explainSilence(ctx context.Context, m inventory.Machine, n clusterdir.Node) (reason string, err error) {
+	machine := p.known[m.Address].Machine
+	console := "its console is " + p.hypervisor.Console(machine)
+	state, err := p.hypervisor.State(ctx, machine)
+	if err != nil {
+		return "", err
+	}
+	restarts, err := p.hypervisor.Restarts(ctx, machine)
+	switch {
+	case err != nil:
+		return "", err
+	case state == Off || state == Absent:
+		return "", hints.With(fmt.Errorf("the machine of %s has stopped", m.Name), console)
+	case nodeclient.IsUnverified(n.Err):
+		return "a node without the ticket of its seed answers at its address, and gets no certificate", nil
+	case restarts > 0:
+		return fmt.Sprintf("the machine has restarted by itself, so boot %d has probably failed; %s", restarts, console), nil
+	}
+	return "the node does not answer yet; " + console, nil
+}
+
+func (p *planner) noteStarted(m inventory.Machine, n clusterdir.Node) error {
+	before := p.known[m.Address]
+	started := Machine{Name: m.Name, Label: before.Label, MAC: m.MAC, Address: m.Address, NodeID: n.Status.NodeID}
+	if err := p.note(record{Machine: started, Purpose: before.Purpose}); err != nil {
+		return err
+	}
+	return p.tidy(started)
+}

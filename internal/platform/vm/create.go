@@ -1,0 +1,179 @@
+package vm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/sign"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/nodekey"
+	"github.com/strongroom/strongroom/internal/node/seed"
+	"github.com/strongroom/strongroom/internal/node/validate"
+	"github.com/strongroom/strongroom/internal/operate/pki"
+)
+
+func (p *planner) createStep(missing ...inventory.Machine) clusterdir.Step {
+	title := "Create the machines of %s, each with a signed seed."
+	if p.states[missing[0].Address] == Unknown {
+		title = "Write the disk, the signed seeds and the hypervisor's commands for %s."
+	}
+	return clusterdir.Step{Title: fmt.Sprintf(title, namesOf(missing)), NeedsImage: true,
+		Check: func(ctx context.Context) error { return p.checkCreation(ctx, missing) },
+		Do:    func(ctx context.Context) error { return p.createMissing(ctx, missing) }}
+}
+
+// checkCreation finds what would keep a new node from starting, or from getting its certificate.
+func (p *planner) checkCreation(ctx context.Context, missing []inventory.Machine) error {
+	root, err := pki.OpenRoot(p.wanted.ClusterCA)
+	if err != nil {
+		return err
+	}
+	key, err := sign.OpenKey(p.wanted.SeedKey)
+	if err != nil {
+		return err
+	}
+	problems := []error{p.hypervisor.Check(ctx), seed.CheckSigner(key, p.image.Parameters)}
+	for _, m := range missing {
+		files, err := p.wanted.SeedFiles(&m)
+		if err != nil {
+			problems = append(problems, err)
+			continue
+		}
+		names, _ := m.Config.FixedNames()
+		err = errors.Join(root.Nodes.Check(names), p.image.Refuses(m.Config, validate.FirstBoot),
+			validate.CheckFounder(p.image, m.Config, files, time.Now()))
+		if err != nil {
+			problems = append(problems, fmt.Errorf("%s: %w", m.Name, err))
+		}
+	}
+	return errors.Join(problems...)
+}
+
+func (p *planner) createMissing(ctx context.Context, missing []inventory.Machine) error {
+	p.tasks = nil // The machines of earlier steps have started.
+	if err := p.checkNoMembers(ctx, missing); err != nil {
+		return err
+	}
+	if err := p.destroyPredecessors(ctx); err != nil {
+		return err
+	}
+	nobodyHasCommands := slices.ContainsFunc(missing, func(m inventory.Machine) bool { return p.known[m.Address].Ticket == "" })
+	for _, m := range missing {
+		if err := p.create(ctx, m); err != nil {
+			return fmt.Errorf("%s: %w", m.Name, err)
+		}
+	}
+	if nobodyHasCommands && len(p.tasks) > 0 {
+		return p.handOver()
+	}
+	for _, task := range p.tasks {
+		p.run.Say("If it has not been done yet: " + task.Text + " " + strings.Join(task.Commands, "; "))
+	}
+	return nil
+}
+
+// handOver leaves new tasks to a person. Only a first start goes on to wait, because a later run would hold the cluster's lock.
+func (p *planner) handOver() error {
+	if !p.run.Attended || p.existed || p.isRestore() {
+		return p.pending()
+	}
+	p.run.Say("Do this in another terminal. This command waits for the machines, and then continues.")
+	for _, task := range p.tasks {
+		p.run.Say("  * " + task.Text)
+		for _, command := range task.Commands {
+			p.run.Say("      " + command)
+		}
+	}
+	return nil
+}
+
+// checkNoMembers asks the cluster itself, because the records of this copy of the directory may be outdated.
+func (p *planner) checkNoMembers(ctx context.Context, missing []inventory.Machine) error {
+	if !p.existed || p.isRestore() {
+		return nil
+	}
+	api, logout, err := p.live.login(ctx)
+	if err != nil {
+		return err
+	}
+	defer logout()
+	members, err := listMembers(ctx, api)
+	if err != nil {
+		return err
+	}
+	for _, m := range missing {
+		if _, isMember := memberOf(members, m); isMember {
+			return hints.With(fmt.Errorf("%s is a member that does not answer", m.Name), "switch its machine on; "+p.replaceHint(m))
+		}
+	}
+	return nil
+}
+
+func (p *planner) create(ctx context.Context, m inventory.Machine) error {
+	files, err := p.wanted.SeedFiles(&m)
+	if err != nil {
+		return err
+	}
+	files[node.CredentialTicket], err = p.ticket(m)
+	if err != nil {
+		return err
+	}
+	key, err := sign.OpenKey(p.wanted.SeedKey)
+	if err != nil {
+		return err
+	}
+	volume, err := seed.Image(files, key)
+	if err != nil {
+		return err
+	}
+	tasks, err := p.hypervisor.Create(ctx, p.run, p.known[m.Address].Machine, volume)
+	p.tasks = append(p.tasks, tasks...)
+	return err
+}
+
+// TicketFiles matches the tickets of the machines that have not started yet.
+const TicketFiles = clusterdir.KeysDir + "/ticket-*.age"
+
+func ticketFile(m Machine) string { return strings.Replace(TicketFiles, "*", m.Label, 1) }
+
+func (p *planner) lacksTicket(r record) bool {
+	_, err := os.Stat(p.run.Dir.Path(ticketFile(r.Machine)))
+	return r.Ticket != "" && errors.Is(err, os.ErrNotExist)
+}
+
+// ticket returns the same ticket in every run and on every computer, so that each seed that was handed out stays good.
+func (p *planner) ticket(m inventory.Machine) ([]byte, error) {
+	r := p.known[m.Address]
+	if r.Ticket != "" {
+		ticket, err := p.run.Access.ReadSecret(ticketFile(r.Machine))
+		if err != nil {
+			return nil, hints.With(err, "get the file from the computer that wrote the seed; "+p.replaceHint(m))
+		}
+		return ticket, nil
+	}
+	ticket, fingerprint, err := nodekey.NewTicket()
+	if err != nil {
+		return nil, err
+	}
+	label := fmt.Sprintf("%.56s-%.6s", strings.ReplaceAll(m.Name, ".", "-"), strings.TrimPrefix(fingerprint, "sha256:"))
+	r.Machine = Machine{Name: m.Name, Label: label, MAC: m.MAC, Address: m.Address}
+	r.Purpose = p.purposeOf(m)
+	r.Ticket = fingerprint
+	if err := p.run.Access.WriteSecret(ticketFile(r.Machine), ticket); err != nil {
+		return nil, err
+	}
+	return ticket, p.note(r)
+}
+
+// tidy deletes the ticket and the seed of a machine that has started, or never will.
+func (p *planner) tidy(m Machine) error {
+	return errors.Join(os.RemoveAll(p.run.Dir.Path(ticketFile(m))), p.hypervisor.Tidy(m))
+}

@@ -1,0 +1,131 @@
+package vm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/node/seed"
+)
+
+// scriptsDir contains all that the scripts need, so that it can be copied to the hypervisor.
+const scriptsDir = clusterdir.OutDir + "/machines"
+
+// scripts is a [Hypervisor] that writes files and commands for a person.
+type scripts struct {
+	product
+	dir clusterdir.Directory
+}
+
+func (s scripts) path(name string) string { return s.dir.Path(scriptsDir + "/" + name) }
+
+func (s scripts) Check(context.Context) error {
+	if s.enrolment == byVariables {
+		return CheckFirmware()
+	}
+	return nil
+}
+
+func (scripts) State(context.Context, Machine) (State, error) { return Unknown, nil }
+
+func (scripts) Restarts(context.Context, Machine) (int, error) { return 0, nil }
+
+func (scripts) SwitchOn(context.Context, *clusterdir.Run, Machine) error {
+	return errors.ErrUnsupported
+}
+
+func (s scripts) Console(m Machine) string { return fmt.Sprintf(s.console, m.Label) }
+
+func (s scripts) Create(_ context.Context, r *clusterdir.Run, m Machine, volume []byte) ([]clusterdir.Task, error) {
+	if s.seedAsText {
+		volume = seed.Text(volume)
+	}
+	if err := s.write(s.seedFile(m), volume); err != nil {
+		return nil, err
+	}
+	if err := errors.Join(s.writeDisk(), s.writeEnrolment()); err != nil {
+		return nil, err
+	}
+	return s.hand(r, "Create the machine of "+m.Name, createFile(m), m, s.create)
+}
+
+func (s scripts) Destroy(_ context.Context, r *clusterdir.Run, m Machine) ([]clusterdir.Task, error) {
+	if m.Label == "" {
+		text := fmt.Sprintf("Destroy the earlier machine of %s with its disks, if it exists. Its MAC address is %s.", m.Name, m.MAC)
+		return []clusterdir.Task{{Text: text}}, nil
+	}
+	return s.hand(r, "Destroy the earlier machine of "+m.Name, "destroy-"+m.Label+".sh", m, s.destroy)
+}
+
+func (s scripts) Tidy(m Machine) error {
+	return errors.Join(os.RemoveAll(s.path(s.seedFile(m))), os.RemoveAll(s.path(createFile(m))))
+}
+
+func createFile(m Machine) string { return "create-" + m.Label + ".sh" }
+
+func (s scripts) seedFile(m Machine) string {
+	if s.seedAsText {
+		return m.Label + ".seed"
+	}
+	return m.Label + ".iso"
+}
+
+// hand saves a script, and shows it unless an earlier run has.
+func (s scripts) hand(r *clusterdir.Run, action, file string, m Machine, commands string) ([]clusterdir.Task, error) {
+	script := "#!/bin/sh\nset -eu\ncd \"$(dirname \"$0\")\"\n"
+	for _, variable := range [][2]string{{"name", m.Label}, {"mac", m.MAC}, {"address", m.Address}} {
+		if strings.Contains(commands, "$"+variable[0]) {
+			script += variable[0] + "=" + clusterdir.Quote(variable[1]) + "\n"
+		}
+	}
+	script += commands
+	if _, err := os.Stat(s.path(file)); err != nil {
+		fmt.Fprintf(r.Output, "\n# %s\n%s\n", s.path(file), script)
+	}
+	task := clusterdir.Task{Text: action + ", " + s.where + ".", Commands: []string{clusterdir.Quote("sh", s.path(file))}}
+	return []clusterdir.Task{task}, s.write(file, []byte(script))
+}
+
+func (s scripts) write(name string, content []byte) error {
+	if err := os.MkdirAll(s.path(""), 0o700); err != nil {
+		return err
+	}
+	return atomicfile.WriteFile(s.path(name), content, 0o600)
+}
+
+func (s scripts) writeEnrolment() (err error) {
+	var content []byte
+	switch s.enrolment {
+	case noEnrolment:
+		return nil
+	case byVariables:
+		content, err = Firmware(s.dir)
+	case byCertificate:
+		content, err = readEnrolment(s.dir, string(byCertificate))
+	}
+	if err != nil {
+		return err
+	}
+	return s.write(string(s.enrolment), content)
+}
+
+// writeDisk makes a copy, so that nothing that a person does with the file can change the image.
+func (s scripts) writeDisk() error {
+	name := "disk." + s.format
+	baked, err := os.Open(s.dir.Path(clusterdir.ImageDir + "/" + name))
+	if err != nil {
+		return hints.With(err, fmt.Sprintf("keep %q among the formats in %s", s.format, s.dir.Path(bake.TemplateFile)))
+	}
+	defer baked.Close()
+	return atomicfile.Write(s.path(name), 0o600, func(w io.Writer) error {
+		_, err := io.Copy(w, baked)
+		return err
+	})
+}

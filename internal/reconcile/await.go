@@ -1,0 +1,169 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/progress"
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+)
+
+// awaitStep waits for all that happens without further people. skipsSilent says when it gives up on silent nodes.
+func (u *up) awaitStep(skipsSilent func(clusterdir.View) bool) clusterdir.Step {
+	return clusterdir.Step{Title: u.awaitTitle(), Do: func(ctx context.Context) error {
+		v, err := u.await(ctx, func(v clusterdir.View) []string { return u.unsettled(v, skipsSilent(v)) })
+		if err != nil {
+			return err
+		}
+		if !isEstablished(v) {
+			return u.waitForHolders(v)
+		}
+		if err := u.checkNoneIsLost(v); err != nil {
+			return err
+		}
+		return u.openLease(ctx, v)
+	}}
+}
+
+// awaitAllStep precedes a removal. Otherwise the members would leave while their successors are sealed, and have no data.
+func (u *up) awaitAllStep() clusterdir.Step {
+	return clusterdir.Step{Title: u.awaitTitle(), Do: func(ctx context.Context) error {
+		v, err := u.await(ctx, func(v clusterdir.View) []string { return u.unsettled(v, false) })
+		if err != nil {
+			return err
+		}
+		return cmp.Or(u.checkNoneIsLost(v), u.checkUnsealed(v))
+	}}
+}
+
+func (u *up) awaitTitle() string {
+	if u.Provider.Cluster().NeedsHolders {
+		return "Wait until the nodes are verified members, and give your key share to each sealed server."
+	}
+	return "Wait until the nodes are verified members, and fetch your key share if they have one."
+}
+
+const noneServes = "no node serves"
+
+// unsettled says what the nodes lack, unless that is only the shares of other holders, a recovery key or a replacement.
+func (u *up) unsettled(v clusterdir.View, skipsSilent bool) []string {
+	var reasons []string
+	if size := u.Provider.Cluster().Size; len(v.Nodes) < size && !skipsSilent {
+		reasons = append(reasons, fmt.Sprintf("%d of %d machines have started", len(v.Nodes), size))
+	}
+	needsPeople := func(n clusterdir.Node) bool { return n.AwaitsHolders() && !v.IsLeftOut(n) || n.IsLocked() }
+	lacksQuorum := !v.Serves() && slices.ContainsFunc(v.Nodes, needsPeople)
+	for _, n := range v.Nodes {
+		waitsForOthers := n.Is(operator.ServerLeaderless) || n.Is(operator.ServerUninitialized) || n.Is(operator.ServerRemoved)
+		switch {
+		case !v.Describes(n), notReadyReason(v, n) == "", n.IsLocked(), isFalselyRemoved(v, n):
+		case n.Answers() && v.IsLeftOut(n):
+		case n.AwaitsHolders() && !u.unsealer.owesShare(n):
+		case lacksQuorum && waitsForOthers:
+		case skipsSilent && !n.Answers():
+		default:
+			reasons = append(reasons, n.Name+": "+notReadyReason(v, n))
+		}
+	}
+	if len(reasons) == 0 && !v.Serves() && !lacksQuorum {
+		reasons = append(reasons, noneServes)
+	}
+	return reasons
+}
+
+// notReadyReason also asks the cluster's list, because a node that cannot read the list yet takes itself for a voter. If no
+// node has read it, none counts.
+func notReadyReason(v clusterdir.View, n clusterdir.Node) string {
+	if own := n.NotReadyReason(); own != "" {
+		return own
+	}
+	if !isFullMember(v, n) {
+		return "the cluster does not list the node as a voter yet"
+	}
+	return ""
+}
+
+// isFullMember reports whether a node serves, and the cluster lists it as a voter or a spare.
+func isFullMember(v clusterdir.View, n clusterdir.Node) bool {
+	counts := func(m operator.Member) bool { return m.NodeID == n.Status.NodeID && (m.Voter || n.MayBeSpare()) }
+	return n.Serves() && slices.ContainsFunc(v.Members(), counts)
+}
+
+// awaitService waits until a node serves, also for its key holders.
+func (u *up) awaitService(ctx context.Context, wanted clusterdir.Node) error {
+	_, err := u.await(ctx, func(v clusterdir.View) []string {
+		for _, n := range v.Nodes {
+			if n.Address == wanted.Address && !n.Serves() {
+				return []string{n.Name + ": " + n.NotReadyReason()}
+			}
+		}
+		return nil
+	})
+	return err
+}
+
+// listAge exceeds the time for which a node repeats its list of members without asking the leader again.
+const listAge = 15 * time.Second
+
+// removals returns the platform's steps. The last one lasts until the nodes have noticed, so that the next round does not
+// take a removed member for a stranger.
+func (u *up) removals(f observedState) []clusterdir.Step {
+	if len(f.work.Remove) == 0 {
+		return nil
+	}
+	listsTooMany := func(n clusterdir.Node) bool {
+		return n.Serves() && n.Status.Members != nil && len(n.Status.Members.List) > u.Provider.Cluster().Size
+	}
+	steps := slices.Clone(f.work.Remove)
+	last := &steps[len(steps)-1]
+	remove := last.Do
+	last.Do = func(ctx context.Context) error {
+		if err := remove(ctx); err != nil {
+			return err
+		}
+		for range wait.Every(pace).For(listAge).Attempts(ctx) {
+			v, err := u.unsealer.observe(ctx)
+			if err != nil || !slices.ContainsFunc(v.Nodes, listsTooMany) {
+				return err
+			}
+		}
+		return ctx.Err()
+	}
+	return steps
+}
+
+// await shows the reasons to wait, until there is none. Its time limit begins anew with each new one.
+func (u *up) await(ctx context.Context, reasonsToWait func(clusterdir.View) []string) (clusterdir.View, error) {
+	defer u.Progress.Show()
+	seen := map[string]bool{}
+	progressed := time.Now()
+	for range wait.Every(pace).Attempts(ctx) {
+		v, err := u.unsealer.poll(ctx)
+		reasons := reasonsToWait(v)
+		if err != nil {
+			reasons = []string{"cannot look at the cluster: " + err.Error()}
+		}
+		if len(reasons) == 0 || ctx.Err() != nil {
+			return v, ctx.Err()
+		}
+		u.Progress.Wait(reasons...)
+		for _, reason := range reasons {
+			if kind := progress.Kind(reason); !seen[kind] {
+				seen[kind] = true
+				progressed = time.Now()
+			}
+		}
+		if time.Since(progressed) > u.Options.Timeout {
+			return v, hints.With(fmt.Errorf("nothing has changed for %s:\n%s", u.Options.Timeout, strings.Join(reasons, "\n")),
+				u.Dir.Command("status")+" says what to do")
+		}
+	}
+	return clusterdir.View{}, ctx.Err()
+}

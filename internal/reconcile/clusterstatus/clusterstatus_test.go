@@ -1,0 +1,250 @@
+package clusterstatus
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
+	"github.com/strongroom/strongroom/internal/image/sbom"
+	"github.com/strongroom/strongroom/internal/image/scan"
+	"github.com/strongroom/strongroom/internal/image/scan/scantest"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/binding"
+	"github.com/strongroom/strongroom/internal/node/expiry"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+type site struct {
+	clusterdir.Provider
+	unapplied string
+	adopted   bool
+}
+
+func (s site) Unapplied(context.Context, *clusterdir.Run) (string, error) { return s.unapplied, nil }
+
+func (s site) Cluster() clusterdir.Cluster {
+	return clusterdir.Cluster{Name: "prod", Hostname: "vault.example.net", Size: 3, Adopted: s.adopted}
+}
+
+func (site) NodeConfig(context.Context, *clusterdir.Run, clusterdir.Node) ([]byte, error) {
+	return []byte("config"), nil
+}
+
+// reader panics at every use of a private key or a login.
+type reader struct{ clusterdir.Access }
+
+func (reader) Person() (string, operator.Role) { return "rita", operator.Reader }
+
+func (reader) Environment(bool) ([]string, error) {
+	return []string{nodeclient.ContextVariable + "=prod-rita"}, nil
+}
+
+var directoryFiles = sync.OnceValue(func() map[string][]byte {
+	admin := keys.Person{Name: "alice", Role: operator.Admin, Key: must.Get(age.GenerateX25519Identity()).Recipient().String()}
+	files := must.Get(keys.Make("prod", []keys.Person{admin}, nil)).Files
+	maps.Copy(files, must.Get(bake.Draft(clusterdir.Settings{Server: "vault"}, clusterdir.ImageDraft{Platform: "vm"})))
+	return files
+})
+
+type cluster struct {
+	clusterdir.View
+	t     *testing.T
+	dir   clusterdir.Directory
+	image clusterdir.Image
+	site  site
+}
+
+func healthyCluster(t *testing.T) *cluster {
+	c := &cluster{t: t, dir: clusterdir.Directory(t.TempDir())}
+	for name, content := range directoryFiles() {
+		c.write(name, content)
+	}
+	c.image = must.Get(bake.Described(c.dir, clusterdir.View{}))
+	c.image.RootHash = "abc"
+	must.Do(c.dir.UpdateRecord(func(r *clusterdir.Record) { *r = clusterdir.Record{ClusterID: "id", Image: c.image} }))
+	now := time.Now()
+	event := operator.BackupEvent{At: now.Add(-3 * time.Hour), ClusterID: "id"}
+	members := &operator.Members{Current: true}
+	for i, name := range []string{"a", "b", "c"} {
+		host := fmt.Sprintf("192.0.2.%d", i+1)
+		members.List = append(members.List, operator.Member{NodeID: name, Host: host, Voter: true})
+		c.Location.Nodes = append(c.Location.Nodes, host)
+		c.Nodes = append(c.Nodes, clusterdir.Node{Name: name, Node: &nodeclient.Node{Address: host + ":9811"}, Status: &operator.NodeStatus{
+			Node: operator.Node{NodeID: name}, Time: now, Cluster: "prod", APIAddr: "https://" + host + ":8200", GateOpen: true, Members: members,
+			Image:        operator.Image{Version: c.image.Version, RootHash: c.image.RootHash},
+			ConfigDigest: node.Digest([]byte("config")),
+			Verdict:      &operator.Verification{Verdict: "pass", Stage: "member"},
+			Server:       operator.ServerStatus{State: operator.ServerStandby},
+			Certificate:  &operator.Validity{NotAfter: now.Add(expiry.Day)},
+			Backups:      &operator.BackupStatus{EverySeconds: 86400, Taken: event, Fetched: event, Rehearsed: event},
+			Expiry: []expiry.Entry{
+				expiry.Entry{Name: "tls.certificate", Renews: true}.Until(now, now.Add(expiry.Day)),
+				expiry.Entry{Name: "license.key"}.Until(now, now.Add(100*expiry.Day+time.Hour)),
+			},
+		}})
+	}
+	c.Nodes[0].Status.Server.State = operator.ServerActive
+	return c
+}
+
+func (c *cluster) write(name string, content []byte) {
+	must.Do(os.MkdirAll(filepath.Dir(c.dir.Path(name)), 0o755))
+	must.Do(os.WriteFile(c.dir.Path(name), content, 0o644))
+}
+
+func (c *cluster) silence(nodes ...int) {
+	for _, i := range nodes {
+		c.Nodes[i].Status = nil
+		c.Nodes[i].Err = errors.New("no route to host")
+	}
+}
+
+func (c *cluster) addOldServers() {
+	c.site.adopted = true
+	for _, n := range c.Nodes {
+		n.Status.Server.State = operator.ServerStandby
+		n.Status.Backups = &operator.BackupStatus{EverySeconds: 86400}
+	}
+	for _, host := range []string{"192.0.2.7", "192.0.2.8", "192.0.2.9"} {
+		c.Nodes[0].Status.Members.List = append(c.Members(), operator.Member{NodeID: host, Host: host, Voter: true})
+		c.Nodes = append(c.Nodes, clusterdir.Node{Name: host, Node: &nodeclient.Node{Address: host + ":9811"}, Err: errors.New("refused")})
+	}
+}
+
+func (c *cluster) addFeed(image, installed string) {
+	inventory := sbom.Inventory{Name: "node", Version: image, Distribution: "debian/trixie", Created: time.Now(), Packages: []sbom.Package{
+		{Name: "libssl3t64", Version: installed, Architecture: "amd64", Source: "openssl", SourceVersion: installed},
+	}}
+	c.write(bake.SBOMFile, must.Get(inventory.Documents())[sbom.CycloneDXName])
+	feed := scantest.Feed(c.t, scantest.Advisory{ID: "CVE-2099-0001", Ecosystem: "Debian:13", Package: "openssl", Fixed: "3.5.2-1"})
+	c.write(FeedsDir+"/debian.zip", must.Get(os.ReadFile(feed)))
+}
+
+var situations = []struct {
+	name   string
+	change func(*cluster)
+	state  State
+	tasks  int
+	want   []string
+}{
+	{"healthy", func(*cluster) {}, Serving, 0,
+		[]string{"https://vault.example.net:8200", "so 1 can fail", "backup 3 hours ago", "license.key in 100 days", "matches the nodes"}},
+	{"not started", func(c *cluster) {
+		c.silence(0, 1, 2)
+		must.Do(os.Remove(c.dir.Path(clusterdir.RecordFile)))
+	}, Absent, 1, []string{"must start the cluster", "has not been baked"}},
+	{"first up", func(c *cluster) {
+		c.silence(0, 1, 2)
+		must.Do(os.Remove(c.dir.Path(clusterdir.RecordFile)))
+		c.t.Cleanup(must.Get(c.dir.Lock()))
+	}, Absent, 1, []string{"is being started", "up is running"}},
+	{"scripts not run", func(c *cluster) {
+		c.silence(0, 1, 2)
+		must.Do(os.Remove(c.dir.Path(clusterdir.RecordFile)))
+		unlock := must.Get(c.dir.Lock())
+		unlock()
+		c.Location.Tickets = map[string]string{"192.0.2.1": "ticket"}
+	}, Absent, 1, []string{"is being started", "has written scripts"}},
+	{"all silent", func(c *cluster) { c.silence(0, 1, 2) }, Silent, 1, []string{"a, b, c", "no route to host", "Quorum unknown"}},
+	{"no machines", func(c *cluster) { c.Nodes = nil }, Silent, 1, []string{"none of its machines"}},
+	{"one silent", func(c *cluster) { c.silence(2) }, Serving, 1, []string{"2 of 3", "so 0 can fail", "could not be compared"}},
+	{"no quorum", func(c *cluster) {
+		c.silence(1, 2)
+		c.Nodes[0].Status.Server.State = operator.ServerLeaderless
+		c.Nodes[0].Status.Members.Current = false
+	}, Down, 3, []string{"recover-quorum.md", "no leader has confirmed"}},
+	{"sealed", func(c *cluster) {
+		for _, n := range c.Nodes {
+			n.Status.Server = operator.ServerStatus{State: operator.ServerSealed, Unseal: &operator.UnsealStatus{Progress: 1, Required: 3}}
+		}
+	}, Sealed, 1, []string{"imagebuild unseal", "backup 3 hours ago"}},
+	{"locked", func(c *cluster) {
+		for _, n := range c.Nodes[1:] {
+			n.Status.Server.State = operator.ServerDown
+			n.Status.Binding = &binding.Status{Locked: true}
+		}
+		c.Nodes[2].Status.Binding.Obstacle = "Secure Boot is off"
+	}, Serving, 2, []string{"On b, the data is locked", "imagebuild node firmware unlock", "because Secure Boot is off"}},
+	{"the same drift twice", func(c *cluster) {
+		for _, n := range c.Nodes[1:] {
+			n.Status.Verdict = &operator.Verification{Verdict: "fail", Failing: []string{"swap-off"}}
+		}
+	}, Serving, 1, []string{"On b, c,", "swap-off", "--node 192.0.2.2:9811", "--context prod-rita"}},
+	{"old backup", func(c *cluster) {
+		for _, n := range c.Nodes {
+			n.Status.Backups.Taken.At = time.Now().Add(-3 * expiry.Day)
+			n.Status.Backups.Rehearsed.Sealed = true
+		}
+	}, Serving, 1, []string{"backup 3 days ago", "stayed sealed"}},
+	{"expiring CA", func(c *cluster) {
+		c.write(clusterdir.ClusterCA, certtest.NewCA(c.t, certtest.Validity{From: time.Now().AddDate(-5, 0, 0), Until: time.Now().Add(100 * time.Hour)}).PEM)
+	}, Serving, 1, []string{"keys/ca.pem in 4 days", "certificates.md"}},
+	{"half applied", func(c *cluster) {
+		c.Nodes[1].Status.Image = operator.Image{Version: "0.1", RootHash: "old"}
+		c.Nodes[2].Status.ConfigDigest = "old"
+		c.Nodes[0].Status.Members.List = append(c.Members(), operator.Member{NodeID: "d"})
+	}, Serving, 1, []string{"does not run on b", "in effect on c", "4 instead of 3", "3 of 3 voters"}},
+	{"reloaded by up", func(c *cluster) { c.Nodes[1].Status.Notices = []string{node.KeptNotice} }, Serving, 0, []string{"matches the nodes"}},
+	{"reloaded by hand", func(c *cluster) {
+		c.Nodes[1].Status.Notices = []string{node.KeptNotice}
+		c.Nodes[1].Status.ConfigDigest = "other"
+	}, Serving, 1, []string{"in effect on b"}},
+	{"before a move", func(c *cluster) {
+		c.site.adopted = true
+		c.silence(0, 1, 2)
+		must.Do(os.Remove(c.dir.Path(clusterdir.RecordFile)))
+	}, Absent, 1, []string{"join the old servers"}},
+	{"sealed in a move", func(c *cluster) {
+		c.site.adopted = true
+		c.Nodes[1].Status.Server = operator.ServerStatus{State: operator.ServerSealed, Unseal: &operator.UnsealStatus{Required: 3}}
+	}, Serving, 2, []string{"--share -"}},
+	{"in a move", (*cluster).addOldServers, Serving, 1, []string{"192.0.2.9", "--adopt", "old servers cast 3"}},
+	{"silent in a move", func(c *cluster) {
+		c.addOldServers()
+		c.silence(2)
+	}, Serving, 2, []string{"power of c, and"}},
+	{"exchanged machine", func(c *cluster) { c.Location.Nodes = c.Location.Nodes[1:] }, Serving, 1, []string{"does not describe a"}},
+	{"another cluster", func(c *cluster) { c.Nodes[1].Status.Cluster = "test" }, Serving, 1, []string{`On b, the cluster's name is "test"`}},
+	{"edited root", func(c *cluster) { c.site.unapplied = "Not applied." }, Serving, 1, []string{"Directory Not applied."}},
+	{"stale copy", func(c *cluster) { c.Nodes[1].Status.Image.Version = "2-0123456789abcdef" }, Serving, 1, []string{"older than the cluster"}},
+	{"broken template", func(c *cluster) { c.write(bake.TemplateFile, []byte("{")) }, Serving, 1, []string{"image.pkr.hcl:1", "3 of 3"}},
+	{"vulnerable", func(c *cluster) { c.addFeed(c.image.Version, "3.5.1-1") }, Serving, 1, []string{"1 known", "1 with a fix", "--update"}},
+	{"fixed", func(c *cluster) { c.addFeed(c.image.Version, "3.5.2-1") }, Serving, 0, []string{"0 known"}},
+	{"fixed in another image", func(c *cluster) { c.addFeed("9", "3.5.2-1") }, Serving, 1, []string{"the scan is incomplete"}},
+	{"feed without an SBOM", func(c *cluster) { c.write(FeedsDir+"/x.zip", nil) }, Serving, 1, []string{"Vulnerabilities unknown"}},
+}
+
+func TestEachSituationGetsItsStateAndTasks(t *testing.T) {
+	for _, test := range situations {
+		t.Run(test.name, func(t *testing.T) {
+			c := healthyCluster(t)
+			test.change(c)
+			run := &clusterdir.Run{Dir: c.dir, Provider: c.site, Access: reader{}}
+			r := summarize(t.Context(), run, c.View, scan.Options{Now: time.Now(), MaxAge: scan.DefaultMaxAge})
+			shown := fmt.Sprint(r.Headline(), r.Summary(), r.Tasks)
+			if r.State != test.state || len(r.Tasks) != test.tasks {
+				t.Errorf("got %s with %d tasks, want %s with %d: %s", r.State, len(r.Tasks), test.state, test.tasks, shown)
+			}
+			for _, want := range test.want {
+				if !strings.Contains(shown, want) {
+					t.Errorf("no %q in %s", want, shown)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,107 @@
+package clusterstatus
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/node/expiry"
+	"github.com/strongroom/strongroom/internal/operate/expiryreport"
+)
+
+// Headline states the cluster's state in one sentence.
+func (r *Report) Headline() string {
+	if r.Starting {
+		return "The cluster " + r.Cluster + " is being started, and no node answers yet."
+	}
+	return "The cluster " + r.Cluster + map[State]string{
+		Serving: " serves at " + r.Address,
+		Sealed:  " is sealed.",
+		Down:    " does not serve.",
+		Silent:  " does not answer this computer.",
+		Absent:  " has not been started from this directory, and no node answers.",
+	}[r.State]
+}
+
+// Summary returns rows of a topic and a text. The texts may contain what nodes have sent.
+func (r *Report) Summary() [][]string {
+	rehearsal := r.age(r.Backup.Rehearsed)
+	if r.Backup.StayedSealed {
+		rehearsal += "; its server stayed sealed"
+	}
+	rows := [][]string{
+		{"Quorum", r.Quorum.describe()},
+		{"Last backup", r.age(r.Backup.Taken)},
+		{"Last rehearsal", rehearsal},
+		{"Expires next", r.nextEnding()},
+		{"Vulnerabilities", r.Vulnerabilities.describe()},
+		{"Directory", r.Directory.describe()},
+	}
+	if r.Warning != "" {
+		rows = append(rows, []string{"Warning", r.Warning})
+	}
+	return rows
+}
+
+func (q *Quorum) describe() string {
+	if q == nil {
+		return "unknown"
+	}
+	if q.OldServers > 0 {
+		return fmt.Sprintf("%d of %d votes are needed; nodes that serve cast %d, and old servers cast %d if they run",
+			q.Required, q.Voters, q.Serving, q.OldServers)
+	}
+	text := fmt.Sprintf("%d of %d voters serve, and the quorum is %d", q.Serving, q.Voters, q.Required)
+	if !q.Confirmed {
+		return text + "; no leader has confirmed the voters"
+	}
+	return fmt.Sprintf("%s, so %d can fail", text, max(q.Serving-q.Required, 0))
+}
+
+func (r *Report) age(t time.Time) string {
+	if t.IsZero() {
+		return "none is known"
+	}
+	return expiryreport.Roughly(max(r.Time.Sub(t), 0)) + " ago"
+}
+
+// nextEnding passes over what renews itself in time.
+func (r *Report) nextEnding() string {
+	for _, e := range r.Expiry {
+		switch {
+		case e.State == expiry.Expired:
+			return e.Name + " has expired"
+		case e.State.Due(), e.State == expiry.OK && !e.Renews:
+			return fmt.Sprintf("%s in %s, on %s", e.Name, expiryreport.Roughly(e.Expires.Sub(r.Time)), e.Expires.Format(time.DateOnly))
+		}
+	}
+	return "unknown"
+}
+
+func (v *Vulnerabilities) describe() string {
+	if v == nil {
+		return "not scanned; that takes a baked image, and feeds in " + FeedsDir
+	}
+	if v.Image == "" {
+		return "unknown"
+	}
+	total := 0
+	for _, count := range v.Actions {
+		total += count
+	}
+	text := fmt.Sprintf("%d known in the image %s, %d with a fix", total, v.Image, v.fixable())
+	if len(v.Gaps) > 0 {
+		text += "; the scan is incomplete"
+	}
+	return text
+}
+
+func (c Comparison) describe() string {
+	switch {
+	case len(c.Differences) > 0:
+		return strings.Join(c.Differences, " ")
+	case !c.Complete:
+		return "could not be compared completely"
+	}
+	return "matches the nodes"
+}

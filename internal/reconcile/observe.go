@@ -1,0 +1,154 @@
+package reconcile
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
+)
+
+// observedState are all that a plan is made from.
+type observedState struct {
+	view    clusterdir.View
+	record  clusterdir.Record
+	digest  string // of the directory
+	adopted bool
+	// stale says why the directory must not be applied. It may be nil.
+	stale error
+
+	image                  bake.Work
+	work                   clusterdir.Work
+	keys, backups, restore []clusterdir.Step
+	// otherConfig are the nodes whose node.hcl differs from the directory's.
+	otherConfig []clusterdir.Node
+	signatures  []string // that the root CA has to make
+}
+
+// isEstablished reports whether a cluster serves, and has finished its bootstrap.
+func isEstablished(v clusterdir.View) bool {
+	return v.Serves() && !slices.ContainsFunc(v.Nodes, clusterdir.Node.Bootstraps)
+}
+
+// isDown reports whether there is a cluster, but no node serves.
+func (f observedState) isDown() bool {
+	if f.joinsFirst() && len(f.work.Add) > 0 {
+		return false // The old servers serve, and a sealed node only waits to join them.
+	}
+	hasData := func(n clusterdir.Node) bool { return n.Is(operator.ServerSealed) || n.Is(operator.ServerLeaderless) }
+	onlySwitchedOff := len(f.work.Revive) > 0 && len(f.work.Add) == 0
+	exists := f.record.ClusterID != "" || onlySwitchedOff || slices.ContainsFunc(f.view.Nodes, hasData)
+	return exists && !f.view.Serves()
+}
+
+// observe changes nothing in the cluster.
+func (u *up) observe(ctx context.Context) (f observedState, err error) {
+	f.adopted = u.Provider.Cluster().Adopted
+	f.digest, err = digestOf(u.Dir)
+	if err != nil {
+		return f, err
+	}
+	f.view, err = observeWhole(ctx, u.unsealer.observe)
+	if err != nil {
+		return f, err
+	}
+	if err := u.checkNames(f.view); err != nil {
+		return f, err
+	}
+	if !u.DryRun && u.isAdmin() {
+		if err := u.Dir.RecordRecoveries(f.view.Recoveries); err != nil {
+			return f, err
+		}
+	}
+	f.restore, err = u.restoreSteps(ctx, f.view)
+	if err != nil {
+		return f, err
+	}
+	f.view, err = u.viewAfterLease(ctx, f.view, u.unsealer.observe)
+	if err != nil {
+		return f, err
+	}
+	f.record, err = u.Dir.Record()
+	if err != nil {
+		return f, err
+	}
+	f.stale = u.checkFresh(f.record, f.digest)
+	f.keys, err = keys.Plan(u.Run)
+	if err != nil {
+		return f, err
+	}
+	f.image, err = bake.Plan(ctx, u.Run, f.view)
+	if err != nil {
+		return f, errors.Join(f.stale, err)
+	}
+	f.work, err = u.Provider.Plan(ctx, u.Run, f.view)
+	if err != nil {
+		return f, errors.Join(f.stale, err)
+	}
+	f.signatures, err = u.dueSignatures(ctx, f.view)
+	if err != nil || f.isDown() || len(f.restore) > 0 {
+		return f, err
+	}
+	f.otherConfig, err = u.withOtherConfig(ctx, f.view)
+	if err != nil || u.isMoving(f) {
+		return f, err
+	}
+	f.backups, err = backups.Plan(ctx, u.Run, f.view)
+	return f, err
+}
+
+// observeWhole looks once more if a cluster that serves has left parts of its answers out, as a node does when it is busy
+// for a few seconds. Otherwise a dry run would report steps for a cluster that needs none.
+func observeWhole(ctx context.Context, observe func(context.Context) (clusterdir.View, error)) (clusterdir.View, error) {
+	v, err := observe(ctx)
+	if err != nil || !v.Serves() {
+		return v, err
+	}
+	hasGaps := func(n clusterdir.Node) bool { return n.Answers() && len(n.Status.Problems) > 0 }
+	if v.Members() == nil || slices.ContainsFunc(v.Nodes, hasGaps) {
+		return observe(ctx)
+	}
+	return v, nil
+}
+
+func (u *up) checkNames(v clusterdir.View) error {
+	name := u.Provider.Cluster().Name
+	for _, n := range v.Select(clusterdir.Node.Answers) {
+		if other := n.Status.Cluster; other != "" && other != name {
+			return hints.With(fmt.Errorf("%s belongs to the cluster %q, and %s describes %q", n.Name, other, u.Dir, name),
+				"correct the node's address, or the name; a cluster cannot be renamed")
+		}
+	}
+	return nil
+}
+
+// restoreSteps returns the steps of a restore. Once the archive's cluster serves, the same command line continues as an
+// ordinary run.
+func (u *up) restoreSteps(ctx context.Context, v clusterdir.View) ([]clusterdir.Step, error) {
+	if u.Options.Restore == "" && backups.Restoring(u.Dir) {
+		return nil, hints.With(errors.New("a restore has not finished"), "run the command again with the same --restore")
+	}
+	if u.Options.Restore == "" {
+		return nil, nil
+	}
+	steps, err := backups.Restore(ctx, u.Run, v)
+	if err != nil || len(steps) > 0 {
+		u.restores = true
+		return steps, err
+	}
+	u.Say("The archive's cluster serves, so nothing is restored, and no machine is erased.")
+	u.Options.Restore = ""
+	u.Options.Replace = nil
+	if u.DryRun {
+		return nil, nil
+	}
+	// The file is left if another copy of the directory has finished the restore.
+	return nil, os.RemoveAll(u.Dir.Path(backups.ProgressFile))
+}

@@ -1,0 +1,59 @@
+package reconcile
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
+	"github.com/strongroom/strongroom/internal/clusterdir/machines"
+)
+
+// outcome describes the end of a run. pending may be nil.
+func (u *up) outcome(ctx context.Context, pending *clusterdir.Pending) (Outcome, error) {
+	v := u.unsealer.lastView()
+	o := Outcome{View: v, Steps: len(u.done), Tasks: v.HolderTasks(u.Dir, u.Provider.Cluster())}
+	if pending != nil {
+		o.Waits = true
+		o.Tasks = pending.Tasks
+		return o, nil
+	}
+	o.Waits = slices.ContainsFunc(v.Nodes, clusterdir.Node.AwaitsHolders)
+	if u.hasOldServers(v) {
+		o.Waits = true
+		o.Tasks = append(o.Tasks, machines.MoveTask(u.Dir, u.Provider.Cluster().Size, v.APIPort()))
+		return o, nil
+	}
+	state, err := backups.GetState(ctx, u.Run, v)
+	o.Tasks = slices.Concat(o.Tasks, keys.Tasks(u.Dir), state.Tasks)
+	return o, err
+}
+
+// waitForHolders is the error of a run that cannot go on while servers are sealed.
+func (u *up) waitForHolders(v clusterdir.View) error {
+	again := clusterdir.Task{Text: "Then run this command again, to do the rest.", Commands: []string{u.commandForTheRest()}}
+	return &clusterdir.Pending{Tasks: append(v.HolderTasks(u.Dir, u.Provider.Cluster()), again)}
+}
+
+// checkUnsealed ends the run if a node of the directory waits for other holders.
+func (u *up) checkUnsealed(v clusterdir.View) error {
+	isSealed := func(n clusterdir.Node) bool { return v.Describes(n) && n.AwaitsHolders() }
+	if slices.ContainsFunc(v.Nodes, isSealed) {
+		return u.waitForHolders(v)
+	}
+	return nil
+}
+
+// commandForTheRest repeats the wishes that are still open.
+func (u *up) commandForTheRest() string {
+	var flags []string
+	if u.Options.Update {
+		flags = append(flags, "--update")
+	}
+	if len(u.Options.Replace) > 0 && !u.mayHaveReplaced {
+		flags = append(flags, "--replace-machine", strings.Join(u.Options.Replace, ","))
+	}
+	return u.Dir.Command("up", flags...)
+}

@@ -1,0 +1,262 @@
+package reconcile
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+var erase = clusterdir.Step{Title: "Erase", NeedsImage: true, Replaces: true}
+
+// A situation is a healthy cluster on a computer without the image, after some of these events.
+var events = map[string]func(*up, *observedState){
+	"new": func(_ *up, f *observedState) {
+		f.record = clusterdir.Record{}
+		f.view = viewOf(silent, silent, silent)
+		f.backups = named("Rehearse")
+	},
+	"image": func(u *up, f *observedState) {
+		u.Image.RootHash = ""
+		f.image.Changed = true
+	},
+	"adopted": func(u *up, f *observedState) {
+		u.Provider = threeNodes{adopted: true}
+		f.adopted = true
+	},
+	"old-server": func(_ *up, f *observedState) {
+		f.view = viewOf("standby", "standby", "standby", silent)
+		f.view.Location.Nodes = f.view.Location.Nodes[:3]
+	},
+	"one-sealed": func(_ *up, f *observedState) { f.view = viewOf("sealed", silent, silent) },
+	"recovered": func(_ *up, f *observedState) {
+		f.view = viewOf("active", "sealed", "sealed")
+		before := []operator.Member{{NodeID: "a", Voter: true}, {NodeID: "b"}, {NodeID: "c"}}
+		f.view.Nodes[0].Status.Members = &operator.Members{Current: true, List: before[:1]}
+		f.view.Nodes[1].Status.Members = &operator.Members{List: before}
+		f.view.Nodes[2].Status.Members = &operator.Members{List: before}
+	},
+	"seal": func(u *up, f *observedState) {
+		u.Provider = threeNodes{seal: "transit"}
+		f.record.Seal = "shamir"
+	},
+	"off": func(_ *up, f *observedState) {
+		f.view = viewOf(silent, silent, silent)
+		f.work.Revive = named("Switch")
+	},
+	"silent":     func(_ *up, f *observedState) { f.view = viewOf(silent, silent, silent) },
+	"locked":     func(_ *up, f *observedState) { f.view = viewOf("active", "standby", "locked") },
+	"all-locked": func(_ *up, f *observedState) { f.view = viewOf("locked", "locked", "locked") },
+	"stranded":   func(_ *up, f *observedState) { f.view = viewOf("active", "standby", "removed") },
+	"doomed":     func(_ *up, f *observedState) { f.view.Nodes[2].Status.Server.RefusesShares = true },
+	"replace-b":  func(u *up, _ *observedState) { u.Options.Replace = []string{"b"} },
+	"dead":       func(_ *up, f *observedState) { f.view = viewOf("active", "standby", silent) },
+	"unrecorded": func(_ *up, f *observedState) { f.record = clusterdir.Record{} },
+	"config":     func(_ *up, f *observedState) { f.otherConfig = f.view.Nodes },
+	"grow":       func(_ *up, f *observedState) { f.work.Add = []clusterdir.Step{{Title: "Install", NeedsImage: true}} },
+	"shrink":     func(_ *up, f *observedState) { f.work.Remove = named("Remove") },
+	"sealed":     func(_ *up, f *observedState) { f.view = viewOf("active", "standby", "sealed") },
+	"failing":    func(_ *up, f *observedState) { f.view.Nodes[1].Status.Verdict.Verdict = "fail" },
+	"stale":      func(_ *up, f *observedState) { f.stale = errors.New("outdated") },
+	"blocked":    func(_ *up, f *observedState) { f.work.Blocked = errors.New("no BMC") },
+	"repair":     func(_ *up, f *observedState) { f.work.Repair = []clusterdir.Step{erase} },
+	"erase":      func(_ *up, f *observedState) { f.work.Add = append(f.work.Add, erase) },
+	"replace-c":  func(u *up, _ *observedState) { u.Options.Replace = []string{"c"} },
+	"overdue":    func(_ *up, f *observedState) { f.backups = named("Copy") },
+	"joining":    func(_ *up, f *observedState) { f.view.Nodes[2].Status.Server.Role = "non-voter" },
+	"unlisted": func(_ *up, f *observedState) {
+		f.view.Nodes[0].Status.Members = &operator.Members{Current: true,
+			List: []operator.Member{{NodeID: "a", Voter: true}, {NodeID: "b", Voter: true}, {NodeID: "c"}}}
+	},
+	"restore": func(_ *up, f *observedState) { f.restore = named("Restore") },
+	"cloud": func(_ *up, f *observedState) {
+		f.work.Rollout = func(context.Context) ([]string, error) { return nil, nil }
+	},
+}
+
+func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
+	for situation, want := range map[string]string{
+		"":                    "",
+		"new image grow":      "Bake Install Wait Sign Rehearse",
+		"config":              "Reload",
+		"config grow":         "Bake Reload Install Wait",
+		"image":               "Bake Take Upgrade",
+		"image config shrink": "Bake Take Remove Upgrade Reload",
+		"cloud config":        "Bake Take Replace",
+		"failing":             "Wait",
+		"failing image":       "Bake Take Upgrade",
+		"off image":           "Switch Wait",
+		"off unrecorded":      "Switch Wait",
+		"off blocked":         "Switch Wait blocked",
+		"silent grow":         "Wait",
+		"silent grow restore": "Bake Install Restore",
+		"restore blocked":     "blocked",
+		"new grow blocked":    "blocked",
+		"stale":               "",
+		"recovered":           "blocked",
+		"stale image":         "blocked",
+		"stale shrink":        "blocked",
+		"sealed stale config": "Wait blocked",
+
+		"unlisted":             "Wait",
+		"blocked overdue":      "Copy blocked",
+		"blocked repair":       "Bake Take Erase Wait blocked",
+		"blocked repair stale": "blocked",
+		"blocked repair off":   "Switch Wait blocked",
+		"joining shrink":       "Wait Take Remove",
+		"sealed shrink":        "Wait Take Remove",
+
+		"dead overdue":      "Copy Wait",
+		"dead overdue grow": "Bake Install Wait Copy",
+		"sealed overdue":    "Wait Copy",
+
+		"stranded":                       "blocked",
+		"doomed image":                   "blocked",
+		"doomed replace-b repair config": "Bake Take Erase Wait blocked",
+		"stranded shrink":                "blocked",
+		"stranded repair":                "Bake Take Erase Wait blocked",
+
+		"replace-b erase":                 "Bake Take Erase Wait",
+		"replace-b erase cloud":           "Bake Take Erase Wait",
+		"replace-b erase sealed":          "Bake Wait Take Erase Wait",
+		"replace-b repair sealed blocked": "Bake Wait Take Erase Wait blocked",
+		"replace-b repair recovered":      "Bake Take Erase Wait blocked",
+		"replace-c erase failing":         "Bake Take Erase Wait",
+		"replace-c grow erase":            "Bake Install Wait Take Erase Wait",
+		"replace-c grow erase dead":       "Bake Take Erase Install Wait",
+
+		"locked image":       "blocked",
+		"all-locked":         "blocked",
+		"all-locked restore": "Restore",
+
+		"seal config image":   "blocked",
+		"seal grow":           "blocked",
+		"seal cloud config":   "blocked",
+		"seal blocked repair": "blocked",
+		"seal off":            "Switch Wait blocked",
+
+		"adopted unrecorded one-sealed grow": "Bake Install Wait Sign",
+		"adopted one-sealed grow":            "Wait",
+		"adopted old-server":                 "",
+		"adopted old-server image":           "Bake Upgrade",
+		"adopted image":                      "Bake Take Upgrade",
+	} {
+		u := newUp(t, "alice")
+		f := observedState{view: viewOf("active", "standby", "standby"), record: clusterdir.Record{ClusterID: "id"}, image: bake.Work{Steps: named("Bake")}}
+		for event := range strings.FieldsSeq(situation) {
+			events[event](u, &f)
+		}
+		u.unsealer.view = f.view
+		p := u.plan(f)
+		var verbs []string
+		for _, title := range p.titles() {
+			verbs = append(verbs, strings.Fields(title)[0])
+		}
+		if p.blocked != nil {
+			verbs = append(verbs, "blocked")
+		}
+		if got := strings.Join(verbs, " "); got != want {
+			t.Errorf("%q: the plan is %q instead of %q", situation, got, want)
+		}
+	}
+}
+
+func TestWaitEndsWhenOnlyOtherHoldersAreMissing(t *testing.T) {
+	for _, c := range []struct {
+		states             string
+		shareGiven, isLost bool
+		waits              bool
+	}{
+		{states: "active standby standby"},
+		{states: "leaderless locked locked"},
+		{states: "active standby removed"},
+		{states: "sealed sealed removed", shareGiven: true},
+		{states: "active standby", waits: true},
+		{states: "active sealed sealed", waits: true},
+		{states: "active sealed sealed", shareGiven: true},
+		{states: "leaderless sealed sealed", shareGiven: true},
+		{states: "active uninitialized sealed", shareGiven: true, waits: true},
+		{states: "sealed sealed silent", shareGiven: true, waits: true},
+		{states: "sealed sealed silent", shareGiven: true, isLost: true},
+		{states: "silent silent silent", isLost: true, waits: true},
+	} {
+		u := newUp(t, "alice")
+		v := viewOf(strings.Fields(c.states)...)
+		u.unsealer.view = v
+		for _, n := range v.Select(clusterdir.Node.Answers) {
+			if c.shareGiven {
+				u.unsealer.attempts[holder.StartOf(*n.Status)] = maxAttempts
+			}
+		}
+		if reasons := u.unsettled(v, c.isLost); c.waits != (len(reasons) > 0) {
+			t.Errorf("%+v: the reasons to wait are %q", c, reasons)
+		}
+	}
+}
+
+func TestNoMachineIsRemovedWhileItsSuccessorIsSealed(t *testing.T) {
+	u := newUp(t, "alice")
+	u.Options = clusterdir.Options{Update: true}
+	must.NoError(t, u.checkUnsealed(viewOf("active", "standby", "standby")))
+	pending, waits := errors.AsType[*clusterdir.Pending](u.checkUnsealed(viewOf("active", "standby", "sealed")))
+	if !waits {
+		t.Fatal("the run does not wait for the holders")
+	}
+	if again := pending.Tasks[len(pending.Tasks)-1].Commands[0]; !strings.HasSuffix(again, " --update") {
+		t.Errorf("the command to continue is %s", again)
+	}
+}
+
+func TestAllThatIsMissingIsReportedBeforeTheQuestion(t *testing.T) {
+	u := newUp(t, "alice")
+	u.Confirm = func(commandline.Plan) error { return errors.New("asked") }
+	var p plan
+	for _, missing := range []string{"no packer", "no permission"} {
+		p.add(apply, clusterdir.Step{Check: func(context.Context) error { return errors.New(missing) }})
+	}
+	requireError(t, u.approve(t.Context(), &p), "no packer\nno permission")
+
+	u.Access = person{name: "ci", role: operator.Reader}
+	requireError(t, u.approve(t.Context(), &p), "needs an admin")
+}
+
+func TestDirectoryThatIsEditedDuringTheQuestionIsNotApplied(t *testing.T) {
+	u := newUp(t, "alice")
+	p := &plan{digest: must.Get(digestOf(u.Dir))}
+	u.write(t, "rack.hcl", "second")
+	requireError(t, u.carryOut(t.Context(), p), "has changed since the plan")
+}
+
+func requireError(t *testing.T, err error, text string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), text) {
+		t.Fatalf("the error is %v, and should contain %q", err, text)
+	}
+}
+
+func TestNoNodeCountsAsAVoterWhileNobodyHasTheListOfMembers(t *testing.T) {
+	v := viewOf("active", "standby", "standby")
+	for _, n := range v.Nodes {
+		n.Status.Members = nil
+	}
+	if reasons := newUp(t, "alice").unsettled(v, false); len(reasons) != len(v.Nodes) {
+		t.Errorf("the reasons to wait are %q", reasons)
+	}
+}
+
+func TestPlanSaysWhyItWaitsForAClusterThatServes(t *testing.T) {
+	u := newUp(t, "alice")
+	f := observedState{view: viewOf("active", "standby", "standby"), record: clusterdir.Record{ClusterID: "id"}}
+	events["joining"](u, &f)
+	const want = "c: the node has joined, and has no vote yet"
+	if got := strings.Join(u.plan(f).shown().Warnings, "\n"); got != want {
+		t.Errorf("got the warnings %q, want %q", got, want)
+	}
+}

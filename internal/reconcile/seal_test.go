@@ -1,0 +1,31 @@
+package reconcile
+
+import (
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+func TestSealIsRecordedOnlyOnceTheNodesHaveIt(t *testing.T) {
+	u := newUp(t, "alice")
+	u.lease = &lease{}
+	u.Provider = threeNodes{seal: "transit"}
+	v := viewOf("active", "standby", "standby")
+	for _, f := range []observedState{
+		{view: v, otherConfig: v.Nodes[:1]},
+		{view: v, work: clusterdir.Work{Add: named("Install")}},
+		{view: v, work: clusterdir.Work{ConfigMayChange: true}},
+		{view: viewOf(silent, silent, silent)},
+	} {
+		f.record.Seal = "shamir"
+		must.NoError(t, u.recordSeal(&f))
+		f.work.Prepare = named("Apply")
+		requireError(t, u.plan(f).blocked, "docs/guides/seals.md")
+	}
+	f := observedState{view: v, record: clusterdir.Record{Seal: "shamir"}}
+	must.NoError(t, u.recordSeal(&f))
+	if stored := must.Get(u.Dir.Record()).Seal; stored != "transit" || f.record.Seal != stored {
+		t.Errorf("the file has the seal %q, and the plan gets %q", stored, f.record.Seal)
+	}
+}

@@ -1,0 +1,194 @@
+package reconcile
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+)
+
+// Approval are those of one run.
+type Approval struct {
+	DryRun bool
+	// Confirm shows a plan, and returns nil if it may be carried out.
+	Confirm func(commandline.Plan) error
+}
+
+// Outcome is what a run has last seen.
+type Outcome struct {
+	View  clusterdir.View
+	Steps int // that it has carried out
+	Tasks []clusterdir.Task
+	// Waits means that the cluster is not complete until the tasks are done.
+	Waits bool
+}
+
+// up is one run.
+type up struct {
+	*clusterdir.Run
+	Approval
+	unsealer *backgroundUnsealer
+	lease    *lease   // nil until the cluster serves, and for people who cannot log in
+	done     []string // the titles of the steps
+	// mayHaveReplaced means that the same command line could erase a machine for a second time.
+	mayHaveReplaced bool
+	// restores means that this run has found a restore to do or to finish.
+	restores bool
+	// abort ends the run, when another one has taken the cluster's lock.
+	abort context.CancelCauseFunc
+}
+
+// maxRounds is enough to revive a cluster, to change it, to tidy up after a first start, and to look again.
+const maxRounds = 5
+
+// Up brings the cluster of a directory into the state that the directory describes.
+func Up(ctx context.Context, r *clusterdir.Run, o Approval) (Outcome, error) {
+	if !o.DryRun {
+		unlock, err := r.Dir.Lock()
+		if err != nil {
+			return Outcome{}, err
+		}
+		defer unlock()
+	}
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+	u := &up{Run: r, Approval: o, unsealer: newBackgroundUnsealer(r), abort: abort}
+	defer u.unsealer.close()
+	defer u.closeLease()
+
+	err := u.rounds(ctx)
+	pending, waits := errors.AsType[*clusterdir.Pending](err)
+	if err != nil && !waits {
+		return Outcome{}, err
+	}
+	u.Progress.Begin("", "Looking for what is left to do.")
+	return u.outcome(ctx, pending)
+}
+
+func (u *up) rounds(ctx context.Context) error {
+	var previous []string
+	for range maxRounds {
+		u.Progress.Begin("", "Comparing the cluster with its directory.")
+		f, err := u.observe(ctx)
+		if err != nil {
+			return err
+		}
+		if err := u.recordSeal(&f); err != nil {
+			return err
+		}
+		p := u.plan(f)
+		if len(p.steps) == 0 && p.blocked != nil {
+			return p.blocked
+		}
+		if len(p.steps) == 0 {
+			return u.recordUnchanged(f)
+		}
+		repeatsChange := p.privilege > readOnly && slices.Equal(p.titles(), previous)
+		if repeatsChange {
+			break
+		}
+		previous = p.titles()
+		if err := u.approve(ctx, p); err != nil {
+			return err
+		}
+		if err := u.carryOut(ctx, p); err != nil {
+			return err
+		}
+	}
+	return hints.With(fmt.Errorf("all steps have succeeded, but this one is due again: %s", previous[0]),
+		u.Dir.Command("status")+" shows the cluster")
+}
+
+func (u *up) isAdmin() bool {
+	_, role := u.Access.Person()
+	return role == operator.Admin
+}
+
+// approve finds all that is missing for a plan, and then asks.
+func (u *up) approve(ctx context.Context, p *plan) error {
+	if !u.isAdmin() && u.DryRun {
+		return u.Confirm(p.shown())
+	}
+	if !u.isAdmin() && p.privilege > readOnly {
+		name, role := u.Access.Person()
+		return hints.With(fmt.Errorf("this plan needs an admin, and %s has the role %s", name, role),
+			"pass --dry-run to see it; a key holder runs "+u.Dir.Command("unseal"))
+	}
+	u.Progress.Begin("", "Checking that the plan can be carried out.")
+	var problems []error
+	for _, s := range p.steps {
+		if s.Check != nil {
+			problems = append(problems, s.Check(ctx))
+		}
+	}
+	if err := errors.Join(problems...); err != nil {
+		return fmt.Errorf("the plan cannot be carried out, so it was not begun:\n%w", err)
+	}
+	if len(u.done) > 0 && p.privilege == readOnly {
+		return nil // The first plan has announced the wait and the use of the share.
+	}
+	return u.Confirm(p.shown())
+}
+
+func (u *up) carryOut(ctx context.Context, p *plan) error {
+	if err := p.checkUnedited(u.Dir); err != nil {
+		return err
+	}
+	if u.lease != nil && p.privilege > readOnly {
+		u.Progress.Begin("", "Taking the cluster's lock.")
+		if err := u.claim(ctx); err != nil {
+			return err
+		}
+	}
+	replaces := p.consumesOptions && len(u.Options.Replace) > 0 && u.Options.Restore == ""
+	replacesFrom := slices.IndexFunc(p.steps, func(s step) bool { return s.Replaces }) // -1: an earlier run may have begun
+	stop := u.unsealer.start(ctx)
+	defer stop()
+	for i, s := range p.steps {
+		if replaces && i >= replacesFrom {
+			u.mayHaveReplaced = true
+		}
+		began := time.Now()
+		label := fmt.Sprintf("[%d/%d]", i+1, len(p.steps))
+		u.Progress.Begin(label, s.Title)
+		u.Say(label + " " + s.Title)
+		if err := u.do(ctx, p, s); err != nil {
+			return u.explain(ctx, i+1, err)
+		}
+		u.Say(fmt.Sprintf("%s Done in %s.", label, time.Since(began).Round(time.Second)))
+		u.done = append(u.done, s.Title)
+	}
+	if p.consumesOptions {
+		u.Options = clusterdir.Options{Timeout: u.Options.Timeout, Overrule: u.Options.Overrule}
+	}
+	return nil
+}
+
+func (u *up) do(ctx context.Context, p *plan, s step) error {
+	if s.privilege == apply && u.lease != nil {
+		if err := u.recordRevision(ctx, p.digest); err != nil {
+			return err
+		}
+	}
+	return s.Do(ctx)
+}
+
+func (u *up) explain(ctx context.Context, number int, err error) error {
+	if cause := context.Cause(ctx); errors.Is(cause, errTakenOver) {
+		return cause
+	}
+	again := "run the command again to continue"
+	if u.mayHaveReplaced {
+		again += ", but without --replace-machine if that machine has been installed anew"
+	}
+	if ctx.Err() != nil {
+		return hints.With(fmt.Errorf("interrupted in step %d", number), again)
+	}
+	return hints.With(fmt.Errorf("step %d has failed: %w", number, err), "when you have fixed the cause, "+again)
+}
