@@ -1,6 +1,10 @@
 package clusterdir
 
-import "context"
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/internal/operate/rollout"
+)
 
 // Platform is one kind of place in which clusters run.
 type Platform interface {
@@ -70,9 +74,9 @@ type Work struct {
 	// Remove takes away the members that the directory no longer describes, one at a time.
 	Remove []Step
 
-	// Rollout returns the arguments of imagebuild rollout that replace machines, including "--" and the command. If it is
-	// nil, nodes are upgraded in place, and a changed node.hcl is reloaded.
-	Rollout func(context.Context) ([]string, error)
+	// Rollout returns the commands that replace machines, which run in the directory. If it is nil, nodes are upgraded in
+	// place, and a changed node.hcl is reloaded.
+	Rollout func(context.Context) (rollout.Replacement, error)
 	// ConfigMayChange means that Prepare may change what [Provider.NodeConfig] returns.
 	ConfigMayChange bool
 	// Blocked says why the directory cannot be applied. up still revives and unseals what it can, and then fails with it.

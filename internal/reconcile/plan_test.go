@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -77,7 +78,7 @@ var events = map[string]func(*up, *observedState){
 	},
 	"restore": func(_ *up, f *observedState) { f.restore = named("Restore") },
 	"cloud": func(_ *up, f *observedState) {
-		f.work.Rollout = func(context.Context) ([]string, error) { return nil, nil }
+		f.work.Rollout = func(context.Context) (rollout.Replacement, error) { return rollout.Replacement{}, nil }
 	},
 }
 

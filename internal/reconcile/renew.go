@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -149,11 +150,16 @@ func (u *up) replaceMachines(ctx context.Context, work clusterdir.Work) error {
 	if err != nil {
 		return err
 	}
-	arguments, err := work.Rollout(ctx)
+	scripts, err := work.Rollout(ctx)
 	if err != nil {
 		return err
 	}
-	return u.rollOut(ctx, v, arguments...)
+	config, err := filepath.Abs(scripts.NodeConfig)
+	if err != nil {
+		return err
+	}
+	arguments := []string{"--size", strconv.Itoa(u.Provider.Cluster().Size), "--node-config", config, "--add", scripts.Add, "--"}
+	return u.rollOut(ctx, v, append(arguments, scripts.Destroy...)...)
 }
 
 func (u *up) rollOut(ctx context.Context, v clusterdir.View, how ...string) error {

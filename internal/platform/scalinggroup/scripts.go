@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
 // The files with the module's outputs.
@@ -38,15 +39,13 @@ func (p *planner) writeScripts(ctx context.Context) error {
 	return nil
 }
 
-// rollout implements [clusterdir.Work.Rollout]. It names the node.hcl of new machines, which no running node may have yet.
-func (p *planner) rollout(ctx context.Context) ([]string, error) {
+// rollout returns the module's scripts, and the node.hcl of new machines.
+func (p *planner) rollout(ctx context.Context) (rollout.Replacement, error) {
 	if _, err := p.freshState(ctx, p.run); err != nil {
-		return nil, err
+		return rollout.Replacement{}, err
 	}
-	arguments := []string{
-		"--size", strconv.Itoa(p.cluster.Size), "--node-config", nodeConfigFile, "--add", "sh " + addScript, "--", "sh", removeScript,
-	}
-	return arguments, p.writeScripts(ctx)
+	scripts := rollout.Replacement{Add: "sh " + addScript, Destroy: []string{"sh", removeScript}, NodeConfig: p.dir.Path(nodeConfigFile)}
+	return scripts, p.writeScripts(ctx)
 }
 
 // refill starts the machines that the group lacks. up does not use the module's output "replace", because on Google Cloud
