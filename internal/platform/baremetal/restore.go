@@ -99,7 +99,7 @@ func giveUpStep(hardware *rack.Rack, names []string) clusterdir.Step {
 	title := fmt.Sprintf("Give up the earlier hardware of %s, which must never be switched on in this network again.", strings.Join(names, ", "))
 	return clusterdir.Step{Title: title, Do: func(context.Context) error {
 		for _, name := range names {
-			if err := hardware.GiveUp(name); err != nil {
+			if err := hardware.MarkLost(name); err != nil {
 				return err
 			}
 		}

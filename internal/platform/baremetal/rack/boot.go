@@ -22,33 +22,33 @@ func lacking(err error) bool {
 
 // arm sets the machine's next boot to the installer, by the first method that works. The caller calls disarm, also
 // after an error.
-func (s *server) arm(ctx context.Context, v *installWindow) error {
-	methods, err := v.untried()
+func (s *server) arm(ctx context.Context, w *installWindow) error {
+	methods, err := w.untried()
 	if err != nil {
 		return err
 	}
 	var refusals []error
 	for i, method := range methods {
-		v.armed = true
-		v.method = method.kind
-		v.trial.method = method
-		err := v.bmc.BootOnce(ctx, method.request, s.bootURL(v.machine, method))
+		w.armed = true
+		w.method = method.kind
+		w.trial.method = method
+		err := w.bmc.BootOnce(ctx, method.request, s.bootURL(w.machine, method))
 		if err == nil {
-			v.trial.failed = append(v.trial.failed, methods[:i]...)
+			w.trial.failed = append(w.trial.failed, methods[:i]...)
 			return nil
 		}
-		if !v.concernsMethod(ctx, err) {
+		if !w.concernsMethod(ctx, err) {
 			return err
 		}
 		if i == 0 || refusals[len(refusals)-1].Error() != err.Error() {
 			refusals = append(refusals, err)
 		}
 		reason, _ := hints.Split(err.Error())
-		v.say(fmt.Sprintf("cannot use %s: %s", method.words, reason))
-		s.disarm(ctx, v)
+		w.say(fmt.Sprintf("cannot use %s: %s", method.words, reason))
+		s.disarm(ctx, w)
 	}
 	err = errors.Join(refusals...)
-	if offered, _ := v.offeredMethods(); !s.rack.hasProxy() && slices.ContainsFunc(offered, bootMethod.isPXE) {
+	if offered, _ := w.offeredMethods(); !s.rack.hasProxy() && slices.ContainsFunc(offered, bootMethod.isPXE) {
 		return hints.With(err, "to boot by PXE, "+proxyHint)
 	}
 	return err
@@ -65,92 +65,92 @@ func (m *machine) concernsMethod(ctx context.Context, err error) bool {
 
 // rehearse returns an error if the BMC of a running machine accepts no boot method, so that a power cut would be in
 // vain. A machine with an empty disk may never leave its self-test, in which the BMC cannot tell.
-func (s *server) rehearse(ctx context.Context, v *installWindow) error {
-	defer s.disarm(ctx, v)
-	if err := s.arm(ctx, v); !errors.Is(err, redfish.ErrSelfTest) {
+func (s *server) rehearse(ctx context.Context, w *installWindow) error {
+	defer s.disarm(ctx, w)
+	if err := s.arm(ctx, w); !errors.Is(err, redfish.ErrSelfTest) {
 		return err
 	}
 	return nil
 }
 
 // disarm undoes arm, so that no later boot depends on this server.
-func (s *server) disarm(ctx context.Context, v *installWindow) {
-	if v.bmc == nil || !v.armed {
+func (s *server) disarm(ctx context.Context, w *installWindow) {
+	if w.bmc == nil || !w.armed {
 		return
 	}
-	v.armed = false
+	w.armed = false
 	// Each step has its own time, because a BMC may refuse the first for the whole self-test.
 	cancelling, cancel := cleanupContext(ctx)
 	defer cancel()
-	bootErr := v.bmc.CancelBoot(cancelling)
+	bootErr := w.bmc.CancelBoot(cancelling)
 	ejecting, cancel := cleanupContext(ctx)
 	defer cancel()
-	base := s.base(v.machine, redfish.Medium)
-	if err := errors.Join(bootErr, v.bmc.Eject(ejecting, "http:"+base), v.bmc.Eject(ejecting, "https:"+base)); err != nil {
-		v.say("warning: the one-time boot or the virtual medium may still be set: " + err.Error())
+	base := s.base(w.machine, redfish.Medium)
+	if err := errors.Join(bootErr, w.bmc.Eject(ejecting, "http:"+base), w.bmc.Eject(ejecting, "https:"+base)); err != nil {
+		w.say("warning: the one-time boot or the virtual medium may still be set: " + err.Error())
 	}
 }
 
 // boot starts the installer of a machine that is off, or that has no BMC. It returns when the installer has finished,
-// or when a held visit has its finding.
-func (s *server) boot(ctx context.Context, v *installWindow) error {
+// or when a held window has its finding.
+func (s *server) boot(ctx context.Context, w *installWindow) error {
 	for {
-		if err := s.start(ctx, v); err != nil {
-			s.disarm(ctx, v)
+		if err := s.start(ctx, w); err != nil {
+			s.disarm(ctx, w)
 			return err
 		}
-		if next, err := s.awaitOrGiveWay(ctx, v); !next {
+		if next, err := s.awaitOrGiveWay(ctx, w); !next {
 			return err
 		}
 	}
 }
 
 // start needs the machine to be off, because some BMCs refuse changes during the self-test, and because the installer
-// of an earlier run must not call once the visit has begun.
-func (s *server) start(ctx context.Context, v *installWindow) error {
-	if v.bmc == nil {
-		v.method = redfish.PXE
-		s.expect(v)
-		v.say("start it from the network now; the server answers to " + v.MAC)
+// of an earlier run must not call once the window has begun.
+func (s *server) start(ctx context.Context, w *installWindow) error {
+	if w.bmc == nil {
+		w.method = redfish.PXE
+		s.expect(w)
+		w.say("start it from the network now; the server answers to " + w.MAC)
 		return nil
 	}
-	if err := s.arm(ctx, v); err != nil {
+	if err := s.arm(ctx, w); err != nil {
 		return err
 	}
-	if v.enrolFirst {
-		if err := s.enrol(ctx, v); err != nil {
+	if w.enrolFirst {
+		if err := s.enrol(ctx, w); err != nil {
 			return err
 		}
 	}
-	if err := v.noteBoot(); err != nil {
+	if err := w.noteBoot(); err != nil {
 		return err
 	}
-	v.trial.served.Store(0)
-	s.expect(v)
-	v.say("powering on, to boot the installer by " + v.trial.method.words)
-	return v.bmc.PowerOn(ctx)
+	w.trial.served.Store(0)
+	s.expect(w)
+	w.say("powering on, to boot the installer by " + w.trial.method.words)
+	return w.bmc.PowerOn(ctx)
 }
 
-// carryOut lets the installer of a held visit do its work, now that the disk has been checked. The machine boots a
-// second time if its firmware must change first, or if its installer cannot go on. The result is the visit that ends.
-func (s *server) carryOut(ctx context.Context, v *installWindow) (*installWindow, error) {
-	enrol, err := s.needsEnrolment(ctx, v)
+// carryOut lets the installer of a held window do its work, now that the disk has been checked. The machine boots a
+// second time if its firmware must change first, or if its installer cannot go on. The result is the window that ends.
+func (s *server) carryOut(ctx context.Context, w *installWindow) (*installWindow, error) {
+	enrol, err := s.needsEnrolment(ctx, w)
 	if err != nil {
-		return v, err
+		return w, err
 	}
-	if !enrol && v.canGoOn() {
-		v.release()
-		return v, s.await(ctx, v, s.rack.Limits.Wait)
+	if !enrol && w.canGoOn() {
+		w.release()
+		return w, s.await(ctx, w, s.rack.Limits.Wait)
 	}
-	if v.bmc == nil {
-		v.say("its installer is that of an earlier image: start it from the network once more")
-	} else if err := v.bmc.PowerOff(ctx); err != nil {
-		return v, err
+	if w.bmc == nil {
+		w.say("its installer is that of an earlier image: start it from the network once more")
+	} else if err := w.bmc.PowerOff(ctx); err != nil {
+		return w, err
 	}
-	s.dismiss(v.machine)
-	again := newVisit(v.machine, v.Assignment)
+	s.dismiss(w.machine)
+	again := newWindow(w.machine, w.Assignment)
 	again.enrolFirst = enrol
-	again.secure = v.secure
+	again.secure = w.secure
 	return again, s.boot(ctx, again)
 }
 
@@ -163,17 +163,17 @@ func (s *server) noCall(within time.Duration) error {
 	return hints.With(fmt.Errorf("%w within %s", errNoCall, within), s.bootHint())
 }
 
-// await returns when the installer has finished, when a held visit has its finding, or when a node answers instead.
+// await returns when the installer has finished, when a held window has its finding, or when a node answers instead.
 // first is how long the installer may take to call.
-func (s *server) await(ctx context.Context, v *installWindow, first time.Duration) error {
-	defer s.disarm(ctx, v)
-	return s.watch(ctx, v, first)
+func (s *server) await(ctx context.Context, w *installWindow, first time.Duration) error {
+	defer s.disarm(ctx, w)
+	return s.watch(ctx, w, first)
 }
 
 // watch is await that leaves the machine armed unless the installer calls.
-func (s *server) watch(ctx context.Context, v *installWindow, first time.Duration) error {
+func (s *server) watch(ctx context.Context, w *installWindow, first time.Duration) error {
 	deadline := time.NewTimer(first)
-	arrived := v.arrived
+	arrived := w.arrived
 	look := time.NewTicker(s.rack.Limits.Pace)
 	defer look.Stop()
 	for {
@@ -181,29 +181,29 @@ func (s *server) watch(ctx context.Context, v *installWindow, first time.Duratio
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-arrived: // The installer runs from memory.
-			s.disarm(ctx, v)
+			s.disarm(ctx, w)
 			arrived = nil
 			deadline.Reset(s.rack.Limits.Wait)
-		case <-v.news:
+		case <-w.news:
 			deadline.Reset(s.rack.Limits.Wait)
-		case err := <-v.alarm:
+		case err := <-w.alarm:
 			return err
-		case f := <-v.found:
-			v.finding = &f
+		case f := <-w.found:
+			w.finding = &f
 			return nil
-		case err := <-v.ended:
-			return s.end(ctx, v, err)
+		case err := <-w.ended:
+			return s.end(ctx, w, err)
 		case <-look.C:
 			// The firmware may have booted a node from the disk, or the installer's last message may have been lost.
-			if !v.nodeHasStarted(ctx) || len(v.found) > 0 || len(v.ended) > 0 {
+			if !w.nodeHasStarted(ctx) || len(w.found) > 0 || len(w.ended) > 0 {
 				continue
 			}
-			if v.Erase {
+			if w.Erase {
 				return hints.With(errNodeInstead, s.bootHint())
 			}
 			return nil
 		case <-deadline.C:
-			if closed(v.arrived) {
+			if closed(w.arrived) {
 				return hints.With(fmt.Errorf("its installer has made no progress for %s", s.rack.Limits.Wait),
 					"read its console")
 			}
@@ -218,31 +218,31 @@ func (s *server) bootHint() string {
 }
 
 // nodeHasStarted reports whether a node answers at the machine's address that has started from the machine's disk.
-func (v *installWindow) nodeHasStarted(ctx context.Context) bool {
+func (w *installWindow) nodeHasStarted(ctx context.Context) bool {
 	// The old node may run on other hardware, or until somebody restarts its machine.
-	oldNodeMayRun := v.mayHaveMoved() || v.bmc == nil
-	if v.Erase && (oldNodeMayRun || closed(v.arrived)) {
+	oldNodeMayRun := w.mayHaveMoved() || w.bmc == nil
+	if w.Erase && (oldNodeMayRun || closed(w.arrived)) {
 		return false
 	}
-	n, _ := v.ask(ctx)
+	n, _ := w.ask(ctx)
 	return n != nil
 }
 
 // end switches a machine off whose installer has nothing more to do, so that the next run can start it.
-func (s *server) end(ctx context.Context, v *installWindow, err error) error {
-	if err == nil && v.Install {
+func (s *server) end(ctx context.Context, w *installWindow, err error) error {
+	if err == nil && w.Install {
 		return nil
 	}
-	if v.isHeld() {
-		return errors.Join(err, s.withdraw(ctx, v))
+	if w.isHeld() {
+		return errors.Join(err, s.withdraw(ctx, w))
 	}
-	if v.bmc != nil {
-		if offErr := v.bmc.PowerOff(ctx); offErr != nil {
+	if w.bmc != nil {
+		if offErr := w.bmc.PowerOff(ctx); offErr != nil {
 			return errors.Join(err, offErr) // The record stays, because the next run knows the hardware by it.
 		}
 	}
 	if err != nil {
-		return errors.Join(err, v.forgetBoot())
+		return errors.Join(err, w.forgetBoot())
 	}
-	return v.set(record{})
+	return w.set(record{})
 }

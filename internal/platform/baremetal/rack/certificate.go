@@ -23,7 +23,7 @@ import (
 // when the seed is sent. The node endorses its own key with the ticket, so only the receiver of that seed is trusted.
 
 // addTicket adds a ticket to the files of a machine's seed, if the machine needs one.
-func (k *installAssets) addTicket(m *machine, files map[string][]byte) error {
+func (a *installAssets) addTicket(m *machine, files map[string][]byte) error {
 	if !m.Config.IssuesCertificates {
 		return nil
 	}
@@ -35,7 +35,7 @@ func (k *installAssets) addTicket(m *machine, files map[string][]byte) error {
 		return err
 	}
 	files[node.CredentialTicket] = ticket
-	k.tickets[m.Name] = fingerprint
+	a.tickets[m.Name] = fingerprint
 	return nil
 }
 

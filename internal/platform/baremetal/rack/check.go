@@ -31,7 +31,7 @@ type checkedMachine struct {
 	Serial         string         `json:"serial,omitempty"`
 	InstallNetwork string         `json:"install_network,omitempty"`
 	BMC            *inventory.BMC `json:"bmc,omitempty"`
-	Experience     bootHistory    `json:"experience"`
+	BootHistory    bootHistory    `json:"experience"`
 }
 
 // checker is one run of [Check].
@@ -40,15 +40,15 @@ type checker struct {
 	certificate *x509.Certificate
 
 	// A replay has neither of these.
-	site Candidate
-	kit  *installAssets
+	site   Candidate
+	assets *installAssets
 }
 
 // Check tries everything that can be tried without changing anything, for the named machines or for all. A replay does
 // not call open.
 func Check(ctx context.Context, rec *preflight.Recording, names []string, open func() (Candidate, error)) (*preflight.Report, error) {
 	c := &checker{recording: rec}
-	defer func() { c.kit.close() }()
+	defer func() { c.assets.close() }()
 	input, err := preflight.Observe(rec, "inventory", func() (_ checkInput, err error) {
 		if c.site, err = open(); err != nil {
 			return checkInput{}, err
@@ -64,7 +64,7 @@ func Check(ctx context.Context, rec *preflight.Recording, names []string, open f
 	_ = each(machines, func(m *machine) error {
 		r := &reports[slices.Index(machines, m)]
 		r.Subject = "machine " + m.Name
-		c.checkBMC(ctx, r, m, input.Machines[slices.Index(m.all, m)].Experience)
+		c.checkBMC(ctx, r, m, input.Machines[slices.Index(m.all, m)].BootHistory)
 		c.locally(r, func(r *preflight.Report) { c.checkAddress(ctx, r, m.Name) })
 		return nil
 	})
@@ -83,13 +83,13 @@ func (c *checker) readInput(ctx context.Context, names []string) (checkInput, er
 	if err != nil {
 		return input, err
 	}
-	s, err := c.site.newSurvey()
+	s, err := c.site.newState()
 	if err != nil {
 		return input, err
 	}
 	for _, m := range s.all {
 		entry := checkedMachine{Name: m.Name, Selected: slices.Contains(chosen, m.Machine), MAC: m.MAC, Serial: m.Serial,
-			InstallNetwork: m.InstallNetwork, Experience: m.readExperience()}
+			InstallNetwork: m.InstallNetwork, BootHistory: m.readBootHistory()}
 		if m.BMC != nil {
 			entry.BMC = new(*m.BMC)
 			entry.BMC.Password = ""
@@ -97,10 +97,10 @@ func (c *checker) readInput(ctx context.Context, names []string) (checkInput, er
 		input.Machines = append(input.Machines, entry)
 	}
 	if c.site.ImageErr == nil {
-		c.kit, c.site.ImageErr = c.site.openKit(ctx, s.all...)
+		c.assets, c.site.ImageErr = c.site.openAssets(ctx, s.all...)
 	}
-	if c.kit != nil && c.kit.certificate != nil {
-		input.Certificate = c.kit.certificate.Raw
+	if c.assets != nil && c.assets.certificate != nil {
+		input.Certificate = c.assets.certificate.Raw
 	}
 	return input, nil
 }
@@ -149,13 +149,13 @@ func (c *checker) checkComputer(r *preflight.Report, machines []*machine) {
 		return
 	}
 	r.Pass("image and node.hcl", "the bundle is intact, trusts the seed key, and fits each node.hcl")
-	s, err := c.site.serve(c.kit, machines) // It expects no machine, so it answers none.
+	s, err := c.site.serve(c.assets, machines) // It expects no machine, so it answers none.
 	if err != nil {
 		r.Fail("ports", err, "correct the block boot_server")
 		return
 	}
 	s.close()
-	r.Pass("ports", "all can be opened; the machines must reach %s, and they and the BMCs port %d", c.kit.url.Host,
+	r.Pass("ports", "all can be opened; the machines must reach %s, and they and the BMCs port %d", c.assets.url.Host,
 		c.site.Inventory.BootServer.HTTPPort)
 }
 

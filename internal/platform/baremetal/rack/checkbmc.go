@@ -183,7 +183,7 @@ func (r *Rack) CheckBMCs(ctx context.Context, names []string, certificate *x509.
 	var report preflight.Report
 	for _, m := range input.selected() {
 		report.Subject = m.Name
-		c.checkBMC(ctx, &report, m, input.Machines[slices.Index(m.all, m)].Experience)
+		c.checkBMC(ctx, &report, m, input.Machines[slices.Index(m.all, m)].BootHistory)
 	}
 	return slices.DeleteFunc(report.Findings, func(f preflight.Finding) bool { return f.Outcome == preflight.Pass }), nil
 }

@@ -105,7 +105,7 @@ func TestAMemberReturnsIfItsReplacementCannotFinish(t *testing.T) {
 func TestAnEarlierInstallerIsNotToldToEraseBeforeItHasShownTheDisk(t *testing.T) {
 	for step, node := range map[install.Step]bool{install.StepPresent: true, install.StepSeed: false} {
 		s, first := expecting(t, install.Assignment{})
-		v := heldVisit(first.machine, install.Assignment{Erase: true, Install: true})
+		v := heldWindow(first.machine, install.Assignment{Erase: true, Install: true})
 		s.expect(v)
 		if reply := s.post("a", message(install.StepHello)); reply.Erase || !reply.Install {
 			t.Errorf("the reply to its hello is %+v", reply)

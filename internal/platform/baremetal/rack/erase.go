@@ -42,18 +42,18 @@ func (m *machine) erase(ctx context.Context, e Erasure) error {
 	if err := m.checkErasure(e); err != nil {
 		return err
 	}
-	k, err := m.kitFor(ctx, e)
+	assets, err := m.assetsFor(ctx, e)
 	if err != nil {
 		return err
 	}
-	defer k.close()
-	s, err := m.rack.serve(k, []*machine{m})
+	defer assets.close()
+	s, err := m.rack.serve(assets, []*machine{m})
 	if err != nil {
 		return err
 	}
 	defer s.close()
-	v := heldVisit(m, install.Assignment{Erase: true, Install: e.Replace})
-	leaving, err := s.getConsent(ctx, v, e)
+	w := heldWindow(m, install.Assignment{Erase: true, Install: e.Replace})
+	leaving, err := s.getConsent(ctx, w, e)
 	if err != nil {
 		return err
 	}
@@ -62,14 +62,14 @@ func (m *machine) erase(ctx context.Context, e Erasure) error {
 	if err := m.stop(ctx, leaving); err != nil {
 		return err
 	}
-	if err := s.giveUpNode(ctx, v, leaving); err != nil {
-		return errors.Join(err, s.withdraw(ctx, v))
+	if err := s.decommission(ctx, w, leaving); err != nil {
+		return errors.Join(err, s.withdraw(ctx, w))
 	}
-	v, err = s.carryOut(ctx, v)
+	w, err = s.carryOut(ctx, w)
 	if err != nil || !e.Replace {
 		return err
 	}
-	if err := m.follow(ctx, s, v, m.nodeID()); err != nil {
+	if err := m.follow(ctx, s, w, m.nodeID()); err != nil {
 		return err
 	}
 	return m.rack.keepIntermediate(ctx, []*machine{m})
@@ -95,64 +95,64 @@ func (m *machine) checkErasure(e Erasure) error {
 }
 
 // getConsent asks the cluster and the operator, and tries the BMC. It returns nil if no member is to be removed.
-func (s *server) getConsent(ctx context.Context, v *installWindow, e Erasure) (*departure, error) {
-	leaving, err := v.departure(ctx, e)
+func (s *server) getConsent(ctx context.Context, w *installWindow, e Erasure) (*memberRemoval, error) {
+	leaving, err := w.planRemoval(ctx, e)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.planFirstBoot(ctx, v); err != nil {
+	if err := s.planFirstBoot(ctx, w); err != nil {
 		return nil, err
 	}
-	if err := e.Confirm(page.PrintableLines(v.describe(e, leaving))); err != nil {
+	if err := e.Confirm(page.PrintableLines(w.describe(e, leaving))); err != nil {
 		return nil, err
 	}
 	// The answer may have taken long, so everybody is asked again.
-	v.refresh(ctx)
-	if err := cmp.Or(ctx.Err(), v.checkErasure(e)); err != nil {
+	w.refresh(ctx)
+	if err := cmp.Or(ctx.Err(), w.checkErasure(e)); err != nil {
 		return nil, err
 	}
-	again, err := v.departure(ctx, e)
+	again, err := w.planRemoval(ctx, e)
 	if err != nil {
 		return nil, err
 	}
 	if again != nil && (leaving == nil || leaving.Member != again.Member) {
 		return nil, hints.With(fmt.Errorf("it has become the member %s meanwhile", again.Member), "run the command again")
 	}
-	if v.bmc == nil || v.off() {
+	if w.bmc == nil || w.off() {
 		return again, nil
 	}
 	if again == nil {
-		return nil, s.rehearse(ctx, v)
+		return nil, s.rehearse(ctx, w)
 	}
 	// A working member must not be stopped if its BMC then turns out to be unable to boot the installer.
-	defer s.disarm(ctx, v)
-	return again, s.arm(ctx, v)
+	defer s.disarm(ctx, w)
+	return again, s.arm(ctx, w)
 }
 
-// giveUpNode boots the installer, checks the disk, and only then removes the member. It writes nothing to a node's disk.
-func (s *server) giveUpNode(ctx context.Context, v *installWindow, leaving *departure) error {
-	if err := s.boot(ctx, v); err != nil {
+// decommission boots the installer, checks the disk, and only then removes the member. It writes nothing to a node's disk.
+func (s *server) decommission(ctx context.Context, w *installWindow, leaving *memberRemoval) error {
+	if err := s.boot(ctx, w); err != nil {
 		return err
 	}
-	if v.finding == nil {
+	if w.finding == nil {
 		return hints.With(errors.New("the installer of an earlier run has finished"), "run the command again")
 	}
-	if !v.canGoOn() && v.bmc != nil { // It is restarting from its disk, or has to be started again in any case.
-		if err := v.bmc.PowerOff(ctx); err != nil {
+	if !w.canGoOn() && w.bmc != nil { // It is restarting from its disk, or has to be started again in any case.
+		if err := w.bmc.PowerOff(ctx); err != nil {
 			return err
 		}
 	}
-	if err := v.checkDiskToErase(ctx, *v.finding); err != nil {
+	if err := w.checkDiskToErase(ctx, *w.finding); err != nil {
 		return err
 	}
-	unrecordedMember := leaving != nil && !v.record.hasSecrets()
-	nodeIsElsewhere := !v.finding.Node && (v.newHardware() || unrecordedMember)
-	if nodeIsElsewhere && !v.Install {
+	unrecordedMember := leaving != nil && !w.record.hasSecrets()
+	nodeIsElsewhere := !w.finding.Node && (w.newHardware() || unrecordedMember)
+	if nodeIsElsewhere && !w.Install {
 		return hints.With(errors.New("its disk has no node, so its secrets may be on the disk of another machine"),
 			"set mac and bmc to those of the machine that was installed; replace accepts a disk without a node")
 	}
-	if !v.finding.Node && v.record.Stage != erasing {
-		v.say("warning: its disk shows no node; if the node's disk is elsewhere, that disk still has its secrets")
+	if !w.finding.Node && w.record.Stage != erasing {
+		w.say("warning: its disk shows no node; if the node's disk is elsewhere, that disk still has its secrets")
 	}
 	if err := ctx.Err(); err != nil {
 		return err
@@ -160,19 +160,19 @@ func (s *server) giveUpNode(ctx context.Context, v *installWindow, leaving *depa
 	if leaving != nil {
 		return leaving.remove(ctx)
 	}
-	return v.noteErasing(false)
+	return w.recordErasing(false)
 }
 
-// kitFor reads the machine's credentials only if it is installed again.
-func (m *machine) kitFor(ctx context.Context, e Erasure) (*installAssets, error) {
+// assetsFor reads the machine's credentials only if it is installed again.
+func (m *machine) assetsFor(ctx context.Context, e Erasure) (*installAssets, error) {
 	if e.Replace {
 		return m.rack.prepare(ctx, []*machine{m})
 	}
-	return m.rack.openKit(ctx, m)
+	return m.rack.openAssets(ctx, m)
 }
 
-func (v *installWindow) describe(e Erasure, leaving *departure) string {
-	m := v.machine
+func (w *installWindow) describe(e Erasure, leaving *memberRemoval) string {
+	m := w.machine
 	text := fmt.Sprintf("This destroys everything on the disk %s of %s (%s), including its audit log.\n", m.Disk, m.Name, m.MAC)
 	if h := m.hardware; m.BMC != nil {
 		text += fmt.Sprintf("The BMC %s restarts its %s %s with the serial number %q, which is %s.\n", m.BMC.Address,
@@ -193,7 +193,7 @@ func (v *installWindow) describe(e Erasure, leaving *departure) string {
 	if leaving != nil && leaving.Keep == 1 {
 		text += "\n" + removal.OneCopyWarning
 	}
-	if v.enrolFirst {
+	if w.enrolFirst {
 		text += "\nThe firmware gets the image's certificate before the disk can be checked, which locks encrypted data."
 	}
 	if e.Replace {

@@ -60,66 +60,66 @@ func (m *machine) unfinishedErasure() erasureRecord {
 }
 
 // interruptedErasure returns the value of [install.Assignment.Interrupted].
-func (v *installWindow) interruptedErasure() string {
-	if !v.Erase {
+func (w *installWindow) interruptedErasure() string {
+	if !w.Erase {
 		return ""
 	}
-	return strings.Join(v.unfinishedErasure().DiskIDs, " ")
+	return strings.Join(w.unfinishedErasure().DiskIDs, " ")
 }
 
 // erasureOf begins the record of a disk.
-func (v *installWindow) erasureOf(f install.Finding) erasureRecord {
-	r := erasureRecord{Schema: erasureSchema, Machine: v.Name, MAC: v.MAC, Serial: v.hardware.Serial,
-		Disk: cmp.Or(f.Selector, v.Disk), DiskIDs: strings.Fields(f.Hardware), Image: v.rack.RootHash}
-	if known, err := readRecord(v.recordPath); err == nil && f.Node && f.ID == known.Disk {
+func (w *installWindow) erasureOf(f install.Finding) erasureRecord {
+	r := erasureRecord{Schema: erasureSchema, Machine: w.Name, MAC: w.MAC, Serial: w.hardware.Serial,
+		Disk: cmp.Or(f.Selector, w.Disk), DiskIDs: strings.Fields(f.Hardware), Image: w.rack.RootHash}
+	if known, err := readRecord(w.recordPath); err == nil && f.Node && f.ID == known.Disk {
 		r.NodeID = known.NodeID
 	}
 	return r
 }
 
-// noteErasureBegun records an erasure before the installer may begin it. An unfinished record that may be about another
+// recordErasureBegun records an erasure before the installer may begin it. An unfinished record that may be about another
 // disk is kept, because that disk may still contain secrets.
-func (v *installWindow) noteErasureBegun(f install.Finding) error {
-	if _, err := erasureFormat.ReadFile(v.erasurePath(unfinished)); errors.Is(err, stored.ErrNewer) {
+func (w *installWindow) recordErasureBegun(f install.Finding) error {
+	if _, err := erasureFormat.ReadFile(w.erasurePath(unfinished)); errors.Is(err, stored.ErrNewer) {
 		return err
 	}
-	r := v.erasureOf(f)
+	r := w.erasureOf(f)
 	r.Begun = time.Now().UTC()
-	earlier := v.unfinishedErasure()
+	earlier := w.unfinishedErasure()
 	switch sameDisk := len(r.DiskIDs) > 0 && slices.Equal(r.DiskIDs, earlier.DiskIDs); {
 	case sameDisk:
 		r.NodeID = cmp.Or(r.NodeID, earlier.NodeID) // The disk no longer shows its node.
 		r.content = earlier.content
 	case earlier.Schema != "":
-		path := v.erasurePath(unfinished + "_" + earlier.Begun.Format(erasureTime))
+		path := w.erasurePath(unfinished + "_" + earlier.Begun.Format(erasureTime))
 		if err := earlier.write(path); err != nil {
 			return err
 		}
-		v.say("warning: an earlier erasure has not finished; if that was another disk, it may still contain data: see " + path)
+		w.say("warning: an earlier erasure has not finished; if that was another disk, it may still contain data: see " + path)
 	}
-	return r.write(v.erasurePath(unfinished))
+	return r.write(w.erasurePath(unfinished))
 }
 
-// noteErasureFinished completes the record. If that cannot be saved, it is shown instead, because the disk is erased.
-func (v *installWindow) noteErasureFinished(m install.Message) {
-	r := v.erasureOf(*cmp.Or(m.Finding, &install.Finding{}))
-	begun := v.unfinishedErasure()
+// recordErasureFinished completes the record. If that cannot be saved, it is shown instead, because the disk is erased.
+func (w *installWindow) recordErasureFinished(m install.Message) {
+	r := w.erasureOf(*cmp.Or(m.Finding, &install.Finding{}))
+	begun := w.unfinishedErasure()
 	continues := begun.MAC == r.MAC && begun.Image == r.Image && slices.Equal(begun.DiskIDs, r.DiskIDs)
 	if continues {
 		r = begun
 	}
 	r.Finished = time.Now().UTC()
 	r.Result = m.Erasure
-	v.say("its disk is erased")
-	path := v.erasurePath(r.Finished.Format(erasureTime))
+	w.say("its disk is erased")
+	path := w.erasurePath(r.Finished.Format(erasureTime))
 	if err := r.write(path); err != nil {
-		v.say(fmt.Sprintf("warning: %v\n%s", err, r.marshal()))
+		w.say(fmt.Sprintf("warning: %v\n%s", err, r.marshal()))
 		return
 	}
 	if continues {
-		_ = os.Remove(v.erasurePath(unfinished)) // The complete record is saved.
+		_ = os.Remove(w.erasurePath(unfinished)) // The complete record is saved.
 	}
-	v.say("the record of the erasure is " + path)
+	w.say("the record of the erasure is " + path)
 }
 
 func (r erasureRecord) marshal() []byte {

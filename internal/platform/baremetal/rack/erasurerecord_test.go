@@ -74,13 +74,13 @@ func TestARecordSpeaksOnlyOfItsOwnDiskAndInstaller(t *testing.T) {
 			machines, done, err := s.observe(t.Context(), nil)
 			must.NoError(t, err)
 			defer done()
-			v := newVisit(machines[0], install.Assignment{Erase: true})
+			v := newWindow(machines[0], install.Assignment{Erase: true})
 			failed := erasureRecord{Schema: erasureSchema, MAC: v.MAC, NodeID: "old", DiskIDs: strings.Fields(c.first), Image: "earlier"}
 			must.NoError(t, failed.write(v.erasurePath(unfinished)))
 
 			f := install.Finding{Selector: v.Disk, Hardware: c.second}
-			must.NoError(t, v.noteErasureBegun(f))
-			v.noteErasureFinished(install.Message{Finding: &f})
+			must.NoError(t, v.recordErasureBegun(f))
+			v.recordErasureFinished(install.Message{Finding: &f})
 
 			files := must.Get(filepath.Glob(v.erasurePath("*")))
 			var r erasureRecord

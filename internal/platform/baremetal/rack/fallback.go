@@ -24,7 +24,7 @@ type trial struct {
 
 	// What the operator has agreed to, under "erase" and "replace".
 	erasure Erasure
-	leaving *departure
+	leaving *memberRemoval
 }
 
 // untried returns the methods that have not failed in this run.
@@ -37,8 +37,8 @@ func (m *machine) untried() ([]bootMethod, error) {
 const probeSize = 8 << 20
 
 // loaded reports whether the firmware has obeyed the boot method. Another method would not help such a machine.
-func (s *server) loaded(v *installWindow) bool {
-	return closed(v.arrived) || v.trial.served.Load() >= min(s.program().Size, probeSize)
+func (s *server) loaded(w *installWindow) bool {
+	return closed(w.arrived) || w.trial.served.Load() >= min(s.program().Size, probeSize)
 }
 
 // loadLimit is the time in which firmware must begin to load the installer.
@@ -51,37 +51,37 @@ func (r *Rack) loadLimit(b bootMethod) time.Duration {
 
 // awaitOrGiveWay is await for a machine that has just been started. next reports that the firmware has ignored the
 // method, and that the machine is off again for the next one.
-func (s *server) awaitOrGiveWay(ctx context.Context, v *installWindow) (next bool, _ error) {
-	defer s.disarm(ctx, v)
+func (s *server) awaitOrGiveWay(ctx context.Context, w *installWindow) (next bool, _ error) {
+	defer s.disarm(ctx, w)
 	defer func() {
-		if closed(v.arrived) {
-			v.noteMethod(true)
+		if closed(w.arrived) {
+			w.noteMethod(true)
 		}
 	}()
-	limit := s.rack.loadLimit(v.trial.method)
-	err := s.watch(ctx, v, limit)
+	limit := s.rack.loadLimit(w.trial.method)
+	err := s.watch(ctx, w, limit)
 	noInstaller := errors.Is(err, errNoCall) || errors.Is(err, errNodeInstead)
 	var refusal error
-	if noInstaller && v.bmc != nil && !s.loaded(v) {
-		v.noteMethod(false)
-		if others, _ := v.untried(); len(others) > 1 {
-			v.say("its firmware has not loaded the installer by " + v.trial.method.words)
-			refusal = s.stopForNextMethod(ctx, v)
+	if noInstaller && w.bmc != nil && !s.loaded(w) {
+		w.noteMethod(false)
+		if others, _ := w.untried(); len(others) > 1 {
+			w.say("its firmware has not loaded the installer by " + w.trial.method.words)
+			refusal = s.stopForNextMethod(ctx, w)
 			if refusal == nil {
-				v.trial.failed = append(v.trial.failed, v.trial.method)
+				w.trial.failed = append(w.trial.failed, w.trial.method)
 				return true, nil
 			}
 			reason, _ := hints.Split(refusal.Error())
-			v.say("it is not restarted for the next boot method: " + reason)
+			w.say("it is not restarted for the next boot method: " + reason)
 		}
 	}
 	if errors.Is(err, errNoCall) { // The firmware may only be slow.
-		err = s.watch(ctx, v, s.rack.Limits.Wait-limit)
+		err = s.watch(ctx, w, s.rack.Limits.Wait-limit)
 	}
 	if errors.Is(err, errNoCall) {
 		err = s.noCall(s.rack.Limits.Wait)
 	}
-	if err != nil && refusal != nil && !s.loaded(v) {
+	if err != nil && refusal != nil && !s.loaded(w) {
 		refusal = hints.With(fmt.Errorf("it was not restarted: %w", refusal), "the next run begins with another boot method")
 		return false, errors.Join(err, refusal)
 	}
@@ -89,14 +89,14 @@ func (s *server) awaitOrGiveWay(ctx context.Context, v *installWindow) (next boo
 }
 
 // stopForNextMethod cuts the power if fresh evidence allows that.
-func (s *server) stopForNextMethod(ctx context.Context, v *installWindow) error {
-	now, err := v.lookAgain(ctx)
+func (s *server) stopForNextMethod(ctx context.Context, w *installWindow) error {
+	now, err := w.observeAgain(ctx)
 	if err != nil {
 		return err
 	}
-	var leaving *departure
-	if v.Erase {
-		leaving, err = now.checkSecondStop(ctx, &v.trial)
+	var leaving *memberRemoval
+	if w.Erase {
+		leaving, err = now.checkSecondStop(ctx, &w.trial)
 	} else {
 		err = now.checkSecondStart()
 	}
@@ -107,29 +107,29 @@ func (s *server) stopForNextMethod(ctx context.Context, v *installWindow) error 
 		return hints.With(errors.New("its BMC reports a running operating system"),
 			"if the machine's console shows that it is not in use, shut it down there")
 	}
-	diskUnknown := !v.Erase && v.isHeld()
-	if diskUnknown && now.unvouched() && !v.trial.alone {
-		if err := s.beginAlone(ctx, v); err != nil {
+	diskUnknown := !w.Erase && w.isHeld()
+	if diskUnknown && now.unvouched() && !w.trial.alone {
+		if err := s.beginAlone(ctx, w); err != nil {
 			return err
 		}
-		return s.stopForNextMethod(ctx, v) // The turn may have been long in coming.
+		return s.stopForNextMethod(ctx, w) // The turn may have been long in coming.
 	}
 	// An installer that called from now on would lose its power, and its successor would count as an imitator.
-	s.dismiss(v.machine)
-	if s.loaded(v) {
+	s.dismiss(w.machine)
+	if s.loaded(w) {
 		err = errors.New("it is loading the installer after all")
 	} else {
 		err = now.stop(ctx, leaving)
 	}
 	if err != nil {
-		s.expect(v)
+		s.expect(w)
 	}
 	return err
 }
 
-// lookAgain returns the machine as a new run would see it. The run's own survey is shared, and stays as it is.
-func (m *machine) lookAgain(ctx context.Context) (*machine, error) {
-	s, err := m.rack.newSurvey()
+// observeAgain returns the machine as a new run would see it. The run's own observed state is shared, and stays as it is.
+func (m *machine) observeAgain(ctx context.Context) (*machine, error) {
+	s, err := m.rack.newState()
 	if err != nil {
 		return nil, err
 	}
@@ -155,11 +155,11 @@ func (m *machine) checkSecondStart() error {
 }
 
 // checkSecondStop applies the rules of "erase" once more. It returns nil if the machine is not a member.
-func (m *machine) checkSecondStop(ctx context.Context, agreed *trial) (*departure, error) {
+func (m *machine) checkSecondStop(ctx context.Context, agreed *trial) (*memberRemoval, error) {
 	if err := m.checkErasure(agreed.erasure); err != nil {
 		return nil, err
 	}
-	leaving, err := m.departure(ctx, agreed.erasure)
+	leaving, err := m.planRemoval(ctx, agreed.erasure)
 	if leaving == nil {
 		return nil, err
 	}

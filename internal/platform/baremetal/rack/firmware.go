@@ -10,64 +10,64 @@ import (
 // disk first, unless the firmware would not start it without the certificate.
 
 // enrols reports whether the inventory wants the image's certificate in the machine's firmware.
-func (m *machine) enrols(k *installAssets) bool {
-	return m.BMC != nil && m.BMC.SecureBoot != "leave" && k.certificate != nil
+func (m *machine) enrols(assets *installAssets) bool {
+	return m.BMC != nil && m.BMC.SecureBoot != "leave" && assets.certificate != nil
 }
 
 // admission returns what the firmware does with the image. can is false if the firmware is to be left as it is.
-func (s *server) admission(ctx context.Context, v *installWindow) (_ redfish.Admission, can bool, _ error) {
-	if !v.enrols(s.installAssets) {
+func (s *server) admission(ctx context.Context, w *installWindow) (_ redfish.Admission, can bool, _ error) {
+	if !w.enrols(s.installAssets) {
 		return redfish.Unchecked, false, nil
 	}
-	admission, err := v.bmc.Admits(ctx, s.certificate)
+	admission, err := w.bmc.Admits(ctx, s.certificate)
 	if lacking(err) {
-		v.say("notice: the Secure Boot certificate was not enrolled: " + err.Error())
+		w.say("notice: the Secure Boot certificate was not enrolled: " + err.Error())
 		return admission, false, nil
 	}
 	return admission, err == nil, err
 }
 
 // planFirstBoot decides whether the certificate is enrolled before anybody has seen the disk. It changes nothing.
-func (s *server) planFirstBoot(ctx context.Context, v *installWindow) error {
-	admission, can, err := s.admission(ctx, v)
+func (s *server) planFirstBoot(ctx context.Context, w *installWindow) error {
+	admission, can, err := s.admission(ctx, w)
 	if !can {
 		return err
 	}
-	v.secure = admission != redfish.Unchecked
-	keepsItsNode := !v.Erase && (v.listed() || v.record.hasSecrets())
+	w.secure = admission != redfish.Unchecked
+	keepsItsNode := !w.Erase && (w.listed() || w.record.hasSecrets())
 	if admission != redfish.Refused || keepsItsNode {
 		return nil
 	}
-	if err := v.checkUnseenEnrolment(); err != nil {
+	if err := w.checkUnseenEnrolment(); err != nil {
 		return err
 	}
-	v.enrolFirst = true
+	w.enrolFirst = true
 	return nil
 }
 
 // needsEnrolment reports whether the firmware must change before the examined disk gets a new node.
-func (s *server) needsEnrolment(ctx context.Context, v *installWindow) (bool, error) {
-	unused := !v.finding.Node && !v.record.hasSecrets()
-	getsNewNode := v.Install && (v.Erase || unused)
-	if !getsNewNode || v.enrolFirst {
+func (s *server) needsEnrolment(ctx context.Context, w *installWindow) (bool, error) {
+	unused := !w.finding.Node && !w.record.hasSecrets()
+	getsNewNode := w.Install && (w.Erase || unused)
+	if !getsNewNode || w.enrolFirst {
 		return false, nil
 	}
-	admission, can, err := s.admission(ctx, v)
+	admission, can, err := s.admission(ctx, w)
 	return can && admission != redfish.Trusted, err
 }
 
-func (s *server) enrol(ctx context.Context, v *installWindow) error {
-	changed, err := v.bmc.Enrol(ctx, s.certificate)
+func (s *server) enrol(ctx context.Context, w *installWindow) error {
+	changed, err := w.bmc.Enrol(ctx, s.certificate)
 	if lacking(err) {
-		v.say("notice: the Secure Boot certificate was not enrolled: " + err.Error())
+		w.say("notice: the Secure Boot certificate was not enrolled: " + err.Error())
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	v.secure = true
+	w.secure = true
 	if changed {
-		v.say("enrolled the Secure Boot certificate")
+		w.say("enrolled the Secure Boot certificate")
 	}
 	return nil
 }

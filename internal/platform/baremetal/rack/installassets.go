@@ -35,13 +35,13 @@ type installAssets struct {
 const bakeHint = `bake it with the format netboot, install_disk = "` + install.RackDisk + `", install_url and the ` +
 	"parameter seed_keys, as docs/guides/rack-commands.md shows"
 
-// prepare returns the kit with the seeds of these machines. Without machines it returns nil, so that a rack which is
+// prepare returns the assets with the seeds of these machines. Without machines it returns nil, so that a rack which is
 // installed needs neither the seed key nor the credentials.
 func (r *Rack) prepare(ctx context.Context, machines []*machine) (*installAssets, error) {
 	if len(machines) == 0 {
 		return nil, nil
 	}
-	k, err := r.openKit(ctx, machines...)
+	assets, err := r.openAssets(ctx, machines...)
 	if err != nil {
 		return nil, err
 	}
@@ -56,77 +56,77 @@ func (r *Rack) prepare(ctx context.Context, machines []*machine) (*installAssets
 			errs = append(errs, fmt.Errorf("%s: %w", m.Name, err))
 			continue
 		}
-		if err := k.addTicket(m, files); err != nil {
+		if err := assets.addTicket(m, files); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", m.Name, err))
 			continue
 		}
-		image, err := seed.Image(files, k.key)
+		image, err := seed.Image(files, assets.key)
 		if err != nil {
 			errs = append(errs, err)
 			continue
 		}
-		k.seeds[m.Name] = reference.NewSecret(image)
+		assets.seeds[m.Name] = reference.NewSecret(image)
 	}
 	if err := errors.Join(errs...); err != nil {
-		k.close()
+		assets.close()
 		return nil, err
 	}
 	_, clearsSeed := r.Image.Parameters["alias_series"] // The same release has added both.
 	if r.Image.Parameters["data_encryption"] == "tpm" && !clearsSeed {
 		r.Say("", "notice: the data partitions are encrypted, but the partition with each machine's credentials is not")
 	}
-	return k, nil
+	return assets, nil
 }
 
-// openKit returns a kit without seeds.
-func (r *Rack) openKit(ctx context.Context, machines ...*machine) (_ *installAssets, err error) {
-	k := &installAssets{seeds: map[string]reference.Secret{}, tickets: map[string]string{}, networks: map[string][]byte{}}
+// openAssets returns the assets without seeds.
+func (r *Rack) openAssets(ctx context.Context, machines ...*machine) (_ *installAssets, err error) {
+	assets := &installAssets{seeds: map[string]reference.Secret{}, tickets: map[string]string{}, networks: map[string][]byte{}}
 	dir := r.Inventory.Image
-	if k.bundle, err = os.OpenRoot(filepath.Join(dir, "netboot")); err != nil {
+	if assets.bundle, err = os.OpenRoot(filepath.Join(dir, "netboot")); err != nil {
 		return nil, hints.With(fmt.Errorf("the image has no netboot bundle: %w", err), bakeHint)
 	}
 	defer func() {
 		if err != nil {
-			k.close()
+			assets.close()
 		}
 	}()
-	if k.manifest, err = netboot.Verify(ctx, k.bundle.FS()); err != nil {
-		return nil, fmt.Errorf("cannot verify %s: %w", k.bundle.Name(), err)
+	if assets.manifest, err = netboot.Verify(ctx, assets.bundle.FS()); err != nil {
+		return nil, fmt.Errorf("cannot verify %s: %w", assets.bundle.Name(), err)
 	}
-	order, rootHash, err := install.FromCommandLine(k.manifest.CommandLine)
+	order, rootHash, err := install.FromCommandLine(assets.manifest.CommandLine)
 	if err != nil || !order.AsksRack() || r.Image.Parameters["seed_keys"] == "" {
 		return nil, hints.With(fmt.Errorf("the image %s was not baked for imagebuild rack", dir), bakeHint)
 	}
 	if rootHash != r.RootHash {
 		return nil, hints.With(fmt.Errorf("the bundle and the manifest in %s are of different bakes", dir), "bake again")
 	}
-	k.url, _ = url.Parse(order.URL) // FromCommandLine has checked it.
-	if k.key, err = sign.OpenKey(r.Inventory.SeedKey); err == nil {
-		err = seed.CheckSigner(k.key, r.Image.Parameters)
+	assets.url, _ = url.Parse(order.URL) // FromCommandLine has checked it.
+	if assets.key, err = sign.OpenKey(r.Inventory.SeedKey); err == nil {
+		err = seed.CheckSigner(assets.key, r.Image.Parameters)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: seed_key: %w", r.Inventory.Path, err)
 	}
 	der, err := text.ReadFile(filepath.Join(dir, "secure-boot", "db.cer"))
 	if err == nil {
-		k.certificate, err = x509.ParseCertificate(der)
+		assets.certificate, err = x509.ParseCertificate(der)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("cannot read the image's Secure Boot certificate: %w", err)
 	}
 	for _, m := range machines {
-		if err := k.addNetwork(m); err != nil {
+		if err := assets.addNetwork(m); err != nil {
 			return nil, fmt.Errorf("%s: %w", m.Name, err)
 		}
 	}
-	return k, nil
+	return assets, nil
 }
 
-func (k *installAssets) close() {
-	if k != nil {
-		k.bundle.Close()
+func (a *installAssets) close() {
+	if a != nil {
+		a.bundle.Close()
 	}
 }
 
 // program is the installer for UEFI.
-func (k *installAssets) program() netboot.File { return k.manifest.File(netboot.UnifiedKernel) }
+func (a *installAssets) program() netboot.File { return a.manifest.File(netboot.UnifiedKernel) }

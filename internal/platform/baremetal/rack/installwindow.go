@@ -33,7 +33,7 @@ type installWindow struct {
 
 	arrived chan struct{}        // closed at the installer's first message
 	news    chan struct{}        // gets a value at each message that is not a repetition
-	found   chan install.Finding // gets what the disk of a held visit says about itself
+	found   chan install.Finding // gets what the disk of a held window says about itself
 	ended   chan error           // gets the installer's result
 	alarm   chan error           // gets an error if a second installer calls
 
@@ -49,65 +49,65 @@ type installWindow struct {
 	seen      map[string]bool // the steps and texts of its messages
 }
 
-func newVisit(m *machine, a install.Assignment) *installWindow {
+func newWindow(m *machine, a install.Assignment) *installWindow {
 	a.Disk = m.Disk
 	return &installWindow{machine: m, Assignment: a, arrived: make(chan struct{}), news: make(chan struct{}, 1),
 		found: make(chan install.Finding, 1), ended: make(chan error, 1), alarm: make(chan error, 1),
 		seen: map[string]bool{}}
 }
 
-// heldVisit returns a visit whose installer reports the disk, and gets its assignment only after [visit.release].
-func heldVisit(m *machine, a install.Assignment) *installWindow {
-	v := newVisit(m, a)
-	v.held = true
-	return v
+// heldWindow returns a window whose installer reports the disk, and gets its assignment only after [installWindow.release].
+func heldWindow(m *machine, a install.Assignment) *installWindow {
+	w := newWindow(m, a)
+	w.held = true
+	return w
 }
 
-func (v *installWindow) release() {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.held = false
+func (w *installWindow) release() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.held = false
 }
 
-func (v *installWindow) isHeld() bool {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	return v.held
+func (w *installWindow) isHeld() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.held
 }
 
 // canGoOn reports whether the held installer can carry out the assignment in this boot.
-func (v *installWindow) canGoOn() bool {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	return v.waiting
+func (w *installWindow) canGoOn() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.waiting
 }
 
 // inInstaller reports whether the BMC's machine runs the installer, so that a power cut costs nothing.
-func (v *installWindow) inInstaller() bool {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	return v.stray || v.installer != "" && !v.gone
+func (w *installWindow) inInstaller() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.stray || w.installer != "" && !w.gone
 }
 
-// expect begins a visit, and ends an earlier visit of the same machine.
-func (s *server) expect(v *installWindow) {
-	s.dismiss(v.machine)
+// expect begins a window, and ends an earlier window of the same machine.
+func (s *server) expect(w *installWindow) {
+	s.dismiss(w.machine)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.visits = append(s.visits, v)
+	s.windows = append(s.windows, w)
 }
 
 func (s *server) dismiss(m *machine) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.visits = slices.DeleteFunc(s.visits, func(v *installWindow) bool { return v.machine == m })
+	s.windows = slices.DeleteFunc(s.windows, func(w *installWindow) bool { return w.machine == m })
 }
 
 func (s *server) find(matches func(*installWindow) bool) *installWindow {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if i := slices.IndexFunc(s.visits, matches); i >= 0 {
-		return s.visits[i]
+	if i := slices.IndexFunc(s.windows, matches); i >= 0 {
+		return s.windows[i]
 	}
 	return nil
 }
@@ -142,64 +142,64 @@ func (s *server) serveInstaller(w http.ResponseWriter, r *http.Request) {
 var errUnexpected = errors.New("this machine is not expected now; the output of imagebuild rack may say why")
 
 func (s *server) answer(m install.Message, from netip.Addr, key string) (install.Reply, error) {
-	v := s.find(func(v *installWindow) bool { return slices.Contains(m.MACs, v.MAC) })
-	if v == nil {
+	w := s.find(func(w *installWindow) bool { return slices.Contains(m.MACs, w.MAC) })
+	if w == nil {
 		s.say(fmt.Sprintf("an installer at %s is not expected; its MAC addresses are %.200s", from,
 			strings.Join(slices.DeleteFunc(m.MACs, func(mac string) bool { return strings.Trim(mac, "0:") == "" }), ", ")))
 		s.noticeStray(m)
 		return install.Reply{}, errUnexpected
 	}
-	if err := v.recognize(m, from); err != nil {
-		v.say(fmt.Sprintf("refused an installer at %s: %v", from, err))
+	if err := w.recognize(m, from); err != nil {
+		w.say(fmt.Sprintf("refused an installer at %s: %v", from, err))
 		return install.Reply{}, errUnexpected
 	}
-	v.mu.Lock()
-	defer v.mu.Unlock()
+	w.mu.Lock()
+	defer w.mu.Unlock()
 	switch {
-	case v.installer == "":
-		v.installer = key
-		close(v.arrived)
-		v.say(fmt.Sprintf("its installer has called from %s", from))
-	case v.installer != key || v.disputed:
-		v.disputed = true
-		if err := v.forgetTicket(); err != nil {
-			v.say(err.Error())
+	case w.installer == "":
+		w.installer = key
+		close(w.arrived)
+		w.say(fmt.Sprintf("its installer has called from %s", from))
+	case w.installer != key || w.disputed:
+		w.disputed = true
+		if err := w.forgetTicket(); err != nil {
+			w.say(err.Error())
 		}
-		notify(v.alarm, hints.With(fmt.Errorf("a second installer, at %s, claims to be this machine", from),
+		notify(w.alarm, hints.With(fmt.Errorf("a second installer, at %s, claims to be this machine", from),
 			"unless the machine has restarted, somebody imitates it; if its secrets were sent, revoke them"))
 		return install.Reply{}, errUnexpected
 	}
-	if v.held && v.hold(m) {
+	if w.held && w.hold(m) {
 		return install.Reply{}, errHeld
 	}
-	reply, err := v.step(m, s.installAssets)
+	reply, err := w.step(m, s.installAssets)
 	if err != nil {
-		notify(v.ended, err)
+		notify(w.ended, err)
 		return reply, err
 	}
 	subject := string(m.Step) + " " + m.Text
-	if v.seen[subject] { // An installer whose download fails starts again without end.
+	if w.seen[subject] { // An installer whose download fails starts again without end.
 		return reply, nil
 	}
-	v.seen[subject] = true
-	notify(v.news, struct{}{})
+	w.seen[subject] = true
+	notify(w.news, struct{}{})
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.heard = time.Now()
 	return reply, nil
 }
 
-// noticeStray ends the visit whose BMC has started a machine without the expected MAC address.
+// noticeStray ends the window whose BMC has started a machine without the expected MAC address.
 func (s *server) noticeStray(m install.Message) {
-	v := s.find(func(v *installWindow) bool { return v.hasUUID(m.UUID) && !closed(v.arrived) })
-	if v == nil || m.RootHash != s.rack.RootHash {
+	w := s.find(func(w *installWindow) bool { return w.hasUUID(m.UUID) && !closed(w.arrived) })
+	if w == nil || m.RootHash != s.rack.RootHash {
 		return
 	}
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.stray = true
-	notify(v.ended, hints.With(fmt.Errorf("the BMC %s has started a machine without the MAC address %s, whose disk is "+
-		"unchanged", v.BMC.Address, v.MAC), "correct the BMC's address or mac in the inventory"))
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.stray = true
+	notify(w.ended, hints.With(fmt.Errorf("the BMC %s has started a machine without the MAC address %s, whose disk is "+
+		"unchanged", w.BMC.Address, w.MAC), "correct the BMC's address or mac in the inventory"))
 }
 
 // errHeld makes the installer ask again.
@@ -209,51 +209,51 @@ var errHeld = errors.New("the disk and the cluster are being checked first")
 //
 // The installer of an earlier image cannot be asked to examine the disk. It is told to install, which destroys nothing:
 // it restarts from a disk that has a node, and writes an empty disk up to where it needs the seed.
-func (v *installWindow) hold(m install.Message) bool {
+func (w *installWindow) hold(m install.Message) bool {
 	var f install.Finding
 	switch {
-	case m.Step == install.StepExamined && m.Finding != nil && m.Finding.Selector == v.Disk:
+	case m.Step == install.StepExamined && m.Finding != nil && m.Finding.Selector == w.Disk:
 		f = *m.Finding
-		v.waiting = true
+		w.waiting = true
 	case m.Step == install.StepSeed:
-		v.waiting = !v.Erase
+		w.waiting = !w.Erase
 	case m.Step == install.StepErased: // An earlier run has let it erase.
-		v.waiting = m.Examines || !v.Erase
-	case m.Step == install.StepPresent && v.Erase:
+		w.waiting = m.Examines || !w.Erase
+	case m.Step == install.StepPresent && w.Erase:
 		f.Node = true
-		v.waiting = false
-		v.gone = true
+		w.waiting = false
+		w.gone = true
 	default:
 		return false
 	}
-	if !v.reported {
-		v.reported = true
-		notify(v.found, f)
+	if !w.reported {
+		w.reported = true
+		notify(w.found, f)
 	}
 	return true
 }
 
 // recognize returns why a caller with the machine's MAC address is not its installer.
-func (v *installWindow) recognize(m install.Message, from netip.Addr) error {
+func (w *installWindow) recognize(m install.Message, from netip.Addr) error {
 	hasSerial := func(serial string) bool {
 		return slices.ContainsFunc(m.Serials, func(s string) bool { return strings.EqualFold(s, serial) })
 	}
 	contains := func(network string) bool { return netip.MustParsePrefix(network).Contains(from.WithZone("")) }
 	const hint = "check that mac and the BMC's address are those of one machine; if the BMC is wrong, set serial"
-	switch uuid, serial := v.hardware.UUID, v.hardware.Serial; {
-	case m.RootHash != v.rack.RootHash:
+	switch uuid, serial := w.hardware.UUID, w.hardware.Serial; {
+	case m.RootHash != w.rack.RootHash:
 		return errors.New("it is the installer of another image")
-	case len(v.InstallFrom) > 0 && !slices.ContainsFunc(v.InstallFrom, contains):
+	case len(w.InstallFrom) > 0 && !slices.ContainsFunc(w.InstallFrom, contains):
 		return errors.New("that address is not in install_from")
-	case v.Serial != "":
-		if !hasSerial(v.Serial) {
-			return fmt.Errorf("its serial numbers are %.200q, and not %q", m.Serials, v.Serial)
+	case w.Serial != "":
+		if !hasSerial(w.Serial) {
+			return fmt.Errorf("its serial numbers are %.200q, and not %q", m.Serials, w.Serial)
 		}
 	case strings.Trim(uuid, "0-") != "":
 		if !sameUUID(uuid, m.UUID) {
 			return hints.With(fmt.Errorf("its UUID is %.40q, but the BMC says %s", m.UUID, uuid), hint)
 		}
-	case serial != "" && !slices.ContainsFunc(m.Serials, v.hardware.HasSerial):
+	case serial != "" && !slices.ContainsFunc(m.Serials, w.hardware.HasSerial):
 		return hints.With(fmt.Errorf("its serial numbers are %.200q, but the BMC says %q", m.Serials, serial), hint)
 	}
 	return nil
@@ -268,59 +268,59 @@ func sameUUID(a, b string) bool {
 	return strings.EqualFold(a, b) || strings.EqualFold(swapped, b)
 }
 
-// step handles a message of the machine's installer. An error ends the visit.
-func (v *installWindow) step(m install.Message, k *installAssets) (reply install.Reply, err error) {
+// step handles a message of the machine's installer. An error ends the window.
+func (w *installWindow) step(m install.Message, assets *installAssets) (reply install.Reply, err error) {
 	switch m.Step {
 	case install.StepHello:
-		reply.Assignment = v.firstAssignment(m)
+		reply.Assignment = w.firstAssignment(m)
 	case install.StepExamined:
-		if v.held || m.Finding == nil || m.Finding.Selector != v.Disk {
+		if w.held || m.Finding == nil || m.Finding.Selector != w.Disk {
 			return reply, hints.With(errors.New("the installer of an earlier run has examined another disk"),
 				"run the command again")
 		}
-		if v.Erase {
-			err = v.noteErasureBegun(*m.Finding)
+		if w.Erase {
+			err = w.recordErasureBegun(*m.Finding)
 		}
-		reply.Assignment = v.Assignment
+		reply.Assignment = w.Assignment
 	case install.StepProgress:
-		v.say(m.Text)
+		w.say(m.Text)
 	case install.StepErased:
-		if !v.erased {
-			v.noteErasureFinished(m)
+		if !w.erased {
+			w.recordErasureFinished(m)
 		}
-		v.erased = true
-		if !v.Install {
-			notify(v.ended, nil)
+		w.erased = true
+		if !w.Install {
+			notify(w.ended, nil)
 			break
 		}
-		err = v.change(func(r *record) error {
+		err = w.change(func(r *record) error {
 			if r.Stage == erasing {
-				*r = record{Stage: started, MAC: v.MAC, UUID: r.UUID}
+				*r = record{Stage: started, MAC: w.MAC, UUID: r.UUID}
 			}
 			return nil
 		})
 	case install.StepSeed:
-		err = v.change(func(r *record) error { return v.deliver(r, k.tickets[v.Name]) })
+		err = w.change(func(r *record) error { return w.deliver(r, assets.tickets[w.Name]) })
 		if err == nil {
-			reply.Seed = k.seeds[v.Name].Reveal()
-			v.say("its node.hcl and its secrets were sent")
+			reply.Seed = assets.seeds[w.Name].Reveal()
+			w.say("its node.hcl and its secrets were sent")
 		}
 	case install.StepInstalled, install.StepPresent:
-		v.gone = true
-		if v.Erase && !v.erased {
+		w.gone = true
+		if w.Erase && !w.erased {
 			return reply, hints.With(errors.New("the installer of an earlier run has finished, and has not erased the disk"),
 				"run the command again")
 		}
-		err = v.noteInstalled("")
+		err = w.noteInstalled("")
 		if err == nil {
-			err = v.noteDisk(v.ownDisk(m))
+			err = w.noteDisk(w.ownDisk(m))
 		}
 		if err == nil {
-			v.say(m.Text)
-			notify(v.ended, nil)
+			w.say(m.Text)
+			notify(w.ended, nil)
 		}
 	case install.StepFailed:
-		notify(v.ended, errors.New("the installer has stopped: "+page.PrintableLines(m.Text)))
+		notify(w.ended, errors.New("the installer has stopped: "+page.PrintableLines(m.Text)))
 	default:
 		err = fmt.Errorf("the installer has sent the unknown message %.40q", m.Step)
 	}
@@ -328,35 +328,35 @@ func (v *installWindow) step(m install.Message, k *installAssets) (reply install
 }
 
 // ownDisk returns the id of the disk that an installer has written, or has found with the machine's node, or "".
-func (v *installWindow) ownDisk(m install.Message) string {
+func (w *installWindow) ownDisk(m install.Message) string {
 	if m.Finding == nil {
 		return ""
 	}
-	if m.Step == install.StepInstalled || v.diskOwner(*m.Finding) == v.machine {
+	if m.Step == install.StepInstalled || w.diskOwner(*m.Finding) == w.machine {
 		return m.Finding.ID
 	}
 	return ""
 }
 
 // firstAssignment is the reply to an installer's hello.
-func (v *installWindow) firstAssignment(m install.Message) install.Assignment {
+func (w *installWindow) firstAssignment(m install.Message) install.Assignment {
 	switch {
 	case m.Examines:
-		return install.Assignment{Disk: v.Disk, Examine: true, Interrupted: v.interruptedErasure()}
-	case v.held:
-		return install.Assignment{Disk: v.Disk, Install: true}
+		return install.Assignment{Disk: w.Disk, Examine: true, Interrupted: w.interruptedErasure()}
+	case w.held:
+		return install.Assignment{Disk: w.Disk, Install: true}
 	}
-	return v.Assignment
+	return w.Assignment
 }
 
 // deliver records that the installer gets the secrets, before it does. The same installer may ask again, because the
 // reply may have been lost.
-func (v *installWindow) deliver(r *record, ticket string) error {
-	if !v.Install || r.hasSecrets() && (r.Installer != v.installer || r.Stage != delivered) {
+func (w *installWindow) deliver(r *record, ticket string) error {
+	if !w.Install || r.hasSecrets() && (r.Installer != w.installer || r.Stage != delivered) {
 		return hints.With(errors.New("its disk is empty, but its secrets were sent before"),
-			"if its disk was exchanged, or its installation was cut short, run imagebuild rack replace "+v.Name)
+			"if its disk was exchanged, or its installation was cut short, run imagebuild rack replace "+w.Name)
 	}
-	r.Stage, r.MAC, r.UUID, r.Installer = delivered, v.MAC, v.hardware.UUID, v.installer
+	r.Stage, r.MAC, r.UUID, r.Installer = delivered, w.MAC, w.hardware.UUID, w.installer
 	r.Ticket = ticket
 	return nil
 }

@@ -26,7 +26,7 @@ func expecting(t testing.TB, a install.Assignment) (*server, *installWindow) {
 	r := &Rack{RootHash: rootHash, Say: func(string, string) {}}
 	s := &server{rack: r, installAssets: &installAssets{url: &url.URL{Path: "/disk.img"},
 		seeds: map[string]reference.Secret{"m": reference.NewSecret([]byte("secret"))}}}
-	v := newVisit(&machine{Machine: &inventory.Machine{Name: "m", MAC: testMAC}, rack: r,
+	v := newWindow(&machine{Machine: &inventory.Machine{Name: "m", MAC: testMAC}, rack: r,
 		hardware: redfish.Description{UUID: testUUID}, recordPath: filepath.Join(t.TempDir(), "m.json")}, a)
 	s.expect(v)
 	return s, v
@@ -57,7 +57,7 @@ func TestOnlyTheSameKeyCanAskForTheSeedAgainAndOnlyUntilItIsInstalled(t *testing
 		{"b", install.StepSeed, false}, {"b", install.StepErased, false}, {"b", install.StepSeed, false},
 		{"a", install.StepSeed, true}, {"a", install.StepInstalled, false}, {"a", install.StepSeed, false},
 	} {
-		s.expect(newVisit(v.machine, v.Assignment)) // as a new run does
+		s.expect(newWindow(v.machine, v.Assignment)) // as a new run does
 		if reply := s.post(c.key, message(c.step)); (reply.Seed != nil) != c.gets {
 			t.Errorf("message %d: %+v", i+1, reply)
 		}

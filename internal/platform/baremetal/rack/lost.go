@@ -27,9 +27,9 @@ func (r *Rack) Installed() (same, exchanged []string, err error) {
 	return same, exchanged, nil
 }
 
-// GiveUp moves the record of a machine whose hardware is lost to the directory "lost", so that new hardware can be
+// MarkLost moves the record of a machine whose hardware is lost to the directory "lost", so that new hardware can be
 // installed under its name.
-func (r *Rack) GiveUp(name string) error {
+func (r *Rack) MarkLost(name string) error {
 	path := recordPath(r.Inventory.Path, name)
 	lost := filepath.Join(filepath.Dir(path), "lost")
 	if err := os.MkdirAll(lost, 0o755); err != nil {

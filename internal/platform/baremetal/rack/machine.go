@@ -71,7 +71,7 @@ func (r *Rack) observe(ctx context.Context, names []string) (selected []*machine
 	if err != nil {
 		return nil, nil, err
 	}
-	s, err := r.newSurvey()
+	s, err := r.newState()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -103,8 +103,8 @@ func (r *Rack) observe(ctx context.Context, names []string) (selected []*machine
 	return selected, done, ctx.Err()
 }
 
-// newSurvey returns the machines before anybody has been asked.
-func (r *Rack) newSurvey() (*observedState, error) {
+// newState returns the machines before anybody has been asked.
+func (r *Rack) newState() (*observedState, error) {
 	formers, err := readFormerRecords(r.Inventory)
 	if err != nil {
 		return nil, err

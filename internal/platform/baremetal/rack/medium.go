@@ -32,12 +32,12 @@ func (s *server) serveMedium(w http.ResponseWriter, r *http.Request, name string
 }
 
 // addNetwork prepares the network that the machine's medium carries, if its installer does not use DHCP.
-func (k *installAssets) addNetwork(m *machine) error {
+func (a *installAssets) addNetwork(m *machine) error {
 	if !m.InstallsOnNodeNetwork() {
 		return nil
 	}
 	// The compressed disk came with the installer that reads the medium.
-	if k.manifest.File(netboot.PackedDisk).Name == "" {
+	if a.manifest.File(netboot.PackedDisk).Name == "" {
 		return hints.With(errors.New("the installer of this image can only use DHCP"),
 			"bake the image again, or remove install_network")
 	}
@@ -45,12 +45,12 @@ func (k *installAssets) addNetwork(m *machine) error {
 		return hints.With(errors.New("its node may run on other hardware, whose address the installer would take"),
 			`switch the old machine off first, or set install_network = "dhcp" for this machine`)
 	}
-	if host := k.url.Hostname(); net.ParseIP(host) == nil && !resolvesNames(m.Config.Network) {
+	if host := a.url.Hostname(); net.ParseIP(host) == nil && !resolvesNames(m.Config.Network) {
 		return hints.With(fmt.Errorf("its installer could not look up %s, because its network block has no name server", host),
 			"add nameservers to the block, or bake the image with an address in install_url")
 	}
 	file, err := install.NetworkFile(m.MAC, m.NodeHCL)
-	k.networks[m.Name] = file
+	a.networks[m.Name] = file
 	return err
 }
 

@@ -37,7 +37,7 @@ func (b bootMethod) isPXE() bool { return b.kind == redfish.PXE }
 const proxyHint = "set interface in the block boot_server, which turns the proxy DHCP server on"
 
 // methods returns the ways in which the machine can boot the installer, the best first.
-func (m *machine) methods() ([]bootMethod, error) { return m.methodsAfter(m.readExperience()) }
+func (m *machine) methods() ([]bootMethod, error) { return m.methodsAfter(m.readBootHistory()) }
 
 func (m *machine) methodsAfter(known bootHistory) ([]bootMethod, error) {
 	usable, err := m.offeredMethods()
@@ -105,7 +105,7 @@ type bootHistory struct {
 	Ignored []string `json:"ignored,omitempty"` // accepted by the BMC, and not booted; the latest last
 }
 
-var experienceFormat = stored.Format[bootHistory]{Schema: "strongroom.rack-boot/v1", Identity: []string{"mac"}}
+var bootHistoryFormat = stored.Format[bootHistory]{Schema: "strongroom.rack-boot/v1", Identity: []string{"mac"}}
 
 func (e bootHistory) rank(b bootMethod) int {
 	if b.id == e.Worked {
@@ -114,13 +114,13 @@ func (e bootHistory) rank(b bootMethod) int {
 	return slices.Index(e.Ignored, b.id) + 1
 }
 
-func (m *machine) experiencePath() string {
+func (m *machine) bootHistoryPath() string {
 	return filepath.Join(filepath.Dir(m.recordPath), "boot", m.Name+".json")
 }
 
-// readExperience ignores a file that is damaged or describes other hardware, which costs only time.
-func (m *machine) readExperience() bootHistory {
-	e, err := experienceFormat.ReadFile(m.experiencePath())
+// readBootHistory ignores a file that is damaged or describes other hardware, which costs only time.
+func (m *machine) readBootHistory() bootHistory {
+	e, err := bootHistoryFormat.ReadFile(m.bootHistoryPath())
 	if err != nil || e.MAC != m.MAC {
 		return bootHistory{MAC: m.MAC}
 	}
@@ -133,7 +133,7 @@ func (m *machine) noteMethod(worked bool) {
 	if id == "" { // A person or an earlier run has started it.
 		return
 	}
-	e := m.readExperience()
+	e := m.readBootHistory()
 	e.Ignored = slices.DeleteFunc(e.Ignored, func(other string) bool { return other == id })
 	if worked {
 		e.Worked = id
@@ -141,9 +141,9 @@ func (m *machine) noteMethod(worked bool) {
 		e.Worked = ""
 		e.Ignored = append(e.Ignored, id)
 	}
-	err := os.MkdirAll(filepath.Dir(m.experiencePath()), 0o755)
+	err := os.MkdirAll(filepath.Dir(m.bootHistoryPath()), 0o755)
 	if err == nil {
-		err = experienceFormat.WriteFile(m.experiencePath(), e, 0o644)
+		err = bootHistoryFormat.WriteFile(m.bootHistoryPath(), e, 0o644)
 	}
 	if err != nil {
 		m.say("warning: cannot record the boot method: " + err.Error())

@@ -398,7 +398,7 @@ func (p *play) run() (succeeded bool) {
 	<-second
 	succeeded = err == nil
 	if p.holdersAway {
-		p.giveUpTheOthers()
+		p.eraseTheOthers()
 	}
 	if next, found := p.nextCommand(err); found {
 		err = p.execute(&p.desk, next)
@@ -419,10 +419,10 @@ func (p *play) run() (succeeded bool) {
 	time.Sleep(5 * time.Minute)
 	p.locked(func() {
 		for _, id := range before {
-			givenUp := slices.Contains(p.targets, p.names[id])
+			decommissioned := slices.Contains(p.targets, p.names[id])
 			unfinishable := p.mistake == "mistyped disk" || p.mistake == "mistyped mac"
 			removedFirst := len(before) == 2 // a limit in docs/guides/rack-commands.md
-			mustStay := !givenUp || unfinishable && !removedFirst
+			mustStay := !decommissioned || unfinishable && !removedFirst
 			stays := p.alive(id) && p.raft.Server(id) != nil
 			if mustStay && !stays {
 				p.harm(harmMember, "%s no longer runs as a member", id)
@@ -440,8 +440,8 @@ func (p *play) run() (succeeded bool) {
 	return succeeded
 }
 
-// giveUpTheOthers goes on from machine to machine, although no successor has joined. Then the key holders return.
-func (p *play) giveUpTheOthers() {
+// eraseTheOthers goes on from machine to machine, although no successor has joined. Then the key holders return.
+func (p *play) eraseTheOthers() {
 	for _, i := range p.Perm(len(p.machines)) {
 		if i != p.a {
 			verb := []string{"replace", "replace", "erase"}[p.IntN(3)]

@@ -567,8 +567,8 @@ func (b modelBMC) Enrol(ctx context.Context, _ *x509.Certificate) (changed bool,
 		changed = !h.secureBoot || !h.trusts
 		unavoidable := h.secureBoot && b.movedDisks
 		h.secureBoot, h.trusts = true, true
-		givenUp := slices.Contains(b.targets, h.disk.name) && (b.abandoned || !b.isMember(h.disk))
-		if changed && !unavoidable && (h.stranger || h.disk.nodeID != "" && !givenUp) {
+		decommissioned := slices.Contains(b.targets, h.disk.name) && (b.abandoned || !b.isMember(h.disk))
+		if changed && !unavoidable && (h.stranger || h.disk.nodeID != "" && !decommissioned) {
 			b.harm(harmFirmware, "the keys of %s are changed, whose disk is still needed", h.label)
 		}
 		return nil

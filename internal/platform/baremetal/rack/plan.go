@@ -49,12 +49,12 @@ func (r *Rack) Plan(ctx context.Context, s Selection) ([]Step, error) {
 	}
 	defer done()
 	decisions := decideAll(ctx, machines, s.Restart)
-	kit, err := r.prepare(ctx, installing(machines, decisions))
+	assets, err := r.prepare(ctx, installing(machines, decisions))
 	if err != nil {
 		return nil, err
 	}
-	defer kit.close()
-	return stepsOf(machines, decisions, kit), nil
+	defer assets.close()
+	return stepsOf(machines, decisions, assets), nil
 }
 
 // PlanWithoutImage is [Rack.Plan] for an image that has not been baked yet, so it checks neither the image nor the credentials.
@@ -67,7 +67,7 @@ func (r *Rack) PlanWithoutImage(ctx context.Context, s Selection) ([]Step, error
 	return stepsOf(machines, decideAll(ctx, machines, s.Restart), &installAssets{}), nil
 }
 
-func stepsOf(machines []*machine, decisions map[*machine]decision, kit *installAssets) []Step {
+func stepsOf(machines []*machine, decisions map[*machine]decision, assets *installAssets) []Step {
 	var steps []Step
 	for _, m := range machines {
 		d := decisions[m]
@@ -75,7 +75,7 @@ func stepsOf(machines []*machine, decisions map[*machine]decision, kit *installA
 		if d.action == Blocked {
 			step.Detail = d.err.Error()
 		}
-		if d.action == Install && m.enrols(kit) {
+		if d.action == Install && m.enrols(assets) {
 			step.Detail += ", and gets the Secure Boot certificate if the BMC can enrol it"
 		}
 		steps = append(steps, step)

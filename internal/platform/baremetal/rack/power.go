@@ -74,38 +74,38 @@ func (m *machine) powerOnFromDisk(ctx context.Context) error {
 
 // wasInUse reports whether the machine was on when the run began, and not merely to be installed or erased.
 func (m *machine) wasInUse() bool {
-	givenUp := m.record.Stage == erasing && !m.record.Leaving
+	decommissioned := m.record.Stage == erasing && !m.record.Leaving
 	forInstaller := m.record.Stage == started && !m.listed()
-	return !m.off() && !givenUp && !forInstaller
+	return !m.off() && !decommissioned && !forInstaller
 }
 
-// withdraw ends a visit that has not changed the disk. It leaves the machine off, or running from its disk, as the run
+// withdraw ends a window that has not changed the disk. It leaves the machine off, or running from its disk, as the run
 // has found it.
-func (s *server) withdraw(ctx context.Context, v *installWindow) error {
-	if v.withdrawn {
+func (s *server) withdraw(ctx context.Context, w *installWindow) error {
+	if w.withdrawn {
 		return nil
 	}
-	v.withdrawn = true
-	defer s.dismiss(v.machine)
-	s.disarm(ctx, v)
+	w.withdrawn = true
+	defer s.dismiss(w.machine)
+	s.disarm(ctx, w)
 	ctx, cancel := cleanupContext(ctx)
 	defer cancel()
-	if v.bmc == nil {
-		v.say("its disk is unchanged: restart the machine from its disk if it is to run again")
-		return v.forgetBoot()
+	if w.bmc == nil {
+		w.say("its disk is unchanged: restart the machine from its disk if it is to run again")
+		return w.forgetBoot()
 	}
-	if v.inInstaller() {
-		if err := v.bmc.PowerOff(ctx); err != nil {
+	if w.inInstaller() {
+		if err := w.bmc.PowerOff(ctx); err != nil {
 			return err
 		}
 	}
-	power, err := v.bmc.Power(ctx)
+	power, err := w.bmc.Power(ctx)
 	if err != nil || power != redfish.Off {
 		return err // Its installer may still call, so the record goes on saying that it was started.
 	}
-	if err := v.forgetBoot(); err != nil || !v.wasInUse() {
+	if err := w.forgetBoot(); err != nil || !w.wasInUse() {
 		return err
 	}
-	v.say("its disk is unchanged: powering on, to boot from it")
-	return v.bmc.PowerOn(ctx)
+	w.say("its disk is unchanged: powering on, to boot from it")
+	return w.bmc.PowerOn(ctx)
 }

@@ -13,7 +13,7 @@ func TestAMemberKeepsItsPowerIfTheLockEndsBeforeItsBMCIsReady(t *testing.T) {
 	machines, done, err := s.observe(t.Context(), []string{"m2"})
 	must.NoError(t, err)
 	defer done()
-	leaving, err := machines[0].departure(t.Context(), Erasure{})
+	leaving, err := machines[0].planRemoval(t.Context(), Erasure{})
 	must.NoError(t, err)
 	leaving.Expiry = time.Nanosecond
 	wantError(t, machines[0].stop(t.Context(), leaving), "untouched", "in time")

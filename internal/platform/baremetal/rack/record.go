@@ -207,8 +207,8 @@ func (m *machine) forgetBoot() error {
 	})
 }
 
-// noteErasing records that the machine's node is given up.
-func (m *machine) noteErasing(leaving bool) error {
+// recordErasing records that the machine's node is decommissioned.
+func (m *machine) recordErasing(leaving bool) error {
 	return m.set(record{Stage: erasing, MAC: m.MAC, UUID: m.hardware.UUID, NodeID: m.nodeID(), Disk: m.record.Disk,
 		Confirmed: m.record.proven() && !m.exchanged(), Leaving: leaving})
 }

@@ -26,7 +26,7 @@ func (m *machine) keeps(e Erasure) int {
 	return max(inUse, least)
 }
 
-// holdings returns what would be lost with the machine's disk, according to its survey.
+// holdings returns what would be lost with the machine's disk, according to its observed state.
 func (m *machine) holdings(ctx context.Context, e Erasure) (quorum.Holdings, error) {
 	s := removal.Statuses{Status: m.node, RisksBackup: e.Abandon || e.RisksBackup}
 	for _, other := range m.siblings() {
@@ -42,9 +42,9 @@ func (m *machine) holdings(ctx context.Context, e Erasure) (quorum.Holdings, err
 	return s.Holdings(ctx, m.say), ctx.Err()
 }
 
-// freshHoldings asks the nodes again. The run's own survey stays as it is.
+// freshHoldings asks the nodes again. The run's own observed state stays as it is.
 func (m *machine) freshHoldings(ctx context.Context, e Erasure) (quorum.Holdings, error) {
-	s, err := m.rack.newSurvey()
+	s, err := m.rack.newState()
 	if err != nil {
 		return quorum.Holdings{}, err
 	}

@@ -27,7 +27,7 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/baremetal/pxe"
 )
 
-// server serves a kit: the boot files, which are not secret, by HTTP and TFTP, and the installers by HTTPS.
+// server serves the assets: the boot files, which are not secret, by HTTP and TFTP, and the installers by HTTPS.
 type server struct {
 	*installAssets
 	rack    *Rack
@@ -36,9 +36,9 @@ type server struct {
 	closers []func() error
 	said    sync.Map
 
-	mu     sync.Mutex
-	visits []*installWindow
-	heard  time.Time // when an installer has last made progress
+	mu      sync.Mutex
+	windows []*installWindow
+	heard   time.Time // when an installer has last made progress
 
 	installations sync.WaitGroup // of the machines that do not wait for the others
 	restarts      chan struct{}  // is full while a restart that nobody vouches for is under way
@@ -52,8 +52,8 @@ const (
 )
 
 // serve starts the servers that the machines need. Their ports also keep two runs from installing at the same time.
-func (r *Rack) serve(k *installAssets, machines []*machine) (_ *server, err error) {
-	s := &server{installAssets: k, rack: r, files: netboot.Handler(k.bundle, k.manifest, slog.New(slog.DiscardHandler)),
+func (r *Rack) serve(assets *installAssets, machines []*machine) (_ *server, err error) {
+	s := &server{installAssets: assets, rack: r, files: netboot.Handler(assets.bundle, assets.manifest, slog.New(slog.DiscardHandler)),
 		restarts: make(chan struct{}, 1)}
 	if r.listen != nil {
 		return s, r.listen(s)
@@ -63,21 +63,21 @@ func (r *Rack) serve(k *installAssets, machines []*machine) (_ *server, err erro
 			s.close()
 		}
 	}()
-	certificate, err := install.ServerCertificate(k.key, k.url.Hostname())
+	certificate, err := install.ServerCertificate(assets.key, assets.url.Hostname())
 	if err != nil {
 		return nil, err
 	}
 	settings := r.Inventory.BootServer
-	host, port := cmp.Or(settings.Listen, k.url.Hostname()), strconv.Itoa(settings.HTTPPort)
+	host, port := cmp.Or(settings.Listen, assets.url.Hostname()), strconv.Itoa(settings.HTTPPort)
 	// An installer's certificate is for a key of its own, so there is nothing to verify it against.
 	config := &tls.Config{Certificates: []tls.Certificate{certificate}, ClientAuth: tls.RequireAnyClientCert,
 		MinVersion: tls.VersionTLS13}
 	onlyTLS := func(l net.Listener) net.Listener { return tls.NewListener(l, config) }
-	bound, err := s.listen(host, cmp.Or(k.url.Port(), "443"), onlyTLS, s.serveInstaller)
+	bound, err := s.listen(host, cmp.Or(assets.url.Port(), "443"), onlyTLS, s.serveInstaller)
 	if err != nil {
 		return nil, err
 	}
-	if s.host = k.url.Hostname(); net.ParseIP(s.host) == nil && !bound.IsUnspecified() {
+	if s.host = assets.url.Hostname(); net.ParseIP(s.host) == nil && !bound.IsUnspecified() {
 		s.host = bound.String() // Firmware and BMCs often cannot resolve names.
 	}
 	media, err := mediaTLS(settings.MediaCertificate, cmp.Or(settings.MediaHost, s.host))
@@ -190,8 +190,8 @@ func (s *server) serveBootFile(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
-	if v := s.visitOf(name); v != nil {
-		w = countingWriter{w, &v.trial.served}
+	if window := s.windowOf(name); window != nil {
+		w = countingWriter{w, &window.trial.served}
 	}
 	if file != mediumName {
 		s.loading(name, file)
@@ -201,29 +201,29 @@ func (s *server) serveBootFile(w http.ResponseWriter, r *http.Request) {
 	s.serveMedium(w, r, name)
 }
 
-func (s *server) visitOf(name string) *installWindow {
-	return s.find(func(v *installWindow) bool { return v.Name == name })
+func (s *server) windowOf(name string) *installWindow {
+	return s.find(func(w *installWindow) bool { return w.Name == name })
 }
 
 // loading shows that a machine is loading the installer.
 func (s *server) loading(name, file string) {
-	if v := s.visitOf(name); v != nil && file == s.program().Name {
-		v.say("loading the installer")
+	if w := s.windowOf(name); w != nil && file == s.program().Name {
+		w.say("loading the installer")
 	}
 }
 
 // offer tells the proxy DHCP server what a machine boots. Only a machine that is expected to boot by PXE gets an
 // answer, and only until its installer has called.
 func (s *server) offer(mac net.HardwareAddr) (pxe.Boot, bool) {
-	v := s.find(func(v *installWindow) bool {
-		return v.MAC == mac.String() && v.method == redfish.PXE && !closed(v.arrived)
+	w := s.find(func(w *installWindow) bool {
+		return w.MAC == mac.String() && w.method == redfish.PXE && !closed(w.arrived)
 	})
-	if v == nil {
+	if w == nil {
 		return pxe.Boot{}, false
 	}
-	v.say("its firmware asks for a boot file")
-	base, file := "http:"+s.base(v.machine, redfish.PXE), v.Name+"/"+s.program().Name
-	if s.rack.Inventory.BootServer.IPXE != "" && !v.secure { // Secure Boot would refuse iPXE.
+	w.say("its firmware asks for a boot file")
+	base, file := "http:"+s.base(w.machine, redfish.PXE), w.Name+"/"+s.program().Name
+	if s.rack.Inventory.BootServer.IPXE != "" && !w.secure { // Secure Boot would refuse iPXE.
 		file = ipxeName
 	}
 	boot := pxe.Boot{UEFI: file, Script: base + netboot.ScriptName, HTTP: base + s.program().Name}
@@ -242,8 +242,8 @@ func (t tftpFiles) Open(name string) (fs.File, error) {
 		return os.Open(ipxe)
 	case path.Base(name) == t.s.program().Name:
 		t.s.loading(path.Dir(name), path.Base(name))
-		if v := t.s.visitOf(path.Dir(name)); v != nil {
-			v.trial.served.Add(t.s.program().Size)
+		if w := t.s.windowOf(path.Dir(name)); w != nil {
+			w.trial.served.Add(t.s.program().Size)
 		}
 		return t.s.bundle.Open(path.Base(name))
 	}

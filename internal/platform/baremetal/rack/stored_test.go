@@ -25,6 +25,6 @@ func TestOldBootMethodsAndErasuresAreReadWhole(t *testing.T) {
 	const state = "cbeeee6f/rack.state"
 	m := &machine{recordPath: filepath.Join(surface.Directory(t, state), "vault-1.json")}
 	m.Machine = &inventory.Machine{Name: "vault-1", MAC: "52:54:00:00:00:01"}
-	surface.Whole(t, state+"/boot/vault-1.json", m.readExperience())
+	surface.Whole(t, state+"/boot/vault-1.json", m.readBootHistory())
 	surface.Whole(t, state+"/erasures/vault-1_unfinished.json", m.unfinishedErasure())
 }

@@ -22,14 +22,14 @@ func (r *Rack) Up(ctx context.Context, selection Selection) error {
 	defer done()
 	decisions := decideAll(ctx, machines, selection.Restart)
 	callers := installing(machines, decisions)
-	kit, err := r.prepare(ctx, callers)
+	assets, err := r.prepare(ctx, callers)
 	if err != nil {
 		return err
 	}
-	defer kit.close()
+	defer assets.close()
 	var s *server // nil if no machine needs it
-	if kit != nil {
-		if s, err = r.serve(kit, callers); err != nil {
+	if assets != nil {
+		if s, err = r.serve(assets, callers); err != nil {
 			return err
 		}
 		defer s.close()
@@ -75,7 +75,7 @@ func (m *machine) up(ctx context.Context, s *server, turns chan struct{}, d deci
 	if m.bmcErr != nil {
 		m.say("notice: " + m.bmcErr.Error())
 	}
-	var v *installWindow
+	var w *installWindow
 	var err error
 	switch d.action {
 	case Nothing:
@@ -88,19 +88,19 @@ func (m *machine) up(ctx context.Context, s *server, turns chan struct{}, d deci
 		err = m.powerOnFromDisk(ctx)
 	case Install:
 		defer s.dismiss(m)
-		v, err = s.inOrder(ctx, m, turns, s.install)
+		w, err = s.inOrder(ctx, m, turns, s.install)
 	case Resume:
 		defer s.dismiss(m)
 		m.say(d.detail)
-		v, err = s.inOrder(ctx, m, turns, s.resume)
+		w, err = s.inOrder(ctx, m, turns, s.resume)
 	}
 	if err != nil {
 		return err
 	}
-	return m.follow(ctx, s, v, "")
+	return m.follow(ctx, s, w, "")
 }
 
-// installation is [server.install] or [server.resume]. Its visit is nil if the machine has turned out to run a node.
+// installation is [server.install] or [server.resume]. Its window is nil if the machine has turned out to run a node.
 type installation func(ctx context.Context, m *machine, turns chan struct{}) (*installWindow, error)
 
 // inOrder lets a machine that would initialise a cluster without asking the others go last. If the records are lost,
@@ -124,87 +124,87 @@ func (s *server) install(ctx context.Context, m *machine, turns chan struct{}) (
 		}
 		defer func() { <-turns }()
 	}
-	v := heldVisit(m, install.Assignment{Install: true})
-	if err := s.examine(ctx, v); err != nil {
-		return v, err
+	w := heldWindow(m, install.Assignment{Install: true})
+	if err := s.examine(ctx, w); err != nil {
+		return w, err
 	}
-	return s.installIfFit(ctx, v)
+	return s.installIfFit(ctx, w)
 }
 
-// examine boots the installer, and returns when it has reported the disk. The visit has no finding if the machine has
+// examine boots the installer, and returns when it has reported the disk. The window has no finding if the machine has
 // started a node instead.
-func (s *server) examine(ctx context.Context, v *installWindow) error {
-	defer s.endAlone(v)
-	cuts := v.bmc != nil && !v.off()
-	if cuts && v.unvouched() {
-		if err := s.beginAlone(ctx, v); err != nil {
+func (s *server) examine(ctx context.Context, w *installWindow) error {
+	defer s.endAlone(w)
+	cuts := w.bmc != nil && !w.off()
+	if cuts && w.unvouched() {
+		if err := s.beginAlone(ctx, w); err != nil {
 			return err
 		}
 	}
 	if cuts {
-		if err := s.rehearse(ctx, v); err != nil {
+		if err := s.rehearse(ctx, w); err != nil {
 			return err
 		}
 	}
 	// The turn may have been long in coming, and somebody may have started the machine meanwhile.
-	n, err := v.ask(ctx)
+	n, err := w.ask(ctx)
 	if n != nil {
 		return nil
 	}
 	if cuts && !silent(err) {
 		return fmt.Errorf("it is left on, because it may have become a node: %w", err)
 	}
-	if err := s.planFirstBoot(ctx, v); err != nil {
+	if err := s.planFirstBoot(ctx, w); err != nil {
 		return err
 	}
-	if err := v.cutPower(ctx); err != nil {
+	if err := w.cutPower(ctx); err != nil {
 		return err
 	}
-	return s.boot(ctx, v)
+	return s.boot(ctx, w)
 }
 
 // unvouched reports whether no node lists the members, or names its hardware. All silent machines may then be members.
 func (m *machine) unvouched() bool { return len(m.members) == 0 || m.possibleEarlierNode() != nil }
 
 // beginAlone lets unvouched machines restart one at a time, and only as long as their disks are empty.
-func (s *server) beginAlone(ctx context.Context, v *installWindow) error {
+func (s *server) beginAlone(ctx context.Context, w *installWindow) error {
 	if !take(ctx, s.restarts) {
 		return ctx.Err()
 	}
 	if bad := s.badRestart; bad != "" {
 		<-s.restarts
 		return hints.With(fmt.Errorf("it is left on, because the restart of %s has not found an empty disk, and this "+
-			"machine may be a node too", bad), "check that this computer can reach "+v.Address)
+			"machine may be a node too", bad), "check that this computer can reach "+w.Address)
 	}
-	v.trial.alone = true
+	w.trial.alone = true
 	return nil
 }
 
 // endAlone passes the turn on, if the machine has it.
-func (s *server) endAlone(v *installWindow) {
-	if !v.trial.alone {
+func (s *server) endAlone(w *installWindow) {
+	if !w.trial.alone {
 		return
 	}
-	if empty := v.finding != nil && !v.finding.Node; !empty {
-		s.badRestart = v.Name
+	if empty := w.finding != nil && !w.finding.Node; !empty {
+		s.badRestart = w.Name
 	}
-	v.trial.alone = false
+	w.trial.alone = false
 	<-s.restarts
 }
 
 // installIfFit lets a held installer go on, unless its disk is another machine's or would start a second cluster.
-func (s *server) installIfFit(ctx context.Context, v *installWindow) (*installWindow, error) {
-	if v.finding == nil {
-		return v, nil
+func (s *server) installIfFit(ctx context.Context, w *installWindow) (*installWindow, error) {
+	if w.finding == nil {
+		return w, nil
 	}
-	err := v.checkDiskToBoot(*v.finding)
-	if getsSecrets := !v.finding.Node && !v.record.hasSecrets(); err == nil && getsSecrets {
-		err = v.checkBootstrap((*machine).mayHaveData)
+	err := w.checkDiskToBoot(*w.finding)
+	if getsSecrets := !w.finding.Node && !w.record.hasSecrets(); err == nil && getsSecrets {
+		err = w.checkBootstrap((*machine).mayHaveData)
 	}
 	if err != nil {
-		return v, errors.Join(err, s.withdraw(ctx, v))
+		return w, errors.Join(err, s.withdraw(ctx, w))
 	}
-	return s.carryOut(ctx, v)
+	return s.carryOut(ctx, w)
 }
 
 // mayHaveData is mayBeMember with what this run has learned about the machine, after its installation has ended.
@@ -221,23 +221,23 @@ func (m *machine) mayHaveData() bool {
 // resume serves the installer that an earlier run has started. A machine that has its secrets may be booting from its
 // disk, so only one without them is started again.
 func (s *server) resume(ctx context.Context, m *machine, turns chan struct{}) (*installWindow, error) {
-	v := heldVisit(m, install.Assignment{Install: true})
-	v.armed = true
-	s.expect(v)
+	w := heldWindow(m, install.Assignment{Install: true})
+	w.armed = true
+	s.expect(w)
 	patience := s.rack.Limits.Grace
 	if m.record.hasSecrets() {
 		patience = s.rack.Limits.Wait
 	}
-	err := s.await(ctx, v, patience)
+	err := s.await(ctx, w, patience)
 	if err == nil {
-		return s.installIfFit(ctx, v)
+		return s.installIfFit(ctx, w)
 	}
 	if !errors.Is(err, errNoCall) || m.record.hasSecrets() {
-		return v, err
+		return w, err
 	}
 	s.dismiss(m)
 	if err := m.checkRestart(); err != nil {
-		return v, fmt.Errorf("%w, and it is not started again: %w", errNoCall, err)
+		return w, fmt.Errorf("%w, and it is not started again: %w", errNoCall, err)
 	}
 	return s.install(ctx, m, turns)
 }
@@ -253,11 +253,11 @@ func take(ctx context.Context, places chan struct{}) bool {
 }
 
 // follow shows the node's progress until it is a verified member. A node may wait for others to be installed, so its
-// time runs only while no installer makes progress. s and v may be nil. A node with the id former does not count.
-func (m *machine) follow(ctx context.Context, s *server, v *installWindow, former string) error {
+// time runs only while no installer makes progress. s and w may be nil. A node with the id former does not count.
+func (m *machine) follow(ctx context.Context, s *server, w *installWindow, former string) error {
 	var alarm chan error
-	if v != nil {
-		alarm = v.alarm
+	if w != nil {
+		alarm = w.alarm
 	}
 	limits := m.rack.Limits
 	for since := time.Now(); ; {

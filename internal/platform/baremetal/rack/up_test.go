@@ -362,17 +362,17 @@ func TestProxyDHCPAnswersOnlyAMachineThatIsExpected(t *testing.T) {
 	machines, done, err := s.observe(t.Context(), nil)
 	must.NoError(t, err)
 	defer done()
-	k, err := s.prepare(t.Context(), machines)
+	assets, err := s.prepare(t.Context(), machines)
 	must.NoError(t, err)
-	defer k.close()
-	server, err := s.serve(k, machines)
+	defer assets.close()
+	server, err := s.serve(assets, machines)
 	must.NoError(t, err)
 	defer server.close()
 	if _, answered := server.offer(b.mac); answered {
 		t.Error("a machine gets an answer before it is expected")
 	}
 	result := make(chan error)
-	go func() { result <- server.boot(t.Context(), newVisit(machines[0], install.Assignment{Install: true})) }()
+	go func() { result <- server.boot(t.Context(), newWindow(machines[0], install.Assignment{Install: true})) }()
 	s.awaitSaid("m1: start it from the network now")
 	boot, answered := server.offer(b.mac)
 	if _, other := server.offer(s.machines[1].mac); !answered || other {

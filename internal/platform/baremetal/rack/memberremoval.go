@@ -16,9 +16,9 @@ import (
 
 const abandonHint = "only if the whole cluster is given up, or is beyond repair, --abandon erases the machine without it"
 
-// departure is how a member leaves its cluster. It is stopped first and removed later, each under the rule and the lock
-// that every departure uses, so that it can return if its disk turns out to be the wrong one.
-type departure struct {
+// memberRemoval is how a member leaves its cluster. It is stopped first and removed later, each under the rule and the lock
+// that every removal uses, so that it can return if its disk turns out to be the wrong one.
+type memberRemoval struct {
 	*quorum.Removal
 	removal removal.Removal
 	machine *machine
@@ -27,9 +27,9 @@ type departure struct {
 	removed    bool
 }
 
-// departure returns how the machine leaves its cluster, or nil if it is not a member or the cluster is not to be asked.
+// planRemoval returns how the machine leaves its cluster, or nil if it is not a member or the cluster is not to be asked.
 // It is an error if the cluster cannot lose the machine now, or cannot be asked.
-func (m *machine) departure(ctx context.Context, e Erasure) (*departure, error) {
+func (m *machine) planRemoval(ctx context.Context, e Erasure) (*memberRemoval, error) {
 	holdings, err := m.holdings(ctx, e)
 	if err != nil {
 		return nil, err
@@ -40,7 +40,7 @@ func (m *machine) departure(ctx context.Context, e Erasure) (*departure, error) 
 	if e.Abandon {
 		return nil, nil
 	}
-	api, state, err := m.lookAtCluster(ctx)
+	api, state, err := m.clusterState(ctx)
 	if err != nil && m.knownToBeOutside() {
 		return nil, nil
 	}
@@ -55,15 +55,15 @@ func (m *machine) departure(ctx context.Context, e Erasure) (*departure, error) 
 	if member == nil {
 		return nil, err
 	}
-	d := &departure{machine: m, beforeStop: !m.off() && !survivesStop(state, member.ID)}
-	d.removal = removal.Removal{API: api, By: "imagebuild rack", Keep: m.keeps(e), Say: m.say,
+	r := &memberRemoval{machine: m, beforeStop: !m.off() && !survivesStop(state, member.ID)}
+	r.removal = removal.Removal{API: api, By: "imagebuild rack", Keep: m.keeps(e), Say: m.say,
 		Pace: m.rack.Limits.Pace, Timeout: m.rack.Limits.Quorum}
-	d.removal.Inspect = func(ctx context.Context) (quorum.Holdings, error) { return m.freshHoldings(ctx, e) }
-	d.Removal = d.removal.Member(member.ID)
-	if err := state.SafeToDestroy(member.ID, d.Keep, holdings); err != nil {
+	r.removal.Inspect = func(ctx context.Context) (quorum.Holdings, error) { return m.freshHoldings(ctx, e) }
+	r.Removal = r.removal.Member(member.ID)
+	if err := state.SafeToDestroy(member.ID, r.Keep, holdings); err != nil {
 		return nil, hints.With(err, removal.IncompleteHint+"; "+abandonHint)
 	}
-	return d, nil
+	return r, nil
 }
 
 // knownToBeOutside reports whether the node or the record says that the machine is no member, and no node disagrees.
@@ -73,8 +73,8 @@ func (m *machine) knownToBeOutside() bool {
 	return (uninitialized || hasLeft) && !m.listed()
 }
 
-// lookAtCluster returns the cluster that the environment names, if that is the machine's.
-func (m *machine) lookAtCluster(ctx context.Context) (quorum.API, quorum.State, error) {
+// clusterState returns the cluster that the environment names, if that is the machine's.
+func (m *machine) clusterState(ctx context.Context) (quorum.API, quorum.State, error) {
 	if m.rack.Cluster == nil {
 		return nil, quorum.State{}, hints.With(errors.New("there is no connection to the cluster"), abandonHint)
 	}
@@ -115,7 +115,7 @@ func (m *machine) askClusterForMembers(ctx context.Context) {
 	if len(m.members) > 0 {
 		return
 	}
-	if _, state, err := m.lookAtCluster(ctx); err == nil {
+	if _, state, err := m.clusterState(ctx); err == nil {
 		m.setMembers(ctx, membersOf(state))
 	}
 }
@@ -187,18 +187,18 @@ func survivesStop(state quorum.State, id string) bool {
 }
 
 // canStop is the further condition for a member that is stopped, and still counts as a voter.
-func (d *departure) canStop(state quorum.State) error {
-	if err := d.machine.checkDoubtfulCut(state); err != nil {
+func (r *memberRemoval) canStop(state quorum.State) error {
+	if err := r.machine.checkDoubtfulCut(state); err != nil {
 		return err
 	}
-	if !survivesStop(state, d.Member) {
-		return quorum.UnsafeError("the cluster has no quorum while " + d.Member + " is stopped")
+	if !survivesStop(state, r.Member) {
+		return quorum.UnsafeError("the cluster has no quorum while " + r.Member + " is stopped")
 	}
 	return nil
 }
 
 // stop switches the machine off. leaving is nil unless it is a member.
-func (m *machine) stop(ctx context.Context, leaving *departure) error {
+func (m *machine) stop(ctx context.Context, leaving *memberRemoval) error {
 	if leaving == nil || m.off() {
 		return m.cutPower(ctx)
 	}
@@ -225,40 +225,40 @@ func (m *machine) stop(ctx context.Context, leaving *departure) error {
 }
 
 // remove takes the member out of the cluster. The record says so first, in case the run ends before the answer.
-func (d *departure) remove(ctx context.Context) error {
-	m := d.machine
-	if d.removed {
-		return m.noteErasing(false)
+func (r *memberRemoval) remove(ctx context.Context) error {
+	m := r.machine
+	if r.removed {
+		return m.recordErasing(false)
 	}
 	before, err := readRecord(m.recordPath)
 	if err != nil {
 		return err
 	}
 	note := func(context.Context) error {
-		if err := m.noteErasing(true); err != nil {
+		if err := m.recordErasing(true); err != nil {
 			return err
 		}
-		m.say("removing the member " + d.Member + " from the cluster")
+		m.say("removing the member " + r.Member + " from the cluster")
 		return nil
 	}
-	d.Require = nil
-	err = d.removal.Retry(ctx, func() error { return d.Remove(ctx, note) })
+	r.Require = nil
+	err = r.removal.Retry(ctx, func() error { return r.Remove(ctx, note) })
 	if err == nil {
-		d.removed = true
-		return m.noteErasing(false)
+		r.removed = true
+		return m.recordErasing(false)
 	}
 	err = fmt.Errorf("cannot remove it from the cluster, so its disk is untouched: %w", err)
-	if d.stillMember(ctx) {
+	if r.stillMember(ctx) {
 		return errors.Join(err, m.set(before))
 	}
 	return err
 }
 
 // stillMember reports whether the cluster confirms that the member has not been removed.
-func (d *departure) stillMember(ctx context.Context) bool {
+func (r *memberRemoval) stillMember(ctx context.Context) bool {
 	ctx, cancel := cleanupContext(ctx)
 	defer cancel()
-	state, err := quorum.GetState(ctx, d.API)
-	_, found := state.Find(d.Member)
+	state, err := quorum.GetState(ctx, r.API)
+	_, found := state.Find(r.Member)
 	return err == nil && found
 }
