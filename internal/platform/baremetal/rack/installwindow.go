@@ -354,7 +354,7 @@ func (w *installWindow) firstAssignment(m install.Message) install.Assignment {
 func (w *installWindow) deliver(r *record, ticket string) error {
 	if !w.Install || r.hasSecrets() && (r.Installer != w.installer || r.Stage != delivered) {
 		return hints.With(errors.New("its disk is empty, but its secrets were sent before"),
-			"if its disk was exchanged, or its installation was cut short, run imagebuild rack replace "+w.Name)
+			"if its disk was exchanged, or its installation was cut short, run "+w.rack.replaceCommand(w.Name))
 	}
 	r.Stage, r.MAC, r.UUID, r.Installer = delivered, w.MAC, w.hardware.UUID, w.installer
 	r.Ticket = ticket

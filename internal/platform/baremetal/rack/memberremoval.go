@@ -14,7 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/removal"
 )
 
-const abandonHint = "only if the whole cluster is given up, or is beyond repair, --abandon erases the machine without it"
+const abandonHint = "only if the whole cluster is given up, or is beyond repair, " +
+	"imagebuild rack erase --abandon erases the machine without it"
 
 // memberRemoval is how a member leaves its cluster. It is stopped first and removed later, each under the rule and the lock
 // that every removal uses, so that it can return if its disk turns out to be the wrong one.
@@ -90,11 +91,11 @@ func (m *machine) clusterState(ctx context.Context) (quorum.API, quorum.State, e
 		err = api.Read(ctx, "sys/seal-status", &seal)
 	}
 	if err != nil {
-		return nil, state, hints.With(err, "check VAULT_ADDR, VAULT_CACERT and VAULT_TOKEN; "+abandonHint)
+		return nil, state, hints.With(err, m.rack.connectionHint()+"; "+abandonHint)
 	}
 	if seal.ClusterName != "" && seal.ClusterName != m.Config.ClusterName {
 		return nil, state, hints.With(fmt.Errorf("the server belongs to the cluster %q, and the machine to %q",
-			seal.ClusterName, m.Config.ClusterName), "correct VAULT_ADDR")
+			seal.ClusterName, m.Config.ClusterName), m.rack.wrongClusterHint())
 	}
 	return api, state, m.checkSameCluster(state)
 }
@@ -107,7 +108,7 @@ func (m *machine) checkSameCluster(state quorum.State) error {
 		return nil
 	}
 	return hints.With(fmt.Errorf("the server does not list it, nor %s or any other machine of the inventory",
-		m.siblings()[i].Name), "check that VAULT_ADDR names the machines' cluster")
+		m.siblings()[i].Name), m.rack.wrongClusterHint())
 }
 
 // askClusterForMembers makes up for nodes that do not answer, if the environment happens to name their cluster.
@@ -135,7 +136,7 @@ func (m *machine) among(state quorum.State) (*quorum.Member, error) {
 	}
 	if n := m.node; n != nil && n.Server.Role != "" && n.Server.Leader != "" {
 		return nil, hints.With(fmt.Errorf("the node %s serves a cluster, but the server does not list it", n.NodeID),
-			"check that VAULT_ADDR names the node's cluster")
+			m.rack.wrongClusterHint())
 	}
 	for i, member := range membersOf(state) {
 		if m.machineOf(member) == m {

@@ -138,7 +138,7 @@ func (m *machine) decide(restart bool) decision {
 
 // checkNoReplacementDue returns an error for the states that only "replace" or "erase" can end.
 func (m *machine) checkNoReplacementDue() error {
-	replace := "imagebuild rack replace " + m.Name
+	replace := m.rack.replaceCommand(m.Name)
 	if m.exchanged() {
 		return hints.With(fmt.Errorf("its secrets went to the machine with the MAC address %s", m.record.MAC),
 			"correct mac in the inventory; if the hardware is new, run "+replace)
@@ -206,8 +206,7 @@ func (m *machine) decideWhileOn(restart bool) decision {
 		return blocked(refusal)
 	}
 	return blocked(hints.With(fmt.Errorf("it is on, and no node answers at %s, so it may be in use", m.Address),
-		"check that this computer can reach that address; if the machine's console shows that it is not in use, "+
-			"shut it down there, or pass --restart to cut its power"))
+		m.rack.inUseHint()))
 }
 
 func (m *machine) decideToInstall() decision {

@@ -22,6 +22,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -32,6 +33,8 @@ type Rack struct {
 	Inventory *inventory.Inventory // that has been checked against Image
 	Image     validate.Image
 	RootHash  string // of the image
+	// Dir is the cluster's directory if imagebuild up is the caller, and empty otherwise. Only hints depend on it.
+	Dir clusterdir.Directory
 	// Ask requests the status of the node at an address. See [Rack.Use].
 	Ask func(ctx context.Context, address string) (operator.NodeStatus, error)
 	// Node returns the client of that node. It serves for certificates and key shares.
