@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/watch"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
@@ -35,7 +36,6 @@ import (
 	"github.com/strongroom/strongroom/internal/node/configure"
 	"github.com/strongroom/strongroom/internal/node/outbound"
 	"github.com/strongroom/strongroom/internal/node/render"
-	"github.com/strongroom/strongroom/internal/node/validate"
 )
 
 // ownUnit is the agent's unit.
@@ -182,7 +182,7 @@ func thisNode(log *slog.Logger) baked {
 	if err == nil {
 		own.apiPort = cmp.Or(profile.Parameters["api_port"], own.apiPort)
 		own.agentPort = cmp.Or(profile.Parameters["agent_port"], own.agentPort)
-		own.servesHolders = validate.KnowsHolders(profile.Parameters)
+		own.servesHolders = feature.OfBaseline(profile.Parameters).Has(feature.KeyHolders)
 		own.serverDigest = profile.Parameters["server_sha256"] != ""
 		var product server.Product
 		if product, err = server.Find(profile.Server); err == nil {

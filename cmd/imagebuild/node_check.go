@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/distribution"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/validate"
@@ -86,6 +87,7 @@ func (f *nodeCheckFlags) target(c *cobra.Command) (image validate.Image, err err
 			return image, err
 		}
 		image.Parameters, image.Assumed = b.Profile.Parameters, !c.Flags().Changed("set")
+		image.StatedLevel = feature.Current
 		image.Installed = b.Profile.Layout == distribution.Installed
 		image.SinkVolume = validate.SinkVolumeIn(b.Controls)
 		image.Server, err = server.Find(b.Profile.Server)

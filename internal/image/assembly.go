@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/image/lock"
 	"github.com/strongroom/strongroom/internal/image/measure"
@@ -104,6 +105,7 @@ func New(spec Spec, log *slog.Logger) (*Assembly, error) {
 	a.result = Result{
 		Name: spec.Name, Version: spec.Version, Distribution: spec.Distribution, Architecture: spec.Architecture, Snapshot: spec.Snapshot,
 		Profile: spec.Profile, Parameters: spec.Parameters, Overlay: digest, Binaries: binaries, Plugins: baked,
+		FeatureLevel: feature.Current,
 	}
 	a.cache.sweep()
 	host, _ := os.Hostname()

@@ -3,6 +3,7 @@ package image
 import (
 	"time"
 
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/image/lock"
 	"github.com/strongroom/strongroom/internal/image/netboot"
@@ -17,11 +18,12 @@ type Result struct {
 	Snapshot     string `json:"snapshot,omitempty"`
 	// Archives are the suites of the packages, with the time of their last update; those of a lock that an earlier version wrote are unknown.
 	Archives        []lock.Archive    `json:"archives,omitempty"`
-	SecurityUpdates bool              `json:"security_updates"`     // false: from a mirror without them
-	Profile         string            `json:"profile,omitempty"`    // "openbao/vm"
-	Parameters      map[string]string `json:"parameters,omitempty"` // of the profile, with all values resolved
-	BaseKey         string            `json:"base_key"`             // digest of everything that determines the base tree
-	BaseCached      bool              `json:"-"`                    // the base tree came from the cache
+	SecurityUpdates bool              `json:"security_updates"`        // false: from a mirror without them
+	Profile         string            `json:"profile,omitempty"`       // "openbao/vm"
+	Parameters      map[string]string `json:"parameters,omitempty"`    // of the profile, with all values resolved
+	FeatureLevel    feature.Level     `json:"feature_level,omitempty"` // what its nodes can do
+	BaseKey         string            `json:"base_key"`                // digest of everything that determines the base tree
+	BaseCached      bool              `json:"-"`                       // the base tree came from the cache
 	Lock            LockFile          `json:"lock"`
 	Overlay         string            `json:"overlay_sha256"`
 	RootHash        string            `json:"root_hash"` // dm-verity

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/catalogue/settings"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 )
 
 // A site keeps the names of its families, controls and parameters when the catalogue takes the same ones later. Nothing of the catalogue is
@@ -128,7 +128,7 @@ func (c *Catalogue) variablesFor(e entry, vars variables) variables {
 	return seen
 }
 
-// laterParameters came with the release 14af6f49, as did [settings.Extra].
+// laterParameters came with the release 14af6f49, as did [feature.ServerBlock].
 var laterParameters = []string{
 	"lockout_threshold_limit", "lockout_time_minimum", "member_port", "network_timeout", "operator_port", "pkcs11_devices", "pkcs11_files",
 	"pkcs11_library", "proxy_client_certificates", "proxy_networks", "request_json_limit", "request_size_limit", "request_time_limit",
@@ -139,7 +139,7 @@ var laterParameters = []string{
 // separateEarlierParameters renames those of laterParameters that the baseline of an earlier release has. They are a site's, and hostcheck would
 // configure the host from them.
 func separateEarlierParameters(parameters map[string]string) {
-	if _, isLater := parameters[settings.Extra]; isLater {
+	if feature.OfBaseline(parameters).Has(feature.ServerBlock) {
 		return
 	}
 	for _, name := range laterParameters {

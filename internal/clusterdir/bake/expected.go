@@ -6,6 +6,7 @@ import (
 	"maps"
 
 	"github.com/strongroom/strongroom/hardening"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/image"
@@ -69,6 +70,6 @@ func (c *recipe) expected() (validate.Image, error) {
 	version, _ := release.Parse(c.server.version())
 	return validate.Image{
 		Server: c.server.product, Parameters: compiled.Profile.Parameters, Release: version,
-		SinkVolume: validate.SinkVolumeIn(compiled.Controls),
+		StatedLevel: feature.Current, SinkVolume: validate.SinkVolumeIn(compiled.Controls),
 	}, nil
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/settings"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/reference"
@@ -21,7 +22,7 @@ const maxKeyFile = 64 << 10
 // readSettings reads the references of the server block, by the names of their files.
 func (o Options) readSettings(ctx context.Context, reader reference.Reader, s *node.Server) (map[string]reference.Secret, error) {
 	files := map[string]reference.Secret{}
-	if _, recent := o.Baked.Parameters[settings.Extra]; recent && o.Server.ID == "vault" {
+	if feature.OfBaseline(o.Baked.Parameters).Has(feature.ServerBlock) && o.Server.ID == "vault" {
 		files[render.ConsulTokenFile] = reference.Secret{} // every client of Consul in the server fails without the file
 	}
 	var errs []error

@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/slot"
@@ -154,12 +155,9 @@ func (w Writer) suitsNode(o *Offer) error {
 	return nil
 }
 
-// storeParameter came with the first release whose nodes have a store for secrets.
-const storeParameter = "alias_series"
-
 // findsCredentials refuses an image that would start without the credentials in the node's store.
 func (w Writer) findsCredentials(o *Offer) error {
-	if _, hasStore := o.parameters[storeParameter]; hasStore {
+	if feature.OfImage(o.manifest.FeatureLevel, o.parameters).Has(feature.SecretStore) {
 		return nil
 	}
 	if _, err := os.Lstat(w.path(source.MovedPath)); err == nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/eventlog/eventlogtest"
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/node/binding"
 	"github.com/strongroom/strongroom/internal/node/credential"
@@ -142,6 +143,12 @@ func TestNodeRefusesUnsuitableImagesAndChangesNothing(t *testing.T) {
 			change: func(m *machine, _ *baked) { m.Put(credential.NamesPath, "[]") }},
 		"this release, and a moved seed": {change: func(m *machine, i *baked) {
 			m.Put(source.MovedPath, "{}")
+			i.Manifest["feature_level"] = feature.Current
+		}},
+		"a release with a store that states no level, and a moved seed": {change: func(m *machine, i *baked) {
+			m.Put(source.MovedPath, "{}")
+			i.Parameters["server_linking"] = "static"
+			i.Parameters["extra_server_settings"] = ""
 			i.Parameters["alias_series"] = "off"
 		}},
 		"the same policy key": {change: func(m *machine, i *baked) { encrypted(m, i, digest.Bytes(x509.MarshalPKCS1PublicKey(policy))) }},

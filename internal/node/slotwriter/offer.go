@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/signature"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 )
 
@@ -39,7 +40,8 @@ type kernel struct {
 }
 
 type manifest struct {
-	Architecture string `json:"architecture"`
+	Architecture string        `json:"architecture"`
+	FeatureLevel feature.Level `json:"feature_level"`
 	Slots        *struct {
 		ServerRelease string `json:"server_release"`
 	} `json:"slots"`

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/addresstemplate"
@@ -22,6 +23,8 @@ type Image struct {
 	Server     server.Product
 	Parameters map[string]string // all that the bake had
 	Release    release.Version   // of the server; zero: unknown
+	// StatedLevel is the feature level in the manifest, or [feature.Current] before the bake. Read it with [Image.Level].
+	StatedLevel feature.Level
 	// Assumed means that the user has named no image, and that Parameters are the defaults. What another value of a
 	// parameter would allow is then only a notice.
 	Assumed bool
@@ -29,11 +32,14 @@ type Image struct {
 	Installed bool
 	// SinkVolume means that the image may mount a volume at [node.BootstrapDirectory] itself.
 	SinkVolume bool
-	// Past are the moments that the nodes have behind them, whose rules do not apply.
+	// Past are the phases that the nodes have behind them, whose rules do not apply.
 	Past []Phase
-	// Lenient are the moments that the nodes may not go through, whose refusals are only notices.
+	// Lenient are the phases that the nodes may not go through, whose refusals are only notices.
 	Lenient []Phase
 }
+
+// Level returns what the nodes of the image can do.
+func (i Image) Level() feature.Level { return feature.OfImage(i.StatedLevel, i.Parameters) }
 
 // Result is the result of [Check].
 type Result struct {
@@ -94,7 +100,7 @@ func Check(name string, content []byte, image Image) (Result, error) {
 		return r, nil
 	}
 	r.Mistakes = append(r.Mistakes, checkTemplates(config, document.Content, baked)...)
-	if unknown := unknownTo(image.Parameters); unknown != nil {
+	if unknown := unknownTo(image.Level()); unknown != nil {
 		r.Mistakes = append(r.Mistakes, refusedByEarlier(content, config, node.Schema(against), unknown)...)
 		if len(r.Mistakes) > 0 {
 			return r, nil // the rules would report some of them again
@@ -149,7 +155,7 @@ func (i Image) node(config *node.Config, baked render.Baked) Node {
 	}
 	n.HasNoShell = !i.Installed
 	n.sinkVolume = i.SinkVolume
-	n.ServesShares = config != nil && config.Operator != nil && KnowsHolders(i.Parameters)
+	n.ServesShares = config != nil && config.Operator != nil && i.Level().Has(feature.KeyHolders)
 	if i.Server.ID == "openbao" {
 		n.IsOpenBao = true
 		n.OpenBao = i.Release

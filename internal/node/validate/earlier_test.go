@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node/validate"
 )
 
@@ -58,5 +59,13 @@ func TestImageOfAnEarlierReleaseRefusesWhatCameLater(t *testing.T) {
 				t.Errorf("%s, release %d: got %q, want %q before release %d", name, release, got, c.want, c.since)
 			}
 		}
+	}
+}
+
+func TestStatedLevelDecidesWhatAnImageAccepts(t *testing.T) {
+	image := defaultImage(t)
+	image.StatedLevel = feature.Issuers
+	if got := mistakes(t, plain+"server { ui = true }", image); !strings.Contains(got, "the server block") {
+		t.Errorf("got %q, want a refusal of the server block", got)
 	}
 }

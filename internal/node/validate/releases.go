@@ -4,14 +4,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cloud/all"
 )
 
 // addition is what node.hcl gained after one release. An image contains the hostcheck of the release that baked it, so
 // its nodes refuse all later additions.
 type addition struct {
-	// parameter is a parameter of the bake that came with the addition. An image without it is older.
-	parameter string
+	// level is the lowest feature level whose nodes accept the addition.
+	level feature.Level
 	// names are keys, and blocks with all that they contain. A label follows the name of its block, except the labels
 	// that users choose, and * stands for any label.
 	names        []string
@@ -26,7 +27,7 @@ type addition struct {
 // first release.
 var additions = []addition{
 	{ // f9090bda
-		parameter: "server_linking",
+		level: feature.Issuers,
 		names: []string{
 			"virtual_ips", "license", "firewall.acme_servers", "raft.standby_reads", "tls.issuer",
 			"bootstrap.share.sink.*.endpoint", "bootstrap.provisioner.sink.*.endpoint",
@@ -36,7 +37,7 @@ var additions = []addition{
 		encodings:    true,
 	},
 	{ // 14af6f49
-		parameter: "extra_server_settings",
+		level: feature.ServerBlock,
 		names: []string{
 			"server", "operator", "network", "proxy", "firewall.public_api", "firewall.strict_egress", "join.tolerate",
 			"seal.pkcs11", "seal.kmip", "seal.*.disabled", "tls.fallback", "tls.client_cert", "tls.client_key",
@@ -48,8 +49,8 @@ var additions = []addition{
 		},
 		spellings: true,
 	},
-	{
-		parameter:   "alias_series",
+	{ // cbeeee6f
+		level:       feature.KeyHolders,
 		credentials: []string{"strongroom.operator.ticket"},
 		holders:     true,
 		names: []string{"firewall.hide_uninitialised", "audit.name", "audit.*.name",
@@ -59,9 +60,9 @@ var additions = []addition{
 }
 
 // unknownTo returns all additions that the nodes of an image refuse, as one. It is nil for an image of this release.
-func unknownTo(parameters map[string]string) (unknown *addition) {
+func unknownTo(level feature.Level) (unknown *addition) {
 	for _, a := range additions {
-		if _, known := parameters[a.parameter]; known && unknown == nil {
+		if level.Has(a.level) {
 			continue
 		}
 		if unknown == nil {
@@ -75,12 +76,6 @@ func unknownTo(parameters map[string]string) (unknown *addition) {
 		unknown.spellings = unknown.spellings || a.spellings
 	}
 	return unknown
-}
-
-// KnowsHolders reports whether the nodes of an image keep shares for their holders.
-func KnowsHolders(parameters map[string]string) bool {
-	unknown := unknownTo(parameters)
-	return unknown == nil || !unknown.holders
 }
 
 // hasName reports whether a key or a block is one of the names.

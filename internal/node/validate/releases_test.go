@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/hclfile"
 )
@@ -25,13 +26,19 @@ func namesOfFirstRelease(place []string, s hclfile.Schema, later *addition) (nam
 	return names
 }
 
+func TestCurrentImagesAcceptEveryAddition(t *testing.T) {
+	if unknown := unknownTo(feature.Current); unknown != nil {
+		t.Errorf("new images would refuse %v: raise feature.Current", unknown.names)
+	}
+}
+
 // The file lists what the first release knew, and never changes.
 func TestEveryNameBelongsToARelease(t *testing.T) {
 	content, err := os.ReadFile("testdata/first-release.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	known, later := strings.Split(string(content), "\n"), unknownTo(nil)
+	known, later := strings.Split(string(content), "\n"), unknownTo(feature.Base)
 	var names []string
 	for _, server := range []string{"vault", "openbao"} {
 		names = append(names, namesOfFirstRelease(nil, node.Schema(node.Image{Server: server}), later)...)

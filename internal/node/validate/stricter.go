@@ -1,8 +1,7 @@
 package validate
 
 import (
-	"slices"
-
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/node/render"
 )
 
@@ -52,10 +51,6 @@ func Compare(before, after map[string]string) Change {
 			}
 		}
 	}
-	change.EarlierRelease = slices.ContainsFunc(additions, func(a addition) bool {
-		_, knownBefore := before[a.parameter]
-		_, knownAfter := after[a.parameter]
-		return knownBefore && !knownAfter
-	})
+	change.EarlierRelease = feature.OfBaseline(after) < feature.OfBaseline(before)
 	return change
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclwrite"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/validate"
@@ -68,7 +69,8 @@ func (p *planner) preflight() error {
 	version, _ := release.Parse(p.Version)
 	r := rendering{examples: true}
 	r.body(p.node)
-	result, err := validate.Check(NodeFile, r.text.Bytes(), validate.Image{Server: p.product, Parameters: parameters, Release: version})
+	image := validate.Image{Server: p.product, Parameters: parameters, Release: version, StatedLevel: feature.Current}
+	result, err := validate.Check(NodeFile, r.text.Bytes(), image)
 	if err != nil {
 		return err
 	}

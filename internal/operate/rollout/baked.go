@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/strictjson"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/report"
 	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/image"
@@ -32,18 +33,20 @@ import (
 const proofName = "report.json"
 
 type manifest struct {
-	Schema     string                  `json:"schema"`
-	Version    string                  `json:"version"`
-	RootHash   string                  `json:"root_hash"`
-	Profile    string                  `json:"profile"`
-	Parameters map[string]string       `json:"parameters"`
-	Binaries   []image.InstalledBinary `json:"binaries"`
+	Schema       string                  `json:"schema"`
+	Version      string                  `json:"version"`
+	RootHash     string                  `json:"root_hash"`
+	Profile      string                  `json:"profile"`
+	Parameters   map[string]string       `json:"parameters"`
+	FeatureLevel feature.Level           `json:"feature_level"`
+	Binaries     []image.InstalledBinary `json:"binaries"`
 }
 
 // Baked is the target of a rollout, with the files whose digests it contains.
 type Baked struct {
 	Target
 	NodeConfigs []NodeConfig
+	level       feature.Level
 	sinkVolume  bool
 }
 
@@ -81,7 +84,8 @@ func ReadBaked(name string, configs []string) (Baked, error) {
 		t.NodeConfigs = append(t.NodeConfigs, NodeConfig{config, content})
 	}
 	dir := filepath.Dir(name)
-	t.sinkVolume = validate.SinkVolumeOfBake(filepath.Join(dir, statement.ReportName), m.Parameters)
+	t.level = feature.OfImage(m.FeatureLevel, m.Parameters)
+	t.sinkVolume = validate.SinkVolumeOfBake(filepath.Join(dir, statement.ReportName), t.level)
 	t.Release = releaseInSBOM(filepath.Join(dir, sbom.CycloneDXName), t.Server, m.Binaries)
 	return t, addProof(&t.Target, filepath.Join(dir, proofName))
 }
@@ -90,7 +94,7 @@ func ReadBaked(name string, configs []string) (Baked, error) {
 func (b Baked) Image() (validate.Image, error) {
 	product, err := server.Find(b.Server)
 	version, _ := release.Parse(b.Release)
-	return validate.Image{Server: product, Parameters: b.Parameters, Release: version, SinkVolume: b.sinkVolume}, err
+	return validate.Image{Server: product, Parameters: b.Parameters, Release: version, StatedLevel: b.level, SinkVolume: b.sinkVolume}, err
 }
 
 // readNodeConfig reads a node.hcl. A wrong file would make every node look outdated. Package preflight checks its content.

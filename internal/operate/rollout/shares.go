@@ -12,9 +12,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
-	"github.com/strongroom/strongroom/internal/node/validate"
 )
 
 // LostShares in [Target.Tolerate] allows the destruction of a machine that keeps key shares.
@@ -50,7 +50,7 @@ func (t Target) SparesShares(ctx context.Context, api API, c Cluster) error {
 // holdings finds only key shares, because a rollout reads the agents' metrics, and not the operator's API.
 func (t Target) holdings(ctx context.Context, api API, m Member) (quorum.Holdings, error) {
 	agents, canAsk := api.(shareReader)
-	isEarlierRelease := len(m.Profile.Parameters) > 0 && !validate.KnowsHolders(m.Profile.Parameters)
+	isEarlierRelease := len(m.Profile.Parameters) > 0 && !feature.OfBaseline(m.Profile.Parameters).Has(feature.KeyHolders)
 	if !canAsk || t.tolerates(LostShares) || m.NodeID == "" || isEarlierRelease {
 		return quorum.Holdings{}, nil
 	}

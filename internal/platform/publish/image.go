@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/image/statement"
 	"github.com/strongroom/strongroom/internal/node/validate"
 )
@@ -43,8 +44,9 @@ type Image struct {
 	ClusterPort int
 	MemoryLock  bool
 	Parameters  map[string]string // of the bake
+	Level       feature.Level
 	Unknown     bool
-	SinkVolume  bool // as in [preflight.Image]
+	SinkVolume  bool // as in [validate.Image]
 }
 
 // CheckDiskSize reports a root disk that is smaller than the image. The size is in GiB, and 0 for that of the image.
@@ -74,6 +76,7 @@ type manifest struct {
 	Version      string            `json:"version"`
 	Profile      string            `json:"profile"`
 	Parameters   map[string]string `json:"parameters"`
+	FeatureLevel feature.Level     `json:"feature_level"`
 	RootHash     string            `json:"root_hash"`
 	BlockSize    int64             `json:"block_size"`
 	Partitions   []struct {
@@ -110,7 +113,8 @@ func ParseManifest(text []byte, dir, format string) (Image, error) {
 		return Image{}, fmt.Errorf("the image is for disks with blocks of %d bytes, and a cloud's disks have 512: bake it without block_size", m.BlockSize)
 	}
 	image := Image{Name: m.Name, Version: m.Version, Profile: m.Profile, RootHash: m.RootHash, MemoryLock: m.Parameters["memory_lock"] == "on", Parameters: m.Parameters}
-	image.SinkVolume = validate.SinkVolumeOfBake(filepath.Join(dir, statement.ReportName), m.Parameters)
+	image.Level = feature.OfImage(m.FeatureLevel, m.Parameters)
+	image.SinkVolume = validate.SinkVolumeOfBake(filepath.Join(dir, statement.ReportName), image.Level)
 	switch m.Architecture {
 	case "": // manifests of the first versions
 		image.Architecture = AMD64

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/platform/publish"
 )
 
@@ -34,7 +35,7 @@ func TestOpenImage(t *testing.T) {
 	files := []string{disk, write("manifest.json", fmt.Sprintf(manifest, hex.EncodeToString(sum[:])))}
 	got, err := publish.OpenImage(t.Context(), files, "raw")
 	want := publish.Image{Name: "strongroom-vault", Version: "1.4.0", Profile: "vault/cloud", RootHash: "abcd", Digest: hex.EncodeToString(sum[:]), Architecture: publish.ARM64,
-		File: disk, Size: 1 << 30, Used: 258 << 20, Server: "vault", ClusterPort: 8201,
+		File: disk, Size: 1 << 30, Used: 258 << 20, Server: "vault", ClusterPort: 8201, Level: feature.Base,
 		Parameters: map[string]string{"cluster_port": "8201", "memory_lock": "off"}}
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, %v", got, err)
