@@ -77,3 +77,11 @@ func writeTo(c *cobra.Command, file string, write func(w io.Writer) error) error
 	}
 	return atomicfile.Write(file, 0o644, write)
 }
+
+// argumentOr returns the first argument, or a default if there is none.
+func argumentOr(args []string, otherwise string) string {
+	if len(args) == 0 {
+		return otherwise
+	}
+	return args[0]
+}

@@ -172,7 +172,7 @@ with OpenBao a break-glass login.`,
 	f.register(c)
 	c.Flags().StringArrayVar(&holders, "holder", nil, "a new holder as `NAME=KEY`, with an age or SSH public key or its file; repeatable")
 	c.Flags().IntVar(&threshold, "threshold", 0, "the `NUMBER` of new shares that will be required")
-	return commandline.Changes(c, commandline.Change{What: "the cluster: starts a rekey", Unattended: commandline.Refuses})
+	return commandline.Changes(onNodes(c), commandline.Change{What: "the cluster: starts a rekey", Unattended: commandline.Refuses})
 }
 
 func newRootStartCommand() *cobra.Command {
@@ -194,7 +194,7 @@ break-glass login. Without one, and with OpenBao 2.5, run "imagebuild node recov
 	}
 	f.register(c)
 	c.Flags().StringVar(&owner, "for", "", "the token's owner as `NAME=KEY`, with an age or SSH public key or its file")
-	return commandline.Changes(c, commandline.Change{What: "the cluster: starts the generation of a root token", Unattended: commandline.Refuses})
+	return commandline.Changes(onNodes(c), commandline.Change{What: "the cluster: starts the generation of a root token", Unattended: commandline.Refuses})
 }
 
 func newApproveCommand(p keyshares.Purpose) *cobra.Command {
@@ -236,7 +236,7 @@ waits for. It checks the node as unseal does. You can run it twice. The command 
 	if p == keyshares.Rekey {
 		c.Flags().BoolVar(&noBackup, "no-backup", false, "give the last proof even if no new backup is off the nodes")
 	}
-	return commandline.Changes(c, commandline.Change{What: "the cluster: gives your key share for the " + p.Noun(), Unattended: commandline.Refuses})
+	return commandline.Changes(onNodes(c), commandline.Change{What: "the cluster: gives your key share for the " + p.Noun(), Unattended: commandline.Refuses})
 }
 
 func newCeremonyStatusCommand(p keyshares.Purpose) *cobra.Command {
@@ -260,7 +260,7 @@ func newCeremonyStatusCommand(p keyshares.Purpose) *cobra.Command {
 		},
 	}
 	f.register(c)
-	return c
+	return onNodes(c)
 }
 
 func newCeremonyCancelCommand(p keyshares.Purpose) *cobra.Command {
@@ -286,5 +286,5 @@ func newCeremonyCancelCommand(p keyshares.Purpose) *cobra.Command {
 		},
 	}
 	f.register(c)
-	return commandline.Changes(c, commandline.Change{What: "the cluster: cancels the " + p.Noun(), Unattended: commandline.Refuses})
+	return commandline.Changes(onNodes(c), commandline.Change{What: "the cluster: cancels the " + p.Noun(), Unattended: commandline.Refuses})
 }

@@ -5,15 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/clusterdir"
-	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/platform/aws"
 	"github.com/strongroom/strongroom/internal/platform/azure"
@@ -30,55 +27,19 @@ func platforms() []clusterdir.Platform {
 	return all
 }
 
-// oneDirectory validates the arguments of a command that takes the directory of a cluster.
+// oneDirectory validates the arguments of a command that takes exactly one directory.
 func oneDirectory(c *cobra.Command, args []string) error {
-	if len(args) > 1 {
-		return &usageError{c.CommandPath(), fmt.Errorf("unexpected argument %q: name one directory, and give each flag one value", args[1])}
-	}
 	if len(args) == 0 || args[0] == "" {
 		return &usageError{c.CommandPath(), errors.New("name one directory, such as prod")}
 	}
+	return nothingAfterDirectory(c, args[1:])
+}
+
+func nothingAfterDirectory(c *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		return &usageError{c.CommandPath(), fmt.Errorf("unexpected argument %q: name one directory, and give each flag one value", args[0])}
+	}
 	return nil
-}
-
-// roadFlags say who uses the directory of a cluster.
-type roadFlags struct {
-	identity, contextFile string
-}
-
-func (f *roadFlags) register(c *cobra.Command) {
-	identityFlag(c, &f.identity)
-	contextFileFlag(c, &f.contextFile)
-}
-
-// open checks the directory before it may ask for a passphrase.
-func (f *roadFlags) open(c *cobra.Command, dir string) (*clusterdir.Run, error) {
-	site, err := clusterdir.Directory(dir).Open(platforms())
-	if err != nil {
-		return nil, err
-	}
-	r, _, err := f.enter(c, clusterdir.Directory(dir), site)
-	return r, err
-}
-
-func (f *roadFlags) enter(c *cobra.Command, dir clusterdir.Directory, site clusterdir.Provider) (*clusterdir.Run, *credentials.Access, error) {
-	if err := checkIdentityFlag(c); err != nil {
-		return nil, nil, err
-	}
-	program, err := os.Executable()
-	if err != nil {
-		return nil, nil, err
-	}
-	display := progress.New(c.ErrOrStderr())
-	say := sayTo(display)
-	ui := terminalUI(c.Context(), say)
-	pauseDuringQuestions(display, ui)
-	person, err := credentials.Open(dir, holder.NewIdentity(f.identity, ui))
-	if err != nil {
-		return nil, nil, err
-	}
-	person.ContextFile = f.contextFile
-	return &clusterdir.Run{Dir: dir, Provider: site, Access: person, Program: program, Say: say, Output: display, Progress: display}, person, nil
 }
 
 // checkIdentityFlag keeps an unset variable in a script from selecting the default key.

@@ -13,16 +13,17 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 )
 
 // holderFlags are the flags of the commands for key holders. Each command registers those that it has.
 type holderFlags struct {
 	nodeTarget
-	identity, directory, share string
-	images                     []string
-	unchecked, acceptChanged   bool
-	offline                    bool // With --share-dir, the command works without a context.
+	directory, share         string
+	images                   []string
+	unchecked, acceptChanged bool
+	offline                  bool // The command works without the cluster, and with --share-dir also without a context.
 }
 
 func (f *holderFlags) register(c *cobra.Command) {
@@ -30,10 +31,12 @@ func (f *holderFlags) register(c *cobra.Command) {
 	c.Flags().StringVar(&f.directory, "share-dir", "", "keep your encrypted shares in `DIR`; the default is beside the context file")
 }
 
-func (f *holderFlags) registerIdentity(c *cobra.Command) { identityFlag(c, &f.identity) }
-
 func identityFlag(c *cobra.Command, file *string) {
-	c.Flags().StringVarP(file, "identity", "i", "",
+	shorthand := "i"
+	if c.Flags().ShorthandLookup(shorthand) != nil { // It means --inventory below rack.
+		shorthand = ""
+	}
+	c.Flags().StringVarP(file, "identity", shorthand, "",
 		"decrypt with the age or SSH key in `FILE`; the default is $"+holder.IdentityVariable+", or your key in ~/.ssh")
 }
 
@@ -43,7 +46,6 @@ func (f *holderFlags) registerTrust(c *cobra.Command) {
 }
 
 func (f *holderFlags) registerShare(c *cobra.Command) {
-	f.registerIdentity(c)
 	c.Flags().StringVar(&f.share, "share", "", "use the share in `FILE` instead of a fetched one; - reads standard input, or asks")
 	c.Flags().BoolVar(&f.unchecked, "unchecked", false, "use the share of --share although it does not seem to fit the node's data")
 }
@@ -63,9 +65,16 @@ func (f *holderFlags) holder(c *cobra.Command) (*holder.Holder, error) {
 	}
 	say := func(sentence string) { printErrLine(c, page.PrintableLines(sentence)) }
 	ui := terminalUI(c.Context(), say)
-	identity := holder.NewIdentity(f.identity, ui)
+	identity := clusterOf(c).identity()
 	if f.offline && f.directory != "" {
 		return holder.Offline(keyshares.Folder(f.directory), identity, say), nil
+	}
+	if f.offline && clusterOf(c).dir != "" {
+		r, err := clusterOf(c).open()
+		if err != nil {
+			return nil, err
+		}
+		return credentials.OfflineHolder(r)
 	}
 	session, err := f.session(c)
 	if err != nil {
@@ -108,7 +117,7 @@ func readShare(name string, stdin io.Reader, ui *plugin.ClientUI) ([]byte, error
 // noShareArguments does not quote an argument, because the server's own commands take the share there.
 func noShareArguments(c *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return &usageError{c.CommandPath(), errors.New("this command takes no arguments; to type a share, pass --share -")}
+		return &usageError{c.CommandPath(), errors.New("this command takes no arguments except the existing directory of a cluster; to type a share, pass --share -")}
 	}
 	return nil
 }

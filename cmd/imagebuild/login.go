@@ -17,25 +17,24 @@ import (
 )
 
 func newLoginCommand() *cobra.Command {
-	var f roadFlags
 	var format *string
 	c := &cobra.Command{
 		Use:   "login DIR",
 		Short: "Print the environment for the cluster of a directory, with an admin's token",
-		Long: `login prints shell commands that point the server's client and all commands of imagebuild at the cluster of a directory.
+		Long: `login prints shell commands that point the server's client at the cluster of a directory.
 They use the address of a node, so the cluster's name need not resolve yet. If PATH lacks the server's program, and this
-computer has the verified one, they add it.
+computer has the verified one, they add it. The other commands of imagebuild take DIR, and need no login.
 
 An admin also gets a token, and $` + credentials.BreakGlassVariable + ` for "rekey start --login". Anybody else gets no token, and
 nobody does while the cluster is sealed. The commands remove the variables of an earlier login, even if this one fails.`,
 		Example: `  eval "$(imagebuild login prod)"; vault status`,
-		Args:    oneDirectory,
-		RunE: func(c *cobra.Command, args []string) error {
-			variables, err := f.login(c, clusterdir.Directory(args[0]))
+		Args:    nothingAfterDirectory,
+		RunE: func(c *cobra.Command, _ []string) error {
+			variables, err := loginVariables(c)
 			return errors.Join(err, printEnvironment(c.OutOrStdout(), *format, variables))
 		},
 	}
-	f.register(c)
+	onCluster(c, clusterUse{})
 	format = formatFlag(c, textOrJSON)
 	logOutOnMistakes(c)
 	return c
@@ -56,26 +55,23 @@ func logOutOnMistakes(c *cobra.Command) {
 	c.SetFlagErrorFunc(func(c *cobra.Command, err error) error { return logOut(c.Parent().FlagErrorFunc()(c, err)) })
 }
 
-// login may return variables with an error.
-func (f *roadFlags) login(c *cobra.Command, dir clusterdir.Directory) ([]string, error) {
-	r, person, err := f.enter(c, dir, credentials.OpenForLogin(dir, platforms()))
+// loginVariables may return variables with an error.
+func loginVariables(c *cobra.Command) ([]string, error) {
+	cluster := clusterOf(c)
+	v, err := cluster.observe()
 	if err != nil {
 		return nil, err
 	}
-	v, err := r.Observe(c.Context())
-	if err != nil {
-		return nil, err
-	}
-	shell, err := person.Shell(c.Context(), v)
+	shell, err := cluster.access.Shell(c.Context(), v)
 	if err != nil {
 		return shell.Variables, err
 	}
-	r.Say(shell.Note)
-	name, program := bake.PresentServer(c.Context(), dir)
+	cluster.run.Say(shell.Note)
+	name, program := bake.PresentServer(c.Context(), cluster.dir)
 	if program == "" {
 		return shell.Variables, nil
 	}
-	folder, err := person.Link(name, program)
+	folder, err := cluster.access.Link(name, program)
 	if err != nil {
 		return shell.Variables, err
 	}

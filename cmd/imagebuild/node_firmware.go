@@ -1,7 +1,6 @@
 package main
 
 import (
-	"errors"
 	"fmt"
 	"path/filepath"
 	"time"
@@ -11,13 +10,10 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/clusterdir"
-	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 	"github.com/strongroom/strongroom/internal/node/binding"
 	"github.com/strongroom/strongroom/internal/operate/firmware"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
-	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
 func newNodeFirmwareCommand() *cobra.Command {
@@ -35,55 +31,28 @@ The commands require the role admin. docs/guides/firmware.md describes the proce
 	return c
 }
 
-type firmwareFlags struct {
-	changeFlags
-	identity string
-	dir      clusterdir.Directory // may be empty
-}
+type firmwareFlags struct{ changeFlags }
 
-func (f *firmwareFlags) register(c *cobra.Command) {
-	f.changeFlags.register(c)
-	identityFlag(c, &f.identity)
-	c.Args = func(c *cobra.Command, args []string) error {
-		if len(args) == 0 {
-			return checkIdentityFlag(c)
+// nodes refuses a user of a directory who is no admin, before any node is asked.
+func (f *firmwareFlags) nodes(c *cobra.Command, operation string) ([]*nodeclient.Node, error) {
+	if err := checkIdentityFlag(c); err != nil {
+		return nil, err
+	}
+	if cluster := clusterOf(c); cluster.dir != "" {
+		r, err := cluster.open()
+		if err != nil {
+			return nil, err
 		}
-		if c.Flags().Changed("context") {
-			return &usageError{c.CommandPath(), errors.New("a directory has its own context, so leave --context out")}
+		if name, role := r.Access.Person(); role != operator.Admin {
+			return nil, fmt.Errorf("%s is not an admin of %s", name, r.Dir)
 		}
-		f.dir = clusterdir.Directory(args[0])
-		return oneDirectory(c, args)
 	}
-}
-
-// enter selects the context of the directory. It returns nil without a directory.
-func (f *firmwareFlags) enter(c *cobra.Command) (clusterdir.Access, error) {
-	if f.dir == "" {
-		return nil, nil
-	}
-	person := roadFlags{f.identity, f.file}
-	r, access, err := person.enter(c, f.dir, credentials.OpenForLogin(f.dir, platforms()))
-	if err != nil {
-		return nil, err
-	}
-	if name, role := access.Person(); role != operator.Admin {
-		return nil, fmt.Errorf("%s is not an admin of %s", name, f.dir)
-	}
-	location, err := r.Provider.Locate(c.Context(), r)
-	if err != nil {
-		return nil, err
-	}
-	if _, err := access.Connect(r.Provider.Cluster(), location); err != nil {
-		return nil, err
-	}
-	f.context = access.Context()
-	return access, nil
+	return f.changeFlags.nodes(c, operation)
 }
 
 // person requires that the nodes have been selected.
 func (f *firmwareFlags) person(c *cobra.Command) *holder.Holder {
-	say := sayTo(c.ErrOrStderr())
-	return holder.New(f.opened, holder.NewIdentity(f.identity, terminalUI(c.Context(), say)), say)
+	return holder.New(f.opened, clusterOf(c).identity(), sayTo(c.ErrOrStderr()))
 }
 
 func newFirmwareAnnounceCommand() *cobra.Command {
@@ -97,9 +66,10 @@ func newFirmwareAnnounceCommand() *cobra.Command {
 		Long: `announce lets a node open its data with other keys in PK, KEK, db or dbx, provided that the same code boots. At the
 first such boot the node binds its data to the new keys, which ends the announcement. The server keeps running.
 
-A second announcement replaces the first. DIR is the directory of a cluster, which takes the place of a context.`,
+A second announcement replaces the first.`,
 		Example: `  imagebuild node firmware announce prod --all
   imagebuild node firmware announce --node 10.0.1.13 --image out/image`,
+		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if window < time.Minute || window > binding.LongestAnnouncement {
 				return &usageError{c.CommandPath(), fmt.Errorf("--window must be from 1m to %.0fh", binding.LongestAnnouncement.Hours())}
@@ -121,7 +91,7 @@ A second announcement replaces the first. DIR is the directory of a cluster, whi
 	c.Flags().DurationVar(&window, "window", 24*time.Hour, "end the announcement after this `TIME` without a change")
 	c.Flags().StringVar(&image, "image", "", "also expect an upgrade to the bake in `DIR`, which has another Secure Boot certificate")
 	c.Flags().BoolVar(&p.AnyCode, "any-code", false, "allow other drivers and boot programs too; anybody at the machine can then open the data")
-	return commandline.Changes(c, commandline.Change{What: "nodes: adds interim key slots to their partitions", Unattended: commandline.Refuses})
+	return commandline.Changes(onNodes(c), commandline.Change{What: "nodes: adds interim key slots to their partitions", Unattended: commandline.Refuses})
 }
 
 func newFirmwareCancelCommand() *cobra.Command {
@@ -132,18 +102,16 @@ func newFirmwareCancelCommand() *cobra.Command {
 		Long: `cancel binds a node's data to the keys that the node has booted with, and to nothing else. If the keys have been
 changed since that boot, reboot the node instead.`,
 		Example: `  imagebuild node firmware cancel prod --all`,
+		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			return f.announce(c, messages.AnnounceParameters{Cancel: true}, "End the announcement on")
 		},
 	}
 	f.register(c)
-	return commandline.Changes(c, commandline.Change{What: "nodes: removes the interim key slots", Unattended: commandline.Refuses})
+	return commandline.Changes(onNodes(c), commandline.Change{What: "nodes: removes the interim key slots", Unattended: commandline.Refuses})
 }
 
 func (f *firmwareFlags) announce(c *cobra.Command, p messages.AnnounceParameters, action string) error {
-	if _, err := f.enter(c); err != nil {
-		return err
-	}
 	nodes, err := f.nodes(c, operator.Announce)
 	if err != nil {
 		return err
@@ -165,16 +133,14 @@ func (f *firmwareFlags) announce(c *cobra.Command, p messages.AnnounceParameters
 	if err := confirmTargets(c, plan, targets, action); err != nil {
 		return err
 	}
-	return f.print(c, changeTargets(targets, func(t *firmware.Target) (messages.Outcome, error) {
+	return f.print(c, firmware.ChangeEach(targets, func(t *firmware.Target) (messages.Outcome, error) {
 		person.LearnTPM(c.Context(), t.Node) // An unlock may have to recognise the TPM.
 		return t.Announce(c.Context(), p, progressOf(c, t.Node))
 	}))
 }
 
-type firmwareTarget = nodeclient.Outcome[*firmware.Target]
-
 // confirmTargets goes on without the nodes that have failed, unless all have.
-func confirmTargets(c *cobra.Command, plan commandline.Plan, targets []firmwareTarget, action string) error {
+func confirmTargets(c *cobra.Command, plan commandline.Plan, targets []firmware.Found, action string) error {
 	plan.Record = c.ErrOrStderr()
 	for _, t := range targets {
 		if t.Err != nil {
@@ -190,16 +156,4 @@ func confirmTargets(c *cobra.Command, plan commandline.Plan, targets []firmwareT
 		return failedNodes(targets)
 	}
 	return commandline.ConfirmPlan(c, plan)
-}
-
-func changeTargets(targets []firmwareTarget, change func(*firmware.Target) (messages.Outcome, error)) []nodeops.Change {
-	var changes []nodeops.Change
-	for _, t := range targets {
-		one := nodeops.Change{Node: t.Node, Err: t.Err}
-		if t.Err == nil {
-			one.Result, one.Err = change(t.Result)
-		}
-		changes = append(changes, one)
-	}
-	return changes
 }

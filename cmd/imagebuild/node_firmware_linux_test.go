@@ -149,7 +149,7 @@ func TestDirectoryUnlocksAllNodes(t *testing.T) {
 		t.Fatal(stderr)
 	}
 	access := must.Get(credentials.Open(dir, holder.NewIdentity(strings.Fields(asAlice)[2], nil)))
-	recipient := must.Get(recoveryIdentities(access))[0].(*age.X25519Identity).Recipient()
+	recipient := must.Get(credentials.ReadIdentities(&clusterdir.Run{Access: access}, clusterdir.RecoveryKey))[0].(*age.X25519Identity).Recipient()
 	site := operatortest.NewSite(t)
 	site.Operators.Certificate = must.Get(os.ReadFile(dir.Path(clusterdir.OperatorCA)))
 	must.NoError(t, os.WriteFile(dir.Path(clusterdir.ClusterCA), site.Cluster.PEM, 0o644))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 	"sync"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
@@ -60,7 +62,15 @@ in --since or --until counts back from the node's own clock. With --format json,
 	flags.IntVar(&q.Lines, "lines", 0, "print only the last `N` entries of each node (default: all, or 10 with --follow)")
 	flags.BoolVarP(&q.Follow, "follow", "f", false, "wait for new entries")
 	commandline.Complete(c, "priority", diagnose.Priorities...)
-	return c
+	claims := func(args []string) bool { return nodeUnit.MatchString(args[0]) && hasClusterWithoutArgument(c) }
+	return onCluster(c, clusterUse{arguments: "[UNIT]...", fallback: always(toContext), claims: claims})
+}
+
+// nodeUnit matches the units after which a cluster's directory may well be named.
+var nodeUnit = regexp.MustCompile(`^(vault|openbao|hostcheck)$`)
+
+func hasClusterWithoutArgument(c *cobra.Command) bool {
+	return selectingFlag(c) != "" || len(selectedByShell(c, toContext)) > 0 || clusterdir.Enclosing() != ""
 }
 
 // printLogs prints one node after the other, or all at once if it follows them.

@@ -51,7 +51,7 @@ The exit status is 1 if a node cannot reach a destination at any of its addresse
 	}
 	target.register(c)
 	format = formatFlag(c, textOrJSON)
-	return c
+	return onNodes(c)
 }
 
 func printAttempts(c *cobra.Command, outcomes []nodeclient.Outcome[diagnose.ProbeResult]) error {

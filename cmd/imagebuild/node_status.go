@@ -55,7 +55,7 @@ The exit status is 1 if a node did not answer, and otherwise 0 whatever the stat
 		}
 		return printNodeStatus(c, outcomes, newExpiryList(outcomes, own, now), wholeList)
 	}
-	return c
+	return onNodes(c)
 }
 
 func printNodeStatus(c *cobra.Command, outcomes []nodeclient.Outcome[operator.NodeStatus], list expiryreport.List, wholeList bool) error {

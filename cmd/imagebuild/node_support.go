@@ -78,7 +78,7 @@ exit status is then 1.`,
 	c.Flags().StringArrayVarP(&keys, "recipient", "r", nil,
 		"encrypt for this public age `KEY`, or for the keys in a file of that name; repeatable")
 	c.Flags().StringVarP(&output, "output", "o", "", "write the archive to `FILE` (default: support-TIME.tar.gz.age)")
-	return c
+	return onNodes(c)
 }
 
 // readRecipients never quotes a value that is no public key, because it may be a private one.

@@ -38,7 +38,7 @@ func (t *nodeTarget) register(c *cobra.Command) {
 }
 
 func (t *nodeTarget) registerNodes(c *cobra.Command) {
-	c.Flags().StringSliceVarP(&t.named, "node", "n", nil, "select this `NODE`, given by its address or its id; repeatable")
+	c.Flags().StringSliceVarP(&t.named, "node", "n", nil, "select this `NODE`, given by its address, its id, or its name in DIR; repeatable")
 	completeFlag(c, "node", completeNodes)
 	c.Flags().BoolVar(&t.all, "all", false, "select all members of the cluster")
 }
@@ -50,7 +50,7 @@ func (t *nodeTarget) registerContext(c *cobra.Command) {
 	contextFileFlag(c, &t.file)
 }
 
-// session opens the context. Its notices go to standard error.
+// session opens the context, and replaces the names of machines by their addresses. Its notices go to standard error.
 func (t *nodeTarget) session(c *cobra.Command) (*nodeclient.Session, error) {
 	switch {
 	case t.opened != nil:
@@ -60,9 +60,13 @@ func (t *nodeTarget) session(c *cobra.Command) (*nodeclient.Session, error) {
 	case t.named != nil && len(t.named) == 0: // an unset variable of a script must not mean all nodes
 		return nil, &usageError{c.CommandPath(), errors.New("--node is empty")}
 	}
-	s, err := nodeclient.Open(t.file, t.context)
+	cluster := clusterOf(c)
+	s, err := cluster.session(t.file, t.context)
 	if err != nil {
 		return nil, err
+	}
+	for i, name := range t.named {
+		t.named[i] = cluster.address(name)
 	}
 	s.ReadOnly = commandline.DryRun(c)
 	s.AcceptExpired = t.acceptExpired

@@ -64,8 +64,7 @@ node deletes its copy. Back the file up together with your key. You can interrup
 	}
 	f.register(c)
 	f.registerNodes(c)
-	f.registerIdentity(c)
-	return commandline.Changes(c, commandline.Change{What: "the nodes: moves your secrets to this computer", Unattended: commandline.ActsWithoutTerminal})
+	return commandline.Changes(onNodes(c), commandline.Change{What: "the nodes: moves your secrets to this computer", Unattended: commandline.ActsWithoutTerminal})
 }
 
 func fetchShares(c *cobra.Command, out io.Writer, h *holder.Holder, kept []holder.PendingShare, allAnswered bool) error {
@@ -156,7 +155,7 @@ The column FROM contains the id of a rekey, and "imagebuild rekey status" shows 
 	f.register(c)
 	f.registerNodes(c)
 	format = formatFlag(c, textOrJSON)
-	return c
+	return onNodes(c)
 }
 
 func printSecrets(c *cobra.Command, format string, all []listedSecret) error {
@@ -204,8 +203,8 @@ The commands unseal, rekey and generate-root decrypt your share by themselves, s
 		},
 	}
 	f.register(c)
-	f.registerIdentity(c)
-	return c
+	claims := func(args []string) bool { return slices.Contains(c.ValidArgs, args[0]) }
+	return onCluster(c, clusterUse{arguments: "(provisioner | root-token | ID)", fallback: always(toContext), claims: claims})
 }
 
 func newSharesDiscardCommand() *cobra.Command {
@@ -241,5 +240,5 @@ encrypted secret on this computer. The share stays valid until the next rekey. T
 	}
 	f.register(c)
 	f.registerNodes(c)
-	return commandline.Changes(c, commandline.Change{What: "a node: deletes an encrypted secret", Unattended: commandline.Refuses})
+	return commandline.Changes(onNodes(c), commandline.Change{What: "a node: deletes an encrypted secret", Unattended: commandline.Refuses})
 }

@@ -2,16 +2,12 @@ package main
 
 import (
 	"errors"
-	"fmt"
-	"os"
 
 	"github.com/spf13/cobra"
 
-	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/operate/backupfetch"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -20,9 +16,9 @@ import (
 
 type fetchFlags struct {
 	nodeTarget
-	identity, nodeConfig, ca string
-	fromStore, newest        bool
-	format                   *string
+	nodeConfig, ca    string
+	fromStore, newest bool
+	format            *string
 
 	asked []*nodeclient.Node // empty if the stores are read directly
 }
@@ -37,8 +33,7 @@ so it requires the role admin but no credentials of a store. An archive appears 
 command deletes nothing, asks nothing, and prints only what is new, so it suits a daily job. At the end it tells the
 nodes about the newest copy and the latest rehearsal in the directory.
 
-If DIRECTORY was written by "imagebuild init", the copies go to DIRECTORY/backups. For any other directory, the command
-uses the context of "imagebuild node".
+The copies go to FOLDER, or else to DIR/backups.
 
 When the cluster is lost, read its object stores directly: pass --from-store with the cluster's directory, or else
 --node-config with the credentials that "imagebuild snapshot list" describes.
@@ -47,17 +42,34 @@ The exit status is 1 if a node, a sink or an archive has failed, or if there is 
 		Example: `  imagebuild snapshot fetch prod
   imagebuild snapshot fetch prod --from-store --newest
   imagebuild snapshot fetch /srv/backup --context prod`,
-		Args: oneDirectory,
-		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args[0]) },
+		Args: folderOrDirectory,
+		RunE: f.run,
 	}
 	f.register(c)
-	identityFlag(c, &f.identity)
 	c.Flags().BoolVar(&f.newest, "newest", false, "copy only the newest archive")
 	c.Flags().BoolVar(&f.fromStore, "from-store", false, "read the object stores of the cluster's directory, and ask no node")
 	c.Flags().StringVar(&f.nodeConfig, "node-config", "", "read the object stores of the node.hcl in `FILE`, and ask no node")
 	c.Flags().StringVar(&f.ca, "ca", "", "with --node-config, also trust the CA certificates in `FILE`")
 	f.format = formatFlag(c, textOrJSON)
-	return c
+	return onCluster(c, clusterUse{arguments: "[FOLDER]", fallback: f.fallback})
+}
+
+func (f *fetchFlags) fallback(args []string) fallback {
+	switch {
+	case len(args) == 0 || f.fromStore:
+		return noFallback
+	case f.nodeConfig != "":
+		return toFiles
+	}
+	return toContext
+}
+
+// folderOrDirectory requires one folder, unless the directory of a cluster supplies it.
+func folderOrDirectory(c *cobra.Command, args []string) error {
+	if len(args) == 0 && clusterOf(c).dir != "" {
+		return nil
+	}
+	return oneDirectory(c, args)
 }
 
 func (f *fetchFlags) check(ofCluster bool) error {
@@ -69,32 +81,19 @@ func (f *fetchFlags) check(ofCluster bool) error {
 		return errors.New("--from-store requires a directory that imagebuild init has written; otherwise pass --node-config")
 	case f.ca != "" && f.nodeConfig == "":
 		return errors.New("--ca requires --node-config")
-	case selectsNodes && (ofCluster || f.nodeConfig != ""):
-		return errors.New("--node, --context and --accept-expired apply neither to the directory of a cluster nor to --node-config")
+	case selectsNodes && (f.fromStore || f.nodeConfig != ""):
+		return errors.New("--node, --context and --accept-expired apply neither to --from-store nor to --node-config")
 	}
 	return nil
 }
 
-func (f *fetchFlags) run(c *cobra.Command, directory string) error {
-	dir := clusterdir.Directory(directory)
-	_, absent := os.Stat(dir.Path(clusterdir.BackupKey))
-	ofCluster := absent == nil
-	if err := f.check(ofCluster); err != nil {
+func (f *fetchFlags) run(c *cobra.Command, args []string) error {
+	dir := clusterOf(c).dir
+	if err := f.check(dir != ""); err != nil {
 		return &usageError{c.CommandPath(), err}
 	}
-	if ofCluster {
-		directory = dir.Path(backups.CopiesDir)
-	}
-	var offers backupfetch.Offers
-	var unlisted error
-	switch {
-	case f.nodeConfig != "":
-		offers, unlisted = f.inStores(c)
-	case ofCluster:
-		offers, unlisted = f.ofCluster(c, dir)
-	default:
-		offers, unlisted = f.ofContext(c)
-	}
+	directory := argumentOr(args, dir.Path(backups.CopiesDir))
+	offers, unlisted := f.list(c)
 	if len(offers) == 0 && unlisted != nil {
 		return unlisted
 	}
@@ -110,40 +109,37 @@ func (f *fetchFlags) run(c *cobra.Command, directory string) error {
 	return errors.Join(unlisted, err, f.print(c, directory, fetched))
 }
 
-func (f *fetchFlags) ofContext(c *cobra.Command) (_ backupfetch.Offers, err error) {
-	f.asked, err = f.nodes(c, operator.Archives)
-	if err != nil {
-		return nil, err
-	}
-	return backupfetch.OnNodes(c.Context(), f.asked)
-}
-
-func (f *fetchFlags) ofCluster(c *cobra.Command, dir clusterdir.Directory) (backupfetch.Offers, error) {
-	person := roadFlags{identity: f.identity, contextFile: f.file}
-	r, err := person.open(c, string(dir))
-	if err != nil {
-		return nil, err
-	}
-	if f.fromStore {
+func (f *fetchFlags) list(c *cobra.Command) (backupfetch.Offers, error) {
+	switch {
+	case f.nodeConfig != "":
+		return f.inStores(c)
+	case f.fromStore:
+		r, err := clusterOf(c).openPlatform()
+		if err != nil {
+			return nil, err
+		}
 		return backups.InStores(c.Context(), r)
 	}
-	v, err := r.Observe(c.Context())
+	return f.onNodes(c)
+}
+
+func (f *fetchFlags) onNodes(c *cobra.Command) (backupfetch.Offers, error) {
+	statuses, err := f.statuses(c)
 	if err != nil {
 		return nil, err
 	}
-	var errs []error
-	for _, n := range v.Nodes {
-		if !n.Answers() {
-			errs = append(errs, fmt.Errorf("%s: %s", n.Name, n.NotReadyReason()))
+	for _, s := range statuses {
+		if s.Err == nil {
+			f.asked = append(f.asked, s.Node)
 		}
 	}
-	f.asked = clusterdir.Clients(v.Select(clusterdir.Node.Answers))
-	if len(f.asked) == 0 {
-		return nil, hints.With(errors.Join(append(errs, errors.New("no node answers"))...),
+	unreachable := failedNodes(statuses)
+	if len(f.asked) == 0 && clusterOf(c).dir != "" {
+		return nil, hints.With(errors.Join(unreachable, errors.New("no node answers")),
 			"if the cluster is lost, and had an object store, pass --from-store")
 	}
 	offers, err := backupfetch.OnNodes(c.Context(), f.asked)
-	return offers, errors.Join(append(errs, err)...)
+	return offers, errors.Join(unreachable, err)
 }
 
 func (f *fetchFlags) inStores(c *cobra.Command) (backupfetch.Offers, error) {

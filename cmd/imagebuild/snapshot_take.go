@@ -56,7 +56,7 @@ machine. The command uses the context of "imagebuild node", and requires the rol
 		},
 	}
 	f.register(c)
-	return commandline.Changes(c, commandline.Change{
+	return commandline.Changes(onNodes(c), commandline.Change{
 		What:       "the cluster's backups: adds one to every sink, and deletes those that have expired",
 		Unattended: unattended,
 	})

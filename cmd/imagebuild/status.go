@@ -23,7 +23,6 @@ const (
 )
 
 func newStatusCommand() *cobra.Command {
-	var directory roadFlags
 	var feeds scan.Options
 	c := &cobra.Command{
 		Use:   "status DIR",
@@ -42,16 +41,15 @@ Exit codes:
   3    No node was seen to serve.`,
 		Example: `  imagebuild status prod
   imagebuild status prod --feed feeds --format json`,
-		Args: oneDirectory,
+		Args: nothingAfterDirectory,
 	}
-	directory.register(c)
 	feedFlags(c, &feeds)
 	format := formatFlag(c, textOrJSON)
-	c.RunE = func(c *cobra.Command, args []string) error {
+	c.RunE = func(c *cobra.Command, _ []string) error {
 		if err := checkMaxAge(feeds); err != nil {
 			return &usageError{c.CommandPath(), err}
 		}
-		r, err := directory.open(c, args[0])
+		r, err := clusterOf(c).openPlatform()
 		if err != nil {
 			return err
 		}
@@ -66,7 +64,7 @@ Exit codes:
 		}
 		return cmp.Or(err, overviewVerdict(report))
 	}
-	return c
+	return onCluster(c, clusterUse{})
 }
 
 func overviewVerdict(r *clusterstatus.Report) error {

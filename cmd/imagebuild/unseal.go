@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -14,7 +13,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
-	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
@@ -30,9 +28,6 @@ type unsealFlags struct {
 	remember bool
 	vetting  vettingFlags
 
-	dir clusterdir.Directory // may be empty
-	// adopted are the nodes of an adopted cluster, whose old servers have no agent. It is empty for any other cluster.
-	adopted []string
 	// With a directory, these are the envelopes on the nodes, and this person's among them.
 	kept, expected []holder.PendingShare
 }
@@ -58,8 +53,8 @@ role holder. See docs/guides/key-holders.md.`,
   imagebuild unseal prod --remember
   imagebuild unseal
   imagebuild unseal --identity key.txt --wait --timeout 3h`,
-		Args: optionalDirectory,
-		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args) },
+		Args: noShareArguments,
+		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
 	}
 	f.register(c)
 	f.registerNodes(c)
@@ -73,10 +68,10 @@ role holder. See docs/guides/key-holders.md.`,
 	c.Flags().BoolVar(&f.remember, "remember", false, "also let the TPM of each node remember your share, so that the node can unseal itself")
 	f.vetting.register(c)
 	f.format = formatFlag(c, textOrJSON)
-	return commandline.Changes(c, commandline.Change{What: "the sealed members: gives them your key share", Unattended: commandline.Refuses})
+	return commandline.Changes(onNodes(c), commandline.Change{What: "the sealed members: gives them your key share", Unattended: commandline.Refuses})
 }
 
-func (f *unsealFlags) run(c *cobra.Command, args []string) error {
+func (f *unsealFlags) run(c *cobra.Command) error {
 	u := &f.unsealer
 	switch {
 	case f.acceptChanged && len(f.named) == 0:
@@ -88,8 +83,7 @@ func (f *unsealFlags) run(c *cobra.Command, args []string) error {
 	case c.Flags().Changed("timeout") && (!u.Stays || f.timeout <= 0):
 		return &usageError{c.CommandPath(), errors.New("--timeout requires --wait, and must be greater than zero")}
 	}
-	if len(args) > 0 {
-		f.dir = clusterdir.Directory(args[0])
+	if clusterOf(c).dir != "" {
 		return f.runInDirectory(c)
 	}
 	h, err := f.holder(c)
@@ -107,7 +101,7 @@ func (f *unsealFlags) unseal(c *cobra.Command, h *holder.Holder) (err error) {
 		return err
 	}
 	if f.remember {
-		policy, err := f.vetting.policy(f.dir, h.Images)
+		policy, err := f.vetting.policy(clusterOf(c).dir, h.Images)
 		if err != nil {
 			return err
 		}
@@ -117,7 +111,7 @@ func (f *unsealFlags) unseal(c *cobra.Command, h *holder.Holder) (err error) {
 	if err != nil {
 		return err
 	}
-	gives := u.Stays || slices.ContainsFunc(targets, (*holder.Target).Due) || slices.ContainsFunc(targets, enrols)
+	gives := u.WouldGive(targets)
 	if !gives && len(f.expected) == 0 {
 		return f.print(c, targets)
 	}
@@ -187,7 +181,7 @@ type unsealResult struct {
 
 func (f *unsealFlags) print(c *cobra.Command, targets []*holder.Target) error {
 	var outcomes []nodeclient.Outcome[unsealResult]
-	for _, t := range f.withoutUnstarted(targets) {
+	for _, t := range f.withoutSkipped(clusterOf(c), targets) {
 		r := unsealResult{NodeID: t.Status.NodeID, Sealed: t.Seal.Sealed, SelfUnseal: t.Status.SelfUnseal, roster: t.Shares.Roster}
 		if r.Sealed {
 			r.Shares = t.Seal.Tally

@@ -23,8 +23,7 @@ const (
 )
 
 type upFlags struct {
-	roadFlags
-	wishes clusterdir.Options
+	options clusterdir.Options
 }
 
 func newUpCommand() *cobra.Command {
@@ -45,15 +44,15 @@ Exit codes:
 		Example: `  imagebuild up prod
   imagebuild up prod --update
   imagebuild up prod --dry-run`,
-		Args: oneDirectory,
-		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args[0]) },
+		Args: nothingAfterDirectory,
+		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
 	}
-	f.register(c)
-	c.Flags().BoolVar(&f.wishes.Update, "update", false, "also take the fixes of Debian and of the server")
-	c.Flags().StringSliceVar(&f.wishes.Replace, "replace-machine", nil, "destroy the data of this `MACHINE`, and start it afresh")
-	c.Flags().StringVar(&f.wishes.Restore, "restore", "", "start a lost cluster from this `ARCHIVE`, or from the newest one in a directory")
-	c.Flags().BoolVar(&f.wishes.Overrule, "overrule", false, "apply the directory although the cluster has got a later version of it")
-	commandline.Timeout(c, &f.wishes.Timeout, 30*time.Minute, "give up after this `TIME` without progress")
+	onCluster(c, clusterUse{})
+	c.Flags().BoolVar(&f.options.Update, "update", false, "also take the fixes of Debian and of the server")
+	c.Flags().StringSliceVar(&f.options.Replace, "replace-machine", nil, "destroy the data of this `MACHINE`, and start it afresh")
+	c.Flags().StringVar(&f.options.Restore, "restore", "", "start a lost cluster from this `ARCHIVE`, or from the newest one in a directory")
+	c.Flags().BoolVar(&f.options.Overrule, "overrule", false, "apply the directory although the cluster has got a later version of it")
+	commandline.Timeout(c, &f.options.Timeout, 30*time.Minute, "give up after this `TIME` without progress")
 	return commandline.Changes(c, commandline.Change{
 		What:       "the machines and the cluster of a directory, until they match it",
 		Unattended: commandline.Refuses,
@@ -62,29 +61,29 @@ Exit codes:
 
 func (f *upFlags) check(c *cobra.Command) (err error) {
 	switch {
-	case f.wishes.Timeout <= 0:
+	case f.options.Timeout <= 0:
 		return errors.New("--timeout must be greater than zero")
-	case c.Flags().Changed("replace-machine") && len(f.wishes.Replace) == 0:
+	case c.Flags().Changed("replace-machine") && len(f.options.Replace) == 0:
 		return errors.New("--replace-machine is empty")
 	case !c.Flags().Changed("restore"):
 		return nil
-	case f.wishes.Restore == "":
+	case f.options.Restore == "":
 		return errors.New("--restore is empty")
 	}
-	f.wishes.Restore, err = filepath.Abs(f.wishes.Restore)
+	f.options.Restore, err = filepath.Abs(f.options.Restore)
 	return err
 }
 
-func (f *upFlags) run(c *cobra.Command, dir string) error {
+func (f *upFlags) run(c *cobra.Command) error {
 	if err := f.check(c); err != nil {
 		return &usageError{c.CommandPath(), err}
 	}
 	began := time.Now()
-	r, err := f.open(c, dir)
+	r, err := clusterOf(c).openPlatform()
 	if err != nil {
 		return err
 	}
-	r.Options = f.wishes
+	r.Options = f.options
 	r.Attended = initTerminal(c) != nil && !commandline.Agreed(c)
 	confirm := func(plan commandline.Plan) error {
 		resume := r.Progress.Pause()
@@ -96,7 +95,7 @@ func (f *upFlags) run(c *cobra.Command, dir string) error {
 	outcome, err := reconcile.Up(c.Context(), r, reconcile.Approval{DryRun: commandline.DryRun(c), Confirm: confirm})
 	stopProgress()
 	if errors.Is(err, commandline.ErrPreviewed) {
-		return &verdictError{exitHasSteps, fmt.Errorf("there is something to do for %s, and this dry run has changed nothing", dir)}
+		return &verdictError{exitHasSteps, fmt.Errorf("there is something to do for %s, and this dry run has changed nothing", r.Dir)}
 	}
 	if err != nil {
 		return err

@@ -1,6 +1,10 @@
 package clusterdir
 
-import "path/filepath"
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+)
 
 // Directory is the path of the directory that describes one cluster. Everything in it except [OutDir] can be committed.
 type Directory string
@@ -9,12 +13,13 @@ type Directory string
 const (
 	// TemplateDir contains the Packer template, its lock file, and whatever else the template reads.
 	TemplateDir = "image"
-	// KeysDir is also the directory of both CAs, in the layout of package authority.
+	// KeysDir is also the directory of both CAs, in the layout of package pki.
 	KeysDir = "keys"
 	// OutDir contains only what a run can make or fetch again.
 	OutDir   = "out"
 	ImageDir = OutDir + "/image"
 
+	GrantsFile            = KeysDir + "/grants.json"
 	ClusterCA             = KeysDir + "/ca.pem"
 	OperatorCA            = KeysDir + "/operator-ca.crt"
 	SecureBootCertificate = KeysDir + "/secure-boot.pem"
@@ -35,7 +40,42 @@ func (d Directory) Path(name string) string {
 	return filepath.Join(string(d), filepath.FromSlash(name))
 }
 
-// Command returns a command line for a message, such as "imagebuild up prod --update".
+// Command returns a command line for a message, such as "imagebuild up prod --update". The verb may have several words.
 func (d Directory) Command(verb string, flags ...string) string {
-	return Quote(append([]string{"imagebuild", verb, string(d)}, flags...)...)
+	return "imagebuild " + verb + " " + Quote(append([]string{string(d)}, flags...)...)
+}
+
+// Is reports whether a path is the directory of a cluster. One of two files suffices, so that a directory which has lost
+// the other is not taken for something else.
+func Is(path string) bool {
+	has := func(name string) bool {
+		_, err := os.Stat(Directory(path).Path(name))
+		return err == nil
+	}
+	return path != "" && (has(GrantsFile) || has(BackupKey))
+}
+
+// Enclosing returns the absolute path of the nearest directory of a cluster that contains the working directory, or "".
+// The search ends at a shared directory such as /tmp, where another user could plant the files.
+func Enclosing() Directory {
+	path, err := os.Getwd()
+	if err != nil {
+		return ""
+	}
+	for !isShared(path) {
+		if Is(path) {
+			return Directory(path)
+		}
+		parent := filepath.Dir(path)
+		if parent == path {
+			break
+		}
+		path = parent
+	}
+	return ""
+}
+
+func isShared(path string) bool {
+	info, err := os.Stat(path)
+	return err != nil || info.Mode()&fs.ModeSticky != 0
 }

@@ -4,11 +4,14 @@
 package credentials
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"strings"
 	"sync"
 	"time"
+
+	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
@@ -124,4 +127,17 @@ func (a *Access) WriteSecret(name string, content []byte) error {
 		return err
 	}
 	return atomicfile.WriteFile(a.dir.Path(name), encrypted, 0o644, atomicfile.Durable)
+}
+
+// ReadIdentities decrypts an age key of the directory, such as [clusterdir.BackupKey].
+func ReadIdentities(r *clusterdir.Run, name string) ([]age.Identity, error) {
+	key, err := r.Access.ReadSecret(name)
+	if err != nil {
+		return nil, err
+	}
+	identities, err := age.ParseIdentities(bytes.NewReader(key))
+	if err != nil { // It may quote the key.
+		return nil, fmt.Errorf("%s contains no age identity", r.Dir.Path(name))
+	}
+	return identities, nil
 }

@@ -9,34 +9,34 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
-// visited is a site that only says where its nodes are.
-type visited struct {
+// locator is a provider that only says where its nodes are.
+type locator struct {
 	clusterdir.Provider       // nil if broken is set
 	broken              error // why the platform's files cannot be read
 }
 
-// OpenForLogin returns a site for logging in and unsealing, which must work although somebody has committed a mistake, or the
-// platform cannot be asked. It then uses the addresses that up has recorded. Call only Cluster and Locate.
-func OpenForLogin(dir clusterdir.Directory, platforms []clusterdir.Platform) clusterdir.Provider {
-	site, err := dir.Open(platforms)
+// OpenLocator returns a provider for commands that only talk to the nodes. They must work although somebody has committed
+// a mistake, or the platform cannot be asked, and then use the addresses that up has recorded. Call only Cluster and Locate.
+func OpenLocator(dir clusterdir.Directory, platforms []clusterdir.Platform) clusterdir.Provider {
+	provider, err := dir.Open(platforms)
 	if err != nil {
-		return visited{broken: err}
+		return locator{broken: err}
 	}
-	return visited{Provider: site}
+	return locator{Provider: provider}
 }
 
-func (s visited) Cluster() clusterdir.Cluster {
-	if s.broken != nil {
+func (l locator) Cluster() clusterdir.Cluster {
+	if l.broken != nil {
 		return clusterdir.Cluster{NeedsHolders: true}
 	}
-	return s.Provider.Cluster()
+	return l.Provider.Cluster()
 }
 
-func (s visited) Locate(ctx context.Context, r *clusterdir.Run) (clusterdir.Location, error) {
-	if s.broken != nil {
-		return recorded(r, s.broken)
+func (l locator) Locate(ctx context.Context, r *clusterdir.Run) (clusterdir.Location, error) {
+	if l.broken != nil {
+		return recorded(r, l.broken)
 	}
-	location, err := s.Provider.Locate(ctx, r)
+	location, err := l.Provider.Locate(ctx, r)
 	if err != nil {
 		return recorded(r, err)
 	}

@@ -1,13 +1,18 @@
 package credentials
 
 import (
+	"crypto/tls"
+	"errors"
 	"net"
 	"net/url"
 	"strconv"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/pki"
+	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 )
 
 // serverPort returns the port of the api_addr of a node that answers.
@@ -51,4 +56,33 @@ func (a *Access) serverVariables(n clusterdir.Node) ([]string, error) {
 		variables = append(variables, "VAULT_PROXY_ADDR="+proxy)
 	}
 	return variables, nil
+}
+
+// Server returns a connection without a token to the server of the active node, or else of any node that answers.
+func (a *Access) Server(v clusterdir.View) (vaultclient.Connection, error) {
+	nodes := append(serving(v), v.Select(clusterdir.Node.Answers)...)
+	if len(nodes) == 0 {
+		return vaultclient.Connection{}, hints.With(errors.New("no node answers"), a.dir.Command("status")+" shows why")
+	}
+	var certificate tls.Certificate
+	if a.grant.Role == operator.Admin { // A listener may require a client certificate.
+		var err error
+		certificate, _, err = a.loginCertificate(clusterdir.AdminLogin)
+		if err != nil {
+			return vaultclient.Connection{}, err
+		}
+	}
+	cluster, _ := a.connected()
+	transport := nodes[0].ServerTransport(&certificate)
+	transport.TLSClientConfig.ServerName = cluster.Hostname
+	return vaultclient.Connection{Address: serverAddress(nodes[0]), Transport: transport}, nil
+}
+
+// BreakGlass issues an admin's certificate for the break-glass login.
+func (a *Access) BreakGlass() (tls.Certificate, error) {
+	if err := a.requireAdmin("log in"); err != nil {
+		return tls.Certificate{}, err
+	}
+	certificate, _, err := a.loginCertificate(clusterdir.BreakGlassLogin)
+	return certificate, err
 }

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	grantsFile    = clusterdir.KeysDir + "/grants.json"
+	grantsFile    = clusterdir.GrantsFile
 	maxGrantsSize = 1 << 20
 )
 

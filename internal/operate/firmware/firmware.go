@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/attestation"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
 // Target is one boot of one machine.
@@ -22,8 +23,8 @@ type Target struct {
 	holder.Recipient
 	Warnings []string
 
-	vetted attestation.Result
-	keys   []string // Only a machine that has been vetted gets any.
+	attested attestation.Result
+	keys     []string // Only a machine that has been attested gets any.
 }
 
 // Find returns the machine that answers at a node's address, if it can bind its data anew.
@@ -73,4 +74,20 @@ func KernelOf(image measure.Statement) (binding.Kernel, error) {
 	}
 	k := image.Kernels[i]
 	return binding.Kernel{Authenticode: k.Authenticode.String(), Certificate: k.Certificate.String()}, nil
+}
+
+// Found is the result of [Find] for one node.
+type Found = nodeclient.Outcome[*Target]
+
+// ChangeEach changes one target after the other. A target that has failed earlier keeps its error.
+func ChangeEach(targets []Found, change func(*Target) (messages.Outcome, error)) []nodeops.Change {
+	var changes []nodeops.Change
+	for _, t := range targets {
+		one := nodeops.Change{Node: t.Node, Err: t.Err}
+		if t.Err == nil {
+			one.Result, one.Err = change(t.Result)
+		}
+		changes = append(changes, one)
+	}
+	return changes
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/attestation"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
 // Unlocker gives nodes their recovery keys. It is not safe for concurrent use.
@@ -31,6 +32,39 @@ type Unlocker struct {
 	Files [][]byte
 }
 
+// Plan returns the nodes that need their recovery key, and those that cannot be asked. It changes nothing.
+func (u Unlocker) Plan(ctx context.Context, nodes []*nodeclient.Node) []Found {
+	isOpen := func(t Found) bool { return t.Err == nil && !t.Result.NeedsKey() }
+	targets := slices.DeleteFunc(nodeclient.Each(ctx, nodes, Find), isOpen)
+	for i, t := range targets {
+		if t.Err == nil {
+			targets[i].Err = u.Prepare(ctx, t.Result)
+		}
+	}
+	return targets
+}
+
+// Apply sends all keys, and then reboots the nodes that were locked. For those, it returns the outcome of the reboot.
+func (u Unlocker) Apply(ctx context.Context, runner nodeops.Runner, targets []Found) ([]nodeops.Change, error) {
+	changes := ChangeEach(targets, func(t *Target) (messages.Outcome, error) {
+		return u.Unlock(ctx, t, func(sentence string) { runner.Progress(t.Node, sentence) })
+	})
+	var locked []*nodeclient.Node
+	var others []nodeops.Change
+	for i, change := range changes {
+		if change.Err == nil && targets[i].Result.Status.IsLocked() {
+			locked = append(locked, change.Node)
+		} else {
+			others = append(others, change)
+		}
+	}
+	if len(locked) == 0 {
+		return others, nil
+	}
+	rebooted, err := runner.InTurn(ctx, locked, nodeops.Turn{Operation: operator.Reboot})
+	return append(others, rebooted...), err
+}
+
 // Prepare checks a machine, and decrypts its recovery key. It changes nothing.
 func (u Unlocker) Prepare(ctx context.Context, t *Target) error {
 	if obstacle := t.Status.Binding.Obstacle; obstacle != "" {
@@ -40,7 +74,7 @@ func (u Unlocker) Prepare(ctx context.Context, t *Target) error {
 	if err != nil {
 		return fmt.Errorf("the node gets no recovery key: %w", err)
 	}
-	t.vetted = result
+	t.attested = result
 	t.Machine = result.Machine
 	t.Warnings = result.Warnings
 	if err := u.recognize(t); err != nil {
@@ -56,15 +90,15 @@ func (u Unlocker) recognize(t *Target) error {
 	if err != nil || known == t.Machine.TPM {
 		return err
 	}
-	doubt := "it has another TPM than before"
+	reason := "it has another TPM than before"
 	if known == "" {
-		doubt = "you have not seen its TPM before"
+		reason = "you have not seen its TPM before"
 	}
 	if slices.Contains(u.AcceptedTPMs, t.Machine.TPM) {
-		t.Warnings = append(t.Warnings, fmt.Sprintf("%s is trusted although %s.", t.Address, doubt))
+		t.Warnings = append(t.Warnings, fmt.Sprintf("%s is trusted although %s.", t.Address, reason))
 		return nil
 	}
-	return hints.With(fmt.Errorf("the node gets no recovery key, because %s, so its disk may be in another machine", doubt),
+	return hints.With(fmt.Errorf("the node gets no recovery key, because %s, so its disk may be in another machine", reason),
 		"if you are sure that the machine is yours, pass --accept-tpm "+t.Machine.TPM)
 }
 
@@ -127,7 +161,7 @@ func decrypt(file []byte, identities []age.Identity) (string, error) {
 // Unlock sends the key to the boot that [Unlocker.Prepare] has checked. A locked node then needs a reboot.
 func (u Unlocker) Unlock(ctx context.Context, t *Target, progress func(string)) (messages.Outcome, error) {
 	var outcome messages.Outcome
-	err := t.vetted.SendToAttested(ctx, t.Pinned, func(n *nodeclient.Node) (err error) {
+	err := t.attested.SendToAttested(ctx, t.Pinned, func(n *nodeclient.Node) (err error) {
 		options := nodeclient.Options{Expect: t.Status.Node, Progress: progress}
 		outcome, err = nodeclient.Call[messages.Outcome](ctx, n, operator.Unlock, messages.UnlockParameters{Keys: t.keys}, options)
 		return err

@@ -1,0 +1,187 @@
+package main
+
+import (
+	"errors"
+	"os"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/base/progress"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/vaultclient"
+)
+
+// connection reaches the cluster of a command through its directory, or else through a context and Vault's variables. It
+// opens each part when that is first needed, so a command that needs no private key asks for no passphrase.
+type connection struct {
+	command *cobra.Command
+	dir     clusterdir.Directory // empty: there is none
+	isNamed bool                 // dir was the first argument
+	// namesFrom is the enclosing directory if the shell selects its cluster. It supplies only the machines' names.
+	namesFrom clusterdir.Directory
+
+	key      *holder.Identity
+	access   *credentials.Access
+	run      *clusterdir.Run
+	location clusterdir.Location // set by session
+	logouts  []func()
+}
+
+type connectionKey struct{}
+
+// clusterOf returns the connection that [onCluster] has chosen. Any other command gets one without a directory.
+func clusterOf(c *cobra.Command) *connection {
+	if chosen, ok := c.Context().Value(connectionKey{}).(*connection); ok {
+		return chosen
+	}
+	return &connection{command: c}
+}
+
+// close revokes the tokens.
+func (k *connection) close() {
+	for _, logout := range k.logouts {
+		logout()
+	}
+}
+
+// identity returns the user's private key, which asks for its passphrase only once.
+func (k *connection) identity() *holder.Identity {
+	if k.key == nil {
+		c := k.command
+		k.key = holder.NewIdentity(flagValue(c, "identity"), terminalUI(c.Context(), sayTo(c.ErrOrStderr())))
+	}
+	return k.key
+}
+
+// open opens the directory for a command that only talks to its nodes, as [credentials.OpenLocator] describes.
+func (k *connection) open() (*clusterdir.Run, error) {
+	if k.run != nil {
+		return k.run, nil
+	}
+	return k.openWith(credentials.OpenLocator(k.dir, platforms()))
+}
+
+// openPlatform opens the directory with its platform. It checks the platform's files before it may ask for a passphrase.
+func (k *connection) openPlatform() (*clusterdir.Run, error) {
+	provider, err := k.dir.Open(platforms())
+	if err != nil {
+		return nil, err
+	}
+	return k.openWith(provider)
+}
+
+func (k *connection) openWith(provider clusterdir.Provider) (*clusterdir.Run, error) {
+	c := k.command
+	if err := checkIdentityFlag(c); err != nil {
+		return nil, err
+	}
+	program, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	display := progress.New(c.ErrOrStderr())
+	say := sayTo(display)
+	if k.key == nil {
+		ui := terminalUI(c.Context(), say)
+		pauseDuringQuestions(display, ui)
+		k.key = holder.NewIdentity(flagValue(c, "identity"), ui)
+	}
+	k.access, err = credentials.Open(k.dir, k.key)
+	if err != nil {
+		return nil, err
+	}
+	k.access.ContextFile = flagValue(c, "context-file")
+	k.run = &clusterdir.Run{Dir: k.dir, Provider: provider, Access: k.access, Program: program, Say: say, Output: display, Progress: display}
+	return k.run, nil
+}
+
+// session opens the directory's context, or else the context with a name in a file. Both may be empty.
+func (k *connection) session(file, name string) (*nodeclient.Session, error) {
+	if k.dir == "" {
+		if k.namesFrom != "" {
+			record, _ := k.namesFrom.Record() // Without it, addresses and ids still work.
+			k.location = record.Location
+		}
+		return nodeclient.Open(file, name)
+	}
+	r, err := k.open()
+	if err != nil {
+		return nil, err
+	}
+	k.location, err = r.Provider.Locate(k.command.Context(), r)
+	if err != nil {
+		return nil, err
+	}
+	return r.Connect(k.location)
+}
+
+// address returns the address of the machine with a name, and any other word as it is. Call session first.
+func (k *connection) address(node string) string {
+	for address, name := range k.location.Names {
+		if name == node {
+			return address
+		}
+	}
+	return node
+}
+
+// server returns the connection to the servers' API. With a directory it logs in with a role such as
+// [clusterdir.RolloutLogin] until the command ends. Without one, it reads Vault's variables.
+func (k *connection) server(role string, needs vaultclient.Needs) (vaultclient.Connection, error) {
+	var none vaultclient.Connection
+	if k.dir == "" {
+		return vaultclient.ReadEnvironment(needs)
+	}
+	c := k.command
+	token := strings.TrimSpace(os.Getenv("VAULT_TOKEN"))
+	if usesOwnToken(c) && token == "" {
+		return none, &usageError{c.CommandPath(), errors.New("--with-token requires VAULT_TOKEN")}
+	}
+	v, err := k.observe()
+	if err != nil {
+		return none, err
+	}
+	server, err := k.access.Server(v)
+	if err != nil {
+		return none, err
+	}
+	if usesOwnToken(c) {
+		server.Token = token
+		return server, nil
+	}
+	login, err := k.access.Login(c.Context(), v, role)
+	if err != nil {
+		return none, err
+	}
+	k.logouts = append(k.logouts, login.Close)
+	for _, variable := range login.Environment {
+		if token, found := strings.CutPrefix(variable, "VAULT_TOKEN="); found {
+			server.Token = token
+		}
+	}
+	return server, nil
+}
+
+// observe asks the nodes of the directory for their status.
+func (k *connection) observe() (clusterdir.View, error) {
+	r, err := k.open()
+	if err != nil {
+		return clusterdir.View{}, err
+	}
+	return r.Observe(k.command.Context())
+}
+
+// usesOwnToken reports whether the user has passed --with-token. No directory's cluster gets VAULT_TOKEN otherwise,
+// because the token may belong to another cluster.
+func usesOwnToken(c *cobra.Command) bool {
+	on, _ := c.Flags().GetBool("with-token") // A flag that the command lacks is off.
+	return on
+}
+
+func rootTokenFlag(c *cobra.Command) {
+	c.Flags().Bool("with-token", false, "with DIR, use the root token in $VAULT_TOKEN")
+}
