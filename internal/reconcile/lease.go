@@ -24,7 +24,7 @@ const (
 
 // entry is what the cluster knows about the runs of up.
 type entry struct {
-	// Runner identifies the run that holds the lock, and Holder names its person.
+	// Runner identifies the run that holds the lock, and Owner names its person.
 	Runner string `json:"runner,omitempty"`
 	Owner  string `json:"holder,omitempty"`
 	// Nodes are those of that run's lease.
@@ -37,7 +37,7 @@ type entry struct {
 	Time    time.Time `json:"time,omitzero"`
 }
 
-var errTakenOver = errors.New("another imagebuild up has taken over, because this one could not renew its lock in time")
+var errTakenOver = quorum.ErrTakenOver
 
 // lease keeps the entry in the cluster. It is safe for concurrent use.
 type lease struct {
@@ -97,7 +97,7 @@ func (l *lease) lock(ctx context.Context, person string, say func(string), lost 
 		return err
 	}
 
-	// An interrupted run keeps the lock while its commands clean up.
+	// An interrupted run keeps the lock while its steps clean up.
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var renewal sync.WaitGroup
 	renewal.Go(func() { l.renew(ctx, lost) })
@@ -116,7 +116,7 @@ func (l *lease) awaitFree(ctx context.Context, say func(string)) error {
 			return err
 		}
 		switch {
-		case l.key.Value.Runner == "", l.isFromArchive(), time.Since(l.key.Since()) > leaseTime:
+		case l.key.Value.Runner == "", l.isFromArchive(), l.key.HasExpired(leaseTime):
 			return nil
 		case attempt.Number == 1:
 			first = l.key.Since()
@@ -134,15 +134,15 @@ func (l *lease) isFromArchive() bool {
 	return l.restored && !slices.ContainsFunc(l.nodes, func(id string) bool { return slices.Contains(l.key.Value.Nodes, id) })
 }
 
-// renew ignores a cluster that does not serve, because nobody else can take the lock then either.
+// renew keeps the lock until the context ends.
 func (l *lease) renew(ctx context.Context, lost func(error)) {
-	for range wait.Every(renewTime).Delayed().Attempts(ctx) {
-		if err := l.update(ctx, func(*entry) {}); errors.Is(err, errTakenOver) {
-			lost(err)
-			return
-		}
+	err := quorum.KeepAlive(ctx, renewTime, func() error {
 		// The client learns the members from this. A rollout in a cloud destroys every machine that it knew at the login.
 		_, _ = vault.Reader(l.key.API.Read).RaftConfiguration(ctx)
+		return l.update(ctx, func(*entry) {})
+	})
+	if err != nil {
+		lost(err)
 	}
 }
 
@@ -150,16 +150,11 @@ func (l *lease) renew(ctx context.Context, lost func(error)) {
 func (l *lease) update(ctx context.Context, change func(*entry)) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	// The response to the last write may have been lost.
+	// The node in use may be rebooting. Only a read is repeated at another member.
 	if err := l.key.Read(ctx); err != nil {
 		return err
 	}
-	changed := l.key.Value
-	if changed.Runner != l.runner {
-		return errTakenOver
-	}
-	change(&changed)
-	return l.key.Write(ctx, changed)
+	return l.key.Renew(ctx, func(e entry) bool { return e.Runner == l.runner }, change)
 }
 
 func (l *lease) close() {

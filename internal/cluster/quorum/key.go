@@ -20,8 +20,7 @@ var ErrChanged = errors.New("somebody else has written it")
 // catchUpTimeout bounds the wait for a server to have the version that was just written.
 const catchUpTimeout = 5 * time.Second
 
-// Key is an entry of the cluster's KV engine (version 2), whose check-and-set decides between two writers. It also serves as a lease that needs no
-// common clock: the holder writes it again and again, and the others measure for how long they have seen the same version.
+// Key is an entry of the cluster's KV engine (version 2), whose check-and-set decides between two writers.
 type Key[T any] struct {
 	API  API
 	Name string // for messages: "the lock"

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/wait"
 )
 
-// LockPath is the key of the lock that every departure takes.
+// LockPath is the key of the lock that every removal takes.
 const LockPath = "strongroom/data/retire"
 
 // DefaultExpiry is the time after which a lock that its holder does not renew is free again. Nodes and rollouts must agree on it.
@@ -59,129 +59,129 @@ type Removal struct {
 
 // Run makes one attempt: it takes the lock, waits for fresh evidence that the cluster can lose the member, and calls act, which removes or stops it.
 // The context of act ends with the lock. An error of Run's own is an [UnsafeError], a [LossError], a [LockedError] or a [RequestError].
-func (d *Removal) Run(ctx context.Context, act func(context.Context) error) error {
-	s, err := GetState(ctx, d.API)
+func (r *Removal) Run(ctx context.Context, act func(context.Context) error) error {
+	s, err := GetState(ctx, r.API)
 	if err != nil {
 		return err
 	}
-	if err := d.allows(s); err != nil {
+	if err := r.allows(s); err != nil {
 		return err
 	}
-	if err := d.take(ctx); err != nil {
+	if err := r.take(ctx); err != nil {
 		return err
 	}
-	err = d.awaitHeartbeats(ctx)
+	err = r.awaitHeartbeats(ctx)
 	if err == nil {
-		err = d.checkHoldings(ctx)
+		err = r.checkHoldings(ctx)
 	}
 	if err == nil {
 		// This write fails if the lock has expired meanwhile and somebody else has taken it.
-		err = d.renew(ctx)
+		err = r.renew(ctx)
 	}
 	if err != nil {
 		if !errors.As(err, new(LockedError)) {
-			d.Release(ctx)
+			r.Release(ctx)
 		}
 		return err
 	}
 	// From here on the member may be gone even if act fails, so the lock is not released. It ends with the membership, or it expires.
-	limited, cancel := context.WithDeadline(ctx, d.renewed().Add(d.Expiry))
+	limited, cancel := context.WithDeadline(ctx, r.renewed().Add(r.Expiry))
 	defer cancel()
 	return act(limited)
 }
 
 // checkHoldings follows the step-down, because the active node may make key shares and backups until then.
-func (d *Removal) checkHoldings(ctx context.Context) error {
-	if d.Inspect == nil {
+func (r *Removal) checkHoldings(ctx context.Context) error {
+	if r.Inspect == nil {
 		return nil
 	}
 	called := time.Now()
-	holdings, err := d.Inspect(ctx)
+	holdings, err := r.Inspect(ctx)
 	if err != nil {
 		return err
 	}
 	if time.Since(called) > rollCallLife { // An unreachable node has held the inspection up.
-		if err := d.awaitHeartbeats(ctx); err != nil {
+		if err := r.awaitHeartbeats(ctx); err != nil {
 			return err
 		}
 	}
-	s, err := GetState(ctx, d.API)
+	s, err := GetState(ctx, r.API)
 	if err != nil {
 		return err
 	}
-	return d.allowsWith(s, holdings)
+	return r.allowsWith(s, holdings)
 }
 
-func (d *Removal) allows(s State) error { return d.allowsWith(s, Holdings{}) }
+func (r *Removal) allows(s State) error { return r.allowsWith(s, Holdings{}) }
 
-func (d *Removal) allowsWith(s State, holdings Holdings) error {
-	if d.Require != nil {
-		if err := d.Require(s); err != nil {
+func (r *Removal) allowsWith(s State, holdings Holdings) error {
+	if r.Require != nil {
+		if err := r.Require(s); err != nil {
 			return err
 		}
 	}
-	m, _ := s.Find(d.Member)
-	staysListed := d.Does != ""
+	m, _ := s.Find(r.Member)
+	staysListed := r.Does != ""
 	mayBePromoted := !m.Voter && m.Healthy && !m.Spare()
 	if staysListed && mayBePromoted {
 		// Autopilot goes on calling a stopped server healthy for some seconds, and may make it a voter meanwhile.
-		return s.canMissOneMoreVoter(d.Member)
+		return s.canMissOneMoreVoter(r.Member)
 	}
 	if !staysListed {
-		if err := s.SafeToDestroy(d.Member, d.Keep, holdings); err != nil {
+		if err := s.SafeToDestroy(r.Member, r.Keep, holdings); err != nil {
 			return err
 		}
 	}
-	return s.SafeToRemove(d.Member, d.Tolerate)
+	return s.SafeToRemove(r.Member, r.Tolerate)
 }
 
 // awaitHeartbeats returns nil when every remaining voter has either been heard from or is known to be down, those that were heard from are enough, and
 // the member is not the active node. It steps down only then, because an election with a dead voter interrupts the clients for longer.
-func (d *Removal) awaitHeartbeats(ctx context.Context) error {
+func (r *Removal) awaitHeartbeats(ctx context.Context) error {
 	var (
 		call   rollCall
 		active bool
 	)
-	err := d.await(ctx, func(s State, asked time.Time, late bool) (bool, error) {
-		if err := d.allows(s); err != nil {
+	err := r.await(ctx, func(s State, asked time.Time, late bool) (bool, error) {
+		if err := r.allows(s); err != nil {
 			return true, err
 		}
 		call.observe(s, asked)
-		active = s.leader().ID == d.Member
-		present, silent := call.present(d.Member)
-		if len(silent) == 0 || late && d.allows(present) == nil {
+		active = s.leader().ID == r.Member
+		present, silent := call.present(r.Member)
+		if len(silent) == 0 || late && r.allows(present) == nil {
 			return true, nil
 		}
-		return false, UnsafeError("the cluster cannot lose " + d.Member + " yet: the active node has not heard from " + strings.Join(silent, ", "))
+		return false, UnsafeError("the cluster cannot lose " + r.Member + " yet: the active node has not heard from " + strings.Join(silent, ", "))
 	})
 	if err != nil || !active {
 		return err
 	}
-	if err := d.StepDown(ctx); err != nil {
+	if err := r.StepDown(ctx); err != nil {
 		return err
 	}
 	// A new active node reports a member as healthy only after a heartbeat in its own term, which takes some seconds.
-	return d.await(ctx, func(s State, _ time.Time, _ bool) (bool, error) {
-		if s.leader().ID == d.Member {
-			return true, UnsafeError(d.Member + " has stepped down, and is the active node again")
+	return r.await(ctx, func(s State, _ time.Time, _ bool) (bool, error) {
+		if s.leader().ID == r.Member {
+			return true, UnsafeError(r.Member + " has stepped down, and is the active node again")
 		}
-		err := d.allows(s)
+		err := r.allows(s)
 		return err == nil, err
 	})
 }
 
 // await looks at the cluster and renews the lock until look is done, and returns its last error. The look after the timeout is the late one.
-func (d *Removal) await(ctx context.Context, look func(s State, asked time.Time, late bool) (done bool, err error)) error {
+func (r *Removal) await(ctx context.Context, look func(s State, asked time.Time, late bool) (done bool, err error)) error {
 	end := time.Now().Add(rollCallTimeout)
 	var last error
-	for range wait.Every(d.Pace).Attempts(ctx) {
-		if time.Since(d.renewed()) > d.Expiry/4 {
-			if err := d.renew(ctx); err != nil {
+	for range wait.Every(r.Pace).Attempts(ctx) {
+		if time.Since(r.renewed()) > r.Expiry/4 {
+			if err := r.renew(ctx); err != nil {
 				return err
 			}
 		}
 		asked := time.Now()
-		s, err := GetState(ctx, d.API)
+		s, err := GetState(ctx, r.API)
 		if err != nil {
 			return err
 		}
@@ -196,28 +196,27 @@ func (d *Removal) await(ctx context.Context, look func(s State, asked time.Time,
 }
 
 // take takes the lock if it is free.
-func (d *Removal) take(ctx context.Context) error {
-	if d.Unlocked {
+func (r *Removal) take(ctx context.Context) error {
+	if r.Unlocked {
 		return nil
 	}
-	d.key.API, d.key.Name, d.key.Path, d.key.Pace = d.API, "the lock", LockPath, d.Pace
-	if err := d.key.Read(ctx); err != nil {
+	r.key.API, r.key.Name, r.key.Path, r.key.Pace = r.API, "the lock", LockPath, r.Pace
+	if err := r.key.Read(ctx); err != nil {
 		return err
 	}
-	if err := d.checkFree(ctx); err != nil {
+	if err := r.checkFree(ctx); err != nil {
 		return err
 	}
-	return d.renew(ctx)
+	return r.renew(ctx)
 }
 
 // checkFree lists the members after the lock was read, because its holder may have joined since an earlier look.
-func (d *Removal) checkFree(ctx context.Context) error {
-	held := d.key.Value
-	hasExpired := time.Since(d.key.Since()) >= d.Expiry
-	if held.Holder == "" || held == d.own() || hasExpired {
+func (r *Removal) checkFree(ctx context.Context) error {
+	held := r.key.Value
+	if held.Holder == "" || held == r.own() || r.key.HasExpired(r.Expiry) {
 		return nil
 	}
-	s, err := GetState(ctx, d.API)
+	s, err := GetState(ctx, r.API)
 	if err != nil {
 		return err
 	}
@@ -228,39 +227,39 @@ func (d *Removal) checkFree(ctx context.Context) error {
 	case held.By != "":
 		return LockedError(held.Holder + " is being removed by " + held.By)
 	case held.Does != "": // A node that has rebooted cannot release the lock, which may thus be months old.
-		return LockedError(fmt.Sprintf("%s is %s, or has finished and left the lock, which is then free within %s", held.Holder, held.Does, d.Expiry))
+		return LockedError(fmt.Sprintf("%s is %s, or has finished and left the lock, which is then free within %s", held.Holder, held.Does, r.Expiry))
 	}
 	return LockedError(held.Holder + " is leaving")
 }
 
-func (d *Removal) own() lock { return lock{d.Member, d.By, d.Does} }
+func (r *Removal) own() lock { return lock{r.Member, r.By, r.Does} }
 
-func (d *Removal) renew(ctx context.Context) error {
-	if d.Unlocked {
+func (r *Removal) renew(ctx context.Context) error {
+	if r.Unlocked {
 		return nil
 	}
-	err := d.key.Write(ctx, d.own())
+	err := r.key.Write(ctx, r.own())
 	if errors.Is(err, ErrChanged) {
 		return LockedError("another node took the lock first")
 	}
 	return err
 }
 
-func (d *Removal) renewed() time.Time {
-	if d.Unlocked {
+func (r *Removal) renewed() time.Time {
+	if r.Unlocked {
 		return time.Now()
 	}
-	return d.key.Since()
+	return r.key.Since()
 }
 
-// Release lets the next departure begin at once. After Run has succeeded, it may be called when the member is back.
-func (d *Removal) Release(ctx context.Context) {
-	if d.Unlocked {
+// Release lets the next removal begin at once. After Run has succeeded, it may be called when the member is back.
+func (r *Removal) Release(ctx context.Context) {
+	if r.Unlocked {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseTimeout)
 	defer cancel()
-	if err := d.key.Write(ctx, lock{}); err != nil && !errors.Is(err, ErrChanged) {
-		d.Log.WarnContext(ctx, "cannot release the retirement lock: it expires by itself", "error", err)
+	if err := r.key.Write(ctx, lock{}); err != nil && !errors.Is(err, ErrChanged) {
+		r.Log.WarnContext(ctx, "cannot release the retirement lock: it expires by itself", "error", err)
 	}
 }

@@ -180,7 +180,7 @@ func (r Runner) awaitReturn(ctx context.Context, v NodeStep, now cluster.Conditi
 	return now, nil
 }
 
-// awaitOthers returns an error if another member is worse than it was before the visit, and stays so.
+// awaitOthers returns an error if another member is worse than it was before the step, and stays so.
 func (r Runner) awaitOthers(ctx context.Context, v NodeStep) error {
 	for _, other := range v.All {
 		if other.Node == v.Node || other.Err != nil {

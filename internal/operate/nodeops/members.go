@@ -22,7 +22,7 @@ type Member = nodeclient.Outcome[messages.Survey]
 // Change is what an operation has done to one node, or the reason why it has failed.
 type Change = nodeclient.Outcome[messages.Outcome]
 
-// Runner runs procedures.
+// Runner runs operations.
 type Runner struct {
 	Progress func(n *nodeclient.Node, sentence string)
 	Wait     time.Duration // for a node to serve again, which may need its key holders

@@ -45,8 +45,8 @@ type Plan struct {
 }
 
 // NewPlan plans a recovery from a survey of all known nodes with [SurveyParameters.Raft].
-func NewPlan(members []Member, wish Request) (Plan, error) {
-	members = withoutForeign(members, wish)
+func NewPlan(members []Member, request Request) (Plan, error) {
+	members = withoutForeign(members, request)
 	answered, err := oneCluster(members)
 	if err != nil {
 		return Plan{}, err
@@ -54,10 +54,10 @@ func NewPlan(members []Member, wish Request) (Plan, error) {
 	if err := distinctIDs(answered); err != nil {
 		return Plan{}, err
 	}
-	p := Plan{Request: wish}
+	p := Plan{Request: request}
 	witness, hasActiveNode := first(answered, seesActiveNode)
 	switch {
-	case wish.Action == messages.Undo:
+	case request.Action == messages.Undo:
 		err = p.undo(answered)
 	case hasActiveNode:
 		err = p.finish(answered, witness)
@@ -90,16 +90,16 @@ func distinctIDs(answered []Member) error {
 	return nil
 }
 
-func (w Request) selects(m Member) bool {
-	return len(w.Only) == 0 || m.Node.Address == w.Keep || slices.Contains(w.Only, m.Node.Address)
+func (r Request) selects(m Member) bool {
+	return len(r.Only) == 0 || m.Node.Address == r.Keep || slices.Contains(r.Only, m.Node.Address)
 }
 
 // withoutForeign leaves out the nodes that the admin has not selected, and whose cluster has another name than that of
 // any selected node. An old address of the context may lead to one.
-func withoutForeign(members []Member, wish Request) []Member {
+func withoutForeign(members []Member, request Request) []Member {
 	var names []string
 	for _, m := range members {
-		if wish.selects(m) && m.Result.Cluster != "" {
+		if request.selects(m) && m.Result.Cluster != "" {
 			names = append(names, m.Result.Cluster)
 		}
 	}

@@ -73,7 +73,7 @@ func canFollow(m, active Member) bool {
 	return !parted && !wouldBeAlone && !hasOtherPeers && surplusOf(m, active).entries == 0
 }
 
-// checkKept refuses a wish to keep a node that is no part of the active node's cluster.
+// checkKept refuses a request to keep a node that is no part of the active node's cluster.
 func (p *Plan) checkKept(answered []Member, active Member) error {
 	if p.Keep == "" {
 		return nil

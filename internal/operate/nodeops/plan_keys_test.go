@@ -20,7 +20,7 @@ func TestRecoverySaysWhatTheKeptMemberHasMissed(t *testing.T) {
 	withoutA := leftout.Record{"a": {LeftOut: true}}
 	for name, c := range map[string]struct {
 		members []Member
-		wish    Request
+		request Request
 		want    string
 	}{
 		"another node has the rekey":     {[]Member{stale, current}, Request{Keep: "a"}, "a has missed a rekey. It requires"},
@@ -30,8 +30,8 @@ func TestRecoverySaysWhatTheKeptMemberHasMissed(t *testing.T) {
 		"it was left out":                {[]Member{stale}, Request{Recoveries: withoutA}, "has left out every node that answers"},
 		"it was left out, and is chosen": {[]Member{stale}, Request{Recoveries: withoutA, Keep: "a"}, "An earlier recovery has left a out"},
 	} {
-		c.wish.Action = messages.SetPeers
-		plan, err := NewPlan(c.members, c.wish)
+		c.request.Action = messages.SetPeers
+		plan, err := NewPlan(c.members, c.request)
 		if got := fmt.Sprint(plan.Warnings, err); !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %s, want %q", name, got, c.want)
 		}

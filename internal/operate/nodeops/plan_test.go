@@ -65,17 +65,17 @@ func TestPlanOfARecovery(t *testing.T) {
 	dead := Member{Node: &nodeclient.Node{Address: "e"}, Err: errors.New("no route")}
 	for name, c := range map[string]struct {
 		members []Member
-		wish    Request
+		request Request
 		want    string // the plan, or a part of the error
 	}{
 		"the later term wins": {members: []Member{member("a", 5, 100), member("b", 6, 98), dead},
 			want: "hold a, recover b, release , reset a, 3 missing"},
 		"an older log is kept on request, and the newer one is not destroyed": {
-			members: []Member{member("a", 5, 100), member("b", 6, 98)}, wish: Request{Keep: "a"},
+			members: []Member{member("a", 5, 100), member("b", 6, 98)}, request: Request{Keep: "a"},
 			want: "hold b, recover a, release , reset , 3 missing"},
 		"unreadable data may be more recent": {members: []Member{member("a", 5, 9), member("b", 0, 0, damaged)},
 			want: "b may have a more recent log"},
-		"unreadable data is not destroyed": {members: []Member{member("a", 5, 9), member("b", 0, 0, damaged)}, wish: Request{Keep: "a"},
+		"unreadable data is not destroyed": {members: []Member{member("a", 5, 9), member("b", 0, 0, damaged)}, request: Request{Keep: "a"},
 			want: "hold b, recover a, release , reset , 3 missing"},
 		"a quorum does not need unreadable data": {
 			members: []Member{member("a", 5, 9, moved), member("b", 5, 9), member("c", 5, 9), member("d", 0, 0, damaged)},
@@ -84,7 +84,7 @@ func TestPlanOfARecovery(t *testing.T) {
 			want: "hold a, recover b, release , reset a, 2 missing"},
 		"the more recent log of a removed node is not given up unasked": {members: []Member{member("a", 9, 9, removed), member("b", 5, 5)},
 			want: "a has a more recent log, and b lacks at least 4 of its log entries"},
-		"the admin is told what a choice costs": {members: []Member{member("a", 5, 100), member("b", 5, 150)}, wish: Request{Keep: "a"},
+		"the admin is told what a choice costs": {members: []Member{member("a", 5, 100), member("b", 5, 150)}, request: Request{Keep: "a"},
 			want: "a lacks at least 50 of its log entries"},
 		"older logs that could win the election start after it": {
 			members: []Member{member("d", 5, 9, moved), member("e", 5, 9, moved), member("a", 5, 59, moved)},
@@ -99,15 +99,15 @@ func TestPlanOfARecovery(t *testing.T) {
 			members: []Member{member("a", 5, 9), member("b", 5, 9), member("c", 5, 9, func(s *messages.Survey) { s.Address = "b:8201" })},
 			want:    "correct cluster_addr"},
 		"the node to keep is never reset": {members: []Member{member("a", 4, 60, alone, active), member("b", 9, 5000, held)},
-			wish: Request{Keep: "b"}, want: "cannot keep b"},
+			request: Request{Keep: "b"}, want: "cannot keep b"},
 		"a node that was spared is not reset unasked, although the cluster's log has outgrown it": {
 			members: []Member{member("a", 7, 900, wentOn(5, 100), active), member("b", 5, 150, held)},
 			want:    "a lacks at least 50 of its log entries\n  hint: --keep a"},
 		"a node that was spared is reset on request": {
-			members: []Member{member("a", 7, 900, wentOn(5, 100), active), member("b", 5, 150, held)}, wish: Request{Keep: "a"},
+			members: []Member{member("a", 7, 900, wentOn(5, 100), active), member("b", 5, 150, held)}, request: Request{Keep: "a"},
 			want: "reset b, 0 missing [b was left out"},
 		"an old node is not reset if it cannot keep a copy of what only it has": {
-			members: []Member{member("a", 7, 900, wentOn(5, 100), active), member("b", 5, 150, held, old)}, wish: Request{Keep: "a"},
+			members: []Member{member("a", 7, 900, wentOn(5, 100), active), member("b", 5, 150, held, old)}, request: Request{Keep: "a"},
 			want: "too old to keep a copy"},
 		"a later term does not hide what a recovery has left out": {
 			members: []Member{member("a", 7, 900, wentOn(5, 100)), member("b", 5, 150), member("c", 5, 150), member("d", 5, 150)},
@@ -118,14 +118,14 @@ func TestPlanOfARecovery(t *testing.T) {
 		"a node of another cluster with the same name is not chosen": {
 			members: []Member{member("a", 5, 9), member("x", 8, 80, alone)}, want: "a may belong to another cluster"},
 		"a node that is not selected is asked, but not changed": {members: []Member{member("a", 5, 9), member("b", 5, 50)},
-			wish: Request{Only: []string{"a"}}, want: "must also change"},
+			request: Request{Only: []string{"a"}}, want: "must also change"},
 		"a failing name server is no proof of death": {members: []Member{member("a", 5, 9), unasked(&net.DNSError{IsTimeout: true})},
 			want: "e could not be asked"},
 		"a node that refuses the client is alive": {
 			members: []Member{member("a", 5, 9), unasked(operator.Errorf(operator.Unauthenticated, "", "no"))}, want: "e could not be asked"},
 		"the name of a deleted machine is not found": {members: []Member{member("a", 5, 9), unasked(&net.DNSError{IsNotFound: true})},
 			want: "recover a"},
-		"recovery mode destroys nothing": {members: []Member{member("a", 5, 9), member("b", 5, 8)}, wish: Request{Action: messages.RecoveryMode},
+		"recovery mode destroys nothing": {members: []Member{member("a", 5, 9), member("b", 5, 8)}, request: Request{Action: messages.RecoveryMode},
 			want: "hold b, recover a, release , reset , 3 missing"},
 		"a quorum at new addresses is kept": {members: []Member{member("a", 5, 9, moved), member("b", 5, 9, moved), member("c", 5, 8)},
 			want: "hold abc, recover abc, release , reset , 2 missing"},
@@ -145,7 +145,7 @@ func TestPlanOfARecovery(t *testing.T) {
 		"a member that only the client cannot reach": {members: []Member{member("a", 5, 9, sees("a:8201", "e:8201")), dead},
 			want: "the server of the member e is running"},
 		"a member that only the client cannot reach is left out on request": {
-			members: []Member{member("a", 5, 9, sees("e:8201")), dead}, wish: Request{Keep: "a"},
+			members: []Member{member("a", 5, 9, sees("e:8201")), dead}, request: Request{Keep: "a"},
 			want: "hold , recover a, release , reset , 4 missing"},
 		"a survivor has the address of a dead member": {
 			members: []Member{member("a", 5, 9, sees("e:8201"), func(s *messages.Survey) { s.Address = "e:8201" })},
@@ -177,9 +177,9 @@ func TestPlanOfARecovery(t *testing.T) {
 		"a node that is joining is not reset": {
 			members: []Member{member("a", 6, 12, alone, active), member("b", 0, 0, is(cluster.AwaitsKeys))}, want: "needs no recovery"},
 		"a node returns to its copy although another one is active": {
-			members: []Member{member("a", 6, 12, active), member("b", 5, 9, hasCopy)}, wish: Request{Action: messages.Undo, Keep: "b"}, want: "recover b"},
+			members: []Member{member("a", 6, 12, active), member("b", 5, 9, hasCopy)}, request: Request{Action: messages.Undo, Keep: "b"}, want: "recover b"},
 		"an old node warns that a return keeps no copy": {
-			members: []Member{member("b", 5, 9, hasCopy, old)}, wish: Request{Action: messages.Undo, Keep: "b"}, want: "b keeps no copy"},
+			members: []Member{member("b", 5, 9, hasCopy, old)}, request: Request{Action: messages.Undo, Keep: "b"}, want: "b keeps no copy"},
 		"a clone is not taken for the member": {
 			members: []Member{member("a", 5, 9), {Node: &nodeclient.Node{Address: "x"}, Result: member("a", 5, 9).Result}},
 			want:    "a and x have the same node id"},
@@ -190,13 +190,13 @@ func TestPlanOfARecovery(t *testing.T) {
 		"no room for a copy":    {members: []Member{member("a", 5, 9, func(s *messages.Survey) { s.Raft.NoRoom = "it is full" })}, want: "a: it is full"},
 		"nobody answers":        {members: []Member{dead}, want: "no node has answered"},
 		"nobody has data":       {members: []Member{member("a", 0, 0)}, want: "restore a backup"},
-		"the kept node is dead": {members: []Member{member("a", 5, 9), dead}, wish: Request{Keep: "e"}, want: "e does not answer"},
+		"the kept node is dead": {members: []Member{member("a", 5, 9), dead}, request: Request{Keep: "e"}, want: "e does not answer"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if c.wish.Action == "" {
-				c.wish.Action = messages.SetPeers
+			if c.request.Action == "" {
+				c.request.Action = messages.SetPeers
 			}
-			p, err := NewPlan(c.members, c.wish)
+			p, err := NewPlan(c.members, c.request)
 			ids := func(members []Member) (out string) {
 				for _, m := range members {
 					out += m.Result.NodeID

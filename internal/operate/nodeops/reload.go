@@ -27,26 +27,26 @@ type Reload struct {
 
 // Reload reloads one node after the other. A node keeps its change only if new connections from this client, from the
 // other members and to the node's destinations get as far as they did before.
-func (r Runner) Reload(ctx context.Context, nodes []*nodeclient.Node, wish Reload) ([]Change, error) {
+func (r Runner) Reload(ctx context.Context, nodes []*nodeclient.Node, request Reload) ([]Change, error) {
 	// The members prove a change even if they are not selected.
 	members := sync.OnceValue(func() []*nodeclient.Node { return nodes[0].Cluster(ctx) })
-	change := func(ctx context.Context, v NodeStep) Change { return r.reload(ctx, v, wish, members()) }
-	return r.InTurn(ctx, nodes, Turn{Operation: operator.Reload, RiskQuorum: wish.RiskQuorum, Change: change})
+	change := func(ctx context.Context, v NodeStep) Change { return r.reload(ctx, v, request, members()) }
+	return r.InTurn(ctx, nodes, Turn{Operation: operator.Reload, RiskQuorum: request.RiskQuorum, Change: change})
 }
 
-func (r Runner) reload(ctx context.Context, v NodeStep, wish Reload, members []*nodeclient.Node) Change {
-	p := messages.ReloadParameters{StopParameters: v.Stop, Content: wish.Content, Forget: wish.Forget}
+func (r Runner) reload(ctx context.Context, v NodeStep, request Reload, members []*nodeclient.Node) Change {
+	p := messages.ReloadParameters{StopParameters: v.Stop, Content: request.Content, Forget: request.Forget}
 	var err error
-	if p.Credentials, err = signCredentials(v.Member, wish.Credentials); err != nil {
+	if p.Credentials, err = signCredentials(v.Member, request.Credentials); err != nil {
 		return Change{Node: v.Node, Err: err}
 	}
 	if !v.Result.AwaitsVerdicts {
-		return r.reloadEarlierRelease(ctx, v, p, wish.NoProof, members)
+		return r.reloadEarlierRelease(ctx, v, p, request.NoProof, members)
 	}
-	if p.Vouchers, err = vouchers(v.Member, wish.Content); err != nil {
+	if p.Vouchers, err = vouchers(v.Member, request.Content); err != nil {
 		return Change{Node: v.Node, Err: err}
 	}
-	if wish.NoProof {
+	if request.NoProof {
 		p.NoProof = true
 		return r.ask(ctx, v.Member, operator.Reload, p)
 	}

@@ -52,7 +52,7 @@ func (r Runner) Activate(ctx context.Context, nodes []*nodeclient.Node, u Upgrad
 	}})
 }
 
-// backAfterUpgrade returns the conditions of the visited server in which an upgrade may go on. If an earlier run has
+// backAfterUpgrade returns the conditions of the server in which an upgrade may go on. If an earlier run has
 // rebooted the node, nobody knows how well the server was before.
 func backAfterUpgrade(v NodeStep, rootHash string) func(cluster.Condition) bool {
 	rebootedEarlier := runsImage(v.Result, rootHash)

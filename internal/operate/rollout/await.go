@@ -22,7 +22,7 @@ func (r *run) await(ctx context.Context, before Cluster, replaces *removed) erro
 	return r.until(ctx, func(ctx context.Context, c Cluster) (string, error) {
 		m, joined := newcomer(before, c)
 		if joined {
-			stop() // Look has its report
+			stop() // The cluster has its report
 		} else {
 			if m.Node = atOldAddress(); m.Root != r.Target.Root || m.NodeID == replaces.ID {
 				return "no new node has joined" + holders, nil

@@ -97,7 +97,7 @@ func (b Baked) Image() (validate.Image, error) {
 	return validate.Image{Server: product, Parameters: b.Parameters, Release: version, StatedLevel: b.level, SinkVolume: b.sinkVolume}, err
 }
 
-// readNodeConfig reads a node.hcl. A wrong file would make every node look outdated. Package preflight checks its content.
+// readNodeConfig reads a node.hcl. A wrong file would make every node look outdated. Package validate checks its content.
 func readNodeConfig(name string) ([]byte, error) {
 	content, err := text.ReadFile(name)
 	if err != nil {

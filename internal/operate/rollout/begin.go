@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
@@ -20,7 +19,7 @@ func (r *run) tryToBegin(ctx context.Context) (waitsFor string, _ error) {
 	unread := key.Read(ctx)
 	earlier := key.Value
 	isOwn := earlier.Runner == r.name // The response to the last attempt was lost.
-	isHeld := earlier.Runner != "" && !isOwn && time.Since(key.Since()) < quorum.DefaultExpiry
+	isHeld := earlier.Runner != "" && !isOwn && !key.HasExpired(quorum.DefaultExpiry)
 	if unread == nil && isHeld {
 		return earlier.Runner + " is running, or has just been interrupted", nil
 	}

@@ -71,7 +71,7 @@ func GetCluster(ctx context.Context, api API) (Cluster, error) {
 
 var errNoAgent = errors.New("it has no agent")
 
-// getClusterExcept is Look without the agents of some members. A firewall in front of those would slow down every look.
+// getClusterExcept is [GetCluster] without the agents of some members. A firewall in front of those would slow down every look.
 func getClusterExcept(ctx context.Context, api API, withoutAgent []string) (Cluster, error) {
 	state, err := quorum.GetState(ctx, api)
 	if err != nil {

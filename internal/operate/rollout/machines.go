@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 )
 
 // occupant is what has the address of a removed member. The user's command may find its machine by that address.
@@ -113,7 +115,7 @@ func (r *run) finishReplacement(ctx context.Context, c Cluster, gone removed) er
 			p.Spares = max(p.Spares-1, 0)
 		}
 	})
-	if errors.Is(err, errTakenOver) {
+	if errors.Is(err, quorum.ErrTakenOver) {
 		return err // after any other error the next renewal stores the change
 	}
 	if r.Add != nil || complete {
@@ -128,7 +130,7 @@ func (r *run) finishReplacement(ctx context.Context, c Cluster, gone removed) er
 // add starts one more machine and waits for its node.
 func (r *run) add(ctx context.Context, c Cluster) error {
 	if len(c.Members) >= r.Size {
-		if err := r.record.update(ctx, func(p *progress) { p.Spares++ }); errors.Is(err, errTakenOver) {
+		if err := r.record.update(ctx, func(p *progress) { p.Spares++ }); errors.Is(err, quorum.ErrTakenOver) {
 			return err
 		}
 	}

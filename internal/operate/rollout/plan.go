@@ -22,7 +22,7 @@ type Target struct {
 	Old []string
 	// Foreign are the ids of members that have no agent, and are to be replaced.
 	Foreign []string
-	// Tolerate lists the kinds of obstacles that do not stop the rollout (see package takeover, and [LostShares]).
+	// Tolerate lists the kinds of obstacles that do not stop the rollout (see package failover, and [LostShares]).
 	Tolerate []string
 	// Audit are the audit devices that OpenBao declares with each of the node.hcl files; empty: unknown.
 	Audit []auditdevice.Table

@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/failover"
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 )
 
 const (
@@ -26,7 +27,7 @@ const (
 // leadership to each other.
 func (r *run) prove(ctx context.Context, c Cluster, old Member) (next step, waitsFor string, err error) {
 	if old.Active {
-		waitsFor, err = r.depart(ctx, c, old, r.departure.Run, func(context.Context) error { return nil })
+		waitsFor, err = r.underLock(ctx, c, old, r.removal.Run, func(context.Context) error { return nil })
 		if errors.Is(err, errStaysActive) {
 			err = fmt.Errorf("no new node could become active, so %s is active again and was not removed: %w", old.ID, err)
 		}
@@ -36,7 +37,7 @@ func (r *run) prove(ctx context.Context, c Cluster, old Member) (next step, wait
 	}
 	return func(ctx context.Context) error {
 		err := r.newNodeServes(ctx, old)
-		if r.proven = err == nil; r.proven || ctx.Err() != nil || errors.Is(err, errTakenOver) {
+		if r.proven = err == nil; r.proven || ctx.Err() != nil || errors.Is(err, quorum.ErrTakenOver) {
 			return err
 		}
 		r.Print(fmt.Sprintf("the proof has failed: %v", err))
@@ -64,7 +65,7 @@ func (r *run) newNodeServes(ctx context.Context, old Member) error {
 		case !active.Passes():
 			return r.Target.problem(active), nil
 		}
-		if err := r.record.update(ctx, func(*progress) {}); errors.Is(err, errTakenOver) {
+		if err := r.record.update(ctx, func(*progress) {}); errors.Is(err, quorum.ErrTakenOver) {
 			return "", err
 		} else if err != nil {
 			rounds = 0

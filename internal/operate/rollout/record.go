@@ -5,7 +5,6 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 )
 
@@ -35,8 +34,6 @@ type removed struct {
 	Untouched bool `json:"untouched,omitempty"`
 }
 
-var errTakenOver = errors.New("another rollout has taken over, because this one could not renew " + RecordPath + " in time")
-
 // record is the progress of this run. It is safe for concurrent use.
 type record struct {
 	mu     sync.Mutex
@@ -60,27 +57,15 @@ func (r *record) update(ctx context.Context, change func(*progress)) error {
 	if !r.stored {
 		return nil
 	}
-	err := r.key.Write(ctx, r.now)
-	if !errors.Is(err, quorum.ErrChanged) {
-		return err
-	}
-	// It may have been a write of this run whose response was lost.
-	if err := r.key.Read(ctx); err != nil {
-		return err
-	}
-	if r.key.Value.Runner != runner {
+	isOwn := func(p progress) bool { return p.Runner == runner }
+	err := r.key.Renew(ctx, isOwn, func(p *progress) { *p = r.now })
+	if errors.Is(err, quorum.ErrTakenOver) {
 		r.stored = false
-		return errTakenOver
 	}
-	return r.key.Write(ctx, r.now)
+	return err
 }
 
 // renew writes the record until the context ends, or until another rollout has taken it.
 func (r *record) renew(ctx context.Context) error {
-	for range wait.Every(quorum.DefaultExpiry / 4).Delayed().Attempts(ctx) {
-		if err := r.update(ctx, func(*progress) {}); errors.Is(err, errTakenOver) {
-			return err
-		}
-	}
-	return nil
+	return quorum.KeepAlive(ctx, quorum.DefaultExpiry/4, func() error { return r.update(ctx, func(*progress) {}) })
 }

@@ -28,7 +28,7 @@ func (r *run) remove(ctx context.Context, c Cluster, old Member) (next step, wai
 		_, err := r.Cluster.Seal(ctx, old.Host)
 		gone.Responded = err == nil
 	}
-	waitsFor, err = r.depart(ctx, c, old, r.departure.Remove, func(ctx context.Context) error {
+	waitsFor, err = r.underLock(ctx, c, old, r.removal.Remove, func(ctx context.Context) error {
 		if err := r.record.update(ctx, func(p *progress) { p.Removed = &gone }); err != nil {
 			return err
 		}
@@ -43,12 +43,12 @@ func (r *run) remove(ctx context.Context, c Cluster, old Member) (next step, wai
 	return func(context.Context) error { return nil }, "", nil
 }
 
-// departureMethod is the method Run or Remove of the rollout's departure.
-type departureMethod func(ctx context.Context, underLock func(context.Context) error) error
+// removalMethod is the method Run or Remove of the rollout's removal.
+type removalMethod func(ctx context.Context, underLock func(context.Context) error) error
 
-// depart makes one attempt to call act under the lock, when the cluster can lose a member and that is not active.
-func (r *run) depart(ctx context.Context, c Cluster, old Member, attempt departureMethod, act step) (waitsFor string, err error) {
-	d := &r.departure
+// underLock makes one attempt to call act under the lock, when the cluster can lose a member and that is not active.
+func (r *run) underLock(ctx context.Context, c Cluster, old Member, attempt removalMethod, act step) (waitsFor string, err error) {
+	d := &r.removal
 	d.Member = old.ID
 	d.Keep = r.keeps(old)
 	d.Inspect = func(ctx context.Context) (quorum.Holdings, error) { return r.Target.holdings(ctx, r.Cluster, old) }
@@ -84,7 +84,7 @@ func (r *run) depart(ctx context.Context, c Cluster, old Member, attempt departu
 		err = attempt(ctx, underLock)
 	}
 	switch {
-	case err == nil, vault.StatusCode(err) == http.StatusForbidden, errors.Is(err, errTakenOver), errors.Is(err, errStaysActive):
+	case err == nil, vault.StatusCode(err) == http.StatusForbidden, errors.Is(err, quorum.ErrTakenOver), errors.Is(err, errStaysActive):
 		return "", err
 	}
 	return err.Error(), nil
@@ -115,5 +115,5 @@ func (r *run) stepDown(ctx context.Context, old Member) error {
 func (r *run) handOver(ctx context.Context, old Member) error {
 	r.Print(old.ID + " is the active node: stepping down")
 	r.changed = true
-	return quorum.HandOver(ctx, r.Cluster, old.ID, r.departure.Pace)
+	return quorum.HandOver(ctx, r.Cluster, old.ID, r.removal.Pace)
 }

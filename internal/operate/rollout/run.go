@@ -45,14 +45,14 @@ type run struct {
 	Rollout
 	name      string // in the lock and the record
 	record    record
-	departure quorum.Removal
+	removal   quorum.Removal
 	continues bool   // an earlier run has left a record
 	changed   bool   // this run has asked for a change of the cluster or of a machine
 	removing  string // id of the last member whose removal this run has requested
 	stepDowns int
 	fits      bool     // the target has been compared with the cluster's needs since the last step
 	proven    bool     // a new node has served as the active node
-	warned    bool     // this run has printed a [Doubt]
+	warned    bool     // this run has printed a [ConfigWarning]
 	staged    []string // ids of the members on which this run has staged the image
 }
 
@@ -64,7 +64,7 @@ func (o *Rollout) Run(ctx context.Context) error {
 	}
 	r := &run{Rollout: *o, name: "rollout " + strings.ToLower(rand.Text()[:8])}
 	r.record.key = quorum.Key[progress]{API: r.Cluster, Name: "the record", Path: RecordPath, Pace: r.Interval / 4}
-	r.departure = quorum.Removal{API: r.Cluster, By: r.name, Expiry: quorum.DefaultExpiry, Pace: r.Interval / 4, Log: slog.New(slog.DiscardHandler)}
+	r.removal = quorum.Removal{API: r.Cluster, By: r.name, Expiry: quorum.DefaultExpiry, Pace: r.Interval / 4, Log: slog.New(slog.DiscardHandler)}
 	err := r.begin(ctx)
 	if err == nil {
 		err = r.whileRecorded(ctx)
