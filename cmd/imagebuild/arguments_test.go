@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
@@ -107,7 +108,7 @@ func TestRolloutPlanAsJSON(t *testing.T) {
 	port := liveNode(t)
 	code, out, stderr := cli("rollout", imageOf(t, strings.Repeat("b", 64)), "--api-port", port, "--agent-port", port,
 		"--all", "--format", "json")
-	var plan rolloutPlan
+	var plan rollout.Plan
 	if err := json.Unmarshal([]byte(out), &plan); err != nil || code != exitOK || len(plan.Nodes) != 1 {
 		t.Fatalf("exit status %d, %v: %s%s", code, err, out, stderr)
 	}

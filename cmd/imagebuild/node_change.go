@@ -104,13 +104,3 @@ func (f *changeFlags) print(c *cobra.Command, changes []nodeops.Change) error {
 		return []string{o.NodeID, string(o.Condition), o.Summary}
 	})
 }
-
-// inTurn runs an operation on the selected nodes, one at a time.
-func (f *changeFlags) inTurn(c *cobra.Command, nodes []*nodeclient.Node, operation string, parameters func(messages.StopParameters) any) error {
-	turn := nodeops.Turn{Operation: operation, RiskQuorum: f.riskQuorum, Parameters: parameters}
-	changes, err := f.runner(c).InTurn(c.Context(), nodes, turn)
-	if err != nil {
-		return err
-	}
-	return f.print(c, changes)
-}

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -14,19 +13,23 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/operate/holder"
-	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
 type recoverFlags struct {
 	changeFlags
-	keep, copy                                string
-	noCopy                                    bool
-	recoveryMode, generateRoot, undo, discard bool
+	action     messages.Action
+	keep, copy string
+	noCopy     bool
+}
+
+// recoverActionFlags are the commands below recover, which were released as its flags.
+var recoverActionFlags = map[string]messages.Action{
+	"undo": messages.Undo, "discard-copies": messages.Discard, "generate-root": messages.GenerateRoot, "recovery-mode": messages.RecoveryMode,
 }
 
 func newNodeRecoverCommand() *cobra.Command {
-	var f recoverFlags
+	f := recoverFlags{action: messages.SetPeers}
 	c := &cobra.Command{
 		Use:   "recover",
 		Short: "Recover a cluster that has lost its quorum or its addresses",
@@ -50,11 +53,8 @@ The command requires the role admin, and so do the commands below it.`,
 	f.registerKeep(c, "recover from this `NODE` alone, instead of the recommended ones")
 	c.AddCommand(newRecoverUndoCommand(), newDiscardCopiesCommand(), newGenerateRootCommand(), newRecoveryModeCommand())
 
-	// These commands were released as flags.
-	for name, mode := range map[string]*bool{
-		"undo": &f.undo, "discard-copies": &f.discard, "generate-root": &f.generateRoot, "recovery-mode": &f.recoveryMode,
-	} {
-		c.Flags().BoolVar(mode, name, false, "")
+	for name := range recoverActionFlags {
+		c.Flags().Bool(name, false, "")
 		commandline.OldFlag(c, name, "node recover "+name)
 	}
 	f.registerCopy(c)
@@ -87,126 +87,89 @@ func (f *recoverFlags) registerCopy(c *cobra.Command) {
 	c.Flags().StringVar(&f.copy, "copy", "", "return to the copy `NAME` instead of the newest one")
 }
 
+// check also takes the action from the released flags.
 func (f *recoverFlags) check(c *cobra.Command) error {
-	modes := slices.DeleteFunc([]bool{f.recoveryMode, f.generateRoot, f.undo, f.discard}, func(set bool) bool { return !set })
+	actions := 0
+	for name, action := range recoverActionFlags {
+		if isSet, _ := c.Flags().GetBool(name); isSet { // The commands below recover lack these flags.
+			f.action = action
+			actions++
+		}
+	}
+	undoes := f.action == messages.Undo
+	keepsData := f.action == messages.GenerateRoot || f.action == messages.Discard
 	switch {
-	case len(modes) > 1:
+	case actions > 1:
 		return errors.New("--recovery-mode, --generate-root, --undo and --discard-copies are mutually exclusive")
-	case f.keep == "" && (f.undo || c.Flags().Changed("keep")):
+	case f.keep == "" && (undoes || c.Flags().Changed("keep")):
 		return errors.New("name a node with --keep")
-	case (f.generateRoot || f.discard) && (f.keep != "" || f.noCopy):
+	case keepsData && (f.keep != "" || f.noCopy):
 		return errors.New("--keep and --no-copy do not apply to --generate-root and --discard-copies")
-	case c.Flags().Changed("copy") && (!f.undo || f.copy == ""):
+	case c.Flags().Changed("copy") && (!undoes || f.copy == ""):
 		return errors.New("--copy requires the command undo, and the name of a copy")
 	case f.wait < 0:
 		return errors.New("--timeout must not be negative")
-	case f.riskQuorum && !f.generateRoot:
+	case f.riskQuorum && f.action != messages.GenerateRoot:
 		return errors.New("--risk-quorum requires the command generate-root")
 	}
 	return nil
 }
 
 func (f *recoverFlags) run(c *cobra.Command) error {
-	nodes, err := f.nodes(c, operator.Survey)
-	if err != nil {
-		return err
+	recovery, refusal := f.plan(c)
+	if refusal != nil && len(recovery.Members) == 0 {
+		return refusal
 	}
-	asked := nodes
-	if !f.generateRoot && !f.discard {
-		asked, err = f.withAllKnown(c, nodes)
-	}
-	if err != nil {
-		return err
-	}
-	kept, err := f.kept(c)
-	if err != nil {
-		return err
-	}
-	if kept != nil && !slices.Contains(asked, kept) {
-		asked = append(slices.Clone(asked), kept)
-	}
-	members := nodeops.SurveyAll(c.Context(), asked, messages.SurveyParameters{Raft: true})
 	out := c.OutOrStdout()
 	if f.json() {
 		out = c.ErrOrStderr()
 	}
 	var survivors strings.Builder
-	if err := printSurvivors(&survivors, members); err != nil {
+	if err := printSurvivors(&survivors, recovery.Members); err != nil {
 		return err
 	}
-	plan, err := f.plan(c, members, nodes, kept)
-	if err != nil {
+	if refusal != nil {
 		fmt.Fprint(out, &survivors)
-		return err
+		return refusal
 	}
-	steps := plan.Steps()
-	switch {
-	case f.generateRoot:
-		steps = []string{"Restart these servers one at a time. Until its next restart, each allows generate-root without a token."}
-	case f.discard:
-		steps = []string{"Delete the copies of the Raft data on these nodes."}
-	}
-	shown := commandline.Plan{Text: survivors.String() + "\n", Steps: steps, Warnings: plan.Warnings, Record: out}
+	shown := commandline.Plan{Text: survivors.String() + "\n", Steps: recovery.Steps, Warnings: recovery.Warnings, Record: out}
 	if f.riskQuorum {
 		shown.Warn(quorumAtRisk)
 	}
-	shown.Document = recoveryDocument(members, steps, shown.Warnings)
+	shown.Document = recoveryDocument(recovery.Members, shown.Steps, shown.Warnings)
 	if err := commandline.ConfirmPlan(c, shown); err != nil {
 		return err
 	}
-	switch {
-	case f.generateRoot:
-		return f.inTurn(c, nodes, operator.Recover, func(stop messages.StopParameters) any {
-			return messages.RecoverParameters{StopParameters: stop, Action: messages.GenerateRoot}
-		})
-	case f.discard:
-		changes, err := f.runner(c).DiscardCopies(c.Context(), members)
-		return errors.Join(err, f.print(c, changes))
+	changes, err := recovery.Apply(c.Context())
+	if err != nil {
+		return err
 	}
-	return f.print(c, f.runner(c).Recover(c.Context(), plan))
+	return f.print(c, changes)
 }
 
-// kept returns the node of --keep, or nil.
-func (f *recoverFlags) kept(c *cobra.Command) (*nodeclient.Node, error) {
-	if f.keep == "" {
-		return nil, nil
-	}
-	s, err := f.session(c)
+func (f *recoverFlags) plan(c *cobra.Command) (nodeops.Recovery, error) {
+	nodes, err := f.nodes(c, operator.Survey)
 	if err != nil {
-		return nil, err
+		return nodeops.Recovery{}, err
 	}
-	nodes, err := s.Nodes(f.keep)
-	if err != nil {
-		return nil, err
-	}
-	return nodes[0], nil
-}
-
-func (f *recoverFlags) plan(c *cobra.Command, members []nodeops.Member, selected []*nodeclient.Node, kept *nodeclient.Node) (nodeops.Plan, error) {
-	wish := nodeops.Request{Action: messages.SetPeers, Copy: f.copy, NoCopy: f.noCopy}
-	if len(f.named) > 0 {
-		for _, n := range selected {
-			wish.Only = append(wish.Only, n.Address)
-		}
-	}
-	switch {
-	case f.generateRoot, f.discard:
-		return nodeops.Plan{}, nil
-	case f.recoveryMode:
-		wish.Action = messages.RecoveryMode
-	case f.undo:
-		wish.Action = messages.Undo
-	}
-	if kept != nil {
-		wish.Keep = kept.Address
+	switch f.action {
+	case messages.GenerateRoot:
+		return f.runner(c).PlanGenerateRoot(c.Context(), nodes, f.riskQuorum), nil
+	case messages.Discard:
+		return f.runner(c).PlanDiscardCopies(c.Context(), nodes), nil
 	}
 	session, err := f.session(c)
 	if err != nil {
-		return nodeops.Plan{}, err
+		return nodeops.Recovery{}, err
 	}
-	wish.Recoveries = session.Recoveries()
-	wish.Shares, _ = holder.New(session, nil, nil).Folder.List() // The shares that can be read are evidence enough.
-	return nodeops.NewPlan(members, wish)
+	request := nodeops.Request{Action: f.action, Keep: f.keep, Copy: f.copy, NoCopy: f.noCopy}
+	if len(f.named) > 0 {
+		for _, n := range nodes {
+			request.Only = append(request.Only, n.Address)
+		}
+	}
+	request.Shares, _ = holder.New(session, nil, nil).Folder.List() // The shares that can be read are evidence enough.
+	return f.runner(c).PlanRecovery(c.Context(), session, nodes, request)
 }
 
 func recoveryDocument(members []nodeops.Member, steps, warnings []string) any {

@@ -1,6 +1,10 @@
 package main
 
-import "github.com/spf13/cobra"
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+)
 
 func newRecoverUndoCommand() *cobra.Command {
 	c := &cobra.Command{
@@ -11,7 +15,7 @@ The plan names the other copies, which --copy selects. The node first keeps a co
 		Example: `  imagebuild node recover undo --keep 10.0.1.11 --dry-run
   imagebuild node recover undo --keep 10.0.1.11`,
 	}
-	f := recoverFlags{undo: true}
+	f := recoverFlags{action: messages.Undo}
 	f.attach(c, "one node: replaces its Raft data with an earlier copy")
 	f.registerTimeout(c)
 	f.registerKeep(c, "return this `NODE` to its copy")
@@ -27,7 +31,7 @@ func newDiscardCopiesCommand() *cobra.Command {
 recoveries can then no longer be undone. The command fails if a node does not answer.`,
 		Example: `  imagebuild node recover discard-copies`,
 	}
-	f := recoverFlags{discard: true}
+	f := recoverFlags{action: messages.Discard}
 	f.attach(c, "the selected nodes: deletes the copies of their Raft data")
 	f.registerTimeout(c)
 	return c
@@ -42,7 +46,7 @@ func newGenerateRootCommand() *cobra.Command {
 applies to one start of the server, and "imagebuild node restart" ends it.`,
 		Example: `  imagebuild node recover generate-root`,
 	}
-	f := recoverFlags{generateRoot: true}
+	f := recoverFlags{action: messages.GenerateRoot}
 	f.attach(c, "the selected nodes: restarts their servers, and allows generate-root without a token")
 	f.registerTimeout(c)
 	f.registerRisk(c)
@@ -58,7 +62,7 @@ generate a token for its raw storage. This applies to one start of the server, a
 docs/guides/recover-quorum.md describes how the other nodes join again.`,
 		Example: `  imagebuild node recover recovery-mode`,
 	}
-	f := recoverFlags{recoveryMode: true}
+	f := recoverFlags{action: messages.RecoveryMode}
 	f.attach(c, "the cluster: stops its servers, and starts one of them in recovery mode")
 	f.registerTimeout(c)
 	f.registerKeep(c, "start the server of this `NODE`, instead of the recommended one")

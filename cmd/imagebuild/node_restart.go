@@ -5,6 +5,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
 const inTurnHelp = `
@@ -46,7 +47,11 @@ func turnCommand(operation, what, action string, c *cobra.Command) *cobra.Comman
 		if err := f.confirm(c, nodes, action); err != nil {
 			return err
 		}
-		return f.inTurn(c, nodes, operation, nil)
+		changes, err := f.runner(c).InTurn(c.Context(), nodes, nodeops.Turn{Operation: operation, RiskQuorum: f.riskQuorum})
+		if err != nil {
+			return err
+		}
+		return f.print(c, changes)
 	}
 	f.register(c)
 	f.registerTimeout(c, "wait")

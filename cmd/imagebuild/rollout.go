@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/exec"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,7 +21,7 @@ import (
 type rolloutFlags struct {
 	image, user, passwordFile string
 	apiPort, agentPort, size  int
-	patience                  time.Duration
+	timeout                   time.Duration
 	configs                   []string
 	all, adopt, dryRun        bool
 	inPlace                   inPlaceFlags
@@ -30,13 +29,6 @@ type rolloutFlags struct {
 	tolerate                  []string
 	format                    *string
 }
-
-const (
-	// rolloutPace is the polling interval. Autopilot itself updates every two seconds.
-	rolloutPace = 2 * time.Second
-	// rolloutSettle is how long a new node may fail, until its server has opened its ports and locked its memory.
-	rolloutSettle = 90 * time.Second
-)
 
 func newRolloutCommand() *cobra.Command {
 	var f rolloutFlags
@@ -99,56 +91,7 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
 			if err != nil {
 				return &usageError{c.CommandPath(), err}
 			}
-			target, err := f.target(c)
-			if err != nil {
-				return err
-			}
-			source, err := f.source()
-			if err != nil {
-				return err
-			}
-			var slots rollout.Slots
-			if f.inPlace.on {
-				var disk io.Closer
-				f.inPlace.nodes.wait = f.patience
-				if slots, disk, err = f.inPlace.open(c, f.image); err != nil {
-					return err
-				}
-				defer disk.Close()
-			}
-			makePlan := func() (rolloutPlan, error) { return planRollout(c.Context(), source, slots, target, &f) }
-			if f.plans(args) {
-				return f.printPlan(c, makePlan)
-			}
-			if err := f.confirm(c, args, makePlan); err != nil {
-				return err
-			}
-			r := &rollout.Rollout{
-				Cluster: source, Target: target, All: f.all, Adopt: f.adopt, InPlace: slots,
-				Size: f.size, Timeout: f.patience, Settle: rolloutSettle, Interval: rolloutPace,
-				Replace: func(ctx context.Context, m rollout.Member) error {
-					return replaceBy(ctx, args, target, m, c.ErrOrStderr())
-				},
-				Print: func(line string) {
-					fmt.Fprintf(c.OutOrStdout(), "%s  %s\n", time.Now().UTC().Format(time.TimeOnly), page.Printable(line))
-				},
-			}
-			if f.test != "" {
-				r.Check = func(ctx context.Context, active rollout.Member) error {
-					if err := replaceBy(ctx, []string{"sh", "-c", f.test}, target, active, c.ErrOrStderr()); err != nil {
-						return fmt.Errorf("--smoke-test: %w", err)
-					}
-					return nil
-				}
-			}
-			if f.add != "" {
-				r.Add = func(ctx context.Context, members int) error {
-					return runFor(ctx, []string{"sh", "-c", f.add}, target, c.ErrOrStderr(), "STRONGROOM_SIZE="+strconv.Itoa(members))
-				}
-			} else if target.Release == "" && slots == nil { // a node checks that itself
-				r.Print("warning: the image does not say which release its server is; a node with an older one than the cluster cannot join")
-			}
-			return r.Run(c.Context())
+			return f.run(c, args)
 		},
 	}
 	commandline.PreferUse(c, "rollout IMAGE [flags] [-- COMMAND [ARG]...]")
@@ -161,10 +104,10 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
 	c.Flags().BoolVar(&f.adopt, "adopt", false, "also replace members that have no agent; requires --add")
 	c.Flags().StringVar(&f.test, "smoke-test", "", "with --adopt: shell `COMMAND` that must succeed while a new node is active")
 	c.Flags().StringSliceVar(&f.tolerate, "tolerate", nil, "go on in spite of obstacles of this `KIND`: audit, plugins, leases or shares")
-	commandline.Timeout(c, &f.patience, 20*time.Minute,
+	commandline.Timeout(c, &f.timeout, 20*time.Minute,
 		"wait this `TIME` for each new node, and for the cluster to become healthy", "patience")
 	c.Flags().IntVar(&f.apiPort, "api-port", 8200, "`PORT` of the servers' API")
-	c.Flags().IntVar(&f.agentPort, "agent-port", 9810, "`PORT` of the agents")
+	c.Flags().IntVar(&f.agentPort, "agent-port", rollout.DefaultAgentPort, "`PORT` of the agents")
 	c.Flags().StringVar(&f.user, "agent-user", "", "log in to the agents as `USER`, if node.hcl sets basic_auth")
 	c.Flags().StringVar(&f.passwordFile, "agent-password-file", "", "`FILE` with the password of --agent-user")
 	commandline.Renamed(c, "all", "replace-all")
@@ -176,22 +119,42 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
 	})
 }
 
-// target reads the image and the files of --node-config, and checks that they fit each other.
-func (f *rolloutFlags) target(c *cobra.Command) (rollout.Target, error) {
-	read, err := rollout.ReadBaked(f.image, f.configs)
+func (f *rolloutFlags) run(c *cobra.Command, command []string) error {
+	files := rollout.Files{Image: f.image, NodeConfigs: f.configs, InPlace: f.inPlace.on}
+	target, err := files.ReadTarget(func(finding string) { c.PrintErrln(finding) })
 	if err != nil {
-		return rollout.Target{}, err
+		return err
 	}
-	if err := checkNodeConfigs(c, &read, f); err != nil {
-		return rollout.Target{}, err
-	}
-	target := read.Target
 	target.Tolerate = f.tolerate
-	if f.inPlace.on { // An upgrade delivers no node.hcl, so another file does not make a node outdated.
-		target.Checked = target.Configs
-		target.Configs = nil
+	source, err := f.source()
+	if err != nil {
+		return err
 	}
-	return target, nil
+	r := rollout.New(source, target, f.timeout, func(line string) {
+		fmt.Fprintf(c.OutOrStdout(), "%s  %s\n", time.Now().UTC().Format(time.TimeOnly), page.Printable(line))
+	})
+	r.All = f.all
+	r.Adopt = f.adopt
+	r.Size = f.size
+	r.OtherSize = "pass another --size"
+	if f.inPlace.on {
+		f.inPlace.nodes.wait = f.timeout
+		slots, disk, err := f.inPlace.open(c, f.image)
+		if err != nil {
+			return err
+		}
+		defer disk.Close()
+		r.InPlace = slots
+	} else {
+		r.ReplaceWith(rollout.Replacement{Add: f.add, Destroy: command, SmokeTest: f.test}, execTo(c.ErrOrStderr()))
+	}
+	if f.plans(command) {
+		return f.printPlan(c, r)
+	}
+	if err := f.confirm(c, r, command); err != nil {
+		return err
+	}
+	return r.Apply(c.Context())
 }
 
 // plans reports whether the command line only asks for the plan.
@@ -237,8 +200,8 @@ func (f *rolloutFlags) check(c *cobra.Command, args []string) (command []string,
 	if f.size < 0 {
 		mistakes = append(mistakes, fmt.Errorf("--size: %d is negative", f.size))
 	}
-	if f.patience <= 0 {
-		mistakes = append(mistakes, fmt.Errorf("--timeout: %s is not positive", f.patience))
+	if f.timeout <= 0 {
+		mistakes = append(mistakes, fmt.Errorf("--timeout: %s is not positive", f.timeout))
 	}
 	for flag, port := range map[string]int{"--api-port": f.apiPort, "--agent-port": f.agentPort} {
 		if port < 1 || port > 65535 {
@@ -264,18 +227,16 @@ func (f *rolloutFlags) source() (*rollout.Source, error) {
 	return s, nil
 }
 
-// replaceBy runs the user's command for one node.
-func replaceBy(ctx context.Context, argv []string, target rollout.Target, m rollout.Member, output io.Writer) error {
-	return runFor(ctx, argv, target, output, "STRONGROOM_NODE_ID="+m.ID, "STRONGROOM_NODE_HOST="+m.Host)
-}
-
-// runFor runs one of the user's commands, with more variables in its environment.
-func runFor(ctx context.Context, argv []string, target rollout.Target, output io.Writer, variables ...string) error {
-	command := exec.CommandContext(ctx, argv[0], argv[1:]...)
-	command.Env = append(append(os.Environ(), variables...), "STRONGROOM_IMAGE_VERSION="+target.Version)
-	command.Stdout, command.Stderr = output, output
-	if err := command.Run(); err != nil {
-		return fmt.Errorf("%s: %w", argv[0], err)
+// execTo runs the user's commands in the environment of this process.
+func execTo(output io.Writer) rollout.Exec {
+	return func(ctx context.Context, argv, variables []string) error {
+		command := exec.CommandContext(ctx, argv[0], argv[1:]...)
+		command.Env = append(os.Environ(), variables...)
+		command.Stdout = output
+		command.Stderr = output
+		if err := command.Run(); err != nil {
+			return fmt.Errorf("%s: %w", argv[0], err)
+		}
+		return nil
 	}
-	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hcldec"
 
 	"github.com/strongroom/strongroom/internal/conventions/surface"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/plugin"
 	"github.com/strongroom/strongroom/internal/plugin/datasource"
 )
@@ -20,7 +21,7 @@ func TestSurfaceOfCommands(t *testing.T) {
 
 func TestSurfaceOfPlans(t *testing.T) {
 	all := surface.Promises{}
-	surface.Fields(all, "strongroom.rollout-plan/v1", reflect.TypeFor[rolloutPlan](), "json")
+	surface.Fields(all, "strongroom.rollout-plan/v1", reflect.TypeFor[rollout.Plan](), "json")
 	surface.Keep(t, "plans", all)
 }
 

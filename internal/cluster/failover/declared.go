@@ -45,7 +45,7 @@ func (n Needs) auditChanges(ctx context.Context, node Node) []Obstacle {
 		found = append(found, Obstacle{Kind: Audit,
 			Reason: "the node would remove the audit device " + path + ", which it does not declare",
 			Hint: "declare the device in node.hcl; if it is to go, or stays because it was enabled through the API, " +
-				`add tolerate = ["audit"] to the join block, and pass --tolerate audit to a rollout`})
+				`add tolerate = ["audit"] to the join block, and run imagebuild rollout --tolerate audit`})
 	}
 	return found
 }

@@ -47,7 +47,7 @@ func BenchmarkRollout(b *testing.B) {
 		})
 		started := time.Now()
 		r.Print = func(line string) { b.Logf("%3.0f s  %s", time.Since(started).Seconds(), line) }
-		if err := r.Run(b.Context()); err != nil {
+		if err := r.Apply(b.Context()); err != nil {
 			b.Fatal(err)
 		}
 		took := time.Since(started)

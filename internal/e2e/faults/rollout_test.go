@@ -74,7 +74,7 @@ func (s *storm) roll(ctx context.Context, patience time.Duration) error {
 			r.Size = s.size
 		}
 	})
-	err := r.Run(ctx)
+	err := r.Apply(ctx)
 	s.locked(func() {
 		if s.note("the rollout has ended: %v", err); err == nil {
 			s.recorded = false

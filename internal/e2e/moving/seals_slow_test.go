@@ -204,7 +204,7 @@ func (m *migration) refusesRollout(active string) {
 	source, err := rollout.FromEnvironment(8200, 9810)
 	must.NoError(m.t, err)
 	r := rollout.Rollout{Cluster: source, All: true, Timeout: time.Minute, Interval: time.Second, Print: func(string) {}}
-	if err := r.Run(m.t.Context()); err == nil || !strings.Contains(err.Error(), "nothing was changed") || !strings.Contains(err.Error(), "is changing its seal") {
+	if err := r.Apply(m.t.Context()); err == nil || !strings.Contains(err.Error(), "nothing was changed") || !strings.Contains(err.Error(), "is changing its seal") {
 		m.t.Fatalf("the rollout ends with %v", err)
 	}
 }

@@ -51,7 +51,7 @@ func (s *site) rollOut(image *slotwritertest.Image, until string) (rebooted []st
 		InPlace: rollout.NodeSlots{Session: s.sessions[operator.Operator], Runner: runner, Request: nodeops.Upgrade{Image: image.Parts()}},
 		Timeout: world.Patience, Settle: world.Patience, Interval: time.Second,
 		Print: func(line string) { s.t.Log(time.Now().Format(time.TimeOnly), line) },
-	}).Run(ctx)
+	}).Apply(ctx)
 	return rebooted, err
 }
 

@@ -38,7 +38,7 @@ func (r *run) adoptionOf(ctx context.Context, c Cluster, earlier *adoption) (*ad
 	if earlier != nil && len(c.among(earlier.Servers)) > 0 {
 		if !r.Adopt {
 			return nil, hints.With(errors.New("an unfinished rollout is replacing members that have no agent"),
-				"run it again with --adopt and --add")
+				"finish it with imagebuild rollout --adopt --add")
 		}
 		return earlier, nil
 	}

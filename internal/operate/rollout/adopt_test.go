@@ -159,8 +159,8 @@ func TestAdoptContinuesAfterAnInterruptionAtEveryLine(t *testing.T) {
 					t.Errorf("line %d: n1 is removed without a proof", at)
 				}
 			}
-			interrupted = r.Run(ctx) != nil
-			err := r.Run(t.Context())
+			interrupted = r.Apply(ctx) != nil
+			err := r.Apply(t.Context())
 			if left := slices.ContainsFunc([]string{"n1", "n2", "n3"}, func(id string) bool {
 				_, runs := p.seals[id]
 				return runs || p.Server(id) != nil
@@ -178,7 +178,7 @@ func TestSilentAgentOfANewNodeDoesNotMakeItAnOldServer(t *testing.T) {
 		p.expect(r, "new1: no route", "add 4")
 		p.expect(r, "new1: no route", "")
 		r.Adopt = false
-		p.expect(r, "run it again with --adopt", "")
+		p.expect(r, "finish it with imagebuild rollout --adopt", "")
 	})
 }
 

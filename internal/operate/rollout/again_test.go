@@ -103,9 +103,9 @@ func TestRolloutCanBeCutOffAtEveryWrite(t *testing.T) {
 					}
 					return p.note(request)
 				}
-				finished = rollout().Run(ctx) == nil && writes < cut
+				finished = rollout().Apply(ctx) == nil && writes < cut
 				p.Before, p.After = nil, p.note
-				err := rollout().Run(t.Context())
+				err := rollout().Apply(t.Context())
 				if left := slices.ContainsFunc([]string{"n1", "n2", "n3"}, func(id string) bool { _, runs := p.agents[id]; return runs }); err != nil || left || p.started != 3 || p.fewest < floor {
 					t.Errorf("add %t, cut at write %d: %v after %q", add, cut, err, p.log)
 				}
@@ -127,7 +127,7 @@ func TestTwoRolloutsAtOnceReplaceEachNodeOnce(t *testing.T) {
 				return nil
 			}
 			both.Go(func() {
-				if err := r.Run(t.Context()); err != nil {
+				if err := r.Apply(t.Context()); err != nil {
 					t.Error(err)
 				}
 			})

@@ -28,7 +28,7 @@ func TestRolloutComparesDeclaredAuditDevices(t *testing.T) {
 		play(t, 3, func(t *testing.T, p *played) {
 			r := p.handBuilt(map[string]string{sanitized: c.origins})
 			must.NoError(t, r.Target.Declare(c.declared))
-			err := r.Run(t.Context())
+			err := r.Apply(t.Context())
 			if got := fmt.Sprint(err); !strings.Contains(got, want) || err != nil && !strings.Contains(got, "nothing was changed") {
 				t.Errorf("got %v, want %q", err, want)
 			}

@@ -78,7 +78,7 @@ func ReadBaked(name string, configs []string) (Baked, error) {
 	for _, config := range configs {
 		content, err := readNodeConfig(config)
 		if err != nil {
-			return Baked{}, fmt.Errorf("--node-config: %w", err)
+			return Baked{}, fmt.Errorf("read node.hcl: %w", err)
 		}
 		t.Configs = append(t.Configs, node.Digest(content))
 		t.NodeConfigs = append(t.NodeConfigs, NodeConfig{config, content})

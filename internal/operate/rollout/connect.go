@@ -6,6 +6,9 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 )
 
+// DefaultAgentPort is the port of the agents, unless their image was baked with another one.
+const DefaultAgentPort = 9810
+
 // FromEnvironment returns a source whose clients are configured by Vault's environment variables. The agents are
 // reached with the same certificates as the servers.
 func FromEnvironment(apiPort, agentPort int) (*Source, error) {

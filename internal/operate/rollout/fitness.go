@@ -143,7 +143,7 @@ func refusalOf(obstacles []failover.Obstacle) error {
 	for _, o := range obstacles {
 		reasons = append(reasons, o.Reason)
 		if o.Kind == failover.Leases {
-			o.Hint += ", and pass --tolerate leases"
+			o.Hint += ", and run imagebuild rollout --tolerate leases"
 		}
 		if !slices.Contains(remedies, o.Hint) {
 			remedies = append(remedies, o.Hint)

@@ -24,8 +24,8 @@ type Slots interface {
 	Upgrade(context.Context, Member) error
 }
 
-// AdmitsInPlace returns an error that names each member that would refuse the image.
-func AdmitsInPlace(ctx context.Context, slots Slots, c Cluster, members []Member) error {
+// admitsInPlace returns an error that names each member that would refuse the image.
+func admitsInPlace(ctx context.Context, slots Slots, c Cluster, members []Member) error {
 	if len(c.Members) == 1 {
 		return hints.With(fmt.Errorf("%s is the only member, so its reboot is an outage", c.Members[0].ID),
 			"an admin can accept that with imagebuild node upgrade --risk-quorum")
@@ -86,12 +86,14 @@ func (r *run) mayBeOnTrial(c Cluster) (Member, bool) {
 
 // decideStaging lets no member get the image unless all of them accept it.
 func (r *run) decideStaging(ctx context.Context, c Cluster, members []Member) (next step, waitsFor string, err error) {
-	err = AdmitsInPlace(ctx, r.InPlace, c, members)
+	err = admitsInPlace(ctx, r.InPlace, c, members)
 	if err == nil {
 		return func(ctx context.Context) error { return r.stage(ctx, members) }, "", nil
 	}
-	// A node goes on with the upgrade that an interrupted run has asked for.
-	if operator.ErrorOf(err).Code == operator.Busy {
+	// A node goes on with the upgrade that an interrupted run has asked for, and then reboots.
+	code := operator.ErrorOf(err).Code
+	r.sawBusy = r.sawBusy || code == operator.Busy
+	if r.sawBusy && code != operator.Refused {
 		return nil, err.Error(), nil
 	}
 	return nil, "", err

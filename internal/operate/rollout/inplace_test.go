@@ -16,13 +16,16 @@ import (
 type playedSlots struct {
 	*played
 	refuses, fallsBack, fails string // ids of members
-	busyUntil                 time.Time
+	busyUntil, downUntil      time.Time
 	staged                    []string
 }
 
 func (s *playedSlots) Check(_ context.Context, m Member) error {
 	if time.Now().Before(s.busyUntil) {
 		return operator.Errorf(operator.Busy, "wait", "another operation is changing this node")
+	}
+	if time.Now().Before(s.downUntil) {
+		return errors.New("connection refused")
 	}
 	if m.ID == s.refuses {
 		return errors.New("it refuses")
@@ -106,6 +109,13 @@ func TestInPlaceWaitsForANodeThatAnEarlierRunHasRebooted(t *testing.T) {
 func TestInPlaceWaitsForTheOperationOfAnInterruptedRun(t *testing.T) {
 	play(t, 3, func(_ *testing.T, p *played) {
 		s := &playedSlots{played: p, busyUntil: time.Now().Add(30 * time.Second)}
+		p.expect(s.rollout(), "", "stage, upgrade n3, upgrade n2, upgrade n1")
+	})
+}
+
+func TestInPlaceWaitsForTheRebootThatEndsTheOperationOfAnInterruptedRun(t *testing.T) {
+	play(t, 3, func(_ *testing.T, p *played) {
+		s := &playedSlots{played: p, busyUntil: time.Now().Add(10 * time.Second), downUntil: time.Now().Add(30 * time.Second)}
 		p.expect(s.rollout(), "", "stage, upgrade n3, upgrade n2, upgrade n1")
 	})
 }

@@ -29,7 +29,7 @@ func (s NodeSlots) find(ctx context.Context, m Member) nodeops.Member {
 	}
 	found := nodeops.SurveyAll(ctx, nodes, messages.SurveyParameters{})[0]
 	if found.Err == nil && found.Result.NodeID != m.ID {
-		found.Err = operator.Errorf(operator.WrongNode, "select the cluster's context with --context", "the node at %s is %q",
+		found.Err = operator.Errorf(operator.WrongNode, "check that the context and the token are for the same cluster", "the node at %s is %q",
 			found.Node.Address, found.Result.NodeID)
 	} else if found.Err != nil {
 		found.Err = fmt.Errorf("cannot reach its operator API: %w", found.Err)

@@ -42,12 +42,12 @@ func TestSizeIsNotTakenFromTheMiddleOfAnotherRollout(t *testing.T) {
 			return nil
 		}
 		ended := make(chan error, 1)
-		go func() { ended <- first.Run(t.Context()) }()
+		go func() { ended <- first.Apply(t.Context()) }()
 		<-oneMissing
 
 		second := p.rollout()
 		second.Cluster = &overtaken{p, RecordPath, func() { must.NoError(t, <-ended) }}
-		err := second.Run(t.Context())
+		err := second.Apply(t.Context())
 		if got := strings.Join(p.log, ", "); err != nil || got != allOfThree {
 			t.Errorf("%v after %s", err, got)
 		}

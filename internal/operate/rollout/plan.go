@@ -2,107 +2,129 @@ package rollout
 
 import (
 	"cmp"
+	"context"
 	"slices"
-	"time"
-
-	"github.com/hashicorp/go-version"
-
-	"github.com/strongroom/strongroom/internal/vault/auditdevice"
+	"strings"
 )
 
-// Target is what all nodes are to run.
-type Target struct {
-	Root    string // root hash of the image, hex
-	Version string // of the image, for messages
-	// Configs are the digests of the node.hcl files that a node may have; empty: any.
-	Configs []string
-	// Checked are the digests of node.hcl files that are known to fit the image, and that no node needs to have.
-	Checked []string
-	// Old are the ids of members that are replaced whatever they run.
-	Old []string
-	// Foreign are the ids of members that have no agent, and are to be replaced.
-	Foreign []string
-	// Tolerate lists the kinds of obstacles that do not stop the rollout (see package failover, and [LostShares]).
-	Tolerate []string
-	// Audit are the audit devices that OpenBao declares with each of the node.hcl files; empty: unknown.
-	Audit []auditdevice.Table
-
-	// The rest is for [Target.Admits], which does not check what is empty.
-	Server     string               // "vault", "openbao"
-	Release    string               // of the server: "1.21.1"
-	Parameters map[string]string    // of the image's profile
-	Waivers    map[string]time.Time // when the waiver of each failing must control expires
+// Plan is what a rollout would do. Its JSON is released.
+type Plan struct {
+	Schema       string        `json:"schema"`
+	ImageVersion string        `json:"image_version"`
+	InPlace      bool          `json:"in_place,omitempty"`
+	Nodes        []PlannedNode `json:"nodes"`
+	Refusal      string        `json:"refusal,omitempty"` // why the rollout would be refused
+	Steps        []string      `json:"steps,omitempty"`   // if members without an agent are replaced
+	Notice       string        `json:"notice,omitempty"`
+	Warning      string        `json:"warning,omitempty"` // why the new nodes may refuse their node.hcl
 }
 
-// ForImage is the usual reason of [Target.Outdated].
-const ForImage = "image"
+// PlannedNode is one member in a [Plan].
+type PlannedNode struct {
+	ID         string `json:"id"`
+	Host       string `json:"host"`
+	Role       string `json:"role"`
+	Healthy    bool   `json:"healthy"`
+	Image      string `json:"image,omitempty"`
+	RunsTarget bool   `json:"runs_target"`
+	Verdict    string `json:"verdict,omitempty"`
+	AgentError string `json:"agent_error,omitempty"`
+	Order      int    `json:"order,omitempty"`  // the node's place among those that are replaced, from 1
+	Reason     string `json:"reason,omitempty"` // why the node is replaced
+}
 
-// forDown is the reason for a member that is not healthy, and whose image is unknown.
-const forDown = "down"
-
-// Outdated says why a member is to be replaced; empty: it stays. A healthy member whose image is unknown stays.
-func (t Target) Outdated(m Member) string {
-	switch {
-	case slices.Contains(t.Foreign, m.ID):
-		return "no agent"
-	case slices.Contains(t.Old, m.ID):
-		return "requested"
-	case m.Root == "" && m.Healthy:
-		return ""
-	case m.Root == "":
-		return forDown
-	case m.Root != t.Root:
-		return ForImage
-	case !t.allowsConfig(m.Node):
-		return "node.hcl"
+// Plan returns what [Rollout.Apply] would do now. It changes nothing.
+func (r *Rollout) Plan(ctx context.Context) (Plan, error) {
+	c, err := GetCluster(ctx, r.Cluster)
+	if err != nil {
+		return Plan{}, err
 	}
-	return ""
+	target := r.Target
+	if r.Adopt {
+		target.Foreign = c.WithoutAgent()
+	}
+	if r.All {
+		target.Old = c.IDs()
+	}
+	plan := Plan{Schema: "strongroom.rollout-plan/v1", ImageVersion: target.Version, InPlace: r.InPlace != nil,
+		Nodes: plannedNodes(c, target), Steps: c.Steps(target)}
+	if order := c.Order(target); len(order) > 0 {
+		err := r.checkTarget(ctx, c, target, false)
+		if err == nil && r.InPlace != nil {
+			err = admitsInPlace(ctx, r.InPlace, c, order)
+		}
+		if err != nil {
+			plan.Refusal = err.Error()
+		}
+	}
+	if warning := target.ConfigWarning(c); warning != nil {
+		plan.Warning = warning.String()
+	}
+	if unreachable := c.WithoutAgent(); len(unreachable) > 0 && !r.Adopt {
+		plan.Notice = "No agent can be reached at " + strings.Join(unreachable, ", ") +
+			". If these servers have none, replace them with imagebuild rollout --adopt. Otherwise check firewall.monitoring in node.hcl."
+	}
+	return plan, nil
 }
 
-func (t Target) allowsConfig(n Node) bool {
-	return len(t.Configs) == 0 || slices.Contains(t.Configs, n.Config)
+// checkTarget runs the checks that refuse a rollout, for its plan and before each of its steps. knownToFit leaves out the
+// comparison with the cluster's needs, which takes many requests.
+func (r *Rollout) checkTarget(ctx context.Context, c Cluster, target Target, knownToFit bool) error {
+	if err := target.Admits(c); err != nil {
+		return err
+	}
+	fits := target.Fits
+	if knownToFit { // A member can still begin to change its seal while the rollout waits.
+		fits = target.keepsSeal
+	}
+	if err := fits(ctx, r.Cluster, c); err != nil {
+		return err
+	}
+	if r.InPlace != nil {
+		return nil
+	}
+	return target.sparesShares(ctx, r.Cluster, c)
 }
 
-// Order returns the members to replace, in this order: those that the quorum cannot count on; standbys that do not pass; other standbys, the
-// oldest version of the image first; the active node last, because clients notice its replacement.
-func (c Cluster) Order(target Target) []Member {
-	outdated := slices.DeleteFunc(slices.Clone(c.Members), func(m Member) bool { return target.Outdated(m) == "" })
-	slices.SortStableFunc(outdated, func(a, b Member) int {
-		return cmp.Or(falseFirst(a.Active, b.Active), falseFirst(a.serves(), b.serves()), falseFirst(a.Passes(), b.Passes()),
-			compareVersions(a.Version, b.Version), cmp.Compare(a.ID, b.ID))
-	})
-	return outdated
-}
-
-// IDs returns the ids of all members.
-func (c Cluster) IDs() []string {
-	var ids []string
+func plannedNodes(c Cluster, target Target) []PlannedNode {
+	var nodes []PlannedNode
+	order := map[string]int{}
+	for i, m := range c.Order(target) {
+		order[m.ID] = i + 1
+	}
 	for _, m := range c.Members {
-		ids = append(ids, m.ID)
+		n := PlannedNode{
+			ID: m.ID, Host: m.Host, Role: "standby", Healthy: m.Healthy, Image: strings.TrimSpace(m.Image),
+			RunsTarget: m.Root == target.Root, Verdict: string(m.Verdict), Order: order[m.ID],
+		}
+		switch {
+		case m.Active:
+			n.Role = "active"
+		case !m.Voter:
+			n.Role = "non-voter"
+		}
+		if slices.Contains(target.Foreign, m.ID) {
+			n.AgentError = "no agent"
+		} else if m.AgentError != nil {
+			n.AgentError = m.AgentError.Error()
+		}
+		if n.Order > 0 {
+			n.Reason = target.Outdated(m)
+		}
+		nodes = append(nodes, n)
+	}
+	return nodes
+}
+
+// Outdated returns the ids of the nodes that get the image, in the order of their turns.
+func (p Plan) Outdated() []string {
+	nodes := slices.Clone(p.Nodes)
+	slices.SortFunc(nodes, func(a, b PlannedNode) int { return cmp.Compare(a.Order, b.Order) })
+	var ids []string
+	for _, n := range nodes {
+		if n.Order > 0 {
+			ids = append(ids, n.ID)
+		}
 	}
 	return ids
-}
-
-// falseFirst sorts false before true.
-func falseFirst(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case b:
-		return -1
-	}
-	return 1
-}
-
-// compareVersions sorts by version number. Versions that are not valid numbers come first, sorted as text.
-func compareVersions(a, b string) int {
-	x, errX := version.NewVersion(a)
-	y, errY := version.NewVersion(b)
-	switch {
-	case errX == nil && errY == nil:
-		return x.Compare(y)
-	case errX != nil && errY != nil:
-		return cmp.Compare(a, b)
-	}
-	return falseFirst(errX == nil, errY == nil)
 }

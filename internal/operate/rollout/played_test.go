@@ -155,7 +155,7 @@ func (p *played) addFirst() *Rollout {
 func (p *played) expect(r *Rollout, failure, changes string) {
 	p.t.Helper()
 	p.log, p.printed = nil, nil
-	err := r.Run(p.t.Context())
+	err := r.Apply(p.t.Context())
 	if (err == nil) != (failure == "") || err != nil && !strings.Contains(err.Error(), failure) {
 		p.t.Errorf("got the error %v, want %q", err, failure)
 	}

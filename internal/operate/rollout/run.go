@@ -38,9 +38,20 @@ type Rollout struct {
 	Settle   time.Duration // how long a new node may fail verification while its server is starting
 	Interval time.Duration // interval between two queries of the cluster
 	Print    func(string)  // called with each step, for people
+	// OtherSize tells the user how to change Size, such as "pass another size".
+	OtherSize string
 }
 
-// run is the state of one call of Run.
+// New returns a rollout with the intervals for a real cluster. The caller sets InPlace, or calls [Rollout.ReplaceWith].
+func New(cluster API, target Target, timeout time.Duration, print func(string)) *Rollout {
+	return &Rollout{
+		Cluster: cluster, Target: target, Timeout: timeout, Print: print,
+		Interval: 2 * time.Second,  // as autopilot's
+		Settle:   90 * time.Second, // until a server has opened its ports and locked its memory
+	}
+}
+
+// run is the state of one call of Apply.
 type run struct {
 	Rollout
 	name      string // in the lock and the record
@@ -53,18 +64,23 @@ type run struct {
 	fits      bool     // the target has been compared with the cluster's needs since the last step
 	proven    bool     // a new node has served as the active node
 	warned    bool     // this run has printed a [ConfigWarning]
+	sawBusy   bool     // a node was still running the operation of an earlier run
 	staged    []string // ids of the members on which this run has staged the image
 }
 
-// Run replaces one node after the other, and stops at the first new one that does not pass. After an error or an interruption another Run
+// Apply replaces one node after the other, and stops at the first new one that does not pass. After an error or an interruption another call
 // continues, and removes no healthy member while the cluster has less than its intended size.
-func (o *Rollout) Run(ctx context.Context) error {
+func (o *Rollout) Apply(ctx context.Context) error {
 	if o.Adopt && o.Add == nil {
 		return errors.New("members without an agent can be replaced only if new nodes are added first")
 	}
 	r := &run{Rollout: *o, name: "rollout " + strings.ToLower(rand.Text()[:8])}
 	r.record.key = quorum.Key[progress]{API: r.Cluster, Name: "the record", Path: RecordPath, Pace: r.Interval / 4}
 	r.removal = quorum.Removal{API: r.Cluster, By: r.name, Expiry: quorum.DefaultExpiry, Pace: r.Interval / 4, Log: slog.New(slog.DiscardHandler)}
+	removesFirst := r.Add == nil && r.InPlace == nil
+	if removesFirst && r.Target.Release == "" {
+		r.Print("warning: the image does not say which release its server is; a node with an older one than the cluster cannot join")
+	}
 	err := r.begin(ctx)
 	if err == nil {
 		err = r.whileRecorded(ctx)
@@ -136,18 +152,7 @@ func (r *run) decide(ctx context.Context, c Cluster) (next step, waitsFor string
 	}
 	order, surplus := c.Order(r.Target), len(c.Members)-r.Size
 	if len(order) > 0 || surplus < 0 {
-		if err := r.Target.Admits(c); err != nil {
-			return nil, "", err
-		}
-		// The seal is checked each time: a member can begin to wait for its key holders while the rollout waits.
-		if r.fits {
-			err = r.Target.keepsSeal(ctx, r.Cluster, c)
-		} else {
-			err = r.Target.Fits(ctx, r.Cluster, c)
-		}
-		if err == nil && r.InPlace == nil {
-			err = r.Target.SparesShares(ctx, r.Cluster, c)
-		}
+		err = r.checkTarget(ctx, c, r.Target, r.fits)
 		r.fits = err == nil
 		if !r.fits {
 			waitsFor, err = waitIfUnanswered(err)
@@ -157,9 +162,9 @@ func (r *run) decide(ctx context.Context, c Cluster) (next step, waitsFor string
 	r.warnOnce(r.Target.ConfigWarning(c))
 	switch {
 	case surplus < 0 && r.Add == nil:
-		return nil, fmt.Sprintf("the cluster has %d of %d members: start the missing machine, or pass another --size", len(c.Members), r.Size), nil
+		return nil, fmt.Sprintf("the cluster has %d of %d members: start the missing machine, or %s", len(c.Members), r.Size, r.OtherSize), nil
 	case surplus > 0 && (r.Add == nil || len(order) == 0):
-		return nil, fmt.Sprintf("the cluster has %d of %d members: remove the surplus, or pass another --size", len(c.Members), r.Size), nil
+		return nil, fmt.Sprintf("the cluster has %d of %d members: remove the surplus, or %s", len(c.Members), r.Size, r.OtherSize), nil
 	case len(order) > 0 && r.InPlace != nil:
 		return r.decideInPlace(ctx, c, order, problems)
 	case len(order) > 0 && r.Target.Outdated(order[0]) == forDown && r.blind(c):
@@ -177,7 +182,7 @@ func (r *run) decide(ctx context.Context, c Cluster) (next step, waitsFor string
 	case r.Add != nil && surplus <= 0:
 		return func(ctx context.Context) error { return r.add(ctx, c) }, "", nil
 	case len(c.Members) == 1:
-		return nil, "", hints.With(fmt.Errorf("%s is the only member: replacing it would destroy the cluster", order[0].ID), "use --add, which lets the new node join first")
+		return nil, "", hints.With(fmt.Errorf("%s is the only member: replacing it would destroy the cluster", order[0].ID), "imagebuild rollout --add lets the new node join first")
 	}
 	for _, m := range order {
 		if m.AgentError != nil && !errors.Is(m.AgentError, errNoAgent) {
@@ -197,7 +202,7 @@ func (r *run) blind(c Cluster) bool {
 func (r *run) summary() string {
 	line := fmt.Sprintf("all %d nodes run %s and pass verification", r.Size, r.Target.Version)
 	if !r.changed && len(r.Target.Configs) == 0 && !r.All && r.InPlace == nil {
-		line += "; node.hcl was not compared (see --node-config and --replace-all)"
+		line += "; node.hcl was not compared (see imagebuild rollout --node-config, and imagebuild rollout --replace-all)"
 	}
 	return line
 }

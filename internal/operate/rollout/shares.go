@@ -28,9 +28,9 @@ type shareReader interface {
 	shareOwners(ctx context.Context, host string) ([]string, error)
 }
 
-// SparesShares returns an error if a machine that is to be replaced may keep the only copy of a key share. A member whose
+// sparesShares returns an error if a machine that is to be replaced may keep the only copy of a key share. A member whose
 // agent is silent cannot be asked, and must remain replaceable.
-func (t Target) SparesShares(ctx context.Context, api API, c Cluster) error {
+func (t Target) sparesShares(ctx context.Context, api API, c Cluster) error {
 	order := c.Order(t)
 	if len(order) > 0 && !order[0].serves() { // The shares on other machines are no reason to keep a dead member.
 		order = order[:1]
@@ -56,7 +56,7 @@ func (t Target) holdings(ctx context.Context, api API, m Member) (quorum.Holding
 	}
 	owners, err := agents.shareOwners(ctx, m.Host)
 	if err != nil {
-		err = fmt.Errorf("cannot tell whether %s keeps key shares (--tolerate shares skips this): %w", m.ID, err)
+		err = fmt.Errorf("cannot tell whether %s keeps key shares (imagebuild rollout --tolerate shares skips this): %w", m.ID, err)
 		return quorum.Holdings{}, unanswered{err}
 	}
 	return quorum.Holdings{ShareOwners: owners}, nil

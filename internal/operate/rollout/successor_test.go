@@ -62,7 +62,7 @@ func TestSecondRunReplacesADeadMemberWhoseCommandNeverBegan(t *testing.T) {
 			}
 			return p.note(request)
 		}
-		if err := p.rollout().Run(ctx); err == nil || strings.Join(p.log, ", ") != "remove n3" {
+		if err := p.rollout().Apply(ctx); err == nil || strings.Join(p.log, ", ") != "remove n3" {
 			t.Fatalf("got %v after %q", err, p.log)
 		}
 		p.After = p.note
@@ -86,7 +86,7 @@ func TestRolloutDoesNotSucceedWhileTheCommandFailsForAMachineThatAnswers(t *test
 		r := p.addFirst()
 		r.Replace = func(context.Context, Member) error { return errors.New("exit status 1") }
 		p.expect(r, "cannot be replaced", "add 4, remove n3")
-		if err := r.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "n3 was removed from the cluster, but cannot be replaced") {
+		if err := r.Apply(t.Context()); err == nil || !strings.Contains(err.Error(), "n3 was removed from the cluster, but cannot be replaced") {
 			t.Errorf("got %v after %q", err, p.log)
 		}
 	})

@@ -31,22 +31,22 @@ func (t Target) ConfigWarning(c Cluster) *ConfigWarning {
 	return nil
 }
 
-func (d *ConfigWarning) String() string {
-	const doubt = "the new nodes may refuse their node.hcl, because the image "
-	if d.change.EarlierRelease {
-		return hints.Text(doubt+"was baked by an earlier release than the image of "+d.member,
+func (w *ConfigWarning) String() string {
+	const prefix = "the new nodes may refuse their node.hcl, because the image "
+	if w.change.EarlierRelease {
+		return hints.Text(prefix+"was baked by an earlier release than the image of "+w.member,
 			"check the file with imagebuild node check --image")
 	}
-	return hints.Text(doubt+"differs from the image of "+d.member+" in "+strings.Join(d.change.Stricter, " and "),
-		"check their file with --node-config, or pass --add, which lets each new node join before a member is removed")
+	return hints.Text(prefix+"differs from the image of "+w.member+" in "+strings.Join(w.change.Stricter, " and "),
+		"check their file with imagebuild rollout --node-config; imagebuild rollout --add lets each new node join before a member is removed")
 }
 
-// warnOnce prints the first doubt of a run.
-func (r *run) warnOnce(d *ConfigWarning) {
-	if d == nil || r.warned {
+// warnOnce prints the first warning of a run.
+func (r *run) warnOnce(w *ConfigWarning) {
+	if w == nil || r.warned {
 		return
 	}
 	r.warned = true
-	reason, hint := hints.Split(d.String())
+	reason, hint := hints.Split(w.String())
 	r.Print("warning: " + reason + "; " + hint)
 }

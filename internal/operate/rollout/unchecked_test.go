@@ -73,7 +73,7 @@ func TestUncheckedNodeConfigIsOnlyAWarning(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			play(t, 3, func(t *testing.T, p *played) {
-				if err := prepare(p).Run(t.Context()); err != nil || !p.hasPrinted("warning: the new nodes may refuse their node.hcl") {
+				if err := prepare(p).Apply(t.Context()); err != nil || !p.hasPrinted("warning: the new nodes may refuse their node.hcl") {
 					t.Errorf("%v; it has printed %q", err, p.printed)
 				}
 			})

@@ -86,7 +86,7 @@ func upgrade(t *testing.T, openbao bool, from, to program) {
 			f.stop(gone.Host)
 			return f.join(ctx, f.start(to))
 		},
-	}).Run(t.Context())
+	}).Apply(t.Context())
 	stop()
 	n := <-written
 	if err != nil {
