@@ -9,7 +9,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
@@ -56,8 +55,7 @@ func (f *changeFlags) json() bool {
 }
 
 func (f *changeFlags) runner(c *cobra.Command) nodeops.Runner {
-	progress := func(n *nodeclient.Node, sentence string) { progressOf(c, n)(page.Printable(sentence)) }
-	return nodeops.Runner{Progress: progress, Wait: f.wait, Pace: 250 * time.Millisecond}
+	return nodeops.NewRunner(f.wait, func(line string) { printErrLine(c, line) })
 }
 
 // confirm has an action on each of the nodes confirmed. The name of a node completes the action's sentence.

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 
@@ -9,8 +8,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -48,7 +45,7 @@ names each value that the node could not try.`,
 				if p.Forget {
 					return &usageError{c.CommandPath(), errors.New("--node-config and --from-source are mutually exclusive")}
 				}
-				if p.Content, err = readNodeConfig(file); err != nil {
+				if p.Content, err = nodeops.ReadNodeConfig(file); err != nil {
 					return err
 				}
 			}
@@ -113,20 +110,6 @@ func (f *changeFlags) confirmReload(c *cobra.Command, nodes []*nodeclient.Node, 
 		warnings = append(warnings, "With --no-proof a node keeps the change even if nobody can connect to it afterwards.")
 	}
 	return f.confirm(c, nodes, action, warnings...)
-}
-
-func readNodeConfig(file string) ([]byte, error) {
-	content, err := text.ReadFileUpTo(file, node.MaxConfigSize)
-	if err == nil {
-		content, err = text.UTF8(content)
-	}
-	if err == nil && len(bytes.TrimSpace(content)) == 0 {
-		err = errors.New("the file is empty")
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", file, err)
-	}
-	return content, nil
 }
 
 // readCredentialChanges fills in the values of a request, and checks it.

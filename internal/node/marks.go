@@ -24,6 +24,8 @@ const (
 	KeptConfigPath = "/var/lib/hostcheck/kept-config.json"
 	// IgnoredConfigPath exists while the node cannot tell the file at KeptConfigPath from a planted one.
 	IgnoredConfigPath = "/run/hostcheck/kept-config-ignored"
+	// ReloadTrialPath exists until a reload has been kept or taken back.
+	ReloadTrialPath = "/run/hostcheck/trial.json"
 	// SeedExposedPath exists while the move of the seed's secrets to the encrypted store waits, or after it has failed.
 	SeedExposedPath = "/run/hostcheck/seed-exposed"
 )
@@ -33,6 +35,8 @@ const (
 	KeptNotice = "a reload has kept a node.hcl, which is used instead of the source's until the source changes"
 	// IgnoredNotice is the notice for [IgnoredConfigPath], and replaces KeptNotice. A client recognises it too.
 	IgnoredNotice = "a kept node.hcl could not be verified, and is not in use: " + KeptRemedy
+	// ReloadNotice is the notice for [ReloadTrialPath]. A client recognises it too.
+	ReloadNotice = "a reload has not finished, so the node may still return to its previous node.hcl"
 	// KeptRemedy ends the doubt about a kept node.hcl, also on a node of an earlier release.
 	KeptRemedy = "send the file again with this release's imagebuild node reload --node-config, or discard it with --from-source"
 )
@@ -45,6 +49,7 @@ func Notices(root string) []string {
 		{ResetPath, "a reset has not finished: run imagebuild node reset"},
 		{GenerateRootPath, "generate-root needs no token until the server restarts"},
 		{RecoveryModePath, "the server runs in recovery mode until it restarts"},
+		{ReloadTrialPath, ReloadNotice},
 		{KeptConfigPath, KeptNotice},
 		{IgnoredConfigPath, IgnoredNotice},
 		{SeedExposedPath, "secrets are still readable on the seed's partition: imagebuild node logs --unit " +

@@ -341,7 +341,7 @@ rollout:
   - says: ["has fallen back from"]
     from: [internal/operate/nodeops]
     cause: The image has failed its trial on a node that is [upgraded in place](../guides/upgrade-in-place.md).
-    remedy: Fix the reason that follows. Roll out the fixed image, or pass `--retry` if the cause was not in the image.
+    remedy: Fix the reason that follows. Roll out the fixed image, or run `imagebuild node forget-images` first if the cause was not in the image.
   - says: ["is down, and cannot get the image"]
     from: [internal/operate/rollout]
     cause: A member that should be upgraded in place is switched off.
@@ -349,7 +349,7 @@ rollout:
   - says: ["the cluster has … of … members"]
     from: [internal/operate/rollout]
     cause: A machine is missing, or has failed to join.
-    remedy: Start or replace that machine. If the cluster is meant to be smaller, pass `--size`.
+    remedy: Start or replace that machine. If the cluster is meant to be smaller, change its directory, or pass `--size` to `rollout`.
   - says: ["the active node has not heard from …"]
     from: [internal/cluster/quorum]
     cause: That member has just failed, or does not apply the Raft log.

@@ -46,6 +46,8 @@ type Trial struct {
 	AllowOlderServer bool `json:"allow_older_server,omitempty"`
 	// Reason is why the trial has given up, or what it is waiting for. It is empty if the trial had no chance to record one.
 	Reason string `json:"reason,omitempty"`
+	// AwaitsOperator means that the gate has passed, and that the trial lacks only the request of an operator.
+	AwaitsOperator bool `json:"awaits_operator,omitempty"`
 }
 
 // Failure is an image whose trial has ended in a return to the other slot.
@@ -53,6 +55,9 @@ type Failure struct {
 	Image
 	Reason string    `json:"reason"`
 	Time   time.Time `json:"time"` // of the return
+	// Unattended means that the trial lacked only the request of an operator, and that no client has reported trying to
+	// send one. Such a failure says nothing about the image.
+	Unattended bool `json:"unattended,omitempty"`
 }
 
 // State is the content of the file.
@@ -132,6 +137,15 @@ func (s State) Failure(rootHash string) *Failure {
 		}
 	}
 	return nil
+}
+
+// CheckNotFailed returns an error if a trial has shown that the image does not work on this node.
+func (s State) CheckNotFailed(rootHash string) error {
+	f := s.Failure(rootHash)
+	if f == nil || f.Unattended {
+		return nil
+	}
+	return fmt.Errorf("%s has failed on this node before: %s", f.Image, f.Reason)
 }
 
 // Older reports whether a server is older than one that has opened the data.

@@ -126,7 +126,7 @@ func (o Options) ignoreKept(ctx context.Context, why error) error {
 	if o.imageIsOnTrial() {
 		// The previous image may be using the file, and the source's node.hcl may even name another seal.
 		return hints.With(fmt.Errorf("this image cannot verify %s: %s", node.KeptConfigPath, reason),
-			"when the node has fallen back, "+node.KeptRemedy+"; then upgrade with --retry")
+			"when the node has fallen back, "+node.KeptRemedy+"; then run imagebuild node forget-images, and upgrade again")
 	}
 	if errors.Is(why, stored.ErrNewer) {
 		return hints.With(errors.New(reason), "upgrade the node again, or discard the file with imagebuild node reload --from-source")

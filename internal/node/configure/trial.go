@@ -24,7 +24,7 @@ import (
 const (
 	// trialPath contains the [Trial], followed by its [Verdict]. It is on a tmpfs, so a power cut ends the trial, and
 	// nobody can plant one on the disk.
-	trialPath = "/run/hostcheck/trial.json"
+	trialPath = node.ReloadTrialPath
 	// fingerprintPath contains a digest of all that the server reads only when it starts.
 	fingerprintPath = "/run/hostcheck/server.sha256"
 )

@@ -17,7 +17,7 @@ import (
 )
 
 // ifIntended ends the hint of a refusal that depends on the [Terms], which an admin can waive.
-const ifIntended = "; if the change is intended, an admin can pass --no-proof"
+const ifIntended = "; if the change is intended, an admin can use imagebuild node reload --no-proof"
 
 // checkTried refuses a node.hcl that is known to be worse than the previous one, before any of it takes effect.
 func (o Options) checkTried(tried source.Document) error {

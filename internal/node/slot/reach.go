@@ -36,6 +36,7 @@ func (n Node) AwaitOperator(ctx context.Context, log *slog.Logger, requests func
 		}
 		// Somebody may reset a machine that does not answer, and GiveUp does not run then.
 		s.state.Trial.Reason = notReached
+		s.state.Trial.AwaitsOperator = true
 		return s.save()
 	})
 	if err != nil || !waits {
@@ -72,5 +73,17 @@ func (n Node) awaitsOperator() bool {
 	if err != nil || state.Trial == nil {
 		return false
 	}
-	return state.Trial.Reason == notReached && !n.reached()
+	return state.Trial.AwaitsOperator && !n.reached()
+}
+
+// MarkAttended records that a client has tried to reach the node throughout its latest failed trial.
+func (n Node) MarkAttended() error {
+	return n.change(func(s *step) error {
+		f := s.state.Failure(s.state.FellBack)
+		if f == nil {
+			return nil
+		}
+		f.Unattended = false
+		return s.save()
+	})
 }

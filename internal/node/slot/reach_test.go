@@ -55,7 +55,7 @@ func TestTrialThatNobodyReachesFallsBackAndSaysSo(t *testing.T) {
 				end(m)
 				must.NoError(m.t, m.boot(old))
 				must.NoError(m.t, m.Accept(m.log)) // The newer server has not opened the data.
-				if f := m.state().Failure(next.RootHash); f == nil || f.Reason != notReached {
+				if f := m.state().Failure(next.RootHash); f == nil || f.Reason != notReached || !f.Unattended {
 					t.Errorf("the failure is %+v", f)
 				}
 			})

@@ -93,7 +93,7 @@ func (s *step) noteReturn(log *slog.Logger, now time.Time, own entry, others []e
 			return nil // It is armed, and somebody has chosen this entry in the loader.
 		case i >= 0:
 			s.forget(t.RootHash)
-			failure := slotstate.Failure{Image: t.Image, Reason: cmp.Or(t.Reason, noReason), Time: now.UTC()}
+			failure := slotstate.Failure{Image: t.Image, Reason: cmp.Or(t.Reason, noReason), Time: now.UTC(), Unattended: t.AwaitsOperator}
 			s.state.Failed = append(s.state.Failed[max(0, len(s.state.Failed)+1-maxFailures):], failure)
 			s.state.FellBack, s.state.Staged = t.RootHash, nil
 		default: // Arm was interrupted.
@@ -173,6 +173,7 @@ func (n Node) GiveUp(log *slog.Logger, reason string) error {
 		if err == nil {
 			err = s.useUp(own)
 		}
+		s.state.Trial.AwaitsOperator = s.awaitsOperator()
 		s.state.Trial.Reason = strings.ToValidUTF8(reason[:min(len(reason), maxReason)], "")
 		return errors.Join(err, s.save())
 	})

@@ -112,15 +112,14 @@ func (w Writer) Admit(o *Offer, insist Insist) error {
 	if err := cmp.Or(w.suitsNode(o), w.suitsFirmware(o), w.suitsTPM(o), w.findsCredentials(o), w.fitsDisk(o)); err != nil {
 		return err
 	}
-	if f := state.Failure(o.RootHash); f != nil && !insist.Retry {
-		return hints.With(fmt.Errorf("%s has failed on this node before: %s", o.Image, f.Reason),
-			"fix the image, or pass --retry if the cause was elsewhere")
+	if err := state.CheckNotFailed(o.RootHash); err != nil && !insist.Retry {
+		return hints.With(err, "fix the image, or run imagebuild node forget-images if the cause was elsewhere")
 	}
 	if server, known := release.Parse(o.manifest.Slots.ServerRelease); !known {
 		return errors.New("the image's manifest does not name the release of its server")
 	} else if state.Older(server) && !insist.OlderServer {
 		return hints.With(fmt.Errorf("the image's server %s is older than %s, which has opened this node's data", server,
-			state.NewestServer), "an admin can pass --allow-older-server, if that release can read the data")
+			state.NewestServer), "an admin can run imagebuild node upgrade --allow-older-server, if that release can read the data")
 	}
 	if insist.Older {
 		return nil
@@ -230,7 +229,7 @@ func (w Writer) notOlder(o *Offer) error {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
 		own[name] = strings.Trim(value, `"`)
 	}
-	const hint = "an admin can pass --allow-older"
+	const hint = "an admin can run imagebuild node upgrade --allow-older"
 	switch name, version := own["IMAGE_ID"], own["IMAGE_VERSION"]; {
 	case o.Name != name:
 		return hints.With(fmt.Errorf("the image is named %s and the running one %s, so it may be older", o.Name, name), hint)

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -27,8 +29,21 @@ type Runner struct {
 	Progress func(n *nodeclient.Node, sentence string)
 	Wait     time.Duration // for a node to serve again, which may need its key holders
 	Pace     time.Duration // the least pause between two surveys of that node
+	// ClusterFlags select the cluster in the commands that hints name. They are quoted for a shell, and may be empty.
+	ClusterFlags string
 
 	brief bool // see [Runner.briefly]
+}
+
+// NewRunner returns a runner for real nodes, which passes each line of its progress to print. Calls may overlap.
+func NewRunner(timeout time.Duration, print func(string)) Runner {
+	progress := func(n *nodeclient.Node, sentence string) { print(n.Address + ": " + page.Printable(sentence)) }
+	return Runner{Progress: progress, Wait: timeout, Pace: 250 * time.Millisecond}
+}
+
+// command completes a command line of a hint with the flags that select a node.
+func (r Runner) command(line string, n *nodeclient.Node) string {
+	return strings.TrimSpace(line + " --node " + n.Address + " " + r.ClusterFlags)
 }
 
 // SurveyAll asks all nodes at once. A node that is known by two addresses is returned once.
@@ -60,7 +75,7 @@ func oneCluster(members []Member) (answered []Member, err error) {
 			name = m.Result.Cluster
 		case m.Result.Cluster != "" && m.Result.Cluster != name:
 			return nil, hints.With(fmt.Errorf("the nodes belong to the clusters %q and %q", name, m.Result.Cluster),
-				"name the nodes of one cluster with --node")
+				"select only the nodes of one cluster")
 		}
 		answered = append(answered, m)
 	}
@@ -172,7 +187,7 @@ func (r Runner) until(ctx context.Context, n *nodeclient.Node, look func() error
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case time.Now().After(end):
-			return hints.With(fmt.Errorf("after %s, %w", r.Wait, missing), r.waitHint())
+			return hints.With(fmt.Errorf("after %s, %w", r.Wait, missing), r.waitHint(n))
 		case missing.Error() != said:
 			said = missing.Error()
 			r.Progress(n, "waiting: "+said)
@@ -181,9 +196,10 @@ func (r Runner) until(ctx context.Context, n *nodeclient.Node, look func() error
 	return ctx.Err()
 }
 
-func (r Runner) waitHint() string {
+func (r Runner) waitHint(n *nodeclient.Node) string {
+	status := r.command("imagebuild node status", n)
 	if r.brief {
-		return "imagebuild node status shows why"
+		return status + " shows why"
 	}
-	return "imagebuild node status shows more; --timeout waits longer"
+	return status + " shows more; --timeout waits longer"
 }

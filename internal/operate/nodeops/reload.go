@@ -1,6 +1,7 @@
 package nodeops
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,19 +11,37 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/configsig"
 	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
-// Reload is what the user asks of a reload. [ReloadParameters] describes the fields.
+// Reload is what the user asks of a reload. [messages.ReloadParameters] describes the fields.
 type Reload struct {
 	Content     []byte
 	Forget      bool
 	NoProof     bool
 	RiskQuorum  bool
 	Credentials credential.Request // without vouchers
+	// ContentFor replaces Content for the nodes that have a file of their own.
+	ContentFor map[*nodeclient.Node][]byte
+}
+
+// ReadNodeConfig reads a node.hcl that is to be sent.
+func ReadNodeConfig(file string) ([]byte, error) {
+	content, err := text.ReadFileUpTo(file, node.MaxConfigSize)
+	if err == nil {
+		content, err = text.UTF8(content)
+	}
+	if err == nil && len(bytes.TrimSpace(content)) == 0 {
+		err = errors.New("the file is empty")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", file, err)
+	}
+	return content, nil
 }
 
 // Reload reloads one node after the other. A node keeps its change only if new connections from this client, from the
@@ -35,6 +54,9 @@ func (r Runner) Reload(ctx context.Context, nodes []*nodeclient.Node, request Re
 }
 
 func (r Runner) reload(ctx context.Context, v NodeStep, request Reload, members []*nodeclient.Node) Change {
+	if own, found := request.ContentFor[v.Node]; found {
+		request.Content = own
+	}
 	p := messages.ReloadParameters{StopParameters: v.Stop, Content: request.Content, Forget: request.Forget}
 	var err error
 	if p.Credentials, err = signCredentials(v.Member, request.Credentials); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -59,10 +60,14 @@ func (r Runner) offer(ctx context.Context, m Member, u Upgrade, write bool) Chan
 		refusal.Code, c.Err = operator.Refused, refusal
 	case runsImage(s, u.Image.RootHash):
 		c.Result.Summary = "already runs " + u.Image.Version
+	case !u.Retry && s.Slots.CheckNotFailed(u.Image.RootHash) != nil: // The node's own refusal cannot name a complete command.
+		reason := page.Printable(s.Slots.CheckNotFailed(u.Image.RootHash).Error())
+		c.Err = operator.Errorf(operator.Refused, r.failedImageRemedy(m.Node), "%s", reason)
 	case slices.Contains(s.Notices, node.IgnoredNotice):
 		c.Err = operator.Errorf(operator.Refused, node.KeptRemedy, "the image's trial would fail, because the node cannot verify its kept node.hcl")
 	case s.Credentials != nil && len(s.Credentials.Ignored) > 0:
-		c.Err = operator.Errorf(operator.Refused, "send them again with imagebuild node reload --credential, or discard them with --restore-credential",
+		c.Err = operator.Errorf(operator.Refused,
+			"send them again with imagebuild node reload --credential, or discard them with imagebuild node reload --restore-credential",
 			"the image's trial would fail, because the node cannot verify the changed credentials %q", s.Credentials.Ignored)
 	default:
 		var staged bool

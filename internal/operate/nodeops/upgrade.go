@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -119,11 +120,32 @@ func (r Runner) trial(ctx context.Context, m Member, p messages.UpgradeParameter
 	case permanent:
 		c.Result = messages.Outcome{NodeID: s.NodeID, Condition: s.Condition, Summary: "upgraded, and permanent"}
 	case s.Slots.Failure(p.RootHash) != nil:
-		f := s.Slots.Failure(p.RootHash)
-		c.Err = hints.With(errors.New(page.Printable(fmt.Sprintf("the node has fallen back from %s: %s", f.Image, f.Reason))),
-			"it runs its previous image; fix the new one, or pass --retry if the cause was elsewhere")
+		rebootedEarlier := runsImage(before, p.RootHash)
+		c.Err = r.fallback(ctx, Member{Node: m.Node, Result: s}, *s.Slots.Failure(p.RootHash), rebootedEarlier)
 	default:
 		c.Err = hints.With(errors.New("the node has rebooted without starting the trial"), "run the command again")
 	}
 	return c
+}
+
+// fallback returns the error of a failed trial. A node cannot distinguish an interrupted client from an image without a
+// network, so a client that has waited for the whole trial reports that. The node then refuses the image.
+func (r Runner) fallback(ctx context.Context, m Member, f slotstate.Failure, rebootedEarlier bool) error {
+	failure := errors.New(page.Printable(fmt.Sprintf("the node has fallen back from %s: %s", f.Image, f.Reason)))
+	if f.Unattended && rebootedEarlier {
+		return hints.With(failure, "it runs its previous image; run the command again")
+	}
+	failure = hints.With(failure, "it runs its previous image; "+r.failedImageRemedy(m.Node))
+	if !f.Unattended {
+		return failure
+	}
+	report := func() error { return r.ask(ctx, m, operator.Upgrade, messages.UpgradeParameters{Attended: true}).Err }
+	if err := r.briefly().until(ctx, m.Node, report); err != nil {
+		return errors.Join(failure, fmt.Errorf("cannot record that, so the next run would try the image again: %w", err))
+	}
+	return failure
+}
+
+func (r Runner) failedImageRemedy(n *nodeclient.Node) string {
+	return "fix the new image; if the cause was elsewhere, allow another attempt with " + r.command("imagebuild node forget-images", n)
 }

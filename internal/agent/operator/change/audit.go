@@ -33,7 +33,7 @@ func (r *reloading) checkAudit(ctx context.Context) error {
 	if err != nil {
 		stored = previous
 		refusal = "the cluster's devices cannot be read; if they are those of the previous node.hcl " +
-			"(otherwise an admin can pass --no-proof), " + refusal
+			"(otherwise an admin can use imagebuild node reload --no-proof), " + refusal
 	}
 	if err := failover.CheckDeclared(ctx, declared, stored); err != nil {
 		return fmt.Errorf("%s: %w", refusal, err)

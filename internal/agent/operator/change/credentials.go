@@ -22,7 +22,7 @@ const (
 	SnapshotCheckedPath = "/run/hostcheck/snapshot-checked"
 )
 
-const credentialHint = "correct the value; if the change is intended, an admin can pass --no-proof"
+const credentialHint = "correct the value; if the change is intended, an admin can use imagebuild node reload --no-proof"
 
 // of returns a test for the credentials of some families.
 func of(families ...string) func(name string) bool {

@@ -32,7 +32,7 @@ type baseline struct {
 	memberLinks []link.Link
 }
 
-const proofHint = "correct node.hcl or what it refers to; if the change is intended, an admin can pass --no-proof"
+const proofHint = "correct node.hcl or what it refers to; if the change is intended, an admin can use imagebuild node reload --no-proof"
 
 // observe records the node before a reload.
 func (o *operation) observe(ctx context.Context, p messages.ReloadParameters) (baseline, error) {
@@ -49,7 +49,7 @@ func (o *operation) observe(ctx context.Context, p messages.ReloadParameters) (b
 	}
 	if err != nil && b.condition.Serves() {
 		return b, hints.With(fmt.Errorf("cannot list the members that must still reach this node: %w", err),
-			"try again; an admin can pass --no-proof")
+			"try again; an admin can use imagebuild node reload --no-proof")
 	}
 	b.others = slices.DeleteFunc(slices.Clone(data.Members), func(m raftdata.Peer) bool { return m.ID == b.identity.NodeID })
 	b.ownLinks = o.links(ctx, ownTarget(b.identity, certificates.Pool([]byte(b.identity.CA))))

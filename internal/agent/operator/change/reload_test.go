@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -204,6 +205,23 @@ func TestMembersThatAreNotSelectedProveAReloadToo(t *testing.T) {
 	changes, err := s.Reload(t.Context(), s.nodes[:1], nodeops.Reload{Content: []byte("no way in")})
 	if err != nil || changes[0].Err == nil || s.machines[0].document() != "previous" {
 		t.Errorf("the node uses %q after %v and %v", s.machines[0].document(), changes, err)
+	}
+}
+
+func TestEachNodeGetsItsOwnFileAndShowsThatItIsOnTrial(t *testing.T) {
+	s := newReloadableSite(t, operator.Admin, false)
+	first := s.machines[0].node
+	isOnTrial := func() bool { return slices.Contains(node.Notices(first.Root), node.ReloadNotice) }
+	first.Reached = func(point string) error {
+		if !isOnTrial() {
+			t.Errorf("there is no notice after the step %q", point)
+		}
+		return nil
+	}
+	files := map[*nodeclient.Node][]byte{s.nodes[0]: []byte("first"), s.nodes[1]: []byte("second")}
+	changes, err := s.Reload(t.Context(), s.nodes[:2], nodeops.Reload{ContentFor: files})
+	if got := s.machines[0].document() + " " + s.machines[1].document(); got != "first second" || isOnTrial() {
+		t.Errorf("the nodes use %q after %v and %v; on trial: %t", got, changes, err, isOnTrial())
 	}
 }
 

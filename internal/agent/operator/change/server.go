@@ -142,9 +142,17 @@ func (o *operation) pause(ctx context.Context, does string, p messages.StopParam
 		err = errors.New(refusal.Reason) // its hint is for a retirement
 	}
 	if err != nil && !stopping {
-		err = refused(hints.With(err, "try again when the other voters are healthy, or accept an outage with --risk-quorum"))
+		err = refused(hints.With(err, "try again when the other voters are healthy, or accept an outage with "+o.command()+" --risk-quorum"))
 	}
 	return resume, err
+}
+
+// command returns the command that requests this operation. The client may be another one, which lacks its flags.
+func (o *operation) command() string {
+	if o.call.Operation == operator.Recover { // Its other actions do not ask the cluster.
+		return "imagebuild node recover generate-root"
+	}
+	return "imagebuild node " + o.call.Operation
 }
 
 // await returns the condition of the server when it is final, or when the time is over.

@@ -82,6 +82,8 @@ func (o *operation) upgrade(ctx context.Context, p messages.UpgradeParameters) (
 		return "", refused(slotwriter.ErrOneSlot)
 	case p.Forget:
 		return o.forget(slots)
+	case p.Attended:
+		return "recorded that the image was unreachable", slot.Node{Root: o.Root}.MarkAttended()
 	case slots.OnTrial(slots.Running):
 		return "", refused(slot.ErrOnTrial)
 	case slots.Staged == nil || slots.Staged.RootHash != p.RootHash:

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"strings"
 	"sync"
 	"testing"
@@ -25,6 +26,7 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/operatortest"
 )
 
@@ -39,6 +41,7 @@ type slotted struct {
 
 	down      sync.Mutex // while it reboots
 	badGate   bool       // a trial fails
+	unreached bool       // a trial passes its gate, and gets no request
 	noReboot  error
 	running   bool // its server runs, which then cannot be spared
 	restarted bool
@@ -86,7 +89,14 @@ func (m *slotted) Reboot(context.Context) error {
 	}
 	id := m.api.Identity.Load().NodeID
 	m.site.reboots = append(m.site.reboots, id)
-	if m.Boot(!m.badGate, m.site.old, m.site.new); m.badGate {
+	fallsBack := m.badGate || m.unreached
+	m.Boot(!fallsBack, m.site.old, m.site.new)
+	if m.unreached {
+		deadline, cancel := context.WithCancel(context.Background())
+		cancel()
+		_ = m.Node.AwaitOperator(deadline, slog.New(slog.DiscardHandler), func() uint64 { return 0 })
+	}
+	if fallsBack {
 		m.Boot(true, m.site.old)
 	}
 	m.api.Identity.Store(&operator.Node{NodeID: id, BootID: strings.ToLower(rand.Text())})
@@ -123,7 +133,12 @@ func (s *slottedSite) expect(role operator.Role, u nodeops.Upgrade, want, reboot
 	if !strings.Contains(got, want) || strings.Join(s.reboots, " ") != reboots {
 		s.t.Fatalf("got the reboots %q and:\n%swant %q and %q", s.reboots, got, reboots, want)
 	}
-	for _, m := range s.machines { // an operation ends after it has answered
+	s.awaitIdle()
+}
+
+// awaitIdle is needed because an operation ends after it has answered.
+func (s *slottedSite) awaitIdle() {
+	for _, m := range s.machines {
 		eventually.Succeeds(s.t, "the operation has ended", time.Minute, func() error {
 			lock, err := m.node.lock()
 			lock.Close()
@@ -167,6 +182,29 @@ func TestUpgradeStopsAtAFallbackUntilTheOperatorInsists(t *testing.T) {
 		t.Fatal(c.Err)
 	}
 	s.expect(operator.Operator, nodeops.Upgrade{}, "upgraded, and permanent", "node-3 node-1")
+}
+
+func TestUpgradeIsFinishedAfterATrialForWhichNobodyWaited(t *testing.T) {
+	for size, reboots := range map[int]string{1: "node-1", 3: "node-2 node-3 node-1"} {
+		s := newSlottedSite(t, size)
+		m := s.machines[size-1]
+		m.unreached = true
+		for range 2 { // Each of these clients is interrupted when it has requested the reboot.
+			s.expect(operator.Operator, nodeops.Upgrade{StageOnly: true}, "has staged 2.0", "")
+			must.Get(nodeclient.Call[messages.Outcome](t.Context(), s.Client(m.api, operator.Operator), operator.Upgrade,
+				messages.UpgradeParameters{RootHash: s.new.RootHash}, nodeclient.Options{}))
+			s.awaitIdle()
+		}
+		m.unreached = false
+		s.expect(operator.Operator, nodeops.Upgrade{}, strings.Repeat("upgraded, and permanent\n", size), reboots)
+	}
+}
+
+func TestImageThatAWaitingClientCouldNotReachIsNotTriedAgain(t *testing.T) {
+	s := newSlottedSite(t, 1)
+	s.machines[0].unreached = true
+	s.expect(operator.Operator, nodeops.Upgrade{}, "no operator reached the node", "node-1")
+	s.expect(operator.Operator, nodeops.Upgrade{}, "has failed on this node before", "")
 }
 
 func TestNoNodeIsWrittenIfOneRefusesTheImage(t *testing.T) {

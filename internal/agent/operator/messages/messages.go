@@ -167,18 +167,20 @@ type UpgradeParameters struct {
 	OlderServer bool   `json:"allow_older_server,omitempty"` // only an admin may set it
 	Forget      bool   `json:"forget,omitempty"`             // start no image, but forget those that have failed
 	Cancel      bool   `json:"cancel,omitempty"`             // start no image, but end a staging; only an admin may set it
+	// Attended starts no image. It reports that the client has tried to reach the node throughout its latest failed trial.
+	Attended bool `json:"attended,omitempty"`
 }
 
 // Validate checks the parameters.
 func (p UpgradeParameters) Validate() error {
 	tasks := 0
-	for _, given := range []bool{p.RootHash != "", p.Forget, p.Cancel} {
+	for _, given := range []bool{p.RootHash != "", p.Forget, p.Cancel, p.Attended} {
 		if given {
 			tasks++
 		}
 	}
 	if tasks != 1 {
-		return errors.New("an upgrade either names the root hash of the staged image, forgets the failed images, or cancels a staging")
+		return errors.New("an upgrade either names the root hash of the staged image, forgets the failed images, reports on a trial, or cancels a staging")
 	}
 	return nil
 }
