@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -21,13 +22,13 @@ func TestCommandsReadTheAuditDevicesOfNodeHCL(t *testing.T) {
 	manifest := openBaoManifest(t)
 	changed := writeTemporary(t, "node.hcl", checkedNode+`audit "syslog" { facility = "LOCAL0" }`)
 	for _, inPlace := range []bool{false, true} {
-		f := rolloutFlags{image: manifest, configs: []string{changed}, inPlace: inPlaceFlags{on: inPlace}}
-		target, err := f.target(newRolloutCommand())
+		f := rollout.Files{Image: manifest, NodeConfigs: []string{changed}, InPlace: inPlace}
+		target, err := f.ReadTarget(func(string) {})
 		if err != nil || len(target.Audit) != 1 || target.Audit[0]["syslog/"].Options["facility"] != "LOCAL0" {
 			t.Errorf("in place %t: got %+v, %v", inPlace, target.Audit, err)
 		}
-		f.configs = append(f.configs, writeTemporary(t, "node.hcl", checkedNode))
-		if _, err := f.target(newRolloutCommand()); !strings.Contains(fmt.Sprint(err), "syslog/ differently") {
+		f.NodeConfigs = append(f.NodeConfigs, writeTemporary(t, "node.hcl", checkedNode))
+		if _, err := f.ReadTarget(func(string) {}); !strings.Contains(fmt.Sprint(err), "syslog/ differently") {
 			t.Errorf("in place %t, with two files: got %v", inPlace, err)
 		}
 	}

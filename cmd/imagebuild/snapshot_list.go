@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/operate/restore"
 )
 
@@ -92,7 +93,7 @@ func storeUser(caFile string) (snapshot.User, error) {
 
 // objectStoresOf returns the sinks of a node.hcl that this machine can reach.
 func objectStoresOf(c *cobra.Command, file string) ([]node.SnapshotSink, error) {
-	content, err := readNodeConfig(file)
+	content, err := nodeops.ReadNodeConfig(file)
 	if err != nil {
 		return nil, err
 	}
