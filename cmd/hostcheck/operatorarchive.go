@@ -27,7 +27,7 @@ func sinksOfNode(log *slog.Logger) (cluster string, sinks []snapshot.Sink, err e
 		return "", nil, err
 	}
 	if id.Snapshot == nil {
-		return "", nil, operator.Errorf(operator.Refused, "add one, as docs/guides/backup.md describes", "node.hcl has no snapshot block")
+		return "", nil, operator.ErrNoSnapshotBlock
 	}
 	metadata := thisNode(log).metadata(log)
 	sinks, err = snapshot.OpenSinks(id.Snapshot.Sinks, snapshotReferences(id, metadata), metadata)

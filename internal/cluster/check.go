@@ -33,6 +33,8 @@ type problem struct {
 	final bool // until somebody changes something
 }
 
+var notInitialized = &problem{"is not initialized", "initialize the cluster, or remove this address from node.hcl or DNS", false}
+
 // checked is a candidate with the result of its checks.
 type checked struct {
 	candidate
@@ -109,7 +111,7 @@ func checkRoute(ctx context.Context, r route, own expectation) (checked, attempt
 func (s serverState) compare(own expectation) *problem {
 	switch {
 	case !s.initialized:
-		return &problem{"is not initialized", "initialize the cluster, or remove this address from node.hcl or DNS", false}
+		return notInitialized
 	case s.removed:
 		return &problem{"was removed from its cluster", "remove it from node.hcl or DNS", true}
 	case s.migration:
@@ -325,7 +327,7 @@ func noneInitialized(all []checked) bool {
 		switch {
 		case p.problem == nil, p.problem.final, p.state.initialized:
 			return false
-		case p.state.version != "" || p.client != nil && p.problem.text == "is not initialized":
+		case p.state.version != "" || p.problem == notInitialized:
 			empty = true
 		}
 	}

@@ -64,9 +64,10 @@ func parseEgress(text string) (rule EgressRule, problem, hint string) {
 		rule.Name = name
 		return rule, "", ""
 	}
-	if rule.Network, problem, hint = parseNetwork(host); problem == "is not a valid address" {
-		hint = example
+	if _, err := netip.ParseAddr(host); err != nil && !strings.Contains(host, "/") {
+		return rule, "is not a valid address", example
 	}
+	rule.Network, problem, hint = parseNetwork(host)
 	return rule, problem, hint
 }
 

@@ -134,7 +134,7 @@ type allowed struct {
 func (a *allowed) neededBy(at hcl.Range, user, what string) {
 	if !a.implied && len(a.networks) == 0 && len(a.reported) == 0 {
 		a.reported[""] = true
-		a.file.Fail(at, "add "+what+" to "+a.key, "%s: %s is empty", user, a.key)
+		a.file.FailBecause(a.key, at, "add "+what+" to "+a.key, "%s: %s is empty", user, a.key)
 	}
 }
 
@@ -151,7 +151,7 @@ func (a *allowed) host(at hcl.Range, host string) {
 		return
 	}
 	if len(a.networks) > 0 || len(a.reported) == 0 {
-		a.file.Fail(at, "add it, or its network, to "+a.key, "%s is not in %s", host, a.key)
+		a.file.FailBecause(a.key, at, "add it, or its network, to "+a.key, "%s is not in %s", host, a.key)
 	}
 	a.reported[host] = true
 }

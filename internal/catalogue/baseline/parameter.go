@@ -103,6 +103,15 @@ func (p *Parameter) Values() string {
 	return t.Values
 }
 
+// ValueError is an invalid value of a parameter.
+type ValueError struct {
+	Parameter string
+	Err       error
+}
+
+func (e *ValueError) Error() string { return "parameter " + e.Parameter + ": " + e.Err.Error() }
+func (e *ValueError) Unwrap() error { return e.Err }
+
 // Check validates a value. The error contains the parameter, the value and a fix.
 func (p *Parameter) Check(value string) error {
 	t, err := p.kind()
@@ -110,10 +119,10 @@ func (p *Parameter) Check(value string) error {
 		return err
 	}
 	if !utf8.ValidString(value) { // JSON would replace what is not
-		return fmt.Errorf("parameter %s: %q is not UTF-8", p.Name, value)
+		return &ValueError{p.Name, fmt.Errorf("%q is not UTF-8", value)}
 	}
 	if err := t.check(p, value); err != nil {
-		return fmt.Errorf("parameter %s: %w", p.Name, err)
+		return &ValueError{p.Name, err}
 	}
 	return nil
 }
@@ -124,8 +133,9 @@ func (p *Parameter) checkFor(profile control.Profile, value string) error {
 		return err
 	}
 	if value != p.Default && !selects(p.When, profile) {
-		return hints.With(fmt.Errorf("parameter %s: %q is not supported for %s/%s: %s", p.Name, value, profile.Server, profile.Platform,
-			strings.Join(strings.Fields(p.Otherwise), " ")), fmt.Sprintf("remove it or set it to %q", p.Default))
+		reason := strings.Join(strings.Fields(p.Otherwise), " ")
+		err := fmt.Errorf("%q is not supported for %s/%s: %s", value, profile.Server, profile.Platform, reason)
+		return &ValueError{p.Name, hints.With(err, fmt.Sprintf("remove it or set it to %q", p.Default))}
 	}
 	return nil
 }
@@ -140,8 +150,9 @@ func checkRequired(all []Parameter, values map[string]string) error {
 	for _, p := range all {
 		missing := slices.DeleteFunc(slices.Clone(p.Requires), func(name string) bool { return changed[name] })
 		if changed[p.Name] && len(missing) > 0 {
-			errs = append(errs, hints.With(fmt.Errorf("parameter %s: %q requires %s", p.Name, values[p.Name], strings.Join(missing, ", ")),
-				"turn each of them on too; imagebuild controls lists their values"))
+			err := hints.With(fmt.Errorf("%q requires %s", values[p.Name], strings.Join(missing, ", ")),
+				"turn each of them on too; imagebuild controls lists their values")
+			errs = append(errs, &ValueError{p.Name, err})
 		}
 	}
 	return errors.Join(errs...)
@@ -359,7 +370,7 @@ func portsApart(parameters []Parameter, values map[string]string) error {
 		}
 		value := values[p.Name]
 		if other, twice := taken[value]; twice {
-			errs = append(errs, fmt.Errorf("parameter %s: port %s is already used by %s", p.Name, value, other))
+			errs = append(errs, &ValueError{p.Name, fmt.Errorf("port %s is already used by %s", value, other)})
 		}
 		taken[value] = p.Name
 	}

@@ -96,18 +96,26 @@ func IDs(layout string) []string {
 	return out
 }
 
+// UnknownError is a layout or a distribution that does not exist.
+type UnknownError struct {
+	Kind string // "layout" or "distribution"
+	Err  error
+}
+
+func (e *UnknownError) Error() string { return e.Kind + " " + e.Err.Error() }
+
 // Find returns a distribution. It returns an error if the layout does not support it.
 func Find(layout, id string) (Distribution, error) {
 	layout = StoredLayout(layout)
 	if !slices.Contains(Layouts, layout) {
-		return Distribution{}, fmt.Errorf("layout %q is not one of %s", layout, strings.Join(LayoutNames(), ", "))
+		return Distribution{}, &UnknownError{"layout", fmt.Errorf("%q is not one of %s", layout, strings.Join(LayoutNames(), ", "))}
 	}
 	known := strings.Join(IDs(layout), ", ")
 	all := All()
 	i := slices.IndexFunc(all, func(d Distribution) bool { return d.ID == id })
 	switch {
 	case i < 0:
-		return Distribution{}, fmt.Errorf("distribution %q is not one of %s", id, known)
+		return Distribution{}, &UnknownError{"distribution", fmt.Errorf("%q is not one of %s", id, known)}
 	case !slices.Contains(all[i].Layouts, layout):
 		return Distribution{}, hints.With(fmt.Errorf("layout %q does not support distribution %q", LayoutName(layout), id),
 			fmt.Sprintf("use one of %s, or layout %q for a machine with %s", known, LayoutName(all[i].Layouts[0]), all[i].Name))

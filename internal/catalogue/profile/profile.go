@@ -88,10 +88,13 @@ func (c Choice) Compile(catalogue *baseline.Catalogue) (*baseline.Baseline, *bas
 		p.Server, p.Platform = baseline.Servers[0], baseline.Platforms[0]
 	}
 	if _, err := distribution.Find(c.Layout, c.Distribution); err != nil {
+		if unknown, ok := errors.AsType[*distribution.UnknownError](err); ok {
+			err = unknown.Err // The attribute says what is unknown.
+		}
 		if slices.Contains(baseline.Layouts, p.Layout) {
-			add(Distribution, trimmed(err, "distribution "))
+			add(Distribution, err)
 		} else {
-			add(Layout, trimmed(err, "layout "))
+			add(Layout, err)
 			p.Layout = baseline.Layouts[0]
 		}
 		p.Distribution = baseline.Distributions(p.Layout)[0]
@@ -113,11 +116,7 @@ func (c Choice) Compile(catalogue *baseline.Catalogue) (*baseline.Baseline, *bas
 		add(SiteControls, err)
 	case err != nil:
 		for _, err := range split(err) {
-			if reason, ok := strings.CutPrefix(err.Error(), "parameter "+NodeConfigCA+": "); ok && c.NodeConfigCA != "" {
-				add(NodeConfigCA, fmt.Errorf("%s: %s", c.NodeConfigCA, reason))
-				continue
-			}
-			add(Parameters, trimmed(err, "parameter "))
+			add(c.attributeOf(err))
 		}
 	default:
 		add(Waivers, c.waive(b))
@@ -126,6 +125,18 @@ func (c Choice) Compile(catalogue *baseline.Catalogue) (*baseline.Baseline, *bas
 		return nil, nil, all
 	}
 	return b, catalogue, nil
+}
+
+// attributeOf returns the attribute that has caused an error of the compilation, and the error to show with it.
+func (c Choice) attributeOf(err error) (string, error) {
+	invalid, ok := err.(*baseline.ValueError)
+	switch {
+	case !ok:
+		return Parameters, err
+	case invalid.Parameter == NodeConfigCA && c.NodeConfigCA != "":
+		return NodeConfigCA, fmt.Errorf("%s: %w", c.NodeConfigCA, invalid.Err)
+	}
+	return Parameters, fmt.Errorf("%s: %w", invalid.Parameter, invalid.Err)
 }
 
 // parameters are those of the choice with the certificates of NodeConfigCA.
@@ -172,13 +183,14 @@ func (c Choice) waive(b *baseline.Baseline) error {
 // split undoes [errors.Join].
 func split(err error) []error {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
-		return joined.Unwrap()
+		var all []error
+		for _, inner := range joined.Unwrap() {
+			all = append(all, split(inner)...)
+		}
+		return all
 	}
 	if err == nil {
 		return nil
 	}
 	return []error{err}
 }
-
-// trimmed is an error without a word that its attribute repeats.
-func trimmed(err error, word string) error { return errors.New(strings.TrimPrefix(err.Error(), word)) }

@@ -75,9 +75,11 @@ func (a *Account) verifyOne(o *observe, accounts [][]string) {
 	id := strconv.Itoa(a.UID)
 	want := fmt.Sprintf("uid %s, gid %s, home %s, no login shell", id, id, a.Home)
 	got, ok, others := "no such account", false, "none"
+	found := false
 	for _, f := range accounts {
 		switch {
-		case f[0] == a.Name && got == "no such account": // libc uses the first entry of a name
+		case f[0] == a.Name && !found: // libc uses the first entry of a name
+			found = true
 			got = fmt.Sprintf("uid %s, gid %s, home %s, shell %s", f[2], f[3], f[5], f[6])
 			ok = f[2] == id && f[3] == id && f[5] == a.Home && noLogin[f[6]]
 		case userID(f[2]) == userID(id):

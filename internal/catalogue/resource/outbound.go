@@ -47,13 +47,15 @@ func (b *Outbound) Verify(ctx context.Context, h host.Host, stage control.Stage)
 		}
 	}
 	if b.Require == "resolver" {
+		needed := len(sets["resolver4"]) > 0
+		running := len(sets["restricted_ports"]) > 0
 		got := "running"
-		if len(sets["resolver4"]) == 0 {
+		if !needed {
 			got = "not needed"
-		} else if len(sets["restricted_ports"]) == 0 {
+		} else if !running {
 			got = "needed, and not running"
 		}
-		o.check(source, "running, or not needed", got, got != "needed, and not running")
+		o.check(source, "running, or not needed", got, running || !needed)
 		return o.out
 	}
 	var open []string

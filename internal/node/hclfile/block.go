@@ -29,6 +29,13 @@ func (b *Block) Fail(at hcl.Range, hint, format string, args ...any) {
 	b.invalidate()
 }
 
+// FailBecause is [Block.Fail] for an error with an [Error.Cause].
+func (b *Block) FailBecause(cause string, at hcl.Range, hint, format string, args ...any) {
+	b.Fail(at, hint, format, args...)
+	all := *b.errs
+	all[len(all)-1].Cause = cause
+}
+
 func (b *Block) invalidate() {
 	for ; b != nil; b = b.parent {
 		b.failed = true

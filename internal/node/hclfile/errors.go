@@ -19,6 +19,7 @@ type Error struct {
 	Column  int
 	Problem string
 	Hint    string
+	Cause   string // the key elsewhere in the file whose value causes the error, if any: "firewall.egress"
 }
 
 func (e Error) String() string {

@@ -28,7 +28,7 @@ func (p *planner) apiPort() string { return cmp.Or(p.Parameters["api_port"], "82
 // allNeeds returns the needs of the configuration and of the cluster's data.
 func (p *planner) allNeeds() []*needs {
 	for _, seal := range p.node.blocks("seal", "") {
-		sealLogin(p.user("the seal"), seal)
+		sealLogin(p.user(sealUser), seal)
 	}
 	if p.isEnterprise() {
 		p.user("Vault Enterprise").ask("the services of automated snapshots, secrets sync, managed keys, step-up MFA and licence reporting")
@@ -135,10 +135,13 @@ func (p *planner) askForEgress(k *item, unknown usersOf, strict bool) {
 	}
 }
 
+// sealUser identifies the seal among the users of endpoints.
+const sealUser = "the seal"
+
 // checkEndpoint reports a host that means something else on a node. It returns whether the host is another machine.
 func (p *planner) checkEndpoint(user string, e endpoint) bool {
 	switch {
-	case isLocal(e.host) && e.port == p.apiPort() && user != "the seal":
+	case isLocal(e.host) && e.port == p.apiPort() && user != sealUser:
 		p.warn(user, ownAPI)
 	case isLocal(e.host):
 		p.warn(user, onTheMember)

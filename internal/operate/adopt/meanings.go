@@ -37,7 +37,7 @@ var meanings = []meaning{
 	{"join", "auto_join", checkDiscovery, reportedByItsStep},
 	{"join", "port server_name leader.server_name", nil, nil},
 
-	{"seal", "address endpoint *_endpoint", namesService("the seal"), nil},
+	{"seal", "address endpoint *_endpoint", namesService(sealUser), nil},
 	{"seal", "slot", differs(slotNumber), nil},
 	{"seal", "lib", reportedByItsStep, nil},
 	{"seal", "*key_id *key_label key_name key_id_prefix key_ring crypto_key mount_path namespace disable_renewal server_name " +

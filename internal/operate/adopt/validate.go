@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/hashicorp/hcl/v2/hclwrite"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/feature"
 	"github.com/strongroom/strongroom/internal/catalogue/secrets"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/hclfile"
 	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/vault/release"
 )
@@ -30,7 +30,8 @@ func (p *planner) validate() error {
 			suspect = secrets.HasServerToken
 		}
 		if slices.ContainsFunc(k.values, suspect) {
-			if err := p.refuse(k, "the value contains a secret", "use a reference, or leave the secret out"); err != nil {
+			mistake := hclfile.Error{Problem: "the value contains a secret", Hint: "use a reference, or leave the secret out"}
+			if err := p.refuse(k, mistake); err != nil {
 				return err
 			}
 		}
@@ -52,7 +53,7 @@ func (p *planner) validate() error {
 			}
 			if !refused[k] && (!k.isBlock || len(refused) == 0) {
 				refused[k] = true
-				if err := p.refuse(k, m.Problem, m.Hint); err != nil {
+				if err := p.refuse(k, m); err != nil {
 					return err
 				}
 			}
@@ -86,12 +87,13 @@ func (p *planner) preflight() error {
 func isSecret(value string) bool { return secrets.Redact(value) != value }
 
 // refuse takes a key or a block out of node.hcl, or leaves it to the operator if the file needs it.
-func (p *planner) refuse(k *item, problem, hint string) error {
+func (p *planner) refuse(k *item, mistake hclfile.Error) error {
+	problem, hint := mistake.Problem, mistake.Hint
 	if i := slices.IndexFunc(append(k.keys(), k), func(k *item) bool { return k.answered }); i >= 0 {
 		return &AnswerError{append(k.keys(), k)[i].path(), hints.Text(problem, hint)}
 	}
 	for _, list := range p.firewallBlock.items {
-		if list.answered && strings.Contains(problem, list.path()) {
+		if list.answered && mistake.Cause == list.path() {
 			return &AnswerError{list.path(), hints.Text(problem, hint)}
 		}
 	}

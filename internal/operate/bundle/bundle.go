@@ -73,7 +73,7 @@ func Collect(ctx context.Context, n *nodeclient.Node) (*Contents, error) {
 	}
 	for _, j := range journals {
 		err := c.addJournal(ctx, n, j.name, j.query)
-		if j.optional && err != nil && strings.Contains(err.Error(), "boot") {
+		if j.optional && errors.Is(err, operator.ErrJournal) {
 			continue
 		}
 		c.note(j.name, err)

@@ -2,8 +2,6 @@ package removal
 
 import (
 	"context"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -48,8 +46,7 @@ func (s Statuses) shareOwners(ctx context.Context) ([]string, error) {
 			owners = append(owners, kept.Owner)
 		}
 	}
-	ofAgent := func(problem string) bool { return strings.HasPrefix(problem, "agent: ") }
-	statusListsShares := !slices.ContainsFunc(s.Status.Problems, ofAgent)
+	statusListsShares := !s.Status.IsMissing(operator.AgentPart)
 	if statusListsShares || s.Node == nil {
 		return owners, nil
 	}

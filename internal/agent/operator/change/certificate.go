@@ -35,8 +35,7 @@ func (n *Node) enrolment() (*configure.Enrolment, error) {
 	case e != nil:
 		return e, nil
 	case configured:
-		return nil, operator.Errorf(operator.Refused, "add it to the tls block, as docs/reference/node-config.md describes",
-			`this node does not make its own key, because its node.hcl has no issuer "cluster"`)
+		return nil, operator.ErrNoClusterIssuer
 	}
 	message := "hostcheck configure has not made a signing request yet"
 	if reason, err := os.ReadFile(n.path(check.ConfigureErrorPath)); err == nil {

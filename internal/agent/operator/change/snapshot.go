@@ -23,7 +23,7 @@ func (n *Node) snapshot(ctx context.Context, call *worker.Call, _ struct{}) (sna
 		return none, refused(err)
 	}
 	if j.Identity.Snapshot == nil {
-		return none, operator.Errorf(operator.Refused, "add one, as docs/guides/backup.md describes", "node.hcl has no snapshot block")
+		return none, operator.ErrNoSnapshotBlock
 	}
 	if own := j.LocalState(ctx).Condition; own != cluster.Active {
 		return none, operator.Errorf(operator.Refused, "select all members, and the client finds the active node",

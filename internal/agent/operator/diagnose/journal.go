@@ -124,7 +124,7 @@ func run(ctx context.Context, args []string, handle func(Entry) error) error {
 		return err
 	}
 	reason := cmp.Or(<-complaint, state.String())
-	return hints.With(fmt.Errorf("cannot read the journal: %s", reason), "check the boot and the units that you asked for")
+	return hints.With(fmt.Errorf("%w: %s", operator.ErrJournal, reason), "check the boot and the units that you asked for")
 }
 
 // maxRecord is the size of the largest line of journalctl that is shown. A byte that is not printable takes four.

@@ -56,7 +56,7 @@ func (r Reader) Handle(ctx context.Context, call *worker.Call, _ struct{}) (oper
 		name string
 		read func(context.Context, *operator.NodeStatus) error
 	}{
-		{"node.hcl", r.configuration}, {"gate", r.gate}, {"agent", r.agent}, {"units", r.units},
+		{"node.hcl", r.configuration}, {"gate", r.gate}, {operator.AgentPart, r.agent}, {"units", r.units},
 		{"server", r.server}, {"certificate", r.certificate}, {"disks", r.disks}, {"slots", r.slots},
 		{"recoveries", r.recoveries},
 	}

@@ -1,0 +1,37 @@
+package operator
+
+import (
+	"slices"
+	"strings"
+)
+
+// Nodes send their reasons as text. This file is the only place that interprets it. The texts here are part of the
+// protocol, because released nodes send them, and released clients expect them.
+
+// The errors that a client can recognize with [errors.Is]. A node may append details after a colon.
+var (
+	ErrNoSnapshotBlock = Errorf(Refused, "add one, as docs/guides/backup.md describes", "node.hcl has no snapshot block")
+	ErrNoClusterIssuer = Errorf(Refused, "add it to the tls block, as docs/reference/node-config.md describes",
+		`this node does not make its own key, because its node.hcl has no issuer "cluster"`)
+	ErrJournal = Errorf(Failed, "", "cannot read the journal")
+)
+
+// Is reports whether a node has answered with the target.
+func (e *Error) Is(target error) bool {
+	known, ok := target.(*Error)
+	return ok && e.Code == known.Code && subject(e.Message) == known.Message
+}
+
+// AgentPart is the part of a [NodeStatus] that comes from the agent, including the key shares.
+const AgentPart = "agent"
+
+// IsMissing reports whether the node could not read a part of its status.
+func (s NodeStatus) IsMissing(part string) bool {
+	return slices.ContainsFunc(s.Problems, func(problem string) bool { return subject(problem) == part })
+}
+
+// subject returns a message without its details.
+func subject(message string) string {
+	before, _, _ := strings.Cut(message, ": ")
+	return before
+}
