@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/hashicorp/go-secure-stdlib/parseutil"
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/operate/pki"
@@ -14,7 +15,7 @@ import (
 func newCertificateCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "certificate",
-		Short: "Make a cluster's CA, and sign the certificates of its nodes and people",
+		Short: "Make a cluster's CAs, and sign the certificates of its nodes and people",
 		Long: `certificate keeps the root CA of a cluster in a directory. A node with the issuer "cluster" makes its own key, gets
 its first certificate from that CA, and then renews it in the cluster. See docs/guides/certificates.md.`,
 		Example: `  imagebuild certificate create-ca ca --nodes vault.example.net
@@ -22,8 +23,8 @@ its first certificate from that CA, and then renews it in the cluster. See docs/
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	c.AddCommand(newCreateRootCommand(), newCertificateSignCommand(), newCertificateRenewCommand(),
-		newCertificateIssueCommand(), newCertificateRequestCommand())
+	c.AddCommand(newCreateRootCommand(), newCreateOperatorCACommand(), newCertificateSignCommand(), newCertificateRenewCommand(),
+		newIssueCommand(&issueFlags{}), newCertificateRequestCommand())
 	return c
 }
 
@@ -72,6 +73,53 @@ offline while you do not need it.`,
 		_, err = fmt.Fprintf(c.OutOrStdout(), "%s the CA %q for nodes in %s. It is valid until %s. Give %s to the nodes.\n",
 			verb, root.Certificate.Subject.CommonName, root.Nodes, root.Certificate.NotAfter.Format(time.DateOnly),
 			filepath.Join(args[0], pki.RootCertificateFile))
+		return err
+	}
+	return c
+}
+
+func parseLifetime(text string) (time.Duration, error) {
+	lifetime, err := parseutil.ParseDurationSecond(text)
+	// A number without a unit would be seconds, which nobody means.
+	if err != nil || lifetime <= 0 || lifetime > 100*365*24*time.Hour || text[len(text)-1] <= '9' {
+		return 0, fmt.Errorf("--lifetime: %q is not a duration such as 12h or 30d", text)
+	}
+	return lifetime, nil
+}
+
+func newCreateOperatorCACommand() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "create-operator-ca DIR",
+		Short: "Make the operators' CA",
+		Long: `Nodes accept operators by the certificates of a separate CA. docs/guides/operator-access.md shows how to use your own.
+
+create-operator-ca writes the CA's certificate to DIR/` + pki.CertificateFile + `, and its key to DIR/` +
+			pki.KeyFile + `.
+It never replaces an existing CA.
+
+Give the certificate to the nodes. Keep the key where you can reach it while the cluster is down, and so not in the
+cluster itself. Whoever has the key can reset every node.`,
+		Example: `  imagebuild certificate create-operator-ca operators --name "Operators of prod"`,
+		Args:    oneCADirectory,
+	}
+	name := c.Flags().String("name", "Strongroom operators", "the common `NAME` of the CA")
+	lifetime := c.Flags().String("lifetime", "3650d", "the `DURATION` for which the CA is valid")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		valid, err := parseLifetime(*lifetime)
+		if err != nil {
+			return &usageError{c.CommandPath(), err}
+		}
+		cert, created, err := pki.Create(args[0], *name, time.Now().Add(valid))
+		if err != nil {
+			return err
+		}
+		verb := "Kept"
+		if created {
+			verb = "Created"
+		}
+		_, err = fmt.Fprintf(c.OutOrStdout(), "%s the CA %q, which is valid until %s. Give %s to the nodes.\n",
+			verb, cert.Subject.CommonName,
+			cert.NotAfter.Format(time.DateOnly), filepath.Join(args[0], pki.CertificateFile))
 		return err
 	}
 	return c

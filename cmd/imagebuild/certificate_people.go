@@ -1,9 +1,13 @@
 package main
 
 import (
+	"cmp"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"io/fs"
+	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -12,17 +16,19 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
 
 type issueFlags struct {
-	name, role, lifetime, request, output string
-	logins                                []string
+	name, role, lifetime, from, request, output string
+	logins                                      []string
+	force                                       bool
+	neverRenews                                 bool // as "node ca issue" was released
 }
 
-func newCertificateIssueCommand() *cobra.Command {
-	var f issueFlags
+func newIssueCommand(f *issueFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "issue DIR --output FILE",
 		Short: "Issue or renew the certificate of a person",
@@ -30,7 +36,17 @@ func newCertificateIssueCommand() *cobra.Command {
 API, and DIR contains the operators' CA. With --login, it is for logins to the server, and DIR contains the root CA.
 
 If the file exists, issue renews it with the same name, role and lifetime. With --request, the file gets only a
-certificate, and its renewals are for the same key.`,
+certificate, and its renewals are for the same key. With --from or --force, issue makes a new certificate for an
+operator, and renews nothing.
+
+The nodes record an operator's name with each request. The role is one of these:
+
+  reader     status, logs, support and probe
+  holder     also fetch a key share, unseal, and approve a rekey
+  operator   also snapshot, restart, reboot and reload
+  admin      also recover and reset
+
+To revoke an operator's certificate, add the serial number that issue prints to operator.revoked in node.hcl.`,
 		Example: `  imagebuild certificate issue operators --name alice --role admin --output alice.pem
   imagebuild certificate issue ca --login alice.admins.example.net --output alice-login.pem
   imagebuild certificate issue operators --output alice.pem`,
@@ -41,11 +57,16 @@ certificate, and its renewals are for the same key.`,
 	c.Flags().StringVar(&f.role, "role", "", "the operator's `ROLE`: reader, holder, operator or admin")
 	commandline.Complete(c, "role", "reader", "holder", "operator", "admin")
 	c.Flags().StringArrayVar(&f.logins, "login", nil, "a DNS `NAME` that a login of the server accepts; repeatable")
-	c.Flags().StringVar(&f.lifetime, "lifetime", "", "the `DURATION` of validity; the default is 30d for an operator and 365d for a login")
+	c.Flags().StringVar(&f.lifetime, "lifetime", f.lifetime, "the `DURATION` of validity; the default is 30d for an operator and 365d for a login")
 	c.Flags().StringVar(&f.request, "request", "", "certify the key of the signing request in `FILE`")
 	c.Flags().StringVarP(&f.output, "output", "o", "", "write or renew `FILE`")
+	c.Flags().StringVar(&f.from, "from", "", "begin the lifetime at this `TIME` in RFC 3339, for a node whose clock is wrong")
+	c.Flags().BoolVar(&f.force, "force", false, "replace the output if it exists")
 	return c
 }
+
+// mayRenew reports whether an existing output is renewed.
+func (f *issueFlags) mayRenew() bool { return !f.neverRenews && !f.force && f.from == "" }
 
 func (f *issueFlags) order() (o pki.Order, err error) {
 	o.Path = f.output
@@ -53,6 +74,8 @@ func (f *issueFlags) order() (o pki.Order, err error) {
 	switch {
 	case f.output == "":
 		err = errors.New("--output is required")
+	case !f.mayRenew() && (!forOperator || f.request != ""):
+		err = errors.New("a new key and certificate for an operator require --name and --role, and exclude --request")
 	case forOperator && len(f.logins) > 0:
 		err = errors.New("--login excludes --name and --role, because the two certificates come from different CAs")
 	case forOperator && (f.name == "" || f.role == ""):
@@ -84,7 +107,13 @@ func (f *issueFlags) run(c *cobra.Command, args []string) error {
 			return fmt.Errorf("%s: %w", f.request, err)
 		}
 	}
-	cert, renewed, err := order.Fill(args[0])
+	var cert *x509.Certificate
+	var renewed bool
+	if f.mayRenew() {
+		cert, renewed, err = order.Fill(args[0])
+	} else {
+		cert, err = f.issueNew(c, args[0], order)
+	}
 	if err != nil {
 		return err
 	}
@@ -95,6 +124,49 @@ func (f *issueFlags) run(c *cobra.Command, args []string) error {
 	_, err = fmt.Fprintf(c.OutOrStdout(), "%s %s for %s. It is valid until %s, and its serial number is %s.\n",
 		verb, f.output, pki.PersonOf(cert), cert.NotAfter.Format(time.RFC3339), cert.SerialNumber.Text(16))
 	return err
+}
+
+// issueNew writes an operator's key and certificate without reading the output first.
+func (f *issueFlags) issueNew(c *cobra.Command, dir string, order pki.Order) (*x509.Certificate, error) {
+	start, err := f.start()
+	if err := errors.Join(err, f.checkOutput()); err != nil {
+		return nil, &usageError{c.CommandPath(), err}
+	}
+	ca, err := pki.Load(dir)
+	if err != nil {
+		return nil, err
+	}
+	pair, err := pki.Issue(ca, order.Person.Name, order.Person.Role, start, cmp.Or(order.Lifetime, 30*24*time.Hour))
+	if err != nil {
+		return nil, err
+	}
+	cert, err := pair.Write(f.output, f.force)
+	if errors.Is(err, fs.ErrExist) {
+		return nil, hints.With(fmt.Errorf("%s exists already", f.output), "pass --force to renew the certificate")
+	}
+	return cert, err
+}
+
+func (f *issueFlags) start() (time.Time, error) {
+	if f.from == "" {
+		return time.Now(), nil
+	}
+	start, err := time.Parse(time.RFC3339, f.from)
+	if err != nil {
+		return start, fmt.Errorf("--from: %q is not a time such as 2026-01-31T12:00:00Z", f.from)
+	}
+	return start, nil
+}
+
+func (f *issueFlags) checkOutput() error {
+	ofCAs := []string{pki.KeyFile, pki.CertificateFile, pki.RootKeyFile}
+	if slices.Contains(ofCAs, filepath.Base(f.output)) {
+		return errors.New("--output names a file of the CA")
+	}
+	if keyfile.HasDirectoryKey(f.output) {
+		return errors.New("--output would lie in clear among the encrypted keys of a cluster")
+	}
+	return nil
 }
 
 func newCertificateRequestCommand() *cobra.Command {

@@ -65,6 +65,18 @@ func TestRenewalKeepsNameRoleAndLifetime(t *testing.T) {
 	}
 }
 
+func TestBothSpellingsIssueForAnotherTime(t *testing.T) {
+	succeeds := withCAs(t)
+	succeeds("certificate create-operator-ca ca", "Kept")
+	for _, command := range []string{"node ca issue --replace", "certificate issue --force"} {
+		succeeds(command+" ca --name alice --role admin --from 2001-01-01T00:00:00Z -o a.pem", "valid until 2001-01-31T00:00:00Z")
+	}
+	code, _, stderr := cli(strings.Fields("node ca issue ca --name alice --role admin -o a.pem")...)
+	if code != exitFailure || !strings.Contains(stderr, "exists already") {
+		t.Errorf("the old spelling must not renew a file: exit status %d, %q", code, stderr)
+	}
+}
+
 func TestMistakesWithCertificatesChangeNoFile(t *testing.T) {
 	succeeds := withCAs(t)
 	succeeds("certificate issue ca --name alice --role reader -o a.pem", "Wrote")
@@ -78,25 +90,27 @@ func TestMistakesWithCertificatesChangeNoFile(t *testing.T) {
 	}
 	before := files()
 	for line, want := range map[string]string{
-		"create-ca new --nodes 10.0.0.0/8":             "at least one domain",
-		"create-ca new --nodes *.vault.test":           "neither a domain nor a network",
-		"create-ca new --nodes 10.0.0.256":             "neither a domain nor a network",
-		"create-ca ca --nodes second.test":             "exists already",
-		"issue ca -o new.pem":                          "nothing to renew",
-		"issue ca -o a.pem --name alice --role admin":  "a renewal does not change",
-		"issue other -o a.pem":                         "has not issued",
-		"issue ca -o a.pem --request bob.csr":          "would be lost",
-		"issue ca -o a.pem --request bob.key":          "exactly one signing request",
-		"issue ca -o a.pem --lifetime 9999d":           "outlive",
-		"issue ca -o bob.key --login bob.test":         "contains no certificate",
-		"issue ca -o ca/ca-key.pem --login bob.test":   "not the certificate of a person",
-		"issue ca -o new.pem --login Alice.Vault.test": "among the names of nodes",
-		"issue ca -o new.pem --login *.test":           "not a DNS name",
-		"issue ca -o new.pem --login a.test --name a":  "different CAs",
-		"request --key bob.key -o bob.key":             "exists already",
-		"sign ca --trust 5f1c0d6b":                     "first 24 digits",
-		"sign ca --add-name a.vault.test":              "requires --node",
-		"sign new":                                     "create-ca",
+		"create-ca new --nodes 10.0.0.0/8":                        "at least one domain",
+		"create-ca new --nodes *.vault.test":                      "neither a domain nor a network",
+		"create-ca new --nodes 10.0.0.256":                        "neither a domain nor a network",
+		"create-ca ca --nodes second.test":                        "exists already",
+		"issue ca -o new.pem":                                     "nothing to renew",
+		"issue ca -o a.pem --name alice --role admin":             "a renewal does not change",
+		"issue other -o a.pem":                                    "has not issued",
+		"issue ca -o a.pem --request bob.csr":                     "would be lost",
+		"issue ca -o a.pem --request bob.key":                     "exactly one signing request",
+		"issue ca -o a.pem --lifetime 9999d":                      "outlive",
+		"issue ca -o bob.key --login bob.test":                    "contains no certificate",
+		"issue ca -o ca/ca-key.pem --login bob.test":              "not the certificate of a person",
+		"issue ca -o new.pem --login Alice.Vault.test":            "among the names of nodes",
+		"issue ca -o new.pem --login *.test":                      "not a DNS name",
+		"issue ca -o new.pem --login a.test --name a":             "different CAs",
+		"issue ca -o a.pem --force":                               "require --name and --role",
+		"issue ca -o ca/ca-key.pem --force --name a --role admin": "a file of the CA",
+		"request --key bob.key -o bob.key":                        "exists already",
+		"sign ca --trust 5f1c0d6b":                                "first 24 digits",
+		"sign ca --add-name a.vault.test":                         "requires --node",
+		"sign new":                                                "create-ca",
 	} {
 		code, _, stderr := cli(strings.Fields("certificate " + line)...)
 		if code == exitOK || !strings.Contains(stderr, want) || files() != before {

@@ -11,10 +11,10 @@ import (
 func TestCommandsFollowTheConventions(t *testing.T) {
 	// These change no cluster and no machine. They may write files, and start temporary machines.
 	commandtest.Conventions(t, newRootCommand(), "../..", []string{
-		"init", "login", "status",
+		"commands", "init", "login", "status",
 		"adopt", "controls", "diff", "fleet", "inspect", "lock", "metal", "metal check", "netboot", "netboot serve",
 		"overlay", "prove", "report", "scan", "verify", "verify-attest", "version",
-		"certificate", "certificate create-ca", "certificate issue", "certificate request",
+		"certificate", "certificate create-ca", "certificate create-operator-ca", "certificate issue", "certificate request",
 		"cloud", "cloud check", "cloud check aws", "cloud check azure", "cloud check google",
 		"lab", "lab env", "lab log", "lab rack", "lab serve", "lab status", "lab supervise", "lab up",
 		"node", "node ca", "node ca create", "node ca issue", "node check", "node logs", "node probe", "node seed",

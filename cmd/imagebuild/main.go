@@ -106,17 +106,16 @@ func newRootCommand() *cobra.Command {
 		Long: `imagebuild makes hardened, immutable images for Vault and OpenBao, examines them, and operates the clusters that run
 them.
 
-To bake an image, run "packer build". Installed as packer-plugin-strongroom, this program is the Packer builder
-strongroom-image. The commands below cover everything before and after the bake.
+A cluster is a directory: init writes it, up applies it, and status checks it. To bake an image without a directory,
+run "packer build". Installed as packer-plugin-strongroom, this program is the Packer builder strongroom-image.
 
 A command that works on an image takes the output directory of the bake as its argument. A command that prints a
 result takes --format, for example --format json.`,
-		Example: `  imagebuild controls                  # list the controls of a profile
-  packer build packer/local.pkr.hcl    # bake an image
-  imagebuild inspect out/image         # verify the image without booting it
-  imagebuild prove out/image           # boot the image and show the node's report
-  imagebuild lab up out/image          # boot three nodes and form a cluster
-  imagebuild report out/image --format html --output report.html`,
+		Example: `  imagebuild init demo --platform lab  # write the directory of a cluster on this computer
+  imagebuild up demo                   # bake the image, and start the cluster
+  imagebuild status demo               # check the cluster
+  packer build packer/local.pkr.hcl    # bake an image without a directory
+  imagebuild inspect out/image         # verify that image without booting it`,
 		Version:       programVersion,
 		SilenceErrors: true,
 		SilenceUsage:  true,
@@ -136,6 +135,7 @@ result takes --format, for example --format json.`,
 	commandline.Group(root, "Act as a key holder",
 		newSharesCommand(), newUnsealCommand(), newRekeyCommand(), newRootTokenCommand())
 	root.AddCommand(newVersionCommand())
+	addHelp(root)
 	return root
 }
 

@@ -110,13 +110,13 @@ func CheckOperatorCA(ca, clusterCA []byte) error {
 	cluster, _ := certificates.Parse(clusterCA) // empty if it could not be read
 	for _, c := range operators {
 		if !c.IsCA {
-			return hints.With(fmt.Errorf("the certificate of %q is not a CA", c.Subject), "imagebuild node ca create makes one")
+			return hints.With(fmt.Errorf("the certificate of %q is not a CA", c.Subject), "imagebuild certificate create-operator-ca makes one")
 		}
 		if slices.ContainsFunc(cluster, func(other *x509.Certificate) bool {
 			return slices.Equal(c.RawSubjectPublicKeyInfo, other.RawSubjectPublicKeyInfo) || other.CheckSignatureFrom(c) == nil
 		}) {
 			return hints.With(fmt.Errorf("%q is the cluster's CA or its issuer", c.Subject),
-				"use a CA that issues only the certificates of operators; imagebuild node ca create makes one")
+				"use a CA that issues only the certificates of operators; imagebuild certificate create-operator-ca makes one")
 		}
 	}
 	return nil

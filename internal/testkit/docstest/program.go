@@ -20,7 +20,9 @@ func (p Program) Documented(t *testing.T, root string) {
 	n := 0
 	for _, page := range Pages(t, root) {
 		for _, call := range page.Calls(t, p.Name) {
-			call.Check(t, page.Name, p.Root())
+			commands := p.Root()
+			commands.InitDefaultHelpCmd()
+			call.Check(t, page.Name, commands)
 			n++
 		}
 	}
