@@ -2,8 +2,6 @@ package clusterdir
 
 import (
 	"context"
-
-	"github.com/strongroom/strongroom/internal/operate/rollout"
 )
 
 // Platform is one kind of place in which clusters run.
@@ -19,17 +17,14 @@ type Platform interface {
 	Open(Directory) (Provider, error)
 }
 
-// Provider is the machines of one cluster.
+// Provider says what and where the nodes of one cluster are. Package platform extends it with their machines.
 type Provider interface {
 	Cluster() Cluster
 	// Locate says where the nodes are, or will be. It changes nothing, and takes at most a few seconds. The run has no
 	// session yet.
 	Locate(context.Context, *Run) (Location, error)
-	// Plan compares the machines with the directory, and changes nothing. The image may not have been baked yet. If there
-	// is nothing to do, Plan takes at most a few seconds, and needs none of the directory's private keys.
-	Plan(context.Context, *Run, View) (Work, error)
 	// NodeConfig returns the node.hcl that a node should have, or nil if the directory does not describe the node. It may be
-	// outdated until the steps of [Work.Prepare] have run.
+	// outdated until a cloud's template has been applied.
 	NodeConfig(context.Context, *Run, Node) ([]byte, error)
 }
 
@@ -62,31 +57,7 @@ type Location struct {
 	Tickets map[string]string `json:"-"`
 }
 
-// Work is what a platform has to do, in the order of the fields. Between them, up bakes, reloads and upgrades.
-type Work struct {
-	// Revive switches existing machines on.
-	Revive []Step
-	// Prepare follows the bake. It publishes the image, and changes what surrounds the machines.
-	Prepare []Step
-	// Add starts the machines that are missing, completes those of an interrupted run, and replaces [Options.Replace]. When
-	// the steps have ended, each node gets its first certificate without further help. They do not wait for key holders.
-	Add []Step
-	// Remove takes away the members that the directory no longer describes, one at a time.
-	Remove []Step
-
-	// Rollout returns the commands that replace machines, which run in the directory. If it is nil, nodes are upgraded in
-	// place, and a changed node.hcl is reloaded.
-	Rollout func(context.Context) (rollout.Replacement, error)
-	// ConfigMayChange means that Prepare may change what [Provider.NodeConfig] returns.
-	ConfigMayChange bool
-	// Blocked says why the directory cannot be applied. up still revives and unseals what it can, and then fails with it.
-	Blocked error
-	// Repair are the steps of Add that run despite Blocked, so that two lost machines can be replaced one after the other.
-	Repair   []Step
-	Warnings []string
-}
-
-// Step is one line of a plan.
+// Step is a piece of work for a plan.
 type Step struct {
 	// Title is a sentence in the imperative that names its targets.
 	Title string
@@ -96,9 +67,6 @@ type Step struct {
 	Do func(context.Context) error
 	// NeedsImage has the image baked first if this computer lacks it.
 	NeedsImage bool
-	// Replaces marks the steps that destroy a machine and start its successor. up puts a backup before them, and decides
-	// whether they run before or after the other steps of [Work.Add].
-	Replaces bool
 }
 
 // Pending is the error of a step that cannot go on until people have acted. Nothing has failed.

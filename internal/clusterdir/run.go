@@ -18,7 +18,7 @@ type Run struct {
 	Provider Provider
 	Access   Access
 	Options  Options
-	// Image is the image that the nodes should run. It is set before [Provider.Plan], and again after a bake.
+	// Image is the image that the nodes should run. It is set before the machines are listed, and again after a bake.
 	Image Image
 	// Attended means that a person follows the run, and can act while it waits.
 	Attended bool
@@ -43,6 +43,22 @@ type Options struct {
 	Overrule bool
 	// Timeout limits each wait that sees no progress.
 	Timeout time.Duration
+}
+
+// RisksBackup reports whether the admin goes on without a new backup, or has chosen the archive that counts.
+func (o Options) RisksBackup() bool { return o.Overrule || o.Restore != "" }
+
+// UpCommand returns a command line of up for a message. It repeats --restore, without which a restore does not go on.
+func (r *Run) UpCommand(flags ...string) string {
+	if r.Options.Restore != "" {
+		flags = append(flags, "--restore", r.Options.Restore)
+	}
+	return r.Dir.Command("up", flags...)
+}
+
+// ReplaceHint is the remedy for a machine that is beyond repair.
+func (r *Run) ReplaceHint(name string) string {
+	return "to give it up and create a new machine, run " + r.UpCommand("--replace-machine", name)
 }
 
 // Image describes the image of a directory.

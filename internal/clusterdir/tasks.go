@@ -29,6 +29,9 @@ func (n Node) NotReadyReason() string {
 	return expected.NotReadyReason(n.Status)
 }
 
+// IsVerified reports whether the node is a verified member.
+func (n Node) IsVerified() bool { return n.Answers() && n.NotReadyReason() == "" }
+
 // MayBeSpare reports whether the node runs Vault Enterprise, which keeps spares without a vote.
 func (n Node) MayBeSpare() bool {
 	return n.Answers() && strings.Contains(n.Status.Server.Version, "+ent")

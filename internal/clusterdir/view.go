@@ -126,6 +126,16 @@ func (v View) Select(matches func(Node) bool) []Node {
 	return slices.DeleteFunc(slices.Clone(v.Nodes), func(n Node) bool { return !matches(n) })
 }
 
+// NodeAt returns a node that does not answer if the view has none at the host.
+func (v View) NodeAt(host string) Node {
+	for _, n := range v.Nodes {
+		if n.Host() == host {
+			return n
+		}
+	}
+	return Node{}
+}
+
 // Members returns the members as a leader has just confirmed them, or nil.
 func (v View) Members() []operator.Member {
 	for _, n := range v.Select(Node.Answers) {

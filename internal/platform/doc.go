@@ -1,10 +1,11 @@
-// Package platform is the layer that brings an image or a hardening onto machines. It runs on a workstation.
+// Package platform is the layer of the places in which machines run. A [Provider] lists them, and its [Driver] creates,
+// switches on and destroys them. Package reconcile decides which of these is due, and whether the cluster allows it.
 //
-//	launch       publishes an image in a cloud, with one package for each provider
-//	rack         installs, replaces and erases physical machines
-//	redfish      controls a machine through its BMC
-//	pxe          answers machines that boot over the network
-//	installer    writes the files for a distribution's own installer, such as a kickstart
-//	harden       applies the hardening to a machine that somebody else has installed
-//	overlayfile  writes the hardening as a signed archive, for other installers to apply
+//	baremetal        physical machines, through their BMCs
+//	vm               virtual machines, by scripts for a hypervisor
+//	lab              containers or virtual machines on this workstation
+//	scalinggroup     a group of machines in a cloud, by Terraform
+//	aws, gcp, azure  what differs between the clouds
+//	preflight        read-only checks of an account or a rack
+//	publish          uploading an image to a cloud
 package platform

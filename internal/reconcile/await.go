@@ -112,16 +112,16 @@ func (u *up) awaitService(ctx context.Context, wanted clusterdir.Node) error {
 // listAge exceeds the time for which a node repeats its list of members without asking the leader again.
 const listAge = 15 * time.Second
 
-// removals returns the platform's steps. The last one lasts until the nodes have noticed, so that the next round does not
-// take a removed member for a stranger.
-func (u *up) removals(f observedState) []clusterdir.Step {
-	if len(f.work.Remove) == 0 {
+// untilNoticed makes the last removal last until the nodes have noticed, so that the next round does not take a removed
+// member for a stranger.
+func (u *up) untilNoticed(removals []Action) []Action {
+	if len(removals) == 0 {
 		return nil
 	}
 	listsTooMany := func(n clusterdir.Node) bool {
 		return n.Serves() && n.Status.Members != nil && len(n.Status.Members.List) > u.Provider.Cluster().Size
 	}
-	steps := slices.Clone(f.work.Remove)
+	steps := slices.Clone(removals)
 	last := &steps[len(steps)-1]
 	remove := last.Do
 	last.Do = func(ctx context.Context) error {

@@ -16,7 +16,7 @@ func (u *up) hasOldServers(v clusterdir.View) bool {
 // isMoving reports whether an old server may be the active one, so that no node can take a backup. A silent machine that
 // the platform is about to remove is no old server.
 func (u *up) isMoving(f observedState) bool {
-	return f.joinsFirst() || (u.hasOldServers(f.view) && len(f.work.Remove) == 0)
+	return f.joinsFirst() || (u.hasOldServers(f.view) && len(f.machines.Remove) == 0)
 }
 
 // joinsFirst reports whether no node has joined the adopted cluster yet.

@@ -25,7 +25,7 @@ type observedState struct {
 	stale error
 
 	image                  bake.Work
-	work                   clusterdir.Work
+	machines               MachinePlan
 	keys, backups, restore []clusterdir.Step
 	// otherConfig are the nodes whose node.hcl differs from the directory's.
 	otherConfig []clusterdir.Node
@@ -37,14 +37,18 @@ func isEstablished(v clusterdir.View) bool {
 	return v.Serves() && !slices.ContainsFunc(v.Nodes, clusterdir.Node.Bootstraps)
 }
 
+// waitsWithData reports whether a node has a cluster's data, and does not serve it.
+func waitsWithData(n clusterdir.Node) bool {
+	return n.Is(operator.ServerSealed) || n.Is(operator.ServerLeaderless)
+}
+
 // isDown reports whether there is a cluster, but no node serves.
 func (f observedState) isDown() bool {
-	if f.joinsFirst() && len(f.work.Add) > 0 {
+	if f.joinsFirst() && f.machines.startsMachines() {
 		return false // The old servers serve, and a sealed node only waits to join them.
 	}
-	hasData := func(n clusterdir.Node) bool { return n.Is(operator.ServerSealed) || n.Is(operator.ServerLeaderless) }
-	onlySwitchedOff := len(f.work.Revive) > 0 && len(f.work.Add) == 0
-	exists := f.record.ClusterID != "" || onlySwitchedOff || slices.ContainsFunc(f.view.Nodes, hasData)
+	onlySwitchedOff := len(f.machines.PowerOn) > 0 && !f.machines.startsMachines()
+	exists := f.record.ClusterID != "" || onlySwitchedOff || slices.ContainsFunc(f.view.Nodes, waitsWithData)
 	return exists && !f.view.Serves()
 }
 
@@ -88,7 +92,7 @@ func (u *up) observe(ctx context.Context) (f observedState, err error) {
 	if err != nil {
 		return f, errors.Join(f.stale, err)
 	}
-	f.work, err = u.Provider.Plan(ctx, u.Run, f.view)
+	f.machines, err = PlanMachines(ctx, u.Run, f.view, LiveCluster{u.Run})
 	if err != nil {
 		return f, errors.Join(f.stale, err)
 	}

@@ -11,11 +11,12 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/operate/holder"
-	"github.com/strongroom/strongroom/internal/operate/rollout"
+	"github.com/strongroom/strongroom/internal/platform"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-var erase = clusterdir.Step{Title: "Erase", NeedsImage: true, Replaces: true}
+var erase = Action{Step: clusterdir.Step{Title: "Erase", NeedsImage: true}, Kind: kindDestroy,
+	Destroys: &platform.Destruction{Reason: platform.Replace}}
 
 // A situation is a healthy cluster on a computer without the image, after some of these events.
 var events = map[string]func(*up, *observedState){
@@ -50,7 +51,7 @@ var events = map[string]func(*up, *observedState){
 	},
 	"off": func(_ *up, f *observedState) {
 		f.view = viewOf(silent, silent, silent)
-		f.work.Revive = named("Switch")
+		f.machines.PowerOn = actions(kindPowerOn, named("Switch")...)
 	},
 	"silent":     func(_ *up, f *observedState) { f.view = viewOf(silent, silent, silent) },
 	"locked":     func(_ *up, f *observedState) { f.view = viewOf("active", "standby", "locked") },
@@ -61,24 +62,29 @@ var events = map[string]func(*up, *observedState){
 	"dead":       func(_ *up, f *observedState) { f.view = viewOf("active", "standby", silent) },
 	"unrecorded": func(_ *up, f *observedState) { f.record = clusterdir.Record{} },
 	"config":     func(_ *up, f *observedState) { f.otherConfig = f.view.Nodes },
-	"grow":       func(_ *up, f *observedState) { f.work.Add = []clusterdir.Step{{Title: "Install", NeedsImage: true}} },
-	"shrink":     func(_ *up, f *observedState) { f.work.Remove = named("Remove") },
-	"sealed":     func(_ *up, f *observedState) { f.view = viewOf("active", "standby", "sealed") },
-	"failing":    func(_ *up, f *observedState) { f.view.Nodes[1].Status.Verdict.Verdict = "fail" },
-	"stale":      func(_ *up, f *observedState) { f.stale = errors.New("outdated") },
-	"blocked":    func(_ *up, f *observedState) { f.work.Blocked = errors.New("no BMC") },
-	"repair":     func(_ *up, f *observedState) { f.work.Repair = []clusterdir.Step{erase} },
-	"erase":      func(_ *up, f *observedState) { f.work.Add = append(f.work.Add, erase) },
-	"replace-c":  func(u *up, _ *observedState) { u.Options.Replace = []string{"c"} },
-	"overdue":    func(_ *up, f *observedState) { f.backups = named("Copy") },
-	"joining":    func(_ *up, f *observedState) { f.view.Nodes[2].Status.Server.Role = "non-voter" },
+	"grow": func(_ *up, f *observedState) {
+		f.machines.Add = actions(kindCreate, clusterdir.Step{Title: "Install", NeedsImage: true})
+	},
+	"shrink":  func(_ *up, f *observedState) { f.machines.Remove = actions(kindDestroy, named("Remove")...) },
+	"sealed":  func(_ *up, f *observedState) { f.view = viewOf("active", "standby", "sealed") },
+	"failing": func(_ *up, f *observedState) { f.view.Nodes[1].Status.Verdict.Verdict = "fail" },
+	"stale":   func(_ *up, f *observedState) { f.stale = errors.New("outdated") },
+	"blocked": func(_ *up, f *observedState) { f.machines.Blocked = errors.New("no BMC") },
+	"repair": func(_ *up, f *observedState) {
+		f.machines.Replace = []Action{erase}
+		f.machines.Repairs = true
+	},
+	"erase":     func(_ *up, f *observedState) { f.machines.Replace = []Action{erase} },
+	"replace-c": func(u *up, _ *observedState) { u.Options.Replace = []string{"c"} },
+	"overdue":   func(_ *up, f *observedState) { f.backups = named("Copy") },
+	"joining":   func(_ *up, f *observedState) { f.view.Nodes[2].Status.Server.Role = "non-voter" },
 	"unlisted": func(_ *up, f *observedState) {
 		f.view.Nodes[0].Status.Members = &operator.Members{Current: true,
 			List: []operator.Member{{NodeID: "a", Voter: true}, {NodeID: "b", Voter: true}, {NodeID: "c"}}}
 	},
 	"restore": func(_ *up, f *observedState) { f.restore = named("Restore") },
 	"cloud": func(_ *up, f *observedState) {
-		f.work.Rollout = func(context.Context) (rollout.Replacement, error) { return rollout.Replacement{}, nil }
+		f.machines.Group = &platform.Group{}
 	},
 }
 
@@ -220,7 +226,8 @@ func TestAllThatIsMissingIsReportedBeforeTheQuestion(t *testing.T) {
 	u.Confirm = func(commandline.Plan) error { return errors.New("asked") }
 	var p plan
 	for _, missing := range []string{"no packer", "no permission"} {
-		p.add(apply, clusterdir.Step{Check: func(context.Context) error { return errors.New(missing) }})
+		step := clusterdir.Step{Check: func(context.Context) error { return errors.New(missing) }}
+		p.actions = append(p.actions, Action{Step: step, Kind: kindCreate})
 	}
 	requireError(t, u.approve(t.Context(), &p), "no packer\nno permission")
 

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/platform"
 )
 
 // This file gives running nodes the directory's image and node.hcl.
@@ -49,47 +50,35 @@ func (u *up) withOtherConfig(ctx context.Context, v clusterdir.View) ([]clusterd
 	return outdated, nil
 }
 
-// renewals returns at most one step of each kind.
-func (u *up) renewals(f observedState) (rollout, reload []clusterdir.Step) {
+// renewals returns at most one action of each kind.
+func (u *up) renewals(f observedState) (rollouts, reloads []Action) {
 	otherImage := u.withOtherImage(f.view)
-	if f.work.Rollout != nil {
-		mayDiffer := len(otherImage) > 0 || len(f.otherConfig) > 0 || f.work.ConfigMayChange
-		if mayDiffer && isEstablished(f.view) {
-			rollout = append(rollout, clusterdir.Step{
-				Title:      "Replace each machine that has another image or node.hcl, one at a time.",
-				NeedsImage: true,
-				Do:         func(ctx context.Context) error { return u.replaceMachines(ctx, f.work) },
-			})
+	if group := f.machines.Group; group != nil {
+		outdated := slices.Concat(otherImage, f.otherConfig)
+		if group.ConfigMayChange {
+			outdated = f.view.Nodes
 		}
-		return rollout, nil
+		if len(outdated) == 0 || !isEstablished(f.view) {
+			return nil, nil
+		}
+		step := clusterdir.Step{Title: "Replace each machine that has another image or node.hcl, one at a time.", NeedsImage: true,
+			Do: func(ctx context.Context) error { return u.replaceMachines(ctx, group) }}
+		return []Action{{Step: step, Kind: kindRollout, Stops: clusterdir.Names(outdated)}}, nil
 	}
 	if len(otherImage) > 0 {
-		title := fmt.Sprintf("Upgrade %s in place, and reboot one at a time.", list(otherImage))
-		rollout = append(rollout, clusterdir.Step{Title: title, NeedsImage: true, Do: u.upgrade})
+		step := clusterdir.Step{Title: fmt.Sprintf("Upgrade %s in place, and reboot one at a time.", list(otherImage)), NeedsImage: true, Do: u.upgrade}
+		rollouts = append(rollouts, Action{Step: step, Kind: kindRollout, Stops: clusterdir.Names(otherImage)})
 	}
 	if len(f.otherConfig) > 0 {
-		title := fmt.Sprintf("Reload the changed node.hcl on %s, one at a time.", list(f.otherConfig))
-		reload = append(reload, clusterdir.Step{Title: title, Do: u.reload})
+		step := clusterdir.Step{Title: fmt.Sprintf("Reload the changed node.hcl on %s, one at a time.", list(f.otherConfig)), Do: u.reload}
+		reloads = append(reloads, Action{Step: step, Kind: kindReload, Stops: clusterdir.Names(f.otherConfig)})
 	}
-	return rollout, reload
+	return rollouts, reloads
 }
 
 // cannotSpareNode reports whether the cluster is meant to be so small that each restart interrupts it, and is.
 func (u *up) cannotSpareNode(v clusterdir.View) bool {
 	return u.Provider.Cluster().Size < 3 && len(v.Nodes) < 3
-}
-
-func (u *up) restartWarnings(f observedState) []string {
-	mayRestart := len(u.withOtherImage(f.view)) > 0 || len(f.otherConfig) > 0
-	var warnings []string
-	if mayRestart && u.Provider.Cluster().NeedsHolders && !u.unsealThemselves(f.view) {
-		warnings = append(warnings, "A server that restarts is sealed. Unless your share is enough, have other key holders run this first: "+
-			u.Dir.Command("unseal", "--wait"))
-	}
-	if mayRestart && u.Provider.Cluster().Size < 3 {
-		warnings = append(warnings, "A cluster of fewer than three nodes does not serve while a server restarts.")
-	}
-	return warnings
 }
 
 // unsealThemselves reports whether all nodes do so now, and with the image of the directory.
@@ -145,12 +134,12 @@ func (u *up) upgrade(ctx context.Context) error {
 	})
 }
 
-func (u *up) replaceMachines(ctx context.Context, work clusterdir.Work) error {
+func (u *up) replaceMachines(ctx context.Context, group *platform.Group) error {
 	v, err := u.unsealer.observe(ctx)
 	if err != nil {
 		return err
 	}
-	scripts, err := work.Rollout(ctx)
+	scripts, err := group.Rollout(ctx)
 	if err != nil {
 		return err
 	}

@@ -5,62 +5,43 @@ import (
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
-	"github.com/strongroom/strongroom/internal/clusterdir/backups"
-	"github.com/strongroom/strongroom/internal/operate/removal"
 )
 
-// addMachines adds a platform's steps that start and replace machines. A replacement is a removal, so it follows a backup.
-// A working member goes last, when all other machines are members. Any other machine goes first, because its replacement
-// is a repair, and the wait for a second broken machine would not end.
-func (u *up) addMachines(p *plan, f observedState, steps []clusterdir.Step) {
-	var replacement, others []clusterdir.Step
-	for _, s := range steps {
-		if s.Replaces {
-			replacement = append(replacement, s)
-		} else {
-			others = append(others, s)
-		}
-	}
-	if len(replacement) == 0 || !isEstablished(f.view) {
-		p.add(apply, steps...)
-		return
-	}
-	p.warnings = append(p.warnings, u.unverifiableLosses(f.view)...)
-	isWorkingMember := func(n clusterdir.Node) bool { return slices.Contains(u.Options.Replace, n.Name) && n.Serves() }
-	if !slices.ContainsFunc(f.view.Nodes, isWorkingMember) {
-		u.addAfterBackup(p, f, replacement)
-		p.add(apply, others...)
-		return
-	}
-	p.add(apply, others...)
-	if len(others) > 0 || len(u.absentees(f.view)) > 0 {
-		p.add(readOnly, u.awaitOthersStep(len(f.work.Revive) > 0))
-	}
-	u.addAfterBackup(p, f, replacement)
-	if u.Provider.Cluster().Size == 2 {
-		p.warnings = append(p.warnings, removal.OneCopyWarning)
-	}
+// replaces reports whether the plan contains the machines' replacements.
+func (p *planner) replaces() bool {
+	mayRepair := p.mode == reviving && p.machines.Repairs && p.established && p.stale == nil
+	return len(p.machines.Replace) > 0 && (p.mode == changing || mayRepair)
 }
 
-// unverifiableLosses says what a replacement may destroy although the removal finds no reason to refuse.
-func (u *up) unverifiableLosses(v clusterdir.View) (warnings []string) {
-	for _, n := range v.Select(func(n clusterdir.Node) bool { return slices.Contains(u.Options.Replace, n.Name) }) {
-		if v.IsLeftOut(n) {
-			warnings = append(warnings, "The cluster has gone on without "+n.Name+". "+clusterdir.LeftOutWrites)
-		}
-		if !n.Answers() {
-			warnings = append(warnings, n.Name+" cannot be asked whether it keeps KEY SHARES that nobody has fetched. "+
-				"If a holder lacks their share, start the machine first, or rekey afterwards.")
-		}
-	}
-	return warnings
+func (p *planner) replacesWorkingMember() bool {
+	isWorkingMember := func(n clusterdir.Node) bool { return slices.Contains(p.Options.Replace, n.Name) && n.Serves() }
+	return p.established && slices.ContainsFunc(p.view.Nodes, isWorkingMember)
 }
 
-func (u *up) addAfterBackup(p *plan, f observedState, steps []clusterdir.Step) {
-	if !u.isMoving(f) {
-		p.add(maintenance, backups.BeforeChange(u.Run))
+func (p *planner) replaceBrokenMachine() []Action {
+	if !p.replaces() || p.replacesWorkingMember() {
+		return nil
 	}
-	p.add(apply, steps...)
+	return p.replacement()
+}
+
+func (p *planner) replaceWorkingMember() []Action {
+	if !p.replaces() || !p.replacesWorkingMember() {
+		return nil
+	}
+	if len(p.machines.Add) == 0 && len(p.absentees(p.view)) == 0 {
+		return p.replacement()
+	}
+	someAreBooting := len(p.machines.PowerOn) > 0
+	return append(actions(kindWait, p.awaitOthersStep(someAreBooting)), p.replacement()...)
+}
+
+// replacement begins with a backup, unless an earlier run has destroyed the machine.
+func (p *planner) replacement() []Action {
+	if !slices.ContainsFunc(p.machines.Replace, Action.isDestructive) {
+		return p.machines.Replace
+	}
+	return append(p.freshBackup(), p.machines.Replace...)
 }
 
 // absentees returns the nodes that stay, and do not keep the data now. A member that only fails its verification keeps it,

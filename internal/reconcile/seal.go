@@ -13,7 +13,7 @@ import (
 // recordSeal records the directory's seal if the cluster serves with the directory's node.hcl.
 func (u *up) recordSeal(f *observedState) error {
 	wasCompared := func(n clusterdir.Node) bool { return n.Serves() && u.stays(f.view, n) }
-	mayDiffer := len(f.otherConfig)+len(f.work.Add)+len(f.restore) > 0 || f.work.ConfigMayChange || f.work.Blocked != nil
+	mayDiffer := len(f.otherConfig)+len(f.restore) > 0 || f.machines.startsMachines() || f.machines.configMayChange() || f.machines.Blocked != nil
 	if mayDiffer || !slices.ContainsFunc(f.view.Nodes, wasCompared) {
 		return nil
 	}

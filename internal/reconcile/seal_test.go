@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/platform"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -14,13 +15,13 @@ func TestSealIsRecordedOnlyOnceTheNodesHaveIt(t *testing.T) {
 	v := viewOf("active", "standby", "standby")
 	for _, f := range []observedState{
 		{view: v, otherConfig: v.Nodes[:1]},
-		{view: v, work: clusterdir.Work{Add: named("Install")}},
-		{view: v, work: clusterdir.Work{ConfigMayChange: true}},
+		{view: v, machines: MachinePlan{Add: actions(kindCreate, named("Install")...)}},
+		{view: v, machines: MachinePlan{Group: &platform.Group{ConfigMayChange: true}}},
 		{view: viewOf(silent, silent, silent)},
 	} {
 		f.record.Seal = "shamir"
 		must.NoError(t, u.recordSeal(&f))
-		f.work.Prepare = named("Apply")
+		f.machines.Prepare = actions(kindProvision, named("Apply")...)
 		requireError(t, u.plan(f).blocked, "docs/guides/seals.md")
 	}
 	f := observedState{view: v, record: clusterdir.Record{Seal: "shamir"}}

@@ -83,13 +83,13 @@ func (u *up) rounds(ctx context.Context) error {
 			return err
 		}
 		p := u.plan(f)
-		if len(p.steps) == 0 && p.blocked != nil {
+		if len(p.actions) == 0 && p.blocked != nil {
 			return p.blocked
 		}
-		if len(p.steps) == 0 {
+		if len(p.actions) == 0 {
 			return u.recordUnchanged(f)
 		}
-		repeatsChange := p.privilege > readOnly && slices.Equal(p.titles(), previous)
+		repeatsChange := p.privilege() > readOnly && slices.Equal(p.titles(), previous)
 		if repeatsChange {
 			break
 		}
@@ -115,14 +115,14 @@ func (u *up) approve(ctx context.Context, p *plan) error {
 	if !u.isAdmin() && u.DryRun {
 		return u.Confirm(p.shown())
 	}
-	if !u.isAdmin() && p.privilege > readOnly {
+	if !u.isAdmin() && p.privilege() > readOnly {
 		name, role := u.Access.Person()
 		return hints.With(fmt.Errorf("this plan needs an admin, and %s has the role %s", name, role),
 			"pass --dry-run to see it; a key holder runs "+u.Dir.Command("unseal"))
 	}
 	u.Progress.Begin("", "Checking that the plan can be carried out.")
 	var problems []error
-	for _, s := range p.steps {
+	for _, s := range p.actions {
 		if s.Check != nil {
 			problems = append(problems, s.Check(ctx))
 		}
@@ -130,7 +130,7 @@ func (u *up) approve(ctx context.Context, p *plan) error {
 	if err := errors.Join(problems...); err != nil {
 		return fmt.Errorf("the plan cannot be carried out, so it was not begun:\n%w", err)
 	}
-	if len(u.done) > 0 && p.privilege == readOnly {
+	if len(u.done) > 0 && p.privilege() == readOnly {
 		return nil // The first plan has announced the wait and the use of the share.
 	}
 	return u.Confirm(p.shown())
@@ -140,25 +140,25 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 	if err := p.checkUnedited(u.Dir); err != nil {
 		return err
 	}
-	if u.lease != nil && p.privilege > readOnly {
+	if u.lease != nil && p.privilege() > readOnly {
 		u.Progress.Begin("", "Taking the cluster's lock.")
 		if err := u.claim(ctx); err != nil {
 			return err
 		}
 	}
 	replaces := p.consumesOptions && len(u.Options.Replace) > 0 && u.Options.Restore == ""
-	replacesFrom := slices.IndexFunc(p.steps, func(s step) bool { return s.Replaces }) // -1: an earlier run may have begun
+	replacesFrom := slices.IndexFunc(p.actions, Action.replaces) // -1: an earlier run may have begun
 	stop := u.unsealer.start(ctx)
 	defer stop()
-	for i, s := range p.steps {
+	for i, s := range p.actions {
 		if replaces && i >= replacesFrom {
 			u.mayHaveReplaced = true
 		}
 		began := time.Now()
-		label := fmt.Sprintf("[%d/%d]", i+1, len(p.steps))
+		label := fmt.Sprintf("[%d/%d]", i+1, len(p.actions))
 		u.Progress.Begin(label, s.Title)
 		u.Say(label + " " + s.Title)
-		if err := u.do(ctx, p, s); err != nil {
+		if err := u.do(ctx, p, i); err != nil {
 			return u.explain(ctx, i+1, err)
 		}
 		u.Say(fmt.Sprintf("%s Done in %s.", label, time.Since(began).Round(time.Second)))
@@ -170,13 +170,13 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 	return nil
 }
 
-func (u *up) do(ctx context.Context, p *plan, s step) error {
-	if s.privilege == apply && u.lease != nil {
+func (u *up) do(ctx context.Context, p *plan, i int) error {
+	if p.actions[i].Kind.privilege() == apply && u.lease != nil {
 		if err := u.recordRevision(ctx, p.digest); err != nil {
 			return err
 		}
 	}
-	return s.Do(ctx)
+	return p.guard.Do(ctx, p.actions[i:])
 }
 
 func (u *up) explain(ctx context.Context, number int, err error) error {

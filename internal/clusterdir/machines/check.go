@@ -58,7 +58,10 @@ func checkPort(m inventory.Machine) error {
 
 // Warnings names the lists of node.hcl that do not admit this computer. They may be right all the same, behind a router
 // that translates addresses.
-func (s *Inventory) Warnings() []string {
+func (s *Inventory) Warnings(v clusterdir.View) []string {
+	if v.Serves() {
+		return nil
+	}
 	m := s.Written.Machines[0]
 	address, err := netip.ParseAddr(m.Address)
 	if err != nil {

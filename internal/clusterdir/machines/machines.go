@@ -20,7 +20,7 @@ import (
 // first machine of any cluster can be removed.
 const adoptedMark = "# strongroom: adopted"
 
-// Inventory is all of a [clusterdir.Provider] except Plan.
+// Inventory implements [clusterdir.Provider].
 type Inventory struct {
 	// Written is the inventory as it is in the file. New machines are started from [Inventory.ForNewMachines].
 	Written *inventory.Inventory
@@ -67,12 +67,17 @@ func checkFilledIn(path string, content []byte) error {
 		fmt.Sprintf("replace %s in these lines: %s", Placeholder, strings.Join(lines, ", ")))
 }
 
-// CheckUnedited returns an error if the file is no longer the one that was opened, which a run would take for applied.
-func (s *Inventory) CheckUnedited() error {
+// CheckRun returns an error if a run names an unknown machine, or if the file is no longer the one that was opened, which
+// the run would take for applied.
+func (s *Inventory) CheckRun(r *clusterdir.Run) error {
 	now, err := text.ReadFileUpTo(s.Written.Path, inventory.MaxSize)
-	if err == nil && !bytes.Equal(now, s.Content) {
+	if err != nil {
+		return err
+	}
+	if !bytes.Equal(now, s.Content) {
 		return hints.With(fmt.Errorf("%s has changed since this command began", s.Written.Path), "run imagebuild up again to apply that change")
 	}
+	_, err = s.Written.Select(r.Options.Replace...)
 	return err
 }
 

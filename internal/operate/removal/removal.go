@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -41,7 +42,7 @@ func (r Removal) Run(ctx context.Context, runsOnMachine func(quorum.Member) bool
 	d := r.Member("")
 	return r.Retry(ctx, func() error {
 		// This also covers a machine that is no member, and saves the active node a needless step-down.
-		if err := r.CheckDisk(ctx); err != nil {
+		if err := r.checkDisk(ctx); err != nil {
 			return err
 		}
 		state, err := quorum.GetState(ctx, r.API)
@@ -61,8 +62,30 @@ func (r Removal) Run(ctx context.Context, runsOnMachine func(quorum.Member) bool
 	})
 }
 
-// CheckDisk returns an error if something would be lost with the disk. It needs no cluster.
-func (r Removal) CheckDisk(ctx context.Context) error {
+// CheckAll waits until the cluster could lose the members of several machines, one after the other. It removes none, so each
+// of them must still pass [Removal.Run].
+func (r Removal) CheckAll(ctx context.Context, machines []func(quorum.Member) bool) error {
+	return r.Retry(ctx, func() error {
+		state, err := quorum.GetState(ctx, r.API)
+		if err != nil {
+			return err
+		}
+		for _, runsOnMachine := range machines {
+			i := slices.IndexFunc(state.Members, runsOnMachine)
+			if i < 0 {
+				continue
+			}
+			if err := state.SafeToDestroy(state.Members[i].ID, r.Keep, quorum.Holdings{}); err != nil {
+				return err
+			}
+			state.Members = slices.DeleteFunc(state.Members, runsOnMachine)
+		}
+		return nil
+	})
+}
+
+// checkDisk returns an error if something would be lost with the disk. It needs no cluster.
+func (r Removal) checkDisk(ctx context.Context) error {
 	if r.Inspect == nil {
 		return nil
 	}

@@ -20,7 +20,9 @@ import (
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
+	"github.com/strongroom/strongroom/internal/reconcile"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/platformtest"
 )
 
 // The steps run against BMCs and nodes in internal/e2e/life. These tests connect to nothing.
@@ -63,6 +65,22 @@ func newDirectory(t *testing.T, s clusterdir.Settings) clusterdir.Directory {
 }
 
 func open(dir clusterdir.Directory) provider { return must.Get(Platform{}.Open(dir)).(provider) }
+
+func plan(t *testing.T, r *clusterdir.Run, v clusterdir.View) reconcile.MachinePlan {
+	r.Provider = open(r.Dir)
+	return must.Get(reconcile.PlanMachines(t.Context(), r, v, nil))
+}
+
+func TestPlatformSuite(t *testing.T) {
+	platformtest.Run(t, func(t *testing.T) platformtest.Fixture {
+		r, v := installedRack(t)
+		r.Access = reader{} // No BMC is asked.
+		kept, _, _ := strings.Cut(string(open(r.Dir).Content), `machine "prod-2"`)
+		return platformtest.Fixture{Run: r, View: v,
+			Open:   func() clusterdir.Provider { return open(r.Dir) },
+			Shrink: func() { write(t, r.Dir, inventoryFile, []byte(kept)) }}
+	})
+}
 
 func requireError(t *testing.T, err error, text string) {
 	t.Helper()
@@ -112,7 +130,7 @@ func TestHalfEditedInventoryIsRefused(t *testing.T) {
 func installedRack(t *testing.T) (*clusterdir.Run, clusterdir.View) {
 	r := &clusterdir.Run{Dir: newDirectory(t, settings())}
 	must.NoError(t, r.Dir.UpdateRecord(func(record *clusterdir.Record) { record.ClusterID = "id" }))
-	p := planner{provider: open(r.Dir), run: r}
+	p := driver{provider: open(r.Dir), run: r}
 	members := &operator.Members{Current: true}
 	var v clusterdir.View
 	for _, m := range p.Written.Machines {
@@ -143,21 +161,21 @@ func TestDeletedMachineIsErasedButRenamedOneIsNot(t *testing.T) {
 	r, v := installedRack(t)
 	kept, last, _ := strings.Cut(string(open(r.Dir).Content), `machine "prod-3"`)
 	write(t, r.Dir, inventoryFile, []byte(kept))
-	work := must.Get(open(r.Dir).Plan(t.Context(), r, v))
+	work := plan(t, r, v)
 	if len(work.Remove) != 1 || !strings.HasPrefix(work.Remove[0].Title, "Remove prod-3") || work.Blocked != nil {
 		t.Errorf("after the deletion: %+v", work)
 	}
 
 	write(t, r.Dir, inventoryFile, []byte(kept+`machine "third"`+last))
 	v.Nodes[2].Name = "third"
-	work = must.Get(open(r.Dir).Plan(t.Context(), r, v))
+	work = plan(t, r, v)
 	if len(work.Remove) > 0 || work.Blocked != nil {
 		t.Errorf("after the renaming: %+v", work)
 	}
 
 	write(t, r.Dir, inventoryFile, []byte(kept))
 	must.NoError(t, os.RemoveAll(r.Dir.Path(blocksDir)))
-	requireError(t, must.Get(open(r.Dir).Plan(t.Context(), r, v)).Blocked, "no machine block describes the member at 192.0.2.13")
+	requireError(t, plan(t, r, v).Blocked, "no machine block describes the member at 192.0.2.13")
 }
 
 func TestRestoreIsBlockedWhileAnOldMachineKeepsItsDisk(t *testing.T) {
@@ -165,11 +183,11 @@ func TestRestoreIsBlockedWhileAnOldMachineKeepsItsDisk(t *testing.T) {
 	newHardware := strings.NewReplacer(":00:01", ":00:11", ":00:02", ":00:12")
 	write(t, r.Dir, inventoryFile, []byte(newHardware.Replace(string(open(r.Dir).Content))))
 	r.Options.Restore = "archive"
-	requireError(t, must.Get(open(r.Dir).Plan(t.Context(), r, clusterdir.View{})).Blocked, "prod-3 is still the machine that was installed")
+	requireError(t, plan(t, r, clusterdir.View{}).Blocked, "prod-3 may still exist")
 
 	r.Options.Replace = []string{"prod-3"}
-	work := must.Get(open(r.Dir).Plan(t.Context(), r, clusterdir.View{}))
-	if work.Blocked != nil || len(work.Add) != 3 || !strings.Contains(work.Add[2].Title, "disks of prod-1,") {
+	work := plan(t, r, clusterdir.View{})
+	if work.Blocked != nil || len(work.Add) != 4 || !strings.Contains(work.Add[3].Title, "disks of prod-1,") {
 		t.Errorf("with --replace-machine: %+v", work)
 	}
 }
@@ -181,7 +199,7 @@ func TestRestoreErasesTheFirstMachineUnlessItHasInstalledIt(t *testing.T) {
 	s := open(r.Dir)
 	requireErasure := func(situation string, want bool) {
 		t.Helper()
-		title := must.Get(s.Plan(t.Context(), r, v)).Add[0].Title
+		title := plan(t, r, v).Add[0].Title
 		if strings.Contains(title, "DISK of prod-1") != want {
 			t.Errorf("%s: the first step is: %s", situation, title)
 		}
@@ -209,7 +227,7 @@ func TestReaderIsNotToldThatASilentNodeHasAnEmptyDisk(t *testing.T) {
 	r, v := installedRack(t)
 	r.Access = reader{}
 	v.Nodes[1].Status = nil
-	if title := must.Get(open(r.Dir).Plan(t.Context(), r, v)).Add[0].Title; strings.Contains(title, "empty") {
+	if title := plan(t, r, v).Add[0].Title; strings.Contains(title, "empty") {
 		t.Errorf("the step is: %s", title)
 	}
 }
@@ -219,9 +237,9 @@ func TestExchangedMachinesAreNoticedAndReplacedInTurn(t *testing.T) {
 	v.Nodes[1].Status.MACs = []string{"02:00:00:00:00:12"}
 	v.Nodes[2].Status.MACs = []string{"02:00:00:00:00:13"}
 	r.Options.Replace = []string{"prod-2"}
-	work := must.Get(open(r.Dir).Plan(t.Context(), r, v))
+	work := plan(t, r, v)
 	requireError(t, work.Blocked, "--replace-machine prod-3")
-	if len(work.Repair) != 1 {
+	if !work.Repairs || len(work.Replace) != 1 {
 		t.Errorf("prod-2 is not replaced: %+v", work)
 	}
 }
@@ -230,7 +248,7 @@ func TestInventoryThatIsEditedDuringARunIsNotTakenForApplied(t *testing.T) {
 	r, v := installedRack(t)
 	s := open(r.Dir)
 	write(t, r.Dir, inventoryFile, []byte(strings.Replace(string(s.Content), `"6h"`, `"1h"`, 1)))
-	_, err := s.Plan(t.Context(), r, v)
+	_, err := s.List(t.Context(), r, v)
 	requireError(t, err, "has changed")
 }
 

@@ -18,7 +18,7 @@ import (
 )
 
 // checkInstallation finds, before the bake, what would keep machines from running the installer.
-func (p *planner) checkInstallation(ctx context.Context, names []string, former ...inventory.Machine) error {
+func (p *driver) checkInstallation(ctx context.Context, names []string, former ...inventory.Machine) error {
 	hardware, err := p.rack(false, former...)
 	if err != nil {
 		return err
@@ -40,7 +40,7 @@ func (p *planner) checkInstallation(ctx context.Context, names []string, former 
 	return errors.Join(problems...)
 }
 
-func (p *planner) checkPorts() error {
+func (p *driver) checkPorts() error {
 	location, err := bake.InstallURL(p.run.Dir)
 	if err != nil {
 		return err

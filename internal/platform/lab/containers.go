@@ -48,12 +48,12 @@ func (Containers) Open(dir clusterdir.Directory) (clusterdir.Provider, error) {
 				"remove the block, because the lab sets the network up; to try it, use the platform lab")
 		}
 	}
-	return containerSite{s}, nil
+	return containerProvider{s}, nil
 }
 
-type containerSite struct{ provider }
+type containerProvider struct{ provider }
 
-func (s containerSite) Cluster() clusterdir.Cluster {
+func (s containerProvider) Cluster() clusterdir.Cluster {
 	cluster := s.provider.Cluster()
 	cluster.InContainers = true
 	return cluster

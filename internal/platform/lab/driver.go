@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/platform"
 	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
 	"github.com/strongroom/strongroom/internal/platform/vm"
@@ -21,16 +22,16 @@ type driver struct {
 	lab hypervisor.Lab
 }
 
-func (d driver) State(ctx context.Context, m vm.Machine) (vm.State, error) {
+func (d driver) State(ctx context.Context, m vm.Machine) (platform.Power, error) {
 	exists, err := d.lab.Has(m.Label)
 	if !exists {
-		return vm.Absent, err
+		return platform.Absent, err
 	}
 	status, err := d.lab.Status(ctx)
 	if slices.Contains(status.On, m.Label) {
-		return vm.On, nil
+		return platform.On, nil
 	}
-	return vm.Off, err
+	return platform.Off, err
 }
 
 func (d driver) Restarts(ctx context.Context, m vm.Machine) (int, error) {

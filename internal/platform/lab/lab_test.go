@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
+	"github.com/strongroom/strongroom/internal/reconcile"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -69,12 +70,12 @@ func TestLostLabStartsAnewOnlyAfterItsRemoval(t *testing.T) {
 	dir := newDirectory(t)
 	must.NoError(t, dir.UpdateRecord(func(r *clusterdir.Record) { r.ClusterID = "id" }))
 	s := must.Get(Platform{}.Open(dir))
-	work := must.Get(s.Plan(t.Context(), &clusterdir.Run{Dir: dir}, clusterdir.View{}))
+	work := must.Get(reconcile.PlanMachines(t.Context(), &clusterdir.Run{Dir: dir, Provider: s}, clusterdir.View{}, nil))
 	if len(work.Add) > 0 || !strings.Contains(fmt.Sprint(work.Blocked), "imagebuild lab remove") {
 		t.Errorf("before the removal: %+v", work)
 	}
 	must.NoError(t, must.Get(Open(dir)).Remove(t.Context()))
-	work = must.Get(s.Plan(t.Context(), &clusterdir.Run{Dir: dir}, clusterdir.View{}))
+	work = must.Get(reconcile.PlanMachines(t.Context(), &clusterdir.Run{Dir: dir, Provider: s}, clusterdir.View{}, nil))
 	if len(work.Add) == 0 || work.Blocked != nil {
 		t.Errorf("after the removal: %+v", work)
 	}

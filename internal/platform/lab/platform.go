@@ -4,14 +4,13 @@ package lab
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/netip"
 	"os"
 
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
+	"github.com/strongroom/strongroom/internal/platform"
 	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
@@ -133,13 +132,9 @@ func (s provider) Locate(ctx context.Context, r *clusterdir.Run) (clusterdir.Loc
 	return location, err
 }
 
-func (s provider) Plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (clusterdir.Work, error) {
-	work, err := s.Provider.Plan(ctx, r, v)
-	if errors.Is(work.Blocked, vm.ErrLost) {
-		work.Blocked = hints.With(work.Blocked, "to start an empty cluster, first run "+clusterdir.Quote("imagebuild", "lab", "remove", string(r.Dir)))
-	}
-	if len(work.Add)+len(work.Revive) > 0 {
-		work.Warnings = append(work.Warnings, s.engine.warnings()...)
-	}
-	return work, err
+func (s provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (platform.Listing, error) {
+	listing, err := s.Provider.List(ctx, r, v)
+	listing.LostHint = "to start an empty cluster, first run " + clusterdir.Quote("imagebuild", "lab", "remove", string(r.Dir))
+	listing.BootWarnings = s.engine.warnings()
+	return listing, err
 }

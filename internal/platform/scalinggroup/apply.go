@@ -20,7 +20,7 @@ const (
 )
 
 // apply makes a plan, examines it, and applies that very plan. Terraform refuses it if another run has come between.
-func (p *planner) apply(ctx context.Context) error {
+func (p *driver) apply(ctx context.Context) error {
 	v, err := p.run.Observe(ctx)
 	if err != nil {
 		return err
@@ -61,7 +61,7 @@ func (p *planner) apply(ctx context.Context) error {
 }
 
 // checkUnchanged refuses a plan whose grounds have changed since a survey.
-func (p *planner) checkUnchanged(ctx context.Context, before accountState, wanted target) error {
+func (p *driver) checkUnchanged(ctx context.Context, before accountState, wanted target) error {
 	now, err := p.freshState(ctx, p.run)
 	if err != nil {
 		return err
@@ -81,7 +81,7 @@ func (p *planner) checkUnchanged(ctx context.Context, before accountState, wante
 	return nil
 }
 
-func (p *planner) prepareApply(ctx context.Context, seen accountState, wanted target) error {
+func (p *driver) prepareApply(ctx context.Context, seen accountState, wanted target) error {
 	if err := p.checkUnchanged(ctx, seen, wanted); err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func (p *planner) prepareApply(ctx context.Context, seen accountState, wanted ta
 }
 
 // liftGuards removes the module's guards of the machines that are gone.
-func (p *planner) liftGuards(ctx context.Context, size int) error {
+func (p *driver) liftGuards(ctx context.Context, size int) error {
 	resources, err := p.terraform.ask(ctx, "state", "list")
 	if err != nil {
 		return err
@@ -129,7 +129,7 @@ func (p *planner) liftGuards(ctx context.Context, size int) error {
 
 // makePlan keeps the precious resources whose creation was interrupted. Terraform would replace them, although the machines
 // of such a group may have started the cluster since.
-func (p *planner) makePlan(ctx context.Context) (savedPlan, error) {
+func (p *driver) makePlan(ctx context.Context) (savedPlan, error) {
 	plan, err := p.savePlan(ctx)
 	tainted := plan.tainted(p.cloud.Precious)
 	if err != nil || len(tainted) == 0 {
@@ -143,7 +143,7 @@ func (p *planner) makePlan(ctx context.Context) (savedPlan, error) {
 	return p.savePlan(ctx)
 }
 
-func (p *planner) savePlan(ctx context.Context) (savedPlan, error) {
+func (p *driver) savePlan(ctx context.Context) (savedPlan, error) {
 	var plan savedPlan
 	if err := p.terraform.do(ctx, "plan", "-var-file="+variablesFile, "-out="+planFile); err != nil {
 		return plan, hints.With(err, planHint)
@@ -152,7 +152,7 @@ func (p *planner) savePlan(ctx context.Context) (savedPlan, error) {
 	return plan, err
 }
 
-func (p *planner) recordApplied(ctx context.Context, applied target) error {
+func (p *driver) recordApplied(ctx context.Context, applied target) error {
 	o, err := p.terraform.outputs(ctx)
 	if err != nil {
 		return err

@@ -19,6 +19,7 @@ func TestApplyNeverReplacesTheGroup(t *testing.T) {
 	s.edit("first", "second")
 	expectError(t, s.do(), "would destroy module.vault.terraform_data.group")
 
+	s.start("a1")
 	must.NoError(t, s.run.Dir.UpdateRecord(func(r *clusterdir.Record) { r.ClusterID = "id" }))
 	must.NoError(t, os.Remove(s.run.Dir.Path("terraform.tfstate")))
 	expectError(t, s.do(), "not in Terraform's state")

@@ -1,5 +1,5 @@
 // Package scalinggroup keeps a cluster in a cloud, with a Terraform root that calls one of our modules. What differs between
-// the clouds is a [Cloud], in a package below this one.
+// the clouds is a [Cloud], in a package beside this one.
 //
 // Each cluster has a store in its account, which contains Terraform's state and the notes of what up has done. A plan
 // compares the directory with those notes and with the list of machines, so it does not have to start Terraform.

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/platform"
 )
 
 //go:embed main.tf.tmpl
@@ -81,7 +82,7 @@ func (c Cloud) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
 	}
 	draft.Image.Platform = "cloud"
 	draft.Image.Build = bakeCAs
-	if site.account.Zones() < enoughZones {
+	if site.account.Zones() < platform.EnoughZones {
 		draft.Advice = append(draft.Advice, "Name subnets in three zones in "+RootFile+", or the loss of one zone stops the cluster.")
 	}
 	return draft, nil

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -14,19 +15,21 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/pki"
+	"github.com/strongroom/strongroom/internal/reconcile"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/platformtest"
 )
 
 // summary has one line for each step.
-func summary(work clusterdir.Work) string {
+func summary(work reconcile.MachinePlan) string {
 	var lines []string
 	phases := []string{"revive", "prepare", "add", "remove"}
-	for i, steps := range [][]clusterdir.Step{work.Revive, work.Prepare, work.Add, work.Remove} {
+	for i, steps := range [][]reconcile.Action{work.PowerOn, work.Prepare, slices.Concat(work.Replace, work.Add), work.Remove} {
 		for _, step := range steps {
 			lines = append(lines, phases[i]+": "+step.Title)
 		}
 	}
-	if work.ConfigMayChange {
+	if work.Group.ConfigMayChange && work.Blocked == nil {
 		lines = append(lines, "rollout")
 	}
 	if work.Blocked != nil {
@@ -91,8 +94,9 @@ func TestPlanChoosesTheSteps(t *testing.T) {
 		{"replace a stranger", []change{replace("x")}, "blocked: .*no machine \"x\""},
 		{"replace in a silent cluster", []change{replace("a1"), silent}, "blocked: no node serves"},
 		{"replace after a failed start", []change{replace("a1"), silent, bootstraps}, "add: Destroy a1; add: Wait; remove: Turn"},
-		{"restore beside machines", []change{silent, restore, replace("a1")}, "blocked: .*--replace-machine a1 --replace-machine b1 --replace-machine c1"},
+		{"restore beside machines", []change{silent, restore, replace("a1")}, "blocked: .*add --replace-machine b1 --replace-machine c1"},
 		{"restore", []change{loseLast, silent, restore, replace("a1", "b1")}, "add: Destroy a1; add: Destroy b1; add: Apply.*restore; add: Wait"},
+		{"all machines are gone", []change{loseLast, loseLast, loseLast, recorded}, "blocked: .*--restore ARCHIVE"},
 		{"restore again", []change{loseLast, loseLast, restore, restoring, replace("gone")}, "add: Apply; add: Wait"},
 		{"restore without its key", []change{loseLast, loseLast, loseLast, noNotes, restore}, "blocked: .*existing_key"},
 		{"unfinished restore", []change{silent, restoring}, "blocked: a restore has not"},
@@ -111,6 +115,17 @@ func TestPlanChoosesTheSteps(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestPlatformSuite(t *testing.T) {
+	platformtest.Run(t, func(t *testing.T) platformtest.Fixture {
+		s := newCluster(t, "a1", "a2", "b1", "b2", "c1")
+		s.edit("= 3", "= 5")
+		s.updateRecord(func(n *record) { n.Applied.Size = 5 })
+		return platformtest.Fixture{Run: s.run, View: s.view,
+			Open:   func() clusterdir.Provider { return s.open() },
+			Shrink: func() { s.edit("= 5", "= 3") }}
+	})
 }
 
 func TestReaderPlansWithoutALoginOrAKey(t *testing.T) {
@@ -161,7 +176,7 @@ func TestSharedCertificateIsRenewedAfterHalfItsLife(t *testing.T) {
 		s := newCluster(t, "a1", "b1", "c1")
 		first := must.Get(tls.X509KeyPair(s.account.secret, s.account.secret))
 		time.Sleep(certificateLife/2 + time.Hour)
-		must.NoError(t, s.plan().Revive[0].Do(t.Context()))
+		must.NoError(t, s.plan().PowerOn[0].Do(t.Context()))
 		second := must.Get(tls.X509KeyPair(s.account.secret, s.account.secret))
 		if got := summary(s.plan()); got != "" || !second.Leaf.NotAfter.After(first.Leaf.NotAfter) {
 			t.Errorf("the certificate ends on %s, and the plan is %q", second.Leaf.NotAfter, got)

@@ -13,7 +13,7 @@ import (
 )
 
 // publish does what the post-processor strongroom-launch-template does for an image alone.
-func (p *planner) publish(ctx context.Context) error {
+func (p *driver) publish(ctx context.Context) error {
 	rootHash := p.run.Image.RootHash
 	n, err := p.storedRecord(ctx)
 	if err != nil || n.RootHash == rootHash {

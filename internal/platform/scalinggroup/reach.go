@@ -24,12 +24,12 @@ const (
 		"through a VPN, and whose address is among the operators in " + RootFile
 )
 
-func (p *planner) allAreSilent() bool {
+func (p *driver) allAreSilent() bool {
 	return len(p.seen.machines) > 0 && !slices.ContainsFunc(p.view.Nodes, clusterdir.Node.Answers)
 }
 
 // checkNetworks finds what would otherwise show only when machines run. It sends nothing to their subnets.
-func (p *planner) checkNetworks(ctx context.Context) error {
+func (p *driver) checkNetworks(ctx context.Context) error {
 	networks, err := p.account.Networks(ctx)
 	if err != nil {
 		return fmt.Errorf("read the nodes' subnets: %w", err)
@@ -73,7 +73,7 @@ func (s *Provider) mayBeOperator(address string) bool {
 }
 
 // awaitMachines ends with the first answer of a node. up then waits for the rest.
-func (p *planner) awaitMachines(ctx context.Context) error {
+func (p *driver) awaitMachines(ctx context.Context) error {
 	err := p.run.Retry(ctx, wait.Every(pace).For(min(p.run.Options.Timeout, bootTime)), func() error {
 		v, err := p.run.Observe(ctx)
 		switch {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,7 +15,9 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/platform/preflight/account"
+	"github.com/strongroom/strongroom/internal/reconcile"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/platformtest"
 	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
@@ -151,7 +152,10 @@ func (s *scene) edit(old, new string) {
 	must.NoError(s.t, writeFile(s.run.Dir, RootFile, []byte(strings.ReplaceAll(s.read(RootFile), old, new))))
 }
 
-func (s *scene) plan() clusterdir.Work { return must.Get(s.open().Plan(s.t.Context(), s.run, s.view)) }
+func (s *scene) plan() reconcile.MachinePlan {
+	s.open()
+	return must.Get(reconcile.PlanMachines(s.t.Context(), s.run, s.view, reconcile.LiveCluster{Run: s.run}))
+}
 
 func (s *scene) useTerraform() {
 	s.t.Setenv("PATH", filepath.Dir(tooltest.Path(s.t, "terraform"))+":"+os.Getenv("PATH"))
@@ -161,11 +165,12 @@ func (s *scene) useTerraform() {
 // do plans, and runs the steps that do not wait for machines.
 func (s *scene) do() error {
 	work := s.plan()
-	for _, step := range slices.Concat(work.Prepare, work.Add, work.Remove) {
+	all := platformtest.Actions(work)
+	for i, step := range all {
 		if strings.HasPrefix(step.Title, "Wait") {
 			break
 		}
-		if err := step.Do(s.t.Context()); err != nil {
+		if err := work.Guard.Do(s.t.Context(), all[i:]); err != nil {
 			return err
 		}
 	}

@@ -19,7 +19,7 @@ const (
 	nodeConfigFile = workDir + "/node.hcl"
 )
 
-func (p *planner) writeScripts(ctx context.Context) error {
+func (p *driver) writeScripts(ctx context.Context) error {
 	if err := p.checkProgram(); err != nil {
 		return err
 	}
@@ -40,7 +40,7 @@ func (p *planner) writeScripts(ctx context.Context) error {
 }
 
 // rollout returns the module's scripts, and the node.hcl of new machines.
-func (p *planner) rollout(ctx context.Context) (rollout.Replacement, error) {
+func (p *driver) rollout(ctx context.Context) (rollout.Replacement, error) {
 	if _, err := p.freshState(ctx, p.run); err != nil {
 		return rollout.Replacement{}, err
 	}
@@ -50,13 +50,13 @@ func (p *planner) rollout(ctx context.Context) (rollout.Replacement, error) {
 
 // refill starts the machines that the group lacks. up does not use the module's output "replace", because on Google Cloud
 // its successor has the same name, so that a repeated command would destroy it.
-func (p *planner) refill(ctx context.Context) error {
+func (p *driver) refill(ctx context.Context) error {
 	size := "STRONGROOM_SIZE=" + strconv.Itoa(p.cluster.Size)
 	return p.run.Execute(ctx, clusterdir.Command{Program: "sh", Arguments: []string{addScript}, Environment: []string{size}})
 }
 
 // destroy removes a machine, and waits until the group no longer lists it.
-func (p *planner) destroy(ctx context.Context, m Machine) error {
+func (p *driver) destroy(ctx context.Context, m Machine) error {
 	// The script takes the machine's id from a node id.
 	command := clusterdir.Command{Program: "sh", Arguments: []string{removeScript}, Environment: []string{"STRONGROOM_NODE_ID=" + m.ID + "-0"}}
 	if err := p.run.Execute(ctx, command); err != nil {

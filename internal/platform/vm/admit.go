@@ -11,18 +11,19 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/platform"
 )
 
 // pace is the shortest pause. A slow look lengthens it, because each look starts a process on a node that is booting.
 const pace = 500 * time.Millisecond
 
-func (p *planner) admitStep(awaited ...inventory.Machine) clusterdir.Step {
+func (p *driver) admitStep(awaited ...inventory.Machine) clusterdir.Step {
 	return clusterdir.Step{Title: fmt.Sprintf("Wait for the nodes of %s, and sign their first certificates.", namesOf(awaited)),
 		Do: func(ctx context.Context) error { return p.admitAll(ctx, awaited) }}
 }
 
 // admitAll begins its time limit anew with each node that has started. It lets a signing end that has begun in time.
-func (p *planner) admitAll(ctx context.Context, left []inventory.Machine) error {
+func (p *driver) admitAll(ctx context.Context, left []inventory.Machine) error {
 	signings := newSignings()
 	defer signings.group.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -35,7 +36,7 @@ func (p *planner) admitAll(ctx context.Context, left []inventory.Machine) error 
 		if began.Before(nextLook) || len(signings.running) == len(left) {
 			continue
 		}
-		v, err := p.live.observe(ctx)
+		v, err := p.live.Observe(ctx)
 		if err != nil {
 			return err
 		}
@@ -55,7 +56,7 @@ func (p *planner) admitAll(ctx context.Context, left []inventory.Machine) error 
 			return nil
 		case time.Since(progressed) <= p.run.Options.Timeout:
 			for _, m := range a.unsigned {
-				signings.start(m.Name, func() error { return p.live.certify(ctx, nodeAt(v, m.Address), m) })
+				signings.start(m.Name, func() error { return p.live.certify(ctx, v.NodeAt(m.Address), m) })
 			}
 		case len(signings.running) == 0:
 			return p.stopWaiting(left[0], a.reasons[left[0].Name])
@@ -71,7 +72,7 @@ type arrivals struct {
 	reasons  map[string]string   // by name
 }
 
-func (p *planner) examineAll(ctx context.Context, v clusterdir.View, machines []inventory.Machine, s *signings) (arrivals, error) {
+func (p *driver) examineAll(ctx context.Context, v clusterdir.View, machines []inventory.Machine, s *signings) (arrivals, error) {
 	a := arrivals{reasons: map[string]string{}}
 	for _, m := range machines {
 		if s.running[m.Name] != nil {
@@ -95,7 +96,7 @@ func (p *planner) examineAll(ctx context.Context, v clusterdir.View, machines []
 	return a, nil
 }
 
-func (p *planner) showReasons(v clusterdir.View, waiting []inventory.Machine, reasons map[string]string) {
+func (p *driver) showReasons(v clusterdir.View, waiting []inventory.Machine, reasons map[string]string) {
 	var states []progress.State
 	for _, m := range waiting {
 		states = append(states, progress.State{Reason: m.Name + ": " + reasons[m.Name], Detail: p.bootProgress(v, m)})
@@ -104,9 +105,9 @@ func (p *planner) showReasons(v clusterdir.View, waiting []inventory.Machine, re
 }
 
 // bootProgress quotes the console of a machine whose node does not answer, if the hypervisor can read it.
-func (p *planner) bootProgress(v clusterdir.View, m inventory.Machine) string {
+func (p *driver) bootProgress(v clusterdir.View, m inventory.Machine) string {
 	reader, canRead := p.hypervisor.(ConsoleReader)
-	if !canRead || nodeAt(v, m.Address).Answers() {
+	if !canRead || v.NodeAt(m.Address).Answers() {
 		return ""
 	}
 	line := reader.LastConsoleLine(p.known[m.Address].Machine)
@@ -116,21 +117,21 @@ func (p *planner) bootProgress(v clusterdir.View, m inventory.Machine) string {
 	return m.Name + " is booting: " + line
 }
 
-func (p *planner) stopWaiting(m inventory.Machine, reason string) error {
+func (p *driver) stopWaiting(m inventory.Machine, reason string) error {
 	if len(p.tasks) > 0 {
 		return p.pending()
 	}
-	return hints.With(fmt.Errorf("%s has not started within %s: %s", m.Name, p.run.Options.Timeout, reason), p.replaceHint(m))
+	return hints.With(fmt.Errorf("%s has not started within %s: %s", m.Name, p.run.Options.Timeout, reason), p.run.ReplaceHint(m.Name))
 }
 
 const getsCertificate = "the node gets its certificate, and starts with it"
 
 // examineNew returns what a new node waits for. It records a node that has its certificate, and returns "".
-func (p *planner) examineNew(ctx context.Context, v clusterdir.View, m inventory.Machine) (reason string, err error) {
-	n := nodeAt(v, m.Address)
+func (p *driver) examineNew(ctx context.Context, v clusterdir.View, m inventory.Machine) (reason string, err error) {
+	n := v.NodeAt(m.Address)
 	for _, r := range p.known.sorted() {
 		isInTheWay := r.Address == m.Address || p.isRestore()
-		if isInTheWay && r.isPredecessor(nodeAt(v, r.Address)) {
+		if isInTheWay && r.isPredecessor(v.NodeAt(r.Address)) {
 			return "the earlier machine of " + r.Name + " still runs, and must be destroyed first", nil
 		}
 	}
@@ -138,12 +139,12 @@ func (p *planner) examineNew(ctx context.Context, v clusterdir.View, m inventory
 	case !n.Answers():
 		return p.explainSilence(ctx, m, n)
 	case n.Status.Certificate != nil:
-		return "", p.noteStarted(m, n)
+		return "", p.recordStart(m, n)
 	}
 	return getsCertificate, nil
 }
 
-func (p *planner) explainSilence(ctx context.Context, m inventory.Machine, n clusterdir.Node) (reason string, err error) {
+func (p *driver) explainSilence(ctx context.Context, m inventory.Machine, n clusterdir.Node) (reason string, err error) {
 	machine := p.known[m.Address].Machine
 	console := "its console is " + p.hypervisor.Console(machine)
 	state, err := p.hypervisor.State(ctx, machine)
@@ -154,7 +155,7 @@ func (p *planner) explainSilence(ctx context.Context, m inventory.Machine, n clu
 	switch {
 	case err != nil:
 		return "", err
-	case state == Off || state == Absent:
+	case state == platform.Off || state == platform.Absent:
 		return "", hints.With(fmt.Errorf("the machine of %s has stopped", m.Name), console)
 	case nodeclient.IsUnverified(n.Err):
 		return "a node without the ticket of its seed answers at its address, and gets no certificate", nil
@@ -164,10 +165,10 @@ func (p *planner) explainSilence(ctx context.Context, m inventory.Machine, n clu
 	return "the node does not answer yet; " + console, nil
 }
 
-func (p *planner) noteStarted(m inventory.Machine, n clusterdir.Node) error {
+func (p *driver) recordStart(m inventory.Machine, n clusterdir.Node) error {
 	before := p.known[m.Address]
 	started := Machine{Name: m.Name, Label: before.Label, MAC: m.MAC, Address: m.Address, NodeID: n.Status.NodeID}
-	if err := p.note(record{Machine: started, Purpose: before.Purpose}); err != nil {
+	if err := p.save(record{Machine: started, Purpose: before.Purpose}); err != nil {
 		return err
 	}
 	return p.tidy(started)

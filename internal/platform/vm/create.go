@@ -18,11 +18,43 @@ import (
 	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/operate/pki"
+	"github.com/strongroom/strongroom/internal/platform"
 )
 
-func (p *planner) createStep(missing ...inventory.Machine) clusterdir.Step {
+// Create implements [platform.Driver].
+func (p *driver) Create(all []platform.Machine) []clusterdir.Step {
+	var missing, awaited []inventory.Machine
+	for _, m := range all {
+		awaited = append(awaited, p.block(m))
+		if m.Stage != platform.Starting {
+			missing = append(missing, p.block(m))
+		}
+	}
+	if len(missing) == 0 {
+		return []clusterdir.Step{p.admitStep(awaited...)}
+	}
+	return []clusterdir.Step{p.createStep(missing...), p.admitStep(awaited...)}
+}
+
+// PowerOn implements [platform.Driver].
+func (p *driver) PowerOn(all []platform.Machine) []clusterdir.Step {
+	var steps []clusterdir.Step
+	for _, m := range all {
+		recorded := p.known[m.Address].Machine
+		steps = append(steps, clusterdir.Step{Title: "Switch " + m.Name + " on.", Check: p.hypervisor.Check,
+			Do: func(ctx context.Context) error { return p.hypervisor.SwitchOn(ctx, p.run, recorded) }})
+	}
+	return steps
+}
+
+// block returns the inventory's entry of a machine that is not surplus.
+func (p *driver) block(m platform.Machine) inventory.Machine {
+	return p.wanted.Machines[slices.IndexFunc(p.wanted.Machines, func(block inventory.Machine) bool { return block.Address == m.Address })]
+}
+
+func (p *driver) createStep(missing ...inventory.Machine) clusterdir.Step {
 	title := "Create the machines of %s, each with a signed seed."
-	if p.states[missing[0].Address] == Unknown {
+	if p.states[missing[0].Address] == platform.Unknown {
 		title = "Write the disk, the signed seeds and the hypervisor's commands for %s."
 	}
 	return clusterdir.Step{Title: fmt.Sprintf(title, namesOf(missing)), NeedsImage: true,
@@ -31,7 +63,7 @@ func (p *planner) createStep(missing ...inventory.Machine) clusterdir.Step {
 }
 
 // checkCreation finds what would keep a new node from starting, or from getting its certificate.
-func (p *planner) checkCreation(ctx context.Context, missing []inventory.Machine) error {
+func (p *driver) checkCreation(ctx context.Context, missing []inventory.Machine) error {
 	root, err := pki.OpenRoot(p.wanted.ClusterCA)
 	if err != nil {
 		return err
@@ -57,7 +89,7 @@ func (p *planner) checkCreation(ctx context.Context, missing []inventory.Machine
 	return errors.Join(problems...)
 }
 
-func (p *planner) createMissing(ctx context.Context, missing []inventory.Machine) error {
+func (p *driver) createMissing(ctx context.Context, missing []inventory.Machine) error {
 	p.tasks = nil // The machines of earlier steps have started.
 	if err := p.checkNoMembers(ctx, missing); err != nil {
 		return err
@@ -81,7 +113,7 @@ func (p *planner) createMissing(ctx context.Context, missing []inventory.Machine
 }
 
 // handOver leaves new tasks to a person. Only a first start goes on to wait, because a later run would hold the cluster's lock.
-func (p *planner) handOver() error {
+func (p *driver) handOver() error {
 	if !p.run.Attended || p.existed || p.isRestore() {
 		return p.pending()
 	}
@@ -96,11 +128,11 @@ func (p *planner) handOver() error {
 }
 
 // checkNoMembers asks the cluster itself, because the records of this copy of the directory may be outdated.
-func (p *planner) checkNoMembers(ctx context.Context, missing []inventory.Machine) error {
+func (p *driver) checkNoMembers(ctx context.Context, missing []inventory.Machine) error {
 	if !p.existed || p.isRestore() {
 		return nil
 	}
-	api, logout, err := p.live.login(ctx)
+	api, logout, err := p.live.Login(ctx)
 	if err != nil {
 		return err
 	}
@@ -110,14 +142,14 @@ func (p *planner) checkNoMembers(ctx context.Context, missing []inventory.Machin
 		return err
 	}
 	for _, m := range missing {
-		if _, isMember := memberOf(members, m); isMember {
-			return hints.With(fmt.Errorf("%s is a member that does not answer", m.Name), "switch its machine on; "+p.replaceHint(m))
+		if slices.ContainsFunc(members, platform.FromInventory(m, p.view).Runs) {
+			return hints.With(fmt.Errorf("%s is a member that does not answer", m.Name), "switch its machine on; "+p.run.ReplaceHint(m.Name))
 		}
 	}
 	return nil
 }
 
-func (p *planner) create(ctx context.Context, m inventory.Machine) error {
+func (p *driver) create(ctx context.Context, m inventory.Machine) error {
 	files, err := p.wanted.SeedFiles(&m)
 	if err != nil {
 		return err
@@ -144,18 +176,18 @@ const TicketFiles = clusterdir.KeysDir + "/ticket-*.age"
 
 func ticketFile(m Machine) string { return strings.Replace(TicketFiles, "*", m.Label, 1) }
 
-func (p *planner) lacksTicket(r record) bool {
+func (p *driver) lacksTicket(r record) bool {
 	_, err := os.Stat(p.run.Dir.Path(ticketFile(r.Machine)))
 	return r.Ticket != "" && errors.Is(err, os.ErrNotExist)
 }
 
 // ticket returns the same ticket in every run and on every computer, so that each seed that was handed out stays good.
-func (p *planner) ticket(m inventory.Machine) ([]byte, error) {
+func (p *driver) ticket(m inventory.Machine) ([]byte, error) {
 	r := p.known[m.Address]
 	if r.Ticket != "" {
 		ticket, err := p.run.Access.ReadSecret(ticketFile(r.Machine))
 		if err != nil {
-			return nil, hints.With(err, "get the file from the computer that wrote the seed; "+p.replaceHint(m))
+			return nil, hints.With(err, "get the file from the computer that wrote the seed; "+p.run.ReplaceHint(m.Name))
 		}
 		return ticket, nil
 	}
@@ -170,10 +202,24 @@ func (p *planner) ticket(m inventory.Machine) ([]byte, error) {
 	if err := p.run.Access.WriteSecret(ticketFile(r.Machine), ticket); err != nil {
 		return nil, err
 	}
-	return ticket, p.note(r)
+	return ticket, p.save(r)
 }
 
 // tidy deletes the ticket and the seed of a machine that has started, or never will.
-func (p *planner) tidy(m Machine) error {
+func (p *driver) tidy(m Machine) error {
 	return errors.Join(os.RemoveAll(p.run.Dir.Path(ticketFile(m))), p.hypervisor.Tidy(m))
+}
+
+// pending ends a run that has left tasks to a person.
+func (p *driver) pending() error {
+	last := clusterdir.Task{Text: "Then continue. To do that on another computer, commit the directory first.", Commands: []string{p.run.UpCommand()}}
+	return &clusterdir.Pending{Tasks: append(p.tasks, last)}
+}
+
+func namesOf(list []inventory.Machine) string {
+	var names []string
+	for _, m := range list {
+		names = append(names, m.Name)
+	}
+	return strings.Join(names, ", ")
 }

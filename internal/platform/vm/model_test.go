@@ -35,7 +35,10 @@ import (
 	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/pki"
+	"github.com/strongroom/strongroom/internal/platform"
+	"github.com/strongroom/strongroom/internal/reconcile"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/platformtest"
 )
 
 const first, second, third = "192.0.2.11", "192.0.2.12", "192.0.2.13"
@@ -123,8 +126,7 @@ func (m *model) edit(pattern, replacement string) {
 	must.NoError(m.t, m.WriteSecret(name, regexp.MustCompile(pattern).ReplaceAll(must.Get(m.ReadSecret(name)), []byte(replacement))))
 }
 
-// plan notes a cluster that serves, as up does.
-func (m *model) plan(w clusterdir.Options) clusterdir.Work {
+func (m *model) open() *Provider {
 	if m.opened == nil || !bytes.Equal(m.opened.Content, must.Get(m.ReadSecret(m.product.inventoryFile()))) {
 		m.opened = must.Get(Platform{}.Open(m.dir)).(routedProvider).Provider
 	}
@@ -132,9 +134,15 @@ func (m *model) plan(w clusterdir.Options) clusterdir.Work {
 	if m.automatic {
 		s.hypervisor = m
 	}
+	return s
+}
+
+// plan notes a cluster that serves, as up does.
+func (m *model) plan(w clusterdir.Options) reconcile.MachinePlan {
+	s := m.open()
 	live := modelCluster{m, s}
 	s.cluster = func(*clusterdir.Run) cluster { return live }
-	v := must.Get(live.observe(m.t.Context()))
+	v := must.Get(live.Observe(m.t.Context()))
 	if v.Serves() {
 		must.NoError(m.t, m.dir.UpdateRecord(func(r *clusterdir.Record) { r.ClusterID = "id" }))
 	}
@@ -143,17 +151,15 @@ func (m *model) plan(w clusterdir.Options) clusterdir.Work {
 	r.Progress = progress.New(&m.printed)
 	m.display = r.Progress
 	r.Attended = m.attended
-	return must.Get(s.Plan(m.t.Context(), r, v))
+	return must.Get(reconcile.PlanMachines(m.t.Context(), r, v, live))
 }
-
-func stepsOf(w clusterdir.Work) []clusterdir.Step { return slices.Concat(w.Revive, w.Add, w.Remove) }
 
 func (m *model) up(w clusterdir.Options) error {
 	work := m.plan(w)
 	if work.Blocked != nil {
 		return work.Blocked
 	}
-	for _, s := range stepsOf(work) {
+	for _, s := range platformtest.Actions(work) {
 		if s.Check == nil {
 			continue
 		}
@@ -161,8 +167,9 @@ func (m *model) up(w clusterdir.Options) error {
 			return err
 		}
 	}
-	for _, s := range stepsOf(work) {
-		if err := s.Do(m.t.Context()); err != nil {
+	all := platformtest.Actions(work)
+	for i := range all {
+		if err := work.Guard.Do(m.t.Context(), all[i:]); err != nil {
 			return err
 		}
 	}
@@ -210,7 +217,7 @@ func (m *model) start() {
 func (m *model) requireSettled(size int) {
 	m.t.Helper()
 	work := m.plan(clusterdir.Options{})
-	if len(stepsOf(work)) > 0 || work.Blocked != nil || len(m.guests) != size || len(m.raft.Servers) != size {
+	if len(platformtest.Actions(work)) > 0 || work.Blocked != nil || len(m.guests) != size || len(m.raft.Servers) != size {
 		m.t.Fatalf("there are %d machines and %d members, and the work is %+v", len(m.guests), len(m.raft.Servers), work)
 	}
 }
@@ -239,14 +246,14 @@ func (m *model) LastConsoleLine(Machine) string { return "Mounting /var" }
 
 func (m *model) Restarts(context.Context, Machine) (int, error) { return m.restarts, nil }
 
-func (m *model) State(_ context.Context, machine Machine) (State, error) {
+func (m *model) State(_ context.Context, machine Machine) (platform.Power, error) {
 	switch g := m.guests[machine.Label]; {
 	case g == nil:
-		return Absent, nil
+		return platform.Absent, nil
 	case g.off:
-		return Off, nil
+		return platform.Off, nil
 	}
-	return On, nil
+	return platform.On, nil
 }
 
 func (m *model) Create(_ context.Context, _ *clusterdir.Run, machine Machine, image []byte) ([]clusterdir.Task, error) {
@@ -275,16 +282,16 @@ type modelCluster struct {
 	site *Provider
 }
 
-func (c modelCluster) observe(ctx context.Context) (clusterdir.View, error) {
+func (c modelCluster) Observe(ctx context.Context) (clusterdir.View, error) {
 	v := clusterdir.View{Location: must.Get(c.site.Locate(ctx, nil)), Recoveries: must.Get(c.dir.Record()).Recoveries}
 	for _, address := range v.Location.Nodes {
-		v.Nodes = append(v.Nodes, must.Get(c.ask(ctx, v, address)))
+		v.Nodes = append(v.Nodes, must.Get(c.Ask(ctx, v, address)))
 	}
 	return v, nil
 }
 
-func (c modelCluster) ask(ctx context.Context, v clusterdir.View, address string) (clusterdir.Node, error) {
-	n := clusterdir.Node{Node: &nodeclient.Node{Address: address + ":9811"}}
+func (c modelCluster) Ask(ctx context.Context, v clusterdir.View, address string) (clusterdir.Node, error) {
+	n := clusterdir.Node{Node: &nodeclient.Node{Address: address + ":9811"}, Name: v.Location.Names[address]}
 	switch g := c.at(address); {
 	case g == nil || g.off || c.restarts > 0 || time.Now().Before(g.answersFrom):
 		n.Err = errors.New("no route")
@@ -333,7 +340,7 @@ func (c modelCluster) members(ctx context.Context) ([]operator.Member, error) {
 	return listMembers(ctx, c.raft)
 }
 
-func (c modelCluster) login(context.Context) (quorum.API, func(), error) {
+func (c modelCluster) Login(context.Context) (quorum.API, func(), error) {
 	return c.raft, func() {}, nil
 }
 

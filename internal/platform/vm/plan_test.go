@@ -15,10 +15,28 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/node/seed"
+	"github.com/strongroom/strongroom/internal/reconcile"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/platformtest"
 )
 
 func replacing(names ...string) clusterdir.Options { return clusterdir.Options{Replace: names} }
+
+func TestPlatformSuite(t *testing.T) {
+	for hypervisor, automatic := range map[string]bool{"scripts": false, "lab": true} {
+		t.Run(hypervisor, func(t *testing.T) {
+			platformtest.Run(t, func(t *testing.T) platformtest.Fixture {
+				m := newModel(t, libvirt)
+				m.automatic = automatic
+				m.start()
+				v := must.Get(modelCluster{m, m.open()}.Observe(t.Context()))
+				return platformtest.Fixture{Run: &clusterdir.Run{Dir: m.dir, Access: m}, View: v,
+					Open:   func() clusterdir.Provider { return m.open() },
+					Shrink: func() { m.edit(`(?s)machine "prod-2".*`, "") }}
+			})
+		})
+	}
+}
 
 func TestAnotherComputerContinuesTheFirstStart(t *testing.T) {
 	withModel(t, func(t *testing.T, m *model) {
@@ -31,7 +49,7 @@ func TestAnotherComputerContinuesTheFirstStart(t *testing.T) {
 		}
 
 		m.at(third).off = false // It has the seed of the first computer.
-		if steps := stepsOf(m.plan(clusterdir.Options{})); len(steps) != 1 || steps[0].NeedsImage {
+		if steps := platformtest.Actions(m.plan(clusterdir.Options{})); len(steps) != 1 || steps[0].NeedsImage {
 			t.Errorf("a node that answers needs the steps %+v", steps)
 		}
 		must.NoError(t, m.up(clusterdir.Options{}))
@@ -74,7 +92,7 @@ func TestWaitForAMachineQuotesItsConsole(t *testing.T) {
 	withModel(t, func(t *testing.T, m *model) {
 		m.automatic = true
 		m.restarts = 2
-		steps := stepsOf(m.plan(clusterdir.Options{}))
+		steps := platformtest.Actions(m.plan(clusterdir.Options{}))
 		must.NoError(t, steps[0].Do(t.Context()))
 		stop := m.display.Start()
 		err := steps[1].Do(t.Context())
@@ -90,7 +108,7 @@ func TestLateNodeIsSignedWhileTheOthersStart(t *testing.T) {
 	withModel(t, func(t *testing.T, m *model) {
 		m.automatic = true
 		m.startTime = 3 * time.Minute // longer than the run's time limit
-		steps := stepsOf(m.plan(clusterdir.Options{}))
+		steps := platformtest.Actions(m.plan(clusterdir.Options{}))
 		must.NoError(t, steps[0].Do(t.Context()))
 		began := time.Now()
 		for _, late := range []string{second, third} {
@@ -145,7 +163,7 @@ func TestSilentMemberIsNotMissing(t *testing.T) {
 				m.start()
 				m.switchOff(c.silent...)
 				must.NoError(t, os.Remove(m.dir.Path(c.lost)))
-				if work := m.plan(clusterdir.Options{}); len(stepsOf(work)) > 0 || len(work.Warnings) != len(c.silent) {
+				if work := m.plan(clusterdir.Options{}); len(platformtest.Actions(work)) > 0 || len(work.Warnings) != len(c.silent) {
 					t.Errorf("the work is %+v", work)
 				}
 			})
@@ -255,7 +273,7 @@ func TestHypervisorThatCanBeAskedNeedsNoPerson(t *testing.T) {
 		for _, g := range m.guests {
 			g.off = true
 		}
-		if work := m.plan(clusterdir.Options{}); len(work.Revive) != 3 || len(work.Add) > 0 {
+		if work := m.plan(clusterdir.Options{}); len(work.PowerOn) != 3 || len(work.Add) > 0 {
 			t.Fatalf("after a power cut, the work is %+v", work)
 		}
 		m.start()
@@ -267,7 +285,7 @@ func TestHypervisorThatCanBeAskedNeedsNoPerson(t *testing.T) {
 
 		clear(m.guests)
 		m.raft = nil
-		if err := m.up(clusterdir.Options{}); !errors.Is(err, ErrLost) {
+		if err := m.up(clusterdir.Options{}); !errors.Is(err, reconcile.ErrLost) {
 			t.Fatalf("without machines: %v", err)
 		}
 		must.NoError(t, m.up(clusterdir.Options{Restore: "archive"}))
@@ -280,7 +298,7 @@ func TestInventoryThatIsEditedDuringARunIsNotTakenForApplied(t *testing.T) {
 	withModel(t, func(t *testing.T, m *model) {
 		m.plan(clusterdir.Options{})
 		m.edit("prod-3", "renamed")
-		_, err := m.opened.Plan(t.Context(), &clusterdir.Run{Dir: m.dir}, clusterdir.View{})
+		_, err := m.opened.List(t.Context(), &clusterdir.Run{Dir: m.dir}, clusterdir.View{})
 		requireError(t, err, "has changed since this command began")
 	})
 }
@@ -291,10 +309,14 @@ func TestMachineIsReplacedWhileAnotherIsGone(t *testing.T) {
 		m.start()
 		delete(m.guests, m.at(second).Label) // The model keeps its quorum, as five nodes would.
 		delete(m.guests, m.at(third).Label)
-		if work := m.plan(replacing("prod-2", "prod-3")); len(work.Repair) > 0 {
+		if work := m.plan(replacing("prod-2", "prod-3")); work.Repairs || len(work.Replace) > 0 {
 			t.Error("two machines are replaced at once")
 		}
-		for _, s := range m.plan(replacing("prod-2")).Repair {
+		work := m.plan(replacing("prod-2"))
+		if !work.Repairs {
+			t.Fatal("the other machine blocks the replacement")
+		}
+		for _, s := range work.Replace {
 			must.NoError(t, s.Do(t.Context()))
 		}
 		must.NoError(t, m.up(replacing("prod-3")))

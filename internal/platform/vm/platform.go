@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
+	"github.com/strongroom/strongroom/internal/platform"
 )
 
 const (
@@ -131,10 +132,8 @@ func (Platform) Open(dir clusterdir.Directory) (clusterdir.Provider, error) {
 // routedProvider is a site that this computer reaches without a proxy.
 type routedProvider struct{ *Provider }
 
-func (s routedProvider) Plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (clusterdir.Work, error) {
-	work, err := s.Provider.Plan(ctx, r, v)
-	if !v.Serves() {
-		work.Warnings = append(work.Warnings, s.Warnings()...)
-	}
-	return work, err
+func (s routedProvider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (platform.Listing, error) {
+	listing, err := s.Provider.List(ctx, r, v)
+	listing.Warnings = s.Warnings(v)
+	return listing, err
 }

@@ -1,4 +1,4 @@
-// Package vm is the platform of virtual machines. It decides which machines to create and to destroy, and gives new
+// Package vm is the platform of virtual machines. It keeps a record of each machine, writes their seeds, and gives new
 // nodes their first certificates. A [Hypervisor] does the rest, or writes the commands for a person.
 package vm
 
@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
 	"github.com/strongroom/strongroom/internal/node/validate"
+	"github.com/strongroom/strongroom/internal/platform"
 )
 
 // Machine is one virtual machine from its creation to its destruction.
@@ -22,27 +23,16 @@ type Machine struct {
 	NodeID  string `json:"node_id,omitempty"`
 }
 
-// State is what a hypervisor knows about a machine.
-type State int
-
-// The states of a machine. Only a hypervisor that can be asked reports another one than Unknown.
-const (
-	Unknown State = iota
-	Absent
-	Off
-	On
-)
-
 // Hypervisor runs machines. Each method may be repeated, and returns as tasks what it leaves to a person.
 type Hypervisor interface {
 	// Check finds what this computer lacks for Create and SwitchOn.
 	Check(context.Context) error
-	State(context.Context, Machine) (State, error)
+	State(context.Context, Machine) (platform.Power, error)
 	// Restarts counts how often a machine has restarted by itself since it was switched on. It is 0 if that is unknown.
 	Restarts(context.Context, Machine) (int, error)
 	// Create makes a machine from the directory's image and a seed's volume, and switches it on.
 	Create(ctx context.Context, r *clusterdir.Run, m Machine, seed []byte) ([]clusterdir.Task, error)
-	// SwitchOn is only called for a machine that is [Off].
+	// SwitchOn is only called for a machine that is [platform.Off].
 	SwitchOn(context.Context, *clusterdir.Run, Machine) error
 	Destroy(context.Context, *clusterdir.Run, Machine) ([]clusterdir.Task, error)
 	// Tidy deletes the files that were only needed to create a machine.
@@ -57,7 +47,7 @@ type ConsoleReader interface {
 	LastConsoleLine(Machine) string
 }
 
-// Provider implements [clusterdir.Provider].
+// Provider implements [platform.Provider].
 type Provider struct {
 	*machines.Inventory
 	image      validate.Image

@@ -121,3 +121,8 @@ func Recorded(path string) ([]Machine, error) {
 	}
 	return list, err
 }
+
+func (p *driver) save(r record) error {
+	p.known[r.Address] = r
+	return p.records.write(p.known)
+}

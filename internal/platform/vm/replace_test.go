@@ -61,8 +61,8 @@ func TestMachineThatARecoveryHasLeftOutIsNotSwitchedOn(t *testing.T) {
 		m.at(third).off = true
 		work := m.plan(clusterdir.Options{})
 		requireError(t, work.Blocked, "--replace-machine prod-3")
-		if len(work.Revive) != 1 || work.Revive[0].Title != "Switch prod-1 on." {
-			t.Errorf("the plan switches on %+v", work.Revive)
+		if len(work.PowerOn) != 1 || work.PowerOn[0].Title != "Switch prod-1 on." {
+			t.Errorf("the plan switches on %+v", work.PowerOn)
 		}
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/node/seed"
+	"github.com/strongroom/strongroom/internal/platform"
 )
 
 // scriptsDir contains all that the scripts need, so that it can be copied to the hypervisor.
@@ -33,7 +34,7 @@ func (s scripts) Check(context.Context) error {
 	return nil
 }
 
-func (scripts) State(context.Context, Machine) (State, error) { return Unknown, nil }
+func (scripts) State(context.Context, Machine) (platform.Power, error) { return platform.Unknown, nil }
 
 func (scripts) Restarts(context.Context, Machine) (int, error) { return 0, nil }
 

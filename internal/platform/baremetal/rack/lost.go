@@ -9,22 +9,19 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 )
 
-// Installed returns the machines that have received their secrets. Those for which the inventory now names other
-// hardware are exchanged.
-func (r *Rack) Installed() (same, exchanged []string, err error) {
+// Exchanged returns the machines that have received their secrets, and for which the inventory now names other hardware.
+func (r *Rack) Exchanged() ([]string, error) {
+	var exchanged []string
 	for _, m := range r.Inventory.Machines {
 		record, err := readRecord(recordPath(r.Inventory.Path, m.Name))
-		switch {
-		case err != nil:
-			return nil, nil, err
-		case !record.hasSecrets():
-		case record.MAC == m.MAC:
-			same = append(same, m.Name)
-		default:
+		if err != nil {
+			return nil, err
+		}
+		if record.hasSecrets() && record.MAC != m.MAC {
 			exchanged = append(exchanged, m.Name)
 		}
 	}
-	return same, exchanged, nil
+	return exchanged, nil
 }
 
 // MarkLost moves the record of a machine whose hardware is lost to the directory "lost", so that new hardware can be

@@ -67,7 +67,7 @@ func TestMachinesGoOnlyWhenTheClusterCanSpareThem(t *testing.T) {
 
 	// The successor has not joined.
 	s.run.Options = clusterdir.Options{Replace: []string{"b2"}, Timeout: 2 * quorum.DefaultExpiry}
-	expectError(t, s.do(), "b2 is untouched")
+	expectError(t, s.do(), "b2 from the cluster, so its machine is untouched")
 	s.expectMembers(2, "b2, c1, successor")
 }
 

@@ -10,10 +10,12 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/platform"
 )
 
-// planner is one plan with its steps. Its survey and its view are those of the time of the plan.
-type planner struct {
+// driver implements [platform.Driver]. Its state and its view are those of the time of the plan.
+type driver struct {
 	*Provider
 	run       *clusterdir.Run
 	terraform *terraform
@@ -22,30 +24,55 @@ type planner struct {
 	wanted    target
 }
 
-// Plan implements [clusterdir.Provider].
-func (s *Provider) Plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (clusterdir.Work, error) {
+// List implements [platform.Provider].
+func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (platform.Listing, error) {
 	seen, err := s.recentState(ctx, r)
 	if err != nil {
-		return clusterdir.Work{}, err
+		return platform.Listing{}, err
 	}
 	_ = s.copyRecord(seen.record) // Another computer may have made them. A read-only directory does without.
-	p := &planner{Provider: s, run: r, terraform: &terraform{run: r, module: s.cloud.Name()}, view: v, seen: seen}
+	p := &driver{Provider: s, run: r, terraform: &terraform{run: r, module: s.cloud.Name()}, view: v, seen: seen}
 	p.wanted, err = p.target(seen.record, v)
 	if err != nil {
-		return clusterdir.Work{}, err
+		return platform.Listing{}, err
 	}
-	work := clusterdir.Work{Rollout: p.rollout, Blocked: p.obstacle(), Warnings: p.warnings()}
-	if work.Blocked != nil {
-		return work, nil
+	listing := platform.Listing{Machines: p.listMachines(), Driver: p, Group: p.group(), File: s.dir.Path(RootFile),
+		HadCluster: !p.wanted.Bootstrap, Blocked: p.obstacle(), Warnings: p.warnings()}
+	if p.wanted.Bootstrap {
+		listing.Finish = []clusterdir.Step{{Title: "Turn the bootstrap off, so that no machine can start a second cluster.", Do: p.apply}}
 	}
-	p.planSurroundings(&work)
-	p.planMachines(&work)
-	p.attachCheck(&work)
-	return work, nil
+	return listing, nil
+}
+
+// listMachines ends with a nameless entry for each machine that the group lacks.
+func (p *driver) listMachines() []platform.Machine {
+	var all []platform.Machine
+	for _, m := range p.seen.machines {
+		listed := platform.Machine{Name: m.Name, Address: m.Address, Zone: m.Zone, HasNodeID: m.runs, Power: platform.On, MayHaveData: true}
+		listed.IsCurrent = p.isCurrent(p.view.NodeAt(m.Address))
+		listed.ForRestore = p.seen.Applied.Restore && len(p.seen.machines) == 1
+		if p.wanted.Bootstrap && p.allAreSilent() {
+			listed.Stage = platform.Starting
+		}
+		all = append(all, listed)
+	}
+	for len(all) < p.wanted.Size {
+		all = append(all, platform.Machine{Power: platform.Absent, Stage: platform.Missing})
+	}
+	return all
+}
+
+// runs reports whether a node id belongs to this machine. The address does not tell, because clouds reuse it.
+func (m Machine) runs(nodeID string) bool {
+	return m.ID != "" && strings.HasPrefix(strings.ToLower(nodeID), strings.ToLower(m.ID)+"-")
+}
+
+func (p *driver) isCurrent(n clusterdir.Node) bool {
+	return n.Answers() && n.Status.Image.RootHash == p.wanted.RootHash && n.Status.ConfigDigest == node.Digest(p.seen.configFor(n))
 }
 
 // target returns what is to be applied. Any sign of a cluster turns the bootstrap off for good.
-func (p *planner) target(n record, v clusterdir.View) (target, error) {
+func (p *driver) target(n record, v clusterdir.View) (target, error) {
 	record, err := p.dir.Record()
 	t := target{
 		Inputs: p.root.inputs(p.cloud.Name()), Name: p.cluster.Name, Hostname: p.cluster.Hostname,
@@ -62,17 +89,15 @@ func (p *planner) target(n record, v clusterdir.View) (target, error) {
 
 // hasBootstrapped implies that the shares are in their sinks, because the nodes' login is set up after their delivery.
 func hasBootstrapped(v clusterdir.View) bool {
-	return slices.ContainsFunc(v.Nodes, isVerified) && !slices.ContainsFunc(v.Nodes, clusterdir.Node.Bootstraps)
+	return slices.ContainsFunc(v.Nodes, clusterdir.Node.IsVerified) && !slices.ContainsFunc(v.Nodes, clusterdir.Node.Bootstraps)
 }
 
-func isVerified(n clusterdir.Node) bool { return n.Answers() && n.NotReadyReason() == "" }
-
 // obstacle returns why nothing must be changed, or nil.
-func (p *planner) obstacle() error {
+func (p *driver) obstacle() error {
 	applied := p.seen.Applied
 	isRenamed := applied.Name != p.cluster.Name || applied.Hostname != p.cluster.Hostname
 	switch {
-	case p.seen.offline != nil && p.checkWishedNames() != nil:
+	case p.seen.offline != nil && p.checkNamesToReplace() != nil:
 		return p.seen.offline // Only the cloud can tell whether the machine exists.
 	case p.seen.offline != nil:
 		return nil // The check of the first step reports it.
@@ -87,28 +112,18 @@ func (p *planner) obstacle() error {
 	case applied.Restore && !p.view.Serves():
 		return hints.With(errors.New("a restore has not finished"), "run the command again with --restore")
 	}
-	return cmp.Or(p.checkWishedNames(), p.departureObstacle())
+	return p.checkNamesToReplace()
 }
 
-func (p *planner) restoreObstacle() error {
+func (p *driver) restoreObstacle() error {
 	if !p.seen.hasApplied() && !p.root.Has("existing_key") {
 		return hints.With(errors.New("a new key could not unseal the backup"),
 			"set existing_key in "+p.dir.Path(RootFile)+" to the key of the backup's cluster")
 	}
-	// A repeated command names machines that are gone, so unknown names are no mistake here.
-	continues := p.seen.Applied.Restore && len(p.seen.machines) == 1
-	if continues || len(p.wished()) == len(p.seen.machines) {
-		return nil
-	}
-	flags := []string{"--restore", p.run.Options.Restore}
-	for _, m := range p.seen.machines {
-		flags = append(flags, "--replace-machine", m.Name)
-	}
-	return hints.With(fmt.Errorf("a restore needs an empty group, and %s may have newer data than the backup", list(p.seen.machines)),
-		"to destroy the machines, run: "+p.dir.Command("up", flags...))
+	return nil // A repeated command names machines that are gone, so unknown names are no mistake here.
 }
 
-func (p *planner) checkWishedNames() error {
+func (p *driver) checkNamesToReplace() error {
 	for _, name := range p.run.Options.Replace {
 		if !slices.ContainsFunc(p.seen.machines, func(m Machine) bool { return m.Name == name }) {
 			return hints.With(fmt.Errorf("--replace-machine: the group has no machine %q, but: %s", name, cmp.Or(list(p.seen.machines), "none")),
@@ -118,69 +133,45 @@ func (p *planner) checkWishedNames() error {
 	return nil
 }
 
-// planSurroundings adds what must exist before an apply.
-func (p *planner) planSurroundings(work *clusterdir.Work) {
+func (p *driver) group() *platform.Group {
+	g := &platform.Group{Zones: p.account.Zones(), WasRebalanced: p.seen.Spread == p.wanted, FromRecord: p.seen.offline != nil,
+		ConfigMayChange: p.configMayChange(), Rollout: p.rollout, Check: p.check}
 	if p.seen.Schema == "" {
-		work.Prepare = append(work.Prepare, clusterdir.Step{Title: "Create the store for Terraform's state.", Do: p.createStore})
+		g.Prepare = append(g.Prepare, clusterdir.Step{Title: "Create the store for Terraform's state.", Do: p.createStore})
 	}
 	if p.certificateIsDue(p.seen.record) {
 		step := clusterdir.Step{Title: "Put a certificate for new machines into the cloud's secret store.", Do: p.storeCertificate}
 		if mayBeWaitedFor := p.seen.Certificate != "" && !p.wanted.Bootstrap; mayBeWaitedFor {
-			work.Revive = append(work.Revive, step)
+			step.Check = func(context.Context) error { return p.seen.offline }
+			g.Renew = append(g.Renew, step)
 		} else {
-			work.Prepare = append(work.Prepare, step)
+			g.Prepare = append(g.Prepare, step)
 		}
 	}
 	if p.publishes() {
-		work.Prepare = append(work.Prepare, clusterdir.Step{Title: "Publish the image in the account.", NeedsImage: true, Do: p.publish})
+		g.Prepare = append(g.Prepare, clusterdir.Step{Title: "Publish the image in the account.", NeedsImage: true, Do: p.publish})
 	}
+	if !p.seen.matches(p.wanted) {
+		g.Apply = append(g.Apply, p.applyStep())
+	}
+	return g
 }
 
-func (p *planner) publishes() bool {
+func (p *driver) configMayChange() bool {
+	return !p.wanted.Restore && p.seen.Applied.Inputs != p.wanted.Inputs
+}
+
+func (p *driver) publishes() bool {
 	return p.wanted.RootHash == "" || p.wanted.RootHash != p.seen.RootHash
 }
 
-func (p *planner) grows() bool { return len(p.seen.machines) < p.wanted.Size }
+func (p *driver) grows() bool { return len(p.seen.machines) < p.wanted.Size }
 
 func (s accountState) matches(t target) bool {
 	return s.Applied == t && !s.Unfinished && len(s.machines) >= t.Size
 }
 
-// planMachines removes machines before the apply, because a group that Terraform shrinks destroys machines of its own choice.
-func (p *planner) planMachines(work *clusterdir.Work) {
-	start := clusterdir.Step{Title: "Wait until the machines have started, and this computer reaches them.", Do: p.awaitMachines}
-	if p.wanted.Restore {
-		work.Add = append(p.removals(p.wished()), p.applyStep(), start)
-		return
-	}
-	work.ConfigMayChange = p.seen.Applied.Inputs != p.wanted.Inputs
-	work.Prepare = append(work.Prepare, p.orphanSteps()...)
-	var apply []clusterdir.Step
-	if !p.seen.matches(p.wanted) {
-		apply = append(apply, p.applyStep())
-	}
-	surplus, replaced := p.leavers()
-	replace := p.replacements(replaced)
-	if len(surplus) > 0 {
-		work.Remove = slices.Concat(p.removals(surplus), apply, replace)
-		return
-	}
-	work.Prepare = append(work.Prepare, apply...)
-	work.Add = replace
-	if len(work.Prepare)+len(work.Add) == 0 {
-		work.Add = p.spreadSteps()
-	}
-	start.Replaces = len(work.Add) > 0 // It waits for the successors.
-	isStarting := p.wanted.Bootstrap && p.allAreSilent()
-	if len(work.Add) > 0 || p.grows() || isStarting {
-		work.Add = append(work.Add, start)
-	}
-	if p.wanted.Bootstrap { // The steps of Remove follow the wait for the cluster.
-		work.Remove = []clusterdir.Step{{Title: "Turn the bootstrap off, so that no machine can start a second cluster.", Do: p.apply}}
-	}
-}
-
-func (p *planner) applyStep() clusterdir.Step {
+func (p *driver) applyStep() clusterdir.Step {
 	title := "Apply " + RootFile + " with Terraform"
 	switch {
 	case p.wanted.Restore:
@@ -195,14 +186,14 @@ func (p *planner) applyStep() clusterdir.Step {
 	return clusterdir.Step{Title: title + ".", Do: p.apply}
 }
 
-func (p *planner) createStore(ctx context.Context) error {
+func (p *driver) createStore(ctx context.Context) error {
 	if err := p.account.CreateStore(ctx); err != nil {
 		return err
 	}
 	return p.updateRecord(ctx, func(*record) {})
 }
 
-func (p *planner) warnings() []string {
+func (p *driver) warnings() []string {
 	var warnings []string
 	if p.seen.offline != nil {
 		reason, _ := hints.Split(p.seen.offline.Error())
@@ -210,9 +201,6 @@ func (p *planner) warnings() []string {
 	}
 	if p.allAreSilent() {
 		warnings = append(warnings, "No node answers. Unless they are starting or down, "+reachHint+".")
-	}
-	if crowd := p.crowd(); len(crowd) > 0 {
-		warnings = append(warnings, fmt.Sprintf("%s are in the zone %s, whose loss would stop the cluster.", list(crowd), crowd[0].Zone))
 	}
 	return warnings
 }

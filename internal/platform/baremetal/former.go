@@ -1,7 +1,6 @@
 package baremetal
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -9,12 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
-	"github.com/strongroom/strongroom/internal/clusterdir/machines"
 	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
 )
 
@@ -22,11 +18,11 @@ import (
 // the BMC through which its disk can be erased.
 const blocksDir = "rack.state/inventories"
 
-func (p *planner) blockPath(name string) string {
+func (p *driver) blockPath(name string) string {
 	return p.run.Dir.Path(blocksDir + "/" + name + ".hcl")
 }
 
-func (p *planner) rememberBlocks(names ...string) error {
+func (p *driver) rememberBlocks(names ...string) error {
 	if err := os.MkdirAll(p.run.Dir.Path(blocksDir), 0o755); err != nil {
 		return err
 	}
@@ -38,7 +34,7 @@ func (p *planner) rememberBlocks(names ...string) error {
 	return nil
 }
 
-func (p *planner) forgetBlock(name string) error {
+func (p *driver) forgetBlock(name string) error {
 	if err := os.Remove(p.blockPath(name)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -46,7 +42,7 @@ func (p *planner) forgetBlock(name string) error {
 }
 
 // formerMachines returns the installed machines of which the inventory has neither the name, the hardware nor the address.
-func (p *planner) formerMachines() ([]inventory.Machine, error) {
+func (p *driver) formerMachines() ([]inventory.Machine, error) {
 	files, err := os.ReadDir(p.run.Dir.Path(blocksDir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -70,7 +66,7 @@ func (p *planner) formerMachines() ([]inventory.Machine, error) {
 	return former, nil
 }
 
-func (p *planner) readBlock(name string) (*inventory.Machine, error) {
+func (p *driver) readBlock(name string) (*inventory.Machine, error) {
 	content, err := text.ReadFileUpTo(p.blockPath(name), inventory.MaxSize)
 	if err != nil {
 		return nil, err
@@ -84,25 +80,4 @@ func (p *planner) readBlock(name string) (*inventory.Machine, error) {
 		return nil, err
 	}
 	return named[0], nil
-}
-
-func (p *planner) planRemovals() {
-	former, err := p.formerMachines()
-	p.block(err)
-	for _, m := range former {
-		title := fmt.Sprintf("Remove %s from the cluster, ERASE ITS DISK with its audit log, and switch it off.", m.Name)
-		step := p.eraseStep(title, rack.Erasure{Name: m.Name, Keep: p.Cluster().Size}, former...)
-		step.Check = withHint(step.Check, "if the machine is gone for good, delete "+p.blockPath(m.Name))
-		p.work.Remove = append(p.work.Remove, step)
-	}
-	p.block(p.CheckMembers(p.view, func(member operator.Member) bool { return machines.Runs(member, former...) }))
-}
-
-func withHint(check func(context.Context) error, hint string) func(context.Context) error {
-	return func(ctx context.Context) error {
-		if err := check(ctx); err != nil {
-			return hints.With(err, hint)
-		}
-		return nil
-	}
 }

@@ -1,0 +1,101 @@
+package platform
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/rollout"
+)
+
+// Provider is the machines of one cluster.
+type Provider interface {
+	clusterdir.Provider
+	// List changes nothing, and the image may not have been baked yet. While all nodes answer, it takes at most a few
+	// seconds, and needs none of the directory's private keys.
+	List(context.Context, *clusterdir.Run, clusterdir.View) (Listing, error)
+}
+
+// Listing is a platform at one moment.
+type Listing struct {
+	// Machines are those that exist, and those that the directory asks for. A restore starts the first one.
+	Machines []Machine
+	Driver   Driver
+	// Group is nil if an inventory names each machine.
+	Group *Group
+	// File is the path of the file that describes the machines.
+	File string
+	// HadCluster means that the platform's own records show that the cluster was initialised.
+	HadCluster bool
+	// Finish follows the start of the cluster and the removals.
+	Finish []clusterdir.Step
+
+	// Blocked says why no machine may be created or destroyed.
+	Blocked  error
+	Warnings []string
+	// BootWarnings are shown if the plan starts a machine.
+	BootWarnings []string
+	// LostHint is a remedy other than a restore for a cluster without machines. It may be empty.
+	LostHint string
+}
+
+// Driver returns the steps that change the machines of one [Listing]. Its methods themselves change nothing, and get no
+// empty list.
+type Driver interface {
+	// Create does what the [Stage] of each machine leaves to do. When its steps have ended, each node gets its first
+	// certificate without further help. They do not wait for key holders.
+	Create([]Machine) []clusterdir.Step
+	// PowerOn gets machines that are [Off].
+	PowerOn([]Machine) []clusterdir.Step
+	Destroy(Destruction) clusterdir.Step
+}
+
+// Destruction is the order to destroy one machine with its disk.
+type Destruction struct {
+	Machine
+	Reason Reason
+	// Release removes the machine's member from the cluster, or refuses. The step destroys nothing until it has returned nil.
+	Release func(context.Context) error
+	// Keep is the number of healthy members that must remain. It serves a platform that must stop a member and check its
+	// disk before the removal, and so uses package removal in place of Release.
+	Keep int
+}
+
+// Reason says why a machine is destroyed.
+type Reason int
+
+// The reasons.
+const (
+	Shrink    Reason = iota // it is surplus
+	Replace                 // a successor follows
+	Rebalance               // a successor follows in another zone
+	Restore                 // its cluster is lost
+)
+
+// EnoughZones is the least number of zones in which a cluster survives the loss of one.
+const EnoughZones = 3
+
+// Group describes machines that are interchangeable, because the platform starts them from one template. The directory
+// states only their number, so the planner chooses which ones go.
+type Group struct {
+	// Zones is the number of zones in which machines can start.
+	Zones int
+	// WasRebalanced means that a [Rebalance] was tried since the last change. The other zones may have no capacity.
+	WasRebalanced bool
+	// FromRecord means that the platform could not be asked, so that the listing may lack machines.
+	FromRecord bool
+
+	// Renew keeps up what a machine needs to boot. It runs even while the cluster is down.
+	Renew []clusterdir.Step
+	// Prepare publishes the image, and makes whatever else Apply needs.
+	Prepare []clusterdir.Step
+	// Apply sets the template and the size. It follows the removals, because a group that shrinks destroys machines of its
+	// own choice.
+	Apply []clusterdir.Step
+	// ConfigMayChange means that Apply may change what [clusterdir.Provider.NodeConfig] returns.
+	ConfigMayChange bool
+	// Rollout returns the commands that replace machines, which run in the directory.
+	// A group's nodes are never upgraded or reloaded in place.
+	Rollout func(context.Context) (rollout.Replacement, error)
+	// Check is the check of all steps except Renew, so that each problem is reported once.
+	Check func(ctx context.Context, destroys bool) error
+}

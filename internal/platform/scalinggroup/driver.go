@@ -1,0 +1,78 @@
+package scalinggroup
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/platform"
+)
+
+// Create implements [platform.Driver]. The group itself starts the machines that it lacks.
+func (p *driver) Create([]platform.Machine) []clusterdir.Step {
+	await := clusterdir.Step{Title: "Wait until the machines have started, and this computer reaches them.", Do: p.awaitMachines}
+	if p.wanted.Restore {
+		return []clusterdir.Step{p.applyStep(), await}
+	}
+	return []clusterdir.Step{await}
+}
+
+// PowerOn implements [platform.Driver]. A group lists no machine as off.
+func (p *driver) PowerOn([]platform.Machine) []clusterdir.Step { return nil }
+
+// Destroy implements [platform.Driver].
+func (p *driver) Destroy(d platform.Destruction) clusterdir.Step {
+	return clusterdir.Step{Title: p.destructionTitle(d), Do: func(ctx context.Context) error {
+		if err := p.releaseAndDestroy(ctx, d); err != nil {
+			return err
+		}
+		switch d.Reason {
+		case platform.Replace:
+			return p.refill(ctx)
+		case platform.Rebalance:
+			return p.refillInAnotherZone(ctx)
+		}
+		return nil
+	}}
+}
+
+func (p *driver) destructionTitle(d platform.Destruction) string {
+	if d.Reason == platform.Rebalance {
+		return fmt.Sprintf("Take %s out of the cluster, destroy it, and start a machine in another zone.", d.Name)
+	}
+	title := fmt.Sprintf("Take %s out of the cluster, and destroy it.", d.Name)
+	if !p.view.Serves() {
+		title = fmt.Sprintf("Destroy %s, with any data that it has.", d.Name)
+	}
+	if d.Reason == platform.Replace {
+		title += " Start another machine in its place."
+	}
+	return title
+}
+
+func (p *driver) releaseAndDestroy(ctx context.Context, d platform.Destruction) error {
+	m := p.seen.machines[slices.IndexFunc(p.seen.machines, func(m Machine) bool { return m.Name == d.Name })]
+	if m.ID == "" {
+		return hints.With(fmt.Errorf("the cloud is still creating %s", m.Name), "wait for it, or delete it in the cloud's console")
+	}
+	if err := p.writeScripts(ctx); err != nil {
+		return err
+	}
+	seen, err := p.freshState(ctx, p.run)
+	if err != nil || !seen.has(m) {
+		return err
+	}
+	if err := d.Release(ctx); err != nil {
+		return err
+	}
+	return p.destroy(ctx, m)
+}
+
+func (p *driver) refillInAnotherZone(ctx context.Context) error {
+	if err := p.updateRecord(ctx, func(n *record) { n.Spread = p.wanted }); err != nil {
+		return err
+	}
+	return p.apply(ctx)
+}

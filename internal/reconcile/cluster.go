@@ -1,0 +1,44 @@
+package reconcile
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+)
+
+// Cluster is what the [Guard] asks of the nodes. Tests have a model of it.
+type Cluster interface {
+	Observe(context.Context) (clusterdir.View, error)
+	// Ask requests the status of a node that a view lacks.
+	Ask(ctx context.Context, v clusterdir.View, address string) (clusterdir.Node, error)
+	Login(context.Context) (api quorum.API, logout func(), err error)
+}
+
+// LiveCluster is the cluster of a run.
+type LiveCluster struct{ *clusterdir.Run }
+
+// Ask implements [Cluster].
+func (LiveCluster) Ask(ctx context.Context, v clusterdir.View, address string) (clusterdir.Node, error) {
+	nodes, err := v.Session.Nodes(address)
+	if err != nil {
+		return clusterdir.Node{}, err
+	}
+	defer v.Session.Close()
+	status, err := nodeclient.Status(ctx, nodes[0])
+	n := clusterdir.Node{Node: nodes[0], Name: address, Err: err}
+	if err == nil {
+		n.Status = &status
+	}
+	return n, nil
+}
+
+// Login implements [Cluster].
+func (c LiveCluster) Login(ctx context.Context) (quorum.API, func(), error) {
+	login, err := c.Run.Login(ctx, clusterdir.RolloutLogin)
+	if err != nil {
+		return nil, nil, err
+	}
+	return login.Client, login.Close, nil
+}

@@ -1,0 +1,174 @@
+package reconcile
+
+import (
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+)
+
+// mode says how much a plan may do. [up.plan] chooses it.
+type mode int
+
+const (
+	changing  mode = 1 << iota // applies the directory to a cluster that serves, or starts it for the first time
+	reviving                   // brings back a cluster that is down, or keeps one up whose directory must not be applied
+	restoring                  // starts one machine from a backup
+	frozen                     // stops no server, because a rekey was torn
+)
+
+// phases is the order of every plan. Each phase returns the actions that are due, which are usually none.
+var phases = []struct {
+	actions func(*planner) []Action
+	modes   mode
+}{
+	{(*planner).grantAccess, changing | reviving | restoring | frozen},
+	{(*planner).powerOn, changing | reviving | restoring | frozen},
+	{(*planner).bake, changing | reviving | restoring},
+	{(*planner).prepare, changing | restoring},
+	{(*planner).sign, changing | reviving},                 // A reload may need the names of a new intermediate CA.
+	{(*planner).updateBeforeAdding, changing},              // The members' firewalls may have to admit the new machines.
+	{(*planner).replaceBrokenMachine, changing | reviving}, // The wait for a second broken machine would not end.
+	{(*planner).addMachines, changing | restoring},
+	{(*planner).replaceWorkingMember, changing | reviving}, // It goes only when all other machines are members.
+	{(*planner).restoreBackup, restoring},
+	{(*planner).backUpBeforeWaiting, changing}, // The wait for a dead machine does not end.
+	{(*planner).awaitRevival, reviving},
+	{(*planner).awaitMembers, changing},
+	{(*planner).signFirstCA, changing},
+	{(*planner).backUpBeforeChange, changing},
+	{(*planner).removeMachines, changing},
+	{(*planner).update, changing}, // A changed node.hcl may need the new image, so the reload follows the rollout.
+	{(*planner).backUp, changing | reviving},
+}
+
+// grantAccess runs in every mode, because the holders may need their certificates to unseal.
+func (p *planner) grantAccess() []Action {
+	if p.stale != nil && p.mode&(reviving|frozen) != 0 {
+		return nil
+	}
+	return actions(kindAccess, p.keys...)
+}
+
+func (p *planner) powerOn() []Action { return p.machines.PowerOn }
+
+// bake is dropped again if the image is unchanged, and no later action needs its files.
+func (p *planner) bake() []Action {
+	if p.mode == reviving && !p.replaces() {
+		return nil
+	}
+	return actions(kindBake, p.image.Steps...)
+}
+
+func (p *planner) prepare() []Action { return p.machines.Prepare }
+
+func (p *planner) sign() []Action {
+	switch {
+	case len(p.signatures) == 0:
+	case p.mode == reviving && p.stale == nil:
+		return actions(kindRenew, p.signStep(p.signatures))
+	case p.mode == changing && p.established:
+		return actions(kindSign, p.signStep(p.signatures))
+	}
+	return nil
+}
+
+// rollsOutLast is false during a first start, because the change may be what that start lacks.
+func (p *planner) rollsOutLast() bool { return p.established && len(p.rollouts) > 0 }
+
+func (p *planner) updateBeforeAdding() []Action {
+	if p.rollsOutLast() {
+		return nil
+	}
+	return slices.Concat(p.rollouts, p.reloads)
+}
+
+func (p *planner) update() []Action {
+	if !p.rollsOutLast() {
+		return nil
+	}
+	return slices.Concat(p.rollouts, p.reloads)
+}
+
+func (p *planner) addMachines() []Action { return p.machines.Add }
+
+func (p *planner) restoreBackup() []Action { return actions(kindRestore, p.restore...) }
+
+// startsNothing reports whether an established cluster has no action that explains a wait.
+func (p *planner) startsNothing() bool {
+	return p.established && !p.machines.startsMachines() && len(p.machines.PowerOn) == 0 && !p.rollsOutLast()
+}
+
+// backsUpFirst is false with a rollout, which may be what repairs the backups, and takes its own.
+func (p *planner) backsUpFirst() bool {
+	mayBeDead := func(n clusterdir.Node) bool { return p.view.Describes(n) && !n.Answers() }
+	return p.mode == changing && p.startsNothing() && slices.ContainsFunc(p.view.Nodes, mayBeDead)
+}
+
+func (p *planner) backUpBeforeWaiting() []Action {
+	if !p.backsUpFirst() {
+		return nil
+	}
+	return actions(kindBackup, p.backups...)
+}
+
+func (p *planner) backUp() []Action {
+	isAllowed := p.mode == changing || (p.established && p.stale == nil)
+	if !isAllowed || p.backsUpFirst() {
+		return nil
+	}
+	return actions(kindBackup, p.backups...)
+}
+
+// awaitRevival ends when the cluster serves. The next plan deals with the machines that are still missing.
+func (p *planner) awaitRevival() []Action {
+	hasActed := len(p.powerOn())+len(p.sign()) > 0 || p.replaces()
+	if p.blocked != nil && !hasActed && !p.unsealer.hasWork(p.view) {
+		return nil
+	}
+	someAreLost := p.blocked != nil || len(p.Options.Replace) > 0
+	return actions(kindWait, p.awaitStep(func(v clusterdir.View) bool { return someAreLost || v.Serves() }))
+}
+
+func (p *planner) awaitMembers() []Action {
+	grows := p.machines.startsMachines()
+	canHelp := len(p.machines.PowerOn) > 0 || p.unsealer.hasWork(p.view) || len(p.unsettled(p.view, false)) > 0
+	isIncomplete := grows || canHelp || p.checkUnsealed(p.view) != nil
+	switch {
+	case p.shrinksInventory() && isIncomplete:
+		return actions(kindWait, p.awaitAllStep())
+	case grows, !p.established, canHelp && !p.changesAfterWait(): // A failing node must not hold up the rollout that repairs it.
+		return actions(kindWait, p.awaitStep(func(clusterdir.View) bool { return false }))
+	}
+	return nil
+}
+
+func (p *planner) shrinksInventory() bool {
+	return p.established && len(p.machines.Remove) > 0 && p.machines.Group == nil
+}
+
+func (p *planner) changesAfterWait() bool { return p.rollsOutLast() || len(p.machines.Remove) > 0 }
+
+func (p *planner) signFirstCA() []Action {
+	if p.established {
+		return nil
+	}
+	return actions(kindSign, p.signAfterStartStep())
+}
+
+func (p *planner) backUpBeforeChange() []Action {
+	if !p.changesAfterWait() {
+		return nil
+	}
+	return p.freshBackup()
+}
+
+// freshBackup returns nothing while no node can take one.
+func (p *planner) freshBackup() []Action {
+	if !p.established || p.isMoving(p.observedState) {
+		return nil
+	}
+	return actions(kindBackup, backups.BeforeChange(p.Run))
+}
+
+func (p *planner) removeMachines() []Action { return p.untilNoticed(p.machines.Remove) }

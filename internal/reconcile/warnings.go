@@ -1,0 +1,69 @@
+package reconcile
+
+import (
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/removal"
+	"github.com/strongroom/strongroom/internal/platform"
+)
+
+// warnings returns what the admin should know before agreeing to the actions.
+func (p *planner) warnings(all []Action) []string {
+	warnings := slices.Clone(p.machines.Warnings)
+	switch {
+	case p.mode == restoring:
+		warnings = append(warnings, "When the restored node serves, up asks again before it starts the other machines.")
+	case p.mode == reviving && p.isDown():
+		warnings = append(warnings, "No node serves. If the directory has changes, up asks again when the cluster is back.")
+	case p.mode == changing && p.startsNothing():
+		warnings = append(warnings, p.unsettled(p.view, false)...)
+	}
+	if p.established {
+		warnings = append(warnings, p.lossWarnings(all)...)
+	}
+	if slices.ContainsFunc(all, func(a Action) bool { return len(a.Stops) > 0 }) {
+		warnings = append(warnings, p.restartWarnings()...)
+	}
+	return warnings
+}
+
+// lossWarnings says what the actions may destroy although the guard finds no reason to refuse.
+func (p *planner) lossWarnings(all []Action) []string {
+	var warnings []string
+	leavesOneCopy := false
+	for _, a := range all {
+		if !a.isDestructive() {
+			continue
+		}
+		d := a.Destroys
+		n := p.view.NodeAt(d.Address)
+		if p.view.IsLeftOut(n) {
+			warnings = append(warnings, "The cluster has gone on without "+d.Name+". "+clusterdir.LeftOutWrites)
+		}
+		if n.Node != nil && !n.Answers() {
+			warnings = append(warnings, d.Name+" cannot be asked whether it keeps KEY SHARES that nobody has fetched. "+
+				"If a holder lacks their share, start the machine first, or rekey afterwards.")
+		}
+		if d.Keep == 1 && (n.Serves() || d.Reason == platform.Shrink) {
+			leavesOneCopy = true
+		}
+	}
+	if leavesOneCopy {
+		warnings = append(warnings, removal.OneCopyWarning)
+	}
+	return warnings
+}
+
+func (p *planner) restartWarnings() []string {
+	var warnings []string
+	cluster := p.Provider.Cluster()
+	if cluster.NeedsHolders && !p.unsealThemselves(p.view) {
+		warnings = append(warnings, "A server that restarts is sealed. Unless your share is enough, have other key holders run this first: "+
+			p.Dir.Command("unseal", "--wait"))
+	}
+	if cluster.Size < 3 {
+		warnings = append(warnings, "A cluster of fewer than three nodes does not serve while a server restarts.")
+	}
+	return warnings
+}
