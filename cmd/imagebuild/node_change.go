@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
@@ -55,7 +56,11 @@ func (f *changeFlags) json() bool {
 }
 
 func (f *changeFlags) runner(c *cobra.Command) nodeops.Runner {
-	return nodeops.NewRunner(f.wait, func(line string) { printErrLine(c, line) })
+	r := nodeops.NewRunner(f.wait, func(line string) { printErrLine(c, line) })
+	if cluster := clusterOf(c); cluster.isNamed {
+		r.Directory = clusterdir.Quote(string(cluster.dir))
+	}
+	return r
 }
 
 // confirm has an action on each of the nodes confirmed. The name of a node completes the action's sentence.

@@ -74,7 +74,7 @@ func (f *recoverFlags) attach(c *cobra.Command, what string) {
 		}
 		return f.run(c)
 	}
-	commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Refuses})
+	commandline.Changes(onNodes(c), commandline.Change{What: what, Unattended: commandline.Refuses})
 }
 
 func (f *recoverFlags) registerKeep(c *cobra.Command, usage string) {
@@ -162,7 +162,7 @@ func (f *recoverFlags) plan(c *cobra.Command) (nodeops.Recovery, error) {
 	if err != nil {
 		return nodeops.Recovery{}, err
 	}
-	request := nodeops.Request{Action: f.action, Keep: f.keep, Copy: f.copy, NoCopy: f.noCopy}
+	request := nodeops.Request{Action: f.action, Keep: clusterOf(c).address(f.keep), Copy: f.copy, NoCopy: f.noCopy}
 	if len(f.named) > 0 {
 		for _, n := range nodes {
 			request.Only = append(request.Only, n.Address)

@@ -81,7 +81,7 @@ names each value that the node could not try.`,
 	c.Flags().BoolVar(&p.Credentials.AllowUnencrypted, "allow-unencrypted", false, "let a node without encrypted data keep a secret on its disk")
 	commandline.Renamed(c, "file", "node-config")
 	commandline.Renamed(c, "forget", "from-source")
-	return commandline.Changes(c, commandline.Change{
+	return commandline.Changes(onNodes(c), commandline.Change{
 		What:       "the selected nodes: applies their node.hcl, and may restart their servers",
 		Unattended: commandline.Acts,
 	})

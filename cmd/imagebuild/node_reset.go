@@ -56,7 +56,7 @@ command requires the role admin.`,
 	f.registerRisk(c)
 	_ = c.Flags().MarkHidden("all")
 	c.Flags().BoolVar(&abandon, "abandon", false, "destroy the data although no other member may have it")
-	return commandline.Changes(c, commandline.Change{
+	return commandline.Changes(onNodes(c), commandline.Change{
 		What:       "one node and its cluster: removes the member, and destroys its data",
 		Unattended: commandline.Refuses,
 	})

@@ -22,7 +22,7 @@ func newNodeRestartCommand() *cobra.Command {
 		Short: "Restart the server, if the cluster can lose it",
 		Long:  "restart restarts Vault or OpenBao. The gate checks the host before the server starts again." + inTurnHelp,
 		Example: `  imagebuild node restart --node 10.0.1.11
-  imagebuild node restart --all`,
+  imagebuild node restart prod --all`,
 	})
 }
 
@@ -56,5 +56,5 @@ func turnCommand(operation, what, action string, c *cobra.Command) *cobra.Comman
 	f.register(c)
 	f.registerTimeout(c, "wait")
 	f.registerRisk(c)
-	return commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Acts})
+	return commandline.Changes(onNodes(c), commandline.Change{What: what, Unattended: commandline.Acts})
 }

@@ -72,7 +72,7 @@ the image with the cluster and verifies each node afterwards. --dry-run asks the
 	c.Flags().BoolVar(&cancel, "cancel", false, "end the stagings that are running on the nodes; requires the role admin")
 	commandline.OldFlag(c, "forget", "node forget-images")
 	commandline.OldFlag(c, "cancel", "node cancel-upgrade")
-	return commandline.Changes(c, commandline.Change{
+	return commandline.Changes(onNodes(c), commandline.Change{
 		What:       "the selected nodes: writes an image to their idle slots, and reboots them into it",
 		Unattended: commandline.Acts,
 	})
@@ -143,7 +143,7 @@ func slotCommand(what string, run func(*changeFlags, *cobra.Command, []*nodeclie
 		}
 		return run(&f, c, nodes)
 	}
-	return commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.ActsWithoutTerminal})
+	return commandline.Changes(onNodes(c), commandline.Change{What: what, Unattended: commandline.ActsWithoutTerminal})
 }
 
 func (f *changeFlags) cancelUpgrade(c *cobra.Command, nodes []*nodeclient.Node) error {

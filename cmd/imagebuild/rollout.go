@@ -15,7 +15,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/failover"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
+	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 )
 
 type rolloutFlags struct {
@@ -76,7 +78,9 @@ The cluster stores the rollout's progress and its intended size. After a failure
 command again. It continues where it stopped, and it does not remove a healthy node while another node is missing. It does
 not run COMMAND again where a successor may be starting.
 
-The command connects with Vault's environment variables, such as VAULT_ADDR, VAULT_TOKEN, VAULT_CACERT and
+With the directory of a cluster, the command logs in by itself, which requires an admin.
+
+Otherwise it connects with Vault's environment variables, such as VAULT_ADDR, VAULT_TOKEN, VAULT_CACERT and
 VAULT_CLIENT_CERT, and uses the same certificates for the agents. A node's certificate must be valid either for the
 node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or else the host of VAULT_ADDR.`,
 		Example: `  imagebuild rollout out/image
@@ -84,7 +88,8 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
       --instance-id "${STRONGROOM_NODE_ID%-*}" --no-should-decrement-desired-capacity'
   imagebuild rollout out/image --node-config node.hcl --add ./add.sh -- ./destroy.sh
   imagebuild rollout out/image --adopt --add ./add.sh -- ./stop.sh
-  imagebuild rollout out/image --in-place`,
+  imagebuild rollout out/image --in-place
+  imagebuild rollout prod prod/out/image --in-place --dry-run`,
 		RunE: func(c *cobra.Command, args []string) error {
 			f.dryRun = commandline.DryRun(c)
 			args, err := f.check(c, args)
@@ -94,7 +99,6 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
 			return f.run(c, args)
 		},
 	}
-	commandline.PreferUse(c, "rollout IMAGE [flags] [-- COMMAND [ARG]...]")
 	f.format = formatFlag(c, textOrJSON)
 	c.Flags().StringVar(&f.image, "image", "", "output `DIR` of the bake; the same as the argument IMAGE")
 	c.Flags().IntVar(&f.size, "size", 0, "intended number of members (default: the size that an unfinished rollout stored, or else the current size)")
@@ -113,8 +117,9 @@ node's own address or for the cluster's name, which is VAULT_TLS_SERVER_NAME or 
 	commandline.Renamed(c, "all", "replace-all")
 	commandline.Renamed(c, "check", "smoke-test")
 	f.inPlace.register(c)
+	onCluster(c, clusterUse{arguments: "IMAGE [flags] [-- COMMAND [ARG]...]", fallback: f.fallback})
 	return commandline.Changes(c, commandline.Change{
-		What:       "the cluster at VAULT_ADDR: replaces its nodes, or reboots them into a new image",
+		What:       "the cluster: replaces its nodes, or reboots them into a new image",
 		Unattended: commandline.Acts,
 	})
 }
@@ -126,7 +131,7 @@ func (f *rolloutFlags) run(c *cobra.Command, command []string) error {
 		return err
 	}
 	target.Tolerate = f.tolerate
-	source, err := f.source()
+	source, err := f.source(c)
 	if err != nil {
 		return err
 	}
@@ -164,7 +169,7 @@ func (f *rolloutFlags) plans(command []string) bool {
 
 // check takes the image from the arguments and returns COMMAND. It reports all errors of the command line at once.
 func (f *rolloutFlags) check(c *cobra.Command, args []string) (command []string, _ error) {
-	if at := c.ArgsLenAtDash(); at >= 0 {
+	if at := argsLenAtDash(c); at >= 0 {
 		args, command = args[:at], args[at:]
 	}
 	mistakes := f.inPlace.mistakes(c, command)
@@ -211,9 +216,32 @@ func (f *rolloutFlags) check(c *cobra.Command, args []string) (command []string,
 	return command, errors.Join(mistakes...)
 }
 
-// source connects to the cluster with Vault's environment variables.
-func (f *rolloutFlags) source() (*rollout.Source, error) {
-	s, err := rollout.FromEnvironment(f.apiPort, f.agentPort)
+func (f *rolloutFlags) fallback([]string) fallback {
+	if f.inPlace.on {
+		return toVariables | toContext
+	}
+	return toVariables
+}
+
+func (f *rolloutFlags) connect(c *cobra.Command) (*rollout.Source, error) {
+	cluster := clusterOf(c)
+	if cluster.dir == "" {
+		return rollout.FromEnvironment(f.apiPort, f.agentPort)
+	}
+	server, err := cluster.server(clusterdir.RolloutLogin, vaultclient.Needs{})
+	if err != nil {
+		return nil, err
+	}
+	s, err := rollout.FromMember(server, f.agentPort)
+	if err == nil && c.Flags().Changed("api-port") {
+		s.APIPort = f.apiPort
+	}
+	return s, err
+}
+
+// source connects to the servers and the agents.
+func (f *rolloutFlags) source(c *cobra.Command) (*rollout.Source, error) {
+	s, err := f.connect(c)
 	if err != nil {
 		return nil, err
 	}

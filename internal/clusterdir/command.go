@@ -22,9 +22,7 @@ type Command struct {
 	Program   string // empty: imagebuild
 	Arguments []string
 	// Keys lets the program decrypt the directory's private keys.
-	Keys bool
-	// Login is the role of a token that the program gets, such as [RolloutLogin]. It may be empty.
-	Login       string
+	Keys        bool
 	Environment []string // further variables, as NAME=VALUE
 	Input       io.Reader
 	// Result gets the standard output. A command with a result is not announced.
@@ -44,15 +42,6 @@ func (r *Run) Execute(ctx context.Context, c Command) error {
 	}
 	// The user's shell may be logged in to another cluster.
 	inherited := variables.WithoutVault(os.Environ())
-	environment := slices.Concat(inherited, own)
-	if c.Login != "" {
-		login, err := r.Login(ctx, c.Login)
-		if err != nil {
-			return err
-		}
-		defer login.Close()
-		environment = append(environment, login.Environment...)
-	}
 
 	name := filepath.Base(cmp.Or(c.Program, "imagebuild"))
 	line := Quote(append([]string{name}, c.Arguments...)...)
@@ -63,7 +52,7 @@ func (r *Run) Execute(ctx context.Context, c Command) error {
 	}
 	process := exec.CommandContext(ctx, cmp.Or(c.Program, r.Program), c.Arguments...)
 	process.Dir = string(r.Dir)
-	process.Env = append(environment, c.Environment...)
+	process.Env = slices.Concat(inherited, own, c.Environment)
 	process.Stdin = c.Input
 	process.Stderr = cmp.Or(c.Log, r.Output)
 	process.Stdout = cmp.Or(c.Result, process.Stderr)

@@ -3,6 +3,7 @@ package clusterdir
 import (
 	"context"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -88,6 +89,8 @@ type Access interface {
 	Environment(withKeys bool) ([]string, error)
 	// Login logs in at a node of the view that serves.
 	Login(ctx context.Context, v View, role string) (*Login, error)
+	// Server returns a connection without a token to the server of a node of the view.
+	Server(View) (vaultclient.Connection, error)
 	// ReadSecret and WriteSecret take the name of an encrypted file in [KeysDir], such as [BackupKey].
 	ReadSecret(name string) ([]byte, error)
 	WriteSecret(name string, content []byte) error
@@ -101,4 +104,14 @@ type Login struct {
 	Environment []string
 	// Close revokes the token.
 	Close func()
+}
+
+// Token returns the token, for a client with other options.
+func (l *Login) Token() string {
+	for _, variable := range l.Environment {
+		if token, found := strings.CutPrefix(variable, "VAULT_TOKEN="); found {
+			return token
+		}
+	}
+	return ""
 }

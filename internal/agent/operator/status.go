@@ -1,12 +1,14 @@
 package operator
 
 import (
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/binding"
 	"github.com/strongroom/strongroom/internal/node/expiry"
 )
@@ -213,3 +215,6 @@ type Member struct {
 	Host   string `json:"host"`
 	Voter  bool   `json:"voter"`
 }
+
+// IsReloading reports whether ConfigDigest is that of a reload which the node may still take back.
+func (s NodeStatus) IsReloading() bool { return slices.Contains(s.Notices, node.ReloadNotice) }

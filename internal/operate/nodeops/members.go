@@ -29,8 +29,8 @@ type Runner struct {
 	Progress func(n *nodeclient.Node, sentence string)
 	Wait     time.Duration // for a node to serve again, which may need its key holders
 	Pace     time.Duration // the least pause between two surveys of that node
-	// ClusterFlags select the cluster in the commands that hints name. They are quoted for a shell, and may be empty.
-	ClusterFlags string
+	// Directory is the cluster's directory, quoted for the commands that hints name. It may be empty.
+	Directory string
 
 	brief bool // see [Runner.briefly]
 }
@@ -41,9 +41,9 @@ func NewRunner(timeout time.Duration, print func(string)) Runner {
 	return Runner{Progress: progress, Wait: timeout, Pace: 250 * time.Millisecond}
 }
 
-// command completes a command line of a hint with the flags that select a node.
+// command completes a command line of a hint with the cluster and a node.
 func (r Runner) command(line string, n *nodeclient.Node) string {
-	return strings.TrimSpace(line + " --node " + n.Address + " " + r.ClusterFlags)
+	return strings.TrimSpace(line+" "+r.Directory) + " --node " + n.Address
 }
 
 // SurveyAll asks all nodes at once. A node that is known by two addresses is returned once.

@@ -1,7 +1,10 @@
 package rollout
 
 import (
+	"fmt"
 	"net/http"
+	"net/url"
+	"strconv"
 
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 )
@@ -16,10 +19,28 @@ func FromEnvironment(apiPort, agentPort int) (*Source, error) {
 	if err != nil {
 		return nil, err
 	}
+	return newSource(c, http.ProxyFromEnvironment, apiPort, agentPort)
+}
+
+// FromMember returns a source for a connection to one member. The other members have the same port, and the agents are
+// behind the same proxy. The environment has no influence.
+func FromMember(c vaultclient.Connection, agentPort int) (*Source, error) {
+	address, err := url.Parse(c.Address)
+	if err != nil {
+		return nil, err
+	}
+	apiPort, err := strconv.Atoi(address.Port())
+	if err != nil {
+		return nil, fmt.Errorf("the member's address %s has no port", c.Address)
+	}
+	return newSource(c, c.Transport.Proxy, apiPort, agentPort)
+}
+
+func newSource(c vaultclient.Connection, agentProxy func(*http.Request) (*url.URL, error), apiPort, agentPort int) (*Source, error) {
 	client, name, err := c.Open()
 	if err != nil {
 		return nil, err
 	}
-	agents := vaultclient.EitherName(&http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: c.Transport.TLSClientConfig}, name)
+	agents := vaultclient.EitherName(&http.Transport{Proxy: agentProxy, TLSClientConfig: c.Transport.TLSClientConfig}, name)
 	return &Source{Client: client, Agents: &http.Client{Transport: agents}, APIPort: apiPort, AgentPort: agentPort}, nil
 }

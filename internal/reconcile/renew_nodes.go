@@ -1,0 +1,130 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/nodeops"
+)
+
+// This file upgrades and reloads nodes with package nodeops, which changes one at a time.
+
+func (u *up) runner() nodeops.Runner {
+	r := nodeops.NewRunner(u.Options.Timeout, u.Say)
+	r.Directory = clusterdir.Quote(string(u.Dir))
+	return r
+}
+
+func (u *up) upgradeNodes(ctx context.Context, request nodeops.Upgrade) error {
+	return u.retryWhileBusy(ctx, func() error {
+		v, err := u.unsealer.observe(ctx)
+		if err != nil {
+			return err
+		}
+		outdated := u.withOtherImage(v)
+		if len(outdated) == 0 {
+			return nil
+		}
+		request.RiskQuorum = u.cannotSpareNode(v)
+		changes, err := u.runner().Upgrade(ctx, clusterdir.Clients(outdated), request)
+		if err != nil {
+			return err
+		}
+		return u.finishChanges(ctx, outdated, changes)
+	})
+}
+
+func (u *up) reload(ctx context.Context) error {
+	failure := u.retryWhileBusy(ctx, func() error { return u.reloadOutdated(ctx) })
+	if !hasCode(failure, operator.Refused) {
+		return failure
+	}
+	// No server restarts while the quorum lacks a sealed one, such as the last server of an interrupted run.
+	v, err := u.unsealer.observe(ctx)
+	if err != nil {
+		return failure
+	}
+	if pending := u.checkUnsealed(v); pending != nil {
+		u.Say(operator.ErrorOf(failure).Message)
+		return pending
+	}
+	return failure
+}
+
+func (u *up) reloadOutdated(ctx context.Context) error {
+	v, err := u.unsealer.observe(ctx)
+	if err != nil {
+		return err
+	}
+	outdated, err := u.withOtherConfig(ctx, v)
+	if err != nil || len(outdated) == 0 {
+		return err
+	}
+	request := nodeops.Reload{RiskQuorum: u.cannotSpareNode(v), ContentFor: map[*nodeclient.Node][]byte{}}
+	for _, n := range outdated {
+		file, err := u.writeNodeConfig(ctx, n)
+		if err != nil {
+			return err
+		}
+		request.ContentFor[n.Node], err = nodeops.ReadNodeConfig(file)
+		if err != nil {
+			return err
+		}
+	}
+	changes, err := u.runner().Reload(ctx, clusterdir.Clients(outdated), request)
+	if err != nil {
+		return err
+	}
+	return u.finishChanges(ctx, outdated, changes)
+}
+
+// retryWhileBusy repeats an attempt while a node is still running the operation of an interrupted run.
+func (u *up) retryWhileBusy(ctx context.Context, attempt func() error) error {
+	var err error
+	for range wait.Every(2 * pace).For(u.Options.Timeout).Attempts(ctx) {
+		err = attempt()
+		if !hasCode(err, operator.Busy) {
+			return err
+		}
+		u.unsealer.sayOnce("waiting: " + operator.ErrorOf(err).Message)
+	}
+	return cmp.Or(ctx.Err(), err)
+}
+
+func hasCode(err error, code operator.Code) bool {
+	return err != nil && operator.ErrorOf(err).Code == code
+}
+
+// finishChanges shows the results, and waits until each node that has served before does so again. Package nodeops does
+// not wait for the key holders of the last node.
+func (u *up) finishChanges(ctx context.Context, before []clusterdir.Node, changes []nodeops.Change) error {
+	var failures []error
+	for _, c := range changes {
+		switch {
+		case c.Err == nil:
+			u.Say(c.Node.Address + ": " + c.Result.Summary)
+		case !errors.Is(c.Err, nodeclient.ErrSkipped):
+			failures = append(failures, fmt.Errorf("%s: %w", c.Node.Address, c.Err))
+		}
+	}
+	if len(failures) > 0 {
+		return errors.Join(failures...)
+	}
+	for _, n := range before {
+		servesAgain := slices.ContainsFunc(changes, func(c nodeops.Change) bool { return c.Node == n.Node && c.Result.Condition.Serves() })
+		if servesAgain || !n.Serves() {
+			continue
+		}
+		if err := u.awaitService(ctx, n); err != nil {
+			return err
+		}
+	}
+	return nil
+}
