@@ -1,12 +1,10 @@
 package credentials
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"path"
 	"strings"
 	"sync"
 	"time"
@@ -21,10 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
-const (
-	requestTimeout = 30 * time.Second
-	logoutTimeout  = 10 * time.Second
-)
+const requestTimeout = 30 * time.Second
 
 // Login implements [clusterdir.Access].
 func (a *Access) Login(ctx context.Context, v clusterdir.View, role string) (*clusterdir.Login, error) {
@@ -81,37 +76,31 @@ func (a *Access) loginAt(ctx context.Context, v clusterdir.View, n clusterdir.No
 	if err != nil {
 		return nil, err
 	}
+	address, transport, err := n.ServerEndpoint(n.Status.APIAddr, &certificate)
+	if err != nil {
+		return nil, err
+	}
 	cluster, _ := a.connected()
-	transport := n.ServerTransport(&certificate)
-	transport.TLSClientConfig.ServerName = cluster.Hostname
-	server, _, err := vaultclient.Connection{Address: serverAddress(n), Transport: transport}.Open()
-	if err != nil {
-		return nil, err
-	}
+	server := vaultclient.Connection{Address: address, Transport: transport}
 	options := vaultclient.Options{Timeout: requestTimeout, Retries: 2, MemberPort: serverPort(n)}
-	api := vaultclient.NewClient(server, options)
-	api.Learn(hosts(v))
-
-	token, err := requestToken(ctx, api, path.Join("auth", cmp.Or(cluster.AuthMount, "cert"), "login"), map[string]any{"name": certRole})
+	api, err := server.Login(ctx, cluster.AuthMount, certRole, options)
 	if err != nil {
 		return nil, err
 	}
-	server.SetToken(token)
+	api.Learn(hosts(v))
 	if role == clusterdir.RolloutLogin {
-		token, err = requestToken(ctx, api, "auth/token/create-orphan", map[string]any{
+		err := api.SwitchToOrphan(ctx, map[string]any{
 			"policies": []string{policies.Rollout}, "no_default_policy": true,
 			"ttl": ownLifetime.String(), "display_name": "rollout-" + a.grant.Name,
 		})
-		logout(ctx, api)
 		if err != nil {
 			return nil, err
 		}
-		server.SetToken(token)
 	}
 	return &clusterdir.Login{
 		Client:      api,
-		Environment: append(variables, "VAULT_TOKEN="+token, "VAULT_CLIENT_CERT="+file, "VAULT_CLIENT_KEY="+file),
-		Close:       sync.OnceFunc(func() { logout(ctx, api) }),
+		Environment: append(variables, "VAULT_TOKEN="+api.Token(), "VAULT_CLIENT_CERT="+file, "VAULT_CLIENT_KEY="+file),
+		Close:       sync.OnceFunc(func() { api.Logout(ctx) }),
 	}, nil
 }
 
@@ -121,28 +110,6 @@ func hosts(v clusterdir.View) []string {
 		all = append(all, n.Host())
 	}
 	return all
-}
-
-func requestToken(ctx context.Context, api *vaultclient.Client, endpoint string, request map[string]any) (string, error) {
-	var response struct {
-		Auth struct {
-			Token string `json:"client_token"`
-		}
-	}
-	if err := api.Write(ctx, endpoint, request, &response); err != nil {
-		return "", err
-	}
-	if response.Auth.Token == "" {
-		return "", fmt.Errorf("%s has returned no token, as it does with a second factor", endpoint)
-	}
-	return response.Auth.Token, nil
-}
-
-// logout also works after an interruption.
-func logout(ctx context.Context, api *vaultclient.Client) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), logoutTimeout)
-	defer cancel()
-	_ = api.Write(ctx, "auth/token/revoke-self", struct{}{}, nil) // The token expires in any case.
 }
 
 // loginCertificate issues the certificate for a role of the server, and saves it with its key.

@@ -2,13 +2,16 @@ package holder
 
 import (
 	"context"
+	"crypto/tls"
 	"fmt"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // A node of an earlier release has no operations for holders, so these functions turn to its server's own API.
@@ -22,10 +25,11 @@ func (r *Recipient) readSeal(ctx context.Context) (messages.Seal, error) {
 	if !isEarlierRelease(err) {
 		return seal, err
 	}
-	r.direct, err = r.Server(r.Status.APIAddr, nil)
+	address, transport, err := r.ServerEndpoint(r.Status.APIAddr, &tls.Certificate{})
 	if err != nil {
 		return seal, err
 	}
+	r.direct = vault.New(vault.Options{Address: address, Transport: transport, Timeout: time.Minute})
 	u, err := keyshares.ReadUnsealing(ctx, r.direct)
 	if err != nil {
 		return seal, hints.With(fmt.Errorf("the node's image is of an earlier release, and %w", err),

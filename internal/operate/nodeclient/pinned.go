@@ -1,20 +1,15 @@
 package nodeclient
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"path/filepath"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/node/nodekey"
-	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // Pinned is a node whose connections all lead to one machine, so that a secret goes to the machine that was checked.
@@ -42,37 +37,25 @@ func (n *Node) Pin(ctx context.Context) (*Pinned, error) {
 	return p, nil
 }
 
-// Server returns a client of the server on this machine, which must present the certificate that endorses the node's
-// key. apiAddr is the node's api_addr, and login may be nil.
-func (p *Pinned) Server(apiAddr string, login *tls.Certificate) (*vault.Client, error) {
+// ServerEndpoint is [Node.ServerEndpoint] for this machine alone, whose server must present the certificate that endorses
+// the node's key.
+func (p *Pinned) ServerEndpoint(apiAddr string, certificate *tls.Certificate) (string, *http.Transport, error) {
 	endorser, err := nodekey.Endorser(p.chain)
 	if err != nil {
-		return nil, err
+		return "", nil, err
 	}
-	api, err := url.Parse(apiAddr)
+	address, transport, err := p.Node.ServerEndpoint(apiAddr, certificate)
 	if err != nil {
-		return nil, fmt.Errorf("the node's api_addr is invalid: %w", err)
+		return "", nil, err
 	}
-	proxy, _ := p.session.context.proxy() // Load has checked it.
-	config := &tls.Config{
-		InsecureSkipVerify: true, // VerifyConnection accepts only one key.
-		VerifyConnection: func(c tls.ConnectionState) error {
-			if nodekey.Fingerprint(c.PeerCertificates[0]) != nodekey.Fingerprint(endorser[0]) {
-				return errors.New("the server presents another certificate than the node's operator's API")
-			}
-			return nil
-		},
-		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			return cmp.Or(login, &tls.Certificate{}), nil
-		},
+	transport.TLSClientConfig.InsecureSkipVerify = true // VerifyConnection accepts only one key.
+	transport.TLSClientConfig.VerifyConnection = func(c tls.ConnectionState) error {
+		if nodekey.Fingerprint(c.PeerCertificates[0]) != nodekey.Fingerprint(endorser[0]) {
+			return errors.New("the server presents another certificate than the node's operator's API")
+		}
+		return nil
 	}
-	transport := &http.Transport{
-		Proxy: http.ProxyURL(proxy), DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext,
-		TLSClientConfig: config, DisableKeepAlives: true,
-	}
-	host, _, _ := net.SplitHostPort(p.Address) // api_addr may be a load balancer.
-	address := "https://" + net.JoinHostPort(host, cmp.Or(api.Port(), "443"))
-	return vault.New(vault.Options{Address: address, Transport: transport, Timeout: time.Minute}), nil
+	return address, transport, nil
 }
 
 // Directory returns a directory beside the context file, for what belongs to this context alone.

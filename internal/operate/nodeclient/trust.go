@@ -33,9 +33,9 @@ func (s *Session) verify(address string, chain []*x509.Certificate) error {
 	}
 	hint := "compare the key " + key + " with the node's console, and run imagebuild node context trust"
 	if onlyDates {
-		hint += "; or pass --accept-expired"
+		hint += "; or run imagebuild node status --accept-expired, which saves the key"
 	} else if errors.As(why, new(x509.HostnameError)) {
-		hint = "use a name of the certificate as the node's address, or as --server-name of the context; or " + hint
+		hint = "use a name of the certificate as the node's address, or with imagebuild node context set --server-name; or " + hint
 	}
 	if slices.ContainsFunc(known, func(e Entry) bool { return e.Address == address && e.Key != "" }) {
 		why = fmt.Errorf("%w, and its key is not the one that this address had before", why)

@@ -2,12 +2,9 @@ package vm
 
 import (
 	"context"
-	"fmt"
 	"net"
-	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
@@ -29,23 +26,15 @@ func newLiveCluster(r *clusterdir.Run) cluster { return liveCluster{r} }
 
 func (c liveCluster) Observe(ctx context.Context) (clusterdir.View, error) { return c.run.Observe(ctx) }
 
-// certify asks nobody about the names, so they must be those of the inventory.
 func (c liveCluster) certify(ctx context.Context, n clusterdir.Node, m inventory.Machine) error {
 	root, err := pki.OpenRoot(c.run.Dir.Path(clusterdir.KeysDir))
 	if err != nil {
 		return err
 	}
 	signer := certify.Signer{Root: root, Mount: m.Config.Auth.Mount, Say: c.run.Say}
-	request, err := signer.Examine(ctx, n.Node)
+	request, err := signer.ExamineUnattended(ctx, n.Node, m.Config)
 	if err != nil || request.Reason == "" {
 		return err
-	}
-	stated, complete := m.Config.FixedNames()
-	for _, name := range request.Names {
-		if complete && !slices.Contains(stated, name) {
-			return hints.With(fmt.Errorf("it asks for the name %s, which the inventory does not give it", name),
-				"if the name is right, run imagebuild certificate sign")
-		}
 	}
 	return signer.Grant(ctx, request)
 }

@@ -33,6 +33,8 @@ type Selection struct {
 	Nodes      []*nodeclient.Node
 	Members    []*nodeclient.Node // all that are known, including Nodes; any of them may lead to the server
 	ExtraNames []string           // for their certificates, beside the names that node.hcl requires
+	// Statuses are the answers that Members have just given. If it is nil, Plan asks them.
+	Statuses []nodeclient.Outcome[operator.NodeStatus]
 }
 
 // Plan is what [Signer.Apply] will do.
@@ -70,7 +72,13 @@ func (s Signer) Plan(ctx context.Context, selection Selection) (Plan, error) {
 			", and all certificates with it: docs/guides/certificates.md#change-the-root-ca")
 	}
 
-	_, reason, err := s.examineIntermediate(ctx, p.members)
+	if selection.Statuses == nil {
+		selection.Statuses = askStatuses(ctx, p.members)
+	}
+	client, reason, err := s.examineIntermediate(ctx, selection.Statuses)
+	if err == nil {
+		client.Logout(ctx)
+	}
 	switch {
 	case errors.Is(err, roles.ErrNodeAsPerson):
 		return p, err
@@ -114,7 +122,7 @@ func (p *Plan) addNode(o nodeclient.Outcome[Request]) {
 		p.Warnings = append(p.Warnings, address+" is left alone, because "+operator.ErrorOf(o.Err).Message)
 	case nodeclient.IsUnverified(o.Err):
 		p.Failures = append(p.Failures, hints.With(fmt.Errorf("%s: %w", address, o.Err),
-			"for a new node, pass the key from its console with --trust"))
+			"for a new node, read the key on its console, and run imagebuild certificate sign --trust KEY"))
 	case o.Err != nil:
 		p.Failures = append(p.Failures, fmt.Errorf("%s: %w", address, o.Err))
 	case o.Result.Reason != "":

@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/pki"
+	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 )
 
 const (
@@ -47,24 +48,29 @@ func refusal(reason string) error {
 	return nil
 }
 
-// examineIntermediate logs in, and returns why the cluster needs a new intermediate CA, or "". It changes nothing.
-func (s Signer) examineIntermediate(ctx context.Context, nodes []*nodeclient.Node) (api roles.API, reason string, err error) {
-	api, err = s.login(ctx, nodes)
+// examineIntermediate logs in, and returns why the cluster needs a new intermediate CA, or "". It changes nothing. Unless
+// it fails, the caller logs out.
+func (s Signer) examineIntermediate(ctx context.Context, nodes statuses) (client *vaultclient.Client, reason string, err error) {
+	client, err = s.login(ctx, nodes)
 	if err != nil {
 		return nil, "", err
 	}
-	logins, err := roles.Read(ctx, api, s.Mount)
+	reason, err = s.whyIntermediateIsDue(ctx, client.Do)
 	if err != nil {
+		client.Logout(ctx)
 		return nil, "", err
 	}
-	if err := logins.CheckApart(s.Root.Certificate, s.Root.Nodes.Domains); err != nil {
-		return nil, "", err
-	}
-	reason, err = s.whyIntermediateIsDue(ctx, api)
-	return api, reason, err
+	return client, reason, nil
 }
 
 func (s Signer) whyIntermediateIsDue(ctx context.Context, api roles.API) (string, error) {
+	logins, err := roles.Read(ctx, api, s.Mount)
+	if err != nil {
+		return "", err
+	}
+	if err := logins.CheckApart(s.Root.Certificate, s.Root.Nodes.Domains); err != nil {
+		return "", err
+	}
 	var config struct{ Data struct{ Default string } }
 	if err := api(ctx, http.MethodGet, engine+"config/issuers", nil, &config); err != nil {
 		return "", err
@@ -160,26 +166,28 @@ type terms struct {
 }
 
 func (s Signer) keepIntermediate(ctx context.Context, nodes []*nodeclient.Node, t terms) error {
-	api, reason, err := s.awaitCluster(ctx, nodes, t)
-	switch {
-	case err != nil:
+	client, reason, err := s.awaitCluster(ctx, nodes, t)
+	if err != nil {
 		return fmt.Errorf("cannot check the intermediate CA: %w", err)
+	}
+	defer client.Logout(ctx)
+	switch {
 	case reason == "":
 		return nil
 	case reason != t.planned && refusal(reason) != nil:
 		return refusal(reason)
 	}
-	if err := s.replaceIntermediate(ctx, api); err != nil {
+	if err := s.replaceIntermediate(ctx, client.Do); err != nil {
 		return fmt.Errorf("cannot sign the intermediate CA: %w", err)
 	}
 	return nil
 }
 
 // awaitCluster repeats examineIntermediate.
-func (s Signer) awaitCluster(ctx context.Context, nodes []*nodeclient.Node, t terms) (api roles.API, reason string, err error) {
+func (s Signer) awaitCluster(ctx context.Context, nodes []*nodeclient.Node, t terms) (client *vaultclient.Client, reason string, err error) {
 	said := ""
 	for attempt := range wait.Every(pace).For(t.patience).Attempts(ctx) {
-		api, reason, err = s.examineIntermediate(ctx, nodes)
+		client, reason, err = s.examineIntermediate(ctx, askStatuses(ctx, nodes))
 		needsPeople := errors.Is(err, errDormant) && !t.awaitsStart
 		isFinal := errors.Is(err, roles.ErrNodeAsPerson) || t.awaitsOnlyAnswer && !errors.Is(err, errNoServer)
 		if err == nil || needsPeople || isFinal || attempt.Last() {
@@ -190,5 +198,5 @@ func (s Signer) awaitCluster(ctx context.Context, nodes []*nodeclient.Node, t te
 			s.Say("Waiting for the cluster, to check its intermediate CA: " + page.Printable(obstacle))
 		}
 	}
-	return api, reason, err
+	return client, reason, err
 }

@@ -95,7 +95,7 @@ func (s *site) wantRenewal(m *machine) {
 
 // interrupt replaces the intermediate CA, and stops after some requests. It reports whether that was before the end.
 func (s *site) interrupt(requests int) bool {
-	api := must.Get(s.login(s.t.Context(), s.selection().Nodes))
+	api := must.Get(s.login(s.t.Context(), askStatuses(s.t.Context(), s.selection().Nodes))).Do
 	err := s.replaceIntermediate(s.t.Context(), func(ctx context.Context, method, path string, in, out any) error {
 		if requests == 0 {
 			return context.Canceled

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
@@ -84,6 +85,27 @@ func (s Signer) Examine(ctx context.Context, n *nodeclient.Node, extra ...string
 	r.Reason = s.whyNodeIsDue(current, certificates.Pool([]byte(offer.CA)), r.Names)
 	if r.Reason == "" && len(r.Dropped) > 0 {
 		r.Reason = "its certificate contains names that the cluster cannot renew"
+	}
+	return r, nil
+}
+
+// ExamineUnattended is [Signer.Examine] for a certificate that no person reviews, such as the first one of a new machine.
+// The node must ask only for the names of the node.hcl that the inventory gives it, and must lose none.
+func (s Signer) ExamineUnattended(ctx context.Context, n *nodeclient.Node, expected *node.Config) (Request, error) {
+	r, err := s.Examine(ctx, n)
+	if err != nil || r.Reason == "" {
+		return Request{}, err
+	}
+	if len(r.Dropped) > 0 {
+		return Request{}, hints.With(fmt.Errorf("it would lose the names %s", strings.Join(r.Dropped, ", ")),
+			"run imagebuild certificate sign, which asks first")
+	}
+	stated, complete := expected.FixedNames()
+	for _, name := range r.Names {
+		if complete && !slices.Contains(stated, name) {
+			return Request{}, hints.With(fmt.Errorf("it asks for the name %s, which the inventory does not give it", name),
+				"if the name is right, run imagebuild certificate sign")
+		}
 	}
 	return r, nil
 }

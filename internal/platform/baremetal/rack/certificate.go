@@ -5,11 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
-	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
@@ -129,26 +126,15 @@ func (m *machine) tryToCertify(ctx context.Context, n *operator.NodeStatus) stri
 	return m.lacks(n)
 }
 
-// certify signs for the machine's node. Nobody is asked about the names, so they must be those of the inventory.
+// certify signs for the machine's node.
 func (m *machine) certify(ctx context.Context) (signed bool, err error) {
 	s, n, err := m.signer()
 	if err != nil {
 		return false, err
 	}
-	request, err := s.Examine(ctx, n)
+	request, err := s.ExamineUnattended(ctx, n, m.Config)
 	if err != nil || request.Reason == "" {
 		return false, err
-	}
-	if len(request.Dropped) > 0 {
-		return false, hints.With(fmt.Errorf("it would lose the names %s", strings.Join(request.Dropped, ", ")),
-			"run imagebuild certificate sign, which asks first")
-	}
-	stated, complete := m.Config.FixedNames()
-	for _, name := range request.Names {
-		if complete && !slices.Contains(stated, name) {
-			return false, hints.With(fmt.Errorf("it asks for the name %s, which the inventory does not give it", name),
-				"if the name is right, run imagebuild certificate sign")
-		}
 	}
 	m.say("signing its certificate, and waiting for the node to start with it")
 	err = s.Grant(ctx, request)
