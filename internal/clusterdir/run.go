@@ -31,6 +31,8 @@ type Run struct {
 	Output io.Writer
 	// Progress shows what a step waits for. It may be nil.
 	Progress *progress.Display
+
+	observations observations
 }
 
 // Options are what the command line asks for beyond the directory.

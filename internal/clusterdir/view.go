@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/url"
 	"slices"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
@@ -14,6 +15,8 @@ import (
 
 // View is the cluster at one moment.
 type View struct {
+	// Time is when the observation began.
+	Time     time.Time
 	Location Location
 	// Session is nil if the location has no nodes.
 	Session *nodeclient.Session
@@ -43,8 +46,8 @@ func (r *Run) Connect(location Location) (*nodeclient.Session, error) {
 	return session, nil
 }
 
-// Observe asks all nodes for their status.
-func (r *Run) Observe(ctx context.Context) (View, error) {
+// askNodes sends one status request to each node.
+func (r *Run) askNodes(ctx context.Context) (View, error) {
 	location, err := r.Provider.Locate(ctx, r)
 	if err != nil {
 		return View{}, err
@@ -162,6 +165,19 @@ func Clients(nodes []Node) []*nodeclient.Node {
 		clients = append(clients, n.Node)
 	}
 	return clients
+}
+
+// Statuses returns the answers of nodes, for an operation that would otherwise ask them again.
+func Statuses(nodes []Node) []nodeclient.Outcome[operator.NodeStatus] {
+	var statuses []nodeclient.Outcome[operator.NodeStatus]
+	for _, n := range nodes {
+		o := nodeclient.Outcome[operator.NodeStatus]{Node: n.Node, Err: n.Err}
+		if n.Answers() {
+			o.Result = *n.Status
+		}
+		statuses = append(statuses, o)
+	}
+	return statuses
 }
 
 // Address returns the URL under which clients reach the cluster.

@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 )
 
-// observedState are all that a plan is made from.
+// observedState is all that a plan is made from.
 type observedState struct {
 	view    clusterdir.View
 	record  clusterdir.Record
@@ -75,10 +75,11 @@ func (u *up) observe(ctx context.Context) (f observedState, err error) {
 	if err != nil {
 		return f, err
 	}
-	f.view, err = u.viewAfterLease(ctx, f.view, u.unsealer.observe)
-	if err != nil {
-		return f, err
-	}
+	return u.compareAfterLease(ctx, f, u.unsealer.observe, u.compare)
+}
+
+// compare completes a state that has its view.
+func (u *up) compare(ctx context.Context, f observedState) (_ observedState, err error) {
 	f.record, err = u.Dir.Record()
 	if err != nil {
 		return f, err

@@ -46,9 +46,46 @@ func TestPlanUsesNoViewFromBeforeTheLeaseWasRead(t *testing.T) {
 	}
 	u := newUp(t, "bob")
 	u.Access = admitted{u.Access, server.URL}
-	v := must.Get(u.viewAfterLease(t.Context(), must.Get(observe(t.Context())), observe))
+	first := observedState{view: must.Get(observe(t.Context()))}
+	v := must.Get(u.compareAfterLease(t.Context(), first, observe, findsNoDifference)).view
 	if serving := len(v.Select(clusterdir.Node.Serves)); serving != 3 {
 		t.Errorf("the plan sees %d of 3 nodes serve", serving)
+	}
+}
+
+func findsNoDifference(_ context.Context, f observedState) (observedState, error) { return f, nil }
+
+func TestNodesAreAskedAgainOnlyForAPlanThatIsCarriedOut(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") }))
+	defer server.Close()
+	for name, c := range map[string]struct {
+		thirdNode          string
+		dryRun, update     bool
+		views, comparisons int
+	}{
+		"idle":            {thirdNode: "standby", views: 1, comparisons: 1},
+		"a dry run":       {thirdNode: "sealed", dryRun: true, views: 1, comparisons: 1},
+		"unexpected work": {thirdNode: "sealed", views: 2, comparisons: 2},
+		"an update":       {thirdNode: "standby", update: true, views: 2, comparisons: 1},
+	} {
+		u := newUp(t, "bob")
+		u.Access = admitted{u.Access, server.URL}
+		u.DryRun = c.dryRun
+		u.Options.Update = c.update
+		var views, comparisons int
+		observe := func(context.Context) (clusterdir.View, error) {
+			views++
+			return u.unsealer.remember(viewOf("active", "standby", c.thirdNode), nil)
+		}
+		compare := func(_ context.Context, f observedState) (observedState, error) {
+			comparisons++
+			return f, nil
+		}
+		first := observedState{view: must.Get(observe(t.Context()))}
+		must.Get(u.compareAfterLease(t.Context(), first, observe, compare))
+		if views != c.views || comparisons != c.comparisons {
+			t.Errorf("%s: got %d views and %d comparisons, want %d and %d", name, views, comparisons, c.views, c.comparisons)
+		}
 	}
 }
 

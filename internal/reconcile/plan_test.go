@@ -199,7 +199,7 @@ func TestWaitEndsWhenOnlyOtherHoldersAreMissing(t *testing.T) {
 		u.unsealer.view = v
 		for _, n := range v.Select(clusterdir.Node.Answers) {
 			if c.shareGiven {
-				u.unsealer.attempts[holder.StartOf(*n.Status)] = maxAttempts
+				u.unsealer.starts.Record(&holder.Target{Status: *n.Status})
 			}
 		}
 		if reasons := u.unsettled(v, c.isLost); c.waits != (len(reasons) > 0) {

@@ -41,23 +41,41 @@ func (u *up) openLease(ctx context.Context, v clusterdir.View) error {
 	return u.recordCluster(server.ClusterID, v)
 }
 
-// viewAfterLease opens the lease, and returns a view that is no older. The lock notices only the runs since the lease
-// was read, and the view that the login needs may be from the middle of an earlier one.
-func (u *up) viewAfterLease(ctx context.Context, v clusterdir.View, observe func(context.Context) (clusterdir.View, error)) (clusterdir.View, error) {
-	if u.lease != nil {
-		return v, nil
+// compareAfterLease opens the lease, and completes a state. If that state leads to any action, its view is no older than
+// the lease: the lock notices only the runs since the lease was read, and the view that the login needs may be from the
+// middle of an earlier run.
+func (u *up) compareAfterLease(ctx context.Context, f observedState, observe func(context.Context) (clusterdir.View, error),
+	compare func(context.Context, observedState) (observedState, error)) (_ observedState, err error) {
+	hadLease := u.lease != nil
+	if err := u.openLease(ctx, f.view); err != nil {
+		return f, err
 	}
-	if err := u.openLease(ctx, v); err != nil {
-		return v, err
+	viewPredatesLease := !hadLease && u.lease != nil
+	if !viewPredatesLease || u.DryRun {
+		return compare(ctx, f)
 	}
-	if u.lease == nil || u.DryRun {
-		return v, nil
+	if !u.expectsActions(f) {
+		compared, err := compare(ctx, f)
+		if err != nil || len(u.plan(compared).titles()) == 0 {
+			return compared, err
+		}
 	}
-	v, err := observeWhole(ctx, observe)
+	f.view, err = observeWhole(ctx, observe)
 	if err != nil {
-		return v, err
+		return f, err
 	}
-	return v, u.checkNames(v)
+	if err := u.checkNames(f.view); err != nil {
+		return f, err
+	}
+	return compare(ctx, f)
+}
+
+// expectsActions saves comparing twice in the cases in which a comparison asks package mirrors, BMCs or Terraform.
+func (u *up) expectsActions(f observedState) bool {
+	applied := u.lease.get().Digests
+	isEdited := len(applied) > 0 && !slices.Contains(applied, f.digest)
+	allAnswer := len(f.view.Select(clusterdir.Node.Answers)) == len(f.view.Nodes)
+	return isEdited || !allAnswer || u.Options.Update || len(u.Options.Replace) > 0
 }
 
 func (u *up) closeLease() {
@@ -116,7 +134,7 @@ func (u *up) recordRevision(ctx context.Context, planned string) error {
 	if err != nil {
 		return err
 	}
-	// The cluster may have been silent when the plan was made.
+	// The cluster may have been unreachable when the plan was made.
 	if err := u.checkFresh(record, planned); err != nil {
 		return err
 	}

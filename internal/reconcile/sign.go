@@ -26,12 +26,13 @@ func (u *up) planSignatures(ctx context.Context, v clusterdir.View) (certify.Sig
 	}
 	// Most runs need to ask only the active node, about the intermediate CA.
 	if active := v.Select(clusterdir.Node.IsActive); len(active) > 0 && !slices.ContainsFunc(certified, mayNeedSignature) {
-		plan, err := signer.Plan(ctx, certify.Selection{Members: clusterdir.Clients(active)})
+		plan, err := signer.Plan(ctx, certify.Selection{Members: clusterdir.Clients(active), Statuses: clusterdir.Statuses(active)})
 		if err != nil || len(plan.Steps)+len(plan.Failures) == 0 {
 			return signer, plan, err
 		}
 	}
-	plan, err := signer.Plan(ctx, certify.Selection{Nodes: clusterdir.Clients(certified), Members: clusterdir.Clients(v.Nodes)})
+	all := certify.Selection{Nodes: clusterdir.Clients(certified), Members: clusterdir.Clients(v.Nodes), Statuses: clusterdir.Statuses(v.Nodes)}
+	plan, err := signer.Plan(ctx, all)
 	return signer, plan, err
 }
 

@@ -11,14 +11,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/holder"
-	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
-const (
-	pace = time.Second
-	// maxAttempts is how often one start of a server is offered the share. A wrong share makes it forget the others.
-	maxAttempts = 3
-)
+const pace = time.Second
 
 // backgroundUnsealer acts as the key holder that the person of a run may be. It is safe for concurrent use.
 type backgroundUnsealer struct {
@@ -26,96 +21,97 @@ type backgroundUnsealer struct {
 	said sync.Map
 
 	mu       sync.Mutex
-	view     clusterdir.View
-	restTill time.Time
+	view     clusterdir.View // the latest one
+	actedAt  time.Time       // when a share was last fetched or offered
 	holder   *holder.Holder
 	examined map[string]bool // the ids of the secrets on the nodes
-	// attempts is maxAttempts for a server that has the share, or that was seen unsealed and so is sealed on purpose.
-	attempts map[holder.Start]int
+	starts   holder.Starts
 }
 
 func newBackgroundUnsealer(r *clusterdir.Run) *backgroundUnsealer {
-	return &backgroundUnsealer{run: r, examined: map[string]bool{}, attempts: map[holder.Start]int{}}
+	return &backgroundUnsealer{run: r, examined: map[string]bool{}, starts: holder.Starts{}}
 }
 
-func (a *backgroundUnsealer) close() {
-	if a.holder != nil {
-		a.holder.Close()
+func (b *backgroundUnsealer) close() {
+	if b.holder != nil {
+		b.holder.Close()
 	}
 }
 
-func (a *backgroundUnsealer) sayOnce(sentence string) {
-	if _, repeated := a.said.LoadOrStore(sentence, true); !repeated {
-		a.run.Say(sentence)
+func (b *backgroundUnsealer) sayOnce(sentence string) {
+	if _, repeated := b.said.LoadOrStore(sentence, true); !repeated {
+		b.run.Say(sentence)
 	}
 }
 
 // observe looks at the cluster, and changes nothing.
-func (a *backgroundUnsealer) observe(ctx context.Context) (clusterdir.View, error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.observeLocked(ctx)
+func (b *backgroundUnsealer) observe(ctx context.Context) (clusterdir.View, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.remember(b.run.Observe(ctx))
 }
 
-func (a *backgroundUnsealer) observeLocked(ctx context.Context) (clusterdir.View, error) {
-	began := time.Now()
-	v, err := a.run.Observe(ctx)
-	rest := nodeclient.RestAfter(time.Since(began))
-	// The wait for an unreachable node says nothing about the load on the others.
-	if answering := len(v.Select(clusterdir.Node.Answers)); answering == 0 || answering < len(v.Nodes) {
-		rest = min(rest, clusterdir.RestWhileBooting)
-	}
-	a.restTill = time.Now().Add(rest)
+// remember passes the result of an observation on. The caller holds the mutex.
+func (b *backgroundUnsealer) remember(v clusterdir.View, err error) (clusterdir.View, error) {
 	if err != nil {
 		return v, err
 	}
-	a.view = v
-	for _, n := range v.Select(clusterdir.Node.Serves) {
-		a.attempts[holder.StartOf(*n.Status)] = maxAttempts
+	if !v.Time.Before(b.view.Time) {
+		b.view = v
 	}
-	return v, nil
+	for _, n := range v.Select(clusterdir.Node.Answers) {
+		b.starts.Observe(*n.Status)
+	}
+	return b.view, nil
 }
 
-func (a *backgroundUnsealer) lastView() clusterdir.View {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.view
+func (b *backgroundUnsealer) lastView() clusterdir.View {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.view
 }
 
-// owesShare reports whether a node waits for a share that this person may have.
-func (a *backgroundUnsealer) owesShare(n clusterdir.Node) bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return a.isDue(n)
+// owesShare reports whether a node waits for a share that this person may have. That includes a node that
+// was unsealed in the background after the caller's view, so that the caller does not ask for further key holders.
+func (b *backgroundUnsealer) owesShare(n clusterdir.Node) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	hasChanged := func(now clusterdir.Node) bool {
+		return now.Address == n.Address && n.AwaitsHolders() && !now.AwaitsHolders()
+	}
+	return b.isDue(n) || slices.ContainsFunc(b.view.Nodes, hasChanged)
 }
 
-func (a *backgroundUnsealer) isDue(n clusterdir.Node) bool {
-	belongs := a.view.Describes(n) && !a.view.IsLeftOut(n)
-	return n.AwaitsHolders() && belongs && a.attempts[holder.StartOf(*n.Status)] < maxAttempts
+func (b *backgroundUnsealer) isDue(n clusterdir.Node) bool {
+	belongs := b.view.Describes(n) && !b.view.IsLeftOut(n)
+	return n.AwaitsHolders() && belongs && b.starts.Owes(*n.Status)
 }
 
 // hasWork reports whether this person has a share to give or to fetch.
-func (a *backgroundUnsealer) hasWork(v clusterdir.View) bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	name, _ := a.run.Access.Person()
-	mayFetch := slices.Contains(v.Unfetched(), name) && slices.ContainsFunc(v.Nodes, a.keepsNewSecret)
-	return mayFetch || slices.ContainsFunc(v.Nodes, a.isDue)
+func (b *backgroundUnsealer) hasWork(v clusterdir.View) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	name, _ := b.run.Access.Person()
+	mayFetch := slices.Contains(v.Unfetched(), name) && slices.ContainsFunc(v.Nodes, b.keepsNewSecret)
+	return mayFetch || slices.ContainsFunc(v.Nodes, b.isDue)
 }
 
-func (a *backgroundUnsealer) keepsNewSecret(n clusterdir.Node) bool {
-	isNew := func(kept operator.OutstandingShare) bool { return !a.examined[kept.ID] }
+func (b *backgroundUnsealer) keepsNewSecret(n clusterdir.Node) bool {
+	isNew := func(kept operator.OutstandingShare) bool { return !b.examined[kept.ID] }
 	return n.Answers() && slices.ContainsFunc(n.Status.Shares.Outstanding, isNew)
 }
 
-// start attends in the background, because the servers that a step restarts need the share before that step can end.
-func (a *backgroundUnsealer) start(ctx context.Context) (stop func()) {
+// start polls in the background, because the servers that a step restarts need the share before that step can end.
+// While the step observes the cluster itself, its views are used.
+func (b *backgroundUnsealer) start(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var background sync.WaitGroup
-	if a.run.Provider.Cluster().NeedsHolders {
+	if b.run.Provider.Cluster().NeedsHolders {
 		background.Go(func() {
+			since := time.Now()
 			for range wait.Every(2 * pace).Delayed().Attempts(ctx) {
-				_, _ = a.poll(ctx) // The step reports a cluster that cannot be reached.
+				_, _ = b.pollSince(ctx, since) // The step reports a cluster that cannot be reached.
+				since = time.Now()
 			}
 		})
 	}
@@ -126,81 +122,76 @@ func (a *backgroundUnsealer) start(ctx context.Context) (stop func()) {
 }
 
 // poll fetches this person's share, and gives it to the sealed servers. It returns the cluster as it is afterwards.
-func (a *backgroundUnsealer) poll(ctx context.Context) (clusterdir.View, error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if err := wait.Sleep(ctx, time.Until(a.restTill)); err != nil {
-		return clusterdir.View{}, err
+func (b *backgroundUnsealer) poll(ctx context.Context) (clusterdir.View, error) {
+	return b.pollSince(ctx, time.Now())
+}
+
+func (b *backgroundUnsealer) pollSince(ctx context.Context, since time.Time) (clusterdir.View, error) {
+	v, err := b.run.Poll(ctx, since)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	otherCallerHasActed := err == nil && v.Time.Before(b.actedAt)
+	if otherCallerHasActed {
+		return b.remember(b.run.Poll(ctx, b.actedAt))
 	}
-	v, err := a.observeLocked(ctx)
-	keepers := v.Select(a.keepsNewSecret)
-	sealed := v.Select(a.isDue)
+	v, err = b.remember(v, err)
+	keepers := v.Select(b.keepsNewSecret)
+	sealed := v.Select(b.isDue)
 	if err != nil || len(keepers)+len(sealed) == 0 {
 		return v, err
 	}
-	if a.holder == nil {
-		a.holder = holder.New(v.Session, a.run.Access.Identity(), a.sayOnce)
+	if b.holder == nil {
+		b.holder = holder.New(v.Session, b.run.Access.Identity(), b.sayOnce)
 	}
-	a.holder.Session = v.Session
-	a.fetch(ctx, keepers)
+	b.holder.Session = v.Session
+	b.fetch(ctx, keepers)
 	if len(sealed) > 0 {
-		a.give(ctx, sealed)
+		b.give(ctx, v, sealed)
 	}
-	return a.observeLocked(ctx)
+	b.actedAt = time.Now()
+	return b.remember(b.run.Observe(ctx))
 }
 
-func (a *backgroundUnsealer) fetch(ctx context.Context, keepers []clusterdir.Node) {
+func (b *backgroundUnsealer) fetch(ctx context.Context, keepers []clusterdir.Node) {
 	kept, err := holder.Outstanding(ctx, clusterdir.Clients(keepers))
 	var saved []holder.PendingShare
 	if err == nil {
-		saved, err = a.holder.Fetch(ctx, kept)
+		saved, err = b.holder.Fetch(ctx, kept)
 	}
 	for _, k := range saved {
-		a.sayOnce(fmt.Sprintf("Saved %s in %s. Back that directory up.", k, a.holder.Folder))
+		b.sayOnce(fmt.Sprintf("Saved %s in %s. Back that directory up.", k, b.holder.Folder))
 	}
 	if err != nil {
-		a.sayOnce("cannot fetch your share yet: " + err.Error())
+		b.sayOnce("cannot fetch your share yet: " + err.Error())
 		return
 	}
 	for _, n := range keepers {
 		for _, secret := range n.Status.Shares.Outstanding {
-			a.examined[secret.ID] = true
+			b.examined[secret.ID] = true
 		}
 	}
 }
 
-func (a *backgroundUnsealer) give(ctx context.Context, sealed []clusterdir.Node) {
-	unsealer := holder.Unsealer{Holder: a.holder, Only: clusterdir.Clients(sealed)}
-	targets, err := unsealer.Plan(ctx)
-	if err == nil {
-		unsealer.Give(ctx, targets)
-	}
+func (b *backgroundUnsealer) give(ctx context.Context, v clusterdir.View, sealed []clusterdir.Node) {
+	unsealer := holder.Unsealer{Holder: b.holder, Only: clusterdir.Clients(sealed)}
+	targets := unsealer.Offer(ctx, b.starts, clusterdir.Statuses(v.Nodes))
 	if ctx.Err() != nil {
 		return
 	}
-	for _, n := range sealed {
-		result := &holder.Target{Err: err}
-		if i := slices.IndexFunc(targets, func(t *holder.Target) bool { return t.Node == n.Node }); i >= 0 {
-			result = targets[i]
-		}
-		a.note(n, result)
+	for i, t := range targets { // Both lists are in the order of the view.
+		b.report(sealed[i], t)
 	}
 }
 
-func (a *backgroundUnsealer) note(n clusterdir.Node, t *holder.Target) {
-	this := holder.StartOf(*n.Status)
-	if t.Err != nil {
-		a.attempts[this]++
-		if a.attempts[this] == maxAttempts {
-			a.run.Say(fmt.Sprintf("%s gets no share from you: %v", n.Name, t.Err))
-		}
-		return
+func (b *backgroundUnsealer) report(n clusterdir.Node, t *holder.Target) {
+	switch {
+	case b.starts.Owes(t.Status): // The next poll tries again.
+	case t.Err != nil:
+		b.run.SayNoShare(n, t.Err)
+	case t.Seal.Sealed:
+		missing := holder.Missing(t.Seal.Tally, t.Shares.Roster)
+		b.run.Say(fmt.Sprintf("%s has your share, and needs %s: %s", n.Name, missing, b.run.Dir.Command("unseal")))
+	default:
+		b.run.Say(n.Name + " is unsealed.")
 	}
-	a.attempts[this] = maxAttempts
-	if !t.Seal.Sealed {
-		a.run.Say(n.Name + " is unsealed.")
-		return
-	}
-	a.run.Say(fmt.Sprintf("%s has your share, and needs %s: %s", n.Name, holder.Missing(t.Seal.Tally, t.Shares.Roster),
-		a.run.Dir.Command("unseal")))
 }

@@ -109,21 +109,28 @@ func (s *restorer) giveShare(ctx context.Context, v clusterdir.View, t target) e
 	person := holder.New(v.Session, s.Access.Identity(), s.Say)
 	defer person.Close()
 	unsealer := holder.Unsealer{Holder: person, Only: []*nodeclient.Node{t.Node.Node}}
-	// The node's TPM may be busy with another holder.
-	refusal := wait.Every(pace).Times(3).Retry(ctx, func() error {
-		targets, err := unsealer.Plan(ctx)
+	starts := holder.Starts{}
+	var refusal error
+	for range wait.Every(pace).Attempts(ctx) {
+		members, err := v.Session.Members(ctx)
 		if err != nil {
 			return err
 		}
-		unsealer.Give(ctx, targets)
-		return targets[0].Err
-	})
+		triesAgain := false // The node's TPM may be busy with another holder.
+		for _, result := range unsealer.Offer(ctx, starts, members) {
+			refusal = result.Err
+			triesAgain = starts.Owes(result.Status)
+		}
+		if !triesAgain {
+			break
+		}
+	}
 	seal, err := t.seal(ctx)
 	if err != nil || !seal.Sealed {
 		return err
 	}
 	if refusal != nil {
-		s.Say(t.Name + " gets no share from you: " + refusal.Error())
+		s.SayNoShare(t.Node, refusal)
 	}
 	unseal := fmt.Sprintf("%d more of the key holders must unseal %s, with the shares of the archive's time. "+
 		"They will be told that this machine, the node %.8s, is new to them.", seal.Threshold-seal.Progress, t.Name, t.Status.NodeID)

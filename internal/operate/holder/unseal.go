@@ -92,12 +92,18 @@ func clusterNames(members []member) []string {
 	return names
 }
 
-// members returns the selected members, and notes the active one.
+// members asks all members for their status, and returns the selected ones.
 func (u *Unsealer) members(ctx context.Context) ([]member, error) {
 	all, err := u.Session.Members(ctx)
 	if err != nil {
 		return nil, err
 	}
+	return u.selectMembers(ctx, all), nil
+}
+
+// selectMembers also notes the active member.
+func (u *Unsealer) selectMembers(ctx context.Context, all []member) []member {
+	all = slices.Clone(all)
 	u.active = nil
 	if i := slices.IndexFunc(all, isActive); i >= 0 {
 		u.active = all[i].Node
@@ -105,7 +111,7 @@ func (u *Unsealer) members(ctx context.Context) ([]member, error) {
 	if u.NewNodes && u.active != nil {
 		all = append(all, u.newcomers(ctx, all)...)
 	}
-	return slices.DeleteFunc(all, func(m member) bool { return len(u.Only) > 0 && !slices.Contains(u.Only, m.Node) }), nil
+	return slices.DeleteFunc(all, func(m member) bool { return len(u.Only) > 0 && !slices.Contains(u.Only, m.Node) })
 }
 
 func isActive(m member) bool { return m.Err == nil && m.Result.Server.State == operator.ServerActive }

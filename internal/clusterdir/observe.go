@@ -1,0 +1,87 @@
+package clusterdir
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+)
+
+// RestWhileBooting limits the pause after an observation of machines that are starting. Such an observation is slow because
+// connections time out, which costs the nodes nothing.
+const RestWhileBooting = 3 * time.Second
+
+// observations lets the goroutines of a run share their views, because each status request starts a process on a node.
+type observations struct {
+	mu        sync.Mutex
+	running   int
+	latest    View
+	restUntil time.Time
+}
+
+// Observe asks all nodes for their status now. A loop calls [Run.Poll] instead.
+func (r *Run) Observe(ctx context.Context) (View, error) {
+	r.observations.begin()
+	return r.completeObservation(ctx)
+}
+
+// Poll returns a view that is no older than since. It takes that view from another caller if it can, and otherwise lets
+// the nodes rest before it asks them.
+func (r *Run) Poll(ctx context.Context, since time.Time) (View, error) {
+	for range wait.Every(50 * time.Millisecond).Attempts(ctx) {
+		if v := r.observations.latestView(); !v.Time.Before(since) {
+			return v, nil
+		}
+		if r.observations.beginIfRested() {
+			return r.completeObservation(ctx)
+		}
+	}
+	return View{}, ctx.Err()
+}
+
+func (r *Run) completeObservation(ctx context.Context) (View, error) {
+	began := time.Now()
+	v, err := r.askNodes(ctx)
+	v.Time = began
+	r.observations.end(v, err)
+	return v, err
+}
+
+func (o *observations) latestView() View {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.latest
+}
+
+func (o *observations) begin() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.running++
+}
+
+func (o *observations) beginIfRested() bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.running > 0 || time.Now().Before(o.restUntil) {
+		return false
+	}
+	o.running++
+	return true
+}
+
+func (o *observations) end(v View, err error) {
+	rest := nodeclient.RestAfter(time.Since(v.Time))
+	allAnswer := len(v.Nodes) > 0 && len(v.Select(Node.Answers)) == len(v.Nodes)
+	if !allAnswer {
+		rest = min(rest, RestWhileBooting)
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.running--
+	o.restUntil = time.Now().Add(rest)
+	if err == nil && !v.Time.Before(o.latest.Time) {
+		o.latest = v
+	}
+}
