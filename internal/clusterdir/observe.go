@@ -21,20 +21,20 @@ type observations struct {
 	restUntil time.Time
 }
 
-// Observe asks all nodes for their status now. A loop calls [Run.Poll] instead.
+// Observe asks all nodes for their status now. The callers of [Run.Poll] get the view too.
 func (r *Run) Observe(ctx context.Context) (View, error) {
 	r.observations.begin()
 	return r.completeObservation(ctx)
 }
 
 // Poll returns a view that is no older than since. It takes that view from another caller if it can, and otherwise lets
-// the nodes rest before it asks them.
-func (r *Run) Poll(ctx context.Context, since time.Time) (View, error) {
+// the nodes rest before it asks them. extraRest leaves the next observation to a caller with its own schedule.
+func (r *Run) Poll(ctx context.Context, since time.Time, extraRest time.Duration) (View, error) {
 	for range wait.Every(50 * time.Millisecond).Attempts(ctx) {
 		if v := r.observations.latestView(); !v.Time.Before(since) {
 			return v, nil
 		}
-		if r.observations.beginIfRested() {
+		if r.observations.beginIfRested(extraRest) {
 			return r.completeObservation(ctx)
 		}
 	}
@@ -61,10 +61,10 @@ func (o *observations) begin() {
 	o.running++
 }
 
-func (o *observations) beginIfRested() bool {
+func (o *observations) beginIfRested(extraRest time.Duration) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.running > 0 || time.Now().Before(o.restUntil) {
+	if o.running > 0 || time.Now().Before(o.restUntil.Add(extraRest)) {
 		return false
 	}
 	o.running++

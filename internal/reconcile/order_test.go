@@ -66,6 +66,7 @@ func TestNodesAreAskedAgainOnlyForAPlanThatIsCarriedOut(t *testing.T) {
 		"idle":            {thirdNode: "standby", views: 1, comparisons: 1},
 		"a dry run":       {thirdNode: "sealed", dryRun: true, views: 1, comparisons: 1},
 		"unexpected work": {thirdNode: "sealed", views: 2, comparisons: 2},
+		"a blocked plan":  {thirdNode: "locked", views: 2, comparisons: 2},
 		"an update":       {thirdNode: "standby", update: true, views: 2, comparisons: 1},
 	} {
 		u := newUp(t, "bob")

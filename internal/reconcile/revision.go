@@ -56,7 +56,7 @@ func (u *up) compareAfterLease(ctx context.Context, f observedState, observe fun
 	}
 	if !u.expectsActions(f) {
 		compared, err := compare(ctx, f)
-		if err != nil || len(u.plan(compared).titles()) == 0 {
+		if err != nil || u.isIdle(compared) {
 			return compared, err
 		}
 	}
@@ -68,6 +68,12 @@ func (u *up) compareAfterLease(ctx context.Context, f observedState, observe fun
 		return f, err
 	}
 	return compare(ctx, f)
+}
+
+// isIdle is false for a blocked plan, which may get actions when the seal has been recorded.
+func (u *up) isIdle(f observedState) bool {
+	p := u.plan(f)
+	return len(p.titles()) == 0 && p.blocked == nil
 }
 
 // expectsActions saves comparing twice in the cases in which a comparison asks package mirrors, BMCs or Terraform.

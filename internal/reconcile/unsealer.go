@@ -110,7 +110,7 @@ func (b *backgroundUnsealer) start(ctx context.Context) (stop func()) {
 		background.Go(func() {
 			since := time.Now()
 			for range wait.Every(2 * pace).Delayed().Attempts(ctx) {
-				_, _ = b.pollSince(ctx, since) // The step reports a cluster that cannot be reached.
+				_, _ = b.pollSince(ctx, since, pace) // The step reports a cluster that cannot be reached.
 				since = time.Now()
 			}
 		})
@@ -123,16 +123,16 @@ func (b *backgroundUnsealer) start(ctx context.Context) (stop func()) {
 
 // poll fetches this person's share, and gives it to the sealed servers. It returns the cluster as it is afterwards.
 func (b *backgroundUnsealer) poll(ctx context.Context) (clusterdir.View, error) {
-	return b.pollSince(ctx, time.Now())
+	return b.pollSince(ctx, time.Now(), 0)
 }
 
-func (b *backgroundUnsealer) pollSince(ctx context.Context, since time.Time) (clusterdir.View, error) {
-	v, err := b.run.Poll(ctx, since)
+func (b *backgroundUnsealer) pollSince(ctx context.Context, since time.Time, extraRest time.Duration) (clusterdir.View, error) {
+	v, err := b.run.Poll(ctx, since, extraRest)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	otherCallerHasActed := err == nil && v.Time.Before(b.actedAt)
 	if otherCallerHasActed {
-		return b.remember(b.run.Poll(ctx, b.actedAt))
+		return b.remember(b.run.Poll(ctx, b.actedAt, 0))
 	}
 	v, err = b.remember(v, err)
 	keepers := v.Select(b.keepsNewSecret)

@@ -144,7 +144,7 @@ func reachHint(err error) string {
 		return "if the listener requires a client certificate, set VAULT_CLIENT_CERT and VAULT_CLIENT_KEY; " +
 			"if it admits only proxies, set VAULT_ADDR to one of them"
 	}
-	return "check VAULT_ADDR and VAULT_CACERT, and that this machine is among the node's firewall.api_clients"
+	return "check that this machine is among the node's firewall.api_clients; for a cluster without a directory, check VAULT_ADDR and VAULT_CACERT"
 }
 
 // usable returns an error unless a server is an unsealed member of the cluster.

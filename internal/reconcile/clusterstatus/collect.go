@@ -31,46 +31,46 @@ func Collect(ctx context.Context, r *clusterdir.Run, feeds scan.Options) (*Repor
 
 func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds scan.Options) *Report {
 	cluster := r.Provider.Cluster()
-	s := &collector{run: r, view: v, Report: &Report{
+	c := &collector{run: r, view: v, Report: &Report{
 		Schema: Schema, Time: time.Now().UTC(), Cluster: cluster.Name, Address: v.Address(cluster),
 		Nodes: []Node{}, Expiry: []Ending{}, Tasks: []clusterdir.Task{}, Directory: Comparison{Differences: []string{}},
 	}}
 	if cluster.InContainers {
-		s.Warning = control.ContainerWarning
+		c.Warning = control.ContainerWarning
 	}
-	s.lookAtNodes()
-	s.lookAtEndDates()
-	s.Tasks = append(s.Tasks, keys.Tasks(r.Dir)...)
-	s.lookAtBackups(ctx)
-	s.compare(ctx)
-	s.scan(ctx, feeds)
-	return s.Report
+	c.checkNodes()
+	c.checkExpiry()
+	c.Tasks = append(c.Tasks, keys.Tasks(r.Dir)...)
+	c.checkBackups(ctx)
+	c.compare(ctx)
+	c.scan(ctx, feeds)
+	return c.Report
 }
 
-func (s *collector) lookAtBackups(ctx context.Context) {
-	state, err := backups.GetState(ctx, s.run, s.view)
+func (c *collector) checkBackups(ctx context.Context) {
+	state, err := backups.GetState(ctx, c.run, c.view)
 	if err != nil {
-		s.cannot("The backups cannot be checked", err)
+		c.cannot("The backups cannot be checked", err)
 	}
-	s.Backup = Backup{Taken: state.Taken, Rehearsed: state.Rehearsed, StayedSealed: state.StayedSealed}
-	if !s.isMoving() { // No node takes a backup while an old server is active.
-		s.Tasks = append(s.Tasks, state.Tasks...)
+	c.Backup = Backup{Taken: state.Taken, Rehearsed: state.Rehearsed, StayedSealed: state.StayedSealed}
+	if !c.isMoving() { // No node takes a backup while an old server is active.
+		c.Tasks = append(c.Tasks, state.Tasks...)
 	}
 }
 
-func (s *collector) ask(text string, commands ...string) {
-	s.Tasks = append(s.Tasks, clusterdir.Task{Text: text, Commands: commands})
+func (c *collector) ask(text string, commands ...string) {
+	c.Tasks = append(c.Tasks, clusterdir.Task{Text: text, Commands: commands})
 }
 
-func (s *collector) cannot(what string, err error) {
+func (c *collector) cannot(what string, err error) {
 	problem, hint := hints.Split(err.Error())
 	text := what + ": " + problem + "."
 	if hint != "" {
 		text += " Remedy: " + hint
 	}
-	s.ask(strings.Join(strings.Fields(text), " "))
+	c.ask(strings.Join(strings.Fields(text), " "))
 }
 
-func (s *collector) up(flags ...string) string { return s.run.Dir.Command("up", flags...) }
+func (c *collector) up(flags ...string) string { return c.run.Dir.Command("up", flags...) }
 
 func list(nodes []clusterdir.Node) string { return strings.Join(clusterdir.Names(nodes), ", ") }

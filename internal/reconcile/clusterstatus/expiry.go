@@ -11,44 +11,44 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
 
-func (s *collector) lookAtEndDates() {
-	l := expiryreport.List{Asked: len(s.view.Nodes), Now: s.Time}
-	l.Add("this machine", expiry.Evaluate(s.ownEndDates(), s.Time))
-	for _, n := range s.view.Select(clusterdir.Node.Answers) {
-		l.Add(n.Name, n.Status.Expiring(s.Time))
+func (c *collector) checkExpiry() {
+	l := expiryreport.List{Asked: len(c.view.Nodes), Now: c.Time}
+	l.Add("this machine", expiry.Evaluate(c.ownExpiryDates(), c.Time))
+	for _, n := range c.view.Select(clusterdir.Node.Answers) {
+		l.Add(n.Name, n.Status.Expiring(c.Time))
 	}
 	for _, e := range l.Due() {
-		s.ask(l.Sentence(e) + ": " + e.Remedy)
+		c.ask(l.Sentence(e) + ": " + e.Remedy)
 	}
 	for _, e := range l.Entries {
-		if e.State == expiry.Unknown && !e.Expected && s.State == Serving {
-			s.ask(fmt.Sprintf("No end date is known for %s on %s: %s.", e.Name, l.Where(e), e.Unknown), s.withContext("node", "status", "--expiry"))
+		if e.State == expiry.Unknown && !e.Expected && c.State == Serving {
+			c.ask(fmt.Sprintf("No end date is known for %s on %s: %s.", e.Name, l.Where(e), e.Unknown), c.withContext("node", "status", "--expiry"))
 		}
 		if !e.Expires.IsZero() {
-			s.Expiry = append(s.Expiry, Ending{e.Entry, e.Nodes})
+			c.Expiry = append(c.Expiry, Ending{e.Entry, e.Nodes})
 		}
 	}
-	slices.SortStableFunc(s.Expiry, func(a, b Ending) int { return a.Expires.Compare(b.Expires) })
+	slices.SortStableFunc(c.Expiry, func(a, b Ending) int { return a.Expires.Compare(b.Expires) })
 }
 
-// ownEndDates lists the directory's CAs, and the certificate of a person who cannot issue their own.
-func (s *collector) ownEndDates() (entries []expiry.Entry) {
+// ownExpiryDates lists the directory's CAs, and the certificate of a person who cannot issue their own.
+func (c *collector) ownExpiryDates() (entries []expiry.Entry) {
 	for _, e := range []expiry.Entry{
 		{Name: clusterdir.ClusterCA, Remedy: "change the CA as docs/guides/certificates.md describes"},
 		{Name: clusterdir.OperatorCA, Remedy: "change the CA as docs/guides/operator-access.md describes"},
 	} {
-		cas, _, err := pki.ReadCertificates(s.run.Dir.Path(e.Name))
+		cas, _, err := pki.ReadCertificates(c.run.Dir.Path(e.Name))
 		if err != nil {
-			s.cannot(e.Name+" cannot be read", err)
+			c.cannot(e.Name+" cannot be read", err)
 			continue
 		}
 		entries = append(entries, e.Bundle(cas, nil)...)
 	}
-	if _, role := s.run.Access.Person(); role == operator.Admin || s.view.Session == nil {
+	if _, role := c.run.Access.Person(); role == operator.Admin || c.view.Session == nil {
 		return entries
 	}
-	for _, e := range s.view.Session.Expiring() {
-		e.Remedy = "an admin renews it with `" + s.up() + "`"
+	for _, e := range c.view.Session.Expiring() {
+		e.Remedy = "an admin renews it with `" + c.up() + "`"
 		entries = append(entries, e)
 	}
 	return entries

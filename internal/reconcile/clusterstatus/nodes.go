@@ -13,77 +13,77 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
-func (s *collector) lookAtNodes() {
-	for _, n := range s.view.Nodes {
-		s.Nodes = append(s.Nodes, Node{Name: n.Name, Address: n.Address, Lacks: n.NotReadyReason(), Status: n.Status})
+func (c *collector) checkNodes() {
+	for _, n := range c.view.Nodes {
+		c.Nodes = append(c.Nodes, Node{Name: n.Name, Address: n.Address, Lacks: n.NotReadyReason(), Status: n.Status})
 	}
-	s.State = s.state()
-	s.Quorum = s.quorum()
-	cluster := s.run.Provider.Cluster()
-	if s.State == Absent {
-		s.lookAtStart()
+	c.State = c.state()
+	c.Quorum = c.quorum()
+	cluster := c.run.Provider.Cluster()
+	if c.State == Absent {
+		c.checkStart()
 		return
 	}
-	if tear := s.view.Tear(); tear.Exists() {
-		s.ask(fmt.Sprintf("Before anything else: %s. Remedy: %s", tear.Problem(), tear.Remedy()))
+	if tear := c.view.Tear(); tear.Exists() {
+		c.ask(fmt.Sprintf("Before anything else: %s. Remedy: %s", tear.Problem(), tear.Remedy()))
 	}
-	if s.State != Serving && s.run.Dir.IsLocked() {
-		s.ask(upIsRunning)
+	if c.State != Serving && c.run.Dir.IsLocked() {
+		c.ask(upIsRunning)
 	}
-	s.Tasks = append(s.Tasks, s.view.HolderTasks(s.run.Dir, cluster)...)
-	shouldAnswer := func(n clusterdir.Node) bool { return isSilent(n) && !s.isOldServer(n) && !s.view.IsLeftOut(n) }
-	if silent := s.view.Select(shouldAnswer); len(silent) > 0 {
-		s.ask(fmt.Sprintf("Check the power of %s, and the network from here. For %s, %s.", list(silent), silent[0].Name, silent[0].NotReadyReason()), s.up())
-	} else if s.State == Silent {
-		s.ask("The cluster has been started, but none of its machines was found.", s.up("--dry-run"))
+	c.Tasks = append(c.Tasks, c.view.HolderTasks(c.run.Dir, cluster)...)
+	shouldAnswer := func(n clusterdir.Node) bool { return isUnreachable(n) && !c.isOldServer(n) && !c.view.IsLeftOut(n) }
+	if unreachable := c.view.Select(shouldAnswer); len(unreachable) > 0 {
+		c.ask(fmt.Sprintf("Check the power of %s, and the network from here. For %s, %s.", list(unreachable), unreachable[0].Name, unreachable[0].NotReadyReason()), c.up())
+	} else if c.State == Silent {
+		c.ask("The cluster has been started, but none of its machines was found.", c.up("--dry-run"))
 	}
 	isLeaderless := func(n clusterdir.Node) bool { return n.Is(operator.ServerLeaderless) }
-	if s.State == Down && slices.ContainsFunc(s.view.Nodes, isLeaderless) && !slices.ContainsFunc(s.view.Nodes, clusterdir.Node.IsLocked) {
-		s.ask("The cluster has no leader. Bring the other voters back. If they are lost for good, follow docs/guides/recover-quorum.md.")
+	if c.State == Down && slices.ContainsFunc(c.view.Nodes, isLeaderless) && !slices.ContainsFunc(c.view.Nodes, clusterdir.Node.IsLocked) {
+		c.ask("The cluster has no leader. Bring the other voters back. If they are lost for good, follow docs/guides/recover-quorum.md.")
 	}
-	s.reportFindings()
-	if s.isMoving() {
-		move := machines.MoveTask(s.run.Dir, cluster.Size, s.view.APIPort())
-		s.ask(fmt.Sprintf("These members seem to be old servers, which have no agent: %s. If one is a lost node instead, run `%s`. %s",
-			list(s.view.Select(s.isOldServer)), s.up(), move.Text), move.Commands...)
+	c.reportFindings()
+	if c.isMoving() {
+		move := machines.MoveTask(c.run.Dir, cluster.Size, c.view.APIPort())
+		c.ask(fmt.Sprintf("These members seem to be old servers, which have no agent: %s. If one is a lost node instead, run `%s`. %s",
+			list(c.view.Select(c.isOldServer)), c.up(), move.Text), move.Commands...)
 	}
 }
 
 const upIsRunning = "imagebuild up is running on this computer. Follow its output, which says what it waits for."
 
-// lookAtStart says how far the first start has come.
-func (s *collector) lookAtStart() {
+// checkStart says how far the first start has come.
+func (c *collector) checkStart() {
 	switch {
-	case s.run.Dir.IsLocked():
-		s.Starting = true
-		s.ask(upIsRunning)
-	case len(s.view.Location.Tickets) > 0:
-		s.Starting = true
-		s.ask("An admin must continue the start. If up has written scripts that create the machines, run those first.", s.up())
-	case s.run.Provider.Cluster().Adopted:
-		s.ask("An admin must start the nodes, which join the old servers. Those have no agent, and were not asked.", s.up())
+	case c.run.Dir.IsLocked():
+		c.Starting = true
+		c.ask(upIsRunning)
+	case len(c.view.Location.Tickets) > 0:
+		c.Starting = true
+		c.ask("An admin must continue the start. If up has written scripts that create the machines, run those first.", c.up())
+	case c.run.Provider.Cluster().Adopted:
+		c.ask("An admin must start the nodes, which join the old servers. Those have no agent, and were not asked.", c.up())
 	default:
-		s.ask("An admin must start the cluster.", s.up())
+		c.ask("An admin must start the cluster.", c.up())
 	}
 }
 
-func (s *collector) isOldServer(n clusterdir.Node) bool {
-	return s.view.IsOldServer(s.run.Provider.Cluster(), n)
+func (c *collector) isOldServer(n clusterdir.Node) bool {
+	return c.view.IsOldServer(c.run.Provider.Cluster(), n)
 }
 
-func (s *collector) isMoving() bool { return slices.ContainsFunc(s.view.Nodes, s.isOldServer) }
+func (c *collector) isMoving() bool { return slices.ContainsFunc(c.view.Nodes, c.isOldServer) }
 
-func isSilent(n clusterdir.Node) bool { return !n.Answers() }
+func isUnreachable(n clusterdir.Node) bool { return !n.Answers() }
 
-func (s *collector) state() State {
-	record, err := s.run.Dir.Record()
+func (c *collector) state() State {
+	record, err := c.run.Dir.Record()
 	mayExist := err != nil || record.ClusterID != ""
 	switch {
-	case s.view.Serves():
+	case c.view.Serves():
 		return Serving
-	case slices.ContainsFunc(s.view.Nodes, clusterdir.Node.AwaitsHolders):
+	case slices.ContainsFunc(c.view.Nodes, clusterdir.Node.AwaitsHolders):
 		return Sealed
-	case slices.ContainsFunc(s.view.Nodes, clusterdir.Node.Answers):
+	case slices.ContainsFunc(c.view.Nodes, clusterdir.Node.Answers):
 		return Down
 	case mayExist:
 		return Silent
@@ -92,11 +92,11 @@ func (s *collector) state() State {
 }
 
 // reportFindings names each finding once, with all nodes that have it.
-func (s *collector) reportFindings() {
+func (c *collector) reportFindings() {
 	var order []string
 	affected := map[string][]clusterdir.Node{}
-	for _, n := range s.view.Select(clusterdir.Node.Answers) {
-		for _, finding := range s.findings(n) {
+	for _, n := range c.view.Select(clusterdir.Node.Answers) {
+		for _, finding := range c.findings(n) {
 			if affected[finding] == nil {
 				order = append(order, finding)
 			}
@@ -105,32 +105,32 @@ func (s *collector) reportFindings() {
 	}
 	for _, finding := range order {
 		nodes := affected[finding]
-		s.ask(fmt.Sprintf("On %s, %s.", list(nodes), finding), s.withContext("node", "logs", "--node", nodes[0].Address, "--lines", "100"))
+		c.ask(fmt.Sprintf("On %s, %s.", list(nodes), finding), c.withContext("node", "logs", "--node", nodes[0].Address, "--lines", "100"))
 	}
 }
 
 // findings returns those of node status, without what the key holders' tasks say already.
-func (s *collector) findings(n clusterdir.Node) []string {
-	if n.IsLocked() || s.view.IsLeftOut(n) {
+func (c *collector) findings(n clusterdir.Node) []string {
+	if n.IsLocked() || c.view.IsLeftOut(n) {
 		return nil
 	}
 	status := *n.Status
 	if n.AwaitsHolders() && !status.Server.Unseal.Migration {
 		status.Server.Unseal = nil
 	}
-	if s.view.Tear().Exists() {
+	if c.view.Tear().Exists() {
 		status.Shares.Tear = raftdata.Tear{}
 	}
 	if n.NeedsEnrolment() {
 		status.SelfUnseal = nil
 	}
 	status.Shares.Outstanding = slices.DeleteFunc(slices.Clone(status.Shares.Outstanding), func(o operator.OutstandingShare) bool {
-		return slices.Contains(s.view.Unfetched(), o.Owner)
+		return slices.Contains(c.view.Unfetched(), o.Owner)
 	})
 	// up changes a node.hcl in this way, and compareConfig notices one that is not the directory's.
 	status.Notices = slices.DeleteFunc(slices.Clone(status.Notices), func(notice string) bool { return notice == node.KeptNotice })
-	findings := status.Findings(s.Time)
-	if status.Cluster != "" && status.Cluster != s.Cluster {
+	findings := status.Findings(c.Time)
+	if status.Cluster != "" && status.Cluster != c.Cluster {
 		findings = append(findings, fmt.Sprintf("the cluster's name is %q, so the directory may have a wrong address", status.Cluster))
 	}
 	if lacks := n.NotReadyReason(); len(findings) == 0 && lacks != "" && !n.AwaitsHolders() {
@@ -140,9 +140,9 @@ func (s *collector) findings(n clusterdir.Node) []string {
 }
 
 // withContext returns a command line that reaches this cluster, whichever one the user's shell has selected.
-func (s *collector) withContext(arguments ...string) string {
+func (c *collector) withContext(arguments ...string) string {
 	words := append([]string{"imagebuild"}, arguments...)
-	environment, _ := s.run.Access.Environment(false)
+	environment, _ := c.run.Access.Environment(false)
 	for _, variable := range environment {
 		if name, found := strings.CutPrefix(variable, nodeclient.ContextVariable+"="); found {
 			words = append(words, "--context", name)
@@ -152,8 +152,8 @@ func (s *collector) withContext(arguments ...string) string {
 }
 
 // quorum counts the voters of the leader's list, or else of the longest list that a node remembers.
-func (s *collector) quorum() *Quorum {
-	v := s.view
+func (c *collector) quorum() *Quorum {
+	v := c.view
 	members := v.Members()
 	q := &Quorum{Confirmed: members != nil}
 	for _, n := range v.Select(clusterdir.Node.Answers) {
@@ -172,7 +172,7 @@ func (s *collector) quorum() *Quorum {
 		if slices.ContainsFunc(v.Select(clusterdir.Node.Serves), isMember) {
 			q.Serving++
 		}
-		if slices.ContainsFunc(v.Select(s.isOldServer), func(n clusterdir.Node) bool { return n.Host() == m.Host }) {
+		if slices.ContainsFunc(v.Select(c.isOldServer), func(n clusterdir.Node) bool { return n.Host() == m.Host }) {
 			q.OldServers++
 		}
 	}

@@ -35,9 +35,6 @@ type Request struct {
 // noCertificate is the Reason of a new node.
 const noCertificate = "it has no certificate"
 
-// withoutIssuer tells the refusal of a node that needs nothing from the refusal of a node that cannot store a key.
-const withoutIssuer = `has no issuer "cluster"`
-
 // errOtherSource is the error of a node that does not get its certificate from its cluster.
 var errOtherSource = errors.New("it does not get its certificate from the cluster")
 
@@ -53,8 +50,8 @@ func (s Signer) Examine(ctx context.Context, n *nodeclient.Node, extra ...string
 	switch {
 	case hasCode(err, operator.Unknown):
 		return Request{}, fmt.Errorf("%w: its image is of an earlier release", errOtherSource)
-	case hasCode(err, operator.Refused) && strings.Contains(err.Error(), withoutIssuer):
-		return Request{}, fmt.Errorf("%w: its node.hcl %s", errOtherSource, withoutIssuer)
+	case errors.Is(err, operator.ErrNoClusterIssuer):
+		return Request{}, fmt.Errorf(`%w: its node.hcl has no issuer "cluster"`, errOtherSource)
 	case err != nil:
 		return Request{}, err
 	}

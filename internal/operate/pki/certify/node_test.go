@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
+	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
@@ -76,10 +77,11 @@ func TestCAOfAnotherClusterSignsNothing(t *testing.T) {
 }
 
 func TestOnlyNodesWithAnotherSourceAreSkipped(t *testing.T) {
+	const released = `this node does not make its own key, because its node.hcl has no issuer "cluster"`
 	for refusal, skipped := range map[*operator.Error]bool{
-		{Code: operator.Unknown, Message: `this node has no operation "csr"`}:     true,
-		{Code: operator.Refused, Message: `its node.hcl has no issuer "cluster"`}: true,
-		{Code: operator.Refused, Message: "no space left on device"}:              false,
+		{Code: operator.Unknown, Message: `this node has no operation "csr"`}: true,
+		{Code: operator.Refused, Message: released}:                           true,
+		{Code: operator.Refused, Message: "no space left on device"}:          false,
 	} {
 		s := newSite(t)
 		refuse := func(context.Context, *worker.Call) (any, error) { return nil, refusal }
@@ -161,4 +163,22 @@ func TestComputerWhoseClockIsBehindReplacesNoGoodCertificate(t *testing.T) {
 	if r := must.Get(s.Examine(t.Context(), nodes[1])); !strings.Contains(r.Reason, "not valid yet") {
 		t.Errorf("the reason is %q", r.Reason)
 	}
+}
+
+func TestUnattendedSigningNeitherAddsNorDropsAName(t *testing.T) {
+	s := newSite(t)
+	s.add("a.vault.test")
+	s.add("a.vault.test", "b.vault.test")
+	s.add("a.vault.test").offer.Unlisted = []string{"localhost"}
+	nodes := s.selection().Nodes
+	expected := &node.Config{}
+	expected.APIAddr = "https://a.vault.test:8200"
+	expected.ClusterAddr = "https://a.vault.test:8201"
+	if r := must.Get(s.ExamineUnattended(t.Context(), nodes[0], expected)); r.Reason != noCertificate {
+		t.Errorf("the reason is %q", r.Reason)
+	}
+	_, err := s.ExamineUnattended(t.Context(), nodes[1], expected)
+	wantError(t, err, "asks for the name b.vault.test")
+	_, err = s.ExamineUnattended(t.Context(), nodes[2], expected)
+	wantError(t, err, "would lose the names localhost")
 }
