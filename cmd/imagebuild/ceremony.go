@@ -56,7 +56,9 @@ type ceremonyFlags struct {
 	holderFlags
 	login     []string
 	withToken bool
-	format    *string
+	// needsLogin marks start and cancel, for which a directory supplies the break-glass login.
+	needsLogin bool
+	format     *string
 }
 
 func (f *ceremonyFlags) register(c *cobra.Command) {
@@ -68,8 +70,8 @@ func (f *ceremonyFlags) register(c *cobra.Command) {
 	f.format = formatFlag(c, textOrJSON)
 }
 
-// meet calls act with the state of the ceremony, and prints the state afterwards.
-func (f *ceremonyFlags) meet(c *cobra.Command, p keyshares.Purpose, act func(*holder.Connection) error) error {
+// connect calls act with the state of the ceremony, and prints the state afterwards.
+func (f *ceremonyFlags) connect(c *cobra.Command, p keyshares.Purpose, act func(*holder.Connection) error) error {
 	token := strings.TrimSpace(os.Getenv("VAULT_TOKEN"))
 	if f.withToken && (token == "" || len(f.login) > 0) {
 		return &usageError{c.CommandPath(), errors.New("--with-token requires VAULT_TOKEN, and excludes --login")}
@@ -97,6 +99,11 @@ func (f *ceremonyFlags) meet(c *cobra.Command, p keyshares.Purpose, act func(*ho
 		}
 		defer logout()
 	}
+	if f.needsLogin && m.Token == nil && clusterOf(c).dir != "" {
+		if err := clusterOf(c).breakGlass(m); err != nil {
+			return err
+		}
+	}
 	if err := m.Read(c.Context()); err != nil {
 		return errors.Join(m.Tear().Err(), err)
 	}
@@ -123,16 +130,16 @@ func readKeyPair(files []string) (tls.Certificate, error) {
 
 // start starts a ceremony for the holders that the arguments name.
 func (f *ceremonyFlags) start(c *cobra.Command, p keyshares.Purpose, threshold int, arguments []string) error {
-	wish := keyshares.Roster{Threshold: threshold}
+	requested := keyshares.Roster{Threshold: threshold}
 	for _, argument := range arguments {
 		h, err := holder.ParseHolder(argument)
 		if err != nil {
 			return &usageError{c.CommandPath(), err}
 		}
-		wish.Holders = append(wish.Holders, h)
+		requested.Holders = append(requested.Holders, h)
 	}
-	return f.meet(c, p, func(m *holder.Connection) error {
-		roster, err := holder.Complete(wish, m.Present())
+	return f.connect(c, p, func(m *holder.Connection) error {
+		roster, err := holder.Complete(requested, m.Present())
 		switch {
 		case err != nil:
 			return err
@@ -151,7 +158,7 @@ func (f *ceremonyFlags) start(c *cobra.Command, p keyshares.Purpose, threshold i
 }
 
 func newRekeyStartCommand() *cobra.Command {
-	var f ceremonyFlags
+	f := ceremonyFlags{needsLogin: true}
 	var holders []string
 	var threshold int
 	c := &cobra.Command{
@@ -159,7 +166,7 @@ func newRekeyStartCommand() *cobra.Command {
 		Short: "Propose new holders or a new threshold",
 		Long: `start names all holders of the new shares. If you have fetched a share yourself, it supplies the keys of the holders who
 stay, and is the default for the holders and the threshold. The command requires the role admin, and from Vault 2.0 on and
-with OpenBao a break-glass login.`,
+with OpenBao a break-glass login, which DIR supplies.`,
 		Example: `  imagebuild rekey start --holder alice --holder bob --holder dave=dave.pub --threshold 2`,
 		Args:    noShareArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -176,13 +183,14 @@ with OpenBao a break-glass login.`,
 }
 
 func newRootStartCommand() *cobra.Command {
-	var f ceremonyFlags
+	f := ceremonyFlags{needsLogin: true}
 	var owner string
 	c := &cobra.Command{
 		Use:   "start",
 		Short: "Ask the key holders for a root token",
 		Long: `start names the person who gets the token. The command requires the role admin, and from Vault 2.0 on and with OpenBao a
-break-glass login. Without one, and with OpenBao 2.5, run "imagebuild node recover generate-root" first.`,
+break-glass login, which DIR supplies. Without one, and with OpenBao 2.5, run
+"imagebuild node recover generate-root" first.`,
 		Example: `  imagebuild generate-root start --for alice=alice.pub`,
 		Args:    noShareArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -212,7 +220,7 @@ waits for. It checks the node as unseal does. You can run it twice. The command 
 			if c.Flags().Changed("id") && len(id) < 8 {
 				return &usageError{c.CommandPath(), errors.New("--id requires at least eight characters")}
 			}
-			return f.meet(c, p, func(m *holder.Connection) error {
+			return f.connect(c, p, func(m *holder.Connection) error {
 				if m.Running != nil && !strings.HasPrefix(m.Running.ID, id) {
 					return fmt.Errorf("the running %s is %.8s, and not %.8s", p.Noun(), m.Running.ID, id)
 				}
@@ -249,7 +257,7 @@ func newCeremonyStatusCommand(p keyshares.Purpose) *cobra.Command {
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			var torn error
-			err := f.meet(c, p, func(m *holder.Connection) error {
+			err := f.connect(c, p, func(m *holder.Connection) error {
 				torn = m.Tear().Err()
 				if m.Running != nil && m.Running.Stage != keyshares.Foreign && *f.format != commandline.JSON {
 					fmt.Fprint(c.OutOrStdout(), startedBy(m.Running), describeRoster(m, m.Running.For))
@@ -264,7 +272,7 @@ func newCeremonyStatusCommand(p keyshares.Purpose) *cobra.Command {
 }
 
 func newCeremonyCancelCommand(p keyshares.Purpose) *cobra.Command {
-	var f ceremonyFlags
+	f := ceremonyFlags{needsLogin: true}
 	c := &cobra.Command{
 		Use:     "cancel",
 		Short:   "End the " + p.Noun() + " without a result",
@@ -272,7 +280,7 @@ func newCeremonyCancelCommand(p keyshares.Purpose) *cobra.Command {
 		Example: "  imagebuild " + string(p) + " cancel",
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return f.meet(c, p, func(m *holder.Connection) error {
+			return f.connect(c, p, func(m *holder.Connection) error {
 				if m.Running == nil {
 					return nil
 				}

@@ -105,13 +105,14 @@ func printCeremony(c *cobra.Command, format string, m *holder.Connection) error 
 		}
 		return commandline.WriteJSON(c.OutOrStdout(), state)
 	}
-	_, err := fmt.Fprintln(c.OutOrStdout(), page.PrintableLines(strings.TrimSpace(nextStep(m))))
+	_, err := fmt.Fprintln(c.OutOrStdout(), page.PrintableLines(strings.TrimSpace(nextStep(m, clusterOf(c).commandLine))))
 	return err
 }
 
 // nextStep says how things stand, and who does what next.
-func nextStep(m *holder.Connection) string {
+func nextStep(m *holder.Connection, command func(verb string) string) string {
 	r := m.Running
+	approve := command(string(m.Purpose) + " approve")
 	switch {
 	case r == nil && m.Tear().Exists():
 		return fmt.Sprintf("No %s is running. The last rekey was torn.", m.Purpose.Noun())
@@ -122,15 +123,15 @@ func nextStep(m *holder.Connection) string {
 	case r.Stage == keyshares.Foreign:
 		return r.InTheWay().Error()
 	case r.Stage == keyshares.Approving:
-		return fmt.Sprintf("The %s %.8s has %d of %d approvals, and needs %s.\nThe next holder runs: imagebuild %s approve --id %.8[2]s",
-			m.Purpose.Noun(), r.ID, r.Tally.Progress, r.Tally.Required, holder.Missing(r.Tally, m.Present()), m.Purpose)
+		return fmt.Sprintf("The %s %.8s has %d of %d approvals, and needs %s.\nThe next holder runs: %s --id %.8[2]s",
+			m.Purpose.Noun(), r.ID, r.Tally.Progress, r.Tally.Required, holder.Missing(r.Tally, m.Present()), approve)
 	case r.Stage == keyshares.Proving:
 		return fmt.Sprintf("The rekey %.8s is approved, and the old shares are still the valid ones. It has %d of %d proofs, and needs %s.\n"+
-			"The next holder runs: imagebuild rekey approve --id %.8[1]s", r.ID, r.Tally.Progress, r.Tally.Required, holder.Missing(r.Tally, r.For))
+			"The next holder runs: %s --id %.8[1]s", r.ID, r.Tally.Progress, r.Tally.Required, holder.Missing(r.Tally, r.For), approve)
 	case m.Purpose == keyshares.GenerateRoot:
-		return fmt.Sprintf("The root token is ready. %s runs imagebuild shares fetch, and then imagebuild shares print root-token.\n"+
-			"The token does not expire, so revoke it after use.", strings.Join(r.For.Names(), ", "))
+		return fmt.Sprintf("The root token is ready. %s runs %s, and then %s root-token.\n"+
+			"The token does not expire, so revoke it after use.", strings.Join(r.For.Names(), ", "), command("shares fetch"), command("shares print"))
 	}
 	return fmt.Sprintf("The rekey %.8s has finished, and only the new shares are valid. Back yours up.\n"+
-		"Holders who have not proven theirs run: imagebuild shares fetch\n%s\n%s", r.ID, olderBackups, missedBy(m))
+		"Holders who have not proven theirs run: %s\n%s\n%s", r.ID, command("shares fetch"), olderBackups, missedBy(m))
 }

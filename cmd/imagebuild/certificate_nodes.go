@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/operate/pki/certify"
 )
@@ -27,23 +28,29 @@ func newCertificateSignCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "sign DIR",
 		Short: "Sign what the nodes and the cluster need from the root CA",
-		Long: `sign uses the root CA in DIR for each node whose certificate is missing, has expired or is about to expire. It also
+		Long: `sign uses the root CA for each node whose certificate is missing, has expired or is about to expire. It also
 signs the intermediate CA at which the nodes renew, and replaces it in its last year. It refuses names that are not in
-DIR/node-names.txt. You can run it at any time, interrupt it, and run it again.
+CA/node-names.txt. You can run it at any time, interrupt it, and run it again.
 
-It uses the context of "imagebuild node", requires the role operator, and needs no token. A node that has never had a
+The folder CA defaults to DIR/keys. sign requires the role operator, and needs no token. A node that has never had a
 certificate prints its key on its console. Pass at least the first 24 digits with --trust.`,
-		Example: `  imagebuild certificate sign ca
+		Example: `  imagebuild certificate sign prod
   imagebuild certificate sign ca --node node-4.vault.example.net --trust 5f1c0d6b8e2a47c3915b7d04`,
-		Args: oneCADirectory,
+		Args: func(c *cobra.Command, args []string) error {
+			if len(args) == 0 && clusterOf(c).dir != "" {
+				return nil
+			}
+			return oneCADirectory(c, args)
+		},
 		RunE: f.run,
 	}
 	f.register(c)
 	c.Flags().StringSliceVar(&f.keys, "trust", nil, "accept the new node whose console shows this `KEY`; repeatable")
 	c.Flags().StringSliceVar(&f.names, "add-name", nil, "add a `NAME` or an address that node.hcl does not contain yet; repeatable")
-	c.Flags().StringVar(&f.signer.Mount, "mount", "cert", "`PATH` of the cert auth method, as in the auth block of node.hcl")
+	c.Flags().String("mount", "cert", "`PATH` of the cert auth method, as in the auth block of node.hcl")
 	c.Flags().StringVar(&f.signer.Address, "address", "", "reach the server's API at this `URL`, and not at a node's host")
 	commandline.Timeout(c, &f.timeout, 5*time.Minute, "wait this `TIME` for the cluster to start with its new certificates")
+	onCluster(c, clusterUse{arguments: "[CA]", fallback: withArgument(toContext)})
 	return commandline.Changes(c, commandline.Change{
 		What:       "the certificates of nodes and the cluster's intermediate CA, where they are missing or expire",
 		Unattended: commandline.Refuses,
@@ -67,7 +74,8 @@ func (f *signFlags) run(c *cobra.Command, args []string) error {
 		}
 	}
 	f.signer.Say = func(sentence string) { fmt.Fprintln(c.OutOrStdout(), sentence) }
-	f.signer.Root, err = pki.OpenRoot(args[0])
+	f.signer.Mount = clusterOf(c).authMount()
+	f.signer.Root, err = pki.OpenRoot(argumentOr(args, clusterOf(c).dir.Path(clusterdir.KeysDir)))
 	if err != nil {
 		return err
 	}
@@ -141,5 +149,5 @@ first node that fails. It does not need the root CA, restarts no server, and req
 		},
 	}
 	f.register(c)
-	return commandline.Changes(c, commandline.Change{What: "the certificates of nodes: renews them", Unattended: commandline.ActsWithoutTerminal})
+	return commandline.Changes(onNodes(c), commandline.Change{What: "the certificates of nodes: renews them", Unattended: commandline.ActsWithoutTerminal})
 }

@@ -48,7 +48,7 @@ var cloudScopes = map[string]account.Scope{
 }
 
 type cloudCheckFlags struct {
-	contactFlags
+	preflightFlags
 	assignments []string
 	only        string
 	timeout     time.Duration

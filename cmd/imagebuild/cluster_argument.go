@@ -25,7 +25,7 @@ type fallback int
 const (
 	toContext   fallback = 1 << iota // a context of the operator's API
 	toVariables                      // Vault's environment variables
-	toFiles                          // only the files that it names
+	toFiles                          // only the files or the URL that it names
 	// noFallback means that the command line is incomplete without a directory.
 	noFallback fallback = 0
 )
@@ -41,6 +41,16 @@ type clusterUse struct {
 }
 
 func always(f fallback) func([]string) fallback { return func([]string) fallback { return f } }
+
+// withArgument is for a command that requires an argument unless a directory supplies it.
+func withArgument(f fallback) func([]string) fallback {
+	return func(args []string) fallback {
+		if len(args) == 0 {
+			return noFallback
+		}
+		return f
+	}
+}
 
 // onClusterKey is the annotation of the commands that were declared with [onCluster].
 const onClusterKey = "strongroom.on-cluster"

@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
@@ -75,6 +77,10 @@ func (k *connection) openPlatform() (*clusterdir.Run, error) {
 }
 
 func (k *connection) openWith(provider clusterdir.Provider) (*clusterdir.Run, error) {
+	if k.run != nil {
+		k.run.Provider = provider
+		return k.run, nil
+	}
 	c := k.command
 	if err := checkIdentityFlag(c); err != nil {
 		return nil, err
@@ -158,12 +164,41 @@ func (k *connection) server(role string, needs vaultclient.Needs) (vaultclient.C
 		return none, err
 	}
 	k.logouts = append(k.logouts, login.Close)
-	for _, variable := range login.Environment {
-		if token, found := strings.CutPrefix(variable, "VAULT_TOKEN="); found {
-			server.Token = token
-		}
-	}
+	server.Token = login.Token()
 	return server, nil
+}
+
+// breakGlass logs an admin in for a ceremony until the command ends. A login that fails is only a warning, because some
+// servers require none, and because a root token is how lost logins are repaired.
+func (k *connection) breakGlass(ceremony *holder.Connection) error {
+	certificate, err := k.access.BreakGlass()
+	if err != nil {
+		return err
+	}
+	logout, err := ceremony.Login(k.command.Context(), certificate)
+	if err != nil {
+		k.run.Say("warning: going on without a login: " + operator.ErrorOf(err).Message)
+		return nil
+	}
+	k.logouts = append(k.logouts, logout)
+	return nil
+}
+
+// authMount returns the value of --mount. An opened directory supplies its default.
+func (k *connection) authMount() string {
+	mount := flagValue(k.command, "mount")
+	if k.run == nil || k.command.Flags().Changed("mount") {
+		return mount
+	}
+	return cmp.Or(k.run.Provider.Cluster().AuthMount, mount)
+}
+
+// commandLine returns a command for a message that reaches the same cluster from the same place.
+func (k *connection) commandLine(verb string) string {
+	if k.isNamed {
+		return k.dir.Command(verb)
+	}
+	return "imagebuild " + verb
 }
 
 // observe asks the nodes of the directory for their status.

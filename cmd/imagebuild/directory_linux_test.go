@@ -90,6 +90,32 @@ func TestDirectoryIsAllThatPeopleNeed(t *testing.T) {
 	}
 }
 
+func TestDirectorySuppliesNamesAndLoginsAndRevokesItsTokens(t *testing.T) {
+	t.Parallel()
+	s := newHolderSite(t, servertest.Variable(), "")
+	dir := s.adoptIntoDirectory()
+	must.NoError(t, clusterdir.Directory(dir).UpdateRecord(func(r *clusterdir.Record) {
+		r.Location = clusterdir.Location{Nodes: []string{s.api.Address}, Names: map[string]string{s.api.Address: "prod-1"}}
+	}))
+	tokens := func() int {
+		var list struct{ Data struct{ Keys []string } }
+		s.server.Call(t, http.MethodGet, "auth/token/accessors?list=true", nil, &list)
+		return len(list.Data.Keys)
+	}
+	s.dave.does("node status "+dir+" --node prod-1", s.api.Address)
+	s.alice.does("shares fetch "+dir, "Saved the share of alice")
+	s.alice.does("rekey status " + dir)
+	before := tokens()
+	s.bob.cannot("roles list "+dir, "only an admin")
+	s.alice.does("roles list "+dir, "break-glass")
+	s.alice.cannot("roles install "+dir+" --admins other.example.net", "--with-token")
+	s.alice.does("rekey start "+dir, "imagebuild rekey approve "+dir)
+	s.alice.does("rekey cancel " + dir)
+	if after := tokens(); after != before || before == 0 {
+		t.Errorf("the server had %d tokens, and now has %d", before, after)
+	}
+}
+
 // joinAsNewNode puts an empty server behind the operator's API. The present one stays, as an old server without an agent.
 func (s *holderSite) joinAsNewNode() {
 	old := s.config

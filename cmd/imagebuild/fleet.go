@@ -1,10 +1,10 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"time"
@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/hardening"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/operate/fleet"
 )
 
@@ -35,13 +36,16 @@ images and baselines that each cluster runs. It loads nothing from the network, 
 With --prometheus, the command queries a Prometheus server that scrapes the agents, as docs/guides/monitoring.md describes. It
 asks for the current state of the nodes and for the failures within --window.
 
-With DIR, it reads every report (*.json) below the directory. Reports come from "hostcheck verify --format json" and
+With DIR, the directory of a cluster, it asks the agents of that cluster for their current reports.
+
+With FOLDER, it reads every report (*.json) below the folder. Reports come from "hostcheck verify --format json" and
 from /report on a node's telemetry port. Each subdirectory is a cluster. A node's newest report is its current state,
 and its older reports are its history. A report that cannot be read appears on the page as a problem. Files that are not
 reports are listed on standard error.
 
 The exit status is 0 whatever the state of the nodes is.`,
-		Example: `  imagebuild fleet --prometheus https://prometheus.example.net:9090 --output fleet.html
+		Example: `  imagebuild fleet prod --output fleet.html
+  imagebuild fleet --prometheus https://prometheus.example.net:9090 --output fleet.html
   imagebuild fleet --prometheus https://prometheus.example.net:9090 --http-config prometheus-client.yml \
       --cluster prod-eu1 --window 168h --output fleet.html
   imagebuild fleet --output fleet.html reports/`,
@@ -49,7 +53,7 @@ The exit status is 0 whatever the state of the nodes is.`,
 			if err := f.check(c, args); err != nil {
 				return &usageError{c.CommandPath(), err}
 			}
-			found, err := f.gather(c.Context(), args)
+			found, err := f.gather(c, args)
 			if err != nil {
 				return err
 			}
@@ -75,11 +79,19 @@ The exit status is 0 whatever the state of the nodes is.`,
 	c.Flags().StringVar(&f.cluster, "cluster", "", "show only the nodes of the cluster `NAME`")
 	outputFlag(c, &f.output)
 	f.format = formatFlag(c, []string{"html", commandline.JSON})
-	return c
+	return onCluster(c, clusterUse{arguments: "[FOLDER | --prometheus URL]", fallback: func(args []string) fallback {
+		if len(args) > 0 || c.Flags().Changed("prometheus") {
+			return toFiles
+		}
+		return noFallback
+	}})
 }
 
 // check reports all errors of the command line at once.
 func (f *fleetFlags) check(c *cobra.Command, args []string) error {
+	if dir := clusterOf(c).dir; dir != "" {
+		args = append([]string{string(dir)}, args...)
+	}
 	var mistakes []error
 	switch {
 	case f.prometheus == "" && len(args) == 0:
@@ -102,7 +114,7 @@ func (f *fleetFlags) check(c *cobra.Command, args []string) error {
 	return errors.Join(mistakes...)
 }
 
-func (f *fleetFlags) gather(ctx context.Context, args []string) (*fleet.Fleet, error) {
+func (f *fleetFlags) gather(c *cobra.Command, args []string) (*fleet.Fleet, error) {
 	catalogue, err := hardening.Load()
 	if err != nil {
 		return nil, err
@@ -110,6 +122,9 @@ func (f *fleetFlags) gather(ctx context.Context, args []string) (*fleet.Fleet, e
 	known := map[string]fleet.Control{}
 	for _, h := range catalogue.Headings() {
 		known[h.ID] = fleet.Control{ID: h.ID, Title: strings.ReplaceAll(h.Title, "${server.name}", "the server"), Severity: h.Severity}
+	}
+	if clusterOf(c).dir != "" {
+		return askAgents(c, known)
 	}
 	if f.prometheus == "" {
 		return fleet.FromFolder(args[0], known)
@@ -120,5 +135,26 @@ func (f *fleetFlags) gather(ctx context.Context, args []string) (*fleet.Fleet, e
 			return nil, fmt.Errorf("--http-config: %w", err)
 		}
 	}
-	return fleet.Prometheus{URL: f.prometheus, Job: f.job, Window: f.window, Client: transport}.Query(ctx, time.Now(), known)
+	return fleet.Prometheus{URL: f.prometheus, Job: f.job, Window: f.window, Client: transport}.Query(c.Context(), time.Now(), known)
+}
+
+func askAgents(c *cobra.Command, known map[string]fleet.Control) (*fleet.Fleet, error) {
+	cluster := clusterOf(c)
+	image, err := bake.Expected(cluster.dir)
+	if err != nil {
+		return nil, err
+	}
+	v, err := cluster.observe()
+	if err != nil {
+		return nil, err
+	}
+	server, err := cluster.access.Server(v)
+	if err != nil {
+		return nil, err
+	}
+	var agents []fleet.Agent
+	for _, n := range v.Nodes {
+		agents = append(agents, fleet.Agent{Name: n.Name, Address: net.JoinHostPort(n.Host(), image.Parameters["agent_port"])})
+	}
+	return fleet.FromAgents(c.Context(), server.Transport, cluster.run.Provider.Cluster().Name, agents, known)
 }

@@ -17,7 +17,7 @@ import (
 
 type unlockFlags struct {
 	firmwareFlags
-	vetting             vettingFlags
+	attestation         attestationFlags
 	images, tpms, files []string
 }
 
@@ -39,7 +39,7 @@ pass --attest, and name the private key of a recipient in node.hcl's recovery bl
 	}
 	f.register(c)
 	f.registerTimeout(c)
-	f.vetting.register(c)
+	f.attestation.register(c)
 	attestFlag(c, &f.images)
 	c.Flags().StringArrayVar(&f.tpms, "accept-tpm", nil, "trust the TPM with this `FINGERPRINT`, which is new to you; repeatable")
 	c.Flags().StringArrayVar(&f.files, "recovery-file", nil, "use the encrypted recovery key in `FILE` instead of the node's copy; repeatable")
@@ -93,6 +93,6 @@ func (f *unlockFlags) unlocker(c *cobra.Command) (u firmware.Unlocker, err error
 	if err != nil {
 		return u, err
 	}
-	u.Policy, err = f.vetting.policy(cluster.dir, images)
+	u.Policy, err = f.attestation.policy(cluster.dir, images)
 	return u, err
 }

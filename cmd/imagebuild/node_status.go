@@ -30,7 +30,7 @@ soon. docs/reference/expiry.md describes that list.
 --format json adds the boot id, the units, the certificate's names, all disks, the members and all end dates.
 
 The exit status is 1 if a node did not answer, and otherwise 0 whatever the state of the nodes is.`,
-		Example: `  imagebuild node status
+		Example: `  imagebuild node status prod
   imagebuild node status --expiry
   imagebuild node status --node 10.0.1.12 --format json`,
 		Args: noArguments,

@@ -3,6 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,9 +14,11 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
+	"github.com/strongroom/strongroom/internal/platform/baremetal"
 	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
 )
 
@@ -23,8 +27,8 @@ func newRackCommand() *cobra.Command {
 		Use:   "rack",
 		Short: "Take physical machines from empty disks to a cluster",
 		Long: `rack installs, watches, replaces and erases the machines of an inventory. It controls them through their BMCs, or
-answers their network boot as a proxy DHCP server. It asks the nodes through the operator's API, so it needs a context.
-docs/guides/rack-commands.md describes the inventory and the image.`,
+answers their network boot as a proxy DHCP server. It asks the nodes through the operator's API, so it needs a context,
+or the directory of a cluster. docs/guides/rack-commands.md describes the inventory and the image.`,
 		Example: `  imagebuild rack plan
   imagebuild rack up`,
 		Args: noArguments,
@@ -51,6 +55,26 @@ func (f *rackFlags) register(c *cobra.Command) {
 	contextFileFlag(c, &f.file)
 }
 
+// onCluster lets the directory of a cluster supply the inventory, the context and the login.
+func (f *rackFlags) onCluster(c *cobra.Command, otherwise fallback) *cobra.Command {
+	_, arguments, _ := strings.Cut(c.Use, " ")
+	return onCluster(c, clusterUse{arguments: arguments, claims: f.namesMachine, fallback: func([]string) fallback {
+		_, absent := os.Stat(f.inventory)
+		switch {
+		case absent != nil:
+			return noFallback
+		case !clusterdir.Is("."), c.Flags().Changed("print-node-config"):
+			return toFiles
+		}
+		return otherwise
+	}})
+}
+
+func (f *rackFlags) namesMachine(args []string) bool {
+	inv, err := inventory.Load(f.inventory)
+	return err == nil && slices.ContainsFunc(inv.Machines, func(m inventory.Machine) bool { return m.Name == args[0] })
+}
+
 func (f *rackFlags) registerRestart(c *cobra.Command) {
 	c.Flags().BoolVar(&f.restart, "restart", false, "cut the power of machines that are on, unless they seem to be nodes")
 }
@@ -59,7 +83,7 @@ func (f *rackFlags) registerTimeout(c *cobra.Command) {
 	commandline.Timeout(c, &f.limits.Wait, f.limits.Wait, "give up on a machine after this `TIME` without progress", "wait")
 }
 
-// These are the moments whose rules give only notices when a command reads the inventory.
+// These are the phases whose rules give only notices when a command reads the inventory.
 var (
 	// The rack applies the rules of a first start to the machines that it installs.
 	whileInstalling   = []validate.Phase{validate.FirstBoot, validate.Bootstrap}
@@ -73,6 +97,15 @@ var (
 func (f *rackFlags) load(c *cobra.Command, lenient []validate.Phase) (*rack.Rack, error) {
 	if f.limits.Parallel < 1 || f.limits.Wait <= 0 {
 		return nil, &usageError{c.CommandPath(), errors.New("--parallel and --timeout must be greater than zero")}
+	}
+	if dir := clusterOf(c).dir; dir != "" {
+		r, err := baremetal.Rack(dir)
+		if err != nil {
+			return nil, err
+		}
+		r.Limits = f.limits
+		r.Image.Lenient = lenient
+		return r, nil
 	}
 	inv, err := inventory.Load(f.inventory)
 	if err != nil {
@@ -149,7 +182,7 @@ nothing. The exit status is 1 if a machine is blocked.`,
 		}
 		return out.print(c, *format, "strongroom.rack-plan/v1", steps)
 	}
-	return c
+	return f.onCluster(c, toContext)
 }
 
 func (f *rackFlags) printNodeHCL(c *cobra.Command, names []string) error {
@@ -195,7 +228,7 @@ or if a machine is neither off nor a verified member.`,
 		}
 		return out.print(c, *format, "strongroom.rack-status/v1", all)
 	}
-	return c
+	return f.onCluster(c, toContext)
 }
 
 // rackOutput is a table with a row for each machine, and what follows it on standard error.
@@ -256,7 +289,7 @@ nodes do not need it for later boots.`,
 	f.registerRestart(c)
 	f.registerTimeout(c)
 	c.Flags().IntVar(&f.limits.Parallel, "parallel", f.limits.Parallel, "install at most `N` machines at the same time")
-	return commandline.Changes(c, commandline.Change{
+	return commandline.Changes(f.onCluster(c, toContext), commandline.Change{
 		What:       "the machines of the inventory: switches them on, and installs the image on empty disks",
 		Unattended: commandline.Acts,
 	})
@@ -323,7 +356,7 @@ func newRackEraseCommand(replace bool) *cobra.Command {
 	e := rack.Erasure{Replace: replace}
 	const leaves = `
 
-A member is removed only if the cluster can lose it. That needs VAULT_ADDR, VAULT_CACERT and a VAULT_TOKEN with the
+A member is removed only if the cluster can lose it. That needs DIR, or VAULT_ADDR, VAULT_CACERT and a VAULT_TOKEN with the
 policy of a rollout. The member is removed only after the installer has checked the disk, and returns if that fails.
 The disk of another machine, or one with other partitions than those of Strongroom, is never touched.`
 	c := &cobra.Command{
@@ -363,5 +396,5 @@ and credentials, and waits until it is a verified member. Use it also for a new 
 	f.register(c)
 	f.registerTimeout(c)
 	c.Flags().BoolVar(&e.Abandon, "abandon", false, "do not ask the cluster, even if it loses its quorum or its last copy")
-	return commandline.Changes(c, commandline.Change{What: what, Unattended: commandline.Refuses})
+	return commandline.Changes(f.onCluster(c, toContext|toVariables), commandline.Change{What: what, Unattended: commandline.Refuses})
 }

@@ -5,22 +5,19 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"os"
-	"path/filepath"
-	"regexp"
 	"time"
 
 	"github.com/hashicorp/go-secure-stdlib/parseutil"
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/keyfile"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/base/strictjson"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
-	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/node/render"
 	"github.com/strongroom/strongroom/internal/node/validate"
@@ -29,12 +26,12 @@ import (
 )
 
 type rehearseFlags struct {
-	identity, server, config, unsealKeys, canary, tokenFile, directory string
-	image, dataSize, nodeConfig                                        string
-	within                                                             time.Duration
-	format                                                             *string
-	passive                                                            bool
-	shares                                                             rehearseShares
+	server, config, unsealKeys, canary, tokenFile, directory string
+	image, dataSize, nodeConfig                              string
+	within                                                   time.Duration
+	format                                                   *string
+	passive                                                  bool
+	shares                                                   rehearseShares
 }
 
 func newSnapshotRehearseCommand() *cobra.Command {
@@ -44,7 +41,10 @@ func newSnapshotRehearseCommand() *cobra.Command {
 		Short: "Restore a snapshot in a temporary server, and save the result beside it",
 		Long: `rehearse proves that a backup can be restored. It restores the snapshot in a temporary server on the loopback
 interface, and waits until that server is unsealed, is active, and has the cluster ID that the manifest states. With
---canary, it also reads a secret. If you name a directory, it uses the newest archive there.
+--canary, it also reads a secret. If you name a folder, it uses the newest archive there.
+
+The directory of a cluster supplies the newest backup in DIR/backups, its key, the server and your key share. The
+rehearsal is then passive unless you pass --canary, and the nodes learn its result. Without DIR, --server is required.
 
 The rehearsal restores in the same way as "imagebuild snapshot restore", and the server has the request limits of a
 node. If you name the nodes' image with --image and the size of their data partition with --data-size, the rehearsal
@@ -62,13 +62,14 @@ or the seal at hand do not suffice, it stays sealed; the result then says so, an
 Without --passive, the restored server acts like the real one, and revokes leases in your real databases. Run it where
 the network reaches only the seal's key; docs/guides/rehearse.md has a systemd unit that does so. The temporary server
 and its storage are removed at the end.`,
-		Example: `  imagebuild snapshot rehearse /srv/backup --identity key.txt --server /usr/bin/vault --config seal.hcl --passive
+		Example: `  imagebuild snapshot rehearse prod
+  imagebuild snapshot rehearse /srv/backup --identity key.txt --server /usr/bin/vault --config seal.hcl --passive
   imagebuild snapshot rehearse /srv/backup --identity key.txt --server /usr/bin/vault --share-dir shares
   imagebuild snapshot rehearse prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt --server /usr/bin/vault \
       --config seal.hcl --canary kv/canary --canary-token token.txt`,
 		Args: func(c *cobra.Command, args []string) error {
-			err := f.check()
-			if len(args) != 1 {
+			err := f.check(c)
+			if !namesOneArchive(c, args) {
 				err = errors.Join(err, fmt.Errorf("want one file or directory, got %d", len(args)))
 			}
 			if err != nil {
@@ -76,9 +77,9 @@ and its storage are removed at the end.`,
 			}
 			return nil
 		},
-		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args[0]) },
+		RunE: f.run,
 	}
-	c.Flags().StringVar(&f.identity, "identity", "", "age identity `FILE` with the private key of a recipient")
+	backupIdentityFlag(c)
 	c.Flags().StringVar(&f.server, "server", "", "the vault or bao `PROGRAM` to run, in the cluster's version or a newer one")
 	c.Flags().StringVar(&f.config, "config", "", "HCL `FILE` with the cluster's seal stanza; leave it out for a Shamir seal")
 	c.Flags().StringVar(&f.unsealKeys, "unseal-keys", "", "`FILE` with the unseal keys of a Shamir seal, one per line")
@@ -92,12 +93,17 @@ and its storage are removed at the end.`,
 	f.shares.register(c)
 	commandline.Timeout(c, &f.within, 15*time.Minute, "give up on the rehearsal after this `TIME`", "within")
 	f.format = formatFlag(c, textOrJSON)
-	return c
+	return onCluster(c, clusterUse{arguments: "[FILE | FOLDER]", fallback: func(args []string) fallback {
+		if len(args) > 0 && f.server != "" {
+			return toFiles
+		}
+		return noFallback
+	}})
 }
 
-func (f *rehearseFlags) check() error {
+func (f *rehearseFlags) check(c *cobra.Command) error {
 	var wrong []error
-	if f.server == "" {
+	if f.server == "" && clusterOf(c).dir == "" {
 		wrong = append(wrong, errors.New("--server is required"))
 	}
 	if (f.canary == "") != (f.tokenFile == "") {
@@ -140,26 +146,8 @@ func (f *rehearseFlags) node() (n rehearse.Node, err error) {
 	if n.Room, err = f.room(); err != nil || f.image == "" {
 		return n, err
 	}
-	name := f.image
-	if info, err := os.Stat(name); err == nil && info.IsDir() {
-		name = filepath.Join(name, image.ManifestName)
-	}
-	content, err := text.ReadFile(name)
-	if err != nil {
-		return n, fmt.Errorf("read the image's manifest: %w", err)
-	}
-	var manifest struct {
-		Schema     string            `json:"schema"`
-		Parameters map[string]string `json:"parameters"`
-	}
-	if err := strictjson.Extensible(content, &manifest); err != nil {
-		return n, fmt.Errorf("read the image's manifest %s: %w", name, err)
-	}
-	if manifest.Schema != image.ManifestSchema || len(manifest.Parameters) == 0 {
-		return n, fmt.Errorf("%s is not an image manifest (%s) with parameters", name, image.ManifestSchema)
-	}
-	n.Parameters = manifest.Parameters
-	return n, nil
+	n.Parameters, err = rehearse.ImageParameters(f.image)
+	return n, err
 }
 
 // declaredAudit returns the audit devices that a node declares with the file of --node-config.
@@ -186,15 +174,14 @@ func (f *rehearseFlags) declaredAudit(c *cobra.Command) (auditdevice.Table, erro
 // maxSecrets is more than the size of any file with unseal keys, a token, or a seal stanza.
 const maxSecrets = 64 << 10
 
-func (f *rehearseFlags) run(c *cobra.Command, path string) error {
-	info, err := os.Stat(path)
+func (f *rehearseFlags) run(c *cobra.Command, args []string) error {
+	path, err := archiveOf(c, args)
 	if err != nil {
 		return err
 	}
-	if info.IsDir() {
-		if path, err = snapshot.Newest(path); err != nil {
-			return err
-		}
+	path, err = rehearse.FindArchive(path)
+	if err != nil {
+		return err
 	}
 	progress := c.Println
 	if *f.format == commandline.JSON {
@@ -208,10 +195,9 @@ func (f *rehearseFlags) run(c *cobra.Command, path string) error {
 	if o.Node.Audit, err = f.declaredAudit(c); err != nil {
 		return err
 	}
-	if f.identity != "" {
-		if o.Identities, err = snapshot.ReadIdentities(f.identity); err != nil {
-			return err
-		}
+	o.Identities, err = backupIdentities(c)
+	if err != nil {
+		return err
 	}
 	config, err := readSmall(f.config)
 	if err != nil {
@@ -222,7 +208,7 @@ func (f *rehearseFlags) run(c *cobra.Command, path string) error {
 	if err != nil {
 		return err
 	}
-	if o.UnsealKeys, err = parseUnsealKeys(keys); err != nil {
+	if o.UnsealKeys, err = rehearse.ParseUnsealKeys(keys); err != nil {
 		return fmt.Errorf("%s: %w", f.unsealKeys, err)
 	}
 	token, err := readSmall(f.tokenFile)
@@ -246,34 +232,42 @@ func (f *rehearseFlags) run(c *cobra.Command, path string) error {
 	if err := disableCoreDumps(); err != nil {
 		return fmt.Errorf("disable core dumps: %w", err)
 	}
-	result, err := rehearse.Run(c.Context(), o)
+	result, err := runRehearsal(c, o)
 	if result.At.IsZero() {
 		return err
 	}
-	sink := snapshot.File{Directory: filepath.Dir(path)}
-	err = errors.Join(err, snapshot.WriteRehearsal(c.Context(), sink, result))
 	if *f.format == commandline.JSON {
 		err = errors.Join(err, commandline.WriteJSON(c.OutOrStdout(), result))
 	}
 	return err
 }
 
-// unsealLabel begins the lines in which vault operator init prints the keys.
-var unsealLabel = regexp.MustCompile(`^Unseal Key [0-9]+:`)
-
-func parseUnsealKeys(file []byte) (keys []reference.Secret, err error) {
-	number := 0
-	for line := range bytes.Lines(file) {
-		number++
-		line = unsealLabel.ReplaceAll(bytes.TrimSpace(line), nil)
-		if bytes.ContainsRune(line, ':') {
-			return nil, hints.With(fmt.Errorf("line %d is not an unseal key", number), "write only the keys into the file, one per line")
-		}
-		for key := range bytes.FieldsSeq(line) {
-			keys = append(keys, reference.NewSecret(key))
+// runRehearsal adds what the directory of a cluster supplies, and saves the result.
+func runRehearsal(c *cobra.Command, o rehearse.Options) (result snapshot.Rehearsal, err error) {
+	cluster := clusterOf(c)
+	if cluster.dir != "" && o.Canary == "" {
+		o.Passive = true // This computer may well reach the cluster's databases.
+	}
+	if o.Program == "" {
+		o.Program, err = bake.Server(c.Context(), &clusterdir.Run{Dir: cluster.dir, Say: o.Print})
+		if err != nil {
+			return result, err
 		}
 	}
-	return keys, nil
+	hasOpenedDirectory := cluster.run != nil
+	if !hasOpenedDirectory {
+		result, err = rehearse.Run(c.Context(), o)
+		return result, errors.Join(err, rehearse.Save(c.Context(), o.Archive, result))
+	}
+	r, err := cluster.openPlatform()
+	if err != nil {
+		return result, err
+	}
+	v, err := r.Observe(c.Context())
+	if err != nil {
+		r.Say("warning: the nodes will not learn the result: " + err.Error())
+	}
+	return backups.Rehearse(c.Context(), r, v, o)
 }
 
 // readSmall reads a text file of limited size. Without a path it returns nothing.

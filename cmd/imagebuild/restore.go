@@ -11,19 +11,20 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
-	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/operate/restore"
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 )
 
 type restoreFlags struct {
-	identity, overwrite, user, passwordFile string
-	agentPort                               int
-	ignoreRoom, awaitUnseal                 bool
-	patience                                time.Duration
-	format                                  *string
+	overwrite, user, passwordFile string
+	agentPort                     int
+	ignoreRoom, awaitUnseal       bool
+	patience                      time.Duration
+	format                        *string
 }
 
 func newSnapshotRestoreCommand() *cobra.Command {
@@ -41,19 +42,23 @@ the cluster's seal cannot decrypt it, or if a node reports too little free space
 
 The command connects with Vault's environment variables. Set VAULT_ADDR to a node or the load balancer, VAULT_TOKEN to a
 root token, and VAULT_CACERT if needed. It uses the same certificates to ask the agents for their free space.
-docs/guides/restore.md describes the whole procedure.`,
+docs/guides/restore.md describes the whole procedure.
+
+DIR supplies the address, the CA, the backups' key, and by default the newest backup in DIR/backups. No login of a
+directory may restore, so pass --with-token. For a cluster that is lost, use "imagebuild up DIR --restore" instead.`,
 		Example: `  imagebuild snapshot restore prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt
   imagebuild snapshot restore prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt \
       --replace-cluster 6f1c2a9e-5b7d-4c38-9e02-7d41a8c3b6f5`,
 		Args: func(c *cobra.Command, args []string) error {
-			if err := f.check(args); err != nil {
+			if err := f.check(c, args); err != nil {
 				return &usageError{c.CommandPath(), err}
 			}
 			return nil
 		},
-		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args[0]) },
+		RunE: f.run,
 	}
-	c.Flags().StringVar(&f.identity, "identity", "", "age identity `FILE` with the private key of a recipient")
+	backupIdentityFlag(c)
+	rootTokenFlag(c)
 	c.Flags().StringVar(&f.overwrite, "replace-cluster", "", "`ID` of the target cluster, to replace its data although it is in use")
 	c.Flags().BoolVar(&f.ignoreRoom, "ignore-room", false, "do not ask the agents for the free space of the nodes")
 	c.Flags().BoolVar(&f.awaitUnseal, "await-unseal", false, "with a Shamir seal, wait until the key holders have unsealed the restored server, and confirm the result")
@@ -63,8 +68,9 @@ docs/guides/restore.md describes the whole procedure.`,
 	c.Flags().StringVar(&f.passwordFile, "agent-password-file", "", "`FILE` with the password of --agent-user")
 	f.format = formatFlag(c, textOrJSON)
 	commandline.Renamed(c, "overwrite", "replace-cluster")
+	onCluster(c, clusterUse{arguments: "[ARCHIVE]", fallback: withArgument(toVariables)})
 	return commandline.Changes(c, commandline.Change{
-		What:       "the cluster at VAULT_ADDR: replaces all its data with a backup",
+		What:       "the cluster of DIR or at VAULT_ADDR: replaces all its data with a backup",
 		Unattended: commandline.Acts,
 	})
 }
@@ -80,9 +86,9 @@ func planRestore(archive string, p restore.Plan) commandline.Plan {
 }
 
 // check reports all errors of the command line at once.
-func (f *restoreFlags) check(args []string) error {
+func (f *restoreFlags) check(c *cobra.Command, args []string) error {
 	var wrong []error
-	if len(args) != 1 {
+	if !namesOneArchive(c, args) {
 		wrong = append(wrong, fmt.Errorf("want one archive, got %d", len(args)))
 	}
 	if (f.user == "") != (f.passwordFile == "") {
@@ -99,8 +105,16 @@ func (f *restoreFlags) check(args []string) error {
 
 const unsealNow = "restart the machine, and unseal it with the unseal keys of the archive's cluster (imagebuild unseal)"
 
-func (f *restoreFlags) run(c *cobra.Command, archive string) error {
-	o, err := f.options(archive)
+func (f *restoreFlags) run(c *cobra.Command, args []string) error {
+	archive, err := archiveOf(c, args)
+	if err != nil {
+		return err
+	}
+	if dir := clusterOf(c).dir; dir != "" && !usesOwnToken(c) {
+		return hints.With(errors.New("a restore requires a root token"),
+			"put one into VAULT_TOKEN, and pass --with-token; if the cluster is lost, run "+dir.Command("up", "--restore", archive))
+	}
+	o, err := f.options(c, archive)
 	if err != nil {
 		return err
 	}
@@ -145,13 +159,12 @@ func (f *restoreFlags) run(c *cobra.Command, archive string) error {
 	return nil
 }
 
-// options reads the files of the flags, and Vault's environment variables.
-func (f *restoreFlags) options(archive string) (o restore.Options, err error) {
+// options reads the files of the flags, and finds the cluster.
+func (f *restoreFlags) options(c *cobra.Command, archive string) (o restore.Options, err error) {
 	o = restore.Options{Archive: archive, Overwrite: f.overwrite, Patience: f.patience}
-	if f.identity != "" {
-		if o.Identities, err = snapshot.ReadIdentities(f.identity); err != nil {
-			return o, err
-		}
+	o.Identities, err = backupIdentities(c)
+	if err != nil {
+		return o, err
 	}
 	if !f.ignoreRoom {
 		o.Agents = &restore.Agents{Port: f.agentPort, User: f.user}
@@ -164,7 +177,7 @@ func (f *restoreFlags) options(archive string) (o restore.Options, err error) {
 		}
 	}
 	const hint = "set VAULT_ADDR to the target, and VAULT_TOKEN to its root token: docs/guides/restore.md"
-	target, err := vaultclient.ReadEnvironment(vaultclient.Needs{Hint: hint})
+	target, err := clusterOf(c).server(clusterdir.AdminLogin, vaultclient.Needs{Hint: hint})
 	if err != nil {
 		return o, err
 	}

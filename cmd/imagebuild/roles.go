@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -14,13 +16,14 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/text"
-	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/cluster/roles"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
+	"github.com/strongroom/strongroom/internal/vault"
 )
 
 func newRolesCommand() *cobra.Command {
@@ -32,8 +35,8 @@ It touches only roles that grant one of Strongroom's policies.
 
 A command that changes something prints its plan, and asks. Without a terminal, it carries the plan out only with --yes.
 You can interrupt it and run it again. The commands connect with Vault's environment variables, such as VAULT_ADDR,
-VAULT_TOKEN and VAULT_CACERT. An administrator's token is enough for a plan, and a change needs a root token. See
-docs/guides/roles.md.`,
+VAULT_TOKEN and VAULT_CACERT. An administrator's token is enough for a plan, and a change needs a root token. With the
+directory of a cluster, they log you in as an administrator, unless you pass --with-token. See docs/guides/roles.md.`,
 		Example: `  imagebuild roles list
   imagebuild roles trust new-ca.pem
   imagebuild roles distrust old-ca.pem`,
@@ -53,6 +56,19 @@ type rolesFlags struct {
 func (f *rolesFlags) register(c *cobra.Command) {
 	c.Flags().StringVar(&f.mount, "mount", "cert", "`PATH` of the cert auth method, as in the auth block of node.hcl")
 	f.format = formatFlag(c, textOrJSON)
+	rootTokenFlag(c)
+	_, arguments, _ := strings.Cut(c.Use, " ")
+	onCluster(c, clusterUse{arguments: arguments, fallback: always(toVariables)})
+}
+
+func (f *rolesFlags) connect(c *cobra.Command) (*vaultclient.Cluster, error) {
+	const hint = "name the cluster's directory, or set VAULT_ADDR to the cluster, and VAULT_TOKEN to a token: docs/guides/roles.md"
+	server, err := clusterOf(c).server(clusterdir.AdminLogin, vaultclient.Needs{Hint: hint})
+	if err != nil {
+		return nil, err
+	}
+	f.mount = clusterOf(c).authMount()
+	return server.Cluster()
 }
 
 func (f *rolesFlags) registerChange(c *cobra.Command, what string) {
@@ -66,7 +82,7 @@ var errNoChanges = errors.New("there is nothing to change")
 
 // carryOut makes a plan, and applies it if that is confirmed.
 func (f *rolesFlags) carryOut(c *cobra.Command, makePlan func(*vaultclient.Cluster) (roles.Plan, error)) error {
-	cluster, err := vaultclient.FromEnvironment()
+	cluster, err := f.connect(c)
 	if err != nil {
 		return err
 	}
@@ -93,7 +109,12 @@ func (f *rolesFlags) carryOut(c *cobra.Command, makePlan func(*vaultclient.Clust
 	case err != nil:
 		return err
 	default:
-		if err := plan.Apply(c.Context(), cluster.API); err != nil {
+		err := plan.Apply(c.Context(), cluster.API)
+		usesAdminLogin := clusterOf(c).dir != "" && !usesOwnToken(c)
+		if usesAdminLogin && vault.StatusCode(err) == http.StatusForbidden {
+			return hints.With(err, "put the root token into VAULT_TOKEN, and pass --with-token")
+		}
+		if err != nil {
 			return err
 		}
 		fmt.Fprintln(out, "The changes were made.")
@@ -154,7 +175,7 @@ beginning of its SHA-256 fingerprint, and the day on which it expires.`,
 		Example: `  imagebuild roles list`,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
-			cluster, err := vaultclient.FromEnvironment()
+			cluster, err := f.connect(c)
 			if err != nil {
 				return err
 			}
@@ -267,9 +288,8 @@ certificate in VAULT_CLIENT_CERT is always checked.`,
 
 func newRolesInstallCommand() *cobra.Command {
 	var f rolesFlags
-	var ca, peopleCA, agentRole, snapshotRole string
-	var nodes, admins, breakGlass, rollout []string
-	var issuer bool
+	var request roles.Request
+	var caFile, peopleCAFile string
 	c := &cobra.Command{
 		Use:   "install",
 		Short: "Create or update the policies, the roles and the engine that the nodes need",
@@ -286,60 +306,34 @@ With --issuer, it also prepares the cluster to issue the certificates of its nod
       --admins '*.admins.example.net' --break-glass '*.keyholders.example.net'`,
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
-			setup := roles.Setup{Mount: f.mount, Issuer: issuer}
-			if issuer && len(nodes) == 0 {
-				return &usageError{c.CommandPath(), errors.New("--issuer requires --ca and --nodes")}
+			if dir := clusterOf(c).dir; dir != "" && request.HasNames() {
+				caFile = cmp.Or(caFile, dir.Path(clusterdir.ClusterCA))
 			}
-			if peopleCA == "" {
-				peopleCA = ca
+			wanted, err := request.Roles(caFile, peopleCAFile)
+			if err != nil {
+				return &usageError{c.CommandPath(), err}
 			}
-			wanted := []roles.Wanted{
-				{Name: agentRole, Policy: policies.Agent, CA: ca, Names: nodes},
-				{Name: snapshotRole, Policy: policies.Snapshot, CA: ca, Names: nodes},
-				{Name: "admins", Policy: policies.Admin, CA: peopleCA, Names: admins},
-				{Name: "break-glass", Policy: policies.BreakGlass, CA: peopleCA, Names: breakGlass},
-				{Name: "rollout", Policy: policies.Rollout, CA: peopleCA, Names: rollout},
-			}
-			if issuer {
-				wanted = append(wanted, roles.ForIssuer(ca, nodes)...)
-			}
-			for _, w := range wanted {
-				if len(w.Names) == 0 {
-					continue
-				}
-				if w.CA == "" {
-					return &usageError{c.CommandPath(), fmt.Errorf("the role %s requires --ca", w.Name)}
-				}
-				for _, name := range w.Names {
-					if !node.IsNamePattern(name) {
-						return &usageError{c.CommandPath(),
-							fmt.Errorf("invalid DNS name %q: want a name with a domain and at most one *", name)}
-					}
-				}
+			for i, w := range wanted {
 				cas, err := readCertificateFile(w.CA)
 				if err != nil {
 					return err
 				}
-				w.CA = string(certificates.Encode(cas))
-				setup.Roles = append(setup.Roles, w)
-			}
-			if peopleCA != "" && len(setup.Roles) == 0 {
-				return &usageError{c.CommandPath(), errors.New("a CA requires --nodes, --admins, --break-glass or --rollout")}
+				wanted[i].CA = string(certificates.Encode(cas))
 			}
 			return f.carryOut(c, func(cluster *vaultclient.Cluster) (roles.Plan, error) {
-				return roles.Install(c.Context(), cluster.API, setup)
+				return roles.Install(c.Context(), cluster.API, roles.Setup{Mount: f.mount, Roles: wanted, Issuer: request.Issuer})
 			})
 		},
 	}
 	f.registerChange(c, "the cluster: writes Strongroom's policies, login roles and secrets engine")
-	c.Flags().StringVar(&ca, "ca", "", "`FILE` with the CA certificates of the cluster")
-	c.Flags().StringVar(&peopleCA, "people-ca", "", "`FILE` with the CA certificates for people (default that of --ca)")
-	c.Flags().StringArrayVar(&nodes, "nodes", nil, "DNS `NAME` in the certificates of the nodes; may contain a *")
-	c.Flags().StringArrayVar(&admins, "admins", nil, "DNS `NAME` in the certificates of administrators")
-	c.Flags().StringArrayVar(&breakGlass, "break-glass", nil, "DNS `NAME` in the certificates of key holders")
-	c.Flags().StringArrayVar(&rollout, "rollout", nil, "DNS `NAME` in the certificate that runs rollouts")
-	c.Flags().BoolVar(&issuer, "issuer", false, "add the PKI engine and the roles with which the nodes renew their certificates")
-	c.Flags().StringVar(&agentRole, "agent-role", roles.AgentRole, "`NAME` of the role in the auth block of node.hcl")
-	c.Flags().StringVar(&snapshotRole, "snapshot-role", roles.SnapshotRole, "`NAME` of the role in the snapshot block")
+	c.Flags().StringVar(&caFile, "ca", "", "`FILE` with the CA certificates of the cluster")
+	c.Flags().StringVar(&peopleCAFile, "people-ca", "", "`FILE` with the CA certificates for people (default that of --ca)")
+	c.Flags().StringArrayVar(&request.Nodes, "nodes", nil, "DNS `NAME` in the certificates of the nodes; may contain a *")
+	c.Flags().StringArrayVar(&request.Admins, "admins", nil, "DNS `NAME` in the certificates of administrators")
+	c.Flags().StringArrayVar(&request.BreakGlass, "break-glass", nil, "DNS `NAME` in the certificates of key holders")
+	c.Flags().StringArrayVar(&request.Rollout, "rollout", nil, "DNS `NAME` in the certificate that runs rollouts")
+	c.Flags().BoolVar(&request.Issuer, "issuer", false, "add the PKI engine and the roles with which the nodes renew their certificates")
+	c.Flags().StringVar(&request.AgentRole, "agent-role", roles.AgentRole, "`NAME` of the role in the auth block of node.hcl")
+	c.Flags().StringVar(&request.SnapshotRole, "snapshot-role", roles.SnapshotRole, "`NAME` of the role in the snapshot block")
 	return c
 }

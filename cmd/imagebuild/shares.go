@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -58,8 +57,8 @@ node deletes its copy. Back the file up together with your key. You can interrup
 				return err
 			}
 			defer h.Close()
-			kept, silent := f.outstanding(c)
-			return errors.Join(fetchShares(c, c.OutOrStdout(), h, kept, silent == nil), silent)
+			kept, unreachable := f.outstanding(c)
+			return errors.Join(fetchShares(c, c.OutOrStdout(), h, kept, unreachable == nil), unreachable)
 		},
 	}
 	f.register(c)
@@ -81,7 +80,7 @@ func fetchShares(c *cobra.Command, out io.Writer, h *holder.Holder, kept []holde
 	if err := commandline.ConfirmPlan(c, fetchPlan(own)); err != nil {
 		return err
 	}
-	err = saveShares(c.Context(), out, h, kept)
+	err = saveShares(c, out, h, kept)
 	for _, k := range others {
 		fmt.Fprintf(out, "%s still keeps %s.\n", k.At.Address, k)
 	}
@@ -96,15 +95,16 @@ func fetchPlan(own []holder.PendingShare) commandline.Plan {
 	return plan
 }
 
-func saveShares(ctx context.Context, out io.Writer, h *holder.Holder, kept []holder.PendingShare) error {
-	saved, err := h.Fetch(ctx, kept)
+func saveShares(c *cobra.Command, out io.Writer, h *holder.Holder, kept []holder.PendingShare) error {
+	saved, err := h.Fetch(c.Context(), kept)
 	for _, k := range saved {
 		fmt.Fprintf(out, "Saved %s as %s.\n", k, h.Folder.Path(k.Envelope))
 		if k.IsShare() {
 			fmt.Fprintln(out, "Back this file up, and your private key too.")
 		}
 		if k.IsShare() && k.Ceremony != "" {
-			fmt.Fprintln(out, "If imagebuild rekey status shows that the rekey still waits for proofs, run imagebuild rekey approve.")
+			fmt.Fprintf(out, "If %s shows that the rekey still waits for proofs, run %s.\n",
+				clusterOf(c).commandLine("rekey status"), clusterOf(c).commandLine("rekey approve"))
 		}
 	}
 	return err
@@ -145,11 +145,11 @@ The column FROM contains the id of a rekey, and "imagebuild rekey status" shows 
 			for _, e := range saved {
 				add(e, "", e.File)
 			}
-			kept, silent := f.outstanding(c)
+			kept, unreachable := f.outstanding(c)
 			for _, k := range kept {
 				add(k.Envelope, k.At.Address, "")
 			}
-			return errors.Join(printSecrets(c, *format, all), unreadable, silent)
+			return errors.Join(printSecrets(c, *format, all), unreadable, unreachable)
 		},
 	}
 	f.register(c)
@@ -221,10 +221,10 @@ encrypted secret on this computer. The share stays valid until the next rekey. T
 			if err != nil {
 				return err
 			}
-			kept, silent := f.outstanding(c)
+			kept, unreachable := f.outstanding(c)
 			i := slices.IndexFunc(kept, func(k holder.PendingShare) bool { return k.ID() == args[0] })
 			if i < 0 {
-				return errors.Join(hints.With(errors.New("no node keeps a secret with this id"), "imagebuild shares list shows the ids"), silent)
+				return errors.Join(hints.With(errors.New("no node keeps a secret with this id"), clusterOf(c).commandLine("shares list")+" shows the ids"), unreachable)
 			}
 			var plan commandline.Plan
 			plan.Step("Have %s delete %s, which its owner has not fetched.", kept[i].At.Address, kept[i])

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"filippo.io/age"
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
@@ -29,42 +28,45 @@ operator's machine. docs/guides/backup.md and docs/guides/restore.md describe th
 }
 
 func newSnapshotVerifyCommand() *cobra.Command {
-	var identity string
 	var format *string
 	c := &cobra.Command{
 		Use:   "verify FILE",
 		Short: "Verify that a snapshot is complete",
 		Long: `verify checks a snapshot against its own checksums, and against its manifest (FILE.json) if there is one. To check the
 contents of an encrypted snapshot, name the private key with --identity. Without the key, the command only compares the
-file with its manifest. It writes no files.`,
-		Example: `  imagebuild snapshot verify prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt`,
+file with its manifest. It writes no files.
+
+With DIR, it uses the key in that directory, and FILE defaults to the newest backup in DIR/backups.`,
+		Example: `  imagebuild snapshot verify prod
+  imagebuild snapshot verify prod.20261122T203000Z.0a1b2c3d.snap.age --identity key.txt`,
 		Args: func(c *cobra.Command, args []string) error {
-			if len(args) != 1 {
+			if !namesOneArchive(c, args) {
 				return &usageError{c.CommandPath(), fmt.Errorf("want one file, got %d", len(args))}
 			}
 			return nil
 		},
 		RunE: func(c *cobra.Command, args []string) error {
-			var identities []age.Identity
-			if identity != "" {
-				var err error
-				if identities, err = snapshot.ReadIdentities(identity); err != nil {
-					return err
-				}
+			archive, err := archiveOf(c, args)
+			if err != nil {
+				return err
 			}
-			known, err := snapshot.CheckFile(args[0], identities)
+			identities, err := backupIdentities(c)
+			if err != nil {
+				return err
+			}
+			known, err := snapshot.CheckFile(archive, identities)
 			if err != nil {
 				return err
 			}
 			if *format == commandline.JSON {
-				return printCheckedJSON(c, args[0], known)
+				return printCheckedJSON(c, archive, known)
 			}
-			return printChecked(c, args[0], known)
+			return printChecked(c, archive, known)
 		},
 	}
-	c.Flags().StringVar(&identity, "identity", "", "age identity `FILE` with the private key of a recipient")
+	backupIdentityFlag(c)
 	format = formatFlag(c, textOrJSON)
-	return c
+	return onCluster(c, clusterUse{arguments: "[FILE]", fallback: withArgument(toFiles)})
 }
 
 func printChecked(c *cobra.Command, path string, known snapshot.Checked) error {

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 	"github.com/strongroom/strongroom/internal/operate/restore"
@@ -27,7 +28,7 @@ func newSnapshotListCommand() *cobra.Command {
 		Short: "List the backups in a directory, or in the sinks of a node.hcl",
 		Long: `list shows the archives in each place, the newest first, with their cluster and the result of their rehearsal. It reads
 only the manifests, so it needs neither the private key nor a running cluster. "imagebuild snapshot verify" checks the
-content of an archive.
+content of an archive. With the directory of a cluster, list shows the copies in DIR/backups.
 
 With --node-config, it lists the object stores of the snapshot block. It does not use the nodes' identity, but your own
 credentials in these environment variables:
@@ -36,12 +37,20 @@ credentials in these environment variables:
   gcs      GOOGLE_OAUTH_ACCESS_TOKEN
   azblob   AZURE_STORAGE_ACCESS_TOKEN
 
-A file sink is on a node. Copy its archives with "imagebuild snapshot fetch", and name the DIRECTORY. The exit status
+A file sink is on a node. Copy its archives with "imagebuild snapshot fetch", and name DIR or the FOLDER. The exit status
 is 1 if a store cannot be read.`,
-		Example: `  imagebuild snapshot list /srv/backup
+		Example: `  imagebuild snapshot list prod
+  imagebuild snapshot list /srv/backup
   imagebuild snapshot list --node-config node.hcl --format json`,
 		Args: func(c *cobra.Command, args []string) error {
-			if len(args) > 1 || (len(args) == 1) == (nodeConfig != "") {
+			places := len(args)
+			if nodeConfig != "" {
+				places++
+			}
+			if clusterOf(c).dir != "" {
+				places++
+			}
+			if places != 1 {
 				return &usageError{c.CommandPath(), errors.New("name either one directory, or a node.hcl with --node-config")}
 			}
 			if limit <= 0 {
@@ -55,6 +64,13 @@ is 1 if a store cannot be read.`,
 	commandline.Timeout(c, &limit, 5*time.Minute, "give up on a store after this `TIME`")
 	format := formatFlag(c, textOrJSON)
 	c.RunE = func(c *cobra.Command, args []string) error {
+		if dir := clusterOf(c).dir; dir != "" {
+			listing := backups.List(c.Context(), dir)
+			if len(listing.Archives) == 0 {
+				defer c.PrintErrln("  hint: " + dir.Command("snapshot fetch") + " copies the cluster's backups there")
+			}
+			return printListings(c, *format, []snapshot.Listing{listing})
+		}
 		if len(args) == 1 {
 			return printListings(c, *format, []snapshot.Listing{snapshot.ListDirectory(c.Context(), args[0])})
 		}
@@ -74,7 +90,12 @@ is 1 if a store cannot be read.`,
 		}
 		return printListings(c, *format, listings)
 	}
-	return c
+	return onCluster(c, clusterUse{arguments: "[FOLDER | --node-config FILE]", fallback: func(args []string) fallback {
+		if len(args) > 0 || c.Flags().Changed("node-config") {
+			return toFiles
+		}
+		return noFallback
+	}})
 }
 
 // storeUser has the credentials of the environment. caFile may be empty.

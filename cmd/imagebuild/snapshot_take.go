@@ -22,8 +22,8 @@ func newSnapshotTakeCommand(name string, unattended commandline.Unattended) *cob
 		Short: "Take a backup now",
 		Long: `take finds the active node, and has it write a new backup to every sink of its snapshot block. It returns when each
 archive has been verified and read back, and fails if any sink has failed. The backup does not pass through this
-machine. The command uses the context of "imagebuild node", and requires the role operator.`,
-		Example: `  imagebuild snapshot take`,
+machine. The command requires the role operator.`,
+		Example: `  imagebuild snapshot take prod`,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			nodes, err := f.nodes(c, operator.Survey)

@@ -22,11 +22,11 @@ const unsealPace = 2 * time.Second
 
 type unsealFlags struct {
 	holderFlags
-	unsealer holder.Unsealer
-	timeout  time.Duration
-	format   *string
-	remember bool
-	vetting  vettingFlags
+	unsealer    holder.Unsealer
+	timeout     time.Duration
+	format      *string
+	remember    bool
+	attestation attestationFlags
 
 	// With a directory, these are the envelopes on the nodes, and this person's among them.
 	kept, expected []holder.PendingShare
@@ -66,7 +66,7 @@ role holder. See docs/guides/key-holders.md.`,
 		"also trust new machines that the cluster's join block leads to, and that have a certificate of its CA")
 	c.Flags().BoolVar(&f.unsealer.Migrate, "migrate", false, "also give the share to servers that wait for a migration of their seal")
 	c.Flags().BoolVar(&f.remember, "remember", false, "also let the TPM of each node remember your share, so that the node can unseal itself")
-	f.vetting.register(c)
+	f.attestation.register(c)
 	f.format = formatFlag(c, textOrJSON)
 	return commandline.Changes(onNodes(c), commandline.Change{What: "the sealed members: gives them your key share", Unattended: commandline.Refuses})
 }
@@ -101,7 +101,7 @@ func (f *unsealFlags) unseal(c *cobra.Command, h *holder.Holder) (err error) {
 		return err
 	}
 	if f.remember {
-		policy, err := f.vetting.policy(clusterOf(c).dir, h.Images)
+		policy, err := f.attestation.policy(clusterOf(c).dir, h.Images)
 		if err != nil {
 			return err
 		}
@@ -129,7 +129,7 @@ func (f *unsealFlags) unseal(c *cobra.Command, h *holder.Holder) (err error) {
 	}
 	var unfetched error
 	if len(f.expected) > 0 {
-		unfetched = saveShares(c.Context(), f.prose(c), h, f.kept)
+		unfetched = saveShares(c, f.prose(c), h, f.kept)
 	}
 	u.Give(c.Context(), targets)
 	if u.Stays {

@@ -34,10 +34,10 @@ func (f *unsealFlags) runInDirectory(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	kept, silent := holder.Outstanding(c.Context(), members)
+	kept, unreachable := holder.Outstanding(c.Context(), members)
 	if !r.Provider.Cluster().NeedsHolders && !f.unsealer.Migrate && !f.remember {
 		r.Say("The servers unseal themselves, so this command only fetches your share.")
-		return errors.Join(fetchShares(c, f.prose(c), h, kept, silent == nil), silent)
+		return errors.Join(fetchShares(c, f.prose(c), h, kept, unreachable == nil), unreachable)
 	}
 	// An envelope that cannot be fetched must not keep an earlier share from the servers.
 	f.kept = kept

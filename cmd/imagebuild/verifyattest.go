@@ -1,29 +1,32 @@
 package main
 
 import (
-	"crypto"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/image/measure"
 	"github.com/strongroom/strongroom/internal/operate/appraise"
+	"github.com/strongroom/strongroom/internal/operate/attestation"
 )
 
 type verifyAttestFlags struct {
-	nonce, key, certificate, authorities, measurements, report string
-	installed                                                  string
-	pcrs                                                       []string
-	format                                                     *string
+	nonce, measurements, report string
+	key                         attestation.KeyFiles
+	installed                   string
+	pcrs                        []string
+	format                      *string
 }
 
 // errNotAttested is reported in full on standard output.
@@ -44,6 +47,8 @@ The command checks that:
   - the report passes and names the expected root hash
   - each PCR has the value in the image's measurements.json, or the value that you set with --pcr
 
+The directory of a cluster supplies the measurements of the images that its nodes may run.
+
 The JSON output has the schema ` + appraise.Schema + `. The exit status is 0 if every check passes, 1 if a check fails,
 and 64 for a usage error.`,
 		Example: `  NONCE=$(openssl rand -hex 32)
@@ -56,7 +61,11 @@ and 64 for a usage error.`,
 			return nil
 		},
 		RunE: func(c *cobra.Command, args []string) error {
-			want, err := f.expectation()
+			policy, err := f.policy(clusterOf(c).dir)
+			if err != nil {
+				return err
+			}
+			want, err := f.expectation(policy)
 			if err != nil {
 				return &usageError{c.CommandPath(), err}
 			}
@@ -64,7 +73,7 @@ and 64 for a usage error.`,
 			if err != nil {
 				return err
 			}
-			result, err := appraise.Verify(document, *want)
+			result, err := policy.Verify(document, *want)
 			if err != nil {
 				return err
 			}
@@ -83,20 +92,37 @@ and 64 for a usage error.`,
 		},
 	}
 	c.Flags().StringVar(&f.nonce, "nonce", "", "nonce that you sent, as `HEX`")
-	c.Flags().StringVar(&f.key, "ak", "", "`FILE` with the pinned attestation key, PEM")
-	c.Flags().StringVar(&f.certificate, "ak-certificate", "", "`FILE` with the certificate of the attestation key, PEM, and intermediate certificates")
-	c.Flags().StringVar(&f.authorities, "ca", "", "`FILE` with the trusted CA certificates, PEM")
+	c.Flags().StringVar(&f.key.Pinned, "ak", "", "`FILE` with the pinned attestation key, PEM")
+	c.Flags().StringVar(&f.key.Certificate, "ak-certificate", "", "`FILE` with the certificate of the attestation key, PEM, and intermediate certificates")
+	c.Flags().StringVar(&f.key.CAs, "ca", "", "`FILE` with the trusted CA certificates, PEM")
 	c.Flags().StringVar(&f.measurements, "measurements", "", "`FILE` with the PCR values of the image (measurements.json)")
 	c.Flags().StringVar(&f.installed, "installed-with", "",
 		"`FILE` with the measurements of the first image of a node that was upgraded in place, whose boot loader it still has")
 	c.Flags().StringArrayVar(&f.pcrs, "pcr", nil, "expected value of a PCR, as `INDEX=HEX`, in addition to or instead of the image's; can be repeated")
 	c.Flags().StringVar(&f.report, "report", "", "`FILE` with the report, instead of the one in the attestation")
 	f.format = formatFlag(c, textOrJSON, commandline.JSON)
-	return c
+	return onCluster(c, clusterUse{arguments: "FILE", fallback: func([]string) fallback {
+		if c.Flags().Changed("measurements") || len(f.pcrs) > 0 {
+			return toFiles
+		}
+		return noFallback
+	}})
+}
+
+// policy returns the images of a directory, unless --measurements names one. dir may be empty.
+func (f *verifyAttestFlags) policy(dir clusterdir.Directory) (attestation.Policy, error) {
+	if dir == "" || f.measurements != "" {
+		return attestation.Policy{}, nil
+	}
+	p, err := bake.ExtendPolicy(attestation.Policy{}, dir)
+	if err == nil && len(p.Images) == 0 {
+		return p, hints.With(fmt.Errorf("%s contains no measurements of an image", dir), "name the image's file with --measurements")
+	}
+	return p, err
 }
 
 // expectation reads the expected values, and reports all errors at once.
-func (f *verifyAttestFlags) expectation() (*appraise.Expectation, error) {
+func (f *verifyAttestFlags) expectation(policy attestation.Policy) (*appraise.Expectation, error) {
 	want := &appraise.Expectation{PCRs: map[int]measure.Digest{}}
 	var mistakes []error
 	mistake := func(flag string, err error) {
@@ -107,7 +133,7 @@ func (f *verifyAttestFlags) expectation() (*appraise.Expectation, error) {
 	var err error
 	want.Nonce, err = attest.ParseNonce(f.nonce)
 	mistake("--nonce", err)
-	want.Key, err = f.trusted()
+	want.Key, err = f.key.Read()
 	mistake("--ak", err)
 	if f.measurements != "" {
 		want.Measurements, err = readMeasurements(f.measurements)
@@ -122,7 +148,7 @@ func (f *verifyAttestFlags) expectation() (*appraise.Expectation, error) {
 	for _, pcr := range f.pcrs {
 		mistake("--pcr", parsePCR(pcr, want.PCRs))
 	}
-	if f.measurements == "" && len(f.pcrs) == 0 {
+	if f.measurements == "" && len(f.pcrs) == 0 && len(policy.Images) == 0 {
 		mistakes = append(mistakes, errors.New("--measurements or --pcr is required: without an expected value every quote would pass"))
 	}
 	if f.report != "" {
@@ -144,39 +170,8 @@ func (f *verifyAttestFlags) keepLoader(want *appraise.Expectation) error {
 	if err != nil {
 		return err
 	}
-	want.Signers = append(want.Signers, appraise.Signers(*first)...)
-	*want.Measurements, err = want.Measurements.UpgradedFrom(*first)
+	*want, err = attestation.ExpectImage(*want, *want.Measurements, first)
 	return err
-}
-
-func (f *verifyAttestFlags) trusted() (crypto.PublicKey, error) {
-	switch {
-	case f.key != "" && f.certificate == "" && f.authorities == "":
-		content, err := text.ReadFile(f.key)
-		if err != nil {
-			return nil, err
-		}
-		key, err := appraise.ParseKey(content)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", f.key, err)
-		}
-		return key, nil
-	case f.key == "" && f.certificate != "" && f.authorities != "":
-		chain, err := text.ReadFile(f.certificate)
-		if err != nil {
-			return nil, err
-		}
-		authorities, err := text.ReadFile(f.authorities)
-		if err != nil {
-			return nil, err
-		}
-		key, err := appraise.KeyOfCertificate(chain, authorities, time.Now())
-		if err != nil {
-			return nil, fmt.Errorf("%s, %s: %w", f.certificate, f.authorities, err)
-		}
-		return key, nil
-	}
-	return nil, errors.New("want --ak, or --ak-certificate and --ca")
 }
 
 // parsePCR reads "7=HEX".

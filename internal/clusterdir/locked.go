@@ -30,7 +30,7 @@ func (v View) unlocks(dir Directory) []Task {
 }
 
 func (d Directory) unlockCommand() string {
-	return Quote("imagebuild", "node", "firmware", "unlock", string(d))
+	return d.Command("node firmware unlock")
 }
 
 // CheckUnlocked returns an error if a node of the directory is locked.

@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -60,7 +61,7 @@ func (s *restorer) startOver(ctx context.Context, _ clusterdir.View, t target) e
 	isUnused := len(data.Members) <= 1 && data.Last.Index < s.manifest.Content.Index
 	if !isUnused {
 		return hints.With(fmt.Errorf("the temporary keys of %s are lost, and it may have got data since", t.Name),
-			"if the restore went on elsewhere, finish it there, and delete "+s.Dir.Path(ProgressFile)+"; otherwise run "+resetCommand(t.Node))
+			"if the restore went on elsewhere, finish it there, and delete "+s.Dir.Path(ProgressFile)+"; otherwise run "+s.resetCommand(t.Node))
 	}
 	s.Say("An earlier run has lost the temporary keys, so " + t.Name + " sets its empty cluster aside.")
 	return t.change(ctx, operator.Reset, messages.ResetParameters{Abandon: true, RiskQuorum: true, KeepCopy: true})
@@ -82,7 +83,7 @@ func (s *restorer) unsealTemporary(ctx context.Context, _ clusterdir.View, t tar
 }
 
 func (s *restorer) upload(ctx context.Context, _ clusterdir.View, t target) error {
-	identities, err := backupKey(s.Run)
+	identities, err := credentials.ReadIdentities(s.Run, clusterdir.BackupKey)
 	if err != nil {
 		return err
 	}
@@ -90,6 +91,7 @@ func (s *restorer) upload(ctx context.Context, _ clusterdir.View, t target) erro
 		Archive: s.path, Identities: identities, Address: t.address, Transport: t.transport,
 		Token: reference.NewSecret([]byte(s.progress.RootToken)), Free: int64(dataDisk(t.Node).Available),
 		Patience: s.Options.Timeout, Print: s.Say,
+		TargetHint: "run the command again; to begin anew, run " + s.resetCommand(t.Node),
 	})
 	return err
 }
@@ -147,7 +149,7 @@ func (s *restorer) finish(ctx context.Context, _ clusterdir.View, t target) erro
 	}
 	if seal.ClusterID != s.manifest.ClusterID {
 		return hints.With(fmt.Errorf("the restored cluster has the id %q, want %s according to the manifest", seal.ClusterID, s.manifest.ClusterID),
-			"the manifest is wrong; to restore another archive, run "+resetCommand(t.Node))
+			"the manifest is wrong; to restore another archive, run "+s.resetCommand(t.Node))
 	}
 	s.Say(fmt.Sprintf("%s serves the restored cluster %s.", t.Name, seal.ClusterID))
 	return os.Remove(s.Dir.Path(ProgressFile))

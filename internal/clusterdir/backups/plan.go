@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 )
 
-// overdue are what is overdue.
+// overdue says which of the three steps are needed.
 type overdue struct{ backup, copy, rehearsal bool }
 
 // canRehearse is false where the image's server cannot run.
@@ -48,35 +48,35 @@ func plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View, server find
 }
 
 func overdueWork(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (overdue, error) {
-	k, err := learn(r, v)
-	if err != nil || k.settings == nil {
+	state, err := observe(r, v)
+	if err != nil || state.settings == nil {
 		return overdue{}, err
 	}
 	_, role := r.Access.Person()
 	switch {
-	case role != operator.Admin && k.awaitsTimer():
+	case role != operator.Admin && state.awaitsTimer():
 		return overdue{}, nil
-	case role == operator.Admin && k.overdue() != (overdue{}):
-		k.lookIntoSinks(ctx, v)
+	case role == operator.Admin && state.overdue() != (overdue{}):
+		state.readSinks(ctx, v)
 	}
-	return k.overdue(), ctx.Err()
+	return state.overdue(), ctx.Err()
 }
 
-func (k observedState) overdue() overdue {
-	rehearsal := canRehearse && k.needsRehearsal()
-	backup := k.needsBackup() || rehearsal // An earlier archive may have other recipients.
-	leavesBackupOnNode := backup && !k.settings.InStore
-	return overdue{backup: backup, copy: k.needsCopy() || leavesBackupOnNode || rehearsal, rehearsal: rehearsal}
+func (state observedState) overdue() overdue {
+	rehearsal := canRehearse && state.needsRehearsal()
+	backup := state.needsBackup() || rehearsal // An earlier archive may have other recipients.
+	leavesBackupOnNode := backup && !state.settings.InStore
+	return overdue{backup: backup, copy: state.needsCopy() || leavesBackupOnNode || rehearsal, rehearsal: rehearsal}
 }
 
-// lookIntoSinks corrects the nodes' memory, since new machines remember nothing, and a sink may have been exchanged.
-func (k *observedState) lookIntoSinks(ctx context.Context, v clusterdir.View) {
-	offers, _ := k.offers(ctx, v) // The steps report a sink that fails.
-	k.taken = operator.BackupEvent{}
+// readSinks corrects the nodes' memory, since new machines remember nothing, and a sink may have been exchanged.
+func (state *observedState) readSinks(ctx context.Context, v clusterdir.View) {
+	offers, _ := state.offers(ctx, v) // The steps report a sink that fails.
+	state.taken = operator.BackupEvent{}
 	for _, o := range offers {
-		k.merge(&k.taken, operator.BackupEvent{At: o.Taken, ClusterID: o.ClusterID})
+		state.merge(&state.taken, operator.BackupEvent{At: o.Taken, ClusterID: o.ClusterID})
 		if o.Rehearsal != nil {
-			k.merge(&k.rehearsed, messages.EventOf(o.ClusterID, *o.Rehearsal))
+			state.merge(&state.rehearsed, messages.EventOf(o.ClusterID, *o.Rehearsal))
 		}
 	}
 }

@@ -1,11 +1,11 @@
 package backups
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 	"github.com/strongroom/strongroom/internal/operate/backupfetch"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/rehearse"
@@ -36,15 +37,11 @@ func (server findServer) rehearse(ctx context.Context, r *clusterdir.Run, v clus
 	if err != nil {
 		return err
 	}
-	person := holder.New(v.Session, r.Access.Identity(), r.Say)
-	defer person.Close()
-	active := v.Select(clusterdir.Node.IsActive)[0]
 	o := rehearse.Options{
-		Archive: copyPath(r.Dir, newest), Passive: true, Shares: sharesOf(r, person), Directory: r.Dir.Path(scratchDir),
-		Node:    rehearse.Node{Room: int64(dataDisk(active).Size)},
+		Archive: copyPath(r.Dir, newest), Passive: true, Directory: r.Dir.Path(scratchDir),
 		Timeout: max(r.Options.Timeout, restore.DefaultPatience), Print: r.Say, Now: time.Now,
 	}
-	o.Identities, err = backupKey(r)
+	o.Identities, err = credentials.ReadIdentities(r, clusterdir.BackupKey)
 	if err != nil {
 		return err
 	}
@@ -52,43 +49,71 @@ func (server findServer) rehearse(ctx context.Context, r *clusterdir.Run, v clus
 	if err != nil {
 		return err
 	}
-	var login []string
-	o.Config, login, err = cloudSeal(ctx, r, active, newest)
-	warn(r, err)
-	o.Environment = append(variables.OnlyLicense(os.Environ()), login...)
 	// A run that was killed has left its storage.
 	if err := errors.Join(os.RemoveAll(o.Directory), os.MkdirAll(o.Directory, 0o700)); err != nil {
 		return err
 	}
-
-	result, failure := rehearse.Run(ctx, o)
-	if _, wrongKey := errors.AsType[*age.NoIdentityMatchError](failure); wrongKey {
-		return hints.With(failure, "add the public key of "+r.Dir.Path(clusterdir.BackupKey)+" to the recipients of the snapshot block"+publicKey(o.Identities))
-	}
-	if result.At.IsZero() {
-		return failure
-	}
-	if failure == nil && result.Sealed != "" {
-		if err := checkNoFailure(r, v); err != nil {
-			return err
-		}
-	}
-	if err := snapshot.WriteRehearsal(ctx, snapshot.File{Directory: r.Dir.Path(CopiesDir)}, result); err != nil {
-		return errors.Join(failure, err)
-	}
-	warn(r, backupfetch.Report(ctx, answering(v), r.Dir.Path(CopiesDir), newest))
-	return failure
-}
-
-// checkNoFailure keeps a rehearsal that has decrypted nothing from taking the place of one that has failed.
-func checkNoFailure(r *clusterdir.Run, v clusterdir.View) error {
-	k, err := learn(r, v)
-	if err != nil || !k.rehearsed.Failed {
+	_, err = Rehearse(ctx, r, v, o)
+	if !errors.Is(err, errInconclusive) {
 		return err
 	}
 	repeat := clusterdir.Task{Text: "An earlier rehearsal has FAILED, and this one has stayed sealed, so the backups may still be unusable. " +
 		"An admin must rehearse with enough shares, or with the seal's key: docs/guides/rehearse.md"}
 	return &clusterdir.Pending{Tasks: append(v.HolderTasks(r.Dir, r.Provider.Cluster()), repeat)}
+}
+
+// errInconclusive keeps a rehearsal that has decrypted nothing from taking the place of one that has failed.
+var errInconclusive = hints.With(errors.New("an earlier rehearsal has failed, and this one has stayed sealed, so its result is not saved"),
+	"rehearse with enough shares, or with the seal's key: docs/guides/rehearse.md")
+
+// Rehearse is [rehearse.Run] with the user's shares, the cluster's seal and the size of its disks, where the options lack
+// them. It saves the result, and reports it to the nodes. The view may be empty.
+func Rehearse(ctx context.Context, r *clusterdir.Run, v clusterdir.View, o rehearse.Options) (snapshot.Rehearsal, error) {
+	var none snapshot.Rehearsal
+	state, err := observe(r, v)
+	if err != nil {
+		return none, err
+	}
+	manifest, err := readManifest(o.Archive)
+	if err != nil {
+		return none, err
+	}
+	person, err := credentials.OfflineHolder(r)
+	if err != nil {
+		return none, err
+	}
+	defer person.Close()
+	if o.Passive && o.Shares == nil {
+		o.Shares = sharesOf(r, person)
+	}
+	for _, active := range v.Select(clusterdir.Node.IsActive) {
+		o.Node.Room = cmp.Or(o.Node.Room, int64(dataDisk(active).Size))
+	}
+	if o.Config == "" {
+		var login []string
+		o.Config, login, err = cloudSeal(ctx, r, manifest)
+		warn(r, err)
+		o.Environment = append(variables.OnlyLicense(os.Environ()), login...)
+	}
+
+	result, failure := rehearse.Run(ctx, o)
+	_, isWrongKey := errors.AsType[*age.NoIdentityMatchError](failure)
+	stayedSealed := failure == nil && result.Sealed != ""
+	switch {
+	case isWrongKey:
+		return none, hints.With(failure, "add the public key of "+r.Dir.Path(clusterdir.BackupKey)+" to the recipients of the snapshot block"+publicKey(o.Identities))
+	case result.At.IsZero():
+		return none, failure
+	case stayedSealed && state.rehearsed.Failed:
+		return none, errInconclusive
+	}
+	if err := rehearse.Save(ctx, o.Archive, result); err != nil {
+		return result, errors.Join(failure, err)
+	}
+	if state.isOwn(manifest.ClusterID) {
+		warn(r, backupfetch.Report(ctx, answering(v), filepath.Dir(o.Archive), manifest))
+	}
+	return result, failure
 }
 
 // sharesOf never fails, because an admin need not be a key holder.
@@ -104,18 +129,6 @@ func sharesOf(r *clusterdir.Run, person *holder.Holder) func(string, raftdata.Ke
 		warn(r, err)
 		return shares, nil
 	}
-}
-
-func backupKey(r *clusterdir.Run) ([]age.Identity, error) {
-	key, err := r.Access.ReadSecret(clusterdir.BackupKey)
-	if err != nil {
-		return nil, err
-	}
-	identities, err := age.ParseIdentities(bytes.NewReader(key))
-	if err != nil { // It may quote the key.
-		return nil, fmt.Errorf("%s contains no age identity", r.Dir.Path(clusterdir.BackupKey))
-	}
-	return identities, nil
 }
 
 // publicKey ends a sentence with the recipient of a key that init has made.

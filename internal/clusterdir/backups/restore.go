@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 	"github.com/strongroom/strongroom/internal/operate/backupfetch"
 )
 
@@ -67,7 +68,7 @@ func (s *restorer) title(v clusterdir.View) string {
 }
 
 func (s *restorer) chooseArchive(v clusterdir.View) error {
-	whereFrom := "name an archive with its manifest; " + fetchCommand(s.Dir, "--from-store") + " gets them from an object store"
+	whereFrom := "name an archive with its manifest; " + s.Dir.Command("snapshot fetch", "--from-store") + " gets them from an object store"
 	s.path = s.Options.Restore
 	info, err := os.Stat(s.path)
 	begun := slices.ContainsFunc(v.Nodes, s.progress.owns)
@@ -82,12 +83,19 @@ func (s *restorer) chooseArchive(v clusterdir.View) error {
 	if err != nil {
 		return hints.With(fmt.Errorf("--restore: %w", err), whereFrom)
 	}
-	content, err := text.ReadFile(s.path + ".json")
+	s.manifest, err = readManifest(s.path)
 	if err != nil {
-		return hints.With(fmt.Errorf("read the archive's manifest: %w", err), whereFrom)
+		return hints.With(err, whereFrom)
 	}
-	s.manifest, err = snapshot.ParseManifest(content, filepath.Base(s.path))
-	return err
+	return nil
+}
+
+func readManifest(archive string) (snapshot.Manifest, error) {
+	content, err := text.ReadFile(archive + ".json")
+	if err != nil {
+		return snapshot.Manifest{}, fmt.Errorf("read the archive's manifest: %w", err)
+	}
+	return snapshot.ParseManifest(content, filepath.Base(archive))
 }
 
 // checkCluster refuses an archive that is not of the directory's cluster.
@@ -98,7 +106,7 @@ func (s *restorer) checkCluster() error {
 	}
 	m := s.manifest
 	cluster := s.Provider.Cluster()
-	const nameAnother = "name another archive; imagebuild snapshot list shows their clusters"
+	nameAnother := "name another archive; " + s.Dir.Command("snapshot list") + " shows their clusters"
 	switch {
 	case m.ClusterID == "":
 		return hints.With(fmt.Errorf("the manifest of %s contains no cluster id", s.path), nameAnother)
@@ -135,7 +143,7 @@ func (s *restorer) checkEmpty(ctx context.Context, v clusterdir.View) error {
 		case n.Is(operator.ServerUninitialized):
 		case s.progress.owns(n) && s.progress.Archive != s.manifest.Archive:
 			return hints.With(fmt.Errorf("the restore of %s on %s has not finished", s.progress.Archive, n.Name),
-				"name that archive again; to give it up, run "+resetCommand(n))
+				"name that archive again; to give it up, run "+s.resetCommand(n))
 		case !s.progress.owns(n) && s.mayHaveData(ctx, n):
 			keepers = append(keepers, n)
 		}
@@ -144,12 +152,13 @@ func (s *restorer) checkEmpty(ctx context.Context, v clusterdir.View) error {
 		return nil
 	}
 	return hints.With(fmt.Errorf("nothing is restored, because there is still data on %s", strings.Join(clusterdir.Names(keepers), ", ")),
-		"bring that data back with "+s.Dir.Command("up")+" or imagebuild node recover; to continue a restore from another computer, copy "+
-			ProgressFile+" from there; to destroy the data, run "+resetCommand(keepers[0]))
+		"bring that data back with "+s.Dir.Command("up")+" or "+s.Dir.Command("node recover")+
+			"; to continue a restore from another computer, copy "+
+			ProgressFile+" from there; to destroy the data, run "+s.resetCommand(keepers[0]))
 }
 
-func resetCommand(n clusterdir.Node) string {
-	return "imagebuild node reset --abandon --node " + n.Host()
+func (s *restorer) resetCommand(n clusterdir.Node) string {
+	return s.Dir.Command("node reset", "--abandon", "--node", n.Host())
 }
 
 func (s *restorer) mayHaveData(ctx context.Context, n clusterdir.Node) bool {
@@ -165,7 +174,7 @@ func (s *restorer) mayHaveData(ctx context.Context, n clusterdir.Node) bool {
 
 // checkArchive decrypts and verifies the whole archive.
 func (s *restorer) checkArchive(ctx context.Context) error {
-	identities, err := backupKey(s.Run)
+	identities, err := credentials.ReadIdentities(s.Run, clusterdir.BackupKey)
 	if err != nil {
 		return err
 	}
@@ -193,5 +202,5 @@ func (s *restorer) checkNewest(ctx context.Context) error {
 		return nil
 	}
 	return hints.With(fmt.Errorf("%s has %s, which is newer than all archives in %s", newer[0].Place, newer[0].Archive, s.Options.Restore),
-		"get it with "+fetchCommand(s.Dir, "--from-store", "--newest")+"; to restore an older archive, name its file")
+		"get it with "+s.Dir.Command("snapshot fetch", "--from-store", "--newest")+"; to restore an older archive, name its file")
 }

@@ -23,8 +23,8 @@ import (
 
 // This file reaches the seal and the object stores of node.hcl from a workstation.
 
-// cloudSite is a site whose user has a login of their own, which it returns as NAME=VALUE.
-type cloudSite interface {
+// cloudProvider is a provider whose user has a login of their own, which it returns as NAME=VALUE.
+type cloudProvider interface {
 	Credentials(context.Context, *clusterdir.Run) ([]string, error)
 }
 
@@ -40,12 +40,12 @@ const sealStanza = `seal {{string .Type}} {
 
 // cloudSeal returns the stanza and the variables with which a server on this computer uses an archive's seal. They are empty
 // outside the clouds, and after an error.
-func cloudSeal(ctx context.Context, r *clusterdir.Run, n clusterdir.Node, m snapshot.Manifest) (stanza string, login []string, err error) {
-	site, inCloud := r.Provider.(cloudSite)
+func cloudSeal(ctx context.Context, r *clusterdir.Run, m snapshot.Manifest) (stanza string, login []string, err error) {
+	provider, inCloud := r.Provider.(cloudProvider)
 	if !inCloud || m.Content.Seal == "shamir" {
 		return "", nil, nil
 	}
-	content, err := r.Provider.NodeConfig(ctx, r, n)
+	content, err := nodeConfig(ctx, r)
 	if err != nil {
 		return "", nil, err
 	}
@@ -55,7 +55,7 @@ func cloudSeal(ctx context.Context, r *clusterdir.Run, n clusterdir.Node, m snap
 	if seal.Type != m.Content.Seal {
 		return "", nil, errors.Join(fmt.Errorf("the rehearsal has found no valid seal %q in node.hcl", m.Content.Seal), file.Err())
 	}
-	login, err = site.Credentials(ctx, r)
+	login, err = provider.Credentials(ctx, r)
 	if err != nil {
 		return "", nil, fmt.Errorf("the rehearsal cannot use the seal: %w", err)
 	}
@@ -76,13 +76,13 @@ func InStores(ctx context.Context, r *clusterdir.Run) (backupfetch.Offers, error
 	if err != nil {
 		return nil, err
 	}
-	k, err := learn(r, clusterdir.View{})
+	state, err := observe(r, clusterdir.View{})
 	if err != nil {
 		return nil, err
 	}
 	offers, err := backupfetch.InStores(ctx, blocks, user)
 	own := offers.Select(func(o backupfetch.ArchiveRef) bool {
-		return o.ClusterName == r.Provider.Cluster().Name && k.isOwn(o.ClusterID)
+		return o.ClusterName == r.Provider.Cluster().Name && state.isOwn(o.ClusterID)
 	})
 	if err == nil && len(own) == 0 && len(offers) > 0 {
 		return nil, hints.With(fmt.Errorf("%s has only archives of other clusters", offers[0].Place),
@@ -91,7 +91,8 @@ func InStores(ctx context.Context, r *clusterdir.Run) (backupfetch.Offers, error
 	return own, err
 }
 
-func storeBlocks(ctx context.Context, r *clusterdir.Run) ([]node.SnapshotSink, error) {
+// nodeConfig returns the node.hcl of the first machine, which need not exist. It may be nil.
+func nodeConfig(ctx context.Context, r *clusterdir.Run) ([]byte, error) {
 	location, err := r.Provider.Locate(ctx, r)
 	if err != nil {
 		return nil, err
@@ -104,7 +105,11 @@ func storeBlocks(ctx context.Context, r *clusterdir.Run) ([]node.SnapshotSink, e
 			first.Address = net.JoinHostPort(first.Address, strconv.Itoa(operator.DefaultPort))
 		}
 	}
-	content, err := r.Provider.NodeConfig(ctx, r, first)
+	return r.Provider.NodeConfig(ctx, r, first)
+}
+
+func storeBlocks(ctx context.Context, r *clusterdir.Run) ([]node.SnapshotSink, error) {
+	content, err := nodeConfig(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -135,8 +140,8 @@ func storeUser(ctx context.Context, r *clusterdir.Run) (snapshot.User, error) {
 	if err != nil {
 		return snapshot.User{}, err
 	}
-	if site, inCloud := r.Provider.(cloudSite); inCloud {
-		login, err := site.Credentials(ctx, r)
+	if provider, inCloud := r.Provider.(cloudProvider); inCloud {
+		login, err := provider.Credentials(ctx, r)
 		if err != nil {
 			return snapshot.User{}, err
 		}

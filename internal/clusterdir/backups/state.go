@@ -39,16 +39,16 @@ type State struct {
 
 // GetState reads only the view, so it works for every role.
 func GetState(_ context.Context, r *clusterdir.Run, v clusterdir.View) (State, error) {
-	k, err := learn(r, v)
+	state, err := observe(r, v)
 	if err != nil {
 		return State{}, err
 	}
-	s := State{Taken: k.taken.At, StayedSealed: k.rehearsed.Sealed}
-	if !k.rehearsed.Failed {
-		s.Rehearsed = k.rehearsed.At
+	s := State{Taken: state.taken.At, StayedSealed: state.rehearsed.Sealed}
+	if !state.rehearsed.Failed {
+		s.Rehearsed = state.rehearsed.At
 	}
 	if v.Serves() {
-		s.Tasks = k.tasks(r.Dir)
+		s.Tasks = state.tasks(r.Dir)
 	}
 	return s, nil
 }
@@ -63,31 +63,31 @@ type observedState struct {
 	active   clusterdir.Node
 }
 
-func learn(r *clusterdir.Run, v clusterdir.View) (observedState, error) {
+func observe(r *clusterdir.Run, v clusterdir.View) (observedState, error) {
 	record, err := r.Dir.Record()
-	k := observedState{clusterID: record.ClusterID}
+	state := observedState{clusterID: record.ClusterID}
 	for _, n := range v.Select(reportsBackups) {
 		reported := n.Status.Backups
-		k.merge(&k.taken, reported.Taken)
-		k.merge(&k.fetched, reported.Fetched)
-		k.merge(&k.rehearsed, reported.Rehearsed)
-		if n.IsActive() || k.settings == nil {
-			k.settings = reported
-			k.active = n
+		state.merge(&state.taken, reported.Taken)
+		state.merge(&state.fetched, reported.Fetched)
+		state.merge(&state.rehearsed, reported.Rehearsed)
+		if n.IsActive() || state.settings == nil {
+			state.settings = reported
+			state.active = n
 		}
 	}
-	return k, err
+	return state, err
 }
 
 func reportsBackups(n clusterdir.Node) bool { return n.Answers() && n.Status.Backups != nil }
 
-func (k observedState) isOwn(clusterID string) bool {
-	return k.clusterID == "" || k.clusterID == clusterID
+func (state observedState) isOwn(clusterID string) bool {
+	return state.clusterID == "" || state.clusterID == clusterID
 }
 
 // merge keeps the later event. One from the future counts only if there is no other.
-func (k observedState) merge(known *operator.BackupEvent, e operator.BackupEvent) {
-	if e.At.IsZero() || !k.isOwn(e.ClusterID) {
+func (state observedState) merge(known *operator.BackupEvent, e operator.BackupEvent) {
+	if e.At.IsZero() || !state.isOwn(e.ClusterID) {
 		return
 	}
 	isCredible := snapshot.Supersedes(known.At, time.Time{})
@@ -97,31 +97,33 @@ func (k observedState) merge(known *operator.BackupEvent, e operator.BackupEvent
 }
 
 // backupAge is measured by the clock that dates the backups.
-func (k observedState) backupAge() time.Duration { return k.active.Status.Time.Sub(k.taken.At) }
-
-func (k observedState) needsBackup() bool {
-	every := time.Duration(k.settings.EverySeconds) * time.Second
-	return k.backupAge().Abs() > every+maxLate
+func (state observedState) backupAge() time.Duration {
+	return state.active.Status.Time.Sub(state.taken.At)
 }
 
-func (k observedState) needsCopy() bool {
-	isOutdated := k.fetched.At.IsZero() || k.taken.At.Sub(k.fetched.At) > maxUncopied
-	return isOutdated && !k.settings.InStore
+func (state observedState) needsBackup() bool {
+	every := time.Duration(state.settings.EverySeconds) * time.Second
+	return state.backupAge().Abs() > every+maxLate
 }
 
-func (k observedState) needsRehearsal() bool {
-	return k.rehearsed.Failed || time.Since(k.rehearsed.At).Abs() > maxUnrehearsed
+func (state observedState) needsCopy() bool {
+	isOutdated := state.fetched.At.IsZero() || state.taken.At.Sub(state.fetched.At) > maxUncopied
+	return isOutdated && !state.settings.InStore
+}
+
+func (state observedState) needsRehearsal() bool {
+	return state.rehearsed.Failed || time.Since(state.rehearsed.At).Abs() > maxUnrehearsed
 }
 
 // awaitsTimer reports whether new machines have yet to look into their store, as after a rollout in a cloud.
-func (k observedState) awaitsTimer() bool {
-	status := k.active.Status
+func (state observedState) awaitsTimer() bool {
+	status := state.active.Status
 	justStarted := status.Gate != nil && status.Time.Sub(status.Gate.Time) < maxLate
-	return k.settings.InStore && k.taken.At.IsZero() && justStarted && !k.settings.Failing
+	return state.settings.InStore && state.taken.At.IsZero() && justStarted && !state.settings.Failing
 }
 
-func (k observedState) tasks(dir clusterdir.Directory) []clusterdir.Task {
-	if k.settings == nil || k.awaitsTimer() {
+func (state observedState) tasks(dir clusterdir.Directory) []clusterdir.Task {
+	if state.settings == nil || state.awaitsTimer() {
 		return nil
 	}
 	var tasks []clusterdir.Task
@@ -130,32 +132,28 @@ func (k observedState) tasks(dir clusterdir.Directory) []clusterdir.Task {
 	}
 	up := dir.Command("up")
 	switch {
-	case k.settings.Failing:
-		ask("The last backup has failed for at least one sink.", "imagebuild node logs --node "+k.active.Host()+" hostcheck-snapshot")
-	case k.taken.At.IsZero():
+	case state.settings.Failing:
+		ask("The last backup has failed for at least one sink.", dir.Command("node logs", "--node", state.active.Host(), "hostcheck-snapshot"))
+	case state.taken.At.IsZero():
 		ask("No node knows of a backup, so an admin should take one.", up)
-	case k.needsBackup():
-		ask(fmt.Sprintf("The last backup is %s old, so an admin should take another.", inWords(k.backupAge())), up)
+	case state.needsBackup():
+		ask(fmt.Sprintf("The last backup is %s old, so an admin should take another.", inWords(state.backupAge())), up)
 	}
-	if k.needsCopy() {
+	if state.needsCopy() {
 		which := "All backups"
-		if !k.fetched.At.IsZero() {
-			which += " since " + k.fetched.At.Format(time.DateOnly)
+		if !state.fetched.At.IsZero() {
+			which += " since " + state.fetched.At.Format(time.DateOnly)
 		}
 		ask(which+" lie only on the nodes, and would be lost with them. An admin should fetch them daily, or add an object store.",
-			fetchCommand(dir))
+			dir.Command("snapshot fetch"))
 	}
 	switch {
-	case k.rehearsed.Failed:
+	case state.rehearsed.Failed:
 		ask("The last rehearsal of a restore has FAILED, so the backups may be unusable. An admin should repeat it.", up)
-	case k.needsRehearsal():
+	case state.needsRehearsal():
 		ask(fmt.Sprintf("No restore was rehearsed in the last %s. An admin should do that, on Linux.", inWords(maxUnrehearsed)), up)
 	}
 	return tasks
-}
-
-func fetchCommand(dir clusterdir.Directory, flags ...string) string {
-	return clusterdir.Quote(append([]string{"imagebuild", "snapshot", "fetch", string(dir)}, flags...)...)
 }
 
 func inWords(d time.Duration) string {

@@ -74,12 +74,19 @@ func withActiveNode(ctx context.Context, r *clusterdir.Run, do func(context.Cont
 	return err
 }
 
-// errNoBackups has the text with which the nodes of all releases refuse a snapshot.
 var errNoBackups = errors.New("node.hcl has no snapshot block")
 
-func lacksBlock(err error) bool {
-	refusal, refused := errors.AsType[*operator.Error](err)
-	return refused && refusal.Message == errNoBackups.Error()
+// lacksBlock reports whether a request has failed because node.hcl has no snapshot block. The status alone cannot show
+// that, because early images report no backups even if they take them. The refusal alone cannot either, because a node
+// also refuses after it has stepped down.
+func lacksBlock(ctx context.Context, v clusterdir.View, failure error) bool {
+	wasRefused := failure != nil && operator.ErrorOf(failure).Code == operator.Refused
+	if !wasRefused {
+		return false
+	}
+	now, err := nodeclient.Status(ctx, v.Select(clusterdir.Node.IsActive)[0].Node)
+	isComplete := err == nil && len(now.Problems) == 0
+	return isComplete && now.Server.State == operator.ServerActive && now.Backups == nil
 }
 
 // take succeeds if at least one sink has the backup. The status shows the others.
@@ -92,7 +99,7 @@ func take(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error {
 func takeIntoSinks(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (sinks []string, err error) {
 	active := v.Select(clusterdir.Node.IsActive)[0]
 	result, err := nodeclient.Call[snapshot.Result](ctx, active.Node, operator.Snapshot, nil, nodeclient.Options{})
-	if lacksBlock(err) {
+	if lacksBlock(ctx, v, err) {
 		return nil, errNoBackups
 	}
 	if err != nil {
@@ -125,9 +132,9 @@ func answering(v clusterdir.View) []*nodeclient.Node {
 }
 
 // offers returns the cluster's own archives.
-func (k observedState) offers(ctx context.Context, v clusterdir.View) (backupfetch.Offers, error) {
+func (state observedState) offers(ctx context.Context, v clusterdir.View) (backupfetch.Offers, error) {
 	offers, err := backupfetch.OnNodes(ctx, answering(v))
-	return offers.Select(func(o backupfetch.ArchiveRef) bool { return k.isOwn(o.ClusterID) }), err
+	return offers.Select(func(o backupfetch.ArchiveRef) bool { return state.isOwn(o.ClusterID) }), err
 }
 
 func copyNewest(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error {
@@ -137,19 +144,19 @@ func copyNewest(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error
 	}
 	warn(r, backupfetch.Report(ctx, answering(v), r.Dir.Path(CopiesDir), newest))
 	if settings := v.Select(clusterdir.Node.IsActive)[0].Status.Backups; settings != nil && !settings.InStore {
-		r.Say("Later backups lie only on the nodes until you fetch them, so run this daily: " + fetchCommand(r.Dir))
+		r.Say("Later backups lie only on the nodes until you fetch them, so run this daily: " + r.Dir.Command("snapshot fetch"))
 	}
 	return nil
 }
 
 func fetchNewest(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (snapshot.Manifest, error) {
 	var none snapshot.Manifest
-	k, err := learn(r, v)
+	state, err := observe(r, v)
 	if err != nil {
 		return none, err
 	}
-	offers, unlisted := k.offers(ctx, v)
-	if len(offers) == 0 && lacksBlock(unlisted) {
+	offers, unlisted := state.offers(ctx, v)
+	if len(offers) == 0 && lacksBlock(ctx, v, unlisted) {
 		return none, errNoBackups
 	}
 	fetched, err := offers.Newest().Fetch(ctx, r.Dir.Path(CopiesDir))

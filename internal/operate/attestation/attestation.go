@@ -48,7 +48,7 @@ const (
 // Checks returns the names of the checks that can be waived.
 func Checks() []string { return []string{Image, Endorsement, Authority} }
 
-// Check vets a machine. It changes nothing, requires the role holder, and works while the gate is closed.
+// Check attests a machine. It changes nothing, requires the role holder, and works while the gate is closed.
 func Check(ctx context.Context, node *nodeclient.Pinned, p Policy) (Result, error) {
 	document, machine, err := quote(ctx, node)
 	if err != nil {
@@ -94,7 +94,7 @@ func Check(ctx context.Context, node *nodeclient.Pinned, p Policy) (Result, erro
 	return r, nil
 }
 
-// SendToAttested calls send with a connection on which the vetted TPM has just shown the vetted state again.
+// SendToAttested calls send with a connection on which the attested TPM has just shown the attested state again.
 func (r Result) SendToAttested(ctx context.Context, node *nodeclient.Pinned, send func(*nodeclient.Node) error) error {
 	return node.OnOneConnection(ctx, func(one *nodeclient.Pinned) error {
 		document, machine, err := quote(ctx, one)

@@ -65,3 +65,15 @@ func readCAFile(path string) ([]*x509.Certificate, error) {
 	}
 	return cas, nil
 }
+
+// AddCAs trusts the CAs in files and directories, as [ReadCAs] reads them.
+func (p *Policy) AddCAs(paths ...string) error {
+	for _, path := range paths {
+		cas, err := ReadCAs(path)
+		if err != nil {
+			return fmt.Errorf("read the CAs of the TPMs: %w", err)
+		}
+		p.CAs = append(p.CAs, cas...)
+	}
+	return nil
+}

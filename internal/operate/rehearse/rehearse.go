@@ -134,7 +134,8 @@ func (r *run) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	if m := r.known.Manifest; m != nil && m.Server != id {
-		return hints.With(fmt.Errorf("the snapshot is from %s, but %s is %s", m.Server, r.Program, id), "pass a binary of the same server with --server FILE")
+		return hints.With(fmt.Errorf("the snapshot is from %s, but %s is %s", m.Server, r.Program, id),
+			"name a binary of the same server with imagebuild snapshot rehearse --server FILE")
 	}
 	r.server = &server{product: id, program: r.Program, limits: r.limits.listener, more: r.Config, environment: r.Environment}
 	if r.Passive { // With the archive's seal, the server would become active as soon as it had the data.

@@ -11,7 +11,6 @@ import (
 
 	version "github.com/hashicorp/go-version"
 
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -92,9 +91,9 @@ func (r *run) checkUnused(ctx context.Context) error {
 	case r.Overwrite == r.before && r.Overwrite != "":
 		return nil
 	case r.before == r.archive.clusterID():
-		return hints.With(fmt.Errorf("the target already is the cluster %s, from which the archive was taken", r.before), earlier+overwrite)
+		return r.wrongTarget(fmt.Errorf("the target already is the cluster %s, from which the archive was taken", r.before), earlier+overwrite)
 	case r.Overwrite != "":
-		return hints.With(fmt.Errorf("--replace-cluster names the cluster %s, but the target is %s", r.Overwrite, r.before), "check VAULT_ADDR")
+		return r.wrongTarget(fmt.Errorf("--replace-cluster names the cluster %s, but the target is %s", r.Overwrite, r.before), "check VAULT_ADDR")
 	}
 	used, err := r.inUse(ctx)
 	if err != nil {
@@ -102,13 +101,13 @@ func (r *run) checkUnused(ctx context.Context) error {
 		if r.archive.manifest == nil && vault.StatusCode(err) == http.StatusForbidden {
 			hint = earlier + "otherwise " + hint
 		}
-		return hints.With(fmt.Errorf("cannot determine whether the cluster %s is in use: %w", r.before, err), hint)
+		return r.wrongTarget(fmt.Errorf("cannot determine whether the cluster %s is in use: %w", r.before, err), hint)
 	}
 	if len(used) > 5 {
 		used = append(used[:5], fmt.Sprintf("%d more", len(used)-5))
 	}
 	if len(used) > 0 {
-		return hints.With(fmt.Errorf("the cluster %s is in use: it has %s", r.before, strings.Join(used, ", ")), "check VAULT_ADDR; "+overwrite)
+		return r.wrongTarget(fmt.Errorf("the cluster %s is in use: it has %s", r.before, strings.Join(used, ", ")), "check VAULT_ADDR; "+overwrite)
 	}
 	return nil
 }

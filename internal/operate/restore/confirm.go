@@ -27,7 +27,7 @@ func (r *run) mark(ctx context.Context) error {
 	}
 	r.marker = rand.Text()
 	if err := r.active.Write(ctx, markerPath, r.Token.Reveal(), map[string]string{"marker": r.marker}, nil); err != nil {
-		return hints.With(fmt.Errorf("cannot write the marker that confirms the restore: %w", err), "put a root token of the target into VAULT_TOKEN")
+		return r.wrongTarget(fmt.Errorf("cannot write the marker that confirms the restore: %w", err), "put a root token of the target into VAULT_TOKEN")
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
@@ -24,6 +25,9 @@ type Options struct {
 	Overwrite  string           // id of a cluster that may be overwritten although it is in use
 	Agents     *Agents          // report the free space of the nodes; nil: it is not checked
 	Free       int64            // on the data partition of a target with one node, if the caller knows it; 0: unknown
+	// TargetHint is the remedy for a wrong target or token, for a caller that has chosen both itself. Empty: the hints name
+	// the flags and variables of imagebuild snapshot restore.
+	TargetHint string
 	// AnySeal accepts a target whose seal has another type than the archive's. The caller restarts it with the right one.
 	AnySeal bool
 	// Confirm is called after the checks and before the first write. Its error ends the restore. It may be nil.
@@ -119,6 +123,10 @@ func (r *run) run(ctx context.Context) (_ Result, err error) {
 }
 
 func (r *run) printf(format string, args ...any) { r.Print(fmt.Sprintf(format, args...)) }
+
+func (r *run) wrongTarget(err error, hint string) error {
+	return hints.With(err, cmp.Or(r.TargetHint, hint))
+}
 
 // unchanged marks an error that occurred before the server had the whole archive.
 func unchanged(err error) error { return fmt.Errorf("nothing was restored: %w", err) }

@@ -78,7 +78,7 @@ func (r *run) checkKey(ctx context.Context, checked snapshot.Checked) error {
 		return hints.With(fmt.Errorf("the target's seal (%s) cannot decrypt the archive, which needs the key %q", r.seal, checked.Content.KeyID),
 			"start a new node with the seal block of the archive's cluster, and check that it may decrypt with that key")
 	case vault.StatusCode(err) == http.StatusForbidden:
-		return hints.With(err, "put a root token of the target into VAULT_TOKEN")
+		return r.wrongTarget(err, "put a root token of the target into VAULT_TOKEN")
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	default:

@@ -46,7 +46,7 @@ fingerprint, which the first error shows. The exit status is 1 if a BMC cannot b
 
 func newRackCheckCommand() *cobra.Command {
 	var f rackFlags
-	var contact contactFlags
+	var recorded preflightFlags
 	var limit time.Duration
 	c := &cobra.Command{
 		Use:   "check [MACHINE...]",
@@ -58,23 +58,23 @@ checked even without an image or a context. The exit status is 1 if something fa
   imagebuild rack check --save answers.json vault-2`,
 	}
 	f.register(c)
-	contact.register(c)
+	recorded.register(c)
 	commandline.Timeout(c, &limit, 5*time.Minute, "give up after this `TIME`")
 	c.RunE = func(c *cobra.Command, names []string) error {
 		if limit <= 0 {
 			return &usageError{c.CommandPath(), errors.New("--timeout must be greater than zero")}
 		}
-		if contact.replay != "" && len(names) > 0 {
+		if recorded.replay != "" && len(names) > 0 {
 			return &usageError{c.CommandPath(), errors.New("--replay shows the machines that were saved, so name none")}
 		}
 		ctx, cancel := context.WithTimeoutCause(c.Context(), limit, fmt.Errorf("no result within --timeout %s", limit))
 		defer cancel()
-		return contact.run(c, func(rec *preflight.Recording) (*preflight.Report, error) {
+		return recorded.run(c, func(rec *preflight.Recording) (*preflight.Report, error) {
 			report, err := rack.Check(ctx, rec, names, func() (rack.Candidate, error) { return f.candidate(c) })
 			return report, errors.Join(err, c.Context().Err())
 		})
 	}
-	return c
+	return f.onCluster(c, toContext)
 }
 
 // candidate is like open, but needs only the inventory.

@@ -16,10 +16,10 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
-func TestVettingPolicyAddsTheDirectoryToTheFlags(t *testing.T) {
+func TestAttestationPolicyAddsTheDirectoryToTheFlags(t *testing.T) {
 	dir := clusterdir.Directory(t.TempDir())
 	policy := func(arguments ...string) (attestation.Policy, error) {
-		var f vettingFlags
+		var f attestationFlags
 		c := new(cobra.Command)
 		f.register(c)
 		must.NoError(t, c.ParseFlags(arguments))

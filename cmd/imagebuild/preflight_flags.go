@@ -13,20 +13,20 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/preflight"
 )
 
-// contactFlags are the flags that the checks of racks and of clouds share.
-type contactFlags struct {
+// preflightFlags are the flags that the checks of racks and of clouds share.
+type preflightFlags struct {
 	format       *string
 	save, replay string
 }
 
-func (f *contactFlags) register(c *cobra.Command) {
+func (f *preflightFlags) register(c *cobra.Command) {
 	f.format = formatFlag(c, textOrJSON)
 	c.Flags().StringVar(&f.save, "save", "", "save the answers without secrets to `FILE`, for a bug report")
 	c.Flags().StringVar(&f.replay, "replay", "", "take the answers from a saved `FILE`, and connect to nothing")
 }
 
 // run runs a check, prints and saves its findings, and returns the error that sets the exit status.
-func (f *contactFlags) run(c *cobra.Command, check func(*preflight.Recording) (*preflight.Report, error)) error {
+func (f *preflightFlags) run(c *cobra.Command, check func(*preflight.Recording) (*preflight.Report, error)) error {
 	recording, err := f.recording(c)
 	if err != nil {
 		return err
@@ -56,7 +56,7 @@ func (f *contactFlags) run(c *cobra.Command, check func(*preflight.Recording) (*
 	return report.Err()
 }
 
-func (f *contactFlags) recording(c *cobra.Command) (*preflight.Recording, error) {
+func (f *preflightFlags) recording(c *cobra.Command) (*preflight.Recording, error) {
 	switch {
 	case f.save != "" && f.replay != "":
 		return nil, &usageError{c.CommandPath(), errors.New("--save and --replay are mutually exclusive")}

@@ -1,10 +1,7 @@
 package main
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"slices"
 	"strings"
 
@@ -16,20 +13,20 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/attestation"
 )
 
-// vettingFlags are the flags of the commands that trust a machine's TPM with a secret. These commands also have --attest.
-type vettingFlags struct {
+// attestationFlags are the flags of the commands that trust a machine's TPM with a secret. These commands also have --attest.
+type attestationFlags struct {
 	command     *cobra.Command
 	cas, waived []string
 }
 
-func (f *vettingFlags) register(c *cobra.Command) {
+func (f *attestationFlags) register(c *cobra.Command) {
 	f.command = c
 	c.Flags().StringArrayVar(&f.cas, "tpm-ca", nil, "trust the TPM manufacturers' CA certificates in `PATH`, a file or a directory; repeatable")
 	c.Flags().StringArrayVar(&f.waived, "waive", nil, "accept a machine that fails this `CHECK` ("+strings.Join(attestation.Checks(), ", ")+"); repeatable")
 }
 
 // policy adds what a cluster's directory contains to the flags and the images. dir may be empty.
-func (f *vettingFlags) policy(dir clusterdir.Directory, images []measure.Statement) (attestation.Policy, error) {
+func (f *attestationFlags) policy(dir clusterdir.Directory, images []measure.Statement) (attestation.Policy, error) {
 	for _, name := range f.waived {
 		if !slices.Contains(attestation.Checks(), name) {
 			err := fmt.Errorf("--waive: %q is not one of %s", name, strings.Join(attestation.Checks(), ", "))
@@ -37,26 +34,13 @@ func (f *vettingFlags) policy(dir clusterdir.Directory, images []measure.Stateme
 		}
 	}
 	p := attestation.Policy{Images: images, Waived: f.waived}
-	paths := slices.Clone(f.cas)
-	if dir != "" {
-		current, earlier, err := bake.Measurements(dir)
-		if err != nil {
-			return attestation.Policy{}, err
-		}
-		p.Images = slices.Concat(images, current)
-		p.Earlier = earlier
-		if _, err := os.Lstat(dir.Path(attestation.CADir)); !errors.Is(err, fs.ErrNotExist) {
-			paths = append(paths, dir.Path(attestation.CADir))
-		}
+	if err := p.AddCAs(f.cas...); err != nil {
+		return attestation.Policy{}, err
 	}
-	for _, path := range paths {
-		cas, err := attestation.ReadCAs(path)
-		if err != nil {
-			return attestation.Policy{}, fmt.Errorf("read the CAs of the TPMs: %w", err)
-		}
-		p.CAs = append(p.CAs, cas...)
+	if dir == "" {
+		return p, nil
 	}
-	return p, nil
+	return bake.ExtendPolicy(p, dir)
 }
 
 func attestFlag(c *cobra.Command, files *[]string) {
