@@ -114,7 +114,7 @@ func argsLenAtDash(c *cobra.Command) int {
 // choose prefers the command line to the shell, and the shell to the working directory.
 func (use clusterUse) choose(c *cobra.Command, args []string) (*connection, error) {
 	flag := selectingFlag(c)
-	if use.namesDirectory(args) {
+	if use.namesDirectory(c, args) {
 		if flag != "" {
 			return nil, fmt.Errorf("a directory has its own %s, so leave --%[1]s out", flag)
 		}
@@ -138,9 +138,10 @@ func (use clusterUse) choose(c *cobra.Command, args []string) (*connection, erro
 	return followShell(c, selected, enclosing)
 }
 
-func (use clusterUse) namesDirectory(args []string) bool {
+func (use clusterUse) namesDirectory(c *cobra.Command, args []string) bool {
+	isUsersCommand := strings.Contains(use.arguments, "-- COMMAND") && c.ArgsLenAtDash() == 0
 	switch {
-	case len(args) == 0 || args[0] == "":
+	case len(args) == 0 || args[0] == "" || isUsersCommand:
 		return false
 	case use.fallback == nil:
 		return true // Opening it explains what is wrong with it.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
@@ -62,6 +63,10 @@ func (t *nodeTarget) session(c *cobra.Command) (*nodeclient.Session, error) {
 	}
 	cluster := clusterOf(c)
 	s, err := cluster.session(t.file, t.context)
+	hasNoCluster := cluster.dir == "" && t.context == "" && len(selectedByShell(c, toContext)) == 0
+	if err != nil && hasNoCluster {
+		return nil, hints.With(err, "if the cluster has a directory, name it as the first argument")
+	}
 	if err != nil {
 		return nil, err
 	}

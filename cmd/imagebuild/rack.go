@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/node/validate"
 	"github.com/strongroom/strongroom/internal/operate/rollout"
+	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 	"github.com/strongroom/strongroom/internal/platform/baremetal"
 	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
 )
@@ -139,8 +140,19 @@ func (f *rackFlags) open(c *cobra.Command, lenient []validate.Phase) (*rack.Rack
 		}
 		printErrLine(c, time.Now().Format(time.TimeOnly)+" "+sentence)
 	}
-	r.Cluster = func() (quorum.API, error) { return rollout.FromEnvironment(r.APIPort(), 0) }
+	r.Cluster = func() (quorum.API, error) { return connectForRemoval(clusterOf(c), r.APIPort()) }
 	return r, nil
+}
+
+func connectForRemoval(cluster *connection, apiPort int) (quorum.API, error) {
+	if cluster.dir == "" {
+		return rollout.FromEnvironment(apiPort, 0)
+	}
+	server, err := cluster.server(clusterdir.RolloutLogin, vaultclient.Needs{})
+	if err != nil {
+		return nil, err
+	}
+	return rollout.FromMember(server, 0)
 }
 
 func newRackPlanCommand() *cobra.Command {

@@ -88,7 +88,7 @@ func (s *restorer) upload(ctx context.Context, _ clusterdir.View, t target) erro
 		return err
 	}
 	_, err = restore.Run(ctx, restore.Options{
-		Archive: s.path, Identities: identities, Address: t.address, Transport: t.transport,
+		Archive: s.path, Identities: identities, Address: t.connection.Address, Transport: t.connection.Transport,
 		Token: reference.NewSecret([]byte(s.progress.RootToken)), Free: int64(dataDisk(t.Node).Available),
 		Patience: s.Options.Timeout, Print: s.Say,
 		TargetHint: "run the command again; to begin anew, run " + s.resetCommand(t.Node),

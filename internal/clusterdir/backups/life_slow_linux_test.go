@@ -239,7 +239,7 @@ func (s *site) offerShareTooEarly() {
 	if target := must.Get(unsealer.Plan(s.t.Context()))[0]; !strings.Contains(fmt.Sprint(target.Err), "another cluster") {
 		s.t.Errorf("the temporary cluster would get alice's share: %v", target.Err)
 	}
-	if _, err := keyshares.Unseal(s.t.Context(), newTarget(s.run, v.Nodes[0]).server, []byte(s.bobShare), false); err == nil {
+	if _, err := keyshares.Unseal(s.t.Context(), must.Get(newTarget(v.Nodes[0])).server, []byte(s.bobShare), false); err == nil {
 		s.t.Error("the temporary cluster has kept bob's share")
 	}
 }

@@ -91,7 +91,7 @@ func (s *restorer) findTarget(ctx context.Context, v clusterdir.View) (target, e
 	case running[0].Is(operator.ServerDown):
 		return target{}, fmt.Errorf("%s: %s", running[0].Name, running[0].NotReadyReason())
 	}
-	return newTarget(s.Run, running[0]), nil
+	return newTarget(running[0])
 }
 
 // phaseOf returns an error while the node is between two phases.

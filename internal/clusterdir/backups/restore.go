@@ -131,7 +131,11 @@ func (s *restorer) hasFinished(ctx context.Context, v clusterdir.View) (bool, er
 	if s.progress.owns(serving[0]) && !hasGrown {
 		return false, nil
 	}
-	seal, err := newTarget(s.Run, serving[0]).seal(ctx)
+	t, err := newTarget(serving[0])
+	if err != nil {
+		return false, err
+	}
+	seal, err := t.seal(ctx)
 	return seal.ClusterID == s.manifest.ClusterID, err
 }
 

@@ -81,6 +81,10 @@ func (s *site) say(sentence string) {
 
 func (s *site) useNewComputer() {
 	s.contextFile = s.operators.ContextFile(s.operators.Issue(operator.Admin))
+	must.NoError(s.t, nodeclient.Update(s.contextFile, func(f *nodeclient.File) error {
+		f.Contexts["test"].ServerName = hostname
+		return nil
+	}))
 	if s.aliceShare.IsShare() {
 		must.NoError(s.t, keyshares.Folder(filepath.Join(filepath.Dir(s.contextFile), "shares", "test")).Put(s.aliceShare))
 	}

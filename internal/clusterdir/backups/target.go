@@ -1,14 +1,10 @@
 package backups
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
-	"net/http"
-	"net/url"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -16,32 +12,28 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/vaultclient"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
 // target is a node together with its server.
 type target struct {
 	clusterdir.Node
-	address   string
-	transport *http.Transport
-	server    *vault.Client
+	connection vaultclient.Connection
+	server     *vault.Client
 }
 
 // requestTime lets a slow machine initialise its server.
 const requestTime = 3 * time.Minute
 
-// newTarget uses only the port of api_addr, which may name a load balancer.
-func newTarget(r *clusterdir.Run, n clusterdir.Node) target {
-	var port string
-	if api, err := url.Parse(n.Status.APIAddr); err == nil {
-		port = api.Port()
+func newTarget(n clusterdir.Node) (target, error) {
+	connection, err := credentials.ServerOf(n, &tls.Certificate{})
+	if err != nil {
+		return target{}, err
 	}
-	t := target{Node: n, address: "https://" + net.JoinHostPort(n.Host(), cmp.Or(port, "443"))}
-	t.transport = n.ServerTransport(&tls.Certificate{})
-	t.transport.TLSClientConfig.ServerName = r.Provider.Cluster().Hostname
-	t.server = vault.Over(t.transport, t.address, requestTime)
-	return t
+	return target{Node: n, connection: connection, server: connection.Direct(requestTime)}, nil
 }
 
 type sealStatus struct {

@@ -72,10 +72,13 @@ func (a *Access) Server(v clusterdir.View) (vaultclient.Connection, error) {
 			return vaultclient.Connection{}, err
 		}
 	}
-	cluster, _ := a.connected()
-	transport := nodes[0].ServerTransport(&certificate)
-	transport.TLSClientConfig.ServerName = cluster.Hostname
-	return vaultclient.Connection{Address: serverAddress(nodes[0]), Transport: transport}, nil
+	return ServerOf(nodes[0], &certificate)
+}
+
+// ServerOf returns a connection without a token to the server of a node that answers.
+func ServerOf(n clusterdir.Node, certificate *tls.Certificate) (vaultclient.Connection, error) {
+	address, transport, err := n.ServerEndpoint(n.Status.APIAddr, certificate)
+	return vaultclient.Connection{Address: address, Transport: transport}, err
 }
 
 // BreakGlass issues an admin's certificate for the break-glass login.
