@@ -136,3 +136,20 @@ func TestMachineThatHasChangedSinceItsCheckGetsNoSecret(t *testing.T) {
 		wantText(t, vetted.SendToAttested(t.Context(), node, send), "has changed")
 	}
 }
+
+func TestSavedAttestationIsComparedWithEachImage(t *testing.T) {
+	m := boot(t, attesttest.Firmware{})
+	site := operatortest.NewSite(t)
+	node := site.Client(site.Start("first", m.node.Handlers()), operator.Holder)
+	document, _, err := quote(t.Context(), must.Get(node.Pin(t.Context())))
+	must.NoError(t, err)
+	failures := func(p Policy) int { return failedChecks(must.Get(p.Verify(document, appraise.Expectation{}))) }
+	own := m.policy.Images
+	newer := boot(t, attesttest.Firmware{Image: "newer"}).policy.Images
+	if failures(Policy{Images: slices.Concat(newer, own)}) != failures(m.policy) {
+		t.Error("the second image does not count")
+	}
+	if failures(Policy{Images: newer, Earlier: own}) <= failures(m.policy) {
+		t.Error("an earlier image counts")
+	}
+}
