@@ -1,30 +1,27 @@
 package imagelab
 
 import (
-	"crypto/ecdsa"
-	"crypto/elliptic"
-	"crypto/rand"
+	"crypto"
 	"crypto/tls"
 	"crypto/x509"
-	"crypto/x509/pkix"
-	"encoding/pem"
 	"fmt"
-	"net"
 	"net/netip"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
 )
 
 // Authority is the certificate authority of one lab. Its key stays in memory.
 type Authority struct {
-	key         *ecdsa.PrivateKey
-	certificate *x509.Certificate
-	pem         []byte
+	ca  pki.CA
+	pem []byte
 
 	mu         sync.Mutex
 	successors []*Authority
@@ -36,7 +33,7 @@ const (
 )
 
 // Key returns the CA's private key, so that another issuer can act as this CA.
-func (a *Authority) Key() *ecdsa.PrivateKey { return a.key }
+func (a *Authority) Key() crypto.Signer { return a.ca.Key }
 
 // NewAuthority generates a key and a self-signed CA certificate.
 func NewAuthority() (*Authority, error) { return newNamedAuthority("Strongroom lab authority") }
@@ -45,7 +42,7 @@ func NewAuthority() (*Authority, error) { return newNamedAuthority("Strongroom l
 func (a *Authority) Successor() (*Authority, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	next, err := newNamedAuthority(fmt.Sprint(a.certificate.Subject.CommonName, " ", len(a.successors)+2))
+	next, err := newNamedAuthority(fmt.Sprint(a.ca.Certificate.Subject.CommonName, " ", len(a.successors)+2))
 	if err == nil {
 		a.successors = append(a.successors, next)
 	}
@@ -53,34 +50,20 @@ func (a *Authority) Successor() (*Authority, error) {
 }
 
 func newNamedAuthority(name string) (*Authority, error) {
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil, fmt.Errorf("generate a key: %w", err)
-	}
-	now := time.Now()
-	template := &x509.Certificate{
-		Subject:               pkix.Name{CommonName: name},
-		NotBefore:             now.Add(-clockTolerance),
-		NotAfter:              now.Add(validity),
-		IsCA:                  true,
-		MaxPathLenZero:        true,
-		BasicConstraintsValid: true,
-		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
-	}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
-	if err != nil {
-		return nil, fmt.Errorf("create the CA certificate: %w", err)
-	}
-	certificate, err := x509.ParseCertificate(der)
+	pair, err := pki.New(name, time.Now().Add(validity))
 	if err != nil {
 		return nil, err
 	}
-	return &Authority{key: key, certificate: certificate, pem: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der})}, nil
+	ca, err := pair.CA()
+	if err != nil {
+		return nil, err
+	}
+	return &Authority{ca: ca, pem: pair.Certificate}, nil
 }
 
 // IssueFor issues a certificate for server and client authentication: the members of a cluster authenticate to one another.
 func (a *Authority) IssueFor(name string, addresses ...netip.Addr) (certificate, key []byte, err error) {
-	return a.IssueUntil(a.certificate.NotAfter, name, addresses...)
+	return a.IssueUntil(a.ca.Certificate.NotAfter, name, addresses...)
 }
 
 // Issue issues a certificate that expires with the authority.
@@ -91,34 +74,26 @@ func (a *Authority) Issue(name string) (Material, error) {
 
 // IssueUntil issues a certificate that expires at a given time, which may have passed.
 func (a *Authority) IssueUntil(end time.Time, name string, addresses ...netip.Addr) (certificate, key []byte, err error) {
-	private, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		return nil, nil, fmt.Errorf("generate a key: %w", err)
-	}
-	// Forwarded ports are on the host's loopback.
-	ips := []net.IP{net.IPv4(127, 0, 0, 1)}
+	names := []string{name, "localhost", "127.0.0.1"} // Forwarded ports are on the host's loopback.
 	for _, address := range addresses {
-		ips = append(ips, address.AsSlice())
+		names = append(names, address.String())
 	}
-	template := &x509.Certificate{
-		Subject:     pkix.Name{CommonName: name},
-		NotBefore:   a.certificate.NotBefore,
-		NotAfter:    end,
-		KeyUsage:    x509.KeyUsageDigitalSignature,
-		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
-		DNSNames:    []string{name, "localhost"},
-		IPAddresses: ips,
+	root := pki.Root{CA: a.ca}
+	for _, entry := range names { // A lab certifies any name, because drills need wrong ones.
+		if err := root.Nodes.Add(entry); err != nil {
+			return nil, nil, err
+		}
 	}
-	der, err := x509.CreateCertificate(rand.Reader, template, a.certificate, private.Public(), a.key)
+	private, err := nodekey.New()
+	if err != nil {
+		return nil, nil, err
+	}
+	signed, err := root.SignNode(private.Public(), names, time.Until(end))
 	if err != nil {
 		return nil, nil, fmt.Errorf("issue a certificate for %s: %w", name, err)
 	}
-	pkcs8, err := x509.MarshalPKCS8PrivateKey(private)
-	if err != nil {
-		return nil, nil, fmt.Errorf("encode a key: %w", err)
-	}
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
-		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: pkcs8}), nil
+	key, err = nodekey.Encode(private)
+	return certificates.Encode([]*x509.Certificate{signed}), key, err
 }
 
 // Credentials are the systemd credentials of a node: its node.hcl and its TLS material.

@@ -13,8 +13,10 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/catalogue/server"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap"
 	"github.com/strongroom/strongroom/internal/node/reference"
+	"github.com/strongroom/strongroom/internal/node/render"
 )
 
 // AgentRole is the role of the cert auth method with which the agents log in.
@@ -181,15 +183,18 @@ func insist(ctx context.Context, change func(context.Context) error) error {
 	})
 }
 
-// EnableAudit enables two audit devices of different types, as the catalogue requires. The server gives the journal 20 ms to accept its connection, which
+// EnableAudit enables the audit devices that a bootstrap would enable. The server gives the journal 20 ms to accept its connection, which
 // an emulated machine can miss, above all while others boot: it tries again.
 func EnableAudit(ctx context.Context, client *vault.Client) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
-	for path, options := range map[string]*vault.EnableAuditOptions{
-		"file":   {Type: "file", Options: map[string]string{"file_path": "/var/log/vault/audit.log"}},
-		"syslog": {Type: "syslog", Options: map[string]string{"tag": "vault"}},
-	} {
+	product, err := server.Find("vault")
+	if err != nil {
+		return err
+	}
+	for _, device := range render.AuditDevices(product, nil) {
+		path := device.Path()
+		options := &vault.EnableAuditOptions{Type: device.Type, Options: device.Options}
 		err := insist(ctx, func(ctx context.Context) error {
 			return client.Sys().EnableAuditWithOptionsWithContext(ctx, path, options)
 		})
