@@ -1,10 +1,10 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -12,6 +12,8 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform/lab"
 	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
 // labPlatforms are the platforms that need Linux.
@@ -19,52 +21,83 @@ func labPlatforms() []clusterdir.Platform {
 	return []clusterdir.Platform{lab.Containers{}, lab.Platform{}}
 }
 
-func newLabUnplugCommand() *cobra.Command {
-	c := &cobra.Command{
-		Use:   "unplug DIR [MACHINE]",
-		Short: "Cut the power of the machines of a directory, or of one",
-		Long: `unplug stops the machines that "imagebuild up DIR" has started on this computer, without a shutdown. They keep
-their disks, and "imagebuild up DIR" brings them back.`,
-		Example: `  imagebuild lab unplug try try-2
-  imagebuild lab unplug try`,
-		Args: labDirectoryAnd(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			lab, err := lab.Open(clusterdir.Directory(args[0]))
-			if err != nil {
-				return err
-			}
-			done := "The power is off. To switch it on again, run: " + clusterdir.Directory(args[0]).Command("up")
-			if len(args) == 1 {
-				return confirmAndDo(c, "Cut the power of all machines of "+args[0]+".", done, lab.Stop)
-			}
-			m, err := lab.Find(args[1])
-			if err != nil {
-				return err
-			}
-			return confirmAndDo(c, "Cut the power of "+m.Name+".", done, func(ctx context.Context) error { return lab.CutPower(ctx, m) })
-		},
-	}
-	return commandline.Changes(c, commandline.Change{What: "the lab of a directory: cuts the power of machines"})
+// directoryLab is the [labTarget] of a cluster's directory. The user has the cluster's keys.
+type directoryLab struct {
+	command *cobra.Command
+	dir     clusterdir.Directory
+	lab     lab.Lab
 }
 
-func newLabRemoveCommand() *cobra.Command {
-	c := &cobra.Command{
-		Use:   "remove DIR",
-		Short: "Destroy the machines of a directory, and their data",
-		Long: `remove destroys the machines that "imagebuild up DIR" has started on this computer. The directory keeps its keys,
-its image and the backups that were fetched. The next "imagebuild up DIR" starts a new cluster, or restores a backup.`,
-		Example: `  imagebuild lab remove try`,
-		Args:    labDirectoryAnd(0),
-		RunE: func(c *cobra.Command, args []string) error {
-			lab, err := lab.Open(clusterdir.Directory(args[0]))
-			if err != nil {
-				return err
-			}
-			done := "The machines are destroyed. Delete the directory, or start anew with: " + clusterdir.Directory(args[0]).Command("up")
-			return confirmAndDo(c, "Destroy all machines of "+args[0]+", with the cluster's data.", done, lab.Remove)
-		},
+func (l directoryLab) nodes() ([]imagelab.NodeStatus, error) {
+	machines, err := l.lab.Machines()
+	var nodes []imagelab.NodeStatus
+	for _, m := range machines {
+		nodes = append(nodes, imagelab.NodeStatus{Name: m.Name, Console: l.lab.Console(m)})
 	}
-	return commandline.Changes(c, commandline.Change{What: "the lab of a directory: destroys its machines and their data"})
+	return nodes, err
+}
+
+func (l directoryLab) status() (imagelab.Status, error) {
+	return l.lab.Status(l.command.Context(), clusterOf(l.command).observe)
+}
+
+func (l directoryLab) printEnvironment() error {
+	variables, err := loginVariables(l.command)
+	return errors.Join(err, printEnvironment(l.command.OutOrStdout(), commandline.Text, variables))
+}
+
+func (l directoryLab) do(verb supervisor.Verb, name string) (string, error) {
+	ctx := l.command.Context()
+	switch verb {
+	case supervisor.Kill:
+		return "The power is off. To switch it on again, run: " + l.dir.Command("up") + "\n", l.lab.Kill(ctx, name)
+	case supervisor.Cut, supervisor.Heal, supervisor.PowerOff:
+		return "", l.lab.Inject(ctx, verb, name)
+	case supervisor.Start:
+		return l.start(name)
+	case supervisor.Replace:
+		return "", l.replace(name)
+	}
+	r, err := clusterOf(l.command).openPlatform()
+	if err != nil {
+		return "", err
+	}
+	session := l.lab.Drills(r, l.replace)
+	defer session.Close()
+	return supervisor.RunDrill(ctx, session, verb, name)
+}
+
+func (l directoryLab) start(name string) (string, error) {
+	r, err := clusterOf(l.command).openPlatform()
+	if err != nil {
+		return "", err
+	}
+	n, err := l.lab.Start(l.command.Context(), r, name)
+	switch {
+	case err != nil:
+		return "", err
+	case n.AwaitsHolders():
+		return fmt.Sprintf("%s runs, and is sealed. To unseal it, run: %s\n", name, l.dir.Command("unseal")), nil
+	}
+	return fmt.Sprintf("%s runs, and its server is %s.\n", name, n.Status.Server.State), nil
+}
+
+func (l directoryLab) replace(name string) error {
+	up := upFlags{options: clusterdir.Options{Replace: []string{name}, Timeout: 30 * time.Minute}}
+	return up.run(l.command)
+}
+
+func (l directoryLab) remove() error {
+	plan := commandline.Plan{Record: l.command.ErrOrStderr()}
+	plan.Step("Destroy all machines of %s, with the cluster's data.", l.dir)
+	if err := commandline.ConfirmPlan(l.command, plan); err != nil {
+		return err
+	}
+	if err := l.lab.Remove(l.command.Context()); err != nil {
+		return err
+	}
+	sayTo(l.command.OutOrStdout())("The machines are destroyed. Delete the directory, or start anew with: " + l.dir.Command("up"))
+	return nil
 }
 
 // newLabServeCommand is what up leaves in the background.
@@ -72,36 +105,9 @@ func newLabServeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    "serve DIR",
 		Hidden: true,
-		Args:   labDirectoryAnd(0),
+		Args:   oneDirectory,
 		RunE: func(c *cobra.Command, args []string) error {
 			return hypervisor.Lab(args[0]).Serve(c.Context(), slog.New(slog.NewTextHandler(c.ErrOrStderr(), nil)))
 		},
 	}
-}
-
-// labDirectoryAnd requires a directory, and accepts some further arguments.
-func labDirectoryAnd(optional int) cobra.PositionalArgs {
-	return func(c *cobra.Command, args []string) error {
-		switch {
-		case c.Flags().Changed("state"):
-			return &usageError{c.CommandPath(), errors.New("--state does not apply, because DIR contains the lab")}
-		case len(args) == 0:
-			return &usageError{c.CommandPath(), errors.New("want the directory of a cluster")}
-		case len(args) > 1+optional:
-			return &usageError{c.CommandPath(), fmt.Errorf("unexpected argument %q", args[1+optional])}
-		}
-		return nil
-	}
-}
-
-func confirmAndDo(c *cobra.Command, step, done string, do func(context.Context) error) error {
-	err := commandline.ConfirmPlan(c, commandline.Plan{Steps: []string{step}, Record: c.ErrOrStderr()})
-	if err != nil {
-		return err
-	}
-	if err := do(c.Context()); err != nil {
-		return err
-	}
-	sayTo(c.OutOrStdout())(done)
-	return nil
 }

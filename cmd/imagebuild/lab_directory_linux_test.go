@@ -1,10 +1,16 @@
 package main
 
 import (
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/platform/lab/drill"
+	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func TestLabCommandsSayWhatTheyDoWithoutATerminal(t *testing.T) {
@@ -19,4 +25,34 @@ func TestLabCommandsSayWhatTheyDoWithoutATerminal(t *testing.T) {
 			t.Errorf("%s: %v\n%s", name, err, out)
 		}
 	}
+}
+
+func TestLabCommandsChooseTheirLab(t *testing.T) {
+	dir := clusterdir.Directory(filepath.Dir(writeTemporary(t, "lab.hcl", "")))
+	must.NoError(t, os.Mkdir(dir.Path(clusterdir.KeysDir), 0o700))
+	must.NoError(t, os.WriteFile(dir.Path(clusterdir.BackupKey), nil, 0o600))
+	t.Chdir(string(dir))
+	t.Setenv("XDG_STATE_HOME", t.TempDir())
+	t.Setenv(drill.StateVariable, "")
+	expect := func(line string, wantCode int, want string) {
+		t.Helper()
+		if code, out, stderr := cli(strings.Split("lab "+line, " ")...); code != wantCode || !strings.Contains(out+stderr, want) {
+			t.Errorf("%s: exit status %d, %q, %q, want %q", line, code, out, stderr, want)
+		}
+	}
+	expect("status", exitOK, "The lab is off")
+	expect("status --format json", exitOK, `"nodes": []`)
+	expect("heal", exitFailure, "is off")
+	expect("log . try-9", exitFailure, `no node "try-9"`)
+	expect("kill . ", exitFailure, "the name of the node is empty")
+	expect("status . --state elsewhere", exitUsage, "--state does not apply")
+	expect("status --state elsewhere", exitFailure, "no lab is up")
+	expect("down", exitFailure, "no lab is up")
+	expect("down .", exitOK, "The machines are destroyed")
+
+	ofImage := must.Get(supervisor.DefaultDir())
+	must.NoError(t, os.MkdirAll(ofImage, 0o700))
+	must.NoError(t, os.WriteFile(filepath.Join(ofImage, "lab.lock"), nil, 0o600))
+	expect("remove --dry-run", exitOK, "machines of the lab in "+ofImage)
+	expect("status .", exitOK, "The lab is off")
 }

@@ -8,11 +8,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform/lab/drill"
 	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
-func newLabDrillCommand(where func() (string, error)) *cobra.Command {
+func newLabDrillCommand() *cobra.Command {
 	var step string
 	var check bool
 	var format *string
@@ -22,16 +23,22 @@ func newLabDrillCommand(where func() (string, error)) *cobra.Command {
 		Long: `drill breaks the lab's cluster as the emergency NAME would, says what has happened, and names the procedure in
 docs/guides/emergencies.md. Without NAME, it lists the drills. A drill needs a lab of at least three nodes.
 
-You get a directory with what an operator holds: certificates, a key share, and a context for "imagebuild node". Where
-the procedure needs your cloud or your CA, --do has the lab carry that step out.
+In a directory, you use your own keys. With "lab up", you get what an operator holds: certificates, a key share, and a
+context. Only that lab stages changed-addresses, new-ca and full-disk. Where the procedure needs your cloud or your CA,
+--do has the lab carry that step out.
 
 An application writes to the cluster throughout. --finish ends the drill if all nodes are healthy voters, the logins
 work, and every acknowledged write is there. Otherwise it says what is missing, and exits with status 1.`,
 		Example: `  imagebuild lab drill
-  imagebuild lab drill lost-quorum
-  imagebuild lab drill --do new-machines
-  imagebuild lab drill --finish`,
-		ValidArgsFunction: completeArgument(completeDrills),
+  imagebuild lab drill try lost-quorum
+  imagebuild lab drill try --do new-machines
+  imagebuild lab drill try --finish`,
+		ValidArgsFunction: func(c *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+			if len(args) > 0 && clusterdir.Is(args[0]) {
+				args = args[1:]
+			}
+			return completeArgument(completeDrills)(c, args, typed)
+		},
 		RunE: func(c *cobra.Command, args []string) error {
 			verb, name, do := supervisor.CheckDrill, step, c.Flags().Changed("do")
 			action := "Check the cluster, and end the drill, on"
@@ -52,21 +59,21 @@ work, and every acknowledged write is there. Otherwise it says what is missing, 
 				verb, name = supervisor.StageDrill, args[0]
 				action = "Stage the emergency " + name + " in the cluster of"
 			}
-			if err := confirmInLab(c, where, action, ""); err != nil {
+			l, err := labOf(c)
+			if err != nil {
 				return err
 			}
-			reply, err := queryLab(c, where, verb, name, c.ErrOrStderr())
-			if err == nil {
-				_, err = fmt.Fprint(c.OutOrStdout(), reply.Text)
+			if err := confirmInLab(c, l, action, ""); err != nil {
+				return err
 			}
-			return err
+			return doInLab(c, l, verb, name)
 		},
 	}
 	c.Flags().StringVar(&step, "do", "", "have the lab carry out a `STEP` that you would do on your platform")
 	c.Flags().BoolVar(&check, "finish", false, "check that the cluster is whole again, and end the drill")
 	format = formatFlag(c, textOrJSON)
 	commandline.Renamed(c, "check", "finish")
-	return commandline.Changes(c, commandline.Change{
+	return commandline.Changes(onLab(c, "[NAME]"), commandline.Change{
 		What:       "the lab: breaks its cluster, or carries out a step of the repair",
 		Unattended: commandline.Acts,
 	})

@@ -14,7 +14,7 @@ func newProveCommand() *cobra.Command {
 }
 
 func newLabCommand() *cobra.Command {
-	return needsLinux("lab", "Run a cluster of virtual machines from a baked image, and inject faults")
+	return needsLinux("lab", "Inject faults into a cluster on this computer, and practise emergencies")
 }
 
 func labPlatforms() []clusterdir.Platform { return nil }

@@ -60,7 +60,7 @@ func TestBootShipsLogs(t *testing.T) {
 	underLoad(t, node)
 
 	await(t, node, "the audit log at the receiver", func() bool {
-		return strings.Contains(received(t, "SYSLOG_IDENTIFIER=vault"), fmt.Sprint("load/data/entry/", loadEntries()-1))
+		return strings.Contains(received(t, "SYSLOG_IDENTIFIER=vault-audit"), fmt.Sprint("load/data/entry/", loadEntries()-1))
 	})
 	await(t, node, "the use of a root token at the receiver", func() bool {
 		for line := range strings.Lines(received(t, "MESSAGE_ID=e1a7c40d5b7f4c0f8d3b6a92f0c85e77")) {

@@ -9,6 +9,9 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/vm"
 )
 
+// Console returns the path of the file with a machine's console.
+func (l Lab) Console(m vm.Machine) string { return l.machines.Console(m.Label) }
+
 // LastConsoleLine implements [vm.ConsoleReader].
 func (d driver) LastConsoleLine(m vm.Machine) string { return lastLine(d.Console(m)) }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/platform"
 	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 	"github.com/strongroom/strongroom/internal/platform/vm"
 )
 
@@ -51,10 +52,15 @@ func (d driver) Create(ctx context.Context, r *clusterdir.Run, m vm.Machine, see
 }
 
 func (d driver) SwitchOn(ctx context.Context, r *clusterdir.Run, m vm.Machine) error {
+	return d.start(ctx, r, m, false)
+}
+
+func (d driver) start(ctx context.Context, r *clusterdir.Run, m vm.Machine, withoutSeed bool) error {
 	placed, err := place(m)
 	if err != nil {
 		return err
 	}
+	placed.WithoutSeed = withoutSeed
 	placed.Alone = r.Provider.Cluster().Size == 1
 	return d.lab.SwitchOn(ctx, placed, d.commandLine(r.Program, "lab", "serve", string(d.lab)))
 }
@@ -67,15 +73,15 @@ func (driver) Tidy(vm.Machine) error { return nil }
 
 func (d driver) Console(m vm.Machine) string { return d.lab.Console(m.Label) }
 
-func place(m vm.Machine) (hypervisor.Machine, error) {
+func place(m vm.Machine) (supervisor.Machine, error) {
 	address, err := netip.ParseAddr(m.Address)
 	if err != nil || !network.Machines.Contains(address) {
-		return hypervisor.Machine{}, hints.With(fmt.Errorf("%s is not an address of the lab's machines", m.Address),
+		return supervisor.Machine{}, hints.With(fmt.Errorf("%s is not an address of the lab's machines", m.Address),
 			"choose one in "+network.Machines.String())
 	}
 	mac, err := net.ParseMAC(m.MAC)
 	if err != nil {
-		return hypervisor.Machine{}, err
+		return supervisor.Machine{}, err
 	}
-	return hypervisor.Machine{Name: m.Label, Address: address, MAC: network.MAC(mac)}, nil
+	return supervisor.Machine{Name: m.Label, Address: address, MAC: network.MAC(mac)}, nil
 }

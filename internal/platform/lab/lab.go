@@ -33,9 +33,12 @@ func Open(dir clusterdir.Directory) (Lab, error) {
 	return Lab{dir, hypervisor.Lab(state)}, err
 }
 
+// Machines returns the machines that up has created.
+func (l Lab) Machines() ([]vm.Machine, error) { return vm.Recorded(l.dir.Path(recordsFile)) }
+
 // Find returns the machine with a name.
 func (l Lab) Find(name string) (vm.Machine, error) {
-	all, err := vm.Recorded(l.dir.Path(recordsFile))
+	all, err := l.Machines()
 	if err != nil {
 		return vm.Machine{}, err
 	}
@@ -47,11 +50,6 @@ func (l Lab) Find(name string) (vm.Machine, error) {
 		names = append(names, m.Name)
 	}
 	return vm.Machine{}, hints.With(fmt.Errorf("the lab has no machine %q", name), "it has "+cmp.Or(strings.Join(names, ", "), "none yet"))
-}
-
-// CutPower stops one machine without a shutdown.
-func (l Lab) CutPower(ctx context.Context, m vm.Machine) error {
-	return l.machines.CutPower(ctx, m.Label)
 }
 
 // Stop cuts the power of all machines, and leaves no process behind.

@@ -35,6 +35,10 @@ type Options struct {
 	// Hardware may name a directory of the machine, for devices that a lab does not have. The container sees it as
 	// /run/hardware, and runs its attach.sh before systemd.
 	Hardware string
+	// WithoutSeed leaves the drive of the seed out.
+	WithoutSeed bool
+	// PowerButton is closed to have the container shut down. It may be nil.
+	PowerButton <-chan struct{}
 }
 
 // Root is the root file system of one boot.
@@ -98,8 +102,12 @@ func (m Machine) runEngine(ctx context.Context, root Root, o Options) error {
 		return err
 	}
 	defer group.Close()
+	seed := seedFile
+	if o.WithoutSeed {
+		seed = ""
+	}
 	engine := exec.CommandContext(ctx, "unshare", "--cgroup", "--mount", "--mount-proc",
-		"sh", "-c", engineScript, "engine.sh", filepath.Base(string(m)), root.Directory, root.Hash, initrdScript, o.Hardware)
+		"sh", "-c", engineScript, "engine.sh", filepath.Base(string(m)), root.Directory, root.Hash, initrdScript, o.Hardware, seed)
 	engine.Dir = string(m)
 	engine.Env = Environment()
 	engine.Stdout = o.Console
@@ -111,6 +119,23 @@ func (m Machine) runEngine(ctx context.Context, root Root, o Options) error {
 	}
 	runtime.LockOSThread() // Pdeathsig is sent when the starting thread ends.
 	defer runtime.UnlockOSThread()
-	err = engine.Run()
+	err = runWithButton(engine, o.PowerButton)
 	return errors.Join(err, removeGroup(group.Name()))
+}
+
+// runWithButton turns the power button into SIGTERM, on which the engine asks the container's systemd to power off.
+func runWithButton(engine *exec.Cmd, button <-chan struct{}) error {
+	if err := engine.Start(); err != nil {
+		return err
+	}
+	ended := make(chan struct{})
+	defer close(ended)
+	go func() {
+		select {
+		case <-button:
+			_ = engine.Process.Signal(syscall.SIGTERM) // It fails only if the engine has ended.
+		case <-ended:
+		}
+	}()
+	return engine.Wait()
 }

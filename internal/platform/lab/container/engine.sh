@@ -1,7 +1,7 @@
 #!/bin/sh
 # Becomes systemd-nspawn. It runs in the machine's directory, with mounts of its own. Descriptor 3 is the network namespace.
 set -eu
-name=$1 root=$2 root_hash=$3 initrd=$4 hardware=$5
+name=$1 root=$2 root_hash=$3 initrd=$4 hardware=$5 seed=$6
 umask 022
 
 mkdir -p var root
@@ -17,10 +17,10 @@ mount -t cgroup2 none /sys/fs/cgroup
 
 export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1 SYSTEMD_NSPAWN_LOCK=0
 exec nsenter --net=/proc/self/fd/3 systemd-nspawn --quiet --register=no --keep-unit --settings=no --console=read-only \
-	--machine=node --hostname="$name" --uuid="$(cat machine-id)" \
+	--machine=node --hostname="$name" --uuid="$(cat machine-id)" --kill-signal=SIGRTMIN+4 \
 	--directory=/run/machine/root --read-only --link-journal=no --resolv-conf=off --timezone=off \
 	--network-namespace-path=/proc/self/fd/3 --capability=CAP_NET_ADMIN --drop-capability=CAP_AUDIT_CONTROL \
 	--bind=/run/machine/var:/var --bind=/run/machine/efi:/efi --bind-ro=/run/machine/cmdline:/run/cmdline \
-	--bind=/run/machine/disk.raw:/dev/vda --bind-ro=/run/machine/seed.iso:/dev/vdb \
+	--bind=/run/machine/disk.raw:/dev/vda ${seed:+"--bind-ro=/run/machine/$seed:/dev/vdb"} \
 	${hardware:+"--bind-ro=/run/machine/$hardware:/run/hardware"} \
 	/bin/sh -c "$initrd" initrd.sh

@@ -19,7 +19,8 @@ mount --bind /proc/sys/net /proc/sys/net
 for directory in block bus class dev devices kernel; do
 	mount -t tmpfs -o mode=755 none /sys/$directory
 done
-mkdir -p /sys/class/block/vdb /sys/dev/block
+mkdir -p /sys/class/block /sys/dev/block
+[ ! -e /dev/vdb ] || mkdir /sys/class/block/vdb
 ln -s ../../block/vda/vda1 "/sys/dev/block/$(stat -c %Hd:%Ld /efi)"
 [ ! -d /run/hardware ] || . /run/hardware/attach.sh
 

@@ -1,71 +1,54 @@
 package hypervisor
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"net"
 	"os"
-	"os/exec"
-	"syscall"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/platform/lab/container"
+	"github.com/strongroom/strongroom/internal/platform/lab/drill"
+	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
 const (
 	requestTimeout = time.Minute
-	maxMessage     = 64 << 10
 	pace           = 50 * time.Millisecond
 )
 
-// request asks only for the status if it is zero. Each connection carries one request and one reply.
-type request struct {
-	SwitchOn *Machine
-	CutPower string
-	Quit     bool
-}
-
-type reply struct {
-	Status Status
-	Error  string
-}
-
 // Status is zero while the background process does not run.
-type Status struct {
-	Proxy string   // the URL of the HTTP proxy that reaches the machines
-	On    []string // the names of the machines that have power
-	// Restarts counts, by name, how often each of them has restarted by itself since it was switched on.
-	Restarts map[string]int
+func (l Lab) Status(ctx context.Context) (supervisor.Power, error) {
+	reply, err := l.sendIfRunning(ctx, supervisor.Request{Verb: supervisor.Status})
+	if reply.Status == nil {
+		return supervisor.Power{}, err
+	}
+	return reply.Status.Power, err
 }
-
-// Status asks the background process.
-func (l Lab) Status(ctx context.Context) (Status, error) { return l.askIfRunning(ctx, request{}) }
 
 // SwitchOn starts a machine unless it is on. If necessary, it first runs the command, which must call [Lab.Serve].
-func (l Lab) SwitchOn(ctx context.Context, m Machine, command []string) error {
+func (l Lab) SwitchOn(ctx context.Context, m supervisor.Machine, command []string) error {
 	if err := l.ensureRunning(ctx, command); err != nil {
-		return hints.With(fmt.Errorf("start the lab: %w", err), "see "+l.path(logFile))
+		return hints.With(fmt.Errorf("start the lab: %w", err), "see "+l.path(supervisor.LogName))
 	}
-	_, err := l.ask(ctx, request{SwitchOn: &m})
+	_, err := l.Send(ctx, supervisor.Request{Verb: supervisor.Start, Machine: m})
 	return err
 }
 
 // CutPower stops a machine without a shutdown.
 func (l Lab) CutPower(ctx context.Context, name string) error {
-	_, err := l.askIfRunning(ctx, request{CutPower: name})
+	_, err := l.sendIfRunning(ctx, supervisor.Request{Verb: supervisor.Kill, Node: name})
 	return err
 }
 
 // Stop cuts the power of all machines, and waits until the background process has ended.
 func (l Lab) Stop(ctx context.Context) error {
-	if _, err := l.askIfRunning(ctx, request{Quit: true}); err != nil {
+	if _, err := l.sendIfRunning(ctx, supervisor.Request{Verb: supervisor.Down}); err != nil {
 		return err
 	}
 	return wait.Every(pace).For(requestTimeout).Retry(ctx, func() error {
@@ -81,19 +64,21 @@ func (l Lab) Stop(ctx context.Context) error {
 }
 
 func (l Lab) ensureRunning(ctx context.Context, command []string) error {
-	if _, err := l.ask(ctx, request{}); !isNotRunning(err) {
+	ping := func(ctx context.Context) error {
+		_, err := l.Send(ctx, supervisor.Request{Verb: supervisor.Status})
 		return err
 	}
-	log, err := os.OpenFile(l.path(logFile), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	if err := ping(ctx); !errors.Is(err, supervisor.ErrNoLab) {
+		return err
+	}
+	log, err := os.OpenFile(l.path(supervisor.LogName), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return err
 	}
 	defer log.Close()
-	process := exec.Command(command[0], command[1:]...)
+	process := supervisor.Command(command, container.Environment())
 	process.Dir = "/"
-	process.Env = container.Environment() // It outlives this command, so it must not keep a token.
 	process.Stderr = log
-	process.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	if err := process.Start(); err != nil {
 		return err
 	}
@@ -103,48 +88,36 @@ func (l Lab) ensureRunning(ctx context.Context, command []string) error {
 		_ = process.Wait() // The log has the reason.
 		cancel()
 	}()
-	return wait.Until(ctx, pace, func(ctx context.Context) error {
-		_, err := l.ask(ctx, request{})
-		return err
-	})
+	return wait.Until(ctx, pace, ping)
 }
 
-func isNotRunning(err error) bool {
-	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED)
+// LoadDrill implements [drill.Tracker]. A drill ends with the background process.
+func (l Lab) LoadDrill(ctx context.Context) (drill.Record, error) {
+	reply, err := l.sendIfRunning(ctx, supervisor.Request{Verb: supervisor.LoadDrill})
+	return reply.Drill, err
 }
 
-func (l Lab) askIfRunning(ctx context.Context, r request) (Status, error) {
-	status, err := l.ask(ctx, r)
-	if isNotRunning(err) {
-		return Status{}, nil
-	}
-	return status, err
+// SaveDrill implements [drill.Tracker].
+func (l Lab) SaveDrill(ctx context.Context, r drill.Record) error {
+	_, err := l.Send(ctx, supervisor.Request{Verb: supervisor.SaveDrill, Drill: r})
+	return err
 }
 
-func (l Lab) ask(ctx context.Context, r request) (Status, error) {
-	dir, err := os.Open(string(l))
-	if err != nil {
-		return Status{}, err
+func (l Lab) sendIfRunning(ctx context.Context, r supervisor.Request) (supervisor.Reply, error) {
+	reply, err := l.Send(ctx, r)
+	if errors.Is(err, supervisor.ErrNoLab) {
+		return supervisor.Reply{}, nil
 	}
-	defer dir.Close()
-	conn, err := net.Dial("unix", socketIn(dir))
-	if err != nil {
-		return Status{}, fmt.Errorf("connect to the lab in %s: %w", l, err)
+	return reply, err
+}
+
+// Send sends a request to the background process.
+func (l Lab) Send(ctx context.Context, r supervisor.Request) (supervisor.Reply, error) {
+	timeout := requestTimeout
+	if r.Verb == supervisor.PowerOff {
+		timeout += imagelab.PowerOffTimeout
 	}
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("the lab in %s has not replied within %s", l, timeout))
 	defer cancel()
-	context.AfterFunc(ctx, func() { conn.Close() })
-
-	var answer reply
-	err = json.NewEncoder(conn).Encode(r)
-	if err == nil {
-		err = json.NewDecoder(io.LimitReader(conn, maxMessage)).Decode(&answer)
-	}
-	if err != nil {
-		return Status{}, fmt.Errorf("ask the lab in %s: %w", l, cmp.Or(ctx.Err(), err))
-	}
-	if answer.Error != "" {
-		return Status{}, errors.New(answer.Error)
-	}
-	return answer.Status, nil
+	return supervisor.Send(ctx, string(l), r, io.Discard)
 }

@@ -5,14 +5,15 @@ import (
 	"io"
 
 	"github.com/strongroom/strongroom/internal/platform/lab/container"
+	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
 // Container returns the container with a name, which need not exist.
 func (l Lab) Container(name string) container.Machine { return container.Machine(l.path(name)) }
 
 // bootContainer gives each boot a new network namespace, so that neither addresses nor firewall rules outlast it.
-func (s *server) bootContainer(ctx context.Context, name string, console io.Writer) (bootEnd, error) {
-	lease, err := s.network.Lease(name, 0)
+func (s *server) bootContainer(ctx context.Context, m supervisor.Machine, console io.Writer) (*boot, error) {
+	lease, err := s.network.Lease(m.Name, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -20,8 +21,14 @@ func (s *server) bootContainer(ctx context.Context, name string, console io.Writ
 	if err != nil {
 		return nil, err
 	}
-	return func() (bool, error) {
+	button, press := context.WithCancel(context.Background())
+	pressButton := func(context.Context) error {
+		press()
+		return nil
+	}
+	options := container.Options{Network: namespace.File, Console: console, WithoutSeed: m.WithoutSeed, PowerButton: button.Done()}
+	return &boot{cable: namespace, pressButton: pressButton, awaitEnd: func() (bool, error) {
 		defer namespace.Close()
-		return s.lab.Container(name).Run(ctx, s.roots, container.Options{Network: namespace.File, Console: console})
-	}, nil
+		return s.lab.Container(m.Name).Run(ctx, s.roots, options)
+	}}, nil
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/porttest"
@@ -33,7 +34,7 @@ func TestLabReturnsAfterACrashWithItsProxyAndRunsOnlyOnce(t *testing.T) {
 	must.NoError(t, l.Stop(t.Context()))
 	must.NoError(t, os.Mkdir(string(l), 0o755))
 	port := strconv.Itoa(porttest.Reserve(t))
-	for _, leftover := range []string{portFile, socketFile, lockFile} {
+	for _, leftover := range []string{portFile, "control", lockFile} {
 		must.NoError(t, os.WriteFile(l.path(leftover), []byte(port), 0o600))
 	}
 	proxy, ended := serve(t, l)
@@ -59,7 +60,7 @@ func TestLabEndsWhenItsDirectoryIsDeleted(t *testing.T) {
 
 func TestFailedStartNamesTheLog(t *testing.T) {
 	l := Lab(t.TempDir())
-	if err := l.SwitchOn(t.Context(), Machine{}, []string{"false"}); err == nil || !strings.Contains(err.Error(), l.path(logFile)) {
+	if err := l.SwitchOn(t.Context(), supervisor.Machine{}, []string{"false"}); err == nil || !strings.Contains(err.Error(), l.path(supervisor.LogName)) {
 		t.Errorf("the error is %v", err)
 	}
 }
@@ -100,12 +101,7 @@ fi
 `
 
 func TestRestartsAreCountedUntilThePowerIsCut(t *testing.T) {
-	bin := t.TempDir()
-	must.NoError(t, os.WriteFile(filepath.Join(bin, "qemu-system-x86_64"), []byte(resettingQEMU), 0o755))
-	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
-	l := Lab(t.TempDir())
-	m := Machine{Name: "a", Address: netip.MustParseAddr("10.0.2.65")}
-	must.NoError(t, os.MkdirAll(l.path(m.Name, tpmDir), 0o700))
+	l, m := withQEMU(t, resettingQEMU)
 	_, ended := serve(t, l)
 	restarts := func() int { return must.Get(l.Status(t.Context())).Restarts[m.Name] }
 
@@ -115,6 +111,60 @@ func TestRestartsAreCountedUntilThePowerIsCut(t *testing.T) {
 	must.NoError(t, l.SwitchOn(t.Context(), m, nil))
 	if got := restarts(); got != 0 {
 		t.Errorf("a machine that was just switched on has restarted %d times", got)
+	}
+	must.NoError(t, l.Stop(t.Context()))
+	must.NoError(t, <-ended)
+}
+
+// withQEMU returns a lab with one machine, for which a script stands in.
+func withQEMU(t *testing.T, script string) (Lab, supervisor.Machine) {
+	bin := t.TempDir()
+	must.NoError(t, os.WriteFile(filepath.Join(bin, "qemu-system-x86_64"), []byte(script), 0o755))
+	t.Setenv("PATH", bin+":"+os.Getenv("PATH"))
+	l := Lab(t.TempDir())
+	m := supervisor.Machine{Name: "a", Address: netip.MustParseAddr("10.0.2.65")}
+	must.NoError(t, os.MkdirAll(l.path(m.Name, tpmDir), 0o700))
+	return l, m
+}
+
+// obedientQEMU prints its arguments on the console, and shuts down when its power button is pressed.
+const obedientQEMU = `#!/bin/sh
+echo "$@"
+exec <&3 >&3
+id=0
+while read -r command; do
+	id=$((id + 1))
+	echo '{"id": '$id', "return": {}}'
+	case $command in *system_powerdown*) break ;; esac
+done
+echo '{"event": "SHUTDOWN", "data": {"guest": true, "reason": "guest-shutdown"}}'
+`
+
+func TestVirtualMachineIsCutHealedAndShutDown(t *testing.T) {
+	l, m := withQEMU(t, obedientQEMU)
+	_, ended := serve(t, l)
+	after := func(verb supervisor.Verb, node string) supervisor.Power {
+		must.Get(l.Send(t.Context(), supervisor.Request{Verb: verb, Node: node}))
+		return must.Get(l.Status(t.Context()))
+	}
+	for _, m.WithoutSeed = range []bool{true, false} {
+		must.NoError(t, l.SwitchOn(t.Context(), m, nil))
+		if status := after(supervisor.Cut, m.Name); len(status.Cut) != 1 {
+			t.Errorf("after cut: %+v", status)
+		}
+		if status := after(supervisor.Heal, ""); len(status.Cut) != 0 || len(status.On) != 1 {
+			t.Errorf("after heal: %+v", status)
+		}
+		if status := after(supervisor.PowerOff, m.Name); len(status.On) != 0 {
+			t.Errorf("after poweroff: %+v", status)
+		}
+		arguments := string(must.Get(os.ReadFile(l.Console(m.Name))))
+		if strings.Contains(arguments, seedFile) == m.WithoutSeed {
+			t.Errorf("%+v has the arguments %s", m, arguments)
+		}
+	}
+	if _, err := l.Send(t.Context(), supervisor.Request{Verb: supervisor.Cut, Node: m.Name}); err == nil {
+		t.Error("a machine that is off was disconnected")
 	}
 	must.NoError(t, l.Stop(t.Context()))
 	must.NoError(t, <-ended)

@@ -1,8 +1,7 @@
 // Package hypervisor keeps machines in a directory, and runs them without privileges. A machine is a container, or a QEMU
 // machine with Secure Boot and a TPM.
 //
-// A background process owns the network and the machines that are on, and they lose their power when it ends. Unlike the
-// machines of package supervisor, they keep their files then.
+// The machines run in the background process of package supervisor. They lose their power when it ends, and keep their files.
 package hypervisor
 
 import (
@@ -10,22 +9,18 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/netip"
 	"os"
 	"path/filepath"
 
 	"github.com/strongroom/strongroom/internal/base/filelock"
 	"github.com/strongroom/strongroom/internal/platform/lab/container"
-	"github.com/strongroom/strongroom/internal/platform/lab/network"
 )
 
 // The files of a lab, and those in the directory of each machine.
 const (
-	lockFile   = "lock"
-	socketFile = "control"
-	logFile    = "lab.log"
-	portFile   = "proxy-port"
-	rootsDir   = "roots"
+	lockFile = "lock"
+	portFile = "proxy-port"
+	rootsDir = "roots"
 
 	consoleFile = "console.log"
 )
@@ -34,14 +29,6 @@ const (
 type Lab string
 
 func (l Lab) path(names ...string) string { return filepath.Join(string(l), filepath.Join(names...)) }
-
-// Machine is a machine's place on the network.
-type Machine struct {
-	Name    string
-	Address netip.Addr
-	MAC     network.MAC
-	Alone   bool // It is the only machine of its lab, so it may use all processors.
-}
 
 // Has reports whether a machine exists.
 func (l Lab) Has(name string) (bool, error) {
@@ -78,6 +65,3 @@ func (l Lab) lock() (*os.File, error) {
 	}
 	return file, nil
 }
-
-// socketIn avoids the limit of 107 bytes for the path of a socket.
-func socketIn(dir *os.File) string { return fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), socketFile) }

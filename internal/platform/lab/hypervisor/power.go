@@ -6,6 +6,8 @@ import (
 	"io"
 	"os"
 	"sync/atomic"
+
+	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
 // power lasts from the start of a machine until it is off, through its reboots.
@@ -13,6 +15,7 @@ type power struct {
 	cancel   context.CancelFunc
 	off      chan struct{}
 	restarts atomic.Int32
+	boot     atomic.Pointer[boot] // the current one
 }
 
 func (p *power) isOn() bool {
@@ -29,7 +32,9 @@ func (p *power) cut() {
 	<-p.off
 }
 
-func (s *server) switchOn(ctx context.Context, m Machine) error {
+func (s *server) switchOn(ctx context.Context, m supervisor.Machine) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if p := s.machines[m.Name]; p != nil && p.isOn() {
 		return nil
 	}
@@ -39,50 +44,63 @@ func (s *server) switchOn(ctx context.Context, m Machine) error {
 	}
 	s.network.Reserve(m.Name, m.Address, m.MAC)
 	ctx, cancel := context.WithCancel(ctx)
-	boot := func() (bootEnd, error) { return s.boot(ctx, m, console) }
-	awaitEnd, err := boot()
+	start := func() (*boot, error) { return s.boot(ctx, m, console) }
+	first, err := start()
 	if err != nil {
 		cancel()
 		console.Close()
 		return err
 	}
 	p := &power{cancel: cancel, off: make(chan struct{})}
+	p.boot.Store(first)
 	s.machines[m.Name] = p
 	go func() {
 		defer close(p.off)
 		defer console.Close()
 		defer cancel()
-		err := p.keepRunning(awaitEnd, boot)
+		err := p.keepRunning(start)
 		s.log.Info("the machine is off", "machine", m.Name, "error", cmp.Or(ctx.Err(), err))
 	}()
 	return nil
 }
 
-// bootEnd waits until a boot is over, and reports whether the machine restarts.
-type bootEnd func() (restarts bool, err error)
+// boot lasts until a machine stops or restarts.
+type boot struct {
+	cable       cable
+	pressButton func(context.Context) error
+	awaitEnd    func() (restarts bool, err error)
+}
 
-func (s *server) boot(ctx context.Context, m Machine, console io.Writer) (bootEnd, error) {
+// cable connects a machine to the lab's network.
+type cable interface {
+	Cut()
+	Heal()
+	IsCut() bool
+}
+
+func (s *server) boot(ctx context.Context, m supervisor.Machine, console io.Writer) (*boot, error) {
 	isContainer, err := s.lab.Container(m.Name).Exists()
 	if err != nil {
 		return nil, err
 	}
 	if isContainer {
-		return s.bootContainer(ctx, m.Name, console)
+		return s.bootContainer(ctx, m, console)
 	}
 	return s.bootQEMU(ctx, m, console)
 }
 
 // keepRunning boots a machine again after each restart.
-func (p *power) keepRunning(awaitEnd bootEnd, boot func() (bootEnd, error)) error {
+func (p *power) keepRunning(start func() (*boot, error)) error {
 	for {
-		restarts, err := awaitEnd()
+		restarts, err := p.boot.Load().awaitEnd()
 		if err != nil || !restarts {
 			return err
 		}
 		p.restarts.Add(1)
-		awaitEnd, err = boot()
+		next, err := start()
 		if err != nil {
 			return err
 		}
+		p.boot.Store(next)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/platform/lab/qemu"
+	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
 // The files in the directory of a virtual machine.
@@ -91,16 +92,19 @@ func (s *server) config(name string, console io.Writer) qemu.Config {
 }
 
 // bootQEMU starts a QEMU that exits when its guest resets.
-func (s *server) bootQEMU(ctx context.Context, m Machine, console io.Writer) (bootEnd, error) {
+func (s *server) bootQEMU(ctx context.Context, m supervisor.Machine, console io.Writer) (*boot, error) {
 	config := s.config(m.Name, console)
 	config.Alone = m.Alone
+	if m.WithoutSeed {
+		config.Extra = nil
+	}
 	running, err := qemu.Start(ctx, config)
 	if err != nil {
 		return nil, err
 	}
-	return func() (bool, error) {
+	return &boot{cable: running, pressButton: running.PowerButton, awaitEnd: func() (bool, error) {
 		defer running.Close()
 		how, err := running.Wait(ctx)
 		return how.Reason == "guest-reset", err
-	}, nil
+	}}, nil
 }

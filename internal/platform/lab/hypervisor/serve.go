@@ -2,31 +2,32 @@ package hypervisor
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"io"
 	"log/slog"
-	"maps"
-	"net"
 	"net/url"
 	"os"
-	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/platform/lab/container"
+	"github.com/strongroom/strongroom/internal/platform/lab/drill"
 	"github.com/strongroom/strongroom/internal/platform/lab/network"
+	"github.com/strongroom/strongroom/internal/platform/lab/supervisor"
 )
 
-// server is the background process. It handles one request at a time.
+// server implements [supervisor.Backend].
 type server struct {
-	lab      Lab
-	log      *slog.Logger
-	network  *network.Network
-	roots    *container.Roots
-	proxy    string
+	lab     Lab
+	log     *slog.Logger
+	network *network.Network
+	roots   *container.Roots
+	proxy   string
+	drills  *drill.Application
+
+	mu       sync.Mutex
 	machines map[string]*power
 }
 
@@ -47,14 +48,16 @@ func (l Lab) Serve(ctx context.Context, log *slog.Logger) error {
 		return err
 	}
 	defer s.roots.Close()
-	defer s.cutAll()
+	defer s.killAll()
+	s.drills = drill.NewApplication()
+	defer s.drills.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	go func() {
 		awaitDeletion(ctx, lock)
 		cancel()
 	}()
-	return s.listen(ctx)
+	return supervisor.Run(ctx, string(l), s)
 }
 
 // awaitDeletion also returns when the file has been moved, because the machines could not reboot then.
@@ -86,66 +89,34 @@ func (s *server) startProxy() (err error) {
 	return os.WriteFile(s.lab.path(portFile), []byte(location.Port()), 0o600)
 }
 
-func (s *server) listen(ctx context.Context) error {
-	dir, err := os.Open(string(s.lab))
-	if err != nil {
-		return err
+func (s *server) Handle(ctx context.Context, r supervisor.Request, _ io.Writer) (reply supervisor.Reply, err error) {
+	switch r.Verb {
+	case supervisor.Status:
+		reply.Status = &supervisor.Report{Power: s.status()}
+	case supervisor.Start:
+		err = s.switchOn(ctx, r.Machine)
+	case supervisor.LoadDrill:
+		reply.Drill, err = s.drills.LoadDrill(ctx)
+	case supervisor.SaveDrill:
+		err = s.drills.SaveDrill(ctx, r.Drill)
+	default:
+		err = supervisor.Unsupported(r.Verb)
 	}
-	defer dir.Close()
-	// Only the directory's mode keeps other users from the socket.
-	if err := errors.Join(dir.Chmod(0o700), os.RemoveAll(s.lab.path(socketFile))); err != nil {
-		return err
-	}
-	listener, err := net.Listen("unix", socketIn(dir))
-	if err != nil {
-		return err
-	}
-	defer listener.Close()
-	context.AfterFunc(ctx, func() { listener.Close() })
-	for {
-		conn, err := listener.Accept()
-		if errors.Is(err, net.ErrClosed) {
-			return nil
-		}
+	return reply, err
+}
+
+func (s *server) status() supervisor.Power {
+	status := supervisor.Power{Proxy: s.proxy, Restarts: map[string]int{}}
+	for _, name := range s.Names() {
+		p, err := s.running(name)
 		if err != nil {
-			return err
+			continue
 		}
-		if quit := s.handle(ctx, conn); quit {
-			return nil
-		}
-	}
-}
-
-func (s *server) handle(ctx context.Context, conn net.Conn) (quit bool) {
-	defer conn.Close()
-	_ = conn.SetDeadline(time.Now().Add(requestTimeout)) // It fails only for a closed connection.
-	var r request
-	if err := json.NewDecoder(io.LimitReader(conn, maxMessage)).Decode(&r); err != nil {
-		return false
-	}
-	var answer reply
-	if r.SwitchOn != nil {
-		if err := s.switchOn(ctx, *r.SwitchOn); err != nil {
-			answer.Error = err.Error()
+		status.On = append(status.On, name)
+		status.Restarts[name] = int(p.restarts.Load())
+		if p.boot.Load().cable.IsCut() {
+			status.Cut = append(status.Cut, name)
 		}
 	}
-	if p := s.machines[r.CutPower]; p != nil {
-		p.cut()
-	}
-	answer.Status.Proxy = s.proxy
-	answer.Status.Restarts = map[string]int{}
-	for _, name := range slices.Sorted(maps.Keys(s.machines)) {
-		if s.machines[name].isOn() {
-			answer.Status.On = append(answer.Status.On, name)
-			answer.Status.Restarts[name] = int(s.machines[name].restarts.Load())
-		}
-	}
-	_ = json.NewEncoder(conn).Encode(answer) // The client may have been interrupted.
-	return r.Quit
-}
-
-func (s *server) cutAll() {
-	for _, p := range s.machines {
-		p.cut()
-	}
+	return status
 }

@@ -32,7 +32,7 @@ func TestStateSet(t *testing.T) {
 func TestUnfit(t *testing.T) {
 	s := Status{Nodes: []NodeStatus{
 		{Name: "node-1", State: StateRunning, Verdict: "pass at member"}, {Name: "node-2", State: StateRunning, Verdict: "fail at boot"},
-		{Name: "node-3", State: stateOff}, {Name: "node-4", State: stateBooting},
+		{Name: "node-3", State: StateOff}, {Name: "node-4", State: StateBooting},
 	}}
 	if got := strings.Join(s.Failing(), " "); got != "node-2 node-4" {
 		t.Errorf("failing: %s", got)
@@ -45,7 +45,7 @@ func TestWriteStatus(t *testing.T) {
 		Image: "strongroom-vault 0.1.0", Seal: SealTransit, Initialised: true, Healthy: true, FailureTolerance: 1,
 		Nodes: []NodeStatus{
 			{Name: "node-1", State: StateRunning, Verdict: "pass at run", Role: "leader", Join: "ready", API: "127.0.0.1:1", Report: "https://127.0.0.1:2/report"},
-			{Name: "node-2", State: stateOff, Role: "follower"},
+			{Name: "node-2", State: StateOff, Role: "follower"},
 		},
 	}); err != nil {
 		t.Fatal(err)

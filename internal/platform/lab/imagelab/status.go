@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"text/tabwriter"
@@ -42,19 +43,24 @@ type NodeStatus struct {
 func (s Status) Failing() []string {
 	var names []string
 	for _, n := range s.Nodes {
-		if n.State != stateOff && !strings.HasPrefix(n.Verdict, string(check.Pass)+" ") {
+		if n.State != StateOff && !strings.HasPrefix(n.Verdict, string(check.Pass)+" ") {
 			names = append(names, n.Name)
 		}
 	}
 	return names
 }
 
+// IsOff reports whether no machine has power.
+func (s Status) IsOff() bool {
+	return !slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool { return n.State != StateOff })
+}
+
 // States of a node.
 const (
-	stateOff     = "off"
-	stateBooting = "booting"
+	StateOff     = "off"
+	StateBooting = "booting"
 	StateRunning = "running"
-	stateCut     = "cut"
+	StateCut     = "cut"
 )
 
 // statusTimeout limits the requests for one node's report and metrics together.
@@ -96,7 +102,7 @@ func (c *Cluster) Status(ctx context.Context) Status {
 }
 
 func (m *Member) status(ctx context.Context) NodeStatus {
-	s := NodeStatus{Name: m.name, State: stateOff, Address: m.Lease().Address.String(), Console: m.ConsoleLog()}
+	s := NodeStatus{Name: m.name, State: StateOff, Address: m.Lease().Address.String(), Console: m.ConsoleLog()}
 	n := m.Running()
 	if n == nil {
 		return s
@@ -108,9 +114,9 @@ func (m *Member) status(ctx context.Context) NodeStatus {
 	m.mu.Unlock()
 	switch {
 	case n.IsCut():
-		s.State = stateCut
+		s.State = StateCut
 	case document == nil:
-		s.State = stateBooting
+		s.State = StateBooting
 	default:
 		s.State = StateRunning
 	}
@@ -125,7 +131,7 @@ func (m *Member) status(ctx context.Context) NodeStatus {
 		}
 	}
 	if document != nil {
-		if s.State == stateBooting {
+		if s.State == StateBooting {
 			s.State = StateRunning // it has rebooted, and nobody has waited for its verdict
 		}
 		s.Verdict = fmt.Sprintf("%s at %s", document.Verdict, document.Stage)
@@ -161,12 +167,14 @@ func WriteStatus(w io.Writer, s Status) error {
 	}
 	cluster := "not initialised"
 	switch {
+	case s.IsOff():
+		cluster = "off"
 	case s.Healthy:
 		cluster = fmt.Sprintf("healthy, failure tolerance %d", s.FailureTolerance)
 	case s.Initialised:
 		cluster = "not healthy"
 	}
-	_, err := fmt.Fprintf(w, "\nimage %s; seal %s; cluster %s\n", s.Image, s.Seal, cluster)
+	_, err := fmt.Fprintf(w, "\nimage %s; seal %s; cluster %s\n", dash(s.Image), dash(s.Seal), cluster)
 	return err
 }
 

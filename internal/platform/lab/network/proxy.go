@@ -34,7 +34,7 @@ func (n *Network) connect(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "this proxy only connects to the machines of the lab", http.StatusForbidden)
 		return
 	}
-	if !n.ethernet.isAttached(lease.MAC) { // Otherwise each command would wait for a machine that is off.
+	if !n.ethernet.isConnected(lease.MAC) { // Otherwise each command would wait for a machine that is off or cut.
 		reportSilence(w)
 		return
 	}

@@ -176,10 +176,11 @@ func (w *ethernetSwitch) forward(from MAC, frame []byte) {
 	}
 }
 
-func (w *ethernetSwitch) isAttached(mac MAC) bool {
+func (w *ethernetSwitch) isConnected(mac MAC) bool {
 	w.mu.RLock()
 	defer w.mu.RUnlock()
-	return w.cables[mac] != nil
+	cable := w.cables[mac]
+	return cable != nil && !cable.IsCut()
 }
 
 func (w *ethernetSwitch) fromHost(frame []byte) { w.forward(w.host, frame) }

@@ -36,12 +36,12 @@ func (n *Network) Plug(name string, l *Lease) error {
 
 // Namespace is a network namespace whose only port is on the segment.
 type Namespace struct {
-	File  *os.File
-	cable *Cable
+	File *os.File
+	*Cable
 }
 
 // Close removes the port.
-func (s Namespace) Close() error { return errors.Join(s.cable.Close(), s.File.Close()) }
+func (s Namespace) Close() error { return errors.Join(s.Cable.Close(), s.File.Close()) }
 
 // NewNamespace makes the network of a container. Its port eth0 has the MAC address of the lease, and is down.
 func (n *Network) NewNamespace(l *Lease) (s Namespace, err error) {

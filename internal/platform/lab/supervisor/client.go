@@ -2,6 +2,7 @@ package supervisor
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -38,11 +39,8 @@ func Up(ctx context.Context, command []string, dir string, o imagelab.ClusterOpt
 		return nil, fmt.Errorf("use a socket pair: %w", err)
 	}
 	defer conn.Close()
-	cmd := exec.Command(command[0], command[1:]...)
-	// It outlives this command, so it must not keep a token.
-	cmd.Env = variables.OnlyLicense(os.Environ())
-	cmd.ExtraFiles = []*os.File{theirs}                  // inherited
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // gets no signals of the terminal
+	cmd := Command(command, variables.OnlyLicense(os.Environ()))
+	cmd.ExtraFiles = []*os.File{theirs} // inherited
 	err = cmd.Start()
 	theirs.Close()
 	if err != nil {
@@ -63,18 +61,33 @@ func Up(ctx context.Context, command []string, dir string, o imagelab.ClusterOpt
 		return nil, context.Cause(ctx)
 	}
 	if err != nil {
-		return nil, hints.With(fmt.Errorf("the lab's supervisor exited, and the lab is down: %w", err), "see "+filepath.Join(dir, logName)+", then remove the lab's files with `imagebuild lab down`")
+		return nil, hints.With(fmt.Errorf("the lab's supervisor exited, and the lab is down: %w", err), "see "+filepath.Join(dir, LogName)+", then remove the lab's files with `imagebuild lab remove`")
 	}
-	if last.Status != nil {
-		if err := json.NewEncoder(conn).Encode(request{Verb: "stay"}); err != nil {
-			return nil, fmt.Errorf("the lab's supervisor exited: %w", err)
-		}
+	if last.Status == nil {
+		return nil, last.err()
 	}
-	return last.Status, last.err()
+	if err := json.NewEncoder(conn).Encode(Request{Verb: "stay"}); err != nil {
+		return nil, fmt.Errorf("the lab's supervisor exited: %w", err)
+	}
+	return &last.Status.Status, last.err()
 }
 
-// Do sends a request to the supervisor of a state directory. Progress messages go to the writer.
+// Command prepares the background process, which gets no signals of the terminal. It outlives its caller, so the
+// environment must not contain a token.
+func Command(argv, environment []string) *exec.Cmd {
+	cmd := exec.Command(argv[0], argv[1:]...)
+	cmd.Env = environment
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	return cmd
+}
+
+// Do is [Send] for a request that names at most a node.
 func Do(ctx context.Context, dir string, verb Verb, node string, progress io.Writer) (Reply, error) {
+	return Send(ctx, dir, Request{Verb: verb, Node: node}, progress)
+}
+
+// Send sends a request to the supervisor of a state directory. Progress messages go to the writer.
+func Send(ctx context.Context, dir string, r Request, progress io.Writer) (Reply, error) {
 	conn, err := dial(dir)
 	if err != nil {
 		return Reply{}, err
@@ -82,7 +95,7 @@ func Do(ctx context.Context, dir string, verb Verb, node string, progress io.Wri
 	defer conn.Close()
 	stop := context.AfterFunc(ctx, func() { conn.SetDeadline(time.Now()) })
 	defer stop()
-	if err := json.NewEncoder(conn).Encode(request{verb, node}); err != nil {
+	if err := json.NewEncoder(conn).Encode(withEarlierFields(r)); err != nil {
 		return Reply{}, fmt.Errorf("connect to the lab: %w", err)
 	}
 	last, err := readReplies(conn, progress)
@@ -92,7 +105,7 @@ func Do(ctx context.Context, dir string, verb Verb, node string, progress io.Wri
 	if err != nil {
 		return Reply{}, fmt.Errorf("the lab is down: %w", err)
 	}
-	return last, last.err()
+	return last, cmp.Or(last.err(), checkUnderstood(r.Verb, last))
 }
 
 // TakeDown terminates a lab, or removes the files of a crashed one, and waits until they are removed.
@@ -132,7 +145,7 @@ func readReplies(conn io.Reader, progress io.Writer) (Reply, error) {
 		if err := decoder.Decode(&r); err != nil {
 			return Reply{}, err
 		}
-		if r.Done {
+		if r.Line == "" {
 			return r, nil
 		}
 		io.WriteString(progress, r.Line)

@@ -1,8 +1,10 @@
-// Package supervisor keeps a lab running after the command that started it has returned.
+// Package supervisor is the background process of a lab, its protocol and its client.
 //
-// `lab up` starts its own program again as a supervisor, in a new session. The supervisor owns the network, the machines and the server of the
-// transit seal; the kernel kills their processes when it ends (PR_SET_PDEATHSIG). Other commands connect to a socket in the state directory.
+// The process owns the lab's network and machines, and the kernel kills the machines when it ends. Commands connect to a
+// socket in the lab's state directory. Each connection carries one [Request], and the replies to it.
 //
-// The supervisor holds a lock on a file there, which the kernel releases when it ends: so the next command recognises the files of a crashed
-// lab, and removes them.
+// The labs differ only in how they begin and end:
+//
+//   - The lab of a cluster's directory begins without machines, and keeps their files. Package hypervisor calls [Run] for it.
+//   - The lab of an image initialises its own cluster, and removes its files when it ends. [Up] starts it, and [Serve] runs it.
 package supervisor

@@ -3,45 +3,87 @@ package supervisor
 import (
 	"encoding/json"
 	"io"
+	"net/netip"
 	"sync"
 
+	"github.com/strongroom/strongroom/internal/platform/lab/drill"
 	"github.com/strongroom/strongroom/internal/platform/lab/imagelab"
+	"github.com/strongroom/strongroom/internal/platform/lab/network"
 )
 
 // Verb is the action of a request.
 type Verb string
 
-// Verbs, and which of them act on a node.
+// The verbs of every lab.
 const (
 	Status   Verb = "status"
 	Down     Verb = "down"
-	Env      Verb = "env"
-	Kill     Verb = "kill"     // node
-	Start    Verb = "start"    // node
-	Cut      Verb = "cut"      // node
-	Heal     Verb = "heal"     // node, or all
-	Replace  Verb = "replace"  // node
-	PowerOff Verb = "poweroff" // node
+	Kill     Verb = "kill"
+	Start    Verb = "start"
+	Cut      Verb = "cut"
+	Heal     Verb = "heal" // without a node: all nodes
+	PowerOff Verb = "poweroff"
+)
 
+// The verbs that need the cluster's keys. Only the process of an image's lab has them.
+const (
+	Env        Verb = "env"
+	Replace    Verb = "replace"
 	StageDrill Verb = "drill"      // the drill in place of a node
 	DrillStep  Verb = "drill-step" // the step in place of a node
 	CheckDrill Verb = "drill-check"
 )
 
-// request is one line of JSON from a client. Up sends one when it has read the status, to leave the lab up.
-type request struct {
-	Verb Verb   `json:"verb"`
-	Node string `json:"node,omitempty"`
+// The verbs for a drill that runs in the user's commands, as it does on a directory.
+const (
+	LoadDrill Verb = "drill-load"
+	SaveDrill Verb = "drill-save"
+)
+
+// maxRequest leaves room for the record of a long drill.
+const maxRequest = 4 << 20
+
+// Request is one line of JSON from a client. Up sends one when it has read the status, to leave the lab up.
+type Request struct {
+	Verb    Verb         `json:"verb"`
+	Node    string       `json:"node,omitempty"`
+	Machine Machine      `json:"SwitchOn,omitzero"` // for Start on a directory
+	Drill   drill.Record `json:"drill,omitzero"`    // for SaveDrill
+}
+
+// Machine says how a machine of a directory is connected.
+type Machine struct {
+	Name        string
+	Address     netip.Addr
+	MAC         network.MAC
+	Alone       bool // It is the only machine of its lab, so it may use all processors.
+	WithoutSeed bool // Its seed is detached until it is switched off.
+}
+
+// Report is the result of [Status]. The lab of an image describes its cluster, and the lab of a directory its machines.
+type Report struct {
+	imagelab.Status
+	Power
+}
+
+// Power describes the machines of a directory.
+type Power struct {
+	Proxy string   // the URL of the HTTP proxy that reaches the machines
+	On    []string // the names of the machines that have power
+	Cut   []string // those of them that are disconnected
+	// Restarts counts, by name, how often each of them has restarted by itself since it was switched on.
+	Restarts map[string]int
 }
 
 // Reply is one line of JSON from the supervisor: a progress message, or, with Done, the result.
 type Reply struct {
-	Line   string           `json:"line,omitempty"` // progress message
-	Done   bool             `json:"done,omitempty"`
-	Error  string           `json:"error,omitempty"`
-	Status *imagelab.Status `json:"status,omitempty"`
-	Text   string           `json:"text,omitempty"` // for the user
-	Env    *Environment     `json:"env,omitempty"`
+	Line   string       `json:"line,omitempty"` // progress message
+	Done   bool         `json:"done,omitempty"`
+	Error  string       `json:"error,omitempty"`
+	Status *Report      `json:"status,omitempty"`
+	Drill  drill.Record `json:"drill,omitzero"`
+	Text   string       `json:"text,omitempty"` // for the user
+	Env    *Environment `json:"env,omitempty"`
 }
 
 // Environment configures a client of the cluster's API.

@@ -204,7 +204,7 @@ func (s *site) supervise(dir string) {
 	}()
 	must.Get(0, newReplyWriter(ours).encoder.Encode(upRequest{Dir: dir}))
 	must.Get(0, must.Get(readReplies(ours, s.t.Output())).err())
-	must.Get(0, newReplyWriter(ours).encoder.Encode(request{Verb: "stay"}))
+	must.Get(0, newReplyWriter(ours).encoder.Encode(Request{Verb: "stay"}))
 	s.t.Cleanup(func() {
 		must.Get(0, TakeDown(context.Background(), dir))
 		must.Get(0, <-done)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -23,7 +22,7 @@ const (
 	caName      = "ca.pem"       // CA certificate
 	contextName = "context.yaml" // for `imagebuild node`
 	drillName   = "drill"        // directory with the files of a drill
-	logName     = "lab.log"      // log of the supervisor
+	LogName     = "lab.log"      // log of the supervisor
 	maxLock     = 64             // bytes
 )
 
@@ -171,9 +170,15 @@ func removeIfEmpty(dir string) {
 	_ = syscall.Rmdir(dir)
 }
 
+// Exists reports whether a directory contains the lab of an image, which may have crashed.
+func Exists(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, lockName))
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
 // Clean removes the files of a crashed lab. It fails with a RunningError when a lab is up, and with ErrNoLab when there are none.
 func Clean(dir string) error {
-	if _, err := os.Lstat(filepath.Join(dir, lockName)); errors.Is(err, fs.ErrNotExist) {
+	if !Exists(dir) {
 		return ErrNoLab
 	}
 	s, err := lockState(dir)
@@ -181,43 +186,4 @@ func Clean(dir string) error {
 		return err
 	}
 	return s.remove()
-}
-
-// listen creates the control socket. The path of a socket is limited to 107 bytes, so it is bound relative to the directory's descriptor.
-func (s *state) listen() (net.Listener, error) {
-	dir, err := os.Open(s.dir)
-	if err != nil {
-		return nil, fmt.Errorf("open the lab's state directory: %w", err)
-	}
-	defer dir.Close()
-	listener, err := net.ListenUnix("unix", &net.UnixAddr{Net: "unix", Name: socketPath(dir)})
-	if err != nil {
-		return nil, fmt.Errorf("listen on the lab's socket: %w", err)
-	}
-	listener.SetUnlinkOnClose(false) // its path is invalid after dir.Close; remove deletes the socket
-	return listener, nil
-}
-
-func socketPath(dir *os.File) string {
-	return fmt.Sprintf("/proc/self/fd/%d/%s", dir.Fd(), socketName)
-}
-
-// dial connects to the supervisor of a state directory.
-func dial(dir string) (net.Conn, error) {
-	folder, err := os.Open(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, ErrNoLab
-	}
-	if err != nil {
-		return nil, fmt.Errorf("open the lab's state directory: %w", err)
-	}
-	defer folder.Close()
-	conn, err := net.Dial("unix", socketPath(folder))
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
-		return nil, ErrNoLab
-	}
-	if err != nil {
-		return nil, fmt.Errorf("connect to the lab: %w", err)
-	}
-	return conn, nil
 }

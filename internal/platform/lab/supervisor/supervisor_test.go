@@ -252,12 +252,12 @@ func TestDownLeavesNoEmptyDirectory(t *testing.T) {
 	dir := labDir(t)
 	s := must.Get(lockState(dir))
 	defer s.lock.Close()
-	listener := must.Get(s.listen())
+	listener := must.Get(listen(dir))
 	defer listener.Close()
 	go func() {
 		conn := must.Get(listener.Accept())
 		defer conn.Close()
-		must.Do(receive(bufio.NewReader(conn), &request{}))
+		must.Do(receive(bufio.NewReader(conn), &Request{}))
 		must.Do(s.clear())
 		must.Do(os.Remove(s.lock.Name()))
 		must.Do(newReplyWriter(conn).send(Reply{Done: true}))
@@ -270,7 +270,7 @@ func TestDownLeavesNoEmptyDirectory(t *testing.T) {
 func TestDownSucceedsIfTheSupervisorEndsWithoutAnAnswer(t *testing.T) {
 	dir := labDir(t)
 	s := must.Get(lockState(dir))
-	listener := must.Get(s.listen())
+	listener := must.Get(listen(dir))
 	defer listener.Close()
 	go func() {
 		must.Get(listener.Accept()).Close()
@@ -379,8 +379,9 @@ func FuzzReceive(f *testing.F) {
 	f.Add([]byte(`{"verb":"kill","node":"node-1"}` + "\n"))
 	f.Add([]byte("{}"))
 	f.Fuzz(func(t *testing.T, line []byte) {
-		s := &server{lab: &fake{cut: map[string]bool{}}, state: &state{dir: "/nowhere"}, cancel: func(error) {}, progress: newBroadcast()}
-		f := s.lab.(*fake)
+		f := &fake{cut: map[string]bool{}}
+		lab := &imageLab{Lab: f, drills: drill.OnImage(f, "/nowhere", nil), state: &state{dir: "/nowhere"}, progress: newBroadcast()}
+		s := server{lab, func(error) {}}
 		f.o.Log = slog.New(slog.DiscardHandler)
 		var out bytes.Buffer
 		s.handle(t.Context(), struct {
