@@ -164,7 +164,7 @@ func (k *connection) server(role string, needs vaultclient.Needs) (vaultclient.C
 		return none, err
 	}
 	k.logouts = append(k.logouts, login.Close)
-	server.Token = login.Token()
+	server.Token = login.Client.Token()
 	return server, nil
 }
 

@@ -3,7 +3,6 @@ package clusterdir
 import (
 	"context"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -106,14 +105,4 @@ type Login struct {
 	Environment []string
 	// Close revokes the token.
 	Close func()
-}
-
-// Token returns the token, for a client with other options.
-func (l *Login) Token() string {
-	for _, variable := range l.Environment {
-		if token, found := strings.CutPrefix(variable, "VAULT_TOKEN="); found {
-			return token
-		}
-	}
-	return ""
 }

@@ -75,7 +75,7 @@ func (u *up) rollOut(ctx context.Context, v clusterdir.View, files rollout.Files
 	if err != nil {
 		return err
 	}
-	server.Token = login.Token()
+	server.Token = login.Client.Token()
 	source, err := rollout.FromMember(server, rollout.DefaultAgentPort)
 	if err != nil {
 		return err

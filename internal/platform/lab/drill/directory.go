@@ -122,7 +122,7 @@ func (c *directoryCluster) login(ctx context.Context, role string) (string, erro
 		return "", fmt.Errorf("the login with the role %s fails: %w", role, err)
 	}
 	c.logouts = append(c.logouts, login.Close)
-	return login.Token(), nil
+	return login.Client.Token(), nil
 }
 
 func (c *directoryCluster) logout() {
