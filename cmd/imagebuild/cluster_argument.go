@@ -91,9 +91,23 @@ func onCluster(c *cobra.Command, use clusterUse) *cobra.Command {
 	}
 	c.RunE = func(c *cobra.Command, _ []string) error {
 		defer clusterOf(c).close()
+		if err := use.supplyImage(c); err != nil {
+			return err
+		}
 		return run(c, remaining)
 	}
 	return c
+}
+
+// supplyImage makes the directory's image the default of a command that takes IMAGE as an argument or with --image.
+func (use clusterUse) supplyImage(c *cobra.Command) error {
+	dir := clusterOf(c).dir
+	flag := c.Flag("image")
+	takesImage := flag != nil && strings.Contains(use.arguments, "IMAGE")
+	if dir == "" || !takesImage || flag.Changed {
+		return nil
+	}
+	return flag.Value.Set(dir.Path(clusterdir.ImageDir))
 }
 
 // onNodes is [onCluster] for a command that uses only the operator's API, and whose Use names its other arguments.
