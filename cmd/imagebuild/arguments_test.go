@@ -33,7 +33,7 @@ func TestTypingMistakesGetASuggestion(t *testing.T) {
 func TestEveryCommandIsInAGroup(t *testing.T) { docstest.Grouped(t, newRootCommand()) }
 
 func TestHelpShowsThePreferredSpellings(t *testing.T) {
-	for command, want := range map[string]string{"controls": `(default "immutable")`, "rollout": "imagebuild rollout IMAGE"} {
+	for command, want := range map[string]string{"controls": `(default "immutable")`, "rollout": "imagebuild rollout [DIR] IMAGE"} {
 		if _, out, _ := cli(command, "--help"); !strings.Contains(out, want) {
 			t.Errorf("%s --help lacks %s:\n%s", command, want, out)
 		}

@@ -27,7 +27,7 @@ func TestEveryCommandOnAClusterTakesItsDirectory(t *testing.T) {
 	// These commands, and those below them, work on images, files, accounts, or machines that have no directory.
 	exempt := []string{
 		"init", "adopt", "cloud", "controls", "diff", "help", "inspect", "lock", "metal", "netboot", "overlay", "prove", "report", "scan",
-		"verify", "version", "certificate create-ca", "certificate issue", "certificate request",
+		"verify", "version", "certificate create-ca", "certificate create-operator-ca", "certificate issue", "certificate request",
 		"node ca", "node check", "node context", "node seed", "rack discover", "lab rack", "lab serve", "lab supervise", "lab up",
 	}
 	commandtest.Walk(newRootCommand(), func(path string, c *cobra.Command) {
