@@ -235,11 +235,11 @@ func (a *Agent) loop(ctx context.Context, served <-chan error) error {
 			took := time.Since(began)
 			// The interval counts from the start of a verification.
 			pause = min(pause, a.Interval-took)
-			// Short pauses must not take a slow machine's processor from its server.
-			rest := min(restFactor*took, a.Interval)
+			rest := a.leastRest(took)
 			schedule(max(pause, rest))
 			again()
-			a.lastTick.Store(time.Now().UnixNano())
+			extraRest := max(rest-a.Interval, 0) // It is no sign that the loop hangs.
+			a.lastTick.Store(time.Now().Add(extraRest).UnixNano())
 			a.notify("WATCHDOG=1\nSTATUS=" + a.status())
 		}
 	}

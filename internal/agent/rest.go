@@ -30,3 +30,12 @@ func (a *Agent) rests(stage control.Stage, server Unit) bool {
 	unchanged := len(a.sources) == 0 && stage == a.steady.stage && server.Started == a.steady.server
 	return unchanged && time.Now().Before(a.steady.until)
 }
+
+// leastRest keeps short pauses from taking a slow machine's processor from its server. Where a verification takes longer
+// than the interval, the agent still rests for half of the time.
+func (a *Agent) leastRest(took time.Duration) time.Duration {
+	if took > a.Interval {
+		return min(took, maxSteadyRest)
+	}
+	return min(restFactor*took, a.Interval)
+}

@@ -150,6 +150,7 @@ func (a *Agent) verify(ctx context.Context, stage control.Stage) *report.Documen
 	a.steady = steady{}
 	began := time.Now()
 	d, err := a.Verify(limited, stage)
+	a.notify("WATCHDOG=1")
 	a.restAfter(time.Since(began))
 	a.drain()
 	if err != nil {

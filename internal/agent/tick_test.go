@@ -291,7 +291,7 @@ func TestSlowNodeIsVerifiedLessOftenWhileItsServerStarts(t *testing.T) {
 	for took, want := range map[time.Duration]time.Duration{
 		30 * time.Millisecond: settleInterval,
 		time.Second:           5 * time.Second,
-		20 * time.Second:      DefaultInterval,
+		20 * time.Second:      20 * time.Second,
 	} {
 		// The verification fails because the server's port is not open yet.
 		if pause := pauseAfter(t, took, check.Fail); pause != want {

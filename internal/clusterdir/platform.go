@@ -13,7 +13,8 @@ type Platform interface {
 	Draft(Settings) (Draft, error)
 	// Recognizes reports whether a directory contains this platform's files.
 	Recognizes(Directory) bool
-	// Open reads and checks those files. It needs no key, no image and no network.
+	// Open reads and checks those files. It needs no key, no image and no network. The result must also be a
+	// Provider of package platform.
 	Open(Directory) (Provider, error)
 }
 

@@ -39,6 +39,8 @@ type driver struct {
 	exchanged []string
 }
 
+var _ platform.Provider = provider{}
+
 // List implements [platform.Provider]. It asks only the BMCs of machines whose nodes do not answer.
 func (s provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (platform.Listing, error) {
 	if err := s.CheckRun(r); err != nil {

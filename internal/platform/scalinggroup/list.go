@@ -24,6 +24,8 @@ type driver struct {
 	wanted    target
 }
 
+var _ platform.Provider = (*Provider)(nil)
+
 // List implements [platform.Provider].
 func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (platform.Listing, error) {
 	seen, err := s.recentState(ctx, r)

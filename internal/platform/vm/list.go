@@ -29,6 +29,8 @@ type driver struct {
 	tasks []clusterdir.Task
 }
 
+var _ platform.Provider = (*Provider)(nil)
+
 // List implements [platform.Provider].
 func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (platform.Listing, error) {
 	if err := s.CheckRun(r); err != nil {
