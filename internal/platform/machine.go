@@ -15,7 +15,7 @@ type Machine struct {
 	Address string
 	// Hosts are those under which the cluster may list its node. They are empty where addresses are reused.
 	Hosts []string
-	// HasNodeID reports whether a node id is this machine's. It may be nil.
+	// HasNodeID reports whether a node id is this machine's. Only the existing machines of a [Group] require it.
 	HasNodeID func(string) bool
 
 	Power Power
@@ -34,7 +34,8 @@ type Machine struct {
 	IsBeingReplaced bool
 	Zone            string
 
-	// Problem blocks the plan, and Warning is shown in it, unless the plan destroys the machine.
+	// Problem blocks the plan, and Warning is shown in it, unless the plan destroys the machine. Unlike
+	// [Listing.Refusal], it still allows the replacement of another machine.
 	Problem error
 	Warning string
 }

@@ -29,8 +29,8 @@ type Listing struct {
 	// Finish follows the start of the cluster and the removals.
 	Finish []clusterdir.Step
 
-	// Blocked says why no machine may be created or destroyed.
-	Blocked  error
+	// Refusal says why no machine may be created or destroyed.
+	Refusal  error
 	Warnings []string
 	// BootWarnings are shown if the plan starts a machine.
 	BootWarnings []string
@@ -46,6 +46,7 @@ type Driver interface {
 	Create([]Machine) []clusterdir.Step
 	// PowerOn gets machines that are [Off].
 	PowerOn([]Machine) []clusterdir.Step
+	// Destroy may leave the deletion itself to Create or [Listing.Finish], and may start the successor itself.
 	Destroy(Destruction) clusterdir.Step
 }
 

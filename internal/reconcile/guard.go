@@ -66,7 +66,7 @@ func (g *Guard) checkAll(ctx context.Context, remaining []Action) error {
 	if len(shrinking) < 2 || g.neverStarted(v) {
 		return nil
 	}
-	return g.checkShrinking(ctx, shrinking)
+	return g.checkShrinking(ctx, v, shrinking)
 }
 
 // checkDisk returns an error if a machine's disk has something that is still needed. It requires no login.
@@ -74,9 +74,10 @@ func (g *Guard) checkDisk(ctx context.Context, v clusterdir.View, d platform.Des
 	isRestore := d.Reason == platform.Restore
 	cameBack := v.Serves() && !g.planned.Serves()
 	followsFirstStart := d.Reason == platform.Shrink && !g.inGroup
+	restartsRestore := d.ForRestore && g.inGroup // Its node may serve the temporary cluster.
 	showStatus := g.run.Dir.Command("status") + " shows the cluster"
 	switch {
-	case isRestore && v.NodeAt(d.Address).Serves():
+	case isRestore && v.NodeAt(d.Address).Serves() && !restartsRestore:
 		return hints.With(errors.New("its node serves, so its cluster is not lost"), showStatus)
 	case cameBack && !followsFirstStart:
 		return hints.With(errors.New("the cluster has begun to serve since the plan was made"), showStatus)
@@ -87,10 +88,10 @@ func (g *Guard) checkDisk(ctx context.Context, v clusterdir.View, d platform.Des
 }
 
 // checkShrinking waits until the cluster could lose all the machines, one after the other.
-func (g *Guard) checkShrinking(ctx context.Context, machines []platform.Machine) error {
+func (g *Guard) checkShrinking(ctx context.Context, v clusterdir.View, machines []platform.Machine) error {
 	var leaving []func(quorum.Member) bool
 	for _, m := range machines {
-		leaving = append(leaving, runsOn(m))
+		leaving = append(leaving, runsOn(v, m))
 	}
 	r := g.removal(listMachines(machines), g.run.Provider.Cluster().Size)
 	err := g.withLogin(ctx, r, func(r removal.Removal) error { return r.CheckAll(ctx, leaving) })
@@ -136,7 +137,7 @@ func (g *Guard) release(ctx context.Context, v clusterdir.View, d platform.Destr
 		}
 		return g.holdings(ctx, now, d.Machine), ctx.Err()
 	}
-	return g.withLogin(ctx, r, func(r removal.Removal) error { return r.Run(ctx, runsOn(d.Machine)) })
+	return g.withLogin(ctx, r, func(r removal.Removal) error { return r.Run(ctx, runsOn(v, d.Machine)) })
 }
 
 // removeDeadMember inspects no disk, because another machine may have the member's address by now.
@@ -214,11 +215,14 @@ func (g *Guard) sayAbout(name string) func(string) {
 	return func(sentence string) { g.run.Say(name + ": " + sentence) }
 }
 
-// runsOn also goes by the address of a healthy member, so that an unexpected id cannot make it look like no member.
-func runsOn(m platform.Machine) func(quorum.Member) bool {
+// runsOn also goes by the id that the machine's node reports, and by the address of a healthy member, so that an outdated
+// record cannot make the machine look like no member.
+func runsOn(v clusterdir.View, m platform.Machine) func(quorum.Member) bool {
+	n := v.NodeAt(m.Address)
 	return func(member quorum.Member) bool {
 		host, _, _ := net.SplitHostPort(member.Address)
-		answersThere := member.Healthy && host == m.Address
-		return answersThere || m.Runs(operator.Member{NodeID: member.ID, Host: host})
+		hasItsID := n.Answers() && n.Status.NodeID == member.ID
+		hasItsAddress := member.Healthy && host == m.Address
+		return hasItsID || hasItsAddress || m.Runs(operator.Member{NodeID: member.ID, Host: host})
 	}
 }

@@ -14,8 +14,18 @@ import (
 
 // MachinePlan says what happens to which machines. [phases] puts its parts in order, among the other actions.
 type MachinePlan struct {
-	PowerOn, Prepare, Add, Replace, Remove []Action
-	Guard                                  *Guard
+	// PowerOn lets existing machines boot. For a group, it renews what they need for that.
+	PowerOn []Action
+	// Prepare publishes a group's image, removes the members without a machine, and applies the template.
+	Prepare []Action
+	// Add starts the missing machines. It first destroys those in their way, which are no members of a cluster that serves.
+	Add []Action
+	// Replace destroys machines, and starts their successors.
+	Replace []Action
+	// Remove destroys the surplus machines, and ends with whatever must wait for that or for the first start.
+	Remove []Action
+
+	Guard *Guard
 	// Group is nil if an inventory names each machine.
 	Group *platform.Group
 	// Blocked says why the directory cannot be applied. up still switches on and unseals what it can, and then fails with it.
@@ -61,7 +71,7 @@ func PlanMachines(ctx context.Context, r *clusterdir.Run, v clusterdir.View, clu
 }
 
 func (p *machinePlanner) decide() {
-	refusal := p.listing.Blocked
+	refusal := p.listing.Refusal
 	switch {
 	case p.isGroup() && refusal != nil: // The machines may be those of another cluster.
 	case p.isRestore():

@@ -18,6 +18,7 @@ const (
 )
 
 // phases is the order of every plan. Each phase returns the actions that are due, which are usually none.
+// [MachinePlan] describes the phases that concern machines.
 var phases = []struct {
 	actions func(*planner) []Action
 	modes   mode
@@ -26,11 +27,11 @@ var phases = []struct {
 	{(*planner).powerOn, changing | reviving | restoring | frozen},
 	{(*planner).bake, changing | reviving | restoring},
 	{(*planner).prepare, changing | restoring},
-	{(*planner).sign, changing | reviving},                 // A reload may need the names of a new intermediate CA.
-	{(*planner).updateBeforeAdding, changing},              // The members' firewalls may have to admit the new machines.
-	{(*planner).replaceBrokenMachine, changing | reviving}, // The wait for a second broken machine would not end.
-	{(*planner).addMachines, changing | restoring},
-	{(*planner).replaceWorkingMember, changing | reviving}, // It goes only when all other machines are members.
+	{(*planner).sign, changing | reviving},                    // A reload may need the names of a new intermediate CA.
+	{(*planner).updateBeforeAdding, changing},                 // The members' firewalls may have to admit the new machines.
+	{(*planner).backUpAndReplaceBroken, changing | reviving},  // The wait for a second broken machine would not end.
+	{(*planner).addMachines, changing | reviving | restoring}, // A restore first destroys the earlier machines.
+	{(*planner).backUpAndReplaceWorking, changing | reviving}, // It goes only when all other machines are members.
 	{(*planner).restoreBackup, restoring},
 	{(*planner).backUpBeforeWaiting, changing}, // The wait for a dead machine does not end.
 	{(*planner).awaitRevival, reviving},
@@ -90,7 +91,15 @@ func (p *planner) update() []Action {
 	return slices.Concat(p.rollouts, p.reloads)
 }
 
-func (p *planner) addMachines() []Action { return p.machines.Add }
+// addMachines joins a repair only for a node that lacks its first certificate, because the wait for it would not end.
+func (p *planner) addMachines() []Action {
+	isUnsigned := func(n clusterdir.Node) bool { return n.Answers() && n.Status.Certificate == nil && p.stays(p.view, n) }
+	joinsRepair := p.replaces() && slices.ContainsFunc(p.view.Nodes, isUnsigned)
+	if p.mode == reviving && !joinsRepair {
+		return nil
+	}
+	return p.machines.Add
+}
 
 func (p *planner) restoreBackup() []Action { return actions(kindRestore, p.restore...) }
 

@@ -75,6 +75,7 @@ var events = map[string]func(*up, *observedState){
 		f.machines.Repairs = true
 	},
 	"erase":     func(_ *up, f *observedState) { f.machines.Replace = []Action{erase} },
+	"unsigned":  func(_ *up, f *observedState) { f.view.Nodes[2].Status.Certificate = nil },
 	"replace-c": func(u *up, _ *observedState) { u.Options.Replace = []string{"c"} },
 	"overdue":   func(_ *up, f *observedState) { f.backups = named("Copy") },
 	"joining":   func(_ *up, f *observedState) { f.view.Nodes[2].Status.Server.Role = "non-voter" },
@@ -138,6 +139,9 @@ func TestPlanChoosesTheStepsAndTheirOrder(t *testing.T) {
 		"replace-c erase failing":         "Bake Take Erase Wait",
 		"replace-c grow erase":            "Bake Install Wait Take Erase Wait",
 		"replace-c grow erase dead":       "Bake Take Erase Install Wait",
+
+		"blocked repair grow":          "Bake Take Erase Wait blocked",
+		"blocked repair grow unsigned": "Bake Take Erase Install Wait blocked",
 
 		"locked image":       "blocked",
 		"all-locked":         "blocked",

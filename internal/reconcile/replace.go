@@ -18,14 +18,15 @@ func (p *planner) replacesWorkingMember() bool {
 	return p.established && slices.ContainsFunc(p.view.Nodes, isWorkingMember)
 }
 
-func (p *planner) replaceBrokenMachine() []Action {
+// backUpAndReplaceBroken also rebalances a group, which happens only if nothing else is due.
+func (p *planner) backUpAndReplaceBroken() []Action {
 	if !p.replaces() || p.replacesWorkingMember() {
 		return nil
 	}
 	return p.replacement()
 }
 
-func (p *planner) replaceWorkingMember() []Action {
+func (p *planner) backUpAndReplaceWorking() []Action {
 	if !p.replaces() || !p.replacesWorkingMember() {
 		return nil
 	}

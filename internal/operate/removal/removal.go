@@ -79,6 +79,7 @@ func (r Removal) CheckAll(ctx context.Context, machines []func(quorum.Member) bo
 				return err
 			}
 			state.Members = slices.DeleteFunc(state.Members, runsOnMachine)
+			state.Tolerance = len(state.Members) // Autopilot's figure no longer applies, and the rule counts the voters itself.
 		}
 		return nil
 	})

@@ -64,7 +64,7 @@ func (s provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View
 	if err := p.examine(ctx, listing.Machines, r.Options.Replace); err != nil {
 		return platform.Listing{}, err
 	}
-	p.former, listing.Blocked = p.formerMachines()
+	p.former, listing.Refusal = p.formerMachines()
 	for _, m := range p.former {
 		listed := platform.FromInventory(m, v)
 		listed.Surplus = true

@@ -39,7 +39,7 @@ func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.Vie
 		return platform.Listing{}, err
 	}
 	listing := platform.Listing{Machines: p.listMachines(), Driver: p, Group: p.group(), File: s.dir.Path(RootFile),
-		HadCluster: !p.wanted.Bootstrap, Blocked: p.obstacle(), Warnings: p.warnings()}
+		HadCluster: !p.wanted.Bootstrap, Refusal: p.obstacle(), Warnings: p.warnings()}
 	if p.wanted.Bootstrap {
 		listing.Finish = []clusterdir.Step{{Title: "Turn the bootstrap off, so that no machine can start a second cluster.", Do: p.apply}}
 	}
@@ -99,8 +99,8 @@ func (p *driver) obstacle() error {
 	applied := p.seen.Applied
 	isRenamed := applied.Name != p.cluster.Name || applied.Hostname != p.cluster.Hostname
 	switch {
-	case p.seen.offline != nil && p.checkNamesToReplace() != nil:
-		return p.seen.offline // Only the cloud can tell whether the machine exists.
+	case p.seen.offline != nil && (p.wanted.Restore || p.checkNamesToReplace() != nil):
+		return p.seen.offline // Only the cloud can tell which machines exist.
 	case p.seen.offline != nil:
 		return nil // The check of the first step reports it.
 	case !p.seen.hasApplied() && p.allAreSilent():

@@ -2,6 +2,7 @@ package scalinggroup
 
 import (
 	"bytes"
+	"context"
 	"crypto/tls"
 	"errors"
 	"os"
@@ -122,7 +123,7 @@ func TestPlatformSuite(t *testing.T) {
 		s := newCluster(t, "a1", "a2", "b1", "b2", "c1")
 		s.edit("= 3", "= 5")
 		s.updateRecord(func(n *record) { n.Applied.Size = 5 })
-		return platformtest.Fixture{Run: s.run, View: s.view,
+		return platformtest.Fixture{Run: s.run, View: s.view, PrepareSteps: s.copyAppliedState,
 			Open:   func() clusterdir.Provider { return s.open() },
 			Shrink: func() { s.edit("= 5", "= 3") }}
 	})
@@ -148,7 +149,25 @@ func TestReaderPlansWithoutALoginOrAKey(t *testing.T) {
 	// The directory may not know the machine, and an empty plan would be a success.
 	s.run.Options.Replace = []string{"d1"}
 	expectError(t, s.plan().Blocked, "no credentials")
+	s.run.Options = clusterdir.Options{Restore: "archive"}
+	expectError(t, s.plan().Blocked, "no credentials")
 }
+
+func TestMachineOfAnUnfinishedRestoreCanBeReplaced(t *testing.T) {
+	s := newCluster(t, "a1")
+	s.updateRecord(func(n *record) { n.Applied.Restore = true })
+	s.run.Options = clusterdir.Options{Restore: "archive", Replace: []string{"a1"}}
+	s.open()
+	plan := must.Get(reconcile.PlanMachines(t.Context(), s.run, s.view, unchanged{view: s.view}))
+	must.NoError(t, plan.Add[0].Destroys.Release(t.Context()))
+}
+
+type unchanged struct {
+	reconcile.Cluster
+	view clusterdir.View
+}
+
+func (c unchanged) Observe(context.Context) (clusterdir.View, error) { return c.view, nil }
 
 func TestClientsHaveIPv4Addresses(t *testing.T) {
 	check := AskClients().Check

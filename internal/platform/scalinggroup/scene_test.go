@@ -162,6 +162,14 @@ func (s *scene) useTerraform() {
 	s.account.hidesAddresses = true
 }
 
+// copyAppliedState gives the scene the outputs of an apply.
+func (s *scene) copyAppliedState() {
+	applied := newScene(s.t)
+	applied.useTerraform()
+	must.NoError(s.t, applied.do())
+	must.NoError(s.t, writeFile(s.run.Dir, "terraform.tfstate", []byte(applied.read("terraform.tfstate"))))
+}
+
 // do plans, and runs the steps that do not wait for machines.
 func (s *scene) do() error {
 	work := s.plan()

@@ -42,13 +42,18 @@ func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.Vie
 	}
 	listing := platform.Listing{Driver: p, File: s.Written.Path, Finish: p.finishSteps()}
 	for _, m := range p.wanted.Machines {
-		listing.Machines = append(listing.Machines, p.describe(m))
-		listing.Blocked = errors.Join(listing.Blocked, p.checkPredecessor(m))
+		listed := p.describe(m)
+		isToBeReplaced := slices.Contains(r.Options.Replace, m.Name) && !listed.IsBeingReplaced
+		if !isToBeReplaced && !p.isRestore() { // While the records and the inventory disagree, a name may mean another machine.
+			listing.Refusal = errors.Join(listing.Refusal, listed.Problem, p.checkPredecessor(m))
+			listed.Problem = nil
+		}
+		listing.Machines = append(listing.Machines, listed)
 	}
 	for _, r := range p.former() {
 		m, err := p.describeFormer(r)
 		listing.Machines = append(listing.Machines, m)
-		listing.Blocked = errors.Join(listing.Blocked, err)
+		listing.Refusal = errors.Join(listing.Refusal, err)
 	}
 	return listing, nil
 }
@@ -143,8 +148,7 @@ func (p *driver) problem(m inventory.Machine, stage platform.Stage) error {
 func (p *driver) checkPredecessor(m inventory.Machine) error {
 	old := p.known[m.Address].Predecessor
 	isMember := old != nil && slices.ContainsFunc(p.view.Members(), func(member operator.Member) bool { return old.hasNodeID(member.NodeID) })
-	isRemovedFirst := slices.Contains(p.run.Options.Replace, m.Name) && !p.describe(m).IsBeingReplaced
-	if !isMember || isRemovedFirst {
+	if !isMember {
 		return nil
 	}
 	return hints.With(fmt.Errorf("the earlier machine of %s was given up, but it is a member of the cluster", m.Name),

@@ -27,6 +27,8 @@ type Machine struct {
 type Hypervisor interface {
 	// Check finds what this computer lacks for Create and SwitchOn.
 	Check(context.Context) error
+	// State is asked for each plan, also that of a user who is no admin, and its error ends the run. A machine without a
+	// record is zero, and is absent for a hypervisor that can be asked.
 	State(context.Context, Machine) (platform.Power, error)
 	// Restarts counts how often a machine has restarted by itself since it was switched on. It is 0 if that is unknown.
 	Restarts(context.Context, Machine) (int, error)

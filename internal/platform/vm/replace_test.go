@@ -126,3 +126,17 @@ func TestRestoreKeepsAMachineThatHasComeBackSinceThePlan(t *testing.T) {
 		requireError(t, work.Add[0].Do(t.Context()), "its cluster is not lost")
 	})
 }
+
+func TestNoMachineIsReplacedWhileTwoAddressesAreExchanged(t *testing.T) {
+	withModel(t, func(t *testing.T, m *model) {
+		m.start()
+		m.edit(first, "swapped")
+		m.edit(second, first)
+		m.edit("swapped", second)
+		work := m.plan(replacing("prod-1"))
+		requireError(t, work.Blocked, "prod-2 was created with the MAC address")
+		if len(work.Replace) > 0 {
+			t.Errorf("the plan contains: %s", work.Replace[0].Title)
+		}
+	})
+}

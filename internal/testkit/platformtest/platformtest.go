@@ -21,6 +21,8 @@ type Fixture struct {
 	Open func() clusterdir.Provider
 	// Shrink makes the directory ask for two machines less.
 	Shrink func()
+	// PrepareSteps provides what a step needs before it asks for the release of a machine. It may be nil.
+	PrepareSteps func()
 }
 
 // Run runs each test with a new fixture, on a simulated clock.
@@ -35,6 +37,8 @@ func Run(t *testing.T, newFixture func(*testing.T) Fixture) {
 		"a dead member keeps both surplus machines":           deadMemberKeepsBoth,
 		"a restore destroys only named machines":              restoreNeedsAllNames,
 		"a cluster that has come back keeps its machines":     returnedClusterStays,
+		"a member at another host is found by its id":         memberIsFoundByID,
+		"the platform's step obeys a refusal":                 stepObeysRefusal,
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { test(newScenario(t, newFixture(t))) })
@@ -111,11 +115,25 @@ func restoreNeedsAllNames(s *scenario) {
 }
 
 func returnedClusterStays(s *scenario) {
-	before := s.View
-	s.loseCluster()
-	s.Run.Options.Replace = s.names
+	s.requireRefusal(s.planOutdatedRestore(), "has begun to serve")
+}
+
+func stepObeysRefusal(s *scenario) {
+	if s.PrepareSteps != nil {
+		s.PrepareSteps()
+	}
+	step := destructive(s.planOutdatedRestore())[0]
+	s.requireError(step.Do(s.t.Context()), "has begun to serve")
+}
+
+func memberIsFoundByID(s *scenario) {
+	s.Run.Options.Replace = s.names[1:2]
 	plan := s.plan()
-	s.View = before
-	s.disconnect(0)
-	s.requireRefusal(plan, "has begun to serve")
+	const id = "after-a-reset"
+	s.raft.Servers[1].ID = id
+	s.View.Nodes[1].Status.NodeID = id
+	must.NoError(s.t, plan.Replace[0].Destroys.Release(s.t.Context()))
+	if s.raft.Server(id) != nil {
+		s.t.Error("the machine of a member was released")
+	}
 }

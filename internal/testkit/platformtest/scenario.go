@@ -64,6 +64,17 @@ func (s *scenario) loseCluster() {
 	s.Run.Options.Restore = "archive"
 }
 
+// planOutdatedRestore brings all machines except the first back after the plan.
+func (s *scenario) planOutdatedRestore() reconcile.MachinePlan {
+	before := s.View
+	s.loseCluster()
+	s.Run.Options.Replace = s.names
+	plan := s.plan()
+	s.View = before
+	s.disconnect(0)
+	return plan
+}
+
 func (s *scenario) leaveShareAt(host string) {
 	s.View.NodeAt(host).Status.Shares.Outstanding = []operator.OutstandingShare{{Owner: "bob", Kind: keyshares.UnsealKey}}
 }

@@ -4,7 +4,7 @@
 // the image, and then fetches its seed: node.hcl and the credentials, signed. It keeps the seed in a partition, so the
 // node never needs the server again. internal/node/install has the installer and the protocol.
 //
-// Nothing is destroyed on the inventory's word alone. guard.go compares the hardware with the records before a power
+// Nothing is destroyed on the inventory's word alone. identity.go compares the hardware with the records before a power
 // cut. The installer then reports what is on the disk and waits, and disk.go decides whether it may go on.
 //
 // Each run looks at the BMCs and the nodes, and does what is missing. Only what cannot be seen is recorded, above all
