@@ -58,16 +58,19 @@ func findsNoDifference(_ context.Context, f observedState) (observedState, error
 func TestNodesAreAskedAgainOnlyForAPlanThatIsCarriedOut(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") }))
 	defer server.Close()
+	otherSeal := observedState{signatures: []string{"Sign"}, record: clusterdir.Record{Seal: "other"}}
 	for name, c := range map[string]struct {
 		thirdNode          string
 		dryRun, update     bool
+		found              observedState
 		views, comparisons int
 	}{
-		"idle":            {thirdNode: "standby", views: 1, comparisons: 1},
-		"a dry run":       {thirdNode: "sealed", dryRun: true, views: 1, comparisons: 1},
-		"unexpected work": {thirdNode: "sealed", views: 2, comparisons: 2},
-		"a blocked plan":  {thirdNode: "locked", views: 2, comparisons: 2},
-		"an update":       {thirdNode: "standby", update: true, views: 2, comparisons: 1},
+		"idle":           {thirdNode: "standby", views: 1, comparisons: 1},
+		"a dry run":      {thirdNode: "sealed", dryRun: true, views: 1, comparisons: 1},
+		"a sealed node":  {thirdNode: "sealed", views: 2, comparisons: 1},
+		"a due backup":   {thirdNode: "standby", found: observedState{backups: named("Take")}, views: 2, comparisons: 2},
+		"a blocked plan": {thirdNode: "standby", found: otherSeal, views: 2, comparisons: 2},
+		"an update":      {thirdNode: "standby", update: true, views: 2, comparisons: 1},
 	} {
 		u := newUp(t, "bob")
 		u.Access = admitted{u.Access, server.URL}
@@ -80,7 +83,8 @@ func TestNodesAreAskedAgainOnlyForAPlanThatIsCarriedOut(t *testing.T) {
 		}
 		compare := func(_ context.Context, f observedState) (observedState, error) {
 			comparisons++
-			return f, nil
+			c.found.view = f.view
+			return c.found, nil
 		}
 		first := observedState{view: must.Get(observe(t.Context()))}
 		must.Get(u.compareAfterLease(t.Context(), first, observe, compare))

@@ -76,12 +76,12 @@ func (u *up) isIdle(f observedState) bool {
 	return len(p.titles()) == 0 && p.blocked == nil
 }
 
-// expectsActions saves comparing twice in the cases in which a comparison asks package mirrors, BMCs or Terraform.
+// expectsActions saves comparing twice in the cases in which a comparison asks nodes, package mirrors, BMCs or Terraform.
 func (u *up) expectsActions(f observedState) bool {
 	applied := u.lease.get().Digests
 	isEdited := len(applied) > 0 && !slices.Contains(applied, f.digest)
-	allAnswer := len(f.view.Select(clusterdir.Node.Answers)) == len(f.view.Nodes)
-	return isEdited || !allAnswer || u.Options.Update || len(u.Options.Replace) > 0
+	isNotReady := func(n clusterdir.Node) bool { return n.NotReadyReason() != "" }
+	return isEdited || slices.ContainsFunc(f.view.Nodes, isNotReady) || u.Options.Update || len(u.Options.Replace) > 0
 }
 
 func (u *up) closeLease() {
