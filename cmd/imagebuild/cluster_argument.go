@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -101,7 +102,7 @@ func onCluster(c *cobra.Command, use clusterUse) *cobra.Command {
 
 // supplyImage makes the directory's image the default of a command that takes IMAGE as an argument or with --image.
 func (use clusterUse) supplyImage(c *cobra.Command) error {
-	dir := clusterOf(c).dir
+	dir := cmp.Or(clusterOf(c).dir, clusterOf(c).namesFrom)
 	flag := c.Flag("image")
 	takesImage := flag != nil && strings.Contains(use.arguments, "IMAGE")
 	if dir == "" || !takesImage || flag.Changed {
@@ -142,14 +143,15 @@ func (use clusterUse) choose(c *cobra.Command, args []string) (*connection, erro
 		return &connection{command: c, dir: enclosing}, nil
 	}
 	otherwise := use.fallback(args)
-	if enclosing == "" || flag != "" || otherwise == toFiles {
+	namesContexts := otherwise&toContext != 0 && c.Flags().Changed("context-file")
+	if enclosing == "" || namesContexts || flag != "" || otherwise == toFiles {
 		return &connection{command: c}, nil
 	}
 	selected := selectedByShell(c, otherwise)
 	if len(selected) == 0 {
 		return &connection{command: c, dir: enclosing}, nil
 	}
-	return followShell(c, selected, enclosing)
+	return followShell(c, selected, enclosing), nil
 }
 
 func (use clusterUse) namesDirectory(c *cobra.Command, args []string) bool {
@@ -189,25 +191,19 @@ func selectedByShell(c *cobra.Command, f fallback) []*credentials.Selection {
 	return slices.DeleteFunc(selected, func(s *credentials.Selection) bool { return s == nil })
 }
 
-// followShell is for a command inside a directory whose shell has selected a cluster too. If they differ, the user may
-// mean either of them, so neither is changed.
-func followShell(c *cobra.Command, selected []*credentials.Selection, enclosing clusterdir.Directory) (*connection, error) {
+// followShell is for a command inside a directory whose shell has selected a cluster too. If they differ, it only
+// warns, because such command lines have always meant the shell's cluster.
+func followShell(c *cobra.Command, selected []*credentials.Selection, enclosing clusterdir.Directory) *connection {
 	cluster := &connection{command: c, namesFrom: enclosing}
-	changes := commandline.IsChanging(c) && !commandline.DryRun(c)
 	for _, s := range selected {
-		match := s.Match(enclosing)
-		if match == credentials.SameCluster {
+		if s.IsClusterOf(enclosing) {
 			continue
-		}
-		if match == credentials.OtherCluster && changes {
-			return nil, hints.With(fmt.Errorf("you are in %s, but %s selects another cluster", enclosing, s.By),
-				"name the directory as the first argument, or leave it to change the other cluster")
 		}
 		cluster.namesFrom = ""
 		warning := fmt.Sprintf("%s selects the cluster; to use %s instead, name it as the first argument", s.By, enclosing)
 		printErrLine(c, "imagebuild: warning: "+page.Printable(warning))
 	}
-	return cluster, nil
+	return cluster
 }
 
 // flagValue returns "" for a flag that the command lacks.

@@ -75,7 +75,6 @@ func TestWhichClusterACommandActsOn(t *testing.T) {
 	serverOf := func(dir string) string {
 		return "VAULT_ADDR=https://127.0.0.1:1 VAULT_CACERT=" + filepath.Join(folder, dir, clusterdir.ClusterCA)
 	}
-	const refused = "you are in .* selects another cluster.*"
 	const warned = "none.*warning.*"
 	for _, c := range []struct{ in, shell, line, want string }{
 		{".", "", "node status lab", "lab"},
@@ -92,13 +91,14 @@ func TestWhichClusterACommandActsOn(t *testing.T) {
 		{"lab", "", "node restart ../aws --all", "aws"},
 		{"lab", "", "node restart ../asw --all", "unexpected argument.*"},
 		{"lab", "", "node restart --context test", "none"},
+		{"lab", "", "node restart --all --context-file mistyped.yaml", "none"},
 		{"lab", otherContext, "up", "lab"},
 		{"lab", otherContext, "node status", warned},
-		{"lab", otherContext, "node restart --all --yes", refused},
+		{"lab", otherContext, "node restart --all --yes", warned},
 		{"lab", otherContext, "node restart . --all", `\.`},
 		{"lab", serverOf("aws"), "node restart --all", "lab"},
-		{"lab", serverOf("aws"), "roles install", refused},
-		{"lab", serverOf("aws"), "rollout out/image -- true", refused},
+		{"lab", serverOf("aws"), "roles install", warned},
+		{"lab", serverOf("aws"), "rollout out/image -- true", warned},
 		{"lab", serverOf("lab"), "roles install", "none"},
 		{"lab", "VAULT_TOKEN=any", "roles install", warned},
 		{"lab", "VAULT_TOKEN=any", "roles install --with-token", "lab"},

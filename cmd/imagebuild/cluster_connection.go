@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
+	"github.com/strongroom/strongroom/internal/vault/variables"
 )
 
 // connection reaches the cluster of a command through its directory, or else through a context and Vault's variables. It
@@ -23,14 +24,15 @@ type connection struct {
 	command *cobra.Command
 	dir     clusterdir.Directory // empty: there is none
 	isNamed bool                 // dir was the first argument
-	// namesFrom is the enclosing directory if the shell selects its cluster. It supplies only the machines' names.
+	// namesFrom is the enclosing directory if the shell selects its cluster. It supplies only the image and the machines' names.
 	namesFrom clusterdir.Directory
 
-	key      *holder.Identity
-	access   *credentials.Access
-	run      *clusterdir.Run
-	location clusterdir.Location // set by session
-	logouts  []func()
+	key       *holder.Identity
+	access    *credentials.Access
+	run       *clusterdir.Run
+	location  clusterdir.Location // set by session
+	variables []string            // of the last login
+	logouts   []func()
 }
 
 type connectionKey struct{}
@@ -164,8 +166,17 @@ func (k *connection) server(role string, needs vaultclient.Needs) (vaultclient.C
 		return none, err
 	}
 	k.logouts = append(k.logouts, login.Close)
+	k.variables = login.Environment
 	server.Token = login.Client.Token()
 	return server, nil
+}
+
+// environment returns that of the user's commands, which must reach the same cluster. Call server first.
+func (k *connection) environment() []string {
+	if k.dir == "" {
+		return os.Environ()
+	}
+	return append(variables.WithoutVault(os.Environ()), k.variables...)
 }
 
 // breakGlass logs an admin in for a ceremony until the command ends. A login that fails is only a warning, because some

@@ -43,14 +43,34 @@ func onLab(c *cobra.Command, arguments string) *cobra.Command {
 	}})
 }
 
-// usesEnclosingLab lets the lab of "lab up" come first, because only a directory can be named.
-func usesEnclosingLab(c *cobra.Command) bool {
+// enclosingLab returns the directory of a lab that contains the working directory, unless the user has named another lab.
+func enclosingLab(c *cobra.Command) clusterdir.Directory {
 	enclosing := clusterdir.Enclosing()
 	namesState := c.Flags().Changed("state") || os.Getenv(drill.StateVariable) != ""
 	if enclosing == "" || namesState {
-		return false
+		return ""
 	}
 	if _, err := lab.Open(enclosing); err != nil {
+		return ""
+	}
+	return enclosing
+}
+
+// refuseTwoLabs is for a command that must not guess whether the user means the enclosing lab or that of "lab up".
+func refuseTwoLabs(c *cobra.Command) *cobra.Command {
+	c.PreRunE = func(c *cobra.Command, _ []string) error {
+		if clusterOf(c).dir == "" && enclosingLab(c) != "" {
+			return &usageError{c.CommandPath(), errors.New("there are two labs: name the directory, or pass --state for the other")}
+		}
+		return nil
+	}
+	return c
+}
+
+// usesEnclosingLab lets the lab of "lab up" come first, because only a directory can be named.
+func usesEnclosingLab(c *cobra.Command) bool {
+	enclosing := enclosingLab(c)
+	if enclosing == "" {
 		return false
 	}
 	state, err := supervisor.DefaultDir()

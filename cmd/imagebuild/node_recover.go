@@ -141,10 +141,10 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 		return err
 	}
 	changes, err := recovery.Apply(c.Context())
-	if err != nil {
+	if err != nil && f.action != messages.Discard {
 		return err
 	}
-	return f.print(c, changes)
+	return errors.Join(err, f.print(c, changes))
 }
 
 func (f *recoverFlags) plan(c *cobra.Command) (nodeops.Recovery, error) {

@@ -100,12 +100,11 @@ func (f *rackFlags) load(c *cobra.Command, lenient []validate.Phase) (*rack.Rack
 		return nil, &usageError{c.CommandPath(), errors.New("--parallel and --timeout must be greater than zero")}
 	}
 	if dir := clusterOf(c).dir; dir != "" {
-		r, err := baremetal.Rack(dir)
+		r, err := baremetal.Rack(dir, lenient)
 		if err != nil {
 			return nil, err
 		}
 		r.Limits = f.limits
-		r.Image.Lenient = lenient
 		return r, nil
 	}
 	inv, err := inventory.Load(f.inventory)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
+	"github.com/strongroom/strongroom/internal/platform/baremetal"
 	"github.com/strongroom/strongroom/internal/platform/baremetal/bmcscan"
 	"github.com/strongroom/strongroom/internal/platform/baremetal/rack"
 	"github.com/strongroom/strongroom/internal/platform/preflight"
@@ -80,6 +81,9 @@ checked even without an image or a context. The exit status is 1 if something fa
 // candidate is like open, but needs only the inventory.
 func (f *rackFlags) candidate(c *cobra.Command) (rack.Candidate, error) {
 	r, loadErr := f.load(c, whileInstalling)
+	if dir := clusterOf(c).dir; r == nil && dir != "" {
+		r = baremetal.UncheckedRack(dir, f.limits)
+	}
 	if r == nil {
 		return rack.Candidate{}, loadErr
 	}

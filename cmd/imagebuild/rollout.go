@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
 	"slices"
 	"time"
@@ -151,7 +150,7 @@ func (f *rolloutFlags) run(c *cobra.Command, command []string) error {
 		defer disk.Close()
 		r.InPlace = slots
 	} else {
-		r.ReplaceWith(rollout.Replacement{Add: f.add, Destroy: command, SmokeTest: f.test}, execTo(c.ErrOrStderr()))
+		r.ReplaceWith(rollout.Replacement{Add: f.add, Destroy: command, SmokeTest: f.test}, execTo(c.ErrOrStderr(), clusterOf(c).environment()))
 	}
 	if f.plans(command) {
 		return f.printPlan(c, r)
@@ -255,11 +254,11 @@ func (f *rolloutFlags) source(c *cobra.Command) (*rollout.Source, error) {
 	return s, nil
 }
 
-// execTo runs the user's commands in the environment of this process.
-func execTo(output io.Writer) rollout.Exec {
+// execTo runs the user's commands.
+func execTo(output io.Writer, environment []string) rollout.Exec {
 	return func(ctx context.Context, argv, variables []string) error {
 		command := exec.CommandContext(ctx, argv[0], argv[1:]...)
-		command.Env = append(os.Environ(), variables...)
+		command.Env = slices.Concat(environment, variables)
 		command.Stdout = output
 		command.Stderr = output
 		if err := command.Run(); err != nil {

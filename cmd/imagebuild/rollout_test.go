@@ -129,7 +129,7 @@ func TestReplaceBy(t *testing.T) {
 	m := rollout.Member{ID: "n1", Host: "10.0.0.1"}
 	r := rollout.Rollout{Target: rollout.Target{Version: "2.0.0"}}
 	command := []string{"sh", "-c", `echo "$STRONGROOM_NODE_ID $STRONGROOM_NODE_HOST $STRONGROOM_IMAGE_VERSION"; exit 3`}
-	r.ReplaceWith(rollout.Replacement{Destroy: command}, execTo(&out))
+	r.ReplaceWith(rollout.Replacement{Destroy: command}, execTo(&out, os.Environ()))
 	err := r.Replace(t.Context(), m)
 	if out.String() != "n1 10.0.0.1 2.0.0\n" || err == nil || err.Error() != "sh: exit status 3" {
 		t.Errorf("%q, %v", out.String(), err)

@@ -124,7 +124,11 @@ func (f *fetchFlags) list(c *cobra.Command) (backupfetch.Offers, error) {
 }
 
 func (f *fetchFlags) onNodes(c *cobra.Command) (backupfetch.Offers, error) {
+	const fromStore = "if the cluster is lost, and had an object store, pass --from-store"
 	statuses, err := f.statuses(c)
+	if err != nil && clusterOf(c).dir != "" {
+		return nil, hints.With(err, fromStore)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -135,8 +139,7 @@ func (f *fetchFlags) onNodes(c *cobra.Command) (backupfetch.Offers, error) {
 	}
 	unreachable := failedNodes(statuses)
 	if len(f.asked) == 0 && clusterOf(c).dir != "" {
-		return nil, hints.With(errors.Join(unreachable, errors.New("no node answers")),
-			"if the cluster is lost, and had an object store, pass --from-store")
+		return nil, hints.With(errors.Join(unreachable, errors.New("no node answers")), fromStore)
 	}
 	offers, err := backupfetch.OnNodes(c.Context(), f.asked)
 	return offers, errors.Join(unreachable, err)

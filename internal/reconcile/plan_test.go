@@ -272,3 +272,13 @@ func TestPlanSaysWhyItWaitsForAClusterThatServes(t *testing.T) {
 		t.Errorf("got the warnings %q, want %q", got, want)
 	}
 }
+
+func TestUpgradeIsRetriedOnlyWhenTheBusyNodeIsBack(t *testing.T) {
+	earlier := viewOf("active", "standby").Nodes
+	earlier[1].Status.Image.RootHash = "old"
+	for state, waits := range map[string]bool{silent: true, operator.ServerDown: true, operator.ServerSealed: false} {
+		if reasons := notBackYet(viewOf("leaderless", state), earlier); waits != (len(reasons) > 0) {
+			t.Errorf("%s: the reasons to wait are %q", state, reasons)
+		}
+	}
+}

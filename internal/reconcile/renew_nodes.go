@@ -23,12 +23,13 @@ func (u *up) runner() nodeops.Runner {
 }
 
 func (u *up) upgradeNodes(ctx context.Context, request nodeops.Upgrade) error {
+	var outdated []clusterdir.Node
 	return u.retryWhileBusy(ctx, func() error {
-		v, err := u.unsealer.observe(ctx)
+		v, err := u.observeAfterBusy(ctx, outdated)
 		if err != nil {
 			return err
 		}
-		outdated := u.withOtherImage(v)
+		outdated = u.withOtherImage(v)
 		if len(outdated) == 0 {
 			return nil
 		}
@@ -39,6 +40,30 @@ func (u *up) upgradeNodes(ctx context.Context, request nodeops.Upgrade) error {
 		}
 		return u.finishChanges(ctx, outdated, changes)
 	})
+}
+
+// observeAfterBusy waits for the nodes of an earlier attempt. The one that was busy may be rebooting, and no other node
+// may get the image before its server has started with it.
+func (u *up) observeAfterBusy(ctx context.Context, earlier []clusterdir.Node) (clusterdir.View, error) {
+	if len(earlier) == 0 {
+		return u.unsealer.observe(ctx)
+	}
+	return u.await(ctx, func(v clusterdir.View) []string { return notBackYet(v, earlier) })
+}
+
+func notBackYet(v clusterdir.View, earlier []clusterdir.Node) []string {
+	var reasons []string
+	for _, before := range earlier {
+		now := v.NodeAt(before.Host())
+		serverIsDown := now.Is(operator.ServerDown) || now.Is(operator.ServerUnknown)
+		switch {
+		case !now.Answers():
+			reasons = append(reasons, before.Name+": the node has not answered since its upgrade began")
+		case serverIsDown && now.RootHash() != before.RootHash():
+			reasons = append(reasons, before.Name+": the server has not started with the new image")
+		}
+	}
+	return reasons
 }
 
 func (u *up) reload(ctx context.Context) error {
@@ -52,7 +77,7 @@ func (u *up) reload(ctx context.Context) error {
 		return failure
 	}
 	if pending := u.checkUnsealed(v); pending != nil {
-		u.Say(operator.ErrorOf(failure).Message)
+		u.Say(failure.Error())
 		return pending
 	}
 	return failure

@@ -65,6 +65,9 @@ func (c Change) noteOnAsking() string {
 	return "; required without a terminal"
 }
 
+// RequireAnswer makes a running command behave as one that was declared with [Refuses].
+func RequireAnswer(c *cobra.Command) { c.Annotations[unattendedKey] = string(Refuses) }
+
 // IsChanging reports whether a command was declared with [Changes].
 func IsChanging(c *cobra.Command) bool {
 	_, declared := c.Annotations[unattendedKey]

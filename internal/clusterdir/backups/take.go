@@ -67,26 +67,11 @@ func withActiveNode(ctx context.Context, r *clusterdir.Run, do func(context.Cont
 		return err
 	}
 	err = do(ctx, r, v)
-	if errors.Is(err, errNoBackups) {
-		r.Say("This step is left out, because " + errNoBackups.Error() + ".")
+	if errors.Is(err, operator.ErrNoSnapshotBlock) {
+		r.Say("This step is left out, because " + operator.ErrorOf(operator.ErrNoSnapshotBlock).Message + ".")
 		return nil
 	}
 	return err
-}
-
-var errNoBackups = errors.New("node.hcl has no snapshot block")
-
-// lacksBlock reports whether a request has failed because node.hcl has no snapshot block. The status alone cannot show
-// that, because early images report no backups even if they take them. The refusal alone cannot either, because a node
-// also refuses after it has stepped down.
-func lacksBlock(ctx context.Context, v clusterdir.View, failure error) bool {
-	wasRefused := failure != nil && operator.ErrorOf(failure).Code == operator.Refused
-	if !wasRefused {
-		return false
-	}
-	now, err := nodeclient.Status(ctx, v.Select(clusterdir.Node.IsActive)[0].Node)
-	isComplete := err == nil && len(now.Problems) == 0
-	return isComplete && now.Server.State == operator.ServerActive && now.Backups == nil
 }
 
 // take succeeds if at least one sink has the backup. The status shows the others.
@@ -99,9 +84,6 @@ func take(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error {
 func takeIntoSinks(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (sinks []string, err error) {
 	active := v.Select(clusterdir.Node.IsActive)[0]
 	result, err := nodeclient.Call[snapshot.Result](ctx, active.Node, operator.Snapshot, nil, nodeclient.Options{})
-	if lacksBlock(ctx, v, err) {
-		return nil, errNoBackups
-	}
 	if err != nil {
 		return nil, fmt.Errorf("take a backup on %s: %w", active.Name, err)
 	}
@@ -156,12 +138,13 @@ func fetchNewest(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (sna
 		return none, err
 	}
 	offers, unlisted := state.offers(ctx, v)
-	if len(offers) == 0 && lacksBlock(ctx, v, unlisted) {
-		return none, errNoBackups
+	if len(offers) == 0 && errors.Is(unlisted, operator.ErrNoSnapshotBlock) {
+		return none, operator.ErrNoSnapshotBlock
 	}
 	fetched, err := offers.Newest().Fetch(ctx, r.Dir.Path(CopiesDir))
 	if err != nil {
-		return none, errors.Join(unlisted, err)
+		warn(r, unlisted) // Another node's missing block must not excuse this failure.
+		return none, err
 	}
 	warn(r, unlisted)
 	for _, c := range backupfetch.New(fetched) {

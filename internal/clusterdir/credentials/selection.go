@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -66,26 +67,13 @@ func trustedByVariables() *x509.CertPool {
 	return c.Transport.TLSClientConfig.RootCAs
 }
 
-// Match says whether a [Selection] is the cluster of a directory.
-type Match int
-
-// The results of [Selection.Match].
-const (
-	UnknownCluster Match = iota
-	SameCluster
-	OtherCluster
-)
-
-// Match compares the CAs of the selection and of a directory. It connects to nothing.
-func (s *Selection) Match(dir clusterdir.Directory) Match {
+// IsClusterOf reports whether the selection is known to trust the CA of a directory. It connects to nothing.
+func (s *Selection) IsClusterOf(dir clusterdir.Directory) bool {
 	cas, _, err := pki.ReadCertificates(dir.Path(clusterdir.ClusterCA))
 	if err != nil || s.trusted == nil {
-		return UnknownCluster
+		return false
 	}
-	for _, ca := range cas {
-		if certificates.VerifyAtAnyDate([]*x509.Certificate{ca}, s.trusted, "") == nil {
-			return SameCluster
-		}
-	}
-	return OtherCluster
+	return slices.ContainsFunc(cas, func(ca *x509.Certificate) bool {
+		return certificates.VerifyAtAnyDate([]*x509.Certificate{ca}, s.trusted, "") == nil
+	})
 }

@@ -36,7 +36,7 @@ func TestLabInContainersSurvivesItsDrills(t *testing.T) {
 		u.types("imagebuild node recover try --yes; imagebuild unseal try --yes")
 		u.types("! imagebuild lab start try try-2", "could form a second cluster")
 		u.repeats("imagebuild lab status try | grep leader")
-		u.types("imagebuild lab drill try --do new-machines")
+		u.types("imagebuild lab drill try --do new-machines --yes")
 	})
 	u.practise("restore-into-a-new-cluster", func() { u.types(up + " --restore try/backups --replace-machine try-1,try-2,try-3") })
 	u.types(getSecret, "example")

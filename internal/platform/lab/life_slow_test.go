@@ -10,7 +10,7 @@ func TestLabOfOneMachineKeepsItsSecret(t *testing.T) {
 	u.start()
 	u.types("imagebuild lab unplug try --yes; "+up, "Switch try-1 on.")
 	u.types(getSecret, "example")
-	u.types("sed -i s/30d/20d/ try/lab.hcl; "+up, "imagebuild node reload")
+	u.types("sed -i s/30d/20d/ try/lab.hcl; "+up, "applied the new node.hcl")
 	u.upgrade()
 	u.backUpAndRemove()
 	u.restore()

@@ -83,7 +83,7 @@ func (u *user) start() {
 }
 
 func (u *user) upgrade() {
-	u.types(`sed -i '/parameters = {/a certificate_days = "7"' try/image/image.pkr.hcl; `+up, "--in-place")
+	u.types(`sed -i '/parameters = {/a certificate_days = "7"' try/image/image.pkr.hcl; `+up, "in place, and reboot")
 	u.types(getSecret, "example")
 }
 
