@@ -126,7 +126,10 @@ func sharesOf(r *clusterdir.Run, person *holder.Holder) func(string, raftdata.Ke
 			return nil, nil
 		}
 		shares, err := rehearse.Envelopes{List: saved, Holders: []*holder.Holder{person}}.Shares(cluster, data)
-		warn(r, err)
+		if err != nil {
+			reason, _ := hints.Split(err.Error())
+			warn(r, hints.With(errors.New(reason), r.Dir.Command("snapshot rehearse")+" says what to do"))
+		}
 		return shares, nil
 	}
 }
