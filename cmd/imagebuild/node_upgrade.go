@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/node/slotwriter"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
@@ -23,7 +24,8 @@ func newNodeUpgradeCommand() *cobra.Command {
 		Use:   "upgrade IMAGE",
 		Short: "Upgrade nodes with two slots in place",
 		Long: `upgrade sends IMAGE, the output directory of a bake, to nodes that have two slots. Each node checks the signed
-statement, writes the image to its idle slot, and reads it back. Its server goes on serving meanwhile.
+statement, writes the image to its idle slot, and reads it back. Its server goes on serving meanwhile. With DIR, the default
+is the image that up has baked.
 
 When all nodes have staged the image, they reboot into it one at a time, by the same rule as for reboot. The image
 becomes permanent when the gate has passed and the command has reached the node again. Otherwise the node falls back to
@@ -36,6 +38,9 @@ the image with the cluster and verifies each node afterwards. --dry-run asks the
   imagebuild node upgrade out/image --all --stage-only`,
 		RunE: func(c *cobra.Command, args []string) error {
 			u.DryRun = commandline.DryRun(c)
+			if dir := clusterOf(c).dir; dir != "" && len(args) == 0 && !forget && !cancel {
+				args = []string{dir.Path(clusterdir.ImageDir)}
+			}
 			switch {
 			case cancel && (len(args) > 0 || u.DryRun || u.StageOnly || forget):
 				return &usageError{c.CommandPath(), errors.New("--cancel excludes an image, --dry-run, --stage-only and --forget")}

@@ -53,7 +53,7 @@ func (v View) leftOutTask(d Directory, n Node) Task {
 			"If it has joined again since, you may switch it on yourself."}
 	case n.Answers() && v.Recoveries.Excludes(n.Status.NodeID):
 		return Task{"A recovery has left " + n.Name + " out. Let it join anew, which keeps a copy of its data.",
-			[]string{`eval "$(` + d.Command("login") + `)"`, "imagebuild node recover"}}
+			[]string{d.Command("node recover")}}
 	}
 	return Task{n.Name + " is no longer a member. Do not unseal it, because it could form a second cluster. " + LeftOutWrites,
 		[]string{d.Command("up", "--replace-machine", n.Name)}}

@@ -37,8 +37,6 @@ type entry struct {
 	Time    time.Time `json:"time,omitzero"`
 }
 
-var errTakenOver = quorum.ErrTakenOver
-
 // lease keeps the entry in the cluster. It is safe for concurrent use.
 type lease struct {
 	runner string

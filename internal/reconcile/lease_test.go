@@ -97,7 +97,7 @@ func TestRunThatWasSuspendedLosesTheLockAndNotices(t *testing.T) {
 		must.NoError(t, bob.apply(t, c, "packages"))
 		var cause error
 		alice.lease.renew(t.Context(), func(err error) { cause = err })
-		if !errors.Is(cause, errTakenOver) {
+		if !errors.Is(cause, quorum.ErrTakenOver) {
 			t.Errorf("the first run ends with %v", cause)
 		}
 	})

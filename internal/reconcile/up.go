@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
@@ -180,7 +181,7 @@ func (u *up) do(ctx context.Context, p *plan, i int) error {
 }
 
 func (u *up) explain(ctx context.Context, number int, err error) error {
-	if cause := context.Cause(ctx); errors.Is(cause, errTakenOver) {
+	if cause := context.Cause(ctx); errors.Is(cause, quorum.ErrTakenOver) {
 		return cause
 	}
 	again := "run the command again to continue"

@@ -23,17 +23,6 @@ const requestTimeout = 30 * time.Second
 
 // Login implements [clusterdir.Access].
 func (a *Access) Login(ctx context.Context, v clusterdir.View, role string) (*clusterdir.Login, error) {
-	login, err := a.login(ctx, v, role)
-	if err != nil {
-		return nil, err
-	}
-	if proxy := v.Location.Proxy; proxy != "" { // A rollout reads only these for its requests to the agents.
-		login.Environment = append(login.Environment, "HTTPS_PROXY="+proxy, "NO_PROXY=", "no_proxy=")
-	}
-	return login, nil
-}
-
-func (a *Access) login(ctx context.Context, v clusterdir.View, role string) (*clusterdir.Login, error) {
 	if err := a.requireAdmin("log in"); err != nil {
 		return nil, err
 	}

@@ -48,7 +48,7 @@ func (a *Access) Shell(ctx context.Context, v clusterdir.View) (s Shell, err err
 		return s, hints.With(errors.New("no node answers, so the shell gets only the context"), a.dir.Command("status")+" shows why")
 	}
 	if isAdmin && v.Serves() {
-		login, err := a.login(ctx, v, clusterdir.AdminLogin)
+		login, err := a.Login(ctx, v, clusterdir.AdminLogin)
 		if err != nil {
 			return s, err
 		}

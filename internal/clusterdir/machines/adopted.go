@@ -125,8 +125,7 @@ func MoveTask(dir clusterdir.Directory, size int, apiPort uint16) clusterdir.Tas
 		Text: "When the nodes have joined, an admin must remove the old servers. stop-server.sh is your script that stops " +
 			"one for good. See docs/guides/move.md#with-a-directory.",
 		Commands: []string{
-			`eval "$(` + dir.Command("login") + `)"`,
-			clusterdir.Quote("imagebuild", "rollout", dir.Path(clusterdir.ImageDir), "--adopt", "--size", strconv.Itoa(size),
+			dir.Command("rollout", "--adopt", "--size", strconv.Itoa(size),
 				"--api-port", strconv.Itoa(int(apiPort)), "--add", "false", "--", "./stop-server.sh"),
 		},
 	}

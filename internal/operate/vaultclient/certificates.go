@@ -1,7 +1,6 @@
 package vaultclient
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -9,7 +8,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"sync"
@@ -28,24 +26,6 @@ type Cluster struct {
 	API       roles.API
 	transport *http.Transport
 	port      string // of the API
-}
-
-// FromEnvironment returns the cluster for the commands of package roles. It does not connect yet.
-func FromEnvironment() (*Cluster, error) {
-	c, err := ReadEnvironment(Needs{Hint: "set VAULT_ADDR to the cluster, and VAULT_TOKEN to a token: docs/guides/roles.md"})
-	if err != nil {
-		return nil, err
-	}
-	server, _, err := c.Open()
-	if err != nil {
-		return nil, err
-	}
-	address, err := url.Parse(server.Address())
-	if err != nil {
-		return nil, errors.New("connect to the cluster: VAULT_ADDR is not the URL of a server")
-	}
-	client := NewClient(server, Options{Timeout: server.ClientTimeout(), Retries: server.MaxRetries()})
-	return &Cluster{client.Do, c.Transport, cmp.Or(address.Port(), "443")}, nil
 }
 
 // Members returns the certificate that each member presents now, at the agent's port or else at that of the API. It

@@ -61,7 +61,7 @@ func clusterAt(t *testing.T, address string) *Cluster {
 	t.Helper()
 	t.Setenv("VAULT_ADDR", address)
 	t.Setenv("VAULT_TOKEN", "token")
-	c, err := FromEnvironment()
+	c, err := must.Get(ReadEnvironment(Needs{})).Cluster()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -49,7 +49,7 @@ func start(t *testing.T, variable string) *server {
 	t.Setenv("VAULT_ADDR", s.address)
 	t.Setenv("VAULT_CACERT", ca)
 	t.Setenv("VAULT_TOKEN", started.Token)
-	s.Cluster = must.Get(FromEnvironment())
+	s.Cluster = must.Get(must.Get(ReadEnvironment(Needs{})).Cluster())
 	return s
 }
 
