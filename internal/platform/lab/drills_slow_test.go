@@ -30,6 +30,7 @@ func TestLabInContainersSurvivesItsDrills(t *testing.T) {
 			VAULT_TOKEN=$root imagebuild roles trust try try/keys/ca.pem --with-token --yes
 			` + login + `VAULT_TOKEN=$root vault token revoke -self
 			imagebuild node restart try --all --yes`)
+		u.types(up) // The restart leaves its last node sealed.
 	})
 	u.practise("lost-quorum", func() {
 		u.repeats("imagebuild node status try | grep leaderless")
