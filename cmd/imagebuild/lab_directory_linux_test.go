@@ -53,6 +53,8 @@ func TestLabCommandsChooseTheirLab(t *testing.T) {
 	ofImage := must.Get(supervisor.DefaultDir())
 	must.NoError(t, os.MkdirAll(ofImage, 0o700))
 	must.NoError(t, os.WriteFile(filepath.Join(ofImage, "lab.lock"), nil, 0o600))
-	expect("remove --dry-run", exitOK, "machines of the lab in "+ofImage)
+	expect("down --dry-run", exitOK, "machines of the lab in "+ofImage)
+	expect("remove --dry-run", exitUsage, "there are two labs")
+	expect("status", exitFailure, "no lab is up in "+ofImage)
 	expect("status .", exitOK, "The lab is off")
 }
