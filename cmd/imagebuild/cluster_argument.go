@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 
@@ -39,6 +38,8 @@ type clusterUse struct {
 	fallback func(args []string) fallback
 	// claims reports whether the first argument is the command's own, although a cluster's directory has that name. It may be nil.
 	claims func(args []string) bool
+	// onlyDirectory is set for a command that was released with DIR as its only argument.
+	onlyDirectory bool
 }
 
 func always(f fallback) func([]string) fallback { return func([]string) fallback { return f } }
@@ -59,6 +60,7 @@ const onClusterKey = "strongroom.on-cluster"
 // onCluster lets a complete command take the directory of a cluster as its first argument. The command's Args and RunE get
 // the remaining arguments, and reach the cluster through [clusterOf].
 func onCluster(c *cobra.Command, use clusterUse) *cobra.Command {
+	use.onlyDirectory = use.arguments == "" && strings.Contains(c.Use, "DIR")
 	commandline.PreferUse(c, strings.TrimSpace(c.Name()+" [DIR] "+use.arguments))
 	c.Annotations[onClusterKey] = "true"
 	if c.Flags().Lookup("identity") == nil {
@@ -159,11 +161,8 @@ func (use clusterUse) namesDirectory(c *cobra.Command, args []string) bool {
 	switch {
 	case len(args) == 0 || args[0] == "" || isUsersCommand:
 		return false
-	case use.fallback == nil:
+	case use.fallback == nil, use.onlyDirectory:
 		return true // Opening it explains what is wrong with it.
-	case use.arguments == "":
-		info, err := os.Stat(args[0])
-		return err == nil && info.IsDir()
 	case !clusterdir.Is(args[0]):
 		return false
 	}

@@ -80,6 +80,8 @@ func TestWhichClusterACommandActsOn(t *testing.T) {
 		{".", "", "node status lab", "lab"},
 		{".", "", "node status", "none"},
 		{".", "", "node status lap", "unexpected argument.*DIR must be.*"},
+		{".", "", "node status lab/keys", "unexpected argument.*DIR must be.*"},
+		{".", "", "lab remove lap", "lap"},
 		{".", "", "status", "name one directory.*"},
 		{".", "", "node status lab --context test", ".*leave --context out"},
 		{".", "", "rack status rack -i other.hcl", ".*leave --inventory out"},

@@ -35,7 +35,7 @@ func (c *collector) checkNodes() {
 	if unreachable := c.view.Select(shouldAnswer); len(unreachable) > 0 {
 		c.ask(fmt.Sprintf("Check the power of %s, and the network from here. For %s, %s.", list(unreachable), unreachable[0].Name, unreachable[0].NotReadyReason()), c.up())
 	} else if c.State == Silent {
-		c.ask("The cluster has been started, but none of its machines was found.", c.up("--dry-run"))
+		c.ask("The cluster has been started, but none of its machines is running.", c.up("--dry-run"))
 	}
 	isLeaderless := func(n clusterdir.Node) bool { return n.Is(operator.ServerLeaderless) }
 	if c.State == Down && slices.ContainsFunc(c.view.Nodes, isLeaderless) && !slices.ContainsFunc(c.view.Nodes, clusterdir.Node.IsLocked) {
