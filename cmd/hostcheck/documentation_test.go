@@ -4,6 +4,7 @@ import (
 	"flag"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/testkit/commandtest"
 	"github.com/strongroom/strongroom/internal/testkit/docstest"
 )
 
@@ -26,3 +27,5 @@ func TestCompletion(t *testing.T) {
 }
 
 func TestEveryCommandIsInAGroup(t *testing.T) { docstest.Grouped(t, root()) }
+
+func TestCommandsAndFlagsInHints(t *testing.T) { commandtest.Hints(t, root()) }

@@ -26,6 +26,8 @@ func TestCommandsFollowTheConventions(t *testing.T) {
 	})
 }
 
+func TestCommandsAndFlagsInHints(t *testing.T) { commandtest.Hints(t, newRootCommand()) }
+
 func TestOldAndNewNamesMustAgree(t *testing.T) {
 	for line, want := range map[string]string{
 		"node restart --wait 1m --timeout 2m":                "--wait is the old name of --timeout",

@@ -33,7 +33,7 @@ Run "imagebuild help commands" for the list of all commands.
 
 // addHelp makes root's help the first screen, and moves its complete help to the topic "commands".
 func addHelp(root *cobra.Command) {
-	topic := &cobra.Command{Use: "commands", Hidden: true}
+	topic := &cobra.Command{Use: "commands", Short: "List all commands", Hidden: true}
 	root.AddCommand(topic)
 	complete := root.HelpFunc()
 	root.SetHelpFunc(func(c *cobra.Command, args []string) {

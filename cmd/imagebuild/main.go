@@ -111,11 +111,11 @@ run "packer build". Installed as packer-plugin-strongroom, this program is the P
 
 A command that works on an image takes the output directory of the bake as its argument. A command that prints a
 result takes --format, for example --format json.`,
-		Example: `  imagebuild init demo --platform lab  # write the directory of a cluster on this computer
-  imagebuild up demo                   # bake the image, and start the cluster
-  imagebuild status demo               # check the cluster
-  packer build packer/local.pkr.hcl    # bake an image without a directory
-  imagebuild inspect out/image         # verify that image without booting it`,
+		Example: `  imagebuild init try --platform container  # write the directory of a cluster on this computer
+  imagebuild up try                         # bake the image, and start the cluster
+  imagebuild status try                     # check the cluster
+  packer build packer/local.pkr.hcl         # bake an image without a directory
+  imagebuild inspect out/image              # verify that image without booting it`,
 		Version:       programVersion,
 		SilenceErrors: true,
 		SilenceUsage:  true,

@@ -11,5 +11,6 @@
 //   - tooltest provides the pinned programs of other projects.
 //
 // The other packages provide larger surroundings (world, stockdebian, operatortest), run particular programs (moto,
-// promtest, terraform), read the manual (docstest), or organize the suites (benchtest, testsuite, vmlimit).
+// promtest, terraform), read the manual (docstest) or the source (sourcetest), or organize the suites
+// (benchtest, testsuite, vmlimit).
 package testkit
