@@ -18,7 +18,7 @@ func loadBaseline(h host.Host, path string) (*baseline.Baseline, string, error) 
 	if path != "" {
 		file, err := os.Open(path)
 		if err != nil {
-			return nil, "", hints.With(fmt.Errorf("cannot open baseline: %w", err), "name a readable baseline with --baseline")
+			return nil, "", hints.With(fmt.Errorf("cannot open baseline: %w", err), readableHint)
 		}
 		defer file.Close()
 		b, digest, err := baseline.Decode(file)
@@ -30,17 +30,19 @@ func loadBaseline(h host.Host, path string) (*baseline.Baseline, string, error) 
 	content, err := h.ReadFile(baseline.Path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, "", hints.With(fmt.Errorf("cannot read baseline: %w", errNoBaseline),
-			"this is not a Strongroom image; install a baseline at that path (docs/guides/harden-host.md), or name one with --baseline "+
-				"if the command has that flag")
+			"this is not a Strongroom image; install a baseline at that path (docs/guides/harden-host.md), or name one, "+
+				"as in hostcheck verify --baseline FILE")
 	}
 	if err != nil {
-		return nil, "", hints.With(fmt.Errorf("cannot read baseline: %w", err), "name a readable baseline with --baseline")
+		return nil, "", hints.With(fmt.Errorf("cannot read baseline: %w", err), readableHint)
 	}
 	if err := checkSignature(h, content); err != nil {
 		return nil, "", err
 	}
 	return decodeBaseline(content)
 }
+
+const readableHint = "name a readable baseline, as in hostcheck verify --baseline FILE"
 
 type decodedBaseline struct {
 	content  []byte

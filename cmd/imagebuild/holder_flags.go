@@ -117,7 +117,8 @@ func readShare(name string, stdin io.Reader, ui *plugin.ClientUI) ([]byte, error
 // noShareArguments does not quote an argument, because the server's own commands take the share there.
 func noShareArguments(c *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return &usageError{c.CommandPath(), errors.New("this command takes no arguments except the existing directory of a cluster; to type a share, pass --share -")}
+		return &usageError{c.CommandPath(), errors.New("this command takes no arguments except the existing directory of a cluster; " +
+			"type a share when asked, as after imagebuild unseal --share -")}
 	}
 	return nil
 }

@@ -38,7 +38,7 @@ configuration that the node would give its server. It runs on Linux, macOS and W
 
 With --image, it also checks that the file fits that image: its ports, the bounds of the server's settings, its plugins,
 its server, its encryption, and the release that baked it. Only the image's manifest.json is needed. Before the bake,
-you can describe the image with --profile and --set instead. With neither --image nor --set, a setting that needs a
+you can bake the image again, or describe it to imagebuild node check with --profile and --set. With neither --image nor --set, a setting that needs a
 parameter of the bake is only a notice.
 
 The command reads no certificates or secrets, and connects to nothing. Templates in addresses are printed as they are
@@ -111,7 +111,7 @@ func bakedImage(name string) (image validate.Image, rootHash string, err error) 
 	}
 	if len(t.Parameters) == 0 {
 		return image, "", hints.With(fmt.Errorf("the manifest of %s does not list the parameters of its bake", name),
-			"describe the image with --profile and --set instead")
+			"bake the image again, or describe it to imagebuild node check with --profile and --set")
 	}
 	image, err = t.Image()
 	return image, t.Root, err

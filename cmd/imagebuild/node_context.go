@@ -140,7 +140,7 @@ func newContextUseCommand() *cobra.Command {
 		Use:               "use NAME",
 		ValidArgsFunction: completeArgument(completeContexts),
 		Short:             "Make a context the current one",
-		Long:              "use selects the context for commands that get neither --context nor $" + nodeclient.ContextVariable + ".",
+		Long:              "use selects the context for commands that name none, neither by a flag nor by $" + nodeclient.ContextVariable + ".",
 		Example:           `  imagebuild node context use prod`,
 	}, 1, func(path string, args []string) error {
 		return nodeclient.Update(path, func(f *nodeclient.File) (err error) {

@@ -59,7 +59,7 @@ func (m sealMigration) migrateTo(seal string, other *person, outdated ...*person
 		m.config.Extra = strings.Replace(m.config.Extra, "{", "{\n  disabled = true", 1)
 	}
 	m.cutPower()
-	m.alice.cannot("unseal", "pass --migrate")
+	m.alice.cannot("unseal", "imagebuild unseal --migrate")
 	m.alice.does("unseal --migrate", "1 of 2")
 	for _, p := range outdated {
 		p.cannot("unseal --migrate", "a rekey has replaced it")

@@ -57,7 +57,7 @@ func newSharesForgetCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "forget",
 		Short: "Have nodes destroy the shares that their TPMs remember",
-		Long: `forget undoes "unseal --remember" for all holders. The servers go on running, and need the key holders after their next
+		Long: `forget undoes "imagebuild unseal --remember" for all holders. The servers go on running, and need the key holders after their next
 start. The shares themselves stay valid until a rekey. The command requires the role holder. See docs/guides/self-unseal.md.`,
 		Example: `  imagebuild shares forget --node 10.0.0.11
   imagebuild shares forget --all`,

@@ -44,7 +44,7 @@ func (j *Joiner) explain(err error) error {
 	switch {
 	case errors.As(err, new(quorum.UnsafeError)):
 		return &Refusal{Kind: ByQuorum, Final: true, Reason: err.Error(),
-			hint: "check the other voters and try again when all are healthy, or add one first; --risk-quorum leaves anyway"}
+			hint: "check the other voters and try again when all are healthy, or add one first; hostcheck leave --retire --risk-quorum leaves anyway"}
 	case errors.As(err, new(quorum.LockedError)):
 		return &Refusal{Kind: ByLock, Reason: err.Error(),
 			hint: fmt.Sprintf("wait until that node has left, or %s after it stopped renewing the lock", j.Limits.Lock)}

@@ -38,7 +38,8 @@ const (
 	// ReloadNotice is the notice for [ReloadTrialPath]. A client recognises it too.
 	ReloadNotice = "a reload has not finished, so the node may still return to its previous node.hcl"
 	// KeptRemedy ends the doubt about a kept node.hcl, also on a node of an earlier release.
-	KeptRemedy = "send the file again with this release's imagebuild node reload --node-config, or discard it with --from-source"
+	KeptRemedy = "send the file again with this release's imagebuild node reload --node-config, " +
+		"or discard it with imagebuild node reload --from-source"
 )
 
 // Notices returns a sentence for each file that an operation has left below root, which is "/" on a node.

@@ -70,7 +70,7 @@ func (w withPurpose) Wrap(fileKey []byte) ([]*age.Stanza, error) {
 func (e Envelope) Decrypt(identities []age.Identity) ([]byte, error) {
 	if e.Encryption != "age" {
 		return nil, hints.With(fmt.Errorf("%s is not encrypted with age", e),
-			"decrypt it with gpg, and pass the result on standard input with --share -")
+			"decrypt it with gpg, and pass the result on standard input, as in imagebuild unseal --share -")
 	}
 	header := &headerReader{identities: identities}
 	r, err := age.Decrypt(armor.NewReader(strings.NewReader(e.Ciphertext)), header)

@@ -16,17 +16,19 @@ func (e Envelope) Fits(cluster string, data raftdata.Keys) error {
 	switch {
 	case e.Cluster != cluster:
 		return hints.With(fmt.Errorf("%s belongs to the cluster %q, and this node to %q", e, e.Cluster, cluster),
-			"select the share's cluster with --context; if its backup was restored here, pass --share FILE --unchecked")
+			"select the share's cluster by its directory or context; if its backup was restored here, "+
+				"skip this check, as in imagebuild unseal --share FILE --unchecked")
 	case data.Digest == "": // The node cannot say what it requires.
 		return nil
 	case data.Tear.Damage == raftdata.NoShares:
 		return hints.With(errors.New(data.Tear.Problem()), data.Tear.RemedyForAbsentMember())
 	case data.Tear.Exists() && data.Tear.Rekey == "":
-		return hints.With(errors.New(data.Tear.Problem()), "pass your share of that rekey with --share FILE --unchecked, or type it with --share -")
+		return hints.With(errors.New(data.Tear.Problem()),
+			"pass your share of that rekey with imagebuild unseal --share FILE --unchecked, or type it with imagebuild unseal --share -")
 	case e.Ceremony == data.Rekey && comparable && e.Storage != data.Digest:
 		return hints.With(fmt.Errorf("%s seems to belong to another cluster that is also called %q", e, cluster),
 			"use the share of the cluster whose data this node has; if that is this share, and the root key was rotated or "+
-				"the seal was changed and changed back, pass --share FILE --unchecked")
+				"the seal was changed and changed back, skip this check, as in imagebuild unseal --share FILE --unchecked")
 	case e.Ceremony == data.Rekey:
 		return nil
 	case e.IsLaterThan(data):

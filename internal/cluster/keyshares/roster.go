@@ -72,7 +72,7 @@ func (r Roster) Validate() error {
 		return fmt.Errorf("there must be 1 to %d holders, and there are %d", maxHolders, count)
 	case r.Threshold < 1 || r.Threshold > count:
 		return hints.With(fmt.Errorf("the threshold %d is not a number from 1 to %d, the number of holders", r.Threshold, count),
-			"set --threshold, or add holders")
+			"choose another threshold, or add holders")
 	case r.Threshold == 1 && count > 1:
 		return hints.With(errors.New("the threshold 1 is allowed for a single holder only"), "use 2 or more")
 	}

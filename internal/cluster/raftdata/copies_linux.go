@@ -164,7 +164,8 @@ func (d Directory) requireFree(needed int64) error {
 	if free := int64(disk.Bavail) * disk.Bsize; free < needed {
 		return hints.With(
 			fmt.Errorf("a copy of the Raft data needs %d MiB, and %s has %d MiB free", needed>>20, d.Path, free>>20),
-			"enlarge the disk, delete older copies with imagebuild node recover discard-copies, or recover without a copy with --no-copy")
+			"enlarge the disk, delete older copies with imagebuild node recover discard-copies, "+
+				"or recover without a copy with imagebuild node recover --no-copy")
 	}
 	return nil
 }
@@ -192,7 +193,7 @@ func (d Directory) undo(name string, noCopy bool) error {
 	keepsPresent := differs && !noCopy
 	if keepsPresent && d.requireFree(chosen.Bytes+spareRoom) != nil {
 		return hints.With(fmt.Errorf("%s has no room for the copy %s beside the present data", d.Path, chosen.Name),
-			"enlarge the disk, or pass --no-copy, which destroys the node's present data")
+			"enlarge the disk, or run imagebuild node recover undo --no-copy, which destroys the node's present data")
 	}
 	if keepsPresent || exists(d.path(copiesDirectory, moving)) {
 		if err := d.moveToCopy(undoneSuffix); err != nil {

@@ -55,7 +55,7 @@ func TestCredentialsChangeOnTrialAndOutlastAPowerCut(t *testing.T) {
 		return arguments
 	}
 
-	imagebuild(false, "pass --allow-unencrypted", slices.Delete(reload(all, sealToken, wrong), 2, 3)...)
+	imagebuild(false, "node reload --allow-unencrypted", slices.Delete(reload(all, sealToken, wrong), 2, 3)...)
 	imagebuild(false, "the token cannot read", reload(all, node.CredentialToken, wrong)...)
 	imagebuild(false, "backups would fail", reload(all, node.CredentialSnapshotToken, wrong)...)
 	imagebuild(false, "returned to the previous node.hcl and credentials", reload(all, sealToken, wrong)...)

@@ -25,7 +25,7 @@ const (
 	beforePath     = trialDirectory + "/before.json"  // [publishedBefore]
 )
 
-const resendHint = "name each of them in the same command, with --credential or --restore-credential"
+const resendHint = "name each of them in the same imagebuild node reload with --credential or --restore-credential"
 
 // publishedBefore is what the return from a trial restores.
 type publishedBefore struct {
@@ -103,7 +103,7 @@ func (o Options) tryCredentials(e examiner, s *selection) error {
 		}
 		if len(value) > 0 && o.wouldExpose(name, current) && !request.AllowUnencrypted {
 			return hints.With(fmt.Errorf("this node does not encrypt its data, so %s would be readable on its disk", name),
-				"pass --allow-unencrypted if you accept that, for example because the platform encrypts the disk")
+				"run imagebuild node reload --allow-unencrypted if you accept that, for example because the platform encrypts the disk")
 		}
 		c := change{Value: value, Instead: o.sourceDigests(name), Voucher: request.Vouchers[name]}
 		c.Tags = o.tagsOfChange(name, c)

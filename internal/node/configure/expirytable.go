@@ -24,7 +24,7 @@ const (
 	consulKeys = "server." + settings.Consul + "."
 
 	replaceRemedy = "replace it at its source and run `imagebuild node reload`; " +
-		"for a credential, add `--credential NAME=FILE`"
+		"for a credential, run `imagebuild node reload --credential NAME=FILE`"
 
 	notAskedYet = "the next renewal asks its server, within an hour"
 	opaque      = "only its provider knows whether it expires"

@@ -90,7 +90,7 @@ func CheckSigner(key crypto.Signer, parameters map[string]string) error {
 	case err != nil || len(keys) == 0:
 		return err
 	case key == nil:
-		return hints.With(errors.New("the image accepts only signed seeds"), "add --sign-key")
+		return hints.With(errors.New("the image accepts only signed seeds"), "sign the seed with imagebuild node seed --sign-key")
 	case !slices.ContainsFunc(keys, func(k crypto.PublicKey) bool {
 		return k.(interface{ Equal(crypto.PublicKey) bool }).Equal(key.Public())
 	}):

@@ -29,7 +29,8 @@ func (n Node) checkSecretsAreReachable() error {
 			errs = append(errs, hints.With(
 				fmt.Errorf("%s: nobody could read the sink %s, which is on the node's own disk", secret.What, secret.Sink.Name()),
 				fetchHint+", or a volume that the image mounts at "+node.BootstrapDirectory+
-					", and name the bake's directory with --image; if the cluster exists already, remove the bootstrap block"))
+					", which imagebuild node check --image finds in the bake's directory; "+
+					"if the cluster exists already, remove the bootstrap block"))
 		}
 	}
 	return errors.Join(errs...)

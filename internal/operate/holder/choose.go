@@ -117,7 +117,7 @@ func (h *Holder) checkName(cluster string) error {
 		return nil
 	}
 	return hints.With(fmt.Errorf("this node belongs to the cluster %q, and you have used this context for %q", cluster, names[0]),
-		"select another context; if the cluster has a new name, pass --unchecked")
+		"select another context; if the cluster has a new name, run imagebuild unseal --unchecked")
 }
 
 // openAll decrypts those shares of one set that are this person's. It reports a damaged one only if there is no other.
@@ -170,7 +170,7 @@ func oneSet(all []keyshares.Envelope, cluster string, data raftdata.Keys) ([]key
 	for _, e := range fitting {
 		if e.Node != fitting[0].Node || e.Ceremony != fitting[0].Ceremony {
 			return nil, hints.With(errors.New("you have several shares, and the node cannot say which one it requires"),
-				"name one with --share FILE; imagebuild shares list shows the files")
+				"name one, as in imagebuild unseal --share FILE; imagebuild shares list shows the files")
 		}
 	}
 	return fitting, nil
@@ -180,7 +180,8 @@ func oneSet(all []keyshares.Envelope, cluster string, data raftdata.Keys) ([]key
 func (h *Holder) whyNone(all []keyshares.Envelope, cluster string, data raftdata.Keys) error {
 	if len(all) == 0 {
 		return hints.With(fmt.Errorf("%s contains no share", h.Folder),
-			"run imagebuild shares fetch; pass a share from a sink with --share FILE, or type one with --share -")
+			"run imagebuild shares fetch; pass a share from a sink as in imagebuild unseal --share FILE, "+
+				"or type one as in imagebuild unseal --share -")
 	}
 	for _, e := range slices.Backward(all) {
 		_, err := h.Open(e)

@@ -97,7 +97,8 @@ func ReadFile(name string) ([]byte, error) {
 	content, err := text.ReadFileUpTo(name, maxIdentity)
 	if err != nil && looksSecret.MatchString(name) {
 		return nil, hints.With(errors.New("the value looks like a key or a share, and is not the name of a file that can be read"),
-			"other users and the shell's history can see a command line: keep a key in a file, and type a share after --share -")
+			"other users and the shell's history can see a command line: keep a key in a file, "+
+				"and type a share when asked, as after imagebuild unseal --share -")
 	}
 	return content, err
 }

@@ -44,7 +44,7 @@ var (
 	errSealedOnPurpose = hints.With(errors.New("the server was sealed without a restart, perhaps on purpose, so it gets no share"),
 		"run the command again to unseal it")
 	errNewMachine = hints.With(errors.New("you have not confirmed this machine, so it gets no share"),
-		"run the command again to confirm it, or pass --new-nodes")
+		"run the command again to confirm it, or run imagebuild unseal --new-nodes")
 	errTooManyAttempts = hints.With(fmt.Errorf("the server has got the share %d times without success", maxAttempts),
 		"find out whose share is wrong, and run the command again")
 )

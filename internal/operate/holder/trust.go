@@ -74,7 +74,7 @@ func (h *Holder) admit(ctx context.Context, n *nodeclient.Node) (*Recipient, err
 	isAsAccepted := wasAccepted && accepted == r.Machine
 	if err != nil && !isAsAccepted {
 		return nil, hints.With(fmt.Errorf("the node gets no share, because its attestation has failed: %w", err),
-			"if you know why, and trust the machine, pass --accept-changed and no --attest; unseal also requires --node "+r.Address)
+			"if you know why, and trust the machine, accept it, as in imagebuild unseal --accept-changed --node "+r.Address+" without --attest")
 	}
 	if err != nil {
 		h.say("%s is trusted although its attestation has failed: %s", r.Address, operator.ErrorOf(err).Message)

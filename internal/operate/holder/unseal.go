@@ -151,7 +151,7 @@ func (u *Unsealer) target(ctx context.Context, m member) *Target {
 		t.Err = errGateClosed
 	case state == operator.ServerUninitialized:
 		t.Err = hints.With(errors.New("the server has not begun to join the cluster yet"),
-			"it does so when another member is active: run the command again then, or pass --wait")
+			"it does so when another member is active: run the command again then, or run imagebuild unseal --wait")
 		if u.Stays { // Its holder can confirm it now. A failure is reported when it asks for the share.
 			if r, err := u.admit(ctx, t.Node); err == nil && u.checkName(r.Status.Cluster) == nil {
 				t.Recipient = r
@@ -200,7 +200,8 @@ func (u *Unsealer) prepare(ctx context.Context, t *Target) error {
 func (u *Unsealer) checkSeal(s messages.Seal) error {
 	switch {
 	case s.Sealed && s.Migration && !u.Migrate:
-		return hints.With(errors.New("the server waits for a migration of its seal"), "pass --migrate if that is intended: docs/guides/seals.md")
+		return hints.With(errors.New("the server waits for a migration of its seal"),
+			"run imagebuild unseal --migrate if that is intended: docs/guides/seals.md")
 	case s.Type != "shamir" && !u.Migrate && !s.Sealed:
 		return fmt.Errorf("the server unseals itself after a restart, with the seal %s", s.Type)
 	}
@@ -216,7 +217,7 @@ func (u *Unsealer) required(ctx context.Context, t *Target) (raftdata.Keys, erro
 		}
 		if u.active == nil {
 			return raftdata.Keys{}, hints.With(errors.New("the server has no data, and the context knows no active node that it could join"),
-				"unseal the other members first, and run the command again; if it joins servers without an agent, pass --share -")
+				"unseal the other members first, and run the command again; if it joins servers without an agent, run imagebuild unseal --share -")
 		}
 		var err error
 		seal, err = readSeal(ctx, u.active, messages.SealParameters{Data: true})

@@ -47,7 +47,7 @@ func Save(path, name string, add bool, e Edit) error {
 		pair, _, err := c.Material(filepath.Dir(path))
 		if err == nil && operator.ClientOf(pair.Leaf).Role == "" {
 			err = hints.With(fmt.Errorf("the certificate of %q has no role", pair.Leaf.Subject.CommonName),
-				"use an operator's certificate, such as one from imagebuild node ca issue")
+				"use an operator's certificate, such as one from imagebuild certificate issue")
 		}
 		return err
 	})

@@ -16,7 +16,7 @@ const maxMembers = 64
 // the context and the members that those name, which it saves, so that it also finds them when there is no leader.
 func (s *Session) Members(ctx context.Context) ([]Outcome[operator.NodeStatus], error) {
 	if len(s.entries()) == 0 {
-		return nil, hints.With(errors.New("the context has no nodes"), "name one with --node")
+		return nil, hints.With(errors.New("the context has no nodes"), "add one with imagebuild node context set NAME --node ADDRESS")
 	}
 	asked := map[string]Outcome[operator.NodeStatus]{}
 	askNew := func() {

@@ -16,7 +16,7 @@ func (p *Plan) finish(answered []Member, witness Member) error {
 	actives := where(answered, isActive)
 	if len(actives) > 1 {
 		return hints.With(fmt.Errorf("both %s and %s are active nodes", actives[0].Node.Address, actives[1].Node.Address),
-			"try again; if that lasts, there are two clusters, and you must reset the nodes of one with --abandon")
+			"try again; if that lasts, there are two clusters, and you must reset the nodes of one with imagebuild node reset --abandon")
 	}
 	if len(actives) == 0 || actives[0].Result.Problem != "" || p.Action != messages.SetPeers {
 		return needless(witness)

@@ -75,7 +75,7 @@ func OpenOperators(dir string) (CA, error) {
 	path := keyfile.Find(filepath.Join(dir, KeyFile))
 	ca, err := open(path, path)
 	if err != nil {
-		return CA{}, hints.With(err, "name the directory that imagebuild node ca create has written")
+		return CA{}, hints.With(err, "name the directory that imagebuild certificate create-operator-ca has written")
 	}
 	return ca, nil
 }

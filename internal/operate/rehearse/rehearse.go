@@ -127,7 +127,8 @@ func (r *run) prepare(ctx context.Context) (err error) {
 	}
 	r.Print(fmt.Sprintf("%s: valid snapshot, seal %s", r.Archive, sealOf(*content)))
 	if content.Seal == "shamir" && len(r.UnsealKeys) == 0 && !r.Passive {
-		return hints.With(errors.New("the snapshot needs the cluster's unseal keys (seal shamir)"), "pass as many as the threshold with --unseal-keys FILE, or your own with --share")
+		return hints.With(errors.New("the snapshot needs the cluster's unseal keys (seal shamir)"),
+			"give imagebuild snapshot rehearse as many as the threshold with --unseal-keys FILE or your own with --share")
 	}
 	id, err := product(ctx, r.Program)
 	if err != nil {
@@ -167,7 +168,8 @@ func (r *run) initialize(ctx context.Context, content snapshot.Content) error {
 		return err
 	}
 	if status.Type != content.Seal {
-		return hints.With(fmt.Errorf("the snapshot needs the seal %s, but the temporary server has %s", content.Seal, status.Type), "pass the seal block of the cluster with --config FILE")
+		return hints.With(fmt.Errorf("the snapshot needs the seal %s, but the temporary server has %s", content.Seal, status.Type),
+			"pass the seal block of the cluster with imagebuild snapshot rehearse --config FILE")
 	}
 	request := &api.InitRequest{RecoveryShares: 1, RecoveryThreshold: 1}
 	if content.Seal == "shamir" {

@@ -85,7 +85,8 @@ func (r *run) content(ctx context.Context) (snapshot.Content, error) {
 
 // checkUnused refuses a cluster that has something to lose, unless the operator has named it.
 func (r *run) checkUnused(ctx context.Context) error {
-	overwrite := "to replace all its data with the archive, pass --replace-cluster " + r.before + " and a root token of that cluster"
+	overwrite := "to replace all its data with the archive, run imagebuild snapshot restore --replace-cluster " + r.before +
+		" with a root token of that cluster"
 	const earlier = "if an earlier run was restoring this archive, it has succeeded, and its token is void; "
 	switch {
 	case r.Overwrite == r.before && r.Overwrite != "":

@@ -86,7 +86,8 @@ func (r *run) checkRoom(ctx context.Context, content snapshot.Content) error {
 		}
 	}
 	if len(short) > 0 {
-		return hints.With(errors.Join(short...), "give it a larger disk, or try anyway with --ignore-room: docs/guides/restore.md")
+		return hints.With(errors.Join(short...),
+			"give it a larger disk, or try anyway with imagebuild snapshot restore --ignore-room: docs/guides/restore.md")
 	}
 	return context.Cause(ctx)
 }

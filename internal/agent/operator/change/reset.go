@@ -104,5 +104,5 @@ func (o *operation) leave(ctx context.Context, p messages.ResetParameters, data 
 		return nil
 	}
 	return hints.With(err, "if a node is active, let this one reach it through its join block; imagebuild node recover saves a "+
-		"cluster that has lost its quorum; --abandon destroys the data all the same")
+		"cluster that has lost its quorum; imagebuild node reset --abandon destroys the data all the same")
 }

@@ -145,7 +145,7 @@ func (s *settings) authenticate(chain []*x509.Certificate, now time.Time) (opera
 	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
 	switch {
 	case isInvalid && invalid.Reason == x509.Expired:
-		return refuse(again+"; if the node's clock is wrong, pass its time as --from",
+		return refuse(again+"; if the node's clock is wrong, pass its time to imagebuild certificate issue --from",
 			"is not valid now: %.64q is valid from %s to %s, and the node's clock shows %s", invalid.Cert.Subject.CommonName,
 			stamp(invalid.Cert.NotBefore), stamp(invalid.Cert.NotAfter), stamp(now))
 	case err != nil:

@@ -59,5 +59,5 @@ func (n Node) findKey(ctx context.Context, p partition, keys []string) (key stri
 			return key, nil
 		}
 	}
-	return "", hints.With(err, "if the key is wrong, pass this node's file from a place in deliver_to with --recovery-file")
+	return "", hints.With(err, "if the key is wrong, pass this node's file from a place in deliver_to with imagebuild node firmware unlock --recovery-file")
 }

@@ -87,7 +87,8 @@ func explain(err error) error {
 		return nil
 	case vault.StatusCode(err) == http.StatusForbidden:
 		return hints.With(errors.New("the server requires a login with the policy strongroom-break-glass for this"),
-			"pass --login with a break-glass certificate, or --with-token: docs/guides/key-holders.md#who-needs-a-login")
+			"pass a break-glass certificate or a token, as in imagebuild rekey start --login FILE or --with-token: "+
+				"docs/guides/key-holders.md#who-needs-a-login")
 	}
 	return fmt.Errorf("the server refuses: %s", vault.Reason(err))
 }

@@ -122,7 +122,8 @@ func (c *checker) checkUpload(ctx context.Context) {
 		return // They are checked on the project, because the caller creates the bucket.
 	}
 	if c.Bucket == "" {
-		c.s.Unknown(check, errors.New("the bucket to which Packer uploads is not named"), "add --var bucket=NAME, or --only cluster")
+		c.s.Unknown(check, errors.New("the bucket to which Packer uploads is not named"),
+			"run imagebuild cloud check google with --var bucket=NAME or --only cluster")
 		return
 	}
 	var granted permissionList

@@ -67,7 +67,7 @@ func decode(values map[string]any, checker Checker) error {
 func Required(name, value, pattern, example string) error {
 	if value == "" {
 		return hints.With(fmt.Errorf("the variable %s is not set", name),
-			fmt.Sprintf("set it in terraform.tfvars or with --var, to a value such as %q", example))
+			fmt.Sprintf("set it in terraform.tfvars or with imagebuild cloud check CLOUD --var, to a value such as %q", example))
 	}
 	return Optional(name, value, pattern, example)
 }
