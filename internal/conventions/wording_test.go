@@ -16,11 +16,12 @@ import (
 var foreignWording = []string{
 	"json: ", "json: unknown field ", "unknown field", "yaml: ", // the decoders
 	"certificate", "remote error: ", "tls: ", // crypto/tls
-	"not a directory",   // the kernel; a capture stores its errors as text
-	"already in use",    // Vault
-	"Signature expired", // AWS
-	"guest-shutdown",    // QEMU
-	"refused",           // gVisor
+	"not a directory",            // the kernel; a capture stores its errors as text
+	"already in use",             // Vault
+	"Signature expired", "delet", // AWS
+	"guest-shutdown", // QEMU
+	"refused",        // gVisor
+	"[redacted]",     // a marker, and no wording
 }
 
 var (

@@ -38,7 +38,7 @@ func (all Roles) choose(names []string) ([]Role, error) {
 	}
 	if len(known) == 0 {
 		return nil, hints.With(fmt.Errorf("no role of auth/%s grants a policy of Strongroom", all.Mount),
-			"name another mount with --mount, or create the roles with `imagebuild roles install`")
+			"name another mount, as in `imagebuild roles trust --mount`, or create the roles with `imagebuild roles install`")
 	}
 	for _, name := range names {
 		if !slices.Contains(known, strings.ToLower(name)) {
@@ -65,7 +65,7 @@ func (all Roles) Trust(cas []*x509.Certificate, names []string, now time.Time) (
 		case r.pinned():
 			p.note("The role %s is left alone, because it trusts a single certificate and no CA.", r.Name)
 		case len(names) == 0 && !all.follows(r, nil):
-			p.note("The role %s is left alone, because it has a CA of its own. To change it, add --role %[1]s.", r.Name)
+			p.note("The role %s is left alone, because it has a CA of its own. To change it, name it, as in imagebuild roles trust --role %[1]s.", r.Name)
 		default:
 			p.add("role "+r.Name, "add the CA "+describeAll(missing),
 				update(all.Mount, r, map[string]any{"certificate": r.with(missing)}))

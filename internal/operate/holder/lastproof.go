@@ -59,7 +59,7 @@ func (m *Connection) prepareLastProof(ctx context.Context) error {
 		m.say("warning: going on without a backup: %s", operator.ErrorOf(err).Message)
 	default:
 		return hints.With(fmt.Errorf("your proof is the last one, and was not used, because no new backup is off the nodes: %s", operator.ErrorOf(err).Message),
-			"fix that, and run the command again; if the rekey cannot wait, pass --no-backup")
+			"fix that, and run the command again; if the rekey cannot wait, run imagebuild rekey approve --no-backup")
 	}
 	return m.announce(ctx, a)
 }

@@ -1,7 +1,6 @@
 package commandtest
 
 import (
-	"cmp"
 	"go/ast"
 	"strings"
 	"testing"
@@ -27,7 +26,10 @@ func findCode(t *testing.T, source *sourcetest.Source, root *cobra.Command) comm
 	}
 	code.isConstructor[code.containing(root.Short)] = true
 	Walk(root, func(path string, c *cobra.Command) {
-		constructor := code.containing(cmp.Or(c.Short, c.Use))
+		if isBackgroundProcess := c.Hidden && c.Short == ""; isBackgroundProcess {
+			return
+		}
+		constructor := code.containing(c.Short)
 		if constructor == nil {
 			t.Errorf("%s: exactly one declaration must contain the summary %q", path, c.Short)
 			return

@@ -28,8 +28,7 @@ unprinted:
     internal/operate/attestation/attestation.go --waive: [up]
     internal/operate/attestation/certificate.go --tpm-ca: [up]
 
-    # Only a rekey has new holders and proofs.
-    internal/operate/holder/lastproof.go --no-backup: [generate-root approve]
+    # Only a rekey has new holders.
     internal/operate/holder/roster.go --holder: [generate-root start]
     internal/operate/holder/roster.go --threshold: [generate-root start]
 
