@@ -17,7 +17,7 @@ type influence string
 
 const (
 	vaultLibrary   influence = "makes a client of hashicorp/vault/api: use internal/base/apiclient"
-	vaultVariables influence = "connects with Vault's variables: use apiclient.New or a remote.Connection"
+	vaultVariables influence = "connects with Vault's variables: use apiclient.New or a vaultclient.Connection"
 	proxyVariables influence = "uses the proxy of the environment: give the client a transport of its own"
 	cloudLogin     influence = "takes a cloud's credentials and endpoints from the environment: pass them to the SDK"
 	inheritance    influence = "passes on the whole environment: set Env with internal/vault/variables"
@@ -26,7 +26,7 @@ const (
 // readers match what reads the environment, as IMPORT-PATH.NAME.
 var readers = map[influence]*regexp.Regexp{
 	vaultLibrary:   regexp.MustCompile(`/vault/api\.(NewClient|DefaultConfig)$`),
-	vaultVariables: regexp.MustCompile(`/(apiclient|remote|rollout|adopt)\.(Read|From)Environment$`),
+	vaultVariables: regexp.MustCompile(`/(apiclient|vaultclient|rollout|adopt)\.(Read|From)Environment$`),
 	proxyVariables: regexp.MustCompile(`^net/http\.(DefaultClient|DefaultTransport|Get|Head|Post|PostForm|ProxyFromEnvironment)$|` +
 		`/httputil\.\w*ReverseProxy$|/(http)?proxy\.FromEnvironment|/go-cleanhttp\.|/go-retryablehttp\.(NewClient|Get|Head|Post)|` +
 		`/client_golang/api\.(NewClient|DefaultRoundTripper)$|/oauth2\.NewClient$|/gofish\.Connect|\.NewBuildableClient$`),
@@ -42,34 +42,34 @@ var needTransport = regexp.MustCompile(`^net/http\.Client$|/acme\.Client$|/aws-s
 var intended = map[influence]map[string]string{
 	vaultLibrary: {"internal/base/apiclient/": "it is the constructor"},
 	vaultVariables: {
-		"cmd/imagebuild/adopt.go":                    "documented for adopt",
-		"cmd/imagebuild/rack.go":                     "documented for rack",
-		"cmd/imagebuild/restore.go":                  "documented for snapshot restore",
-		"cmd/imagebuild/roles.go":                    "documented for roles",
-		"cmd/imagebuild/rollout.go":                  "documented for rollout",
-		"internal/base/sign/transit.go":              "documented for signing keys in a transit engine",
-		"internal/operate/adopt/connect.go":          "its callers are listed here",
-		"internal/operate/vaultclient/connection.go": "its callers are listed here",
-		"internal/operate/rollout/connect.go":        "its callers are listed here",
+		"cmd/imagebuild/adopt.go":                      "documented for adopt",
+		"cmd/imagebuild/rack.go":                       "documented for rack",
+		"cmd/imagebuild/cluster_connection.go":         "documented for roles and snapshot restore without a directory",
+		"internal/clusterdir/credentials/selection.go": "it compares the shell's cluster with a directory",
+		"cmd/imagebuild/rollout.go":                    "documented for rollout",
+		"internal/base/sign/transit.go":                "documented for signing keys in a transit engine",
+		"internal/operate/adopt/connect.go":            "its callers are listed here",
+		"internal/operate/vaultclient/connection.go":   "its callers are listed here",
+		"internal/operate/rollout/connect.go":          "its callers are listed here",
 	},
 	proxyVariables: {
-		"internal/cloud/gcp/client.go":         "it replaces the library's HTTP client with the caller's",
-		"internal/cluster/snapshot/list.go":    "a workstation reads an object store",
-		"internal/platform/preflight/account/": "a workstation calls a cloud",
-		"internal/platform/azure/azurecheck/":  "a workstation calls a cloud",
-		"internal/platform/publish/":           "a workstation calls a cloud",
-		"internal/image/download/fetch.go":     "a bake downloads releases",
-		"internal/image/proxy.go":              "a bake downloads packages",
-		"internal/operate/fleet/prometheus.go": "without --http-config, a query carries no credentials",
-		"internal/operate/rollout/connect.go":  "the agents are reached like the servers, with TLS from end to end",
+		"internal/cloud/gcp/client.go":          "it replaces the library's HTTP client with the caller's",
+		"internal/cluster/snapshot/list.go":     "a workstation reads an object store",
+		"internal/platform/preflight/account/":  "a workstation calls a cloud",
+		"internal/platform/azure/azurecheck/":   "a workstation calls a cloud",
+		"internal/platform/azure/azurepublish/": "a workstation calls a cloud",
+		"internal/platform/publish/":            "a workstation calls a cloud",
+		"internal/image/download/fetch.go":      "a bake downloads releases",
+		"internal/image/proxy.go":               "a bake downloads packages",
+		"internal/operate/fleet/prometheus.go":  "without --http-config, a query carries no credentials",
+		"internal/operate/rollout/connect.go":   "the agents are reached like the servers, with TLS from end to end",
 	},
 	cloudLogin: {
-		"internal/platform/preflight/":    "it checks the user's login",
-		"internal/platform/publish/":      "it uploads with the user's login",
-		"internal/platform/scalinggroup/": "it must use the same login as Terraform",
+		"internal/platform/aws/":   "it checks and uses the same login as Packer and Terraform",
+		"internal/platform/azure/": "it checks and uses the same login as Packer and Terraform",
+		"internal/platform/gcp/":   "it checks and uses the same login as Packer and Terraform",
 	},
 	inheritance: {
-		"cmd/imagebuild/rollout.go":                   "the command is the user's own",
 		"internal/cluster/selfunseal/":                "systemd's programs get the environment of the unit",
 		"internal/clusterdir/backups/services.go":     "it only looks up the credentials of an object store",
 		"internal/platform/lab/emptyrack/isolate.go":  "the same command continues in a namespace",
