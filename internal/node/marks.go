@@ -33,8 +33,10 @@ const (
 const (
 	// KeptNotice is the notice for [KeptConfigPath]. A client recognises it, also from nodes of earlier releases.
 	KeptNotice = "a reload has kept a node.hcl, which is used instead of the source's until the source changes"
-	// IgnoredNotice is the notice for [IgnoredConfigPath], and replaces KeptNotice. A client recognises it too.
-	IgnoredNotice = "a kept node.hcl could not be verified, and is not in use: " + KeptRemedy
+	// IgnoredNotice is the notice for [IgnoredConfigPath], and replaces KeptNotice. A client recognises it too, so
+	// its text must not change.
+	IgnoredNotice = "a kept node.hcl could not be verified, and is not in use: " +
+		"send the file again with this release's imagebuild node reload --node-config, or discard it with --from-source"
 	// ReloadNotice is the notice for [ReloadTrialPath]. A client recognises it too.
 	ReloadNotice = "a reload has not finished, so the node may still return to its previous node.hcl"
 	// KeptRemedy ends the doubt about a kept node.hcl, also on a node of an earlier release.

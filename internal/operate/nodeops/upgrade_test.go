@@ -157,7 +157,7 @@ func TestCheckOfAnUpgradeLooksAtTheKeptNodeConfig(t *testing.T) {
 		survey         messages.Survey
 		refuses, warns bool
 	}{
-		"an ignored file":           {messages.Survey{AwaitsVerdicts: true, Notices: []string{node.IgnoredNotice}}, true, false},
+		"an ignored file":           {messages.Survey{AwaitsVerdicts: true, Notices: []string{releasedIgnoredNotice}}, true, false},
 		"a verified file":           {messages.Survey{AwaitsVerdicts: true, Notices: []string{node.KeptNotice}}, false, false},
 		"an earlier release's file": {messages.Survey{Notices: []string{noticeOfEarlierRelease}}, false, true},
 		"no file":                   {messages.Survey{}, false, false},
@@ -189,3 +189,7 @@ func TestUpgradeRefusesANodeThatIgnoresACredential(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// releasedIgnoredNotice is what the nodes of cbeeee6f send.
+const releasedIgnoredNotice = "a kept node.hcl could not be verified, and is not in use: send the file again with this " +
+	"release's imagebuild node reload --node-config, or discard it with --from-source"
