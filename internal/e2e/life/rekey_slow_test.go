@@ -75,7 +75,7 @@ func (s *story) noticeTornRekey(backup string) {
 	shell := s.bob.logsIn()
 	shell.gets(refused, "imagebuild rekey status", torn, backup)
 	s.bob.gets(needsAttention, "imagebuild status prod", torn, backup)
-	shell.gets(refused, "imagebuild snapshot take --yes", torn)
+	shell.gets(refused, "imagebuild snapshot take prod --yes", torn)
 	for _, command := range []string{"restart", "reboot", "reset"} {
 		shell.gets(refused, "imagebuild node "+command+" --yes --risk-quorum --node "+s.address(1), torn)
 	}

@@ -191,11 +191,10 @@ func (s *story) rekey() {
 	s.alice.does(up, "dave")
 	s.alice.sharesWith(s.bob, s.dave)
 
-	shell := s.alice.logsIn()
-	shell.does(`imagebuild rekey start --holder alice --holder bob --holder dave=dave.pub --threshold 2 --login "$STRONGROOM_BREAK_GLASS" --yes`)
-	shell.does("imagebuild rekey approve --yes")
-	s.bob.logsIn().does("imagebuild rekey approve --yes")
-	s.dave.logsIn().does("imagebuild rekey approve --yes", "only the new shares are valid")
+	s.alice.does(`imagebuild rekey start prod --holder alice --holder bob --holder dave=dave.pub --threshold 2 --yes`)
+	s.alice.does("imagebuild rekey approve prod --yes")
+	s.bob.does("imagebuild rekey approve prod --yes")
+	s.dave.does("imagebuild rekey approve prod --yes", "only the new shares are valid")
 	s.alice.does(unseal, "Saved the share of alice")
 
 	for _, key := range must.Get(filepath.Glob(s.alice.path("prod/keys/*/carol.pub"))) {
@@ -234,9 +233,8 @@ func (s *story) restore() {
 	s.alice.sharesWith(s.bob)
 	// No backup contains the writes that follow it.
 	s.writer.pause()
-	shell := s.bob.logsIn()
-	shell.does("imagebuild snapshot take --yes")
-	shell.does("imagebuild snapshot fetch prod")
+	s.bob.does("imagebuild snapshot take prod --yes")
+	s.bob.does("imagebuild snapshot fetch prod")
 
 	for i := range s.machines {
 		s.exchange(s.bob, i)
