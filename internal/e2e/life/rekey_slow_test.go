@@ -33,14 +33,14 @@ func TestTornRekeyIsNoticedAndRestoredInContainers(t *testing.T) {
 func (s *story) losePowerWithinLastProof() (backup string) {
 	room := s.hardware.(*containers)
 	alice := s.alice.logsIn()
-	alice.does(`imagebuild rekey start --login "$STRONGROOM_BREAK_GLASS" --yes`)
-	alice.does("imagebuild rekey approve --yes")
-	s.bob.logsIn().does("imagebuild rekey approve --yes", "1 of 2 proofs")
+	alice.does(`imagebuild rekey start prod --yes`)
+	alice.does("imagebuild rekey approve prod --yes")
+	s.bob.logsIn().does("imagebuild rekey approve prod --yes", "1 of 2 proofs")
 
 	unplug := room.delayRaft("prod-1", 300*time.Millisecond)
 	data := raftdata.Directory{Path: room.nodes[s.address(0)].Path(servertest.Product().Data)}
 	old := must.Get(data.Barrier()).Digest
-	proof := alice.begins("imagebuild rekey approve --yes")
+	proof := alice.begins("imagebuild rekey approve prod --yes")
 	for range time.Tick(5 * time.Millisecond) {
 		if must.Get(data.Barrier()).Digest != old {
 			break

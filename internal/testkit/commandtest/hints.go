@@ -24,6 +24,7 @@ type hintRules struct {
 	Programs  []string
 	Scripts   []string
 	Prose     []string
+	Frozen    []string
 	Runs      map[string]string
 	Unprinted map[string]map[string][]string
 }
@@ -52,7 +53,10 @@ type hintCheck struct {
 func (h hintCheck) mentionsIn(n ast.Node) []mention {
 	var all []mention
 	for _, text := range h.source.Texts(n) {
-		all = append(all, h.mentions(text)...)
+		isFrozen := slices.ContainsFunc(h.Frozen, func(start string) bool { return strings.HasPrefix(text.Value, start) })
+		if !isFrozen {
+			all = append(all, h.mentions(text)...)
+		}
 	}
 	return all
 }

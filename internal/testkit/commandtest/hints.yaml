@@ -15,6 +15,9 @@ scripts:
 prose: [again, and, as, at, by, cannot, could, did, does, embedded, exit, follows, for, from, gives, in, is, knows, may, of, reads,
   refuses, saves, sees, shows, stage, supports, that, verifies, with, wrote]
 
+# The beginnings of messages that released clients recognise, and that therefore cannot be reworded.
+frozen: ["a kept node.hcl could not be verified"]
+
 # The commands that run another command as a whole, whose messages are checked only for that command. Of the lab's
 # faults, only replace does so, but they share their code.
 runs: {lab drill: up, lab replace: up, lab cut: up, lab heal: up, lab kill: up, lab poweroff: up, lab start: up, lab unplug: up}
