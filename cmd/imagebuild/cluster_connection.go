@@ -3,12 +3,16 @@ package main
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
@@ -135,6 +139,17 @@ func (k *connection) address(node string) string {
 		}
 	}
 	return node
+}
+
+// warnOfUnknownMachine is for a word that differs from the machines' names only in its number. It is then tried as a host.
+func (k *connection) warnOfUnknownMachine(node string) {
+	const digits = "0123456789"
+	names := slices.Sorted(maps.Values(k.location.Names))
+	resembles := func(name string) bool { return strings.TrimRight(name, digits) == strings.TrimRight(node, digits) }
+	if !slices.Contains(names, node) && slices.ContainsFunc(names, resembles) {
+		warning := fmt.Sprintf("there is no machine %s, only %s", node, strings.Join(names, ", "))
+		printErrLine(k.command, "imagebuild: warning: "+page.Printable(warning))
+	}
 }
 
 // server returns the connection to the servers' API. With a directory it logs in with a role such as

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/diagnose"
 	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
@@ -45,6 +46,11 @@ in --since or --until counts back from the node's own clock. With --format json,
 			nodes, err := target.nodes(c, operator.Logs)
 			if err != nil {
 				return err
+			}
+			for _, unit := range units {
+				if isMachine := clusterOf(c).address(unit) != unit; isMachine {
+					printErrLine(c, "imagebuild: warning: "+page.Printable(unit)+" is taken for a unit; to select that machine, pass it with --node")
+				}
 			}
 			return printLogs(c, nodes, q, *format)
 		},

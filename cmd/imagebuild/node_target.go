@@ -71,6 +71,7 @@ func (t *nodeTarget) session(c *cobra.Command) (*nodeclient.Session, error) {
 		return nil, err
 	}
 	for i, name := range t.named {
+		cluster.warnOfUnknownMachine(name)
 		t.named[i] = cluster.address(name)
 	}
 	s.ReadOnly = commandline.DryRun(c)

@@ -282,3 +282,12 @@ func TestUpgradeIsRetriedOnlyWhenTheBusyNodeIsBack(t *testing.T) {
 		}
 	}
 }
+
+func TestPlanNamesTheUnreachableMemberThatHoldsUpAReplacement(t *testing.T) {
+	u := newUp(t, "alice")
+	f := observedState{view: viewOf("active", "standby", silent), record: clusterdir.Record{ClusterID: "id"}}
+	f.machines.Replace = []Action{{Kind: kindDestroy, Destroys: &platform.Destruction{Machine: platform.Machine{Name: "b", Address: "b"}}}}
+	if got := strings.Join(u.plan(f).warnings, "\n"); !strings.Contains(got, "removal of b is refused if the cluster cannot reach c") {
+		t.Errorf("the warnings are %q", got)
+	}
+}

@@ -1,8 +1,10 @@
 package reconcile
 
 import (
+	"fmt"
 	"slices"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/removal"
 	"github.com/strongroom/strongroom/internal/platform"
@@ -32,6 +34,7 @@ func (p *planner) warnings(all []Action) []string {
 func (p *planner) lossWarnings(all []Action) []string {
 	var warnings []string
 	leavesOneCopy := false
+	unreachable := p.unreachableMembers(all)
 	for _, a := range all {
 		if !a.isDestructive() {
 			continue
@@ -45,6 +48,10 @@ func (p *planner) lossWarnings(all []Action) []string {
 			warnings = append(warnings, d.Name+" cannot be asked whether it keeps KEY SHARES that nobody has fetched. "+
 				"If a holder lacks their share, start the machine first, or rekey afterwards.")
 		}
+		if n.Serves() && len(unreachable) > 0 {
+			warnings = append(warnings, fmt.Sprintf("The removal of %s is refused if the cluster cannot reach %s either. Repair or replace that first.",
+				d.Name, list(unreachable)))
+		}
 		if d.Keep == 1 && (n.Serves() || d.Reason == platform.Shrink) {
 			leavesOneCopy = true
 		}
@@ -53,6 +60,15 @@ func (p *planner) lossWarnings(all []Action) []string {
 		warnings = append(warnings, removal.OneCopyWarning)
 	}
 	return warnings
+}
+
+// unreachableMembers leaves out those that the actions destroy.
+func (p *planner) unreachableMembers(all []Action) []clusterdir.Node {
+	return p.view.Select(func(n clusterdir.Node) bool {
+		isMember := slices.ContainsFunc(p.view.Members(), func(m operator.Member) bool { return m.Host == n.Host() })
+		isDestroyed := slices.ContainsFunc(all, func(a Action) bool { return a.isDestructive() && a.Destroys.Address == n.Host() })
+		return isMember && !isDestroyed && !n.Answers()
+	})
 }
 
 func (p *planner) restartWarnings() []string {

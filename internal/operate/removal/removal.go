@@ -128,7 +128,7 @@ func (r Removal) Retry(ctx context.Context, attempt func() error) error {
 		if quorum.NoAccess(err) {
 			return hints.With(err, "use a token with the policy of a rollout, which docs/guides/upgrades.md shows")
 		}
-		if err.Error() != said {
+		if err.Error() != said && ctx.Err() == nil {
 			said = err.Error()
 			r.Say("waiting: " + said)
 		}
