@@ -86,10 +86,11 @@ func (f *issueFlags) order() (o pki.Order, err error) {
 	case len(f.logins) > 0:
 		o.Person = pki.Person{Name: f.logins[0], Logins: f.logins}
 	}
-	if err == nil && f.lifetime != "" {
-		o.Lifetime, err = parseLifetime(f.lifetime)
+	var lifetimeErr error
+	if f.lifetime != "" {
+		o.Lifetime, lifetimeErr = parseLifetime(f.lifetime)
 	}
-	return o, err
+	return o, errors.Join(err, lifetimeErr)
 }
 
 func (f *issueFlags) run(c *cobra.Command, args []string) error {

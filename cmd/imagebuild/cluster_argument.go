@@ -36,7 +36,7 @@ type clusterUse struct {
 	arguments string
 	// fallback is nil if the command always requires a directory.
 	fallback func(args []string) fallback
-	// claims reports whether the first argument is the command's own, although a cluster's directory has that name. It may be nil.
+	// claims reports whether the first argument is the command's own, even if a cluster's directory has that name. It may be nil.
 	claims func(args []string) bool
 	// onlyDirectory is set for a command that was released with DIR as its only argument.
 	onlyDirectory bool
@@ -161,12 +161,12 @@ func (use clusterUse) namesDirectory(c *cobra.Command, args []string) bool {
 	switch {
 	case len(args) == 0 || args[0] == "" || isUsersCommand:
 		return false
+	case use.claims != nil && use.claims(args):
+		return false
 	case use.fallback == nil, use.onlyDirectory:
 		return true // Opening it explains what is wrong with it.
-	case !clusterdir.Is(args[0]):
-		return false
 	}
-	return use.claims == nil || !use.claims(args)
+	return clusterdir.Is(args[0])
 }
 
 // selectingFlag returns the flag with which the command line selects a cluster, or "".

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 	"time"
 
@@ -68,7 +69,8 @@ role holder. See docs/guides/key-holders.md.`,
 	c.Flags().BoolVar(&f.remember, "remember", false, "also let the TPM of each node remember your share, so that the node can unseal itself")
 	f.attestation.register(c)
 	f.format = formatFlag(c, textOrJSON)
-	return commandline.Changes(onNodes(c), commandline.Change{What: "the sealed members: gives them your key share", Unattended: commandline.Refuses})
+	onCluster(c, clusterUse{fallback: always(toContext), claims: mayBeShare})
+	return commandline.Changes(c, commandline.Change{What: "the sealed members: gives them your key share", Unattended: commandline.Refuses})
 }
 
 func (f *unsealFlags) run(c *cobra.Command) error {
@@ -203,4 +205,10 @@ func (r unsealResult) row() []string {
 		return []string{"unsealed", "", "", ""}
 	}
 	return []string{"sealed", fmt.Sprintf("%d of %d", r.Shares.Progress, r.Shares.Required), strings.Join(r.Shares.Given, ", "), r.Missing}
+}
+
+// mayBeShare keeps an argument that is no directory out of all messages.
+func mayBeShare(args []string) bool {
+	info, err := os.Stat(args[0])
+	return err != nil || !info.IsDir()
 }
