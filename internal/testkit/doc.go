@@ -12,5 +12,5 @@
 //
 // The other packages provide larger surroundings (world, stockdebian, operatortest), run particular programs (moto,
 // promtest, terraform), read the manual (docstest) or the source (sourcetest), or organize the suites
-// (benchtest, testsuite, vmlimit).
+// (benchtest, platformtest, testsuite, vmlimit).
 package testkit
