@@ -37,7 +37,8 @@ func (r *run) prove(ctx context.Context, c Cluster, old Member) (next step, wait
 	}
 	return func(ctx context.Context) error {
 		err := r.newNodeServes(ctx, old)
-		if r.proven = err == nil; r.proven || ctx.Err() != nil || errors.Is(err, quorum.ErrTakenOver) {
+		r.proven = err == nil
+		if r.proven || ctx.Err() != nil || errors.Is(err, quorum.ErrTakenOver) {
 			return err
 		}
 		r.Print(fmt.Sprintf("the proof has failed: %v", err))

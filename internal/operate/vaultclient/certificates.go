@@ -47,7 +47,8 @@ func (c *Cluster) Members(ctx context.Context, agentPort int, skip []string) ([]
 			if err != nil {
 				chain, err = c.chainAt(ctx, net.JoinHostPort(host, c.port))
 			}
-			if holders[i] = (roles.Subject{Name: "the member " + host, Member: true, Chain: chain}); err != nil {
+			holders[i] = roles.Subject{Name: "the member " + host, Member: true, Chain: chain}
+			if err != nil {
 				failures[i] = fmt.Errorf("read the certificate of the member %s: %w", m.ID, err)
 			}
 		})

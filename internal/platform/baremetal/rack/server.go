@@ -77,7 +77,8 @@ func (r *Rack) serve(assets *installAssets, machines []*machine) (_ *server, err
 	if err != nil {
 		return nil, err
 	}
-	if s.host = assets.url.Hostname(); net.ParseIP(s.host) == nil && !bound.IsUnspecified() {
+	s.host = assets.url.Hostname()
+	if net.ParseIP(s.host) == nil && !bound.IsUnspecified() {
 		s.host = bound.String() // Firmware and BMCs often cannot resolve names.
 	}
 	media, err := mediaTLS(settings.MediaCertificate, cmp.Or(settings.MediaHost, s.host))

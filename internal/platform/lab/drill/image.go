@@ -92,7 +92,8 @@ func (s *imageCluster) instructions(d Drill) (string, error) {
 func (s *imageCluster) prepare(ctx context.Context, r *Record) error {
 	access := s.site.Access()
 	if s.ca == nil {
-		s.ca, s.trusted = access.Authority, access.Authority.CA()
+		s.ca = access.Authority
+		s.trusted = access.Authority.CA()
 	}
 	s.log.Info("waiting until the cluster is whole")
 	ca, people := string(s.ca.CA()), []string{trainee}

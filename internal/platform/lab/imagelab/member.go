@@ -126,7 +126,8 @@ func (m *Member) start(ctx context.Context) error {
 	disk, extra := m.disk, []*qemu.Disk(nil)
 	if boot, netboot := c.options.Netboot[m.name]; netboot {
 		c.network.SetBoot(m.Lease(), boot)
-		disk, extra = nil, []*qemu.Disk{m.disk}
+		disk = nil
+		extra = []*qemu.Disk{m.disk}
 	}
 	if c.options.TPM && m.tpm == nil {
 		if m.tpm, err = qemu.NewTPM(m.dir); err != nil {

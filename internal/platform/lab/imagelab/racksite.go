@@ -165,7 +165,8 @@ func rackInventory(r *emptyrack.Rack, o RackSiteOptions, seal *Transit) ([]byte,
 		names = append(names, fmt.Sprintf("%q", m.Name+"."+network.Domain))
 		shared += fmt.Sprintf("  leader { address = \"https://%s:%d\" }\n", m.Address, ports.API)
 	}
-	if shared += "}\n"; !qemu.KVMUsable() {
+	shared += "}\n"
+	if !qemu.KVMUsable() {
 		shared += "raft { performance_multiplier = 10 }\n"
 	}
 	// An image that encrypts its data requires this block, and the others ignore it.

@@ -107,7 +107,8 @@ func serve(o upRequest, newLab NewLab, up *bufio.Reader, out *replyWriter) (err 
 	if err != nil {
 		return err
 	}
-	o.Options.Dir, o.Options.Log = o.Dir, log
+	o.Options.Dir = o.Dir
+	o.Options.Log = log
 	if s.Lab, err = newLab(ctx, o.Options); err != nil {
 		listener.Close()
 		return err
