@@ -77,7 +77,7 @@ func (l Lab) Start(ctx context.Context, r *clusterdir.Run, name string) (cluster
 		if err != nil {
 			return clusterdir.Node{}, err
 		}
-		if n := nodeOf(v, m); hasBooted(n) {
+		if n := v.NodeAt(m.Address); hasBooted(n) {
 			return n, nil
 		}
 	}

@@ -37,7 +37,7 @@ func (l Lab) Status(ctx context.Context, observe func() (clusterdir.View, error)
 	s := imagelab.Status{Seal: record.Seal, Initialised: record.ClusterID != "" || v.Serves(), Nodes: []imagelab.NodeStatus{}}
 	s.Healthy, s.FailureTolerance = health(v)
 	for _, m := range all {
-		n := nodeOf(v, m)
+		n := v.NodeAt(m.Address)
 		row := imagelab.NodeStatus{Name: m.Name, State: stateOf(m, n, power), Role: "unknown", Address: m.Address, Console: l.Console(m)}
 		if n.Answers() {
 			s.Image = n.Status.Image.Name + " " + n.Status.Image.Version
@@ -46,16 +46,6 @@ func (l Lab) Status(ctx context.Context, observe func() (clusterdir.View, error)
 		s.Nodes = append(s.Nodes, row)
 	}
 	return s, nil
-}
-
-// nodeOf returns a node that does not answer if the view has none for the machine.
-func nodeOf(v clusterdir.View, m vm.Machine) clusterdir.Node {
-	for _, n := range v.Nodes {
-		if n.Host() == m.Address {
-			return n
-		}
-	}
-	return clusterdir.Node{}
 }
 
 func stateOf(m vm.Machine, n clusterdir.Node, power supervisor.Power) string {
