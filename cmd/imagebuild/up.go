@@ -23,7 +23,8 @@ const (
 )
 
 type upFlags struct {
-	options clusterdir.Options
+	options  clusterdir.Options
+	overrule bool
 }
 
 func newUpCommand() *cobra.Command {
@@ -31,7 +32,7 @@ func newUpCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "up DIR",
 		Short: "Start the cluster of a directory, and keep it as the directory describes it",
-		Long: `up compares a directory of "imagebuild init" with what runs, shows what is missing, asks, and does it. It bakes the
+		Long: `up compares a directory of "imagebuild init" with what runs, shows each change, asks, and applies it. It bakes the
 image, starts the machines, unseals them with your key share, and takes and rehearses a backup. After a change of the
 directory it reloads, upgrades, adds or removes nodes. You can interrupt it and run it again, also on another computer.
 docs/start/keep.md describes each task.
@@ -51,7 +52,9 @@ Exit codes:
 	c.Flags().BoolVar(&f.options.Update, "update", false, "also take the fixes of Debian and of the server")
 	c.Flags().StringSliceVar(&f.options.Replace, "replace-machine", nil, "destroy the data of this `MACHINE`, and start it afresh")
 	c.Flags().StringVar(&f.options.Restore, "restore", "", "start a lost cluster from this `ARCHIVE`, or from the newest one in a directory")
-	c.Flags().BoolVar(&f.options.Overrule, "overrule", false, "apply the directory although the cluster has got a later version of it")
+	c.Flags().BoolVar(&f.options.AllowOutdated, "allow-outdated", false, "apply this copy even if that undoes changes which it has not seen")
+	c.Flags().BoolVar(&f.options.NoBackup, "no-backup", false, "go on with a change even if no new backup is off the nodes")
+	c.Flags().BoolVar(&f.overrule, "overrule", false, "set both --allow-outdated and --no-backup")
 	commandline.Timeout(c, &f.options.Timeout, 30*time.Minute, "give up after this `TIME` without progress")
 	return commandline.Changes(c, commandline.Change{
 		What:       "the machines and the cluster of a directory, until they match it",
@@ -84,6 +87,10 @@ func (f *upFlags) run(c *cobra.Command) error {
 		return err
 	}
 	r.Options = f.options
+	if f.overrule {
+		r.Options.AllowOutdated = true
+		r.Options.NoBackup = true
+	}
 	r.Attended = initTerminal(c) != nil && !commandline.Agreed(c)
 	confirm := func(plan commandline.Plan) error {
 		resume := r.Progress.Pause()

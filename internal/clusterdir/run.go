@@ -3,6 +3,7 @@ package clusterdir
 import (
 	"context"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -41,14 +42,16 @@ type Options struct {
 	// Restore is an archive or a directory of archives. While it is set, a platform starts only one machine, which has no
 	// bootstrap block and admits this computer to its uninitialised server. Earlier machines may be gone for good.
 	Restore string
-	// Overrule applies the directory although the cluster has got a later version of it.
-	Overrule bool
+	// AllowOutdated applies the directory although that undoes changes which this copy has not seen.
+	AllowOutdated bool
+	// NoBackup lets a change go on if the backup before it fails.
+	NoBackup bool
 	// Timeout limits each wait that sees no progress.
 	Timeout time.Duration
 }
 
 // RisksBackup reports whether the admin goes on without a new backup, or has chosen the archive that counts.
-func (o Options) RisksBackup() bool { return o.Overrule || o.Restore != "" }
+func (o Options) RisksBackup() bool { return o.NoBackup || o.Restore != "" }
 
 // UpCommand returns a command line of up for a message. It repeats --restore, without which a restore does not go on.
 func (r *Run) UpCommand(flags ...string) string {
@@ -56,6 +59,24 @@ func (r *Run) UpCommand(flags ...string) string {
 		flags = append(flags, "--restore", r.Options.Restore)
 	}
 	return r.Dir.Command("up", flags...)
+}
+
+// RepeatWith returns the command line of this run with one more flag.
+func (r *Run) RepeatWith(flag string) string {
+	var flags []string
+	if r.Options.Update {
+		flags = append(flags, "--update")
+	}
+	if len(r.Options.Replace) > 0 {
+		flags = append(flags, "--replace-machine", strings.Join(r.Options.Replace, ","))
+	}
+	if r.Options.AllowOutdated {
+		flags = append(flags, "--allow-outdated")
+	}
+	if r.Options.NoBackup {
+		flags = append(flags, "--no-backup")
+	}
+	return r.UpCommand(append(flags, flag)...)
 }
 
 // ReplaceHint is the remedy for a machine that is beyond repair.

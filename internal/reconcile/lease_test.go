@@ -51,7 +51,7 @@ func TestCopyThatHasMissedAnUpdateIsRefused(t *testing.T) {
 		bob.write(t, "rack.hcl", "bob's change")
 		requireError(t, bob.apply(t, c, "packages"), "is outdated")
 
-		bob.Options.Overrule = true
+		bob.Options.AllowOutdated = true
 		must.NoError(t, bob.apply(t, c, "packages"))
 		requireError(t, alice.apply(t, c, "fixed packages"), "bob has applied revision 3")
 	})

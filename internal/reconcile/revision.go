@@ -115,7 +115,7 @@ func (u *up) recordCluster(id string, v clusterdir.View) error {
 
 // checkFresh returns an error if the cluster has got a version of the directory that this copy has never seen.
 func (u *up) checkFresh(record clusterdir.Record, digest string) error {
-	if u.lease == nil || u.Options.Overrule {
+	if u.lease == nil || u.Options.AllowOutdated {
 		return nil
 	}
 	e := u.lease.get()

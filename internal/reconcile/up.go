@@ -166,7 +166,9 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 		u.done = append(u.done, s.Title)
 	}
 	if p.consumesOptions {
-		u.Options = clusterdir.Options{Timeout: u.Options.Timeout, Overrule: u.Options.Overrule}
+		u.Options.Update = false
+		u.Options.Replace = nil
+		u.Options.Restore = ""
 	}
 	return nil
 }

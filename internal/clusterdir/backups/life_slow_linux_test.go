@@ -100,10 +100,10 @@ func TestFailingStoreHoldsUpAChange(t *testing.T) {
 	m.mu.Lock()
 	m.failingStore = true
 	m.mu.Unlock()
-	if err := BeforeChange(s.run).Do(t.Context()); !strings.Contains(fmt.Sprint(err), "--overrule") {
+	if err := BeforeChange(s.run).Do(t.Context()); !strings.Contains(fmt.Sprint(err), "--no-backup") {
 		t.Errorf("got %v, want a refusal", err)
 	}
-	s.run.Options.Overrule = true
+	s.run.Options.NoBackup = true
 	must.NoError(t, BeforeChange(s.run).Do(t.Context()))
 	if _, err := snapshot.Newest(s.run.Dir.Path(CopiesDir)); err != nil {
 		t.Errorf("the backup lies only on the node: %v", err)

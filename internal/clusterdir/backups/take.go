@@ -30,11 +30,11 @@ func BeforeChange(r *clusterdir.Run) clusterdir.Step {
 		switch {
 		case err == nil || ctx.Err() != nil:
 			return err
-		case r.Options.Overrule:
+		case r.Options.NoBackup:
 			r.Say("Going on WITHOUT a new backup: " + err.Error())
 			return nil
 		}
-		return hints.With(err, "if this change is what repairs the backups, pass --overrule")
+		return hints.With(err, "if this change is what repairs the backups, run "+r.RepeatWith("--no-backup"))
 	}}
 }
 
@@ -47,7 +47,7 @@ func takeAndSecure(ctx context.Context, r *clusterdir.Run, v clusterdir.View) er
 	switch {
 	case settings == nil, slices.ContainsFunc(sinks, snapshot.IsStore):
 		return nil
-	case settings.InStore && !r.Options.Overrule:
+	case settings.InStore && !r.Options.NoBackup:
 		return errors.New("no object store has the new backup")
 	}
 	return copyNewest(ctx, r, v)

@@ -90,7 +90,7 @@ func (s *state) checkNotBehind() error {
 	}
 	return hints.With(
 		fmt.Errorf("%w: it describes the image %s, and a node runs %q", ErrBehind, recorded.Version, s.history.newest().Version),
-		"get the latest files from version control; to go back to these files instead, run: "+s.dir.Command("up", "--overrule"))
+		"get the latest files from version control; to go back to these files instead, run: "+s.dir.Command("up", "--allow-outdated"))
 }
 
 // Described returns the image that a directory describes. It has no root hash if the directory has changed since the last

@@ -101,7 +101,7 @@ func (b *baker) check(ctx context.Context) error {
 }
 
 func (b *baker) checkNew(ctx context.Context) error {
-	if err := b.checkNotBehind(); err != nil && !b.run.Options.Overrule {
+	if err := b.checkNotBehind(); err != nil && !b.run.Options.AllowOutdated {
 		return err
 	}
 	return errors.Join(b.check(ctx), b.checkNotOlder(ctx), b.checkSeal(ctx))
@@ -133,7 +133,7 @@ func (b *baker) bakeNew(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := s.checkNotBehind(); err != nil && !b.run.Options.Overrule {
+	if err := s.checkNotBehind(); err != nil && !b.run.Options.AllowOutdated {
 		return err
 	}
 	if b.fixes.afresh {

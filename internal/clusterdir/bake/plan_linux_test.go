@@ -83,8 +83,8 @@ func TestStaleCopyGoesBackOnlyIfOverruled(t *testing.T) {
 	stale := b.clone()
 	b.write("image/motd", "hello")
 	second := b.up(first)
-	wantText(t, stale.try(first, second), ErrBehind.Error(), "--overrule")
-	stale.Options.Overrule = true
+	wantText(t, stale.try(first, second), ErrBehind.Error(), "--allow-outdated")
+	stale.Options.AllowOutdated = true
 	wantEqual(t, "the version", stale.up(first, second).Version, "3-"+first.Inputs)
 }
 

@@ -47,7 +47,7 @@ func TestMachineWithTheOnlyCopyOfTheNewestBackupIsKept(t *testing.T) {
 		m.start()
 		m.at(first).backups = &operator.BackupStatus{Taken: operator.BackupEvent{At: time.Now()}}
 		requireError(t, m.up(replacing("prod-1")), "only copy of the newest backup")
-		must.NoError(t, m.up(clusterdir.Options{Replace: []string{"prod-1"}, Overrule: true}))
+		must.NoError(t, m.up(clusterdir.Options{Replace: []string{"prod-1"}, NoBackup: true}))
 		m.requireSettled(3)
 	})
 }
