@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
+	"github.com/strongroom/strongroom/internal/clusterdir/stores"
 	"github.com/strongroom/strongroom/internal/operate/backupfetch"
 )
 
@@ -196,7 +197,7 @@ func (s *restorer) checkNewest(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	offers, err := InStores(ctx, s.Run)
-	if err != nil && !errors.Is(err, errNoStore) {
+	if err != nil && !errors.Is(err, stores.ErrNone) {
 		warn(s.Run, fmt.Errorf("an object store may have newer archives, but cannot be asked: %w", err))
 	}
 	newer := offers.Select(func(o backupfetch.ArchiveRef) bool {
