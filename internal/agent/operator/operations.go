@@ -36,6 +36,8 @@ const (
 	Identify = "identify" // returns the TPM's certificates, or proves that one of them is its own
 	Shares   = "shares"   // returns the encrypted secrets that the node keeps
 	Receipt  = "receipt"  // deletes one of them, which its owner has decrypted
+	Deposit  = "deposit"  // stores encrypted shares for good, with the dates of their proofs
+	Deposits = "deposits" // returns those
 	Unseal   = "unseal"   // passes a share to the sealed server
 	Ceremony = "ceremony" // describes a rekey, or the generation of a root token
 	Convene  = "convene"  // starts or cancels such a ceremony
@@ -98,6 +100,8 @@ func Operations() []Operation {
 		{Identify, Holder, Reads, "control", 5 * time.Minute},
 		{Shares, Holder, Reads, "control", 3 * time.Minute},
 		{Receipt, Holder, Changes, "control", 3 * time.Minute},
+		{Deposit, Holder, Changes, "control", 3 * time.Minute},
+		{Deposits, Holder, Reads, "control", time.Minute},
 		{Unseal, Holder, Changes, "control", 5 * time.Minute},
 		{Ceremony, Holder, Reads, "control", 3 * time.Minute},
 		{Convene, Admin, Destroys, "control", 5 * time.Minute},

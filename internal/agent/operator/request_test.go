@@ -29,7 +29,7 @@ func TestTableHasTheRolesOfTheManual(t *testing.T) {
 		operator.Reader:   "status logs support probe ",
 		operator.Operator: "snapshot restart reboot reload connect confirm survey stage upgrade csr certify renew ",
 		operator.Admin:    "convene recover reset announce escrow unlock archives download record ",
-		operator.Holder:   "seal attest identify shares receipt unseal ceremony approve remember forget rekey-backup expect-rekey ",
+		operator.Holder:   "seal attest identify shares receipt deposit deposits unseal ceremony approve remember forget rekey-backup expect-rekey ",
 	} {
 		if got[role] != want {
 			t.Errorf("%s: got %q, want %q", role, got[role], want)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/catalogue/slotstate"
 	"github.com/strongroom/strongroom/internal/catalogue/unsealstate"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
@@ -134,6 +135,19 @@ type SharesStatus struct {
 	Outstanding []OutstandingShare `json:"outstanding,omitempty"`
 	Ceremonies  []CeremonyStatus   `json:"ceremonies,omitempty"`
 	Tear        raftdata.Tear      `json:"torn_rekey,omitzero"`
+	// Required identifies the shares that the node's data requires. It is zero if the node cannot say that now.
+	Required raftdata.Keys `json:"required,omitzero"`
+	// TakesDeposits is false on nodes of earlier releases, which report neither Required nor Deposits.
+	TakesDeposits bool             `json:"takes_deposits,omitempty"`
+	Deposits      []DepositedShare `json:"deposits,omitempty"`
+}
+
+// DepositedShare is an encrypted share that a node stores for the directory of its cluster.
+type DepositedShare struct {
+	ID      string `json:"id"`
+	Cluster string `json:"cluster"`
+	Owner   string `json:"owner"`
+	keyshares.Proof
 }
 
 // OutstandingShare is an encrypted share or token that its owner has not fetched.

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -102,7 +101,7 @@ func (e Envelope) Roster() Roster { return Roster{e.Threshold, e.Holders} }
 func (e Envelope) ID() string { return digest(e.Ciphertext)[:12] }
 
 // FileName is the name of the envelope's file on a node and on a workstation.
-func (e Envelope) FileName() string { return fmt.Sprintf("%s-%s-%s.json", e.Kind, e.Owner(), e.ID()) }
+func (e Envelope) FileName() string { return e.Kind + "-" + e.Owner() + "-" + e.ID() + envelopeSuffix }
 
 // String describes the secret within a sentence.
 func (e Envelope) String() string {

@@ -17,6 +17,8 @@ import (
 // it may contain the only copies.
 const KeptDirectory = "/var/lib/hostcheck/shares"
 
+const envelopeSuffix = ".json"
+
 // Folder is a directory with one file for each envelope.
 type Folder string
 
@@ -27,7 +29,9 @@ func Kept(root string) Folder { return Folder(filepath.Join(root, KeptDirectory)
 func (f Folder) Path(e Envelope) string { return filepath.Join(string(f), e.FileName()) }
 
 // List returns the envelopes, the oldest first. With an error, it still returns those that can be read.
-func (f Folder) List() ([]Envelope, error) {
+func (f Folder) List() ([]Envelope, error) { return f.list(envelopeSuffix) }
+
+func (f Folder) list(suffix string) ([]Envelope, error) {
 	entries, err := os.ReadDir(string(f))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -35,7 +39,7 @@ func (f Folder) List() ([]Envelope, error) {
 	errs := []error{err}
 	var all []Envelope
 	for _, entry := range entries {
-		if strings.HasPrefix(entry.Name(), ".") || filepath.Ext(entry.Name()) != ".json" {
+		if strings.HasPrefix(entry.Name(), ".") || filepath.Ext(entry.Name()) != suffix {
 			continue
 		}
 		e, err := ReadEnvelope(filepath.Join(string(f), entry.Name()))
@@ -64,7 +68,9 @@ func ReadEnvelope(path string) (Envelope, error) {
 }
 
 // Put writes an envelope so that it survives a power cut, and reads it back.
-func (f Folder) Put(e Envelope) error {
+func (f Folder) Put(e Envelope) error { return f.put(e, f.Path(e)) }
+
+func (f Folder) put(e Envelope, path string) error {
 	if err := e.Validate(); err != nil {
 		return fmt.Errorf("save a secret: %w", err)
 	}
@@ -73,10 +79,10 @@ func (f Folder) Put(e Envelope) error {
 		err = f.Make()
 	}
 	if err == nil {
-		err = atomicfile.WriteFile(f.Path(e), content, 0o600, atomicfile.Durable)
+		err = atomicfile.WriteFile(path, content, 0o600, atomicfile.Durable)
 	}
 	if err == nil {
-		_, err = ReadEnvelope(f.Path(e))
+		_, err = ReadEnvelope(path)
 	}
 	if err != nil {
 		return fmt.Errorf("save %s: %w", e, err)

@@ -142,9 +142,9 @@ func (m *Connection) request(ctx context.Context, operation string, parameters a
 	return nil
 }
 
-// Present returns the present holders, as a share in this person's folder lists them. It is zero if there is none.
+// Present returns the present holders, as this person's share lists them. It is zero if there is none.
 func (m *Connection) Present() keyshares.Roster {
-	all, _ := m.envelopes()
+	all, _ := m.candidates(requiredBy(m.Active.Status.Cluster, m.Seal.Data))
 	fitting, _ := oneSet(all, m.Active.Status.Cluster, m.Seal.Data)
 	if len(fitting) == 0 {
 		return keyshares.Roster{}
@@ -233,7 +233,7 @@ func (m *Connection) newShares(ctx context.Context) (Shares, []PendingShare, err
 		return Shares{}, nil, err
 	}
 	kept = slices.DeleteFunc(kept, func(k PendingShare) bool { return k.Ceremony != m.Running.ID })
-	all, _ := m.Folder.List()
+	all, _ := m.Envelopes()
 	for _, k := range kept {
 		all = append(all, k.Envelope)
 	}

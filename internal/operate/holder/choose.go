@@ -82,7 +82,7 @@ func (h *Holder) choose(cluster string, data raftdata.Keys) (Shares, error) {
 		}
 		return Shares{List: []messages.Share{{Secret: h.Given.plain}}}, nil
 	}
-	all, unreadable := h.envelopes()
+	all, unreadable := h.candidates(requiredBy(cluster, data))
 	fitting, err := oneSet(all, cluster, data)
 	if err != nil {
 		return Shares{}, err
@@ -142,13 +142,18 @@ func (h *Holder) openAll(set []keyshares.Envelope) (Shares, error) {
 	return chosen, failure
 }
 
-// envelopes returns the shares to choose from, the oldest first.
-func (h *Holder) envelopes() ([]keyshares.Envelope, error) {
+// candidates returns the shares to choose from. Of the stored ones, it takes those that are wanted and this person's.
+func (h *Holder) candidates(wanted func(keyshares.Envelope) bool) ([]keyshares.Envelope, error) {
 	if h.Given != nil {
 		return []keyshares.Envelope{h.Given.envelope}, nil
 	}
 	all, err := h.Folder.List()
 	all = append(all, h.expected...)
+	for _, e := range h.storedBesides(all) {
+		if wanted(e) && h.Opens(e) {
+			all = append(all, e)
+		}
+	}
 	return slices.DeleteFunc(all, func(e keyshares.Envelope) bool { return !e.IsShare() }), err
 }
 

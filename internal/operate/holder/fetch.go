@@ -95,26 +95,34 @@ func (h *Holder) Fetch(ctx context.Context, all []PendingShare) ([]PendingShare,
 	errs := []error{err}
 	var saved []PendingShare
 	for _, k := range own {
-		if err := h.save(k.Envelope); err != nil {
+		if err := h.Save(k.Envelope); err != nil {
 			errs = append(errs, err)
 			continue
 		}
 		saved = append(saved, k)
+	}
+	for _, k := range others {
+		if len(saved) > 0 && k.IsShare() {
+			errs = append(errs, h.Spares().Put(k.Envelope))
+		}
+	}
+	if len(saved) > 0 && h.BeforeReceipt != nil {
+		if err := h.BeforeReceipt(ctx, all); err != nil {
+			return saved, errors.Join(append(errs, err)...)
+		}
+	}
+	for _, k := range saved {
 		secret, _ := h.Open(k.Envelope) // Own has opened it.
 		receipt := messages.ReceiptParameters{Envelope: k.ID(), Receipt: keyshares.Receipt(secret)}
 		if _, err := nodeclient.Call[struct{}](ctx, k.At, operator.Receipt, receipt, nodeclient.Options{}); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %s is saved, but the node may still keep it: %w", k.At.Address, k, err))
 		}
 	}
-	for _, k := range others {
-		if len(saved) > 0 && k.IsShare() {
-			errs = append(errs, h.spares().Put(k.Envelope))
-		}
-	}
 	return saved, errors.Join(errs...)
 }
 
-func (h *Holder) save(e keyshares.Envelope) error {
+// Save puts an envelope into this person's folder.
+func (h *Holder) Save(e keyshares.Envelope) error {
 	if err := h.checkFolder(e.Cluster); err != nil {
 		return fmt.Errorf("save %s: %w", e, err)
 	}
@@ -160,7 +168,7 @@ var errNoSecret = errors.New("there is no such secret")
 
 // Newest decrypts the newest of this person's envelopes that is wanted.
 func (h *Holder) Newest(wanted func(keyshares.Envelope) bool) (keyshares.Envelope, []byte, error) {
-	all, unreadable := h.Folder.List()
+	all, unreadable := h.Envelopes()
 	failure := hints.With(fmt.Errorf("%w in %s", errNoSecret, h.Folder), "run imagebuild shares fetch")
 	for _, e := range slices.Backward(all) {
 		if !wanted(e) {
@@ -177,9 +185,9 @@ func (h *Holder) Newest(wanted func(keyshares.Envelope) bool) (keyshares.Envelop
 
 // Discard has a node delete an envelope that its owner has not fetched, and returns the file with a spare copy.
 func (h *Holder) Discard(ctx context.Context, k PendingShare) (spare string, err error) {
-	if err := h.spares().Put(k.Envelope); err != nil {
+	if err := h.Spares().Put(k.Envelope); err != nil {
 		return "", err
 	}
 	_, err = nodeclient.Call[struct{}](ctx, k.At, operator.Receipt, messages.ReceiptParameters{Envelope: k.ID(), Discard: true}, nodeclient.Options{})
-	return h.spares().Path(k.Envelope), err
+	return h.Spares().Path(k.Envelope), err
 }

@@ -5,6 +5,7 @@
 package holder
 
 import (
+	"context"
 	"fmt"
 	"path/filepath"
 
@@ -20,6 +21,10 @@ type Holder struct {
 	// Folder contains this person's envelopes. None is ever deleted, because older backups need older shares.
 	Folder   keyshares.Folder
 	Identity *Identity
+	// Stored are the envelopes of all holders that the cluster's directory and its nodes store. Those in Folder come first.
+	Stored []keyshares.Envelope
+	// BeforeReceipt stores envelopes elsewhere before a node deletes any. If it fails, the node keeps them. It may be nil.
+	BeforeReceipt func(context.Context, []PendingShare) error
 	// Given is used instead of the shares in Folder. It may be nil.
 	Given *Given
 	// Unchecked uses Given although it does not seem to fit a node's data.
@@ -60,8 +65,8 @@ func (h *Holder) Close() {
 	}
 }
 
-// spares contains other people's shares, which they alone can decrypt, in case the node that keeps them dies.
-func (h *Holder) spares() keyshares.Folder {
+// Spares contains other people's shares, which they alone can decrypt, in case the node that keeps them dies.
+func (h *Holder) Spares() keyshares.Folder {
 	return keyshares.Folder(filepath.Join(string(h.Folder), "others"))
 }
 

@@ -59,7 +59,7 @@ func (i *Identity) String() string { return strings.Join(i.files, " or ") }
 func (i *Identity) read() ([]age.Identity, error) {
 	if len(i.files) == 0 {
 		return nil, hints.With(errors.New("you have named no private key, and ~/.ssh contains neither id_ed25519 nor id_rsa"),
-			"pass --identity FILE, or set "+IdentityVariable)
+			"pass --identity FILE, or set "+IdentityVariable+"; "+agentHint)
 	}
 	var all []age.Identity
 	var errs []error
@@ -105,7 +105,9 @@ func ReadFile(name string) ([]byte, error) {
 
 // errNoIdentity quotes nothing, unlike the errors of the libraries.
 var errNoIdentity = hints.With(errors.New("it contains no private key that can decrypt"),
-	"use the file of age-keygen or of an age plugin, or a private SSH key of the type ed25519 or rsa (without .pub)")
+	"use the file of age-keygen or of an age plugin, or a private SSH key of the type ed25519 or rsa (without .pub); "+agentHint)
+
+const agentHint = "a key that is only in an SSH agent, or of a type that begins with sk-, can sign but cannot decrypt"
 
 func (i *Identity) parse(file string, content []byte) ([]age.Identity, error) {
 	if bytes.HasPrefix(content, []byte("age-encryption.org/")) {

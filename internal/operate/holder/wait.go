@@ -8,6 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
@@ -26,7 +27,7 @@ func (u *Unsealer) CheckStay(targets []*Target) error {
 	if refusal != nil || u.hasPlainShare() {
 		return refusal
 	}
-	all, _ := u.envelopes() // No server runs, so any of them may be required.
+	all, _ := u.candidates(keyshares.Envelope.IsShare) // No server runs, so any of them may be required.
 	shares, err := u.openAll(all)
 	if err == nil && len(shares.List) == 0 {
 		return u.whyNone(all, "", raftdata.Keys{})

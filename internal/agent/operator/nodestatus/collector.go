@@ -87,9 +87,10 @@ func (in *Collector) Run(ctx context.Context) {
 
 func (in *Collector) answer(ctx context.Context, conn net.Conn) {
 	defer conn.Close()
-	shares, err := readShares(in.Root)
+	shares, err := ReadShares(in.Root)
 	tear, unknown := in.Keys.current(ctx)
 	shares.Tear = tear
+	shares.Required = in.Keys.Required()
 	a := answer{Expiry: in.Exporter.Expiring(), Shares: shares}
 	if err := errors.Join(err, unknown); err != nil {
 		a.Problem = fmt.Sprintf("%.1000s", err)

@@ -3,10 +3,13 @@ package nodestatus
 import (
 	"context"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"sync"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -22,23 +25,26 @@ const (
 	keysPatience = 3 * time.Second
 )
 
-// KeyWatch notices a torn rekey.
+// KeyWatch notices a torn rekey, and knows which shares the data requires.
 type KeyWatch struct {
+	root   string
 	leader func(context.Context) (vault.Leader, error)
-	read   func(context.Context) (raftdata.Tear, error)
+	read   func(context.Context) (raftdata.Keys, error)
 	log    *slog.Logger
 
 	turn   chan struct{} // is full during a look, and guards the next two fields
 	under  vault.Leader  // at the last reading
 	readAt time.Time
 
-	mu   sync.Mutex
-	tear raftdata.Tear
-	err  error
+	mu           sync.Mutex
+	tear         raftdata.Tear
+	err          error
+	required     raftdata.Keys
+	requiredAsOf time.Time // the [KeyWatch.lastCeremonyStep] before the reading
 }
 
 // NewKeyWatch returns a watch of the local server at an address. read examines its data.
-func NewKeyWatch(root, address string, read func(context.Context) (raftdata.Tear, error), log *slog.Logger) *KeyWatch {
+func NewKeyWatch(root, address string, read func(context.Context) (raftdata.Keys, error), log *slog.Logger) *KeyWatch {
 	var server *vault.Client
 	leader := func(ctx context.Context) (l vault.Leader, err error) {
 		if server == nil {
@@ -56,7 +62,7 @@ func NewKeyWatch(root, address string, read func(context.Context) (raftdata.Tear
 		}
 		return l, err
 	}
-	return &KeyWatch{leader: leader, read: read, log: log, turn: make(chan struct{}, 1)}
+	return &KeyWatch{root: root, leader: leader, read: read, log: log, turn: make(chan struct{}, 1)}
 }
 
 // Run watches until the context ends.
@@ -73,6 +79,25 @@ func (w *KeyWatch) Last() (raftdata.Tear, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.tear, w.err
+}
+
+// Required returns the keys of the last reading. It returns zero if that has failed, or if a rekey may have followed it.
+func (w *KeyWatch) Required() raftdata.Keys {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.err != nil || !w.requiredAsOf.Equal(w.lastCeremonyStep()) {
+		return raftdata.Keys{}
+	}
+	return w.required
+}
+
+// lastCeremonyStep returns a time that changes when a rekey on this node goes on or ends.
+func (w *KeyWatch) lastCeremonyStep() time.Time {
+	info, err := os.Stat(filepath.Join(w.root, keyshares.RunDirectory))
+	if err != nil {
+		return time.Time{}
+	}
+	return info.ModTime()
 }
 
 // current is like Last, but does not lag behind an election or a repair.
@@ -109,12 +134,15 @@ func (w *KeyWatch) look(ctx context.Context, retry time.Duration) {
 	if before.Exists() || failure != nil {
 		interval = retry
 	}
-	if leader == w.under && time.Since(w.readAt) < interval {
+	step := w.lastCeremonyStep()
+	mayHaveRekeyed := leader.IsSelf && !step.Equal(w.requiredAsOf)
+	if leader == w.under && !mayHaveRekeyed && time.Since(w.readAt) < interval {
 		return
 	}
 	w.under = leader
 	w.readAt = time.Now()
-	tear, err := w.read(ctx)
+	keys, err := w.read(ctx)
+	tear := keys.Tear
 	if err != nil {
 		tear = before
 	}
@@ -130,4 +158,6 @@ func (w *KeyWatch) look(ctx context.Context, retry time.Duration) {
 	defer w.mu.Unlock()
 	w.tear = tear
 	w.err = err
+	w.required = keys
+	w.requiredAsOf = step
 }

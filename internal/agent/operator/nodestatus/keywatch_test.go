@@ -4,10 +4,14 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"testing"
 	"testing/synctest"
 
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -16,9 +20,9 @@ func TestKeysAreReadAfterEachElectionAndATearOutlastsAnError(t *testing.T) {
 		var data raftdata.Tear
 		var failure error
 		readings := 0
-		w := NewKeyWatch("", "", func(context.Context) (raftdata.Tear, error) {
+		w := NewKeyWatch("", "", func(context.Context) (raftdata.Keys, error) {
 			readings++
-			return data, failure
+			return raftdata.Keys{Tear: data}, failure
 		}, slog.New(slog.DiscardHandler))
 		active := "first"
 		w.leader = func(context.Context) (vault.Leader, error) { return vault.Leader{Address: active}, nil }
@@ -40,4 +44,22 @@ func TestKeysAreReadAfterEachElectionAndATearOutlastsAnError(t *testing.T) {
 		failure = nil
 		require(false, 4)
 	})
+}
+
+func TestRequiredSharesDoNotLagBehindARekey(t *testing.T) {
+	root := t.TempDir()
+	data := raftdata.Keys{Digest: "first"}
+	w := NewKeyWatch(root, "", func(context.Context) (raftdata.Keys, error) { return data, nil }, slog.New(slog.DiscardHandler))
+	w.leader = func(context.Context) (vault.Leader, error) { return vault.Leader{IsSelf: true}, nil }
+	w.look(t.Context(), 0)
+
+	data = raftdata.Keys{Digest: "second", Rekey: "nonce"}
+	must.NoError(t, os.MkdirAll(filepath.Join(root, keyshares.RunDirectory), 0o700))
+	if got := w.Required(); got.Digest != "" {
+		t.Errorf("before the next reading: got %+v", got)
+	}
+	w.look(t.Context(), 0)
+	if got := w.Required(); got != data {
+		t.Errorf("got %+v, want %+v", got, data)
+	}
 }

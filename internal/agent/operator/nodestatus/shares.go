@@ -7,10 +7,14 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 )
 
-// readShares describes what waits for key holders. The agent calls it, so that the worker, which any reader can start,
+// ReadShares describes what waits for key holders. The agent calls it, so that the worker, which any reader can start,
 // needs no access to the shares. With an error, it still returns what can be read.
-func readShares(root string) (operator.SharesStatus, error) {
-	var s operator.SharesStatus
+func ReadShares(root string) (operator.SharesStatus, error) {
+	s := operator.SharesStatus{TakesDeposits: true}
+	deposits, _ := keyshares.Deposits(root).List() // The next deposit replaces what is not listed.
+	for _, c := range deposits {
+		s.Deposits = append(s.Deposits, operator.DepositedShare{ID: c.ID(), Cluster: c.Cluster, Owner: c.Owner(), Proof: c.Proof})
+	}
 	kept, err := keyshares.Kept(root).List()
 	errs := []error{err}
 	for _, e := range kept {

@@ -48,6 +48,11 @@ func (n *Node) receipt(_ context.Context, call *worker.Call, p messages.ReceiptP
 		if !p.Discard && !e.Accepts(p.Receipt) {
 			return struct{}{}, operator.Errorf(operator.Refused, "", "the receipt is not that of %s, which the node keeps", e)
 		}
+		if !p.Discard {
+			if err := n.recordReceipt(e); err != nil {
+				return struct{}{}, err
+			}
+		}
 		call.Log.Info("deleting an encrypted secret", "what", e.What, "id", e.ID(), "fetched", !p.Discard)
 		return struct{}{}, folder.Remove(e)
 	}

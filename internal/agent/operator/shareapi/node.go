@@ -51,6 +51,8 @@ func (n *Node) Handlers() worker.Handlers {
 		operator.Identify: worker.Handle(n.identify),
 		operator.Shares:   inTurn(n, n.shares),
 		operator.Receipt:  inTurn(n, n.receipt),
+		operator.Deposit:  inTurn(n, n.deposit),
+		operator.Deposits: worker.Handle(n.deposits),
 		operator.Unseal:   inTurn(n, n.unseal),
 		operator.Ceremony: inTurn(n, n.ceremony),
 		operator.Convene:  inTurn(n, n.convene),
