@@ -25,6 +25,9 @@ const (
 	SecureBootCertificate = KeysDir + "/secure-boot.pem"
 	SigningPublicKey      = KeysDir + "/signing.pub"
 	SeedPublicKey         = KeysDir + "/seed.pub"
+	BackupPublicKey       = KeysDir + "/backup.pub"
+	RecoveryPublicKey     = KeysDir + "/recovery.pub"
+	ThresholdFile         = KeysDir + "/threshold.txt"
 
 	// These private keys are encrypted. Every command that takes the path of a key accepts them.
 	SecureBootKey = KeysDir + "/secure-boot.key.age"

@@ -56,27 +56,37 @@ func CheckName(name string) error {
 func readPeople(dir clusterdir.Directory) ([]Person, error) {
 	var all []Person
 	for _, role := range roles {
-		entries, err := os.ReadDir(dir.Path(folderOf(role)))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		listed, err := readFolder(dir, role)
+		if err != nil {
 			return nil, err
 		}
-		for _, entry := range entries {
-			if strings.HasPrefix(entry.Name(), ".") || strings.HasSuffix(entry.Name(), keyfile.Suffix) {
-				continue
-			}
-			path := dir.Path(folderOf(role) + "/" + entry.Name())
-			p, err := readPerson(path, role)
-			if err != nil {
-				return nil, fmt.Errorf("%s: %w", path, err)
-			}
-			all = append(all, p)
-		}
+		all = append(all, listed...)
 	}
 	people, err := distinct(all)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", dir.Path(clusterdir.KeysDir), err)
 	}
 	return people, nil
+}
+
+func readFolder(dir clusterdir.Directory, role operator.Role) ([]Person, error) {
+	entries, err := os.ReadDir(dir.Path(folderOf(role)))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	var all []Person
+	for _, entry := range entries {
+		if strings.HasPrefix(entry.Name(), ".") || strings.HasSuffix(entry.Name(), keyfile.Suffix) {
+			continue
+		}
+		path := dir.Path(folderOf(role) + "/" + entry.Name())
+		p, err := readPerson(path, role)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+		all = append(all, p)
+	}
+	return all, nil
 }
 
 func readPerson(path string, role operator.Role) (Person, error) {
