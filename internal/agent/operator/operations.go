@@ -54,6 +54,8 @@ const (
 	Archives = "archives" // lists the archives, with their manifests
 	Download = "download" // returns one archive, encrypted as it is stored
 	Record   = "record"   // notes a copy or a rehearsal, and replaces the result beside the rehearsed archive
+
+	LatestStored = "latest-stored" // lists the newest archives in the object stores
 )
 
 // The names of the operations on the key slots of encrypted partitions.
@@ -94,6 +96,7 @@ func Operations() []Operation {
 		{Logs, Reader, Reads, "logs", 12 * time.Hour},
 		{Support, Reader, Reads, "support", 10 * time.Minute},
 		{Probe, Reader, Reads, "probe", 2 * time.Minute},
+		{LatestStored, Reader, Reads, "archive", time.Minute},
 
 		{Seal, Holder, Reads, "control", time.Minute},
 		{Attest, Holder, Reads, "control", time.Minute},

@@ -189,6 +189,10 @@ type BackupEvent struct {
 	Sealed    bool      `json:"sealed,omitempty"` // the rehearsal's server has stayed sealed
 }
 
+// FailedWithKeys reports whether a rehearsal has failed although it had the shares or the seal. One that stays sealed
+// cannot take its place.
+func (e BackupEvent) FailedWithKeys() bool { return e.Failed && !e.Sealed }
+
 // Expiring returns the node's list as of the caller's clock. If the node has sent none, an entry says so.
 func (s NodeStatus) Expiring(now time.Time) []expiry.Entry {
 	if len(s.Expiry) > 0 {

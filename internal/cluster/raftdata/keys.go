@@ -51,18 +51,40 @@ type sealSettings struct {
 	Threshold int    `json:"secret_threshold"`
 }
 
-func readKeys(b bolt, s *State) error {
-	seal, err := readSealSettings(b, sealConfig)
+// entryReader returns nil for an entry that does not exist.
+type entryReader func(name string) ([]byte, error)
+
+func (b bolt) storageEntry(name string) ([]byte, error) {
+	_, value, err := b.get(dataBucket, []byte(name))
+	return value, err
+}
+
+// DescribesKeys reports whether [KeysOf] needs a storage entry.
+func DescribesKeys(name string) bool {
+	return name == sealConfig || name == storedKeys || name == recoveryConfig || name == recoveryKey
+}
+
+// KeysOf returns the shares that a snapshot with these storage entries requires.
+func KeysOf(entries map[string][]byte) (Keys, error) {
+	var s State
+	err := readKeysFrom(func(name string) ([]byte, error) { return entries[name], nil }, &s)
+	return s.Keys, err
+}
+
+func readKeys(b bolt, s *State) error { return readKeysFrom(b.storageEntry, s) }
+
+func readKeysFrom(read entryReader, s *State) error {
+	seal, err := readSealSettings(read, sealConfig)
 	if err != nil || seal == nil {
 		return err
 	}
 	shamir := isShamir(seal.Type)
 	entry, settings := rekeyedEntries(shamir)
-	seal, err = readSealSettings(b, settings)
+	seal, err = readSealSettings(read, settings)
 	if err != nil || seal == nil {
 		return err
 	}
-	_, encrypted, err := b.get(dataBucket, []byte(entry))
+	encrypted, err := read(entry)
 	if err != nil {
 		return err
 	}
@@ -78,7 +100,7 @@ func digest(value []byte) string {
 
 // readKeyEntries sets all fields but Threshold, which [readKeys] reads.
 func readKeyEntries(b bolt) (KeyEntries, error) {
-	seal, err := readSealSettings(b, sealConfig)
+	seal, err := readSealSettings(b.storageEntry, sealConfig)
 	if err != nil || seal == nil {
 		return KeyEntries{}, err
 	}
@@ -98,8 +120,8 @@ func readKeyEntries(b bolt) (KeyEntries, error) {
 }
 
 // readSealSettings returns nil if the entry does not exist.
-func readSealSettings(b bolt, entry string) (*sealSettings, error) {
-	_, value, err := b.get(dataBucket, []byte(entry))
+func readSealSettings(read entryReader, entry string) (*sealSettings, error) {
+	value, err := read(entry)
 	if err != nil || value == nil {
 		return nil, err
 	}

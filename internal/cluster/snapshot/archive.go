@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"github.com/klauspost/compress/gzip" // faster than Go's own, and inflating is the slowest stage of a snapshot
+
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 )
 
 // Content describes a verified archive.
@@ -35,11 +37,16 @@ const maxPadding = 1 << 20
 // Verify reads an archive of Vault or OpenBao (a gzipped tar with meta.json, state.bin, SHA256SUMS and SHA256SUMS.sealed) and verifies its
 // checksums, lengths and structure, and that its storage is that of an initialised server. It needs a few kilobytes of memory, whereas
 // hashicorp/raft-snapshot, which defines the format, writes state.bin to a disk.
-func Verify(r io.Reader) (Content, error) { return verifyInto(map[string][]byte{}, r) }
+func Verify(r io.Reader) (Content, error) { return verifyInto(&details{}, r) }
 
-// verifyInto also stores the archive's small files in a map, by name.
-func verifyInto(small map[string][]byte, r io.Reader) (Content, error) {
-	content, err := verify(small, bufio.NewReaderSize(r, 64<<10))
+// details are what a verification finds beside the [Content].
+type details struct {
+	small map[string][]byte // the small files, by name
+	keys  raftdata.Keys
+}
+
+func verifyInto(found *details, r io.Reader) (Content, error) {
+	content, err := verify(found, bufio.NewReaderSize(r, 64<<10))
 	if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
 		err = fmt.Errorf("truncated: %w", err)
 	}
@@ -49,8 +56,9 @@ func verifyInto(small map[string][]byte, r io.Reader) (Content, error) {
 	return content, nil
 }
 
-func verify(small map[string][]byte, in *bufio.Reader) (Content, error) {
+func verify(found *details, in *bufio.Reader) (Content, error) {
 	var content Content
+	small := map[string][]byte{}
 	unpacked, err := gzip.NewReader(in)
 	if err != nil {
 		return content, err
@@ -121,6 +129,8 @@ func verify(small map[string][]byte, in *bufio.Reader) (Content, error) {
 	if err := state.Initialized(); err != nil {
 		return content, err
 	}
+	found.small = small
+	found.keys, _ = raftdata.KeysOf(state.keyEntries) // An unknown format is no reason to reject a backup.
 	return Content{Index: meta.Index, Term: meta.Term, Entries: state.Entries, Seal: state.Seal, KeyID: state.KeyID, Sealed: len(small["SHA256SUMS.sealed"]) > 0}, nil
 }
 

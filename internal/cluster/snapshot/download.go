@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -63,7 +64,7 @@ func (t *Taker) fill(ctx context.Context, before cluster.SourceState, m *Manifes
 		return err
 	}
 	m.Recipients = prints
-	if m.Content, m.Snapshot, m.Encrypted, err = t.stream(ctx, out, recipients); err != nil {
+	if err := t.stream(ctx, m, out, recipients); err != nil {
 		return err
 	}
 	// If this server has lost leadership meanwhile, the archive may lack writes that the new active node has acknowledged.
@@ -116,30 +117,31 @@ func (t *Taker) watch(ctx context.Context, before cluster.SourceState, patience 
 }
 
 // stream reads the server's archive once, and sends it to the verifier and, encrypted, to the sinks.
-func (t *Taker) stream(ctx context.Context, out io.Writer, recipients []age.Recipient) (Content, Sum, Sum, error) {
-	none := func(err error) (Content, Sum, Sum, error) { return Content{}, Sum{}, Sum{}, err }
+func (t *Taker) stream(ctx context.Context, m *Manifest, out io.Writer, recipients []age.Recipient) error {
 	archive, err := t.Source.Open(ctx)
 	if err != nil {
-		return none(fmt.Errorf("cannot take a snapshot: %w", err))
+		return fmt.Errorf("cannot take a snapshot: %w", err)
 	}
 	defer archive.Close()
 	plain, encrypted := newCounter(), newCounter()
 	sealed, err := age.Encrypt(io.MultiWriter(encrypted, out), recipients...)
 	if err != nil {
-		return none(fmt.Errorf("cannot encrypt: %w", err))
+		return fmt.Errorf("cannot encrypt: %w", err)
 	}
 	type verdict struct {
 		content Content
+		keys    raftdata.Keys
 		err     error
 	}
 	reader, writer := io.Pipe()
 	verified := make(chan verdict, 1)
 	go func() {
-		content, err := Verify(reader)
+		var found details
+		content, err := verifyInto(&found, reader)
 		if err != nil {
 			reader.CloseWithError(err) // stops the copy
 		}
-		verified <- verdict{content, err}
+		verified <- verdict{content, found.keys, err}
 	}()
 	verifier := newQueue(writer, 4*chunkSize)
 	_, copied := io.Copy(io.MultiWriter(verifier, plain, sealed), archive)
@@ -148,14 +150,18 @@ func (t *Taker) stream(ctx context.Context, out io.Writer, recipients []age.Reci
 	v := <-verified
 	switch {
 	case copied != nil && copied != v.err: //nolint:errorlint // The pipe returns the verifier's error unwrapped.
-		return none(fmt.Errorf("the download of the snapshot was interrupted: %w", copied))
+		return fmt.Errorf("the download of the snapshot was interrupted: %w", copied)
 	case v.err != nil:
-		return none(v.err)
+		return v.err
 	}
 	if err := sealed.Close(); err != nil {
-		return none(err)
+		return err
 	}
-	return v.content, plain.sum(), encrypted.sum(), nil
+	m.Content = v.content
+	m.Keys = v.keys
+	m.Snapshot = plain.sum()
+	m.Encrypted = encrypted.sum()
+	return nil
 }
 
 func parseRecipients(texts []string) (recipients []age.Recipient, prints []string, err error) {

@@ -79,6 +79,29 @@ const listReaders = 8
 
 // List lists a sink, and reads its manifests.
 func List(ctx context.Context, s Sink) Listing {
+	return listOnly(ctx, s, func(Listed, map[string]bool) bool { return true })
+}
+
+// latestCount allows for damaged archives, and for those of another cluster with the same name.
+const latestCount = 8
+
+// ListLatest lists only the newest archives with a cluster's name and the newest rehearsed ones, so it takes few requests.
+func ListLatest(ctx context.Context, s Sink, cluster string) Listing {
+	seen := map[bool]int{}
+	return listOnly(ctx, s, func(a Listed, there map[string]bool) bool {
+		if !IsNamedAfter(cluster, a.Name) || !there[a.Name+manifestSuffix] {
+			return false
+		}
+		isRehearsed := there[a.Name+rehearsalSuffix]
+		if !inFuture(a.Taken, time.Now()) {
+			seen[isRehearsed]++
+		}
+		return seen[isRehearsed] <= latestCount
+	})
+}
+
+// listOnly calls wanted for each archive, the newest first, with the names of all objects.
+func listOnly(ctx context.Context, s Sink, wanted func(a Listed, there map[string]bool) bool) Listing {
 	objects, err := s.List(ctx)
 	if err != nil {
 		return unlisted(s.Name(), err)
@@ -96,6 +119,7 @@ func List(ctx context.Context, s Sink) Listing {
 		}
 	}
 	slices.SortStableFunc(l.Archives, func(a, b Listed) int { return b.Taken.Compare(a.Taken) })
+	l.Archives = slices.DeleteFunc(l.Archives, func(a Listed) bool { return !wanted(a, there) })
 
 	var readers errgroup.Group
 	readers.SetLimit(listReaders)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/stored"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
 )
 
@@ -35,6 +36,8 @@ type Manifest struct {
 	Snapshot    Sum       `json:"snapshot"`   // of the archive as received from the server
 	Encrypted   Sum       `json:"encrypted"`  // of the encrypted archive in the sink
 	Recipients  []string  `json:"recipients"` // Fingerprint of each age recipient
+	// Keys identifies the shares that the data requires. Earlier releases did not record it.
+	Keys raftdata.Keys `json:"key_shares,omitzero"`
 	// Audit are the devices that the active node of OpenBao declared. Earlier releases did not record them.
 	Audit auditdevice.Table `json:"audit_devices,omitempty"`
 	History

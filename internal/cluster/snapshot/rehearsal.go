@@ -19,7 +19,7 @@ type Rehearsal struct {
 	Archive string    `json:"archive"`
 	SHA256  string    `json:"sha256"` // of the encrypted archive
 	At      time.Time `json:"at"`
-	Error   string    `json:"error,omitempty"` // why the restore failed; empty: it succeeded
+	Error   string    `json:"error,omitempty"` // why the restore failed
 	// About the restored server; incomplete after an error.
 	Version   string  `json:"version,omitempty"`
 	ClusterID string  `json:"cluster_id,omitempty"`
@@ -28,11 +28,14 @@ type Rehearsal struct {
 	Canary    string  `json:"canary,omitempty"`  // path of the secret that was read from the restored server
 	// Passive means that the server was kept from becoming active, so it has loaded no secrets engine.
 	Passive bool `json:"passive,omitempty"`
-	// Sealed says why the server could not be unsealed. It has then taken the data, but decrypted none of it.
+	// Sealed says why the server could not be unsealed. It has then decrypted nothing, so the rehearsal has not passed.
 	Sealed string `json:"sealed,omitempty"`
 	// Holders are those whose shares were at hand and belong to the data, separated by commas.
 	Holders string `json:"holders,omitempty"`
 }
+
+// Passed reports whether the restored server has decrypted the data, and nothing has failed.
+func (r Rehearsal) Passed() bool { return r.Error == "" && r.Sealed == "" }
 
 // ParseRehearsal parses and checks the restore test of an archive.
 func ParseRehearsal(content []byte, archive string) (Rehearsal, error) {
@@ -88,7 +91,7 @@ const maxRehearsals = 16
 // failed test of the latest tested archive counts whatever its date is, and a date in the future or before the archive's counts for nothing else.
 func (r *SinkResult) setRestoreTest(ctx context.Context, s Sink, backups []backup, now time.Time) {
 	var tests []Rehearsal
-	var last Rehearsal
+	var last, lastWithKeys Rehearsal
 	tried := 0
 	for _, b := range backups {
 		if !b.rehearsed {
@@ -112,12 +115,18 @@ func (r *SinkResult) setRestoreTest(ctx context.Context, s Sink, backups []backu
 		if wrongDate {
 			continue
 		}
-		if one.Error == "" && one.Sealed == "" && one.At.After(r.Restored) {
+		if one.Passed() && one.At.After(r.Restored) {
 			r.Restored = one.At
 		}
 		if one.At.After(last.At) {
 			last = one
 		}
+		if one.Sealed == "" && one.At.After(lastWithKeys.At) {
+			lastWithKeys = one
+		}
+	}
+	if lastWithKeys.Error != "" { // A server that stays sealed does not get as far as this one did.
+		last = lastWithKeys
 	}
 	r.LastRehearsal = last
 	if len(tests) > 0 {

@@ -2,12 +2,15 @@ package snapshot
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 )
 
 // State is what can be read from state.bin without a key: the names of the entries, and the few entries that the barrier does not encrypt.
@@ -16,6 +19,8 @@ type State struct {
 	Seal    string // "type" of core/seal-config
 	KeyID   string // of the key that wraps core/hsm/barrier-unseal-keys
 	keyring bool
+	// keyEntries are the values for [raftdata.KeysOf].
+	keyEntries map[string][]byte
 }
 
 // maxEntry is far above the maximum size of an entry, max_entry_size, which is 1 MiB by default.
@@ -28,7 +33,7 @@ const maxRead = 64 << 10
 // github.com/hashicorp/vault, physical/raft/fsm.go (Persist) and sdk/plugin/pb. It keeps only the beginning of each entry in memory.
 func ReadState(r io.Reader) (State, error) {
 	in := bufio.NewReaderSize(r, 32<<10)
-	var s State
+	s := State{keyEntries: map[string][]byte{}}
 	var head [maxRead]byte
 	for {
 		length, err := binary.ReadUvarint(in)
@@ -49,7 +54,7 @@ func ReadState(r io.Reader) (State, error) {
 		if err != nil {
 			return s, fmt.Errorf("entry %d: %w", s.Entries+1, err)
 		}
-		if isParsed(key) && length <= maxRead {
+		if raftdata.DescribesKeys(key) && length <= maxRead {
 			begin = head[:length]
 			if _, err := io.ReadFull(in, begin[min(length, 1024):]); err != nil {
 				return s, unexpectedEOF(err)
@@ -78,16 +83,14 @@ func (s State) Initialized() error {
 	return nil
 }
 
-func isParsed(key string) bool {
-	return key == "core/seal-config" || key == "core/hsm/barrier-unseal-keys"
-}
-
 func (s *State) note(key string, entry []byte) error {
 	value, err := field(entry, 2)
 	if err != nil {
 		return fmt.Errorf("%s: %w", key, err)
 	}
-	if key == "core/seal-config" {
+	s.keyEntries[key] = bytes.Clone(value)
+	switch key {
+	case "core/seal-config":
 		var config struct {
 			Type string `json:"type"`
 		}
@@ -95,9 +98,9 @@ func (s *State) note(key string, entry []byte) error {
 			return fmt.Errorf("%s: %w", key, err)
 		}
 		s.Seal = printable(config.Type)
-		return nil
+	case "core/hsm/barrier-unseal-keys":
+		s.KeyID = keyIDOf(value)
 	}
-	s.KeyID = keyIDOf(value)
 	return nil
 }
 

@@ -45,12 +45,13 @@ func CheckFile(path string, identities []age.Identity) (Checked, error) {
 		if err != nil {
 			return out, fmt.Errorf("cannot decrypt %s: %w", path, err)
 		}
-		small := map[string][]byte{}
-		content, err := verifyInto(small, archive)
+		var found details
+		content, err := verifyInto(&found, archive)
 		if err != nil {
 			return out, fmt.Errorf("%s: %w", path, err)
 		}
-		out.Content, out.SealedSums = &content, small["SHA256SUMS.sealed"]
+		out.Content = &content
+		out.SealedSums = found.small["SHA256SUMS.sealed"]
 	}
 	if _, err := io.Copy(io.Discard, in); err != nil {
 		return out, err

@@ -25,7 +25,16 @@ type ArchiveRef struct {
 	snapshot.Manifest
 	Rehearsal *snapshot.Rehearsal // nil: none lies beside it
 	Place     string
+	InStore   bool
+	Bytes     int64 // that the place contains
 	download  func(context.Context, io.Writer) error
+}
+
+// Open begins to read the archive. Closing it ends the download.
+func (o ArchiveRef) Open(ctx context.Context) io.ReadCloser {
+	reader, writer := io.Pipe()
+	go func() { writer.CloseWithError(o.download(ctx, writer)) }()
+	return reader
 }
 
 // Offers are sorted by date, the newest first. An archive appears once for each of its places.
@@ -48,6 +57,19 @@ func OnNodes(ctx context.Context, nodes []*nodeclient.Node) (Offers, error) {
 }
 
 func onNode(ctx context.Context, n *nodeclient.Node) (Offers, error) {
+	return listThrough(ctx, n, operator.Archives)
+}
+
+// LatestThrough has a node list the newest archives in its object stores. Nodes of earlier releases do that only for admins.
+func LatestThrough(ctx context.Context, n *nodeclient.Node) (Offers, error) {
+	offers, err := listThrough(ctx, n, operator.LatestStored)
+	if err != nil && operator.ErrorOf(err).Code == operator.Unknown {
+		offers, err = onNode(ctx, n)
+	}
+	return offers.Select(func(o ArchiveRef) bool { return o.InStore }).sorted(), err
+}
+
+func listThrough(ctx context.Context, n *nodeclient.Node, operation string) (Offers, error) {
 	var offers Offers
 	collect := func(item json.RawMessage) error {
 		var a messages.StoredArchive
@@ -67,7 +89,7 @@ func onNode(ctx context.Context, n *nodeclient.Node) (Offers, error) {
 		})
 		return nil
 	}
-	sinks, err := nodeclient.Call[messages.Sinks](ctx, n, operator.Archives, nil, nodeclient.Options{Item: collect})
+	sinks, err := nodeclient.Call[messages.Sinks](ctx, n, operation, nil, nodeclient.Options{Item: collect})
 	for _, problem := range sinks.Problems {
 		err = errors.Join(err, errors.New(problem))
 	}
@@ -93,31 +115,48 @@ func InStores(ctx context.Context, blocks []node.SnapshotSink, user snapshot.Use
 			errs = append(errs, fmt.Errorf("list %s: %w", block.Name(), err))
 			continue
 		}
-		listing := snapshot.List(ctx, store)
-		if listing.Error != "" {
-			errs = append(errs, fmt.Errorf("list %s: %s", listing.Sink, listing.Error))
-		}
-		for _, a := range listing.Archives {
-			offers.add(a, listing.Sink, func(ctx context.Context, w io.Writer) error {
-				archive, err := store.Open(ctx, a.Name)
-				if err != nil {
-					return err
-				}
-				defer archive.Close()
-				_, err = io.Copy(w, archive)
-				return err
-			})
-		}
+		errs = append(errs, offers.addListing(store, snapshot.List(ctx, store)))
 	}
 	return offers.sorted(), errors.Join(errs...)
 }
+
+// LatestIn lists the newest archives with a cluster's name. With an error, it still returns what the other sinks offer.
+func LatestIn(ctx context.Context, cluster string, sinks ...snapshot.Sink) (Offers, error) {
+	var offers Offers
+	var errs []error
+	for _, sink := range sinks {
+		errs = append(errs, offers.addListing(sink, snapshot.ListLatest(ctx, sink, cluster)))
+	}
+	return offers.sorted(), errors.Join(errs...)
+}
+
+func (all *Offers) addListing(sink snapshot.Sink, listing snapshot.Listing) error {
+	for _, a := range listing.Archives {
+		all.add(a, listing.Sink, func(ctx context.Context, w io.Writer) error {
+			archive, err := sink.Open(ctx, a.Name)
+			if err != nil {
+				return err
+			}
+			defer archive.Close()
+			_, err = io.Copy(w, archive)
+			return err
+		})
+	}
+	if listing.Error != "" {
+		return fmt.Errorf("list %s: %s", listing.Sink, listing.Error)
+	}
+	return nil
+}
+
+// With returns both lists as one. For the same archive, the places in all come first.
+func (all Offers) With(others Offers) Offers { return slices.Concat(all, others).sorted() }
 
 // add leaves out an archive without a manifest, which is no backup, and may still be being written.
 func (all *Offers) add(a snapshot.Listed, place string, download func(context.Context, io.Writer) error) {
 	if a.Manifest == nil || a.Manifest.Archive != a.Name || snapshot.CheckName(a.Name) != nil {
 		return
 	}
-	offer := ArchiveRef{Manifest: *a.Manifest, Place: place, download: download}
+	offer := ArchiveRef{Manifest: *a.Manifest, Place: place, InStore: snapshot.IsStore(place), Bytes: a.Bytes, download: download}
 	if a.Rehearsal != nil && a.Rehearsal.Archive == a.Name {
 		offer.Rehearsal = a.Rehearsal
 	}

@@ -41,7 +41,7 @@ func (r *run) restorePassively(ctx context.Context) error {
 		return ofArchive(err)
 	}
 	if r.out.Sealed != "" {
-		r.Print("the server has taken the data, but has STAYED SEALED, so nothing was decrypted: " + r.out.Sealed)
+		r.Print("the server has taken the data, but has STAYED SEALED, so nothing was decrypted and this is not a pass: " + r.out.Sealed)
 		return nil
 	}
 	return ofArchive(r.checkID(ctx))
@@ -98,6 +98,7 @@ func (r *run) unsealWithKeys(ctx context.Context, keys []reference.Secret) (stri
 	if err != nil {
 		return "", err
 	}
+	r.hasKeys = len(keys) >= status.T
 	for _, key := range keys {
 		status, err = sys.UnsealWithContext(ctx, string(key.Reveal()))
 		if err != nil {
@@ -117,6 +118,7 @@ func (r *run) unsealWithSeal(ctx context.Context) string {
 		return "it had no access to the seal " + seal
 	}
 	r.server.more = r.Config
+	r.hasKeys = true
 	unsealed := false
 	err := r.server.launch(ctx)
 	if err == nil {

@@ -59,6 +59,7 @@ func Run(ctx context.Context, o Options) (snapshot.Rehearsal, error) {
 	if o.Passive {
 		err = r.restorePassively(ctx)
 	} else {
+		r.hasKeys = true
 		err = ofArchive(r.restore(ctx))
 	}
 	r.out.Seconds = o.Now().Sub(began).Seconds()
@@ -75,6 +76,8 @@ type run struct {
 	limits limits
 	token  reference.Secret // of the temporary cluster
 	out    snapshot.Rehearsal
+	// hasKeys means that the server was given all that it needs to decrypt the data.
+	hasKeys bool
 }
 
 // archiveError is an error caused by the archive, rather than by the test.
@@ -95,6 +98,10 @@ func (r *run) result(ctx context.Context, err error) (snapshot.Rehearsal, error)
 	if err != nil && !errors.As(err, &about) {
 		return snapshot.Rehearsal{}, err
 	}
+	if cause := r.localCause(ctx, err); cause != "" {
+		return snapshot.Rehearsal{}, hints.With(fmt.Errorf("the rehearsal has failed on this computer (%s), which says nothing about the backup: %w", cause, err),
+			"make room, allow more time, or rehearse on another computer")
+	}
 	r.out.Schema, r.out.Archive, r.out.At = snapshot.RehearsalSchema, filepath.Base(r.Archive), r.Now().UTC().Truncate(time.Second)
 	if r.known.Manifest != nil {
 		r.out.SHA256 = r.known.Manifest.Encrypted.SHA256
@@ -105,6 +112,9 @@ func (r *run) result(ctx context.Context, err error) (snapshot.Rehearsal, error)
 	}
 	if err != nil {
 		r.out.Error = err.Error()
+	}
+	if err != nil && !r.hasKeys {
+		r.out.Sealed = "the rehearsal has failed before the unsealing"
 	}
 	return r.out, err
 }

@@ -37,6 +37,7 @@ type server struct {
 	cancel      context.CancelFunc
 	ended       chan struct{} // closed when the process has ended
 	crashed     chan struct{} // closed when it has ended by itself after it had begun to listen
+	wasKilled   atomic.Bool   // by a signal from another process
 }
 
 // product detects Vault or OpenBao by the output of the version command: "Vault v1.21.1 (…)", "OpenBao v2.6.0 …".
@@ -141,6 +142,7 @@ func (s *server) launchAt(ctx context.Context, address string) error {
 	go func() {
 		_ = cmd.Wait() // the reason is in its log
 		if running.Err() == nil && s.log.listens.Load() {
+			s.wasKilled.Store(!cmd.ProcessState.Exited())
 			close(s.crashed)
 		}
 		close(ended)

@@ -30,18 +30,33 @@ func (a Archivist) Handlers() worker.Handlers {
 		operator.Download: worker.Handle(a.download),
 		operator.Record:   worker.Handle(a.record),
 
-		operator.RekeyBackup: worker.Handle(a.rekeyBackup),
+		operator.RekeyBackup:  worker.Handle(a.rekeyBackup),
+		operator.LatestStored: worker.Handle(a.latestStored),
 	}
 }
 
 func (a Archivist) list(ctx context.Context, call *worker.Call, _ struct{}) (messages.Sinks, error) {
+	return a.sendListings(call, func(sink snapshot.Sink, _ string) snapshot.Listing { return snapshot.List(ctx, sink) })
+}
+
+// latestStored shows people without a store's credentials that a backup exists there.
+func (a Archivist) latestStored(ctx context.Context, call *worker.Call, _ struct{}) (messages.Sinks, error) {
+	return a.sendListings(call, func(sink snapshot.Sink, cluster string) snapshot.Listing {
+		if !snapshot.IsStore(sink.Name()) {
+			return snapshot.Listing{}
+		}
+		return snapshot.ListLatest(ctx, sink, cluster)
+	})
+}
+
+func (a Archivist) sendListings(call *worker.Call, list func(sink snapshot.Sink, cluster string) snapshot.Listing) (messages.Sinks, error) {
 	var result messages.Sinks
 	cluster, sinks, err := a.Open()
 	if err != nil {
 		return result, err
 	}
 	for _, sink := range sinks {
-		listing := snapshot.List(ctx, sink)
+		listing := list(sink, cluster)
 		if listing.Error != "" {
 			result.Problems = append(result.Problems, listing.Sink+": "+listing.Error)
 		}

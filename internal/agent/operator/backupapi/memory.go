@@ -74,7 +74,8 @@ func (m Memory) read(file string) operator.BackupEvent {
 func (m Memory) note(file string, e operator.BackupEvent) error {
 	known := m.read(file)
 	isOutdated := known.ClusterID == e.ClusterID && snapshot.Supersedes(known.At, e.At)
-	if e.At.IsZero() || e == known || isOutdated {
+	hidesFailure := known.ClusterID == e.ClusterID && known.FailedWithKeys() && e.Sealed
+	if e.At.IsZero() || e == known || isOutdated || hidesFailure {
 		return nil
 	}
 	path := filepath.Join(m.Root, file)

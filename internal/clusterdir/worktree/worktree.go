@@ -1,0 +1,133 @@
+// Package worktree asks git whether a fresh clone of a cluster's directory would contain what this copy contains. It
+// writes nothing, and asks no remote.
+package worktree
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+)
+
+// tree is a directory within a work tree of git.
+type tree struct{ dir clusterdir.Directory }
+
+// Tasks returns what makes a fresh clone complete. A directory that is not kept in git has none.
+func Tasks(ctx context.Context, dir clusterdir.Directory) []clusterdir.Task {
+	tasks, err := tree{dir}.tasks(ctx)
+	if err != nil {
+		return []clusterdir.Task{{Text: fmt.Sprintf("Git cannot say whether the directory is committed: %v. Install or repair git.", err)}}
+	}
+	return tasks
+}
+
+func (t tree) tasks(ctx context.Context) ([]clusterdir.Task, error) {
+	if kept, err := t.isKeptInGit(ctx); !kept {
+		return nil, err
+	}
+	files, err := t.uncommitted(ctx)
+	if err != nil {
+		return nil, err
+	}
+	remote := t.compareUpstream(ctx)
+
+	var task clusterdir.Task
+	switch {
+	case len(files) > 0:
+		task.Text = fmt.Sprintf("A fresh clone would lack the changes to %s. Review and commit them.", abbreviate(files))
+		task.Commands = t.commitCommands(files)
+	case remote.isBehind:
+		task.Text = "A fresh clone would have later changes than this copy. Pull them."
+	case remote.isAhead:
+		task.Text = "A fresh clone would lack commits of this copy. Push them."
+	default:
+		return nil, nil
+	}
+	if remote.isBehind {
+		task.Commands = append(task.Commands, t.command("pull", "--no-rebase", "--no-edit"))
+	}
+	if remote.isAhead || (remote.exists && len(files) > 0) {
+		task.Commands = append(task.Commands, t.command("push"))
+	}
+	return []clusterdir.Task{task}, nil
+}
+
+// isKeptInGit is false for a directory that only happens to lie in the checkout of another project.
+func (t tree) isKeptInGit(ctx context.Context) (bool, error) {
+	own, err := filepath.Abs(string(t.dir))
+	if err == nil {
+		own, err = filepath.EvalSymlinks(own)
+	}
+	if err != nil {
+		return false, err
+	}
+	switch topLevel(own) {
+	case "":
+		return false, nil
+	case own:
+		return true, nil
+	}
+	tracked, err := t.git(ctx, "ls-files")
+	return tracked != "", err
+}
+
+// topLevel returns the nearest folder with a repository, or "".
+func topLevel(folder string) string {
+	for {
+		if _, err := os.Lstat(filepath.Join(folder, ".git")); err == nil {
+			return folder
+		}
+		parent := filepath.Dir(folder)
+		if parent == folder {
+			return ""
+		}
+		folder = parent
+	}
+}
+
+// upstream says how this copy relates to the branch that it tracks, as of the last fetch.
+type upstream struct{ exists, isAhead, isBehind bool }
+
+func (t tree) compareUpstream(ctx context.Context) upstream {
+	commits, err := t.git(ctx, "rev-list", "--left-right", "HEAD...@{upstream}", "--", ".")
+	return upstream{exists: err == nil, isAhead: strings.Contains(commits, "<"), isBehind: strings.Contains(commits, ">")}
+}
+
+// Restore returns the command that brings back the last other version of a file, if git has one.
+func Restore(ctx context.Context, dir clusterdir.Directory, name string) []string {
+	t := tree{dir}
+	if kept, _ := t.isKeptInGit(ctx); !kept {
+		return nil
+	}
+	present, _ := text.ReadFile(dir.Path(name)) // It may be missing.
+	commits, _ := t.git(ctx, "rev-list", "--abbrev-commit", "--max-count=10", "HEAD", "--", name)
+	for commit := range strings.FieldsSeq(commits) {
+		earlier, err := t.git(ctx, "cat-file", "blob", commit+":./"+name)
+		if err == nil && earlier != string(present) {
+			return []string{t.command("checkout", commit, "--", name)}
+		}
+	}
+	return nil
+}
+
+func (t tree) git(ctx context.Context, arguments ...string) (string, error) {
+	process := exec.CommandContext(ctx, "git", append([]string{"--no-optional-locks"}, arguments...)...)
+	process.Dir = string(t.dir)
+	out, err := process.Output()
+	if failed, ok := errors.AsType[*exec.ExitError](err); ok {
+		first, _, _ := strings.Cut(string(failed.Stderr), "\n")
+		return "", errors.New(cmp.Or(first, failed.Error()))
+	}
+	return string(out), err
+}
+
+func (t tree) command(arguments ...string) string {
+	return clusterdir.Quote(append([]string{"git", "-C", string(t.dir)}, arguments...)...)
+}
