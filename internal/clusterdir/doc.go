@@ -3,6 +3,7 @@
 //
 //	scaffold     writes a new directory
 //	keys         makes the directory's keys, and keeps them encrypted to its users
+//	shares       keeps the encrypted key shares, and the dates of their proofs
 //	credentials  gives one of those users a context and logins
 //	bake         writes the Packer template, and keeps the image in step with it
 //	backups      takes, fetches, rehearses and restores backups

@@ -8,7 +8,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/operate/readiness"
 )
 
@@ -50,17 +49,13 @@ func (v View) Unfetched() []string {
 	var owners []string
 	for _, n := range v.Select(Node.Answers) {
 		for _, kept := range n.Status.Shares.Outstanding {
-			if isShare(kept) && !slices.Contains(owners, kept.Owner) {
+			if kept.IsShare() && !slices.Contains(owners, kept.Owner) {
 				owners = append(owners, kept.Owner)
 			}
 		}
 	}
 	slices.Sort(owners)
 	return owners
-}
-
-func isShare(kept operator.OutstandingShare) bool {
-	return kept.Kind == keyshares.UnsealKey || kept.Kind == keyshares.RecoveryKey
 }
 
 // Tasks returns what the key holders have to do.

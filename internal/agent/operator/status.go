@@ -159,6 +159,11 @@ type OutstandingShare struct {
 	Made        time.Time `json:"made,omitzero"`
 }
 
+// IsShare reports whether the secret is a key share, and not a token.
+func (o OutstandingShare) IsShare() bool {
+	return o.Kind == keyshares.UnsealKey || o.Kind == keyshares.RecoveryKey
+}
+
 // CeremonyStatus is a rekey, or the generation of a root token, that has not finished.
 type CeremonyStatus struct {
 	Purpose  string    `json:"purpose"` // the name of its command

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
+	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/node/reference"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
@@ -108,7 +109,7 @@ func (s *restorer) restart(ctx context.Context, _ clusterdir.View, t target) err
 
 // giveShare returns [clusterdir.Pending] unless the server is unsealed afterwards.
 func (s *restorer) giveShare(ctx context.Context, v clusterdir.View, t target) error {
-	person := holder.New(v.Session, s.Access.Identity(), s.Say)
+	person := shares.NewHolder(s.Run, v.Session)
 	defer person.Close()
 	unsealer := holder.Unsealer{Holder: person, Only: []*nodeclient.Node{t.Node.Node}}
 	starts := holder.Starts{}

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
+	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/pki"
@@ -169,11 +170,11 @@ func (a *Access) trustCA(c *nodeclient.Context, home string) error {
 	return nil
 }
 
-// OfflineHolder returns the user of a run with their fetched shares. It works while no machine exists.
+// OfflineHolder returns the user of a run with their shares. It works while no machine exists.
 func OfflineHolder(r *clusterdir.Run) (*holder.Holder, error) {
 	session, err := r.Access.Connect(r.Provider.Cluster(), clusterdir.Location{})
 	if err != nil {
 		return nil, err
 	}
-	return holder.New(session, r.Access.Identity(), r.Say), nil
+	return shares.NewHolder(r, session), nil
 }

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/operate/holder"
@@ -42,7 +41,7 @@ func (s Statuses) Holdings(ctx context.Context, say func(string)) quorum.Holding
 func (s Statuses) shareOwners(ctx context.Context) ([]string, error) {
 	var owners []string
 	for _, kept := range s.Status.Shares.Outstanding {
-		if kept.Kind == keyshares.UnsealKey || kept.Kind == keyshares.RecoveryKey {
+		if kept.IsShare() {
 			owners = append(owners, kept.Owner)
 		}
 	}

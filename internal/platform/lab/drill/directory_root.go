@@ -6,12 +6,13 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 )
 
 // generateRoot returns a root token, without which nobody can change the login roles. The trainee's shares must suffice.
 func (c *directoryCluster) generateRoot(ctx context.Context) (string, error) {
-	h := holder.New(c.view.Session, c.run.Access.Identity(), c.run.Say)
+	h := shares.NewHolder(c.run, c.view.Session)
 	defer h.Close()
 	if err := c.approveRoot(ctx, h); err != nil {
 		return "", err

@@ -1,0 +1,95 @@
+package shares
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/agekey"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+)
+
+// rekeyReasons says in sentences how the present shares differ from the directory.
+func (s *State) rekeyReasons() []string {
+	all := s.present()
+	if s.hasOnlyAdoptedShares(all) {
+		return []string{"The key shares are from before the move, so nothing shows that they are right. A holder who has not typed theirs yet passes --share -."}
+	}
+	var reasons, owners []string
+	for _, h := range s.roster.Holders {
+		owners = append(owners, all.ownerName(h))
+		switch condition, _ := s.examine(all, h); condition {
+		case notIssued:
+			reasons = append(reasons, h.Name+" has no key share.")
+		case typed:
+			reasons = append(reasons, "The key share of "+h.Name+" was typed, so nothing shows that it is right.")
+		case stranded:
+			reasons = append(reasons, fmt.Sprintf("The key share of %s is encrypted to an earlier key. If %[1]s still has that key, %s is enough.", h.Name, s.moveCommand()))
+		}
+	}
+	present := all.roster()
+	for _, name := range present.Names() {
+		if !slices.Contains(owners, name) {
+			reasons = append(reasons, name+" is no longer a holder, and still has a valid key share.")
+		}
+	}
+	bothAreKnown := s.roster.Threshold > 0 && present.Threshold > 0
+	if bothAreKnown && s.roster.Threshold != present.Threshold {
+		reasons = append(reasons, fmt.Sprintf("The threshold of the key shares is %d, and %s says %d.", present.Threshold, clusterdir.ThresholdFile, s.roster.Threshold))
+	}
+	return reasons
+}
+
+func (s *State) moveCommand() string { return s.dir.Command("shares move", "--from", "OLD-KEY-FILE") }
+
+func (s *State) rekeyTasks() []clusterdir.Task {
+	approve := s.dir.Command("rekey approve")
+	if s.isRekeying() {
+		return []clusterdir.Task{task("A rekey is running. Enough of "+list(s.roster.Names())+" must approve it, and then prove their new key shares.", approve)}
+	}
+	reasons := s.rekeyReasons()
+	if len(reasons) == 0 {
+		return nil
+	}
+	text := "A rekey is due. " + strings.Join(reasons, " ")
+	wanted := s.wanted(0)
+	if err := wanted.Validate(); err != nil && wanted.Threshold > 0 {
+		reason, _ := hints.Split(err.Error())
+		text += " First change keys/holders or " + clusterdir.ThresholdFile + ", because " + reason + "."
+	}
+	return []clusterdir.Task{task(text+" An admin starts it, and the holders approve it.", s.dir.Command("rekey start"), approve)}
+}
+
+// wanted returns the roster of the next rekey. threshold applies if neither the directory nor a share states one.
+func (s *State) wanted(threshold int) keyshares.Roster {
+	wanted := s.roster
+	wanted.Threshold = cmp.Or(wanted.Threshold, s.present().roster().Threshold, threshold)
+	return wanted
+}
+
+// Complete fills in from the directory what the command line of a ceremony leaves out. It warns of a rekey after which the
+// next one would be due.
+func (s *State) Complete(wish keyshares.Roster, m *holder.Connection) (keyshares.Roster, error) {
+	wanted := s.wanted(m.Seal.Tally.Required)
+	defaults := wanted
+	if len(wish.Holders) > 0 { // They may name a present holder whom the directory lacks.
+		defaults.Holders = slices.Concat(wanted.Holders, m.Present().Holders)
+	} else if s.problem != nil {
+		return wish, s.problem
+	}
+	roster, err := holder.Complete(wish, defaults)
+	if err != nil || m.Purpose != keyshares.Rekey {
+		return roster, err
+	}
+	isOther := func(h keyshares.Holder) bool { return wanted.KeyOf(h.Name) != agekey.Bare(h.Key) }
+	otherHolders := len(roster.Holders) != len(wanted.Holders) || slices.ContainsFunc(roster.Holders, isOther)
+	otherThreshold := s.roster.Threshold > 0 && s.roster.Threshold != roster.Threshold
+	if otherHolders || otherThreshold {
+		m.Say("warning: this rekey differs from keys/holders or " + clusterdir.ThresholdFile + ". Change those too, or the next rekey will be due.")
+	}
+	return roster, nil
+}
