@@ -2,10 +2,13 @@ package clusterdir
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"sync"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/base/stored"
+	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
 )
 
@@ -14,27 +17,46 @@ const RecordFile = "up.state"
 
 var recordFormat = stored.Format[Record]{Schema: "strongroom.up-state/v1", Identity: []string{"root_hash"}}
 
-// Record is what up has last seen. It contains no secret and no setting, and a cluster that serves gives all of it back.
+// Record is what up has last seen. It contains no secret and decides no setting, and a cluster that serves gives it back.
 type Record struct {
 	// ClusterID shows that the cluster exists, even while all its nodes are silent.
 	ClusterID string `json:"cluster_id,omitempty"`
 	// Seal is the [Cluster.Seal] of the last version of the directory that the nodes ran.
 	Seal string `json:"seal,omitempty"`
 	// Revision counts the versions of the directory that were applied to the cluster.
-	Revision int   `json:"revision,omitempty"`
-	Image    Image `json:"image,omitzero"`
+	Revision int `json:"revision,omitempty"`
+	// RevisionID lets up find that revision in the history of git.
+	RevisionID string `json:"revision_id,omitempty"`
+	Image      Image  `json:"image,omitzero"`
 	// Location serves people who cannot ask the platform.
 	Location Location `json:"location,omitzero"`
 	// Recoveries keeps the machines that a recovery has left out from being started or unsealed while the others are off.
 	Recoveries leftout.Record `json:"recoveries,omitempty"`
+	// Restore is set from the upload of an archive until up sees the whole cluster serve.
+	Restore Restore `json:"restore,omitzero"`
+	// Settings are those that were last applied, for the plans of people who cannot ask the cluster.
+	Settings map[string][]string `json:"settings,omitempty"`
+}
+
+// Restore is a restore that has begun.
+type Restore struct {
+	Archive string    `json:"archive"` // the name of the file
+	Time    time.Time `json:"time"`
 }
 
 // Record reads the record. It is zero if there is none.
 func (d Directory) Record() (Record, error) {
-	r, err := recordFormat.ReadFile(d.Path(RecordFile))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return Record{}, stored.IfDamaged(err,
-			"restore the file from version control; after a conflict, keep the version with the higher revision")
+	content, err := text.ReadFile(d.Path(RecordFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return Record{}, nil
+	}
+	if err != nil {
+		return Record{}, err
+	}
+	r, err := decodeRecord(content)
+	if err != nil {
+		return Record{}, stored.IfDamaged(fmt.Errorf("read %s: %w", d.Path(RecordFile), err),
+			"restore the file from version control; if the cluster serves, you can also delete it")
 	}
 	return r, nil
 }

@@ -21,12 +21,13 @@ type Kind string
 // The kinds of actions.
 const (
 	kindWait    Kind = "wait"
-	kindAccess  Kind = "access"
 	kindPowerOn Kind = "power on"
 	kindBake    Kind = "bake"
 	kindRenew   Kind = "renew"
 	kindBackup  Kind = "backup"
 
+	kindAccess       Kind = "access"
+	kindPublish      Kind = "publish"
 	kindProvision    Kind = "provision"
 	kindSign         Kind = "sign"
 	kindCreate       Kind = "create"
@@ -50,7 +51,7 @@ func (k Kind) privilege() privilege {
 	switch k {
 	case kindWait:
 		return readOnly
-	case kindAccess, kindPowerOn, kindBake, kindRenew, kindBackup:
+	case kindPowerOn, kindBake, kindRenew, kindBackup:
 		return maintenance
 	}
 	return apply

@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/pki"
+	"github.com/strongroom/strongroom/internal/reconcile/revision"
 )
 
 // describing are the files that say what the cluster should be.
@@ -35,4 +36,19 @@ func digestOf(dir clusterdir.Directory) (string, error) {
 		}
 	}
 	return hex.EncodeToString(hash.Sum(nil)), nil
+}
+
+// version is this copy of the directory at one moment.
+type version struct {
+	revision.Copy
+	digest string
+}
+
+func (u *up) readVersion() (version, error) {
+	digest, err := digestOf(u.Dir)
+	if err != nil {
+		return version{}, err
+	}
+	described, err := revision.Read(u.Run, false)
+	return version{described, digest}, err
 }

@@ -31,10 +31,16 @@ type entry struct {
 	Nodes []string `json:"nodes,omitempty"`
 
 	Revision int `json:"revision,omitempty"`
-	// Digests identify the directory of that revision, before and after its bake has written the lock file.
+	// Digests identify the directory of that revision, before and after its bake has written the lock file. One more
+	// element identifies its keys, because earlier releases keep this list when they drop History.
 	Digests []string  `json:"digests,omitempty"`
 	Author  string    `json:"author,omitempty"`
 	Time    time.Time `json:"time,omitzero"`
+
+	// History is a document of package revision. It is one string, because the audit log hashes each string at each renewal.
+	History string `json:"history,omitempty"`
+	// HistoryOf is the Revision with which History was written.
+	HistoryOf int `json:"history_of,omitempty"`
 }
 
 // lease keeps the entry in the cluster. It is safe for concurrent use.

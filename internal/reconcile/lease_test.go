@@ -36,12 +36,15 @@ func (u *up) open(t *testing.T, c *quorumtest.Cluster) {
 func (u *up) apply(t *testing.T, c *quorumtest.Cluster, lock string) error {
 	u.open(t, c)
 	defer u.closeLease()
-	planned := must.Get(digestOf(u.Dir))
-	if err := u.checkFresh(must.Get(u.Dir.Record()), planned); err != nil {
+	planned := must.Get(u.readVersion())
+	if err := u.checkFresh(t.Context(), must.Get(u.Dir.Record()), planned); err != nil {
 		return err
 	}
 	u.write(t, lockFile, lock)
-	return u.recordRevision(t.Context(), planned)
+	if err := u.recordAttempt(t.Context(), planned); err != nil {
+		return err
+	}
+	return u.recordEffect(t.Context(), planned, kindRollout)
 }
 
 func TestCopyThatHasMissedAnUpdateIsRefused(t *testing.T) {
@@ -62,7 +65,7 @@ func TestOutdatedCopyIsRefusedIfTheClusterAppearsAfterThePlan(t *testing.T) {
 		must.NoError(t, alice.apply(t, c, "fixed packages"))
 		bob.open(t, c)
 		defer bob.closeLease()
-		requireError(t, bob.recordRevision(t.Context(), must.Get(digestOf(bob.Dir))), "is outdated")
+		requireError(t, bob.recordAttempt(t.Context(), must.Get(bob.readVersion())), "is outdated")
 	})
 }
 

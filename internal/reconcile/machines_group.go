@@ -37,7 +37,7 @@ func (p *machinePlanner) planGroup() error {
 
 func (p *machinePlanner) prepareGroup() {
 	p.plan.PowerOn = actions(kindRenew, p.listing.Group.Renew...)
-	p.plan.Prepare = actions(kindProvision, p.listing.Group.Prepare...)
+	p.plan.Prepare = actions(kindPublish, p.listing.Group.Prepare...)
 }
 
 // attachGroupCheck gives the check of all steps to the first one.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -13,13 +12,14 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
+	"github.com/strongroom/strongroom/internal/reconcile/revision"
 )
 
 // observedState is all that a plan is made from.
 type observedState struct {
+	version
 	view    clusterdir.View
 	record  clusterdir.Record
-	digest  string // of the directory
 	adopted bool
 	// stale says why the directory must not be applied. It may be nil.
 	stale error
@@ -84,7 +84,12 @@ func (u *up) compare(ctx context.Context, f observedState) (_ observedState, err
 	if err != nil {
 		return f, err
 	}
-	f.stale = u.checkFresh(f.record, f.digest)
+	isFirstStart := f.record.ClusterID == "" && !isEstablished(f.view) && len(f.restore) == 0
+	f.Copy, err = revision.Read(u.Run, isFirstStart)
+	if err != nil {
+		return f, err
+	}
+	f.stale = u.checkFresh(ctx, f.record, f.version)
 	f.keys, err = keys.Plan(u.Run)
 	if err != nil {
 		return f, err
@@ -132,28 +137,4 @@ func (u *up) checkNames(v clusterdir.View) error {
 		}
 	}
 	return nil
-}
-
-// restoreSteps returns the steps of a restore. Once the archive's cluster serves, the same command line continues as an
-// ordinary run.
-func (u *up) restoreSteps(ctx context.Context, v clusterdir.View) ([]clusterdir.Step, error) {
-	if u.Options.Restore == "" && backups.Restoring(u.Dir) {
-		return nil, hints.With(errors.New("a restore has not finished"), "run the command again with the same --restore")
-	}
-	if u.Options.Restore == "" {
-		return nil, nil
-	}
-	steps, err := backups.Restore(ctx, u.Run, v)
-	if err != nil || len(steps) > 0 {
-		u.restores = true
-		return steps, err
-	}
-	u.Say("The archive's cluster serves, so nothing is restored, and no machine is erased.")
-	u.Options.Restore = ""
-	u.Options.Replace = nil
-	if u.DryRun {
-		return nil, nil
-	}
-	// The file is left if another copy of the directory has finished the restore.
-	return nil, os.RemoveAll(u.Dir.Path(backups.ProgressFile))
 }

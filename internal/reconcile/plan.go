@@ -2,10 +2,10 @@ package reconcile
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
 // plan is the work of one round.
@@ -15,7 +15,8 @@ type plan struct {
 	warnings []string
 	// blocked says why the plan does not lead to the intended state. It may be nil.
 	blocked error
-	digest  string // of the directory from which the plan was made
+	version version // from which the plan was made
+	changes string  // the text above the steps
 	// consumesOptions keeps the next round from replacing a machine again.
 	consumesOptions bool
 }
@@ -37,7 +38,7 @@ func (p *plan) titles() []string {
 }
 
 func (p *plan) shown() commandline.Plan {
-	shown := commandline.Plan{Steps: p.titles(), Warnings: p.warnings}
+	shown := commandline.Plan{Text: p.changes, Steps: p.titles(), Warnings: p.warnings}
 	if p.blocked != nil {
 		reasons, remedies := hints.Split(p.blocked.Error()) // A warning has one line.
 		if remedies != "" {
@@ -48,10 +49,18 @@ func (p *plan) shown() commandline.Plan {
 	return shown
 }
 
-func (p *plan) checkUnedited(dir clusterdir.Directory) error {
-	now, err := digestOf(dir)
-	if err == nil && now != p.digest {
+func (u *up) checkUnedited(planned version) error {
+	now, err := u.readVersion()
+	if err != nil {
+		return err
+	}
+	if now.digest != planned.digest || !now.Settings.Equal(planned.Settings) {
 		return hints.With(errors.New("the directory has changed since the plan was made"), "run the command again")
 	}
-	return err
+	return nil
+}
+
+// createsAfter reports whether a machine is still to be destroyed or created after an action.
+func (p *plan) createsAfter(i int) bool {
+	return slices.ContainsFunc(p.actions[i+1:], func(a Action) bool { return a.replaces() || a.Kind == kindCreate })
 }

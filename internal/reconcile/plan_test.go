@@ -241,7 +241,7 @@ func TestAllThatIsMissingIsReportedBeforeTheQuestion(t *testing.T) {
 
 func TestDirectoryThatIsEditedDuringTheQuestionIsNotApplied(t *testing.T) {
 	u := newUp(t, "alice")
-	p := &plan{digest: must.Get(digestOf(u.Dir))}
+	p := &plan{version: must.Get(u.readVersion())}
 	u.write(t, "rack.hcl", "second")
 	requireError(t, u.carryOut(t.Context(), p), "has changed since the plan")
 }

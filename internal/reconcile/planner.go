@@ -54,8 +54,10 @@ func (p *planner) planIn(m mode, blocked error) *plan {
 	if !needsImage && !p.image.Changed {
 		all = slices.DeleteFunc(all, func(a Action) bool { return a.Kind == kindBake })
 	}
-	return &plan{actions: all, guard: p.machines.Guard, warnings: p.warnings(all), blocked: blocked, digest: p.digest,
+	made := &plan{actions: all, guard: p.machines.Guard, warnings: p.warnings(all), blocked: blocked, version: p.version,
 		consumesOptions: m == changing || m == restoring || p.replaces()}
+	made.changes = p.describeChanges(made.privilege() == apply)
+	return made
 }
 
 // checkNodes returns an error for each node that answers, but needs a replacement or its recovery key.

@@ -2,7 +2,9 @@ package reconcile
 
 import (
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
@@ -76,4 +78,12 @@ func (u *up) awaitOthersStep(someAreBooting bool) clusterdir.Step {
 		}
 		return nil
 	}}
+}
+
+// afterReplacement keeps a later error, such as that of a second broken machine, from looking like a failed replacement.
+func (u *up) afterReplacement(err error) error {
+	if len(u.replaced) == 0 {
+		return err
+	}
+	return fmt.Errorf("%s has been replaced, so do not replace it again, but the cluster is not complete yet:\n%w", strings.Join(u.replaced, ", "), err)
 }

@@ -39,6 +39,8 @@ type up struct {
 	done     []string // the titles of the steps
 	// mayHaveReplaced means that the same command line could erase a machine for a second time.
 	mayHaveReplaced bool
+	// replaced are the machines whose successors this run has started.
+	replaced []string
 	// restores means that this run has found a restore to do or to finish.
 	restores bool
 	// abort ends the run, when another one has taken the cluster's lock.
@@ -66,7 +68,7 @@ func Up(ctx context.Context, r *clusterdir.Run, o Approval) (Outcome, error) {
 	err := u.rounds(ctx)
 	pending, waits := errors.AsType[*clusterdir.Pending](err)
 	if err != nil && !waits {
-		return Outcome{}, err
+		return Outcome{}, u.afterReplacement(err)
 	}
 	u.Progress.Begin("", "Looking for what is left to do.")
 	return u.outcome(ctx, pending)
@@ -88,7 +90,7 @@ func (u *up) rounds(ctx context.Context) error {
 			return p.blocked
 		}
 		if len(p.actions) == 0 {
-			return u.recordUnchanged(f)
+			return u.recordUnchanged(ctx, f)
 		}
 		repeatsChange := p.privilege() > readOnly && slices.Equal(p.titles(), previous)
 		if repeatsChange {
@@ -138,7 +140,7 @@ func (u *up) approve(ctx context.Context, p *plan) error {
 }
 
 func (u *up) carryOut(ctx context.Context, p *plan) error {
-	if err := p.checkUnedited(u.Dir); err != nil {
+	if err := u.checkUnedited(p.version); err != nil {
 		return err
 	}
 	if u.lease != nil && p.privilege() > readOnly {
@@ -164,22 +166,28 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 		}
 		u.Say(fmt.Sprintf("%s Done in %s.", label, time.Since(began).Round(time.Second)))
 		u.done = append(u.done, s.Title)
+		if replaces && !p.createsAfter(i) {
+			u.replaced = u.Options.Replace
+		}
 	}
 	if p.consumesOptions {
-		u.Options.Update = false
-		u.Options.Replace = nil
-		u.Options.Restore = ""
+		u.Options = clusterdir.Options{Timeout: u.Options.Timeout, AllowOutdated: u.Options.AllowOutdated, NoBackup: u.Options.NoBackup}
 	}
 	return nil
 }
 
 func (u *up) do(ctx context.Context, p *plan, i int) error {
-	if p.actions[i].Kind.privilege() == apply && u.lease != nil {
-		if err := u.recordRevision(ctx, p.digest); err != nil {
-			return err
-		}
+	kind := p.actions[i].Kind
+	if kind.privilege() < apply || u.lease == nil {
+		return p.guard.Do(ctx, p.actions[i:])
 	}
-	return p.guard.Do(ctx, p.actions[i:])
+	if err := u.recordAttempt(ctx, p.version); err != nil {
+		return err
+	}
+	if err := p.guard.Do(ctx, p.actions[i:]); err != nil {
+		return err
+	}
+	return u.recordEffect(ctx, p.version, kind)
 }
 
 func (u *up) explain(ctx context.Context, number int, err error) error {

@@ -152,9 +152,10 @@ func (s *site) backUp(m *machine) snapshot.Rehearsal {
 	m.server.Write(t, "kv/last", map[string]string{"is": "kept"}, nil)
 	must.NoError(t, BeforeChange(s.run).Do(t.Context()))
 	s.run.Options.Restore = s.run.Dir.Path(CopiesDir)
-	if must.Get(s.restore()) != 0 {
+	if steps, _ := s.restore(); steps != 0 {
 		t.Error("a cluster that serves was restored")
 	}
+	s.requireRefusal("up will not restore")
 	return rehearsal
 }
 

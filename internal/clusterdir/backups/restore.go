@@ -31,7 +31,7 @@ type restorer struct {
 }
 
 // Restore returns the step that takes one new node to the cluster of the archive in [clusterdir.Options.Restore]. It returns none if
-// that cluster serves already.
+// an unfinished restore has got that far, and fails if that cluster serves for any other reason.
 func Restore(ctx context.Context, r *clusterdir.Run, v clusterdir.View) ([]clusterdir.Step, error) {
 	p, err := readProgress(r)
 	if err != nil {
@@ -44,14 +44,17 @@ func Restore(ctx context.Context, r *clusterdir.Run, v clusterdir.View) ([]clust
 	if err := s.checkCluster(); err != nil {
 		return nil, err
 	}
-	finished, err := s.hasFinished(ctx, v)
-	if err != nil || finished {
+	serves, err := s.clusterServes(ctx, v)
+	if err != nil {
 		return nil, err
+	}
+	if serves {
+		return nil, s.checkUnfinished(ctx, v)
 	}
 	if err := s.checkEmpty(ctx, v); err != nil {
 		return nil, err
 	}
-	return []clusterdir.Step{{Title: s.title(v), Check: s.checkArchive, Do: s.run}}, nil
+	return []clusterdir.Step{{Title: s.title(v), Check: s.checkArchive, Do: s.recordAndRun}}, nil
 }
 
 func (s *restorer) title(v clusterdir.View) string {
@@ -123,7 +126,7 @@ func (s *restorer) checkCluster() error {
 	return nil
 }
 
-func (s *restorer) hasFinished(ctx context.Context, v clusterdir.View) (bool, error) {
+func (s *restorer) clusterServes(ctx context.Context, v clusterdir.View) (bool, error) {
 	serving := v.Select(clusterdir.Node.Serves)
 	if len(serving) == 0 {
 		return false, nil

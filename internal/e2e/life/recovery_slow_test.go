@@ -55,7 +55,7 @@ func (s *story) losePowerUnaware() {
 
 // bringBackLeftOut also shows that the Raft port opens for the successors.
 func (s *story) bringBackLeftOut() {
-	s.alice.gets(refused, up+" --replace-machine prod-2", "may contain writes", "prod-2 has your share", "prod-3 is not a member")
+	s.alice.gets(refused, up+" --replace-machine prod-2", "may contain writes", "prod-2 has your share", "prod-2 has been replaced", "prod-3 is not a member")
 	s.bob.does(unseal)
 	s.alice.logsIn().does(recovery, "set the data aside")
 	s.alice.gets(waitsForPeople, up)

@@ -141,7 +141,7 @@ func (s *story) findNothingToDo() {
 
 func (s *story) reconfigure() {
 	s.alice.edits(inventory, `api_clients += \[`, `api_clients = ["192.0.2.0/24", `)
-	s.alice.gets(hasSteps, "imagebuild up prod --dry-run", "node.hcl")
+	s.alice.gets(hasSteps, "imagebuild up prod --dry-run", "node.hcl", `+ firewall.api_clients[] = "192.0.2.0/24"`, `snapshot.recipients[] = "age1`)
 	s.alice.does(up, "applied the new node.hcl", "serves with 3 of 3 nodes")
 	// bob's copy would undo the change.
 	s.bob.gets(refused, up, "is outdated")
@@ -248,6 +248,7 @@ func (s *story) restore() {
 	s.bob.gets(waitsForPeople, restore, "must unseal prod-2, prod-3")
 	s.dave.does(unseal)
 	s.completes(s.bob)
+	s.bob.gets(refused, restore, "up will not restore")
 	s.bob.sharesWith(s.alice)
 	s.alice.does(up, "There is nothing to do.")
 	s.writer.resume()

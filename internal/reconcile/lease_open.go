@@ -4,15 +4,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
-	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
-
-// A copy of the directory that has missed a change looks like one that asks to undo it. The cluster therefore counts the
-// versions that were applied, and each copy records the last one that it has seen.
 
 // openLease logs in to a cluster that serves, and checks that it is the directory's.
 func (u *up) openLease(ctx context.Context, v clusterdir.View) error {
@@ -110,73 +105,5 @@ func (u *up) recordCluster(id string, v clusterdir.View) error {
 	return u.Dir.UpdateRecord(func(r *clusterdir.Record) {
 		r.ClusterID = id
 		r.Location = v.Location
-	})
-}
-
-// checkFresh returns an error if the cluster has got a version of the directory that this copy has never seen.
-func (u *up) checkFresh(record clusterdir.Record, digest string) error {
-	if u.lease == nil || u.Options.AllowOutdated {
-		return nil
-	}
-	e := u.lease.get()
-	if e.Revision <= record.Revision || slices.Contains(e.Digests, digest) {
-		return nil
-	}
-	return hints.With(fmt.Errorf("this copy of %s is outdated: %s has applied revision %d at %s, and the copy knows revision %d",
-		u.Dir, e.Author, e.Revision, e.Time.Local().Format(time.DateTime), record.Revision),
-		"pull that version, including "+clusterdir.RecordFile+"; if it is lost or you mean to undo it, pass --overrule")
-}
-
-// recordRevision precedes each change. planned is the directory's digest before the bake.
-func (u *up) recordRevision(ctx context.Context, planned string) error {
-	if err := u.claim(ctx); err != nil {
-		return err
-	}
-	digest, err := digestOf(u.Dir)
-	if err != nil {
-		return err
-	}
-	record, err := u.Dir.Record()
-	if err != nil {
-		return err
-	}
-	// The cluster may have been unreachable when the plan was made.
-	if err := u.checkFresh(record, planned); err != nil {
-		return err
-	}
-	person, _ := u.Access.Person()
-	advance := func(e *entry) {
-		if slices.Contains(e.Digests, digest) {
-			return
-		}
-		digests := []string{digest}
-		if wasEdited := !slices.Contains(e.Digests, planned); wasEdited && planned != digest {
-			digests = append(digests, planned)
-		}
-		e.Digests = digests
-		e.Revision = max(e.Revision, record.Revision) + 1 // A restore takes the cluster's count back.
-		e.Author = person
-		e.Time = time.Now().UTC()
-	}
-	// The last step may have caused an election.
-	err = wait.Every(pace).For(leaseTime).Retry(ctx, func() error { return u.lease.update(ctx, advance) })
-	if err != nil {
-		return err
-	}
-	return u.Dir.UpdateRecord(func(r *clusterdir.Record) { r.Revision = max(r.Revision, u.lease.get().Revision) })
-}
-
-// recordUnchanged completes the record of a directory that describes what runs.
-func (u *up) recordUnchanged(f observedState) error {
-	if u.DryRun || u.lease == nil {
-		return nil
-	}
-	return u.Dir.UpdateRecord(func(r *clusterdir.Record) {
-		r.Location = f.view.Location
-		r.Image = u.Image
-		// Another version may not have reached any node yet, and this copy must not count as having seen it.
-		if e := u.lease.get(); slices.Contains(e.Digests, f.digest) {
-			r.Revision = max(r.Revision, e.Revision)
-		}
 	})
 }

@@ -1,0 +1,71 @@
+package backups
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/node"
+)
+
+// This file tells the repeated command of an unfinished restore from a request to restore a cluster that serves.
+
+// repeatTime is how long the command may be repeated although the key holders have completed the cluster since.
+const repeatTime = 24 * time.Hour
+
+func (s *restorer) recordAndRun(ctx context.Context) error {
+	begun := clusterdir.Restore{Archive: s.manifest.Archive, Time: time.Now().UTC()}
+	if err := s.Dir.UpdateRecord(func(r *clusterdir.Record) { r.Restore = begun }); err != nil {
+		return err
+	}
+	return s.run(ctx)
+}
+
+// checkUnfinished returns an error unless the cluster that serves comes from an unfinished restore of the named archive.
+func (s *restorer) checkUnfinished(ctx context.Context, v clusterdir.View) error {
+	record, err := s.Dir.Record()
+	if err != nil {
+		return err
+	}
+	isIncomplete := len(v.Select(clusterdir.Node.IsVerified)) < s.Provider.Cluster().Size
+	isRecent := time.Since(record.Restore.Time) < repeatTime
+	switch {
+	case s.isNamed(s.progress.Archive):
+		return nil
+	case s.isNamed(record.Restore.Archive) && (isIncomplete || isRecent):
+		return nil
+	case record.Restore.Archive == "" && s.runsOnRestoreMachine(ctx, v): // The copy that began the restore may be lost.
+		return nil
+	}
+	problem := fmt.Errorf("the cluster %s serves, so up will not restore %s: it does not overwrite live data, and has changed nothing",
+		s.Provider.Cluster().Name, s.manifest.Archive)
+	return hints.With(problem, "to take the data back to the archive's time, follow docs/guides/restore.md; "+
+		"to keep the data and complete the cluster, run "+s.Dir.Command("up"))
+}
+
+// isNamed reports whether --restore names an archive or its directory, into which up may have copied a newer one since.
+func (s *restorer) isNamed(archive string) bool {
+	if archive == "" {
+		return false
+	}
+	_, err := os.Stat(filepath.Join(s.Options.Restore, archive))
+	return err == nil || archive == s.manifest.Archive
+}
+
+// runsOnRestoreMachine reports whether the only member still has the node.hcl that only a restore gives a machine.
+func (s *restorer) runsOnRestoreMachine(ctx context.Context, v clusterdir.View) bool {
+	if len(v.Members()) != 1 {
+		return false
+	}
+	n := v.Select(clusterdir.Node.Serves)[0]
+	hasConfigOf := func(r *clusterdir.Run) bool {
+		wanted, err := s.Provider.NodeConfig(ctx, r, n)
+		return err == nil && node.Digest(wanted) == n.Status.ConfigDigest
+	}
+	ordinary := &clusterdir.Run{Dir: s.Dir, Provider: s.Provider, Access: s.Access, Say: s.Say}
+	return hasConfigOf(s.Run) && !hasConfigOf(ordinary)
+}

@@ -1,0 +1,56 @@
+package clusterdir
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+
+	"github.com/strongroom/strongroom/internal/base/stored"
+)
+
+// decodeRecord also reads a file with git's conflict markers. The other files then contain the changes of both sides, so
+// the later revision counts. What guards the cluster is kept from both.
+func decodeRecord(content []byte) (Record, error) {
+	ours, theirs := conflictSides(content)
+	if bytes.Equal(ours, theirs) {
+		return recordFormat.Decode(ours)
+	}
+	later, ourErr := recordFormat.Decode(ours)
+	earlier, theirErr := recordFormat.Decode(theirs)
+	err := errors.Join(ourErr, theirErr)
+	bothAreDamaged := ourErr != nil && theirErr != nil
+	if bothAreDamaged || errors.Is(err, stored.ErrNewer) {
+		return Record{}, err
+	}
+	if ourErr != nil || earlier.Revision > later.Revision {
+		later, earlier = earlier, later
+	}
+	later.ClusterID = cmp.Or(later.ClusterID, earlier.ClusterID)
+	later.Seal = cmp.Or(later.Seal, earlier.Seal)
+	later.Restore = cmp.Or(later.Restore, earlier.Restore)
+	later.Recoveries = later.Recoveries.Merge(earlier.Recoveries)
+	if len(later.Location.Nodes) == 0 {
+		later.Location = earlier.Location
+	}
+	return later, nil
+}
+
+// conflictSides returns the two versions of a file that git could not merge, or any other content twice.
+func conflictSides(content []byte) (ours, theirs []byte) {
+	const begin, base, middle, end = "<<<<<<<", "|||||||", "=======", ">>>>>>>"
+	after := end
+	for line := range bytes.Lines(content) {
+		switch marker := string(line[:min(len(line), len(begin))]); marker {
+		case begin, base, middle, end:
+			after = marker
+			continue
+		}
+		if after == begin || after == end {
+			ours = append(ours, line...)
+		}
+		if after == middle || after == end {
+			theirs = append(theirs, line...)
+		}
+	}
+	return ours, theirs
+}

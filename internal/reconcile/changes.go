@@ -1,0 +1,43 @@
+package reconcile
+
+import (
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/reconcile/revision"
+)
+
+// describeChanges returns the text above the steps of a plan. It lists the unchanged recipients too, because whoever can add
+// one can also edit the earlier settings in the directory.
+func (p *planner) describeChanges(appliesDirectory bool) string {
+	recipients := "These keys get secrets, and these CAs are trusted:\n" + p.Recipients.String()
+	heading, earlier := p.earlierSettings()
+	changes := p.Settings.Since(earlier...)
+	mayApplyAll := p.mode&(changing|restoring) != 0 && p.stale == nil
+	switch {
+	case len(changes) > 0 && (appliesDirectory || mayApplyAll):
+		return heading + changes.String() + recipients
+	case !appliesDirectory:
+		return ""
+	case earlier == nil && p.established:
+		return "The earlier settings are unknown, so any of these may be new:\n" + p.Settings.String() + recipients
+	case earlier != nil && len(p.otherConfig) > 0:
+		return "No setting has changed since the last up. The node.hcl in effect is older, was sent by hand, or differs in comments or order.\n" + recipients
+	}
+	return recipients
+}
+
+// earlierSettings returns the versions that nodes may have, or nil if they are unknown. Only an admin can ask the cluster.
+func (p *planner) earlierSettings() (heading string, versions []revision.Settings) {
+	if p.lease != nil {
+		h := p.history()
+		if h.Finished != nil {
+			return "Changes since the cluster last matched its directory:\n", []revision.Settings{h.Finished, h.Current.Settings}
+		}
+		if p.record.Revision < h.Current.Number || h.Current.Settings != nil {
+			return "", nil
+		}
+	}
+	if p.record.Settings == nil {
+		return "", nil
+	}
+	return "Changes since the version that " + p.Dir.Path(clusterdir.RecordFile) + " records:\n", []revision.Settings{p.record.Settings}
+}

@@ -1,0 +1,179 @@
+package reconcile
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/reconcile/revision"
+)
+
+// This file records each revision in the cluster and in the directory: as an attempt before a step, as in effect after it,
+// and as finished when a round finds nothing to do.
+
+// storedHistory knows no settings if an earlier release has written the entry last.
+func (e entry) storedHistory() revision.History {
+	h, err := revision.Format.Decode([]byte(e.History))
+	if err != nil || e.HistoryOf != e.Revision {
+		return revision.History{Current: revision.Revision{Number: e.Revision, Author: e.Author, Time: e.Time}}
+	}
+	return h
+}
+
+// history requires the lease.
+func (u *up) history() revision.History {
+	return u.lease.get().storedHistory().Resolve(u.unsealer.lastView())
+}
+
+// recordAttempt precedes each step that applies the directory. planned is the directory before the bake.
+func (u *up) recordAttempt(ctx context.Context, planned version) error {
+	record, err := u.Dir.Record()
+	if err != nil {
+		return err
+	}
+	// The cluster may have been unreachable when the plan was made.
+	if err := u.checkFresh(ctx, record, planned); err != nil {
+		return err
+	}
+	if u.lease.get().Revision == 0 { // The nodes have started with this version.
+		return u.recordRevision(ctx, planned, revision.History.Finish)
+	}
+	return u.recordRevision(ctx, planned, func(h revision.History) revision.History { return h })
+}
+
+// recordEffect follows each such step that has succeeded.
+func (u *up) recordEffect(ctx context.Context, planned version, kind Kind) error {
+	switch kind {
+	case kindAccess:
+		return u.recordRevision(ctx, planned, revision.History.ConfirmKeys)
+	case kindProvision, kindCreate, kindDestroy, kindRollout, kindReload:
+		return u.recordRevision(ctx, planned, revision.History.Confirm)
+	}
+	return nil
+}
+
+func (u *up) recordRevision(ctx context.Context, planned version, advance func(revision.History) revision.History) error {
+	now, err := u.readVersion()
+	if err != nil {
+		return err
+	}
+	if err := u.writeHistory(ctx, now, planned.digest, advance); err != nil {
+		return err
+	}
+	h := u.history()
+	return u.recordSeen(h.Latest(), h.Current.Settings)
+}
+
+// recordSeen notes in the directory that it contains a revision.
+func (u *up) recordSeen(seen revision.Revision, inEffect revision.Settings) error {
+	return u.Dir.UpdateRecord(func(r *clusterdir.Record) {
+		r.Revision = max(r.Revision, seen.Number)
+		r.RevisionID = seen.Origin.ID
+		if inEffect != nil {
+			r.Settings = inEffect
+		}
+	})
+}
+
+// writeHistory makes a version the latest one in the cluster's history, and advances that history.
+func (u *up) writeHistory(ctx context.Context, now version, planned string, advance func(revision.History) revision.History) error {
+	if err := u.claim(ctx); err != nil {
+		return err
+	}
+	h, err := u.historyWith(ctx, now)
+	if err != nil {
+		return err
+	}
+	h = advance(h)
+	before := u.lease.get()
+	document, err := revision.Format.Encode(h, []byte(before.History))
+	if err != nil {
+		return err
+	}
+	digests := before.digestsFor(now, planned)
+	if string(document) == before.History && slices.Equal(digests, before.Digests) {
+		return nil
+	}
+	latest := h.Latest()
+	change := func(e *entry) {
+		e.Revision = max(e.Revision, latest.Number) // The number of a failed attempt is never used again.
+		e.Author = latest.Author
+		e.Time = latest.Time
+		e.Digests = digests
+		e.History = string(document)
+		e.HistoryOf = e.Revision
+	}
+	// The last step may have caused an election.
+	return wait.Every(pace).For(leaseTime).Retry(ctx, func() error { return u.lease.update(ctx, change) })
+}
+
+// historyWith returns the history in which a version is the latest one.
+func (u *up) historyWith(ctx context.Context, now version) (revision.History, error) {
+	e := u.lease.get()
+	h := u.history()
+	switch {
+	case now.Settings.Equal(h.Current.Settings):
+		h.Attempt = nil
+		return h, nil
+	case now.Settings.Equal(h.Latest().Settings):
+		return h, nil
+	case h.Latest().Settings == nil && e.identifies(now): // An earlier release has applied this version.
+		h.Current.Settings = now.Settings
+		h.Base = h.Current.Number
+		return h, nil
+	}
+	record, err := u.Dir.Record()
+	if err != nil {
+		return h, err
+	}
+	next := revision.Revision{Time: time.Now().UTC(), Settings: now.Settings}
+	next.Number = max(e.Revision, record.Revision) + 1 // A restore takes the cluster's count back.
+	next.Author, _ = u.Access.Person()
+	next.Origin, err = revision.NewOrigin(ctx, u.Dir)
+	return h.Begin(next, u.unsealer.lastView()), err
+}
+
+// recordUnchanged completes the records of a directory that describes what runs.
+func (u *up) recordUnchanged(ctx context.Context, f observedState) error {
+	if f.stale != nil {
+		u.Say("warning: " + f.stale.Error())
+	}
+	if u.DryRun || u.lease == nil {
+		return nil
+	}
+	err := u.Dir.UpdateRecord(func(r *clusterdir.Record) {
+		r.Location = f.view.Location
+		r.Image = u.Image
+		if !slices.ContainsFunc(f.view.Nodes, clusterdir.Node.AwaitsHolders) {
+			r.Restore = clusterdir.Restore{}
+		}
+	})
+	if err != nil || f.stale != nil {
+		return err
+	}
+	return u.finishRevision(ctx, f)
+}
+
+// finishRevision writes nothing if the cluster and the directory know the same finished revision.
+func (u *up) finishRevision(ctx context.Context, f observedState) error {
+	e := u.lease.get()
+	stored := e.storedHistory()
+	hasActed := len(u.done) > 0
+	isDue := hasActed || !stored.IsFinished() || len(stored.Undone(f.Settings, f.record.Revision)) > 0
+	anotherRunHasLock := e.Runner != "" && e.Runner != u.lease.runner
+	if isDue && anotherRunHasLock {
+		return nil
+	}
+	if isDue {
+		if err := u.writeHistory(ctx, f.version, f.digest, revision.History.Finish); err != nil {
+			return err
+		}
+	}
+	current := u.history().Current
+	if !hasActed && f.record.Revision >= current.Number {
+		return nil
+	}
+	return u.recordSeen(current, current.Settings)
+}

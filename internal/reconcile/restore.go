@@ -1,0 +1,46 @@
+package reconcile
+
+import (
+	"context"
+	"errors"
+	"os"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+)
+
+// restoreSteps returns the steps of a restore. Once the restored node serves, the same command line continues as an
+// ordinary run.
+func (u *up) restoreSteps(ctx context.Context, v clusterdir.View) ([]clusterdir.Step, error) {
+	if u.Options.Restore == "" {
+		return nil, u.checkNotRestoring(v)
+	}
+	steps, err := backups.Restore(ctx, u.Run, v)
+	u.restores = true
+	if err != nil || len(steps) > 0 {
+		return steps, err
+	}
+	u.Say("An earlier run has restored the archive. This run finishes that restore: it restores nothing again, and erases no machine.")
+	u.Options.Restore = ""
+	u.Options.Replace = nil
+	return nil, u.removeRestoreProgress()
+}
+
+func (u *up) checkNotRestoring(v clusterdir.View) error {
+	if !backups.Restoring(u.Dir) {
+		return nil
+	}
+	if hasGrown := len(v.Members()) > 1; hasGrown {
+		return u.removeRestoreProgress()
+	}
+	return hints.With(errors.New("a restore has not finished"), "run the command again with the same --restore")
+}
+
+// removeRestoreProgress removes the file that is left if another copy of the directory has restored the archive.
+func (u *up) removeRestoreProgress() error {
+	if u.DryRun || !u.isAdmin() {
+		return nil
+	}
+	return os.RemoveAll(u.Dir.Path(backups.ProgressFile))
+}

@@ -1,0 +1,95 @@
+package revision
+
+import (
+	"fmt"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/agekey"
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+)
+
+const keysPlace = clusterdir.KeysDir
+
+var (
+	keyPatterns = []string{"keys/*.pub", "keys/*/*.pub", "keys/*.pem", "keys/*.crt", "keys/tpm-ca/*", "keys/threshold.txt"}
+	// recipientFile matches the files of keys/ whose owners get a secret. The other keys only verify signatures, or reach the
+	// nodes through node.hcl.
+	recipientFile = regexp.MustCompile(`^(admins/|holders/|readers/|directory\.pub$|(.+-)?ca\.(pem|crt)$)`)
+	// recipientName matches such attributes of node.hcl and of the modules.
+	recipientName  = regexp.MustCompile(`recipients(\[\])?$|[._](age|pgp|ca|provisioner)$|\.key_holders\b`)
+	firstStartName = regexp.MustCompile(`^bootstrap\.|\.(key_holders|provisioner)\b`)
+)
+
+func (r *reader) isRecipient(a attribute) bool {
+	isSpent := firstStartName.MatchString(a.name) && !r.isFirstStart
+	if isSpent || a.value == "[]" {
+		return false
+	}
+	return recipientName.MatchString(a.name) || a.isPublicKey()
+}
+
+func (r *reader) readKeys() error {
+	return r.forEach(keyPatterns, func(file string, content []byte) {
+		name := strings.TrimPrefix(file, keysPlace+"/")
+		for _, key := range describeKeys(name, content) {
+			s := setting{keysPlace, name + " = " + key}
+			r.settings[s] = true
+			if recipientFile.MatchString(name) {
+				r.recipients[s] = true
+			}
+		}
+	})
+}
+
+// describeKeys quotes no key that it does not recognize, because a private key may have been put there by mistake.
+func describeKeys(name string, content []byte) []string {
+	if path.Ext(name) == ".txt" {
+		return statements(content)
+	}
+	described := describeCertificates(content)
+	for _, line := range statements(content) {
+		if _, err := agekey.Parse(line); err == nil {
+			described = append(described, agekey.Bare(line))
+		}
+	}
+	if described == nil {
+		return []string{"SHA-256 " + digest.Bytes(content)}
+	}
+	return described
+}
+
+// describeCertificates returns nil for any other content.
+func describeCertificates(content []byte) []string {
+	parsed, _ := certificates.Parse(content)
+	var described []string
+	for _, c := range parsed {
+		described = append(described, fmt.Sprintf("%s, SHA-256 %s", c.Subject, digest.Bytes(c.Raw)))
+	}
+	return described
+}
+
+// addCredentialCAs adds the CAs that a new machine gets from other files than the directory's own.
+func (r *reader) addCredentialCAs(place string, credentials []string) {
+	own := []string{r.Dir.Path(clusterdir.ClusterCA), r.Dir.Path(clusterdir.OperatorCA)}
+	for _, credential := range credentials {
+		name, file, isNamed := strings.Cut(credential, "=")
+		if !isNamed {
+			name = filepath.Base(credential)
+			file = credential
+		}
+		if slices.Contains(own, file) {
+			continue
+		}
+		content, _ := text.ReadFile(file) // The step that needs the file reports that it is missing.
+		for _, certificate := range describeCertificates(content) {
+			r.recipients[setting{place, "credential " + name + " = " + certificate}] = true
+		}
+	}
+}
