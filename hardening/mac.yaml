@@ -290,6 +290,35 @@ controls:
               /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
             }
       - apparmor_profile:
+          name: hostcheck-time
+          source: |
+            # hostcheck set-time, which corrects the clock. Its unit asks for this profile by name.
+            profile hostcheck-time flags=(attach_disconnected) {
+              capability sys_time,
+
+              network unix stream,
+              network unix dgram,
+
+              signal (receive) peer=unconfined,
+              signal (send, receive) peer=hostcheck-time,
+              ptrace (readby) peer=hostcheck,
+
+              /usr/bin/hostcheck mr,
+              /run/hostcheck/clock-{estimated,request.json} rw,
+              /var/lib/hostcheck/clock rw,
+              /etc/localtime r,
+              /usr/share/zoneinfo/** r,
+              /run/systemd/journal/{dev-log,socket,stdout} w,
+              /dev/null rw,
+              /dev/{random,urandom} r,
+
+              # What Go asks about the machine.
+              /proc/sys/{kernel/cap_last_cap,net/core/somaxconn} r,
+              /proc/[0-9]*/{cgroup,limits,mountinfo,mounts,stat,status} r,
+              /sys/fs/cgroup/{,**/}cpu.max r,
+              /sys/kernel/mm/transparent_hugepage/hpage_pmd_size r,
+            }
+      - apparmor_profile:
           name: hostcheck-configure
           source: |
             # hostcheck configure, the only writer on a node. Its unit asks for this profile by name.

@@ -70,6 +70,7 @@ controls:
             - hostcheck-slot-start.service
             - hostcheck-snapshot.service
             - hostcheck-snapshot.timer
+            - hostcheck-time.service
             - hostcheck-unseal@.service
             - strongroom-apparmor@.service
             - strongroom-data.service

@@ -63,10 +63,12 @@ docs/guides/new-cluster.md documents the block, the steps, and what to do after 
 	})
 }
 
+// isService reports whether systemd has started this process.
+func isService() bool { return os.Getenv("SYSTEMD_EXEC_PID") == strconv.Itoa(os.Getpid()) }
+
 // runBootstrap waits without a limit as a service. For a person or a script, a wait ends with an error.
 func runBootstrap(ctx context.Context) error {
-	isService := os.Getenv("SYSTEMD_EXEC_PID") == strconv.Itoa(os.Getpid())
-	if !isService {
+	if !isService() {
 		return firstStart(ctx)
 	}
 	return bootstrap.Patiently(ctx, firstStart, func(line string) { fmt.Println(line) })

@@ -100,7 +100,7 @@ Exit codes:
 	cmd.AddCommand(attestServiceCommand(), clockCommand(), auditCommand(), auditRoomCommand(), dataDiskCommand(), installCommand())
 	cmd.AddCommand(secretsKeyCommand(), seedCommand(), seedMoveCommand(), slotCommand())
 	cmd.AddCommand(diagnoseCommands()...)
-	cmd.AddCommand(statusWorkerCommand(), outboundCommand())
+	cmd.AddCommand(statusWorkerCommand(), outboundCommand(), setTimeCommand())
 	cmd.AddCommand(changeCommands()...)
 	cmd.AddCommand(versionCommand())
 	return cmd

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -64,15 +65,23 @@ func serveOperator(ctx context.Context) error {
 func statusWorkerCommand() *cobra.Command {
 	return workerCommand("status", func(_ context.Context, log *slog.Logger) worker.Handlers {
 		own := thisNode(log)
-		reader := nodestatus.Reader{Root: "/", Server: own.server, ServerAddr: own.serverAddr(), Version: programVersion,
-			Units: func(ctx context.Context) ([]host.UnitStatus, error) {
-				h, err := host.Live(host.LiveOptions{})
-				if err != nil {
-					return nil, err
-				}
-				defer h.Close()
-				return h.Units(ctx)
-			}}
+		// The process ends after one request, so nothing closes the host.
+		live := sync.OnceValues(func() (*host.LiveHost, error) { return host.Live(host.LiveOptions{}) })
+		reader := nodestatus.Reader{Root: "/", Server: own.server, ServerAddr: own.serverAddr(), Version: programVersion}
+		reader.Units = func(ctx context.Context) ([]host.UnitStatus, error) {
+			h, err := live()
+			if err != nil {
+				return nil, err
+			}
+			return h.Units(ctx)
+		}
+		reader.Unit = func(ctx context.Context, name string) (host.Unit, error) {
+			h, err := live()
+			if err != nil {
+				return host.Unit{}, err
+			}
+			return h.Unit(ctx, name)
+		}
 		return worker.Handlers{operator.Status: worker.Handle(reader.Handle)}
 	})
 }
@@ -86,5 +95,5 @@ func informOperators(ctx context.Context, e *telemetry.Exporter, own baked, toke
 		e.ExportTear(keys.Last)
 	}
 	go keys.Run(ctx)
-	go (&nodestatus.Collector{Root: "/", ServerAddr: addr, Exporter: e, Token: token.Reveal, Keys: keys, Log: log}).Run(ctx)
+	go (&nodestatus.Collector{Root: "/", ServerAddr: addr, Exporter: e, Token: token.Reveal, Keys: keys, Clock: systemClock(), Log: log}).Run(ctx)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/strongroom/strongroom/internal/agent"
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/change"
 	"github.com/strongroom/strongroom/internal/agent/operator/nodestatus"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
@@ -25,6 +26,7 @@ func changeCommands() []*cobra.Command {
 	control := workerCommand("control", func(_ context.Context, log *slog.Logger) worker.Handlers {
 		n := nodeToChange(log)
 		handlers := n.Handlers()
+		handlers[operator.SetClock] = change.SetClock(systemClock(), n.Units.Run)
 		if thisNode(log).servesHolders {
 			maps.Copy(handlers, nodeOfHolders(n).Handlers())
 		}

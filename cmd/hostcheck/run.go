@@ -87,6 +87,7 @@ func runAgent(ctx context.Context) error {
 	exporter.ExportShares(keyshares.Kept("/").List)
 	exporter.ExportSelfUnseal(func() *unsealstate.State { return unsealstate.Of("/") })
 	go watchRecoveries(ctx, log)
+	go keepTime(ctx, log)
 	informOperators(ctx, exporter, own, session, log)
 	err = agent.Run(ctx, agent.Options{
 		Verify: func(ctx context.Context, stage control.Stage) (*report.Document, error) {
@@ -119,7 +120,7 @@ func runAgent(ctx context.Context) error {
 		Credentials:   credentials,
 		TLS:           agent.DefaultTLS,
 		Listen:        ":" + own.agentPort,
-		Peers:         telemetry.Peers{Record: leftout.Path, IsOnlyPeer: configure.Nftables{}.IsOnlyPeer},
+		Peers:         telemetry.Peers{Record: leftout.Path, Clock: systemClock(), IsOnlyPeer: configure.Nftables{}.IsOnlyPeer},
 		ReportPath:    telemetry.ReportPath,
 		Snapshots:     snapshot.ResultPath,
 		Refused:       outbound.Refused,

@@ -19,6 +19,7 @@ func changeCommands() []*cobra.Command {
 	return []*cobra.Command{
 		newNodeRestartCommand(), newNodeRebootCommand(), newNodeReloadCommand(), newNodeRecoverCommand(), newNodeResetCommand(),
 		newNodeUpgradeCommand(), newNodeCancelUpgradeCommand(), newNodeForgetImagesCommand(), newNodeFirmwareCommand(),
+		newNodeSetClockCommand(),
 		commandline.OldCommand(newSnapshotTakeCommand("snapshot", commandline.Acts), "snapshot take"),
 	}
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -8,6 +9,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -15,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/timekeeper"
 	"github.com/strongroom/strongroom/internal/vault"
 )
 
@@ -49,8 +52,8 @@ func (j *Joiner) Agents(ctx context.Context, port string, isPeer func(netip.Addr
 	return a
 }
 
-// Recoveries merges the records of the agents in the join block and at further addresses.
-func (a *Agents) Recoveries(ctx context.Context, addresses []string) (merged leftout.Record) {
+// others returns the other nodes of the join block and at further addresses, by host.
+func (a *Agents) others(addresses []string) map[string]candidate {
 	id := a.joiner.Identity
 	hosts := map[string]candidate{}
 	for _, address := range addresses {
@@ -59,7 +62,30 @@ func (a *Agents) Recoveries(ctx context.Context, addresses []string) (merged lef
 	maps.Copy(hosts, a.joins)
 	delete(hosts, node.Host(id.ClusterAddr))
 	delete(hosts, node.Host(id.APIAddr))
+	return hosts
+}
 
+// Clocks samples the clocks of the members at these hosts, or else those of the join block. size includes this node.
+func (a *Agents) Clocks(ctx context.Context, members []string) (samples []timekeeper.Sample, size int) {
+	size = 1
+	for host, c := range a.others(members) {
+		mayBeAlias := len(members) > 0 && !slices.Contains(members, host)
+		if mayBeAlias {
+			continue
+		}
+		size++
+		member := timekeeper.Member{Address: net.JoinHostPort(host, a.port), Name: cmp.Or(c.serverName, host),
+			CAs: certificates.Pool([]byte(c.ca)), Dialer: a.dialer}
+		if sample, err := member.Sample(ctx); err == nil {
+			samples = append(samples, sample)
+		}
+	}
+	return samples, size
+}
+
+// Recoveries merges the records of the agents in the join block and at further addresses.
+func (a *Agents) Recoveries(ctx context.Context, addresses []string) (merged leftout.Record) {
+	hosts := a.others(addresses)
 	records := make(chan leftout.Record, len(hosts))
 	var requests sync.WaitGroup
 	for host, c := range hosts {

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"syscall"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/node/timekeeper"
 )
 
 // CountersPath is where the listener leaves its [Counters] for the agent.
@@ -22,6 +24,8 @@ type Counters struct {
 	// Reached counts the requests that came from other machines, with a valid certificate. The trial of an image waits
 	// for it to rise.
 	Reached uint64 `json:"reached,omitempty"`
+	// ClientClock is from the last key holder or admin whose clock was ahead of the node's.
+	ClientClock timekeeper.Sample `json:"client_clock,omitzero"`
 }
 
 // Count is the number of requests with the same labels.

@@ -17,6 +17,11 @@ func (d Disk) Used() int {
 	return 100 - int(100*float64(d.Available)/float64(d.Size))
 }
 
+// IsFull reports whether writes fail, or are about to. The server's database grows by many megabytes at once.
+func (d Disk) IsFull() bool {
+	return (d.Used() >= 90 && d.Available < 64<<20) || (d.Used() >= 99 && d.Available < 1<<30)
+}
+
 // Findings returns a sentence for everything in a status that needs attention. They contain the node's text.
 func (s NodeStatus) Findings(now time.Time) []string {
 	if s.IsLocked() { // Much else fails then, and its remedies would mislead.
@@ -49,8 +54,8 @@ func (s NodeStatus) Findings(now time.Time) []string {
 		out = append(out, s.Slots.findings()...)
 	}
 	for _, u := range s.Units {
-		if u.State == "failed" {
-			add("%s has failed", u.Name)
+		if finding := u.Finding(); finding != "" {
+			out = append(out, finding)
 		}
 	}
 	if s.Join != nil && s.Join.Reason != "" {
@@ -71,8 +76,7 @@ func (s NodeStatus) Findings(now time.Time) []string {
 			add("the %s partition is %d%% full", d.Name, d.Used())
 		}
 	}
-	// A minute is more than the slowest node can delay the table.
-	if now.Sub(s.Time).Abs() > time.Minute {
+	if now.Sub(s.Time).Abs() > ClockTolerance {
 		add("the node's clock shows %s", s.Time.UTC().Format(time.RFC3339))
 	}
 	for _, p := range s.Problems {

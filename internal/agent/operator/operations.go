@@ -23,6 +23,8 @@ const (
 	Stage    = "stage"   // writes an image to the idle slot
 	Upgrade  = "upgrade" // reboots into the staged image, on trial
 
+	SetClock = "set-clock" // sets a clock that follows no time server
+
 	// These require issuer "cluster" in node.hcl.
 	RequestCertificate = "csr"     // returns a signing request for a key that the node has made
 	InstallCertificate = "certify" // installs the chain that was signed for that request
@@ -124,6 +126,7 @@ func Operations() []Operation {
 		{Recover, Admin, Destroys, "control", time.Hour},
 		{Reset, Admin, Destroys, "control", time.Hour},
 
+		{SetClock, Admin, Changes, "control", time.Minute},
 		{Stage, Operator, Changes, "stage", 3 * time.Hour},
 		{Upgrade, Operator, Changes, "control", 15 * time.Minute},
 

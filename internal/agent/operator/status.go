@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/binding"
 	"github.com/strongroom/strongroom/internal/node/expiry"
+	"github.com/strongroom/strongroom/internal/node/timekeeper"
 )
 
 // NodeStatus is the result of the operation [Status]. A part that could not be read is absent, and Problems says why.
@@ -21,6 +22,10 @@ type NodeStatus struct {
 	Cluster string    `json:"cluster,omitempty"`
 	APIAddr string    `json:"api_addr,omitempty"`
 	Image   Image     `json:"image"`
+	// Received is what the client's clock showed when the status arrived.
+	Received time.Time `json:"-"`
+	// Clock is nil without a running agent, in containers, and on nodes of earlier releases.
+	Clock *timekeeper.State `json:"clock,omitempty"`
 	// MACs are the addresses of the machine's network ports. Nodes of earlier releases report none.
 	MACs []string `json:"macs,omitempty"`
 
@@ -84,14 +89,9 @@ type Verification struct {
 type JoinStatus struct {
 	State  string `json:"state"`
 	Reason string `json:"reason,omitempty"`
+	Hint   string `json:"hint,omitempty"`
 	// Obstacles say what would fail or be lost if this node became the active node.
 	Obstacles []string `json:"obstacles,omitempty"`
-}
-
-// UnitStatus is the state of a systemd unit.
-type UnitStatus struct {
-	Name  string `json:"name"`
-	State string `json:"state"`
 }
 
 // The states of a server.

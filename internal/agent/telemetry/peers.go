@@ -6,17 +6,20 @@ import (
 	"net/netip"
 
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
+	"github.com/strongroom/strongroom/internal/node/timekeeper"
 )
 
 // Peers is what the agent's port does for the other members. The zero value does nothing.
 type Peers struct {
 	// Record is the path of the record of recoveries.
 	Record string
+	// Clock serves the node's time. It may be nil.
+	Clock http.Handler
 	// IsOnlyPeer reports whether the firewall admits an address for no other reason than that it may be a member's.
 	IsOnlyPeer func(netip.Addr) bool
 }
 
-// Serve adds the record of recoveries to the endpoints, and keeps the members away from all others. The record needs no
+// Serve adds the record of recoveries and the clock to the endpoints, and keeps the members away from all others. Both need no
 // credentials, because the members have none for each other.
 func (p Peers) Serve(others http.Handler) http.Handler {
 	if p.Record == "" {
@@ -24,6 +27,9 @@ func (p Peers) Serve(others http.Handler) http.Handler {
 	}
 	mux := http.NewServeMux()
 	mux.Handle("GET "+leftout.Endpoint, secured(http.HandlerFunc(p.serveRecord)))
+	if p.Clock != nil {
+		mux.Handle("GET "+timekeeper.Endpoint, secured(p.Clock))
+	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		client, err := netip.ParseAddrPort(r.RemoteAddr)
 		if err == nil && !isFromThisHost(r, client.Addr()) && p.IsOnlyPeer(client.Addr()) {

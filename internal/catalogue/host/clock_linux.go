@@ -16,15 +16,18 @@ import (
 // ClockSocket serves the clock's state to processes whose sandbox has no adjtimex.
 const ClockSocket = "/run/hostcheck/clock"
 
-// Clock implements Host. The agent's sandbox has no adjtimex, since a seccomp filter cannot distinguish reading the
+// Clock implements Host.
+func (l *LiveHost) Clock() (Clock, error) { return ClockOf(l.dir) }
+
+// ClockOf reads the state of the clock. The agent's sandbox has no adjtimex, since a seccomp filter cannot distinguish reading the
 // clock's state from setting the clock; hostcheck-clock.service, which may do nothing else, reads it instead.
-func (l *LiveHost) Clock() (Clock, error) {
+func ClockOf(root string) (Clock, error) {
 	c, err := ReadClock()
 	if !errors.Is(err, unix.EPERM) {
 		return c, err
 	}
 	const timeout = 5 * time.Second // the service may have to be started
-	conn, err := net.DialTimeout("unix", filepath.Join(l.dir, ClockSocket), timeout)
+	conn, err := net.DialTimeout("unix", filepath.Join(root, ClockSocket), timeout)
 	if err != nil {
 		return Clock{}, fmt.Errorf("cannot connect to hostcheck-clock.service: %w", err)
 	}

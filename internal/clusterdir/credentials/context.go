@@ -109,7 +109,7 @@ func (a *Access) Connect(cluster clusterdir.Cluster, location clusterdir.Locatio
 	if err != nil {
 		return nil, err
 	}
-	return nodeclient.Open(contexts, a.grant.Context)
+	return a.openSession(contexts)
 }
 
 // refreshCertificate returns the file with a valid certificate for the operator's API.
@@ -133,7 +133,7 @@ func (a *Access) refreshCertificate() (path string, err error) {
 	}
 	if end := pair.Leaf.NotAfter; time.Now().After(end) {
 		return "", hints.With(fmt.Errorf("the certificate of %s in %s expired on %s", a.grant.Name, a.dir, end.Format(time.DateOnly)),
-			"pull the directory; an admin renews the certificate with "+a.dir.Command("up"))
+			"check this computer's clock, and pull the directory; an admin renews the certificate with "+a.dir.Command("up"))
 	}
 	path, err = a.saveOwn(operatorFile, a.certificate)
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -68,7 +69,9 @@ func (s *Session) Including(ctx context.Context, nodes []*Node) ([]*Node, error)
 func Status(ctx context.Context, n *Node) (operator.NodeStatus, error) {
 	status, err := Call[operator.NodeStatus](ctx, n, operator.Status, nil, Options{})
 	if err == nil {
+		status.Received = time.Now()
 		n.learnRecoveries(status)
+		n.readUnitErrors(ctx, status.Units)
 	}
 	return status, err
 }

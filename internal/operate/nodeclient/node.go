@@ -48,7 +48,7 @@ func (s *Session) newNode(address string) *Node {
 		MaxResponseHeaderBytes: maxReply,
 		TLSClientConfig: &tls.Config{
 			MinVersion:           tls.VersionTLS13,
-			GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &s.certificate, nil },
+			GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return s.certificateFor(address), nil },
 			// VerifyConnection replaces the usual verification, which knows neither endorsements nor pinned keys.
 			InsecureSkipVerify: true,
 			VerifyConnection:   func(c tls.ConnectionState) error { return s.verify(address, c.PeerCertificates) },
@@ -74,7 +74,7 @@ func (n *Node) hello(ctx context.Context) (operator.Hello, []*x509.Certificate, 
 	ctx, cancel := context.WithTimeoutCause(ctx, 4*connectTimeout, errors.New("the node does not answer"))
 	defer cancel()
 	var hello operator.Hello
-	response, err := n.do(ctx, http.MethodGet, operator.HelloPath, nil, 0)
+	response, err := n.greet(ctx)
 	if err != nil {
 		return hello, nil, err
 	}
@@ -97,6 +97,7 @@ func (n *Node) do(ctx context.Context, method, path string, body io.Reader, size
 	}
 	request.ContentLength = size
 	request.Header.Set("Content-Type", "application/json")
+	request.Header.Set("Date", time.Now().UTC().Format(http.TimeFormat)) // for a node that has lost the time
 	response, err := n.http.Do(request)
 	if err != nil {
 		return nil, explain(err)
@@ -109,7 +110,7 @@ func (n *Node) do(ctx context.Context, method, path string, body io.Reader, size
 	if json.NewDecoder(io.LimitReader(response.Body, maxReply)).Decode(&refusal) != nil || refusal.Error == nil {
 		return nil, fmt.Errorf("the answer is not that of an operator API: HTTP status %d", response.StatusCode)
 	}
-	return nil, printable(refusal.Error)
+	return nil, n.explainRefusal(response, printable(refusal.Error))
 }
 
 // MayBeAlive reports whether a request has failed for another reason than the node's silence: the node has refused it,

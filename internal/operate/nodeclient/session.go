@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
@@ -20,6 +21,8 @@ type Session struct {
 	Notice func(string)
 	// AcceptExpired trusts a certificate of the cluster's CA whatever its dates are.
 	AcceptExpired bool
+	// Reissue returns a certificate that is valid both now and at a node's time. It may be nil.
+	Reissue func(nodeTime time.Time) (tls.Certificate, error)
 	// ReadOnly leaves the context file as it is.
 	ReadOnly bool
 	// Connect opens a new connection to a server's API; nil: [link.Connect].
@@ -29,6 +32,7 @@ type Session struct {
 
 	path, name  string
 	certificate tls.Certificate
+	reissued    sync.Map // the results of Reissue, by address
 	clusterCA   *x509.CertPool
 
 	mu      sync.Mutex

@@ -3,7 +3,6 @@ package readiness
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -32,22 +31,29 @@ func HasCertificate(n *operator.NodeStatus) bool {
 
 func passed(v *operator.Verification) bool { return v.Verdict == string(check.Pass) }
 
-// NotReadyReason says what keeps a node from being a verified member, or returns "".
+// NotReadyReason says what keeps a node from being a verified member, or returns "". It begins with the [Causes].
 func (e Expectation) NotReadyReason(n *operator.NodeStatus) string {
-	cannotJoin := n.Join != nil && n.Join.Reason != "" && slices.Contains([]string{"failed", "refused", "unfit"}, n.Join.State)
+	symptom := e.symptom(n)
+	if symptom == "" {
+		return ""
+	}
+	return explain(n, symptom)
+}
+
+func (e Expectation) symptom(n *operator.NodeStatus) string {
 	switch state := n.Server.State; {
 	case n.IsLocked():
 		return n.LockedFinding()
 	case n.ConfigureError != "":
-		return "the node cannot apply its node.hcl: " + n.ConfigureError
+		return configurationCause(n).Problem
 	case n.Cluster != "" && n.Cluster != e.Cluster:
 		return fmt.Sprintf("the node at %s belongs to the cluster %q", e.Address, n.Cluster)
 	case e.NeedsSignature && !HasCertificate(n):
 		return "the node has no valid certificate yet; imagebuild certificate sign gives it one"
-	case !n.GateOpen && n.Gate != nil && !passed(n.Gate):
-		return "the gate is closed: " + strings.Join(n.Gate.Failing, ", ")
-	case cannotJoin:
-		return "the node cannot join yet: " + n.Join.Reason
+	case isGateClosed(n):
+		return gateCause(n).Problem
+	case cannotJoin(n):
+		return joinCause(n).Problem
 	case state == operator.ServerUninitialized && e.Bootstraps:
 		return "the server runs, and is not initialised yet; imagebuild node logs --node " + e.Address +
 			" hostcheck-bootstrap.service shows the bootstrap"

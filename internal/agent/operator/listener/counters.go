@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/node/timekeeper"
 )
 
 // counters keeps the file of [operator.Counters] up to date.
@@ -59,6 +60,8 @@ func (c *counters) add(more operator.Count) {
 func (c *counters) countReach() { c.change(func() { c.Reached++ }) }
 
 func (c *counters) setExpiry(t time.Time) { c.change(func() { c.CAExpiry = t }) }
+
+func (c *counters) setClientClock(s timekeeper.Sample) { c.change(func() { c.ClientClock = s }) }
 
 func (c *counters) change(apply func()) {
 	c.mu.Lock()

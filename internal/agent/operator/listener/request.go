@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/node/timekeeper"
 )
 
 // exchange is one request and its answer.
@@ -54,7 +55,9 @@ func (l *Listener) serveRequest(w http.ResponseWriter, r *http.Request) {
 	if c := connectionOf(r.Context()); err == nil && crossesNetwork(c.RemoteAddr(), c.LocalAddr()) {
 		l.counters.countReach()
 	}
+	l.noteClock(x)
 	l.roles[x.client.Role].wait()
+	w.Header().Set("Date", l.Now().UTC().Format(http.TimeFormat))
 	w.Header().Set("Content-Type", "application/x-ndjson")
 	switch {
 	case err != nil:
@@ -79,6 +82,20 @@ func (l *Listener) serveRequest(w http.ResponseWriter, r *http.Request) {
 	}
 	x.log.Log(context.Background(), level, "request", "result", result, "took", time.Since(started).Round(time.Millisecond))
 	l.counters.count(x.operation, x.client.Role, result)
+}
+
+// noteClock passes a client's time on to the agent, which uses it only if the node has lost the time. The client must be
+// trusted with a key share, and its certificate must be valid by both clocks.
+func (l *Listener) noteClock(x *exchange) {
+	stated, err := http.ParseTime(x.request.Header.Get("Date"))
+	if err != nil || !x.client.Role.Includes(operator.Holder) {
+		return
+	}
+	sample := timekeeper.Sample{Own: l.Now(), Other: stated}
+	hasExpired := stated.After(x.request.TLS.PeerCertificates[0].NotAfter)
+	if sample.Offset() > timekeeper.Tolerance && !hasExpired {
+		l.counters.setClientClock(sample)
+	}
 }
 
 // crossesNetwork reports whether a connection comes from another machine. The kernel gives a connection to one of the

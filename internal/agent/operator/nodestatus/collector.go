@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/node/expiry"
+	"github.com/strongroom/strongroom/internal/node/timekeeper"
 )
 
 const (
@@ -45,6 +46,7 @@ type answer struct {
 	Expiry  []expiry.Entry         `json:"expiry"`
 	Shares  operator.SharesStatus  `json:"shares"`
 	Backups *operator.BackupStatus `json:"backups"`
+	Clock   *timekeeper.State      `json:"clock"`
 	Problem string                 `json:"problem"` // why a part is missing
 }
 
@@ -55,6 +57,7 @@ type Collector struct {
 	Exporter   *telemetry.Exporter
 	Token      func() []byte // empty while the agent has none
 	Keys       *KeyWatch
+	Clock      timekeeper.Clock
 	Log        *slog.Logger
 
 	members []operator.Member
@@ -97,11 +100,14 @@ func (in *Collector) answer(ctx context.Context, conn net.Conn) {
 	}
 	id, _ := agent.ReadIdentity(filepath.Join(in.Root, node.IdentityPath)) // The worker reports the error.
 	a.Backups = backupapi.Memory{Root: in.Root}.Status(id.Snapshot)
+	if reading, err := in.Clock.Read(); err == nil {
+		a.Clock = &reading.State
+	}
 	if d := in.Exporter.Report(); d != nil {
 		a.Verdict = summarize(d, d.Verdict, d.Blocking())
 	}
 	if j := in.Exporter.Join(); j != nil {
-		a.Join = &operator.JoinStatus{State: j.State, Reason: j.Reason}
+		a.Join = &operator.JoinStatus{State: j.State, Reason: j.Reason, Hint: j.Hint}
 		for _, o := range j.Obstacles {
 			a.Join.Obstacles = append(a.Join.Obstacles, o.Reason)
 		}
@@ -173,6 +179,7 @@ func (r Reader) agent(ctx context.Context, s *operator.NodeStatus) error {
 	s.Expiry = a.Expiry
 	s.Shares = a.Shares
 	s.Backups = a.Backups
+	s.Clock = a.Clock
 	if a.Problem != "" {
 		return errors.New(a.Problem)
 	}

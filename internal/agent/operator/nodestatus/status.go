@@ -39,6 +39,8 @@ type Reader struct {
 	ServerAddr string // the URL of its API on loopback
 	Units      func(context.Context) ([]host.UnitStatus, error)
 	Version    string // of hostcheck
+	// Unit reads the properties of a unit. If it is nil, restarts are not reported.
+	Unit func(ctx context.Context, name string) (host.Unit, error)
 }
 
 // askTimeout is for the server, the agent and systemd, any of which may hang.
@@ -120,20 +122,6 @@ func summarize(d *report.Document, verdict check.Verdict, failing report.Control
 		v.Failing = append(v.Failing, c.ID)
 	}
 	return v
-}
-
-// units lists the units that the server depends on, and any other that has failed.
-func (r Reader) units(ctx context.Context, s *operator.NodeStatus) error {
-	all, err := r.Units(ctx)
-	always := []string{"hostcheck-configure.service", "hostcheck-gate.service", "hostcheck.service", r.Server.Unit}
-	for _, u := range all {
-		bootstraps := u.Name == "hostcheck-bootstrap.service" && u.ActiveState != "inactive"
-		if u.ActiveState == "failed" || bootstraps || slices.Contains(always, u.Name) {
-			s.Units = append(s.Units, operator.UnitStatus{Name: u.Name, State: u.ActiveState})
-		}
-	}
-	slices.SortFunc(s.Units, func(a, b operator.UnitStatus) int { return strings.Compare(a.Name, b.Name) })
-	return errors.Join(err, r.binding(all, s))
 }
 
 // readCertificate returns the certificate that the server presents.

@@ -1,0 +1,151 @@
+package clusterdir
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
+	"github.com/strongroom/strongroom/internal/operate/readiness"
+)
+
+// Fault is a cause, with all nodes that have it.
+type Fault struct {
+	readiness.Cause
+	Nodes []Node
+	// IsLocal means that the fault is this computer's, and only shows on the nodes.
+	IsLocal bool
+	Command string // may be empty
+}
+
+// Task returns what a person should do about the fault.
+func (f Fault) Task() Task {
+	where := strings.Join(Names(f.Nodes), ", ")
+	if f.IsLocal {
+		where = "this computer"
+	}
+	task := Task{Text: fmt.Sprintf("On %s, %s.", where, f.Problem)}
+	if f.Remedy != "" {
+		task.Text += " Remedy: " + f.Remedy
+	}
+	if f.Command != "" {
+		task.Commands = []string{f.Command}
+	}
+	return task
+}
+
+func (f Fault) String() string {
+	task := f.Task()
+	if f.Command == "" {
+		return task.Text
+	}
+	return task.Text + " (" + f.Command + ")"
+}
+
+// Diagnosis lists the faults of a cluster, the most basic one first. status and up show it before all else.
+type Diagnosis []Fault
+
+// Diagnose finds the causes of what is wrong in a view.
+func (v View) Diagnose(dir Directory) Diagnosis {
+	d := v.clockFaults(dir)
+	for _, n := range v.Select(Node.Answers) {
+		if v.IsLeftOut(n) { // Its gate is closed on purpose.
+			continue
+		}
+		for _, cause := range readiness.Causes(n.Status) {
+			if cause.Kind != readiness.WrongClock {
+				d = d.with(cause, n)
+			}
+		}
+	}
+	for i, f := range d {
+		if f.Unit != "" {
+			d[i].Command = dir.Command("node logs", "--node", f.Nodes[0].Address, "--lines", "100", f.Unit)
+		}
+	}
+	slices.SortStableFunc(d, func(a, b Fault) int { return cmp.Compare(a.Kind, b.Kind) })
+	isJoin := func(f Fault) bool { return f.Kind == readiness.FailingJoin }
+	if v.hasNothingToJoin(d) {
+		return slices.DeleteFunc(d, isJoin)
+	}
+	return d
+}
+
+// hasNothingToJoin reports whether the view shows why no node serves. Joins then fail as a consequence.
+func (v View) hasNothingToJoin(d Diagnosis) bool {
+	isWaiting := func(n Node) bool {
+		bootstraps := slices.ContainsFunc(n.Status.Units, func(u operator.UnitStatus) bool { return u.Name == operator.BootstrapUnit })
+		return bootstraps || n.Is(operator.ServerSealed) || n.Is(operator.ServerLeaderless)
+	}
+	return !v.Serves() && (d.ExplainsOutage() || slices.ContainsFunc(v.Select(Node.Answers), isWaiting))
+}
+
+func (d Diagnosis) with(cause readiness.Cause, n Node) Diagnosis {
+	i := slices.IndexFunc(d, func(f Fault) bool { return f.Cause == cause })
+	if i < 0 {
+		return append(d, Fault{Cause: cause, Nodes: []Node{n}})
+	}
+	d[i].Nodes = append(d[i].Nodes, n)
+	return d
+}
+
+// Of returns the faults of one node.
+func (d Diagnosis) Of(n Node) Diagnosis {
+	isNode := func(other Node) bool { return other.Address == n.Address }
+	return slices.DeleteFunc(slices.Clone(d), func(f Fault) bool { return !slices.ContainsFunc(f.Nodes, isNode) })
+}
+
+// ExplainsOutage reports whether a fault keeps a server out of its cluster.
+func (d Diagnosis) ExplainsOutage() bool { return slices.ContainsFunc(d, Fault.explainsOutage) }
+
+func (f Fault) explainsOutage() bool {
+	isDown := func(n Node) bool { return n.Is(operator.ServerDown) || n.Is(operator.ServerUnknown) }
+	switch f.Kind {
+	case readiness.FullDataDisk:
+		return true
+	case readiness.WrongClock:
+		return !f.IsLocal && slices.ContainsFunc(f.Nodes, Node.hasFarOffClock)
+	case readiness.FailingJoin:
+		return false
+	}
+	return f.Unit == operator.BootstrapUnit || slices.ContainsFunc(f.Nodes, isDown)
+}
+
+// Lines returns one line for each fault.
+func (d Diagnosis) Lines() []string {
+	var lines []string
+	for _, f := range d {
+		lines = append(lines, page.Printable(f.String()))
+	}
+	return lines
+}
+
+// HasFullDataDisk reports whether the node's server cannot write, so that an unseal would not last.
+func (n Node) HasFullDataDisk() bool { return n.Answers() && readiness.HasFullDataDisk(n.Status) }
+
+// IsUnreachable reports whether nothing shows that the node runs. A node that refuses this person does run.
+func (n Node) IsUnreachable() bool { return !n.Answers() && !nodeclient.MayBeAlive(n.Err) }
+
+// UnreachableHint says what to do if a node does not come back although its machine has been switched on.
+func (r *Run) UnreachableHint(v View, n Node) string {
+	hint := "if " + n.Name + " is lost for good, "
+	record, _ := r.Dir.Record() // up and status report a damaged file.
+	hasNeverServed := record.ClusterID == ""
+	switch {
+	case !v.Describes(n):
+		hint += r.UpCommand() + " removes it, or says how"
+	case v.Serves(), hasNeverServed:
+		hint += "run " + r.UpCommand("--replace-machine", n.Name)
+	case slices.ContainsFunc(v.Nodes, Node.Answers):
+		hint += "replace it when the others serve; if they are too few for that, follow docs/guides/recover-quorum.md"
+	default:
+		hint = "if all machines are lost for good, follow docs/start/keep.md#restore-a-lost-cluster"
+	}
+	if isLab := v.Location.Proxy != ""; isLab {
+		return r.Dir.Command("lab heal") + " reconnects a node that was cut off; " + hint
+	}
+	return hint
+}

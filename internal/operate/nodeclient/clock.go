@@ -1,0 +1,75 @@
+package nodeclient
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
+)
+
+// ClockError is the refusal of a certificate that is valid by this computer's clock, but not by the node's.
+type ClockError struct {
+	// Offset is by how much the node's clock is ahead.
+	Offset  time.Duration
+	Refusal error
+}
+
+func (e *ClockError) Error() string {
+	message, _ := hints.Split(e.Refusal.Error())
+	return hints.Text(message, "check this computer's clock; if it is right, an admin corrects the node's: "+ClockGuide)
+}
+
+func (e *ClockError) Unwrap() error { return e.Refusal }
+
+// ClockGuide describes the remedies for a wrong clock.
+const ClockGuide = "docs/guides/operator-access.md#a-node-whose-clock-is-wrong"
+
+// explainRefusal reads the node's time from the header Date, which all releases send.
+func (n *Node) explainRefusal(response *http.Response, refusal error) error {
+	nodeTime, err := http.ParseTime(response.Header.Get("Date"))
+	leaf := n.session.certificateFor(n.Address).Leaf
+	if err != nil || leaf == nil || response.StatusCode != http.StatusUnauthorized {
+		return refusal
+	}
+	isValidAt := func(t time.Time) bool { return !t.Before(leaf.NotBefore) && !t.After(leaf.NotAfter) }
+	if isValidAt(nodeTime) || !isValidAt(time.Now()) {
+		return refusal
+	}
+	return &ClockError{Offset: time.Until(nodeTime), Refusal: refusal}
+}
+
+func (s *Session) certificateFor(address string) *tls.Certificate {
+	if reissued, exists := s.reissued.Load(address); exists {
+		return reissued.(*tls.Certificate)
+	}
+	return &s.certificate
+}
+
+// greet requests a greeting. It tries once more if the session can issue a certificate that suits the node's clock.
+func (n *Node) greet(ctx context.Context) (*http.Response, error) {
+	response, err := n.do(ctx, http.MethodGet, operator.HelloPath, nil, 0)
+	clock, clocksDiffer := errors.AsType[*ClockError](err)
+	if !clocksDiffer || n.session.Reissue == nil {
+		return response, err
+	}
+	certificate, err := n.session.Reissue(time.Now().Add(clock.Offset))
+	if err != nil {
+		return nil, errors.Join(clock, err)
+	}
+	n.session.reissued.Store(n.Address, &certificate)
+	n.session.notice("the clock of %s differs from this computer's: %s", n.Address, ClockGuide)
+	n.http.CloseIdleConnections()
+	return n.do(ctx, http.MethodGet, operator.HelloPath, nil, 0)
+}
+
+// SetClock sets a node's clock to this computer's time.
+func SetClock(ctx context.Context, n *Node) (operator.ClockTime, error) {
+	if _, err := n.Hello(ctx); err != nil { // A slow connection must not age the time.
+		return operator.ClockTime{}, err
+	}
+	return Call[operator.ClockTime](ctx, n, operator.SetClock, operator.ClockTime{Time: time.Now()}, Options{})
+}
