@@ -231,6 +231,18 @@ var exposures = []remaining{
 		"CapabilityBoundingSet=~CAP_NET_(BIND_SERVICE|BROADCAST|RAW)": "CAP_NET_BIND_SERVICE: an ACME authority connects to port 80",
 		"IPAddressDeny=": "connects to the servers in node.hcl; nftables restricts the destinations",
 	}), "RestrictAddressFamilies=~AF_NETLINK", "CapabilityBoundingSet=~CAP_NET_ADMIN")},
+	{"hostcheck-time.service", "off", hostcheckBar, 1.4, map[string]string{
+		"RootDirectory=/RootImage=":           everyService["RootDirectory=/RootImage="],
+		"ProcSubset=":                         everyService["ProcSubset="],
+		"PrivateUsers=":                       ofHostcheck["PrivateUsers="],
+		"PrivateTmp=":                         withoutTmp,
+		"User=/DynamicUser=":                  "shares the saved time with the agent, whose files belong to root",
+		"RestrictAddressFamilies=~AF_UNIX":    "the journal",
+		"CapabilityBoundingSet=~CAP_SYS_TIME": "sets the clock",
+		"ProtectClock=":                       "sets the clock",
+		"SystemCallFilter=~@clock":            "sets the clock",
+		"SystemCallFilter=~@privileged":       "sets the clock",
+	}},
 	{"hostcheck-attest.service", "off", hostcheckBar, 1.1, map[string]string{
 		"RootDirectory=/RootImage=": everyService["RootDirectory=/RootImage="],
 		"User=/DynamicUser=":        "only root can use the TPM and read its event log",

@@ -75,6 +75,15 @@ func TestDryRunSendsNoChangingRequest(t *testing.T) {
 	}
 }
 
+func TestSetClockNeedsAConfirmation(t *testing.T) {
+	_, changes := watchedNode(t)
+	for flag, want := range map[string]int32{"--dry-run": 0, "--yes": 1} {
+		if code, out, stderr := cli("node", "set-clock", "--all", flag); code != exitOK || changes.Swap(0) != want {
+			t.Errorf("%s: exit status %d:\n%s%s", flag, code, out, stderr)
+		}
+	}
+}
+
 func TestOnlyYesOnATerminalChangesANode(t *testing.T) {
 	address, changes := watchedNode(t)
 	for keys, want := range map[string]int{"yes\n": exitOK, "no\n": exitFailure, "\x04": exitFailure, "\x03": exitInterrupted} {

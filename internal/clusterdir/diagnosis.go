@@ -126,6 +126,11 @@ func (d Diagnosis) Lines() []string {
 // HasFullDataDisk reports whether the node's server cannot write, so that an unseal would not last.
 func (n Node) HasFullDataDisk() bool { return n.Answers() && readiness.HasFullDataDisk(n.Status) }
 
+// WaitsForLeader reports whether the node's server can only go on when another server is active.
+func (n Node) WaitsForLeader() bool {
+	return n.Is(operator.ServerLeaderless) || n.Is(operator.ServerUninitialized)
+}
+
 // IsUnreachable reports whether nothing shows that the node runs. A node that refuses this person does run.
 func (n Node) IsUnreachable() bool { return !n.Answers() && !nodeclient.MayBeAlive(n.Err) }
 

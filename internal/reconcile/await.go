@@ -5,11 +5,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -20,6 +18,9 @@ func (u *up) awaitStep(skipsSilent func(clusterdir.View) bool) clusterdir.Step {
 	return clusterdir.Step{Title: u.awaitTitle(), Do: func(ctx context.Context) error {
 		v, err := u.await(ctx, func(v clusterdir.View) []string { return u.unsettled(v, skipsSilent(v)) })
 		if err != nil {
+			return err
+		}
+		if err := u.checkRoomToUnseal(v); err != nil {
 			return err
 		}
 		if !isEstablished(v) {
@@ -61,7 +62,7 @@ func (u *up) unsettled(v clusterdir.View, skipsSilent bool) []string {
 	needsPeople := func(n clusterdir.Node) bool { return n.AwaitsHolders() && !v.IsLeftOut(n) || n.IsLocked() }
 	lacksQuorum := !v.Serves() && slices.ContainsFunc(v.Nodes, needsPeople)
 	for _, n := range v.Nodes {
-		waitsForOthers := n.Is(operator.ServerLeaderless) || n.Is(operator.ServerUninitialized) || n.Is(operator.ServerRemoved)
+		waitsForOthers := n.WaitsForLeader() || n.Is(operator.ServerRemoved)
 		switch {
 		case !v.Describes(n), notReadyReason(v, n) == "", n.IsLocked(), isFalselyRemoved(v, n):
 		case n.Answers() && v.IsLeftOut(n):
@@ -69,13 +70,17 @@ func (u *up) unsettled(v clusterdir.View, skipsSilent bool) []string {
 		case lacksQuorum && waitsForOthers:
 		case skipsSilent && !n.Answers():
 		default:
-			reasons = append(reasons, n.Name+": "+notReadyReason(v, n))
+			reasons = append(reasons, nodeReason(v, n))
 		}
 	}
 	if len(reasons) == 0 && !v.Serves() && !lacksQuorum {
 		reasons = append(reasons, noneServes)
 	}
 	return reasons
+}
+
+func nodeReason(v clusterdir.View, n clusterdir.Node) string {
+	return n.Name + ": " + notReadyReason(v, n)
 }
 
 // notReadyReason also asks the cluster's list, because a node that cannot read the list yet takes itself for a voter. If no
@@ -101,7 +106,7 @@ func (u *up) awaitService(ctx context.Context, wanted clusterdir.Node) error {
 	_, err := u.await(ctx, func(v clusterdir.View) []string {
 		for _, n := range v.Nodes {
 			if n.Address == wanted.Address && !n.Serves() {
-				return []string{n.Name + ": " + n.NotReadyReason()}
+				return []string{nodeReason(v, n)}
 			}
 		}
 		return nil
@@ -139,11 +144,17 @@ func (u *up) untilNoticed(removals []Action) []Action {
 	return steps
 }
 
-// await shows the reasons to wait, until there is none. Its time limit begins anew with each new one.
+// await shows the faults and the reasons to wait, until there is no reason. Its time limit begins anew with each new one.
 func (u *up) await(ctx context.Context, reasonsToWait func(clusterdir.View) []string) (clusterdir.View, error) {
 	defer u.Progress.Show()
-	seen := map[string]bool{}
+	seen := map[any]bool{}
 	progressed := time.Now()
+	note := func(key any) {
+		if !seen[key] {
+			seen[key] = true
+			progressed = time.Now()
+		}
+	}
 	for range wait.Every(pace).Attempts(ctx) {
 		v, err := u.unsealer.poll(ctx)
 		reasons := reasonsToWait(v)
@@ -153,16 +164,21 @@ func (u *up) await(ctx context.Context, reasonsToWait func(clusterdir.View) []st
 		if len(reasons) == 0 || ctx.Err() != nil {
 			return v, ctx.Err()
 		}
-		u.Progress.Wait(reasons...)
+		faults := v.Diagnose(u.Dir)
+		reasons = unexplained(v, faults, reasons)
+		lines := append(faults.Lines(), reasons...)
+		u.Progress.Wait(lines...)
+		for _, f := range faults {
+			note(keyOf(f))
+		}
 		for _, reason := range reasons {
-			if kind := progress.Kind(reason); !seen[kind] {
-				seen[kind] = true
-				progressed = time.Now()
-			}
+			note(progress.Kind(reason))
+		}
+		if time.Since(progressed) > faultInterval {
+			u.reportUnreachable(v)
 		}
 		if time.Since(progressed) > u.Options.Timeout {
-			return v, hints.With(fmt.Errorf("nothing has changed for %s:\n%s", u.Options.Timeout, strings.Join(reasons, "\n")),
-				u.Dir.Command("status")+" says what to do")
+			return v, u.timeoutError(v, lines)
 		}
 	}
 	return clusterdir.View{}, ctx.Err()

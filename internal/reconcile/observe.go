@@ -59,7 +59,7 @@ func (u *up) observe(ctx context.Context) (f observedState, err error) {
 	if err != nil {
 		return f, err
 	}
-	f.view, err = observeWhole(ctx, u.unsealer.observe)
+	f.view, err = observeWhole(ctx, u.diagnose)
 	if err != nil {
 		return f, err
 	}

@@ -19,7 +19,7 @@ type planner struct {
 
 // plan chooses the mode, and goes through the [phases].
 func (u *up) plan(f observedState) *plan {
-	f.stale = errors.Join(f.stale, u.checkSeal(f.record))
+	f.stale = errors.Join(f.stale, u.checkSeal(f.record), f.view.CheckOwnClock())
 	p := &planner{up: u, observedState: f, established: isEstablished(f.view)}
 	p.rollouts, p.reloads = u.renewals(f)
 	blocked := errors.Join(f.machines.Blocked, p.checkNodes())

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -42,7 +43,8 @@ type up struct {
 	// replaced are the machines whose successors this run has started.
 	replaced []string
 	// restores means that this run has found a restore to do or to finish.
-	restores bool
+	restores       bool
+	reportedFaults sync.Map // by [faultKey]
 	// abort ends the run, when another one has taken the cluster's lock.
 	abort context.CancelCauseFunc
 }
@@ -153,6 +155,8 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 	replacesFrom := slices.IndexFunc(p.actions, Action.replaces) // -1: an earlier run may have begun
 	stop := u.unsealer.start(ctx)
 	defer stop()
+	stopWatching := u.watchFaults(ctx)
+	defer stopWatching()
 	for i, s := range p.actions {
 		if replaces && i >= replacesFrom {
 			u.mayHaveReplaced = true

@@ -149,8 +149,8 @@ func DescribeOffset(offset time.Duration) string {
 	return in(time.Minute, "minute")
 }
 
-// explain puts a node's causes before a symptom.
-func explain(n *operator.NodeStatus, symptom string) string {
+// Explain puts a node's causes before a symptom.
+func Explain(n *operator.NodeStatus, symptom string) string {
 	var parts []string
 	namesSymptom := false
 	for _, c := range Causes(n) {

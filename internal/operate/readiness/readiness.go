@@ -37,7 +37,7 @@ func (e Expectation) NotReadyReason(n *operator.NodeStatus) string {
 	if symptom == "" {
 		return ""
 	}
-	return explain(n, symptom)
+	return Explain(n, symptom)
 }
 
 func (e Expectation) symptom(n *operator.NodeStatus) string {

@@ -69,9 +69,6 @@ func (u *user) requireAllControls() {
 	outcomes := map[string]control.Outcome{}
 	for _, c := range d.Controls {
 		outcomes[c.ID] = c.Outcome
-		if c.ID == "api-autopilot-cleanup-bounded" {
-			continue // init leaves this setting off on all platforms with an inventory, where up removes the members.
-		}
 		if c.Outcome == control.Fail || c.Outcome == control.Unknown {
 			u.t.Errorf("%s: %+v", c.ID, c.Observations)
 		}

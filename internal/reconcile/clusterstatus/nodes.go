@@ -20,28 +20,28 @@ func (c *collector) checkNodes() {
 	c.State = c.state()
 	c.Quorum = c.quorum()
 	cluster := c.run.Provider.Cluster()
-	if c.State == Absent {
+	faults := c.view.Diagnose(c.run.Dir)
+	if c.State == Absent && len(faults) == 0 {
 		c.checkStart()
 		return
 	}
 	if tear := c.view.Tear(); tear.Exists() {
 		c.ask(fmt.Sprintf("Before anything else: %s. Remedy: %s", tear.Problem(), tear.Remedy()))
 	}
+	for _, f := range faults {
+		c.Tasks = append(c.Tasks, f.Task())
+	}
 	if c.State != Serving && c.run.Dir.IsLocked() {
 		c.ask(upIsRunning)
 	}
-	c.Tasks = append(c.Tasks, c.view.HolderTasks(c.run.Dir, cluster)...)
-	shouldAnswer := func(n clusterdir.Node) bool { return isUnreachable(n) && !c.isOldServer(n) && !c.view.IsLeftOut(n) }
-	if unreachable := c.view.Select(shouldAnswer); len(unreachable) > 0 {
-		c.ask(fmt.Sprintf("Check the power of %s, and the network from here. For %s, %s.", list(unreachable), unreachable[0].Name, unreachable[0].NotReadyReason()), c.up())
-	} else if c.State == Silent {
-		c.ask("The cluster has been started, but none of its machines is running.", c.up("--dry-run"))
-	}
+	c.Tasks = append(c.Tasks, withRoomToUnseal(c.view).HolderTasks(c.run.Dir, cluster)...)
+	c.reportUnanswered(faults)
 	isLeaderless := func(n clusterdir.Node) bool { return n.Is(operator.ServerLeaderless) }
-	if c.State == Down && slices.ContainsFunc(c.view.Nodes, isLeaderless) && !slices.ContainsFunc(c.view.Nodes, clusterdir.Node.IsLocked) {
+	hasOtherRemedy := faults.ExplainsOutage() || slices.ContainsFunc(c.view.Nodes, clusterdir.Node.IsLocked)
+	if c.State == Down && slices.ContainsFunc(c.view.Nodes, isLeaderless) && !hasOtherRemedy {
 		c.ask("The cluster has no leader. Bring the other voters back. If they are lost for good, follow docs/guides/recover-quorum.md.")
 	}
-	c.reportFindings()
+	c.reportFindings(faults)
 	if c.isMoving() {
 		move := machines.MoveTask(c.run.Dir, cluster.Size, c.view.APIPort())
 		c.ask(fmt.Sprintf("These members seem to be old servers, which have no agent: %s. If one is a lost node instead, run `%s`. %s",
@@ -92,11 +92,11 @@ func (c *collector) state() State {
 }
 
 // reportFindings names each finding once, with all nodes that have it.
-func (c *collector) reportFindings() {
+func (c *collector) reportFindings(faults clusterdir.Diagnosis) {
 	var order []string
 	affected := map[string][]clusterdir.Node{}
 	for _, n := range c.view.Select(clusterdir.Node.Answers) {
-		for _, finding := range c.findings(n) {
+		for _, finding := range c.findings(n, faults) {
 			if affected[finding] == nil {
 				order = append(order, finding)
 			}
@@ -109,12 +109,12 @@ func (c *collector) reportFindings() {
 	}
 }
 
-// findings returns those of node status, without what the key holders' tasks say already.
-func (c *collector) findings(n clusterdir.Node) []string {
+// findings returns those of node status, without what the faults and the key holders' tasks say already.
+func (c *collector) findings(n clusterdir.Node, faults clusterdir.Diagnosis) []string {
 	if n.IsLocked() || c.view.IsLeftOut(n) {
 		return nil
 	}
-	status := *n.Status
+	status := c.withoutFaults(n, faults)
 	if n.AwaitsHolders() && !status.Server.Unseal.Migration {
 		status.Server.Unseal = nil
 	}
@@ -133,7 +133,8 @@ func (c *collector) findings(n clusterdir.Node) []string {
 	if status.Cluster != "" && status.Cluster != c.Cluster {
 		findings = append(findings, fmt.Sprintf("the cluster's name is %q, so the directory may have a wrong address", status.Cluster))
 	}
-	if lacks := n.NotReadyReason(); len(findings) == 0 && lacks != "" && !n.AwaitsHolders() {
+	isExplained := n.AwaitsHolders() || len(faults.Of(n)) > 0 || c.waitsForFault(n, faults)
+	if lacks := n.NotReadyReason(); len(findings) == 0 && lacks != "" && !isExplained {
 		return []string{lacks}
 	}
 	return findings

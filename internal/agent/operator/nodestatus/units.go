@@ -53,6 +53,9 @@ func withRestarts(u operator.UnitStatus, properties map[string]string, uptime ti
 	if u.Name == operator.BootstrapUnit { // It ends when it succeeds.
 		u.Restarting = waitsAfterFailure || restarts > 0
 		u.Stalled = !u.Restarting && age > stallTime
+		if u.State == "activating" && !u.Restarting {
+			u.State = "active" // See [operator.UnitStatus.KeepsFailing].
+		}
 		return u
 	}
 	isUnstable := restarts >= manyRestarts && (age < stableTime || u.State == "activating")

@@ -119,7 +119,7 @@ func (m *machine) tryToCertify(ctx context.Context, n *operator.NodeStatus) stri
 	signed, err := m.certify(ctx)
 	switch {
 	case err != nil:
-		return "cannot start the node with a certificate yet: " + err.Error()
+		return readiness.Explain(n, "cannot start the node with a certificate yet: "+err.Error())
 	case signed || n.ConfigureError == "":
 		return "the node is starting with its certificate"
 	}

@@ -267,6 +267,7 @@ func (m *machine) follow(ctx context.Context, s *server, w *installWindow, forme
 			return ctx.Err()
 		case silent(waiting):
 			m.say("waiting for the node to answer at " + m.Address)
+			waiting = hints.With(waiting, "read the machine's console; if the node is lost for good, run "+m.rack.replaceCommand(m.Name))
 		case waiting != nil:
 			m.say("cannot ask the node yet: " + waiting.Error())
 		case former != "" && n.NodeID == former:

@@ -1,0 +1,76 @@
+package clusterstatus
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/readiness"
+)
+
+// withRoomToUnseal leaves out the sealed servers whose disks must grow first.
+func withRoomToUnseal(v clusterdir.View) clusterdir.View {
+	v.Nodes = v.Select(func(n clusterdir.Node) bool { return !n.AwaitsHolders() || !n.HasFullDataDisk() || v.IsLeftOut(n) })
+	return v
+}
+
+// reportUnanswered doubts the power only of nodes that give no sign of life.
+func (c *collector) reportUnanswered(faults clusterdir.Diagnosis) {
+	var unreachable, refusing []clusterdir.Node
+	for _, n := range c.view.Nodes {
+		switch {
+		case n.Answers(), c.isOldServer(n), c.view.IsLeftOut(n), len(faults.Of(n)) > 0:
+		case n.IsUnreachable():
+			unreachable = append(unreachable, n)
+		default:
+			refusing = append(refusing, n)
+		}
+	}
+	if len(refusing) > 0 {
+		c.cannot("This computer gets no status from "+list(refusing), refusing[0].Err)
+	}
+	switch {
+	case len(unreachable) > 0:
+		first := unreachable[0]
+		c.ask(fmt.Sprintf("Check the power of %s, and the network from here. For %s, %s. The command below starts what is switched off; %s",
+			list(unreachable), first.Name, first.NotReadyReason(), c.run.UnreachableHint(c.view, first)), c.up())
+	case c.State == Silent && len(refusing)+len(faults) == 0:
+		c.ask("The cluster has been started, but none of its machines is running.", c.up("--dry-run"))
+	}
+}
+
+// waitsForFault reports whether a node lacks a leader because of a fault, which may be another node's.
+func (c *collector) waitsForFault(n clusterdir.Node, faults clusterdir.Diagnosis) bool {
+	return faults.ExplainsOutage() && c.State != Serving && n.WaitsForLeader()
+}
+
+// withoutFaults returns a node's status without the faults and their consequences.
+func (c *collector) withoutFaults(n clusterdir.Node, faults clusterdir.Diagnosis) operator.NodeStatus {
+	own := faults.Of(n)
+	status := *n.Status
+	status.Time = c.Time
+	status.ConfigureError = ""
+	status.Disks = slices.DeleteFunc(slices.Clone(status.Disks), operator.Disk.IsFull)
+	status.Units = slices.DeleteFunc(slices.Clone(status.Units), func(u operator.UnitStatus) bool {
+		isNamed := slices.ContainsFunc(own, func(f clusterdir.Fault) bool { return f.Unit == u.Name })
+		return isNamed || u.Stalled || n.HasFullDataDisk()
+	})
+	for _, f := range own {
+		switch f.Kind {
+		case readiness.FullDataDisk, readiness.BadConfiguration, readiness.ClosedGate:
+			status.Gate = nil
+			status.Verdict = nil
+		case readiness.WrongClock:
+			status.Certificate = nil
+		case readiness.FailingJoin:
+			status.Join = nil
+		}
+	}
+	if own.ExplainsOutage() || c.waitsForFault(n, faults) {
+		status.Verdict = nil
+		status.Join = nil
+		status.Problems = nil
+	}
+	return status
+}

@@ -1,0 +1,117 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/wait"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/readiness"
+)
+
+const (
+	// faultInterval is how often a long step looks for the cause of its delay.
+	faultInterval = time.Minute
+	// correctionTime is enough for a node to take the time from the client that has just reached it.
+	correctionTime = 45 * time.Second
+)
+
+// faultKey identifies a fault without its text, which may contain a time or the id of a request.
+type faultKey struct {
+	kind        readiness.Kind
+	unit, nodes string
+}
+
+func keyOf(f clusterdir.Fault) faultKey {
+	return faultKey{f.Kind, f.Unit, strings.Join(clusterdir.Names(f.Nodes), ",")}
+}
+
+// reportFaults names each fault once in a run.
+func (u *up) reportFaults(v clusterdir.View) {
+	for _, f := range v.Diagnose(u.Dir) {
+		if _, repeated := u.reportedFaults.LoadOrStore(keyOf(f), true); !repeated {
+			u.Say(f.String())
+		}
+	}
+}
+
+// diagnose precedes each plan, whose login would fail at a node that is still correcting its clock.
+func (u *up) diagnose(ctx context.Context) (v clusterdir.View, err error) {
+	for range wait.Every(3 * pace).For(correctionTime).Attempts(ctx) {
+		v, err = u.unsealer.observe(ctx)
+		if err != nil || !slices.ContainsFunc(v.Nodes, clusterdir.Node.IsCorrectingClock) {
+			break
+		}
+	}
+	u.reportFaults(v)
+	return v, cmp.Or(err, ctx.Err())
+}
+
+// watchFaults reports the faults that appear while a step waits by itself, as a rollout or a platform does.
+func (u *up) watchFaults(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var background sync.WaitGroup
+	background.Go(func() {
+		for range wait.Every(faultInterval).Delayed().Attempts(ctx) {
+			if v, err := u.Poll(ctx, time.Now().Add(-faultInterval/2), 0); err == nil {
+				u.reportFaults(v)
+			}
+		}
+	})
+	return func() {
+		cancel()
+		background.Wait()
+	}
+}
+
+// unexplained returns the reasons to wait that are not just the consequences of a fault.
+func unexplained(v clusterdir.View, faults clusterdir.Diagnosis, reasons []string) []string {
+	waitsForFault := faults.ExplainsOutage() && !v.Serves()
+	namesUnit := func(f clusterdir.Fault) bool { return f.Unit != "" }
+	explained := v.Select(func(n clusterdir.Node) bool {
+		own := faults.Of(n)
+		return own.ExplainsOutage() || slices.ContainsFunc(own, namesUnit) || (waitsForFault && n.WaitsForLeader())
+	})
+	return slices.DeleteFunc(slices.Clone(reasons), func(reason string) bool {
+		return slices.ContainsFunc(explained, func(n clusterdir.Node) bool { return reason == nodeReason(v, n) })
+	})
+}
+
+// reportUnreachable spares the user the rest of the wait for a member that will not return.
+func (u *up) reportUnreachable(v clusterdir.View) {
+	for _, m := range v.Members() {
+		if n := v.NodeAt(m.Host); n.Node != nil && v.Describes(n) && n.IsUnreachable() {
+			u.unsealer.sayOnce(n.Name + " is still unreachable; " + u.UnreachableHint(v, n))
+		}
+	}
+}
+
+// timeoutError leads to the remedy itself, because status would only advise another run.
+func (u *up) timeoutError(v clusterdir.View, lines []string) error {
+	err := fmt.Errorf("nothing has changed for %s:\n%s", u.Options.Timeout, strings.Join(lines, "\n"))
+	unreachable := v.Select(func(n clusterdir.Node) bool { return v.Describes(n) && n.IsUnreachable() })
+	switch {
+	case len(unreachable) > 0:
+		return hints.With(err, u.UnreachableHint(v, unreachable[0]))
+	case len(v.Diagnose(u.Dir)) > 0:
+		return err
+	}
+	return hints.With(err, u.Dir.Command("status")+" says what to do")
+}
+
+// checkRoomToUnseal keeps a run from calling the key holders to a server that cannot write.
+func (u *up) checkRoomToUnseal(v clusterdir.View) error {
+	sealed := v.Select(clusterdir.Node.AwaitsHolders)
+	hasRoom := func(n clusterdir.Node) bool { return !n.HasFullDataDisk() }
+	if len(sealed) == 0 || slices.ContainsFunc(sealed, hasRoom) || v.Serves() {
+		return nil
+	}
+	return errors.New(strings.Join(v.Diagnose(u.Dir).Lines(), "\n"))
+}
