@@ -32,7 +32,7 @@ type Record struct {
 	Location Location `json:"location,omitzero"`
 	// Recoveries keeps the machines that a recovery has left out from being started or unsealed while the others are off.
 	Recoveries leftout.Record `json:"recoveries,omitempty"`
-	// Restore is set from the upload of an archive until up sees the whole cluster serve.
+	// Restore is set from the beginning of a restore until up sees the whole cluster serve.
 	Restore Restore `json:"restore,omitzero"`
 	// Settings are those that were last applied, for the plans of people who cannot ask the cluster.
 	Settings map[string][]string `json:"settings,omitempty"`

@@ -66,7 +66,7 @@ func (u *up) observe(ctx context.Context) (f observedState, err error) {
 	if err := u.checkNames(f.view); err != nil {
 		return f, err
 	}
-	if !u.DryRun && u.isAdmin() {
+	if u.mayWrite() {
 		if err := u.Dir.RecordRecoveries(f.view.Recoveries); err != nil {
 			return f, err
 		}

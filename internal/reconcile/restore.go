@@ -22,25 +22,24 @@ func (u *up) restoreSteps(ctx context.Context, v clusterdir.View) ([]clusterdir.
 		return steps, err
 	}
 	u.Say("An earlier run has restored the archive. This run finishes that restore: it restores nothing again, and erases no machine.")
+	if u.mayWrite() {
+		err = backups.ContinueRestore(u.Run)
+	}
 	u.Options.Restore = ""
 	u.Options.Replace = nil
-	return nil, u.removeRestoreProgress()
+	return nil, err
 }
 
+// checkNotRestoring removes the progress that is left if another copy of the directory has finished the restore.
 func (u *up) checkNotRestoring(v clusterdir.View) error {
-	if !backups.Restoring(u.Dir) {
+	hasGrown := len(v.Members()) > 1
+	switch {
+	case !backups.Restoring(u.Dir):
+		return nil
+	case !hasGrown:
+		return hints.With(errors.New("a restore has not finished"), "run the command again with the same --restore")
+	case !u.mayWrite():
 		return nil
 	}
-	if hasGrown := len(v.Members()) > 1; hasGrown {
-		return u.removeRestoreProgress()
-	}
-	return hints.With(errors.New("a restore has not finished"), "run the command again with the same --restore")
-}
-
-// removeRestoreProgress removes the file that is left if another copy of the directory has restored the archive.
-func (u *up) removeRestoreProgress() error {
-	if u.DryRun || !u.isAdmin() {
-		return nil
-	}
-	return os.RemoveAll(u.Dir.Path(backups.ProgressFile))
+	return os.Remove(u.Dir.Path(backups.ProgressFile))
 }

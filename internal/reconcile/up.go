@@ -115,6 +115,9 @@ func (u *up) isAdmin() bool {
 	return role == operator.Admin
 }
 
+// mayWrite reports whether this run may change the directory.
+func (u *up) mayWrite() bool { return !u.DryRun && u.isAdmin() }
+
 // approve finds all that is missing for a plan, and then asks.
 func (u *up) approve(ctx context.Context, p *plan) error {
 	if !u.isAdmin() && u.DryRun {

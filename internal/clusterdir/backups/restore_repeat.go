@@ -17,12 +17,28 @@ import (
 // repeatTime is how long the command may be repeated although the key holders have completed the cluster since.
 const repeatTime = 24 * time.Hour
 
-func (s *restorer) recordAndRun(ctx context.Context) error {
+func (s *restorer) record() error {
 	begun := clusterdir.Restore{Archive: s.manifest.Archive, Time: time.Now().UTC()}
-	if err := s.Dir.UpdateRecord(func(r *clusterdir.Record) { r.Restore = begun }); err != nil {
+	return s.Dir.UpdateRecord(func(r *clusterdir.Record) { r.Restore = begun })
+}
+
+func (s *restorer) recordAndRun(ctx context.Context) error {
+	if err := s.record(); err != nil {
 		return err
 	}
 	return s.run(ctx)
+}
+
+// ContinueRestore records a restore for which [Restore] has returned no step, because another copy may have begun it.
+func ContinueRestore(r *clusterdir.Run) error {
+	s := &restorer{Run: r}
+	if err := s.chooseArchive(clusterdir.View{}); err != nil {
+		return err
+	}
+	if err := s.record(); err != nil {
+		return err
+	}
+	return os.RemoveAll(r.Dir.Path(ProgressFile))
 }
 
 // checkUnfinished returns an error unless the cluster that serves comes from an unfinished restore of the named archive.
@@ -43,7 +59,7 @@ func (s *restorer) checkUnfinished(ctx context.Context, v clusterdir.View) error
 	}
 	problem := fmt.Errorf("the cluster %s serves, so up will not restore %s: it does not overwrite live data, and has changed nothing",
 		s.Provider.Cluster().Name, s.manifest.Archive)
-	return hints.With(problem, "to take the data back to the archive's time, follow docs/guides/restore.md; "+
+	return hints.With(problem, "to take the data back to the archive's time, follow docs/guides/restore.md#roll-back-a-running-cluster; "+
 		"to keep the data and complete the cluster, run "+s.Dir.Command("up"))
 }
 

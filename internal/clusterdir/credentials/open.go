@@ -49,9 +49,29 @@ func (l locator) Locate(ctx context.Context, r *clusterdir.Run) (clusterdir.Loca
 func recorded(r *clusterdir.Run, failure error) (clusterdir.Location, error) {
 	record, err := r.Dir.Record()
 	if err != nil || len(record.Location.Nodes) == 0 {
-		return clusterdir.Location{}, errors.Join(failure, err)
+		return remembered(r, errors.Join(failure, err))
 	}
 	reason, _ := hints.Split(failure.Error())
 	r.Say(fmt.Sprintf("warning: using the addresses in %s: %s", r.Dir.Path(clusterdir.RecordFile), reason))
 	return record.Location, nil
+}
+
+// remembered returns the addresses that this person has last used, if the record is lost too.
+func remembered(r *clusterdir.Run, failure error) (clusterdir.Location, error) {
+	var location clusterdir.Location
+	session, err := r.Access.Connect(r.Provider.Cluster(), location)
+	if err != nil {
+		return location, failure
+	}
+	defer session.Close()
+	nodes, err := session.Nodes()
+	if err != nil || len(nodes) == 0 {
+		return location, failure
+	}
+	for _, n := range nodes {
+		location.Nodes = append(location.Nodes, n.Address)
+	}
+	reason, _ := hints.Split(failure.Error())
+	r.Say("warning: using the addresses in your context: " + reason)
+	return location, nil
 }

@@ -61,7 +61,7 @@ func (a attribute) isSecret(sensitive []string) bool {
 
 func (a attribute) isPublicKey() bool {
 	_, err := agekey.Parse(a.value)
-	return err == nil && !strings.Contains(strings.TrimSpace(a.value), "\n")
+	return err == nil
 }
 
 func (a attribute) isBelow(name string) bool {
