@@ -18,6 +18,8 @@ const (
 	// OutDir contains only what a run can make or fetch again.
 	OutDir   = "out"
 	ImageDir = OutDir + "/image"
+	// BackupsDir contains copies of backups and of images. It is not committed either.
+	BackupsDir = "backups"
 
 	GrantsFile            = KeysDir + "/grants.json"
 	ClusterCA             = KeysDir + "/ca.pem"

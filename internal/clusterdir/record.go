@@ -28,6 +28,8 @@ type Record struct {
 	// RevisionID lets up find that revision in the history of git.
 	RevisionID string `json:"revision_id,omitempty"`
 	Image      Image  `json:"image,omitzero"`
+	// StoredImage is the image that an admin has last seen in an object store. It serves people who cannot look there.
+	StoredImage Image `json:"stored_image,omitzero"`
 	// Location serves people who cannot ask the platform.
 	Location Location `json:"location,omitzero"`
 	// Recoveries keeps the machines that a recovery has left out from being started or unsealed while the others are off.

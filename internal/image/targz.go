@@ -74,7 +74,7 @@ func writeSparseTar(ctx context.Context, w io.Writer, disk *os.File, name string
 			}
 		}
 	}
-	_, err = w.Write(zeros[:2*tarBlock])
+	_, err = w.Write(make([]byte, 2*tarBlock))
 	return err
 }
 
@@ -100,7 +100,7 @@ func dataExtents(ctx context.Context, f *os.File, size int64) ([]extent, error) 
 		if _, err := f.ReadAt(part, at); err != nil {
 			return nil, err
 		}
-		if !allZero(part) {
+		if !sparse.IsZero(part) {
 			if last := len(extents) - 1; last >= 0 && extents[last].at+extents[last].size == at {
 				extents[last].size += int64(len(part))
 			} else {

@@ -27,6 +27,7 @@ type observedState struct {
 	image                  bake.Work
 	machines               MachinePlan
 	keys, backups, restore []clusterdir.Step
+	keeping                []clusterdir.Step // of the image
 	// otherConfig are the nodes whose node.hcl differs from the directory's.
 	otherConfig []clusterdir.Node
 	signatures  []string // that the root CA has to make
@@ -104,6 +105,10 @@ func (u *up) compare(ctx context.Context, f observedState) (_ observedState, err
 	}
 	f.signatures, err = u.dueSignatures(ctx, f.view)
 	if err != nil || f.isDown() || len(f.restore) > 0 {
+		return f, err
+	}
+	f.keeping, err = u.keepingSteps(ctx, f)
+	if err != nil {
 		return f, err
 	}
 	f.otherConfig, err = u.withOtherConfig(ctx, f.view)

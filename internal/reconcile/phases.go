@@ -41,6 +41,7 @@ var phases = []struct {
 	{(*planner).removeMachines, changing},
 	{(*planner).update, changing}, // A changed node.hcl may need the new image, so the reload follows the rollout.
 	{(*planner).backUp, changing | reviving},
+	{(*planner).keepImage, changing},
 }
 
 // grantAccess runs in every mode, because the holders may need their certificates to unseal.

@@ -23,7 +23,7 @@ func (u *up) stays(v clusterdir.View, n clusterdir.Node) bool {
 
 func (u *up) withOtherImage(v clusterdir.View) []clusterdir.Node {
 	return v.Select(func(n clusterdir.Node) bool {
-		return u.stays(v, n) && n.RootHash() != "" && n.RootHash() != u.Image.RootHash
+		return u.stays(v, n) && n.RootHash() != "" && !u.Image.RunsOn(n)
 	})
 }
 

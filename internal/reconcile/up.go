@@ -45,6 +45,8 @@ type up struct {
 	// restores means that this run has found a restore to do or to finish.
 	restores       bool
 	reportedFaults sync.Map // by [faultKey]
+	// triedToKeepImage means that the phase keepImage has run.
+	triedToKeepImage bool
 	// abort ends the run, when another one has taken the cluster's lock.
 	abort context.CancelCauseFunc
 }

@@ -23,7 +23,8 @@ func Expected(dir clusterdir.Directory) (validate.Image, error) {
 		return validate.Image{}, err
 	}
 	baked, err := rollout.ReadBaked(dir.Path(clusterdir.ImageDir), nil)
-	if err != nil || baked.Root != s.image.RootHash || len(baked.Parameters) == 0 {
+	isDescribed := s.image.Accepts(clusterdir.Image{Version: baked.Version, RootHash: baked.Root})
+	if err != nil || !isDescribed || len(baked.Parameters) == 0 {
 		return s.expected()
 	}
 	baked.Release = cmp.Or(baked.Release, s.server.version())

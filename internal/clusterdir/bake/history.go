@@ -31,18 +31,19 @@ func Serial(version string) int64 {
 func versionOf(serial int64, inputs string) string { return fmt.Sprintf("%d-%s", serial, inputs) }
 
 func isBakedFrom(i clusterdir.Image, inputs string) bool {
-	return i.RootHash != "" && i.Version == versionOf(Serial(i.Version), inputs)
+	return i.RootHash != "" && i.OriginalVersion() == versionOf(Serial(i.Version), inputs)
 }
 
 // history is what the record and the nodes know of a cluster's images.
 type history struct {
-	recorded clusterdir.Image
-	running  []clusterdir.Image
+	recorded   clusterdir.Image
+	running    []clusterdir.Image
+	hasCluster bool
 }
 
 func readHistory(dir clusterdir.Directory, views ...clusterdir.View) (history, error) {
 	record, err := dir.Record()
-	h := history{recorded: record.Image}
+	h := history{recorded: record.Image, hasCluster: record.ClusterID != ""}
 	for _, v := range views {
 		for _, n := range v.Select(clusterdir.Node.Answers) {
 			h.running = append(h.running, clusterdir.Image{Version: n.Status.Image.Version, RootHash: n.Status.Image.RootHash})
@@ -51,11 +52,13 @@ func readHistory(dir clusterdir.Directory, views ...clusterdir.View) (history, e
 	return h, err
 }
 
-// newest returns the newest image that a node runs. Of several bakes of one version, it prefers the recorded one.
+// newest returns the newest image that a node runs. Of several bakes of one version, it prefers the recorded one, and
+// then any original.
 func (h history) newest() (newest clusterdir.Image) {
 	for _, i := range h.running {
 		order := cmp.Compare(Serial(i.Version), Serial(newest.Version))
-		if order > 0 || (order == 0 && i.RootHash == h.recorded.RootHash) {
+		isPreferred := i.RootHash == h.recorded.RootHash || newest.IsSubstitute()
+		if order > 0 || (order == 0 && isPreferred) {
 			newest = i
 		}
 	}
@@ -71,8 +74,9 @@ func (h history) next(inputs string) clusterdir.Image {
 // imageFor returns the image that the nodes should run. It has no root hash if it is a new one.
 func (h history) imageFor(inputs string) clusterdir.Image {
 	newest := h.newest()
+	recordIsCurrent := Serial(h.recorded.Version) > Serial(newest.Version) || h.recorded.Accepts(newest)
 	switch {
-	case isBakedFrom(h.recorded, inputs) && Serial(h.recorded.Version) > Serial(newest.Version):
+	case isBakedFrom(h.recorded, inputs) && recordIsCurrent:
 		return clusterdir.Image{Version: h.recorded.Version, RootHash: h.recorded.RootHash, Inputs: inputs}
 	case isBakedFrom(newest, inputs):
 		return clusterdir.Image{Version: newest.Version, RootHash: newest.RootHash, Inputs: inputs}

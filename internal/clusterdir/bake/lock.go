@@ -48,12 +48,7 @@ func (b *baker) relock(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	next.Programs, err = b.programs(server)
-	if err != nil {
-		return err
-	}
-	next.Builder, err = b.ownVersion(ctx)
-	if err != nil {
+	if err := b.addPrograms(ctx, &next, server); err != nil {
 		return err
 	}
 	now, err := b.reread(b.image.Inputs)
@@ -71,6 +66,16 @@ func (b *baker) relock(ctx context.Context) error {
 		return err
 	}
 	return files.Commit()
+}
+
+// addPrograms completes a lock with what this computer would put into an image.
+func (b *baker) addPrograms(ctx context.Context, f *lock.File, server image.Binary) (err error) {
+	f.Programs, err = b.programs(server)
+	if err != nil {
+		return err
+	}
+	f.Builder, err = b.ownVersion(ctx)
+	return err
 }
 
 func (b *baker) packages(ctx context.Context) (lock.File, error) {
@@ -130,6 +135,9 @@ func (b *baker) programs(server image.Binary) ([]lock.Program, error) {
 	}
 	for _, p := range b.plugins {
 		binaries = append(binaries, image.Binary{Source: p.binary, Path: p.Path(b.server.product), SHA256: p.SHA256})
+	}
+	for i, program := range binaries {
+		binaries[i].Source = cmp.Or(b.moved[program.Source], program.Source)
 	}
 	found, err := image.InspectBinariesFor(b.spec.Architecture, binaries)
 	if err != nil {

@@ -14,7 +14,9 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/images"
 	"github.com/strongroom/strongroom/internal/image"
+	"github.com/strongroom/strongroom/internal/image/lock"
 	"github.com/strongroom/strongroom/internal/image/sbom"
 )
 
@@ -23,7 +25,7 @@ const differentDir = clusterdir.OutDir + "/image-different"
 
 // Work is what is missing for [clusterdir.ImageDir] to contain the image that the directory describes.
 type Work struct {
-	// Changed means that the steps make a new image. Otherwise they only reproduce the cluster's image on this computer.
+	// Changed means that the steps make a new image. Otherwise they only bring the cluster's image to this computer.
 	Changed bool
 	Steps   []clusterdir.Step
 }
@@ -34,10 +36,12 @@ type baker struct {
 	run    *clusterdir.Run
 	view   clusterdir.View
 	fixes  fixes
+	// moved are the places of the programs that this computer lacks at the template's paths, by those paths.
+	moved map[string]string
 }
 
 // Plan compares the directory with the record and the nodes, and sets the run's image. It changes nothing in the
-// directory. Unless an update is wished, it needs no tool, key or network.
+// directory. Unless an update is wished, it needs no tool, and works without a key or a network.
 func Plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (Work, error) {
 	s, err := readState(r.Dir, v)
 	if err != nil {
@@ -47,6 +51,9 @@ func Plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (Work, erro
 		return Work{}, err
 	}
 	b := &baker{state: s, run: r, view: v}
+	if r.Options.Restore != "" && s.image.RootHash == "" {
+		b.recallKept(images.List(ctx, r))
+	}
 	if r.Options.Update {
 		if err := b.findFixes(ctx); err != nil {
 			return Work{}, err
@@ -56,15 +63,15 @@ func Plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (Work, erro
 	}
 
 	r.Image = s.image
-	switch {
-	case s.image.RootHash == "" || len(b.fixes.summary) > 0:
+	if s.image.RootHash == "" || len(b.fixes.summary) > 0 {
 		r.Image = s.history.next(s.image.Inputs)
 		return Work{Changed: true, Steps: []clusterdir.Step{{Title: b.title(), Check: b.checkNew, Do: b.bakeNew}}}, nil
-	case isHere(r.Dir, s.image):
+	}
+	if present, isPresent := b.present(); isPresent {
+		r.Image = present
 		return Work{}, nil
 	}
-	title := fmt.Sprintf("Bake the cluster's image %s again, because this computer lacks it.", s.image.Version)
-	return Work{Steps: []clusterdir.Step{{Title: title, Check: b.checkAgain, Do: b.bakeAgain}}}, nil
+	return Work{Steps: []clusterdir.Step{b.obtainStep(images.List(ctx, r))}}, nil
 }
 
 func (b *baker) updateCommand() string { return b.dir.Command("up", "--update") }
@@ -90,11 +97,12 @@ func (b *baker) title() string {
 
 // check reports everything that any bake would lack.
 func (b *baker) check(ctx context.Context) error {
+	b.findMovedPrograms(ctx)
 	_, noPacker := Tool(ctx, b.run, "packer")
 	_, wrongProfile := b.expected()
 	_, wrongPrograms := b.programs(image.Binary{Source: b.server.binary, SHA256: cmp.Or(b.fixes.server, b.server.pinned)})
 	mistakes := errors.Join(noPacker, wrongProfile, wrongPrograms)
-	if mistakes == nil { // Otherwise Packer would repeat them.
+	if mistakes == nil && len(b.moved) == 0 { // Otherwise Packer would repeat them, or miss a program.
 		mistakes = packerValidate(ctx, b.run)
 	}
 	return errors.Join(image.CheckHost(ctx, b.spec), mistakes)
@@ -108,11 +116,21 @@ func (b *baker) checkNew(ctx context.Context) error {
 }
 
 func (b *baker) checkAgain(ctx context.Context) error {
+	if err := b.checkReproducible(); err != nil {
+		return err
+	}
+	return b.check(ctx)
+}
+
+func (b *baker) checkReproducible() error {
+	if b.image.IsSubstitute() {
+		return hints.With(fmt.Errorf("the directory has no lock for the substitute %s", b.image.Version), b.otherWays())
+	}
 	if b.hostcheckDiffers() {
 		return hints.With(fmt.Errorf("this imagebuild cannot reproduce the image %s, which contains another hostcheck", b.image.Version),
 			fmt.Sprintf("use imagebuild %s, %s", b.lock.Builder, b.otherWays()))
 	}
-	return b.check(ctx)
+	return nil
 }
 
 func (b *baker) otherWays() string {
@@ -136,39 +154,56 @@ func (b *baker) bakeNew(ctx context.Context) error {
 	if err := s.checkNotBehind(); err != nil && !b.run.Options.AllowOutdated {
 		return err
 	}
+	wanted := s.image
 	if b.fixes.afresh {
-		return b.bake(ctx, s.history.next(s.image.Inputs))
+		wanted = s.history.next(s.image.Inputs)
 	}
-	return b.bake(ctx, s.image)
+	isKnown := wanted.RootHash != ""
+	if isKnown && !isHere(b.dir, wanted) {
+		known := &baker{state: s, run: b.run, view: v}
+		return known.obtain(ctx)
+	}
+	return b.bake(ctx, wanted, nil)
 }
 
-func (b *baker) bakeAgain(ctx context.Context) error { return b.bake(ctx, b.image) }
+// bake makes and keeps an image unless it is here. otherLock replaces the directory's lock, and may be nil.
+func (b *baker) bake(ctx context.Context, wanted clusterdir.Image, otherLock *lock.File) error {
+	if isHere(b.dir, wanted) {
+		return b.use(wanted)
+	}
+	if err := keepRecordedMeasurements(b.dir); err != nil {
+		return err
+	}
+	rootHash, err := b.build(ctx, wanted, otherLock)
+	if err != nil {
+		return err
+	}
+	if wanted.RootHash != "" && rootHash != wanted.RootHash {
+		return b.setAside(wanted, rootHash)
+	}
+	wanted.RootHash = rootHash
+	if err := b.use(wanted); err != nil {
+		return err
+	}
+	return b.warnIfNotKept(ctx, b.keep(ctx))
+}
 
-// bake makes an image unless it is here, and notes it. Until then, nothing uses what lies in [clusterdir.ImageDir].
-func (b *baker) bake(ctx context.Context, wanted clusterdir.Image) error {
-	if !isHere(b.dir, wanted) {
-		if err := keepRecordedMeasurements(b.dir); err != nil {
-			return err
-		}
-		rootHash, err := b.build(ctx, wanted)
-		if err != nil {
-			return err
-		}
-		if wanted.RootHash != "" && rootHash != wanted.RootHash {
-			return b.setAside(wanted, rootHash)
-		}
-		wanted.RootHash = rootHash
+// use notes the image in [clusterdir.ImageDir], and gives it to the run. Until then, nothing uses what lies there.
+func (b *baker) use(i clusterdir.Image) error {
+	i.Inputs = cmp.Or(i.Inputs, b.image.Inputs)
+	if err := keepMeasurements(b.dir, i); err != nil {
+		return err
+	}
+	b.run.Image = i
+	if i.IsSubstitute() { // The directory goes on describing the original.
+		return nil
 	}
 	if err := b.keepSBOM(); err != nil {
 		return err
 	}
-	if err := keepMeasurements(b.dir, wanted); err != nil {
+	if err := b.dir.UpdateRecord(func(r *clusterdir.Record) { r.Image = i }); err != nil {
 		return err
 	}
-	if err := b.dir.UpdateRecord(func(r *clusterdir.Record) { r.Image = wanted }); err != nil {
-		return err
-	}
-	b.run.Image = wanted
 	return os.RemoveAll(b.dir.Path(differentDir))
 }
 
@@ -183,8 +218,13 @@ func (b *baker) keepSBOM() error {
 	return atomicfile.WriteFile(b.dir.Path(SBOMFile), content, 0o644)
 }
 
-func (b *baker) build(ctx context.Context, wanted clusterdir.Image) (rootHash string, err error) {
-	if err := packerBuild(ctx, b.run, wanted.Version); err != nil {
+func (b *baker) build(ctx context.Context, wanted clusterdir.Image, otherLock *lock.File) (rootHash string, err error) {
+	defer os.RemoveAll(b.dir.Path(stagedDir))
+	template, err := b.stageTemplate(otherLock)
+	if err != nil {
+		return "", err
+	}
+	if err := packerBuild(ctx, b.run, template, wanted.Version); err != nil {
 		return "", err
 	}
 	if _, err := b.reread(wanted.Inputs); err != nil {
@@ -211,15 +251,18 @@ func (b *baker) reread(inputs string) (*recipe, error) {
 	return c, err
 }
 
-func (b *baker) setAside(wanted clusterdir.Image, rootHash string) error {
-	aside := b.dir.Path(differentDir)
-	if err := os.RemoveAll(aside); err != nil {
+func (b *baker) moveAside() error {
+	if err := os.RemoveAll(b.dir.Path(differentDir)); err != nil {
 		return err
 	}
-	if err := os.Rename(b.dir.Path(clusterdir.ImageDir), aside); err != nil {
+	return os.Rename(b.dir.Path(clusterdir.ImageDir), b.dir.Path(differentDir))
+}
+
+func (b *baker) setAside(wanted clusterdir.Image, rootHash string) error {
+	if err := b.moveAside(); err != nil {
 		return err
 	}
 	return hints.With(fmt.Errorf("this computer has not reproduced the image %s: its root hash is %.16s instead of %.16s, so it "+
-		"was moved to %s, and no node gets it", wanted.Version, rootHash, wanted.RootHash, aside),
+		"was moved to %s, and no node gets it", wanted.Version, rootHash, wanted.RootHash, b.dir.Path(differentDir)),
 		"bake with the same releases of Debian and imagebuild as before, "+b.otherWays())
 }

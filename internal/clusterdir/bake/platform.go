@@ -22,3 +22,5 @@ func (c *recipe) checkPlatform(cluster clusterdir.Cluster) error {
 	return hints.With(fmt.Errorf("%s: the profile %q is not for this cluster's %s", c.dir.Path(TemplateFile), c.choice.Profile, nodes),
 		"restore the profile; for another platform, write a new directory with imagebuild init")
 }
+
+func (c *recipe) isForCloud() bool { return strings.HasSuffix(c.choice.Profile, "/cloud") }

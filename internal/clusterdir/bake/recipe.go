@@ -36,8 +36,9 @@ type recipe struct {
 	hostcheck  string // empty: the one that belongs to this program
 	installURL string
 	// named are files that go into the image, and may lie outside [clusterdir.TemplateDir].
-	named []string
-	lock  *lock.File // nil before the first bake
+	named         []string
+	lock          *lock.File // nil before the first bake
+	lockAttribute *hclsyntax.Attribute
 }
 
 // serverSource is a release to download, or a local file.
@@ -45,7 +46,8 @@ type serverSource struct {
 	product           server.Product
 	release           download.Request
 	mirrorCA, keyFile string
-	binary            string // empty for a release
+	binary            string               // empty for a release
+	attribute         *hclsyntax.Attribute // that names binary
 	// pin is the attribute that selects the program, and pinned its value: a version, or the SHA-256 of the local file.
 	pin    *hclsyntax.Attribute
 	pinned string
@@ -53,7 +55,8 @@ type serverSource struct {
 
 type pluginSource struct {
 	plugins.Plugin
-	binary string
+	binary    string
+	attribute *hclsyntax.Attribute // that names binary
 }
 
 func readRecipe(dir clusterdir.Directory) (*recipe, error) {
@@ -69,7 +72,7 @@ func readRecipe(dir clusterdir.Directory) (*recipe, error) {
 			"keep exactly one, and move other templates out of that directory")
 	}
 	source := sources[0]
-	c := &recipe{template: t}
+	c := &recipe{template: t, lockAttribute: source.Attributes["lock_file"]}
 	c.checkConventions(source)
 	c.readServer(top, source)
 	c.readProfile(source)
@@ -126,6 +129,7 @@ func (c *recipe) readServer(top, source block) {
 		return
 	}
 	c.server.binary = b.path("binary")
+	c.server.attribute = b.Attributes["binary"]
 	c.server.pin = b.Attributes["sha256"]
 	c.server.pinned = strings.ToLower(b.text("sha256"))
 	if c.server.binary == "" || c.server.pinned == "" {
@@ -209,7 +213,7 @@ func (c *recipe) readPrograms(source block) {
 		if p.SHA256 == "" {
 			b.refuse(b.SrcRange, "the plugin's program is not pinned", "set sha256 to what sha256sum prints for it")
 		}
-		c.plugins = append(c.plugins, pluginSource{p, b.path("source")})
+		c.plugins = append(c.plugins, pluginSource{p, b.path("source"), b.Attributes["source"]})
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/plugins"
@@ -15,7 +14,7 @@ import (
 // checkSeal refuses an image whose server could not start in a cloud, where the modules always seal with the cloud's key.
 func (b *baker) checkSeal(ctx context.Context) error {
 	isSeal := func(p pluginSource) bool { return p.Type == plugins.KMS }
-	mayNeedPlugin := b.server.product.ID == release.SealPlugins.Product && strings.HasSuffix(b.choice.Profile, "/cloud")
+	mayNeedPlugin := b.server.product.ID == release.SealPlugins.Product && b.isForCloud()
 	if !mayNeedPlugin || slices.ContainsFunc(b.plugins, isSeal) {
 		return nil
 	}

@@ -27,7 +27,14 @@ func Server(ctx context.Context, r *clusterdir.Run) (path string, err error) {
 	if err != nil {
 		return "", err
 	}
-	return c.verifiedServer(ctx, r)
+	path, err = c.verifiedServer(ctx, r)
+	if err == nil || c.spec.Architecture != runtime.GOARCH {
+		return path, err
+	}
+	if path, found := c.findProgram(ctx, r, c.lockedServer()); found {
+		return path, nil
+	}
+	return "", err
 }
 
 func (c *recipe) verifiedServer(ctx context.Context, r *clusterdir.Run) (path string, err error) {
@@ -73,7 +80,7 @@ func (c *recipe) explainDownload(err error) error {
 // explainPrograms names the template. A colleague's computer may lack a program at the path that init was given.
 func (c *recipe) explainPrograms(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
-		err = hints.With(err, "copy the program to that path on this computer, or correct the path in the template")
+		err = hints.With(err, "copy the program to that path on this computer or into PATH, or correct the path in the template")
 	}
 	return fmt.Errorf("%s: %w", c.server.pin.NameRange.Filename, err)
 }

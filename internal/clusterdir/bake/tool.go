@@ -95,13 +95,13 @@ const (
 	validationPrefix = ".packer-validate-"
 )
 
-// packerBuild bakes the template, with the private keys.
-func packerBuild(ctx context.Context, r *clusterdir.Run, version string) error {
+// packerBuild bakes the template in a folder of the directory, with the private keys.
+func packerBuild(ctx context.Context, r *clusterdir.Run, template, version string) error {
 	packer, err := setUpPacker(ctx, r, r.Dir.Path(packerDir))
 	if err != nil {
 		return err
 	}
-	packer.Arguments = []string{"build", "-force", "-var", versionVariable + "=" + version, "-machine-readable", clusterdir.TemplateDir}
+	packer.Arguments = []string{"build", "-force", "-var", versionVariable + "=" + version, "-machine-readable", template}
 	packer.Keys = true
 	return executeLogged(ctx, r, packer)
 }

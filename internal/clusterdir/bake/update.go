@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/image/download"
 	"github.com/strongroom/strongroom/internal/image/lock"
 	"github.com/strongroom/strongroom/internal/vault/release"
@@ -34,7 +35,8 @@ func (b *baker) findFixes(ctx context.Context) error {
 		b.fixes.summary = append(b.fixes.summary, ownHostcheck)
 	}
 	wasNotReproduced := manifestAt(b.dir.Path(differentDir)).Version == b.image.Version
-	if wasNotReproduced && !isHere(b.dir, b.image) {
+	runsSubstitute := slices.ContainsFunc(b.history.running, func(i clusterdir.Image) bool { return i.IsSubstitute() && b.image.Accepts(i) })
+	if runsSubstitute || (wasNotReproduced && !isHere(b.dir, b.image)) {
 		b.fixes.afresh = true
 		b.fixes.summary = append(b.fixes.summary, "the tools of this computer")
 	}
@@ -58,6 +60,10 @@ func (b *baker) findServerFixes(ctx context.Context) error {
 
 // newestServer returns the value that the server's pin should have.
 func (b *baker) newestServer(ctx context.Context) (string, error) {
+	if isMissing(b.server.binary) {
+		b.run.Say(fmt.Sprintf("Warning: This computer has no %s, so the server stays as it is.", b.server.binary))
+		return b.server.pinned, nil
+	}
 	if b.server.binary != "" {
 		return programDigest(b.spec.Architecture, b.server.binary)
 	}

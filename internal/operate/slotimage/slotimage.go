@@ -113,15 +113,7 @@ func (m manifest) openDisk(dir string) (_ *disk.Disk, file string, _ error) {
 
 // findParts reads the first slot, which contains the image. A partition is larger than its content.
 func (m manifest) findParts(d io.ReaderAt, image *slotwriter.Parts) error {
-	first := func(kind func(gpt.Partition) bool) *io.SectionReader {
-		for _, p := range m.Partitions {
-			if kind(gpt.Partition{Type: p.Type}) && p.Start > 0 && p.Size > 0 {
-				return io.NewSectionReader(d, p.Start, p.Size)
-			}
-		}
-		return io.NewSectionReader(d, 0, 0)
-	}
-	esp := first(func(p gpt.Partition) bool { return p.Type == gpt.TypeESP })
+	esp := m.first(d, func(p gpt.Partition) bool { return p.Type == gpt.TypeESP })
 	files, err := fat.Read(esp, esp.Size())
 	if err != nil {
 		return fmt.Errorf("cannot read the EFI system partition: %w", err)
@@ -130,7 +122,7 @@ func (m manifest) findParts(d io.ReaderAt, image *slotwriter.Parts) error {
 	if !found {
 		return errors.New("the disk does not contain the kernel of the manifest's image")
 	}
-	root, tree := first(gpt.Partition.IsRoot), first(gpt.Partition.IsRootVerity)
+	root, tree := m.first(d, gpt.Partition.IsRoot), m.first(d, gpt.Partition.IsRootVerity)
 	header, err := verity.ReadSuperblock(tree)
 	if err != nil {
 		return fmt.Errorf("cannot read the hash tree: %w", err)
@@ -143,4 +135,31 @@ func (m manifest) findParts(d io.ReaderAt, image *slotwriter.Parts) error {
 		}
 	}
 	return nil
+}
+
+// first returns the first partition of a kind. It is empty if there is none.
+func (m manifest) first(d io.ReaderAt, kind func(gpt.Partition) bool) *io.SectionReader {
+	for _, p := range m.Partitions {
+		if kind(gpt.Partition{Type: p.Type}) && p.Start > 0 && p.Size > 0 {
+			return io.NewSectionReader(d, p.Start, p.Size)
+		}
+	}
+	return io.NewSectionReader(d, 0, 0)
+}
+
+// OpenRoot opens the root partition of the image in a directory, which may also have a single slot.
+func OpenRoot(dir string) (*io.SectionReader, io.Closer, error) {
+	content, err := read(filepath.Join(dir, statement.ManifestName))
+	if err != nil {
+		return nil, nil, err
+	}
+	var m manifest
+	if err := json.Unmarshal(content, &m); err != nil {
+		return nil, nil, fmt.Errorf("read the image's manifest: %w", err)
+	}
+	d, _, err := m.openDisk(dir)
+	if err != nil {
+		return nil, nil, err
+	}
+	return m.first(d, gpt.Partition.IsRoot), d, nil
 }

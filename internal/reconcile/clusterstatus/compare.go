@@ -42,7 +42,7 @@ func (c *collector) compareImage() (err error) {
 		c.differs("The image that %s describes has not been baked.", c.run.Dir.Path(clusterdir.TemplateDir))
 		return nil
 	}
-	others := c.view.Select(func(n clusterdir.Node) bool { return n.RootHash() != "" && n.RootHash() != c.run.Image.RootHash })
+	others := c.view.Select(func(n clusterdir.Node) bool { return n.RootHash() != "" && !c.run.Image.RunsOn(n) })
 	if len(others) > 0 {
 		c.differs("The image %s does not run on %s.", c.run.Image.Version, list(others))
 	}

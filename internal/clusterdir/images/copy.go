@@ -1,0 +1,140 @@
+package images
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+)
+
+// Copy is the archive of an image in one place. Its name says all that a listing needs, so that it is a single object:
+// CLUSTER.VERSION.ROOTHASH.SIGNER.SIZE-CRC.image.tar.zst
+type Copy struct {
+	Image clusterdir.Image
+
+	cluster string
+	// signer tells the directories apart that use one store and one cluster name.
+	signer string
+	sum    checksum
+	store  objectstore.Store
+}
+
+var nameForm = regexp.MustCompile(`^([\w.-]+)\.(\d+-[0-9a-z-]+)\.([0-9a-f]{64})\.([0-9a-f]{8})\.(\d{1,18})-([0-9a-f]{8})\.image\.tar\.zst$`)
+
+func (c Copy) name() string {
+	return fmt.Sprintf("%s.%s.%s.%s.%d-%08x.image.tar.zst", c.cluster, c.Image.Version, c.Image.RootHash, c.signer, c.sum.size, c.sum.crc)
+}
+
+// parseCopy reports false for other objects, and for a truncated archive.
+func parseCopy(store objectstore.Store, o objectstore.Object) (Copy, bool) {
+	parts := nameForm.FindStringSubmatch(o.Name)
+	if parts == nil {
+		return Copy{}, false
+	}
+	crc, _ := strconv.ParseUint(parts[6], 16, 32) // The pattern has checked it.
+	c := Copy{Image: clusterdir.Image{Version: parts[2], RootHash: parts[3]}, cluster: parts[1], signer: parts[4],
+		sum: checksum{size: o.Size, crc: uint32(crc)}, store: store}
+	return c, c.name() == o.Name
+}
+
+// Place names the object store or the folder.
+func (c Copy) Place() string {
+	if folder, isFolder := c.store.(snapshot.File); isFolder {
+		return folder.Directory
+	}
+	return c.store.Name()
+}
+
+// InStore reports whether the copy is in an object store.
+func (c Copy) InStore() bool { return snapshot.IsStore(c.store.Name()) }
+
+// checksum notices accidents, and is fast enough for every status. The statement protects against forgery.
+type checksum struct {
+	size int64
+	crc  uint32
+}
+
+func (s *checksum) Write(content []byte) (int, error) {
+	s.size += int64(len(content))
+	s.crc = crc32.Update(s.crc, crc32.IEEETable, content)
+	return len(content), nil
+}
+
+// check reads the whole archive.
+func (c Copy) check(ctx context.Context) error {
+	archive, err := c.store.Open(ctx, c.name())
+	if err != nil {
+		return err
+	}
+	defer archive.Close()
+	var sum checksum
+	if _, err := io.Copy(&sum, io.LimitReader(archive, c.sum.size+1)); err != nil {
+		return err
+	}
+	if sum != c.sum {
+		return errors.New("the archive is damaged")
+	}
+	return nil
+}
+
+// write stores the archive, and reads it back. A listing must not show a copy that cannot be read.
+func (c Copy) write(ctx context.Context, archive io.Reader) error {
+	upload, err := c.store.Create(ctx, c.name())
+	if err != nil {
+		return err
+	}
+	_, err = io.CopyN(upload, archive, c.sum.size)
+	if err == nil {
+		err = upload.Commit()
+	}
+	if err != nil {
+		upload.Abort()
+		return err
+	}
+	if err := c.check(ctx); err != nil {
+		return errors.Join(err, c.store.Remove(ctx, c.name()))
+	}
+	return nil
+}
+
+// scratchPrefix begins the names of unfinished work.
+const scratchPrefix = ".image-"
+
+// makeScratch creates a temporary folder in parent, and removes those of killed runs.
+func makeScratch(parent string) (string, error) {
+	if err := os.MkdirAll(parent, 0o755); err != nil {
+		return "", err
+	}
+	atomicfile.RemoveAbandonedDirectories(parent, scratchPrefix, 24*time.Hour)
+	return os.MkdirTemp(parent, scratchPrefix)
+}
+
+// Unpack verifies the image with the keys of a directory, and calls use with its files, in a temporary folder below parent.
+func (c Copy) Unpack(ctx context.Context, dir clusterdir.Directory, parent string, use func(folder string) error) error {
+	scratch, err := makeScratch(parent)
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(scratch)
+	archive, err := c.store.Open(ctx, c.name())
+	if err != nil {
+		return err
+	}
+	defer archive.Close()
+	unpacked := filepath.Join(scratch, "image")
+	if err := unpack(ctx, archive, unpacked, verifier{dir, c.Image}); err != nil {
+		return err
+	}
+	return use(unpacked)
+}

@@ -1,0 +1,101 @@
+package images
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+
+	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/cloud/objectstore"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+)
+
+// Keep puts the image in [clusterdir.ImageDir] into each object store. If none takes it, it puts it into
+// [clusterdir.BackupsDir]. The caller has just baked or verified the image.
+func (l *Listing) Keep(ctx context.Context, i clusterdir.Image) error {
+	dir := l.run.Dir
+	signer, err := signerOf(dir)
+	if err != nil {
+		return err
+	}
+	scratch, err := makeScratch(dir.Path(clusterdir.OutDir))
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(scratch)
+	archive, err := os.Create(filepath.Join(scratch, "archive"))
+	if err != nil {
+		return err
+	}
+	defer archive.Close()
+	c := Copy{Image: i, cluster: l.run.Provider.Cluster().Name, signer: signer}
+	if err := pack(ctx, io.MultiWriter(archive, &c.sum), dir.Path(clusterdir.ImageDir), verifier{dir, i}); err != nil {
+		return err
+	}
+
+	l.warn(l.Problem)
+	isStored := false
+	for _, store := range l.stores {
+		err := l.put(ctx, c, store, archive)
+		l.warn(err)
+		isStored = isStored || err == nil
+	}
+	if isStored {
+		return RecordStored(dir, i)
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	return l.put(ctx, c, l.local(), archive)
+}
+
+func (l *Listing) put(ctx context.Context, c Copy, store objectstore.Store, archive io.ReaderAt) error {
+	c.store = store
+	l.run.Say(fmt.Sprintf("Keeping the image %s in %s, for repairs and restores.", c.Image.Version, c.Place()))
+	if err := c.write(ctx, io.NewSectionReader(archive, 0, c.sum.size)); err != nil {
+		return fmt.Errorf("write the image to %s: %w", c.Place(), err)
+	}
+	return nil
+}
+
+// RecordStored notes that an object store contains an image.
+func RecordStored(dir clusterdir.Directory, i clusterdir.Image) error {
+	i.Inputs = ""
+	return dir.UpdateRecord(func(r *clusterdir.Record) { r.StoredImage = i })
+}
+
+// Prune deletes the obsolete images that this directory has kept. It leaves the folder of a restore alone.
+func (l *Listing) Prune(ctx context.Context, isObsolete func(clusterdir.Image) bool) {
+	signer, err := signerOf(l.run.Dir)
+	l.warn(err)
+	for _, c := range l.Copies {
+		isOwn := c.signer == signer && c.cluster == l.run.Provider.Cluster().Name
+		isInOwnPlace := c.InStore() || c.store.Name() == l.local().Name()
+		if !isOwn || !isInOwnPlace || !isObsolete(c.Image) {
+			continue
+		}
+		err := c.store.Remove(ctx, c.name())
+		if err != nil && !errors.Is(err, objectstore.ErrRetained) {
+			l.warn(fmt.Errorf("delete the obsolete image %s in %s: %w", c.Image.Version, c.Place(), err))
+		}
+	}
+}
+
+func signerOf(dir clusterdir.Directory) (string, error) {
+	content, err := text.ReadFile(dir.Path(clusterdir.SigningPublicKey))
+	if err != nil {
+		return "", err
+	}
+	return digest.Bytes(bytes.Join(bytes.Fields(content), nil))[:8], nil
+}
+
+func (l *Listing) warn(err error) {
+	if err != nil {
+		l.run.Say("Warning: " + err.Error())
+	}
+}
