@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"regexp"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -26,7 +27,7 @@ func (s *story) requireNoSecretInClear() {
 			if hasPrograms || name == ".git" {
 				return fs.SkipDir
 			}
-			if err != nil || !entry.Type().IsRegular() {
+			if err != nil || !entry.Type().IsRegular() || strings.HasSuffix(name, ".image.tar.zst") {
 				return err
 			}
 			if found := secret.Find(must.Get(fs.ReadFile(files, name))); found != nil {

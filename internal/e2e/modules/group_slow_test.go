@@ -98,6 +98,8 @@ func (g *group) WriteSecret(_ context.Context, content []byte) (string, error) {
 	return "file:/secret", nil
 }
 
+func (g *group) ImageIsGone(context.Context, string) bool { return false }
+
 func (g *group) Publish(_ context.Context, r publish.Request, _ scalinggroup.BootKeys) (string, error) {
 	g.image.SetRootHash(r.Image.RootHash)
 	g.image.SetVersion(r.Image.Version)

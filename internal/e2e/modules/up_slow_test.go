@@ -19,6 +19,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
 
 	"github.com/strongroom/strongroom/internal/base/digest"
+	"github.com/strongroom/strongroom/internal/base/keyfile"
+	"github.com/strongroom/strongroom/internal/base/sign"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake/baketest"
@@ -62,6 +64,8 @@ func bakeForMoto(version string) {
 		"disk.raw": {Data: disk}, image.ManifestName: {Data: manifest},
 		"secure-boot/db.cer": {Data: []byte("certificate")}, "secure-boot/db.esl": {Data: []byte("list")},
 	}))
+	must.Do(keyfile.Start(nil))
+	baketest.Sign(".", must.Get(sign.OpenKey(clusterdir.SigningKey)))
 }
 
 // computer runs imagebuild in a home directory of its own.

@@ -131,3 +131,10 @@ func (c *client) Publish(ctx context.Context, request publish.Request, keys scal
 	result, err := awspublish.Publish(ctx, clients, settings, request)
 	return result.Image, err
 }
+
+func (c *client) ImageIsGone(ctx context.Context, id string) bool {
+	// With a filter, an unknown id is no error.
+	byID := types.Filter{Name: sdk.String("image-id"), Values: []string{id}}
+	found, err := ec2.NewFromConfig(c.config).DescribeImages(ctx, &ec2.DescribeImagesInput{Owners: []string{"self"}, Filters: []types.Filter{byID}})
+	return err == nil && len(found.Images) == 0
+}

@@ -154,3 +154,7 @@ func (c *client) Publish(ctx context.Context, request publish.Request, _ scaling
 	}, request)
 	return result.Image, err
 }
+
+func (c *client) ImageIsGone(ctx context.Context, id string) bool {
+	return scalinggroup.HasStatus(c.get(ctx, id+galleryVersion, nil), http.StatusNotFound)
+}

@@ -5,13 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"net/url"
 	"strconv"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
-	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/platform/preflight"
@@ -41,22 +38,19 @@ func (p *driver) checkInstallation(ctx context.Context, names []string, former .
 }
 
 func (p *driver) checkPorts() error {
-	location, err := bake.InstallURL(p.run.Dir)
+	u, isRedirected, err := p.installURL()
 	if err != nil {
 		return err
 	}
-	u, err := url.Parse(location)
-	if err != nil {
-		return fmt.Errorf("install_url: %w", err)
+	if isRedirected {
+		p.run.Say("This computer lacks the address in install_url, so the machines and their BMCs must reach it at " + u.Hostname() + ".")
 	}
 	settings := p.Written.BootServer
 	for _, port := range []string{cmp.Or(u.Port(), "443"), strconv.Itoa(settings.HTTPPort)} {
-		listener, err := net.Listen("tcp", net.JoinHostPort(cmp.Or(settings.Listen, u.Hostname()), port))
-		if err != nil {
-			return hints.With(fmt.Errorf("this computer cannot serve the installer at %s: %w", location, err),
-				"free the port, run the command on the computer with that address, or change install_url in "+p.run.Dir.Path(clusterdir.TemplateDir))
+		if err := canListen(cmp.Or(settings.Listen, u.Hostname()), port); err != nil {
+			return hints.With(fmt.Errorf("this computer cannot serve the installer at %s: %w", u, err),
+				"free the port; if listen in the block boot_server names another computer, remove it")
 		}
-		listener.Close()
 	}
 	return nil
 }

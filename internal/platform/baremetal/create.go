@@ -33,6 +33,7 @@ func (p *driver) rack(installs bool, former ...inventory.Machine) (*rack.Rack, e
 		return nil, err
 	}
 	r := &rack.Rack{Inventory: &inv, Image: image, RootHash: p.run.Image.RootHash, Limits: rack.DefaultLimits(), HandsOver: true, Dir: p.run.Dir}
+	r.Bundle = p.bundle
 	r.Limits.Wait = p.run.Options.Timeout
 	r.Use(p.view.Session)
 	r.Say = p.reporter()

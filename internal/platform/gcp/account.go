@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 	"path"
+	"strings"
 	"sync"
 	"time"
 
@@ -126,4 +127,8 @@ func (c *client) Publish(ctx context.Context, request publish.Request, keys scal
 	settings := gcppublish.Config{Project: c.project, Bucket: c.bucket, StorageLocation: c.region, BootCertificate: keys.Certificate}
 	result, err := gcppublish.Publish(ctx, clients, settings, request)
 	return result.Image, err
+}
+
+func (c *client) ImageIsGone(ctx context.Context, id string) bool {
+	return scalinggroup.HasStatus(c.get(ctx, computeAPI+strings.TrimPrefix(id, "projects/"), nil), http.StatusNotFound)
 }

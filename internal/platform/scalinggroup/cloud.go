@@ -61,6 +61,8 @@ type Account interface {
 	WriteSecret(context.Context, []byte) (reference string, err error)
 	// Publish returns the id of the image. The keys are zero unless the image is signed for Secure Boot.
 	Publish(context.Context, publish.Request, BootKeys) (id string, err error)
+	// ImageIsGone is true only if the cloud says that a published image no longer exists.
+	ImageIsGone(ctx context.Context, id string) bool
 }
 
 // Machine is one machine of the group.

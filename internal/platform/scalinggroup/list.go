@@ -22,6 +22,8 @@ type driver struct {
 	view      clusterdir.View
 	seen      accountState
 	wanted    target
+	// imageIsGone means that somebody has deleted the published image, so that no machine can start.
+	imageIsGone bool
 }
 
 var _ platform.Provider = (*Provider)(nil)
@@ -38,6 +40,7 @@ func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.Vie
 	if err != nil {
 		return platform.Listing{}, err
 	}
+	p.imageIsGone = s.lacksImage(ctx, seen)
 	listing := platform.Listing{Machines: p.listMachines(), Driver: p, Group: p.group(), File: s.dir.Path(RootFile),
 		HadCluster: !p.wanted.Bootstrap, Refusal: p.obstacle(), Warnings: p.warnings()}
 	if p.wanted.Bootstrap {
@@ -153,7 +156,7 @@ func (p *driver) group() *platform.Group {
 	if p.publishes() {
 		g.Prepare = append(g.Prepare, clusterdir.Step{Title: "Publish the image in the account.", NeedsImage: true, Do: p.publish})
 	}
-	if !p.seen.matches(p.wanted) {
+	if !p.seen.matches(p.wanted) || p.imageIsGone {
 		g.Apply = append(g.Apply, p.applyStep())
 	}
 	return g
@@ -164,7 +167,7 @@ func (p *driver) configMayChange() bool {
 }
 
 func (p *driver) publishes() bool {
-	return p.wanted.RootHash == "" || p.wanted.RootHash != p.seen.RootHash
+	return p.wanted.RootHash == "" || p.wanted.RootHash != p.seen.RootHash || p.imageIsGone
 }
 
 func (p *driver) grows() bool { return len(p.seen.machines) < p.wanted.Size }

@@ -16,8 +16,12 @@ import (
 func (p *driver) publish(ctx context.Context) error {
 	rootHash := p.run.Image.RootHash
 	n, err := p.storedRecord(ctx)
-	if err != nil || n.RootHash == rootHash {
+	if err != nil {
 		return err
+	}
+	wasPublished := n.RootHash == rootHash
+	if wasPublished && !p.imageIsGone {
+		return nil
 	}
 	image, err := publish.OpenImage(ctx, []string{p.dir.Path(clusterdir.ImageDir + "/manifest.json")}, p.cloud.Image.Formats[0])
 	if err != nil {
@@ -38,7 +42,16 @@ func (p *driver) publish(ctx context.Context) error {
 	return p.updateRecord(ctx, func(n *record) {
 		n.RootHash = rootHash
 		n.ImageID = id
+		if wasPublished && n.hasApplied() { // The template still names the deleted image.
+			n.Unfinished = true
+		}
 	})
+}
+
+func (s *Provider) lacksImage(ctx context.Context, seen accountState) bool {
+	ctx, cancel := context.WithTimeout(ctx, otherPatience)
+	defer cancel()
+	return seen.offline == nil && seen.ImageID != "" && s.account.ImageIsGone(ctx, seen.ImageID)
 }
 
 func (s *Provider) bootKeys() (keys BootKeys, err error) {

@@ -55,6 +55,8 @@ func (a *fakeAccount) Zones() int                                { return 3 }
 func (a *fakeAccount) Login(context.Context) error               { return a.noLogin }
 func (a *fakeAccount) ReadNotes(context.Context) ([]byte, error) { return a.notes, nil }
 
+func (a *fakeAccount) ImageIsGone(_ context.Context, id string) bool { return id == "deleted" }
+
 func (a *fakeAccount) WriteNotes(_ context.Context, content []byte) error {
 	a.notes = content
 	return nil

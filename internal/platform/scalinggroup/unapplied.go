@@ -16,5 +16,8 @@ func (s *Provider) Unapplied(ctx context.Context, r *clusterdir.Run) (string, er
 	if seen.Unfinished || seen.Applied.Inputs != s.root.inputs(s.cloud.Name()) {
 		return "The Terraform configuration has not been applied as it is now.", nil
 	}
+	if s.lacksImage(ctx, seen) {
+		return "The published image " + seen.ImageID + " was deleted, so no machine can start.", nil
+	}
 	return "", nil
 }

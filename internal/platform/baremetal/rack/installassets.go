@@ -83,7 +83,14 @@ func (r *Rack) prepare(ctx context.Context, machines []*machine) (*installAssets
 func (r *Rack) openAssets(ctx context.Context, machines ...*machine) (_ *installAssets, err error) {
 	assets := &installAssets{seeds: map[string]reference.Secret{}, tickets: map[string]string{}, networks: map[string][]byte{}}
 	dir := r.Inventory.Image
-	if assets.bundle, err = os.OpenRoot(filepath.Join(dir, "netboot")); err != nil {
+	bundle := filepath.Join(dir, "netboot")
+	if r.Bundle != nil {
+		bundle, err = r.Bundle(ctx, bundle)
+		if err != nil {
+			return nil, err
+		}
+	}
+	if assets.bundle, err = os.OpenRoot(bundle); err != nil {
 		return nil, hints.With(fmt.Errorf("the image has no netboot bundle: %w", err), bakeHint)
 	}
 	defer func() {

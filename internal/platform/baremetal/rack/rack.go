@@ -35,6 +35,8 @@ type Rack struct {
 	RootHash  string // of the image
 	// Dir is the cluster's directory if imagebuild up is the caller, and empty otherwise. Only hints depend on it.
 	Dir clusterdir.Directory
+	// Bundle returns the folder of the netboot bundle to serve in place of the baked one. It may be nil.
+	Bundle func(ctx context.Context, baked string) (string, error)
 	// Ask requests the status of the node at an address. See [Rack.Use].
 	Ask func(ctx context.Context, address string) (operator.NodeStatus, error)
 	// Node returns the client of that node. It serves for certificates and key shares.
