@@ -1,6 +1,7 @@
 package bake
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/x509"
@@ -34,6 +35,7 @@ printf disk >out/image/disk.raw
 echo "$4" >out/image/sbom.cdx.json
 printf '{"schema": "strongroom.image/v1", "version": "%s", "root_hash": "%.64s", "files": [{"name": "disk.raw", "size": 4}]}' \
 	"${4#*=}" "$(echo "$4 $HOST_TOOLS" | sha256sum)" >out/image/manifest.json
+eval "$AFTER_BAKE"
 `
 
 var rackDraft = clusterdir.ImageDraft{
@@ -41,15 +43,29 @@ var rackDraft = clusterdir.ImageDraft{
 	Source: "netboot {\ninstall_disk = \"rack\"\ninstall_url = \"https://192.0.2.5:8443/\"\n}",
 }
 
-type noSite struct{ clusterdir.Provider }
+// noSite has no machines.
+type noSite struct {
+	clusterdir.Provider
+	sink string // of the backups; empty: a file
+}
 
-func (noSite) Cluster() clusterdir.Cluster { return clusterdir.Cluster{} }
+func (s noSite) NodeConfig(context.Context, *clusterdir.Run, clusterdir.Node) ([]byte, error) {
+	const recipient = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"
+	return fmt.Appendf(nil, "snapshot {\nrecipients = [%q]\n%s\n}", recipient, cmp.Or(s.sink, `sink "file" {}`)), nil
+}
+
+func (noSite) Cluster() clusterdir.Cluster { return clusterdir.Cluster{Name: "prod"} }
 
 func (noSite) Locate(context.Context, *clusterdir.Run) (clusterdir.Location, error) {
 	return clusterdir.Location{}, nil
 }
 
-type noAccess struct{ clusterdir.Access }
+type noAccess struct {
+	clusterdir.Access
+	role operator.Role
+}
+
+func (a noAccess) Person() (string, operator.Role) { return "alice", a.role }
 
 func (noAccess) Environment(bool) ([]string, error) { return nil, nil }
 
@@ -62,7 +78,7 @@ type computer struct {
 
 func emptyComputer(t *testing.T, program string) *computer {
 	c := &computer{t: t}
-	c.Run = clusterdir.Run{Dir: clusterdir.Directory(t.TempDir()), Provider: noSite{}, Access: noAccess{}, Program: program, Output: t.Output()}
+	c.Run = clusterdir.Run{Dir: clusterdir.Directory(t.TempDir()), Provider: noSite{}, Access: noAccess{role: operator.Admin}, Program: program, Output: t.Output()}
 	c.Say = func(line string) { c.said.WriteString(line + "\n") }
 	return c
 }
@@ -151,8 +167,9 @@ func (c *computer) add(hcl string) { c.edit("slots {}", "slots {}\n"+hcl) }
 // clone returns what version control gives a colleague.
 func (c *computer) clone() *computer {
 	other := emptyComputer(c.t, c.Program)
+	other.Provider = c.Provider
 	must.NoError(c.t, fs.WalkDir(os.DirFS(string(c.Dir)), ".", func(name string, entry fs.DirEntry, err error) error {
-		if name == clusterdir.OutDir {
+		if name == clusterdir.OutDir || name == clusterdir.BackupsDir {
 			return fs.SkipDir
 		}
 		if err == nil && !entry.IsDir() {
@@ -163,14 +180,18 @@ func (c *computer) clone() *computer {
 	return other
 }
 
-// plan takes the images that the nodes run.
-func (c *computer) plan(running ...clusterdir.Image) Work {
-	c.t.Helper()
+func viewOf(running ...clusterdir.Image) clusterdir.View {
 	var v clusterdir.View
 	for _, i := range running {
 		v.Nodes = append(v.Nodes, clusterdir.Node{Status: &operator.NodeStatus{Image: operator.Image{Version: i.Version, RootHash: i.RootHash}}})
 	}
-	work, err := Plan(c.t.Context(), &c.Run, v)
+	return v
+}
+
+// plan takes the images that the nodes run.
+func (c *computer) plan(running ...clusterdir.Image) Work {
+	c.t.Helper()
+	work, err := Plan(c.t.Context(), &c.Run, viewOf(running...))
 	must.NoError(c.t, err)
 	return work
 }
@@ -178,8 +199,10 @@ func (c *computer) plan(running ...clusterdir.Image) Work {
 func (c *computer) try(running ...clusterdir.Image) error {
 	c.t.Helper()
 	for _, step := range c.plan(running...).Steps {
-		if err := step.Check(c.t.Context()); err != nil {
-			return err
+		if step.Check != nil {
+			if err := step.Check(c.t.Context()); err != nil {
+				return err
+			}
 		}
 		if err := step.Do(c.t.Context()); err != nil {
 			return err
