@@ -139,7 +139,7 @@ func (f *ceremonyFlags) start(c *cobra.Command, p keyshares.Purpose, threshold i
 		requested.Holders = append(requested.Holders, h)
 	}
 	return f.connect(c, p, func(m *holder.Connection) error {
-		roster, err := holder.Complete(requested, m.Present())
+		roster, err := f.complete(requested, m)
 		switch {
 		case err != nil:
 			return err
@@ -157,6 +157,13 @@ func (f *ceremonyFlags) start(c *cobra.Command, p keyshares.Purpose, threshold i
 	})
 }
 
+func (f *ceremonyFlags) complete(requested keyshares.Roster, m *holder.Connection) (keyshares.Roster, error) {
+	if f.keeper != nil {
+		return f.keeper.Complete(requested, m)
+	}
+	return holder.Complete(requested, m.Present())
+}
+
 func newRekeyStartCommand() *cobra.Command {
 	f := ceremonyFlags{needsLogin: true}
 	var holders []string
@@ -164,11 +171,12 @@ func newRekeyStartCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "start",
 		Short: "Propose new holders or a new threshold",
-		Long: `start names all holders of the new shares. If you have fetched a share yourself, it supplies the keys of the holders who
-stay, and is the default for the holders and the threshold. The command requires the role admin, and from Vault 2.0 on and
-with OpenBao a break-glass login, which DIR supplies.`,
-		Example: `  imagebuild rekey start --holder alice --holder bob --holder dave=dave.pub --threshold 2`,
-		Args:    noShareArguments,
+		Long: `start proposes the holders of the new shares. With DIR, they are those of keys/holders, and the threshold is that of
+keys/threshold.txt. Otherwise your own share supplies the defaults, and the keys of the holders who stay. The command
+requires the role admin, and from Vault 2.0 on and with OpenBao a break-glass login, which DIR supplies.`,
+		Example: `  imagebuild rekey start prod
+  imagebuild rekey start --holder alice --holder bob --holder dave=dave.pub --threshold 2`,
+		Args: noShareArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if c.Flags().Changed("threshold") && threshold < 1 {
 				return &usageError{c.CommandPath(), errors.New("--threshold must be greater than zero")}

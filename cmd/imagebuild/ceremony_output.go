@@ -105,7 +105,11 @@ func printCeremony(c *cobra.Command, format string, m *holder.Connection) error 
 		}
 		return commandline.WriteJSON(c.OutOrStdout(), state)
 	}
-	_, err := fmt.Fprintln(c.OutOrStdout(), page.PrintableLines(strings.TrimSpace(nextStep(m, clusterOf(c).commandLine))))
+	text := strings.TrimSpace(nextStep(m, clusterOf(c).commandLine))
+	if m.HasRekeyed() && clusterOf(c).dir != "" {
+		text += "\nAn admin copies the new shares into the directory, and commits them: " + clusterOf(c).commandLine("up")
+	}
+	_, err := fmt.Fprintln(c.OutOrStdout(), page.PrintableLines(text))
 	return err
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
+	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/vaultclient"
@@ -129,6 +130,14 @@ func (k *connection) session(file, name string) (*nodeclient.Session, error) {
 		return nil, err
 	}
 	return r.Connect(k.location)
+}
+
+// holder returns the user with their shares, and with those of the directory. Call session first.
+func (k *connection) holder(session *nodeclient.Session) *holder.Holder {
+	if k.run != nil {
+		return shares.NewHolder(k.run, session)
+	}
+	return holder.New(session, k.identity(), sayTo(k.command.ErrOrStderr()))
 }
 
 // address returns the address of the machine with a name, and any other word as it is. Call session first.

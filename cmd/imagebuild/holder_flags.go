@@ -10,11 +10,14 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
+	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
 // holderFlags are the flags of the commands for key holders. Each command registers those that it has.
@@ -24,6 +27,10 @@ type holderFlags struct {
 	images                   []string
 	unchecked, acceptChanged bool
 	offline                  bool // The command works without the cluster, and with --share-dir also without a context.
+
+	// With a directory, holder sets these.
+	keeper  *shares.Keeper
+	members []*nodeclient.Node
 }
 
 func (f *holderFlags) register(c *cobra.Command) {
@@ -50,8 +57,24 @@ func (f *holderFlags) registerShare(c *cobra.Command) {
 	c.Flags().BoolVar(&f.unchecked, "unchecked", false, "use the share of --share although it does not seem to fit the node's data")
 }
 
-// holder opens the context. The caller closes the result.
+// holder opens the context, and the shares of a directory and its nodes. The caller closes the result.
 func (f *holderFlags) holder(c *cobra.Command) (*holder.Holder, error) {
+	h, err := f.holderOfContext(c)
+	if err != nil || f.offline || clusterOf(c).dir == "" {
+		return h, err
+	}
+	f.keeper, f.members, err = shares.Open(c.Context(), clusterOf(c).run, h)
+	if err != nil {
+		h.Close()
+		return nil, err
+	}
+	if !commandline.DryRun(c) {
+		f.keeper.RecordProofs(c.Context())
+	}
+	return h, nil
+}
+
+func (f *holderFlags) holderOfContext(c *cobra.Command) (*holder.Holder, error) {
 	for _, name := range []string{"identity", "share", "share-dir"} {
 		if c.Flags().Changed(name) && c.Flag(name).Value.String() == "" {
 			return nil, &usageError{c.CommandPath(), fmt.Errorf("--%s is empty", name)}

@@ -52,7 +52,7 @@ func (f *firmwareFlags) nodes(c *cobra.Command, operation string) ([]*nodeclient
 
 // person requires that the nodes have been selected.
 func (f *firmwareFlags) person(c *cobra.Command) *holder.Holder {
-	return holder.New(f.opened, clusterOf(c).identity(), sayTo(c.ErrOrStderr()))
+	return clusterOf(c).holder(f.opened)
 }
 
 func newFirmwareAnnounceCommand() *cobra.Command {

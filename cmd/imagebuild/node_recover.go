@@ -12,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/commandline"
-	"github.com/strongroom/strongroom/internal/operate/holder"
 	"github.com/strongroom/strongroom/internal/operate/nodeops"
 )
 
@@ -168,7 +167,7 @@ func (f *recoverFlags) plan(c *cobra.Command) (nodeops.Recovery, error) {
 			request.Only = append(request.Only, n.Address)
 		}
 	}
-	request.Shares, _ = holder.New(session, nil, nil).Folder.List() // The shares that can be read are evidence enough.
+	request.Shares, _ = clusterOf(c).holder(session).Envelopes() // The shares that can be read are evidence enough.
 	return f.runner(c).PlanRecovery(c.Context(), session, nodes, request)
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 )
 
@@ -47,7 +48,10 @@ func newSharesFetchCommand() *cobra.Command {
 		Use:   "fetch",
 		Short: "Save the secrets that the nodes keep for you",
 		Long: `fetch saves each secret that your key decrypts, still encrypted. It then shows the node that you can decrypt it, and the
-node deletes its copy. Back the file up together with your key. You can interrupt the command and run it again.`,
+node deletes its copy. Back the file up together with your key. You can interrupt the command and run it again.
+
+With DIR, the nodes store your encrypted shares for the directory. Nodes of earlier releases cannot, so the command then
+writes them into the directory, which you commit.`,
 		Example: `  imagebuild shares fetch
   imagebuild shares fetch --identity key.txt`,
 		Args: noArguments,
@@ -58,12 +62,27 @@ node deletes its copy. Back the file up together with your key. You can interrup
 			}
 			defer h.Close()
 			kept, unreachable := f.outstanding(c)
-			return errors.Join(fetchShares(c, c.OutOrStdout(), h, kept, unreachable == nil), unreachable)
+			if err := fetchShares(c, c.OutOrStdout(), h, kept, unreachable == nil); err != nil {
+				return errors.Join(err, unreachable)
+			}
+			return errors.Join(f.handIn(c), unreachable)
 		},
 	}
 	f.register(c)
 	f.registerNodes(c)
 	return commandline.Changes(onNodes(c), commandline.Change{What: "the nodes: moves your secrets to this computer", Unattended: commandline.ActsWithoutTerminal})
+}
+
+// handIn writes the shares into a directory whose nodes cannot pass them on to an admin.
+func (f *holderFlags) handIn(c *cobra.Command) error {
+	if f.keeper == nil || f.keeper.NodesTakeDeposits() || commandline.DryRun(c) {
+		return nil
+	}
+	changed, err := f.keeper.Write()
+	if changed {
+		fmt.Fprintf(c.OutOrStdout(), "No node can store your encrypted share and its proof, so they are in %s. Commit that folder.\n", clusterOf(c).dir.Path(shares.Dir))
+	}
+	return err
 }
 
 func fetchShares(c *cobra.Command, out io.Writer, h *holder.Holder, kept []holder.PendingShare, allAnswered bool) error {
@@ -99,7 +118,9 @@ func saveShares(c *cobra.Command, out io.Writer, h *holder.Holder, kept []holder
 	saved, err := h.Fetch(c.Context(), kept)
 	for _, k := range saved {
 		fmt.Fprintf(out, "Saved %s as %s.\n", k, h.Folder.Path(k.Envelope))
-		if k.IsShare() {
+		if k.IsShare() && clusterOf(c).dir != "" {
+			fmt.Fprintln(out, "Back your private key up.")
+		} else if k.IsShare() {
 			fmt.Fprintln(out, "Back this file up, and your private key too.")
 		}
 		if k.IsShare() && k.Ceremony != "" {
@@ -128,8 +149,8 @@ func newSharesListCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list",
 		Short: "List your secrets, and those that wait on the nodes",
-		Long: `list shows the encrypted secrets on this computer, and those that their owners have not fetched. It decrypts nothing.
-The column FROM contains the id of a rekey, and "imagebuild rekey status" shows which one is valid.`,
+		Long: `list shows the encrypted secrets on this computer and in DIR, and those that their owners have not fetched. It decrypts
+nothing. The column FROM contains the id of a rekey, and "imagebuild rekey status" shows which one is valid.`,
 		Example: `  imagebuild shares list`,
 		Args:    noArguments,
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -141,7 +162,7 @@ The column FROM contains the id of a rekey, and "imagebuild rekey status" shows 
 			add := func(e keyshares.Envelope, node, file string) {
 				all = append(all, listedSecret{e.ID(), e.Owner(), e.Kind, e.Recipient, e.Made, e.Ceremony, node, file})
 			}
-			saved, unreadable := h.Folder.List()
+			saved, unreadable := h.Envelopes()
 			for _, e := range saved {
 				add(e, "", e.File)
 			}

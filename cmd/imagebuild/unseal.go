@@ -42,7 +42,7 @@ func newUnsealCommand() *cobra.Command {
 only if the context knows it, its data requires this share, its gate has passed, and its TPM, if it has one, attests it.
 
 With the directory of a cluster, the command also sets up your context, and fetches your share if a node still keeps it.
-If the servers unseal themselves, it only fetches.
+It decrypts the share even if no server needs it, and the nodes record the date.
 
 With --remember, each node's TPM also keeps your share, whether its server is sealed or not. When enough holders have done
 that, the node unseals itself after each start. This is experimental. See docs/guides/self-unseal.md.

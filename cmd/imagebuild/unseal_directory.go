@@ -30,19 +30,32 @@ func (f *unsealFlags) runInDirectory(c *cobra.Command) error {
 	defer h.Close()
 
 	// The share may wait on another node than those of --node.
-	members, err := h.Session.Including(c.Context(), nil)
-	if err != nil {
-		return err
-	}
-	kept, unreachable := holder.Outstanding(c.Context(), members)
+	kept, unreachable := holder.Outstanding(c.Context(), f.members)
 	if !r.Provider.Cluster().NeedsHolders && !f.unsealer.Migrate && !f.remember {
-		r.Say("The servers unseal themselves, so this command only fetches your share.")
-		return errors.Join(fetchShares(c, f.prose(c), h, kept, unreachable == nil), unreachable)
+		r.Say("The servers unseal themselves, so this command only fetches and proves your share.")
+		if h.Given != nil {
+			return f.finish(c, unreachable)
+		}
+		return f.finish(c, errors.Join(fetchShares(c, f.prose(c), h, kept, unreachable == nil), unreachable))
 	}
 	// An envelope that cannot be fetched must not keep an earlier share from the servers.
 	f.kept = kept
 	f.expected, err = h.Expect(kept)
-	return errors.Join(f.unseal(c, h), err)
+	return f.finish(c, errors.Join(f.unseal(c, h), err))
+}
+
+// finish checks the share even if no server has needed it.
+func (f *unsealFlags) finish(c *cobra.Command, failure error) error {
+	if errors.Is(failure, commandline.ErrPreviewed) {
+		return failure
+	}
+	if failure == nil && !commandline.DryRun(c) {
+		f.keeper.KeepGiven(c.Context())
+	}
+	if failure == nil && f.keeper.Required.Digest == "" { // No node had served, and the sealed ones have taken the share.
+		return nil
+	}
+	return errors.Join(failure, f.keeper.CheckOwn())
 }
 
 // prose returns where sentences go, so that they do not spoil JSON.

@@ -26,6 +26,7 @@ const (
 	kindRenew   Kind = "renew"
 	kindBackup  Kind = "backup"
 
+	kindShares       Kind = "shares"
 	kindAccess       Kind = "access"
 	kindPublish      Kind = "publish"
 	kindProvision    Kind = "provision"
@@ -49,7 +50,7 @@ const (
 
 func (k Kind) privilege() privilege {
 	switch k {
-	case kindWait:
+	case kindWait, kindShares:
 		return readOnly
 	case kindPowerOn, kindBake, kindRenew, kindBackup:
 		return maintenance

@@ -23,6 +23,9 @@ type observedState struct {
 	adopted bool
 	// stale says why the directory must not be applied. It may be nil.
 	stale error
+	// losesShares says why a change of the people must wait. It may be nil.
+	losesShares error
+	shares      []clusterdir.Step
 
 	image                  bake.Work
 	machines               MachinePlan
@@ -93,6 +96,9 @@ func (u *up) compare(ctx context.Context, f observedState) (_ observedState, err
 	f.stale = u.checkFresh(ctx, f.record, f.version)
 	f.keys, err = keys.Plan(u.Run)
 	if err != nil {
+		return f, err
+	}
+	if err := u.compareShares(ctx, &f); err != nil {
 		return f, err
 	}
 	f.image, err = bake.Plan(ctx, u.Run, f.view)

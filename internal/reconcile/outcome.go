@@ -15,6 +15,10 @@ import (
 func (u *up) outcome(ctx context.Context, pending *clusterdir.Pending) (Outcome, error) {
 	v := u.unsealer.lastView()
 	o := Outcome{View: v, Steps: len(u.done), Tasks: v.HolderTasks(u.Dir, u.Provider.Cluster())}
+	keyShares, err := u.finishShares(ctx, v)
+	if err != nil {
+		return o, err
+	}
 	if pending != nil {
 		o.Waits = true
 		o.Tasks = pending.Tasks
@@ -25,6 +29,12 @@ func (u *up) outcome(ctx context.Context, pending *clusterdir.Pending) (Outcome,
 		o.Waits = true
 		o.Tasks = append(o.Tasks, machines.MoveTask(u.Dir, u.Provider.Cluster().Size, v.APIPort()))
 		return o, nil
+	}
+	o.Tasks = append(o.Tasks, keyShares.Tasks()...)
+	if keyShares.AwaitsFirstProofs() {
+		o.Waits = true
+		o.Tasks = append(o.Tasks, clusterdir.Task{Commands: []string{u.Dir.Command("up")},
+			Text: "Store nothing in the cluster until enough holders have proven that they can decrypt their key shares. Then run this command again."})
 	}
 	state, err := backups.GetState(ctx, u.Run, v)
 	o.Tasks = slices.Concat(o.Tasks, keys.Tasks(u.Dir), state.Tasks)

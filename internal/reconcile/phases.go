@@ -23,6 +23,7 @@ var phases = []struct {
 	actions func(*planner) []Action
 	modes   mode
 }{
+	{(*planner).keepShares, changing | reviving | restoring | frozen},
 	{(*planner).grantAccess, changing | reviving | restoring | frozen},
 	{(*planner).powerOn, changing | reviving | restoring | frozen},
 	{(*planner).bake, changing | reviving | restoring},

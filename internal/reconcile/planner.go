@@ -22,7 +22,7 @@ func (u *up) plan(f observedState) *plan {
 	f.stale = errors.Join(f.stale, u.checkSeal(f.record), f.view.CheckOwnClock())
 	p := &planner{up: u, observedState: f, established: isEstablished(f.view)}
 	p.rollouts, p.reloads = u.renewals(f)
-	blocked := errors.Join(f.machines.Blocked, p.checkNodes())
+	blocked := errors.Join(f.losesShares, f.machines.Blocked, p.checkNodes())
 	torn := f.view.Tear().CheckStop()
 	switch {
 	case len(f.restore) > 0 && blocked != nil:

@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/operate/holder"
 )
 
@@ -20,17 +21,21 @@ type backgroundUnsealer struct {
 	run  *clusterdir.Run
 	said sync.Map
 
-	mu       sync.Mutex
+	turn     chan struct{}   // is full while a caller uses the next fields, which may include waiting for nodes
 	view     clusterdir.View // the latest one
 	actedAt  time.Time       // when a share was last fetched or offered
 	holder   *holder.Holder
+	keeper   *shares.Keeper
 	examined map[string]bool // the ids of the secrets on the nodes
 	starts   holder.Starts
 }
 
 func newBackgroundUnsealer(r *clusterdir.Run) *backgroundUnsealer {
-	return &backgroundUnsealer{run: r, examined: map[string]bool{}, starts: holder.Starts{}}
+	return &backgroundUnsealer{run: r, turn: make(chan struct{}, 1), examined: map[string]bool{}, starts: holder.Starts{}}
 }
+
+func (b *backgroundUnsealer) lock()   { b.turn <- struct{}{} }
+func (b *backgroundUnsealer) unlock() { <-b.turn }
 
 func (b *backgroundUnsealer) close() {
 	if b.holder != nil {
@@ -46,12 +51,12 @@ func (b *backgroundUnsealer) sayOnce(sentence string) {
 
 // observe looks at the cluster, and changes nothing.
 func (b *backgroundUnsealer) observe(ctx context.Context) (clusterdir.View, error) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+	b.lock()
+	defer b.unlock()
 	return b.remember(b.run.Observe(ctx))
 }
 
-// remember passes the result of an observation on. The caller holds the mutex.
+// remember passes the result of an observation on. The caller holds the lock.
 func (b *backgroundUnsealer) remember(v clusterdir.View, err error) (clusterdir.View, error) {
 	if err != nil {
 		return v, err
@@ -66,16 +71,16 @@ func (b *backgroundUnsealer) remember(v clusterdir.View, err error) (clusterdir.
 }
 
 func (b *backgroundUnsealer) lastView() clusterdir.View {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+	b.lock()
+	defer b.unlock()
 	return b.view
 }
 
 // owesShare reports whether a node waits for a share that this person may have. That includes a node that
 // was unsealed in the background after the caller's view, so that the caller does not ask for further key holders.
 func (b *backgroundUnsealer) owesShare(n clusterdir.Node) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+	b.lock()
+	defer b.unlock()
 	hasChanged := func(now clusterdir.Node) bool {
 		return now.Address == n.Address && n.AwaitsHolders() && !now.AwaitsHolders()
 	}
@@ -89,8 +94,8 @@ func (b *backgroundUnsealer) isDue(n clusterdir.Node) bool {
 
 // hasWork reports whether this person has a share to give or to fetch.
 func (b *backgroundUnsealer) hasWork(v clusterdir.View) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+	b.lock()
+	defer b.unlock()
 	name, _ := b.run.Access.Person()
 	mayFetch := slices.Contains(v.Unfetched(), name) && slices.ContainsFunc(v.Nodes, b.keepsNewSecret)
 	return mayFetch || slices.ContainsFunc(v.Nodes, b.isDue)
@@ -128,8 +133,8 @@ func (b *backgroundUnsealer) poll(ctx context.Context) (clusterdir.View, error) 
 
 func (b *backgroundUnsealer) pollSince(ctx context.Context, since time.Time, extraRest time.Duration) (clusterdir.View, error) {
 	v, err := b.run.Poll(ctx, since, extraRest)
-	b.mu.Lock()
-	defer b.mu.Unlock()
+	b.lock()
+	defer b.unlock()
 	otherCallerHasActed := err == nil && v.Time.Before(b.actedAt)
 	if otherCallerHasActed {
 		return b.remember(b.run.Poll(ctx, b.actedAt, 0))
@@ -140,10 +145,7 @@ func (b *backgroundUnsealer) pollSince(ctx context.Context, since time.Time, ext
 	if err != nil || len(keepers)+len(sealed) == 0 {
 		return v, err
 	}
-	if b.holder == nil {
-		b.holder = holder.New(v.Session, b.run.Access.Identity(), b.sayOnce)
-	}
-	b.holder.Session = v.Session
+	b.use(ctx, v)
 	b.fetch(ctx, keepers)
 	if len(sealed) > 0 {
 		b.give(ctx, v, sealed)
@@ -153,13 +155,19 @@ func (b *backgroundUnsealer) pollSince(ctx context.Context, since time.Time, ext
 }
 
 func (b *backgroundUnsealer) fetch(ctx context.Context, keepers []clusterdir.Node) {
+	if len(keepers) == 0 {
+		return
+	}
+	if err := b.keeper.Sync(ctx); err != nil && ctx.Err() == nil {
+		b.sayOnce("cannot store the encrypted shares yet: " + err.Error())
+	}
 	kept, err := holder.Outstanding(ctx, clusterdir.Clients(keepers))
 	var saved []holder.PendingShare
 	if err == nil {
 		saved, err = b.holder.Fetch(ctx, kept)
 	}
 	for _, k := range saved {
-		b.sayOnce(fmt.Sprintf("Saved %s in %s. Back that directory up.", k, b.holder.Folder))
+		b.sayOnce(fmt.Sprintf("Saved %s in %s.", k, b.holder.Folder))
 	}
 	if err != nil {
 		b.sayOnce("cannot fetch your share yet: " + err.Error())

@@ -179,5 +179,6 @@ func (k *Keeper) CheckOwn() error {
 	if _, err := k.holder.Open(own.Envelope); err != nil {
 		return hints.With(err, "name the private key for "+agekey.Short(me.Key)+" with --identity; if that does not help, "+rekey)
 	}
+	k.holder.Say("Your key decrypts your share.")
 	return nil
 }

@@ -83,13 +83,14 @@ func (h *Holder) Connect(ctx context.Context, purpose keyshares.Purpose) (*Conne
 
 // Tear returns the torn rekey, unless this meeting has repaired it.
 func (m *Connection) Tear() raftdata.Tear {
-	if m.hasRekeyed() {
+	if m.HasRekeyed() {
 		return raftdata.Tear{}
 	}
 	return cmp.Or(m.Seal.Data.Tear, m.reported)
 }
 
-func (m *Connection) hasRekeyed() bool {
+// HasRekeyed reports whether this person has just given the last proof of a rekey.
+func (m *Connection) HasRekeyed() bool {
 	return m.Purpose == keyshares.Rekey && m.Running != nil && m.Running.Stage == keyshares.Finished
 }
 
@@ -97,7 +98,7 @@ func (m *Connection) hasRekeyed() bool {
 // cannot say, and after a torn rekey.
 func (m *Connection) Valid() *string {
 	switch {
-	case m.hasRekeyed():
+	case m.HasRekeyed():
 		return &m.Running.ID
 	case m.Seal.Data.Digest == "", m.Tear().Exists():
 		return nil

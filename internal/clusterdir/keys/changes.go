@@ -1,0 +1,33 @@
+package keys
+
+import (
+	"github.com/strongroom/strongroom/internal/clusterdir"
+)
+
+// Changes returns the people who have a grant now, and those whom the folders name.
+func Changes(dir clusterdir.Directory) (granted, named []Person, _ error) {
+	g, err := readGrants(dir)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, grant := range g.People {
+		granted = append(granted, grant.Person)
+	}
+	named, err = readPeople(dir)
+	return granted, named, err
+}
+
+// PlanGrants returns only those steps of [Plan] that give some people their grants.
+func PlanGrants(r *clusterdir.Run, people []Person) ([]clusterdir.Step, error) {
+	p, err := newPlanner(r)
+	if err != nil {
+		return nil, err
+	}
+	var steps []clusterdir.Step
+	for _, person := range people {
+		if title := p.due(person); title != "" {
+			steps = append(steps, p.step(title, func(e *editor) error { return e.give(person) }))
+		}
+	}
+	return steps, nil
+}
