@@ -94,6 +94,7 @@ func informOperators(ctx context.Context, e *telemetry.Exporter, own baked, toke
 	if own.servesHolders {
 		e.ExportTear(keys.Last)
 	}
+	e.ExportRecovery(func() map[string]time.Time { return nodestatus.RecoveryEvidence("/", keys.Required()) })
 	go keys.Run(ctx)
 	go (&nodestatus.Collector{Root: "/", ServerAddr: addr, Exporter: e, Token: token.Reveal, Keys: keys, Clock: systemClock(), Log: log}).Run(ctx)
 }

@@ -53,7 +53,7 @@ because that node.hcl declares an audit device differently than the archive has 
 
 The result is saved beside the archive as ARCHIVE.restored.json, and the agent of the active node exports it as a
 metric. --format json prints the same document. The exit status is 1 if the archive could not be restored. If the
-rehearsal fails for any other reason, no result is saved.
+rehearsal fails for any other reason, such as a full disk on this computer, no result is saved.
 
 With --passive, the restored server is unsealed only as a standby, so it connects to nothing but its seal. If the shares
 or the seal at hand do not suffice, it stays sealed; the result then says so, and the exit status is 0. --share and

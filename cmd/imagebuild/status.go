@@ -31,11 +31,15 @@ func newStatusCommand() *cobra.Command {
 and whether the directory differs from what runs. Below that, it lists what people should do, with the commands. It
 requires the role reader, and also works while the cluster is sealed or nodes are silent.
 
+The line "Recoverable" says whether the cluster could be restored if all its machines were lost. That takes a recent
+backup in DIR/backups or in an object store, the keys that open it, enough proven key shares or the seal, an image, and
+a directory that is committed if it is in git. Whatever is missing, old or unknown is something to do.
+
 If DIR/` + clusterstatus.FeedsDir + ` contains the feeds of "imagebuild scan", or with --feed, it counts the known vulnerabilities too.
 The JSON output has the schema ` + clusterstatus.Schema + `.
 
 Exit codes:
-  0    The cluster serves, and there is nothing to do.
+  0    The cluster serves, it could be restored, and there is nothing to do.
   1    The status could not be determined.
   2    The cluster serves, and there is something to do.
   3    No node was seen to serve.`,

@@ -257,6 +257,32 @@ tests:
           - exp_labels: {severity: critical, cluster: eu}
             exp_annotations: {summary: The cluster eu cannot survive another failure, description: "Autopilot's failure tolerance has been 0 for ten minutes. Do not remove a healthy node until it is 1 again."}
 
+  # The test's clock begins at 0, so old dates are negative. One member of eu knows of a recent copy.
+  - interval: 5m
+    input_series:
+      - {series: 'hostcheck_node_info{instance="n1", cluster="eu"}', values: '1x40'}
+      - {series: 'hostcheck_node_info{instance="n2", cluster="eu"}', values: '1x40'}
+      - {series: 'hostcheck_node_info{instance="n3", cluster="us"}', values: '1x40'}
+      - {series: 'hostcheck_recovery_evidence_timestamp_seconds{instance="n1", evidence="backup"}', values: '-300000+0x40'}
+      - {series: 'hostcheck_recovery_evidence_timestamp_seconds{instance="n2", evidence="backup"}', values: '60x40'}
+      - {series: 'hostcheck_recovery_evidence_timestamp_seconds{instance="n1", evidence="shares"}', values: '-8000000+0x40'}
+      - {series: 'hostcheck_recovery_evidence_timestamp_seconds{instance="n3", evidence="backup"}', values: '-300000+0x40'}
+      - {series: 'hostcheck_recovery_evidence_timestamp_seconds{instance="n3", evidence="shares"}', values: '-300000+0x40'}
+      - {series: 'hostcheck_recovery_evidence_timestamp_seconds{instance="n3", evidence="rehearsal"}', values: '-8000000+0x40'}
+    alert_rule_test:
+      - {alertname: StrongroomRecoveryUnproven, eval_time: 1h}
+      - alertname: StrongroomRecoveryUnproven
+        eval_time: 3h
+        exp_alerts:
+          - exp_labels: {severity: warning, cluster: eu, evidence: shares}
+            exp_annotations:
+              summary: "The cluster eu lacks recent evidence for a restore: shares"
+              description: "The nodes know of no backup away from them in the last three days, or of too few key shares that were proven in the last 90 days. imagebuild status says what to do."
+          - exp_labels: {severity: warning, cluster: us, evidence: backup}
+            exp_annotations:
+              summary: "The cluster us lacks recent evidence for a restore: backup"
+              description: "The nodes know of no backup away from them in the last three days, or of too few key shares that were proven in the last 90 days. imagebuild status says what to do."
+
   # The leader's sinks: one has had no backup since the beginning, the other one gets one every hour; a node that led before knows of an older one. A
   # second cluster leads without any. The last rehearsal from one sink failed; what a node that leads no more says of it does not count.
   - interval: 5m

@@ -390,6 +390,20 @@ groups:
         annotations:
           summary: "{{ $labels.sink }} contains {{ $value }} archives named {{ $labels.cluster }} that are left alone: {{ $labels.reason }}"
           description: "They are neither counted as backups nor deleted. The journal of hostcheck-snapshot.service names them, and docs/guides/backup.md says what to do."
+      - alert: StrongroomRecoveryUnproven
+        # One member's knowledge is enough. A date in the future counts as 0.
+        expr: >-
+          time() - max by (cluster, evidence) (
+            hostcheck_recovery_evidence_timestamp_seconds{evidence="backup"} * (hostcheck_recovery_evidence_timestamp_seconds < bool time() + 600)
+            * on (instance) group_left (cluster) hostcheck_node_info) > 3 * 86400
+          or time() - max by (cluster, evidence) (
+            hostcheck_recovery_evidence_timestamp_seconds{evidence="shares"} * (hostcheck_recovery_evidence_timestamp_seconds < bool time() + 600)
+            * on (instance) group_left (cluster) hostcheck_node_info) > 90 * 86400
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster {{ $labels.cluster }} lacks recent evidence for a restore: {{ $labels.evidence }}"
+          description: "The nodes know of no backup away from them in the last three days, or of too few key shares that were proven in the last 90 days. imagebuild status says what to do."
       - alert: StrongroomRestoreFailed
         expr: max by (cluster, sink) (hostcheck_snapshot_restore_failed * on (instance) group_left (cluster) hostcheck_node_info * on (instance) group_left () (hostcheck_snapshot_active == 1)) == 1
         for: 10m

@@ -7,6 +7,7 @@
 //	credentials  gives one of those users a context and logins
 //	bake         writes the Packer template, and keeps the image in step with it
 //	backups      takes, fetches, rehearses and restores backups
+//	worktree     asks git whether a fresh clone would be complete
 //	inventory    parses the file that lists machines
 //	machines     writes and checks that file for the platforms outside the clouds
 package clusterdir

@@ -86,6 +86,10 @@ backups:
   StrongroomSnapshotFailing: A node's backup runs fail, or the active node cannot write to one sink.
   StrongroomSnapshotIgnored: >-
     A sink contains [archives that are neither counted nor deleted](backups.md#archives-that-are-ignored).
+  StrongroomRecoveryUnproven: >-
+    No member knows of a backup from the last three days that is in an object store or was fetched, or too few holders
+    have proven their shares in the last 90 days. The nodes cannot see whether a fetched copy still exists, but
+    [`status` can](../concepts/backups.md#could-we-get-it-back).
   StrongroomRestoreFailed: >-
     The most recent [restore rehearsal](../guides/rehearse.md) from a sink has failed, or the rehearsal of the newest
     rehearsed archive has. A success that is dated in the future does not clear the alert.

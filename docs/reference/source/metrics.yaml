@@ -70,6 +70,10 @@ backups:
   hostcheck_snapshot_ignored_archives: See the [reasons](backups.md#archives-that-are-ignored).
   hostcheck_snapshot_restored_timestamp_seconds:
   hostcheck_snapshot_restore_failed:
+  hostcheck_recovery_evidence_timestamp_seconds: >-
+    It requires the operator's API. `backup` is the newest archive that is in an object store or was fetched. `rehearsal` is
+    the last rehearsal, unless it has failed or stayed sealed. `shares` is the date since which enough holders of a
+    directory have proven their unseal keys.
 
 logs:
   hostcheck_audit_filesystem_size_bytes:

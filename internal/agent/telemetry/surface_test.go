@@ -36,6 +36,7 @@ func everything() *telemetry.Exporter {
 	e.SetExpiring(someDates)
 	e.ExportShares(someShares)
 	e.ExportTear(func() (raftdata.Tear, error) { return raftdata.Tear{}, nil })
+	e.ExportRecovery(func() map[string]time.Time { return map[string]time.Time{"backup": {}} })
 	e.ExportSelfUnseal(func() *unsealstate.State { return &unsealstate.State{Condition: unsealstate.Ready} })
 	e.SetRefused(3, true)
 	e.ExportOperator("testdata/operator-counters.json")

@@ -19,6 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/holder"
@@ -140,6 +141,15 @@ func (s *site) backUp(m *machine) snapshot.Rehearsal {
 
 	must.NoError(t, os.RemoveAll(s.run.Dir.Path(CopiesDir)))
 	s.useNewComputer()
+	fetch := s.plan()
+	if len(fetch) != 1 || !strings.HasPrefix(fetch[0].Title, "Copy") {
+		t.Fatalf("another computer lacks the copy, but plans %v", fetch)
+	}
+	must.NoError(t, fetch[0].Do(t.Context()))
+	required := must.Get(m.data(t.Context(), raftdata.Request{Step: raftdata.ReadKeys})).Keys
+	if named := List(t.Context(), s.run.Dir).Archives[0].Manifest.Keys; named != required {
+		t.Errorf("the manifest names the shares %+v, and the data requires %+v", named, required)
+	}
 	state := must.Get(GetState(t.Context(), s.run, s.view()))
 	if len(s.plan()) > 0 || len(state.Tasks) > 0 || state.Rehearsed.IsZero() || state.StayedSealed != (rehearsal.Sealed != "") {
 		t.Errorf("another computer sees %+v, and plans %v", state, s.plan())

@@ -2,13 +2,20 @@ package backups
 
 import (
 	"context"
+	"fmt"
+	"os"
 	"runtime"
 	"slices"
+	"time"
+
+	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
-	"github.com/strongroom/strongroom/internal/agent/operator/messages"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
+	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 )
 
 // overdue says which of the three steps are needed.
@@ -35,11 +42,13 @@ func plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View, server find
 	add := func(title string, do func(context.Context, *clusterdir.Run, clusterdir.View) error) {
 		steps = append(steps, clusterdir.Step{Title: title, Do: func(ctx context.Context) error { return withActiveNode(ctx, r, do) }})
 	}
+	copyStep := copyNewest
 	if due.backup {
+		copyStep = copyAndOpen
 		add("Take a backup.", take)
 	}
 	if due.copy {
-		add("Copy the newest backup to "+r.Dir.Path(CopiesDir)+".", copyNewest)
+		add("Copy the newest backup to "+r.Dir.Path(CopiesDir)+".", copyStep)
 	}
 	if due.rehearsal {
 		add("Rehearse its restore in a temporary server on this computer.", server.rehearse)
@@ -52,14 +61,54 @@ func overdueWork(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (ove
 	if err != nil || state.settings == nil {
 		return overdue{}, err
 	}
-	_, role := r.Access.Person()
 	switch {
-	case role != operator.Admin && state.awaitsTimer():
+	case isAdmin(r):
+		return overdueHere(ctx, r, v, state), ctx.Err()
+	case state.awaitsTimer():
 		return overdue{}, nil
-	case role == operator.Admin && state.overdue() != (overdue{}):
+	}
+	return state.overdue(), nil // Other roles cannot see what the admins' computers lack.
+}
+
+// overdueHere adds the steps that close the gaps of [Assess].
+func overdueHere(ctx context.Context, r *clusterdir.Run, v clusterdir.View, state observedState) overdue {
+	gaps := assess(searchCopies(ctx, r, v, state), shares.Read(r, v)).due
+	clocksDisagree := time.Since(state.active.Status.Time).Abs() > maxLate
+	if clocksDisagree { // A new backup would not seem recent either.
+		gaps = overdue{}
+	}
+	if gaps.copy || state.overdue() != (overdue{}) {
 		state.readSinks(ctx, v)
 	}
-	return state.overdue(), ctx.Err()
+	due := state.overdue()
+	due.backup = due.backup || gaps.backup
+	due.copy = due.copy || gaps.copy
+	due.rehearsal = due.rehearsal || gaps.rehearsal
+	return due
+}
+
+// copyAndOpen fails if the directory's key does not open a backup that was just taken, because another one would not help.
+func copyAndOpen(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error {
+	if err := copyNewest(ctx, r, v); err != nil {
+		return err
+	}
+	archive, err := Archive(r.Dir, "")
+	if err != nil {
+		return err
+	}
+	identities, err := credentials.ReadIdentities(r, clusterdir.BackupKey)
+	if err != nil {
+		return err
+	}
+	file, err := os.Open(archive)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if _, err := age.Decrypt(file, identities...); err != nil {
+		return hints.With(fmt.Errorf("cannot decrypt %s: %w", archive, err), wrongKeyHint(r.Dir, identities))
+	}
+	return nil
 }
 
 func (state observedState) overdue() overdue {
@@ -73,10 +122,5 @@ func (state observedState) overdue() overdue {
 func (state *observedState) readSinks(ctx context.Context, v clusterdir.View) {
 	offers, _ := state.offers(ctx, v) // The steps report a sink that fails.
 	state.taken = operator.BackupEvent{}
-	for _, o := range offers {
-		state.merge(&state.taken, operator.BackupEvent{At: o.Taken, ClusterID: o.ClusterID})
-		if o.Rehearsal != nil {
-			state.merge(&state.rehearsed, messages.EventOf(o.ClusterID, *o.Rehearsal))
-		}
-	}
+	state.learn(offers)
 }

@@ -31,6 +31,11 @@ const scratchDir = clusterdir.OutDir + "/rehearsal"
 // findServer returns the path of the server's program.
 type findServer func(context.Context, *clusterdir.Run) (string, error)
 
+// Rehearser is a provider that runs the temporary server itself, as the model of a cluster does.
+type Rehearser interface {
+	Rehearse(context.Context, rehearse.Options) (snapshot.Rehearsal, error)
+}
+
 // rehearse is passive, because this computer may well reach the cluster's databases.
 func (server findServer) rehearse(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error {
 	newest, err := fetchNewest(ctx, r, v)
@@ -45,9 +50,11 @@ func (server findServer) rehearse(ctx context.Context, r *clusterdir.Run, v clus
 	if err != nil {
 		return err
 	}
-	o.Program, err = server(ctx, r)
-	if err != nil {
-		return err
+	if _, hasServer := r.Provider.(Rehearser); !hasServer {
+		o.Program, err = server(ctx, r)
+		if err != nil {
+			return err
+		}
 	}
 	// A run that was killed has left its storage.
 	if err := errors.Join(os.RemoveAll(o.Directory), os.MkdirAll(o.Directory, 0o700)); err != nil {
@@ -62,7 +69,7 @@ func (server findServer) rehearse(ctx context.Context, r *clusterdir.Run, v clus
 	return &clusterdir.Pending{Tasks: append(v.HolderTasks(r.Dir, r.Provider.Cluster()), repeat)}
 }
 
-// errInconclusive keeps a rehearsal that has decrypted nothing from taking the place of one that has failed.
+// errInconclusive keeps a rehearsal that has decrypted nothing from taking the place of one that has failed with the keys.
 var errInconclusive = hints.With(errors.New("an earlier rehearsal has failed, and this one has stayed sealed, so its result is not saved"),
 	"rehearse with enough shares, or with the seal's key: docs/guides/rehearse.md")
 
@@ -96,16 +103,19 @@ func Rehearse(ctx context.Context, r *clusterdir.Run, v clusterdir.View, o rehea
 		o.Environment = append(variables.OnlyLicense(os.Environ()), login...)
 	}
 
-	result, failure := rehearse.Run(ctx, o)
+	run := rehearse.Run
+	if provider, hasServer := r.Provider.(Rehearser); hasServer {
+		run = provider.Rehearse
+	}
+	result, failure := run(ctx, o)
 	_, isWrongKey := errors.AsType[*age.NoIdentityMatchError](failure)
-	stayedSealed := failure == nil && result.Sealed != ""
 	switch {
 	case isWrongKey:
-		return none, hints.With(failure, "add the public key of "+r.Dir.Path(clusterdir.BackupKey)+" to the recipients of the snapshot block"+publicKey(o.Identities))
+		return none, hints.With(failure, wrongKeyHint(r.Dir, o.Identities))
 	case result.At.IsZero():
 		return none, failure
-	case stayedSealed && state.rehearsed.Failed:
-		return none, errInconclusive
+	case result.Sealed != "" && state.rehearsed.FailedWithKeys():
+		return none, cmp.Or(failure, errInconclusive)
 	}
 	if err := rehearse.Save(ctx, o.Archive, result); err != nil {
 		return result, errors.Join(failure, err)
@@ -119,9 +129,13 @@ func Rehearse(ctx context.Context, r *clusterdir.Run, v clusterdir.View, o rehea
 // sharesOf never fails, because an admin need not be a key holder.
 func sharesOf(r *clusterdir.Run, person *holder.Holder) func(string, raftdata.Keys) ([]messages.Share, error) {
 	return func(cluster string, data raftdata.Keys) ([]messages.Share, error) {
-		saved, err := person.Folder.List()
+		saved, err := person.Envelopes()
 		warn(r, err)
-		if !slices.ContainsFunc(saved, keyshares.Envelope.IsShare) {
+		name, _ := r.Access.Person()
+		own, _ := person.Folder.List() // They may be from before a change of the name.
+		hasShare := slices.ContainsFunc(own, keyshares.Envelope.IsShare) ||
+			slices.ContainsFunc(saved, func(e keyshares.Envelope) bool { return e.IsShare() && e.Owner() == name })
+		if !hasShare {
 			r.Say("You have no key share on this computer, so none is compared with the data.")
 			return nil, nil
 		}
@@ -134,10 +148,10 @@ func sharesOf(r *clusterdir.Run, person *holder.Holder) func(string, raftdata.Ke
 	}
 }
 
-// publicKey ends a sentence with the recipient of a key that init has made.
-func publicKey(identities []age.Identity) string {
+func wrongKeyHint(dir clusterdir.Directory, identities []age.Identity) string {
+	hint := "get the latest " + dir.Path(clusterdir.BackupKey) + " from version control, or add its public key to the recipients of the snapshot block"
 	if key, ok := identities[0].(*age.X25519Identity); ok {
-		return ": " + key.Recipient().String()
+		hint += ": " + key.Recipient().String()
 	}
-	return ""
+	return hint
 }

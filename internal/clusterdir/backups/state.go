@@ -1,18 +1,21 @@
 // Package backups takes, fetches, rehearses and restores the backups of a directory's cluster.
 //
-// The nodes remember the latest backup, copy and rehearsal, so every computer makes the same plan. The operations run in
+// The nodes remember the latest backup and rehearsal, but a copy counts only where it is seen. The operations run in
 // this process, which can ask for the passphrase of a person's key.
 package backups
 
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/messages"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/backupfetch"
 )
 
 // CopiesDir is the name of the directory with the fetched archives. It is not committed.
@@ -27,28 +30,26 @@ const (
 	maxUnrehearsed = 30 * day
 )
 
-// State describes the backups of a cluster. A time is zero if no node knows of such an event.
+// State describes the backups of a cluster. A time is zero if no such event is known.
 type State struct {
 	Taken time.Time
 	// Rehearsed is also zero if the last rehearsal has failed.
 	Rehearsed time.Time
 	// StayedSealed means that the last rehearsal could not unseal its server.
-	StayedSealed bool
-	Tasks        []clusterdir.Task
+	StayedSealed    bool
+	RehearsalFailed bool
+	Tasks           []clusterdir.Task
 }
 
-// GetState reads only the view, so it works for every role.
+// GetState returns only what the nodes remember, which takes no request. [Assess] looks at the backups.
 func GetState(_ context.Context, r *clusterdir.Run, v clusterdir.View) (State, error) {
 	state, err := observe(r, v)
 	if err != nil {
 		return State{}, err
 	}
-	s := State{Taken: state.taken.At, StayedSealed: state.rehearsed.Sealed}
-	if !state.rehearsed.Failed {
-		s.Rehearsed = state.rehearsed.At
-	}
+	s := state.summary()
 	if v.Serves() {
-		s.Tasks = state.tasks(r.Dir)
+		s.Tasks = append(state.tasks(r.Dir), state.fetchTasks(r.Dir)...)
 	}
 	return s, nil
 }
@@ -96,6 +97,28 @@ func (state observedState) merge(known *operator.BackupEvent, e operator.BackupE
 	}
 }
 
+// learn adds the archives in some places, and the rehearsals beside them.
+func (state *observedState) learn(offers backupfetch.Offers) {
+	for _, o := range slices.Backward(offers) {
+		state.merge(&state.taken, operator.BackupEvent{At: o.Taken, ClusterID: o.ClusterID})
+		if o.Rehearsal == nil || o.Rehearsal.SHA256 != o.Encrypted.SHA256 {
+			continue
+		}
+		event := messages.EventOf(o.ClusterID, *o.Rehearsal)
+		hidesFailure := event.Sealed && state.rehearsed.FailedWithKeys()
+		if !hidesFailure {
+			state.merge(&state.rehearsed, event)
+		}
+	}
+}
+
+func (state observedState) summary() State {
+	if state.rehearsed.Failed {
+		return State{Taken: state.taken.At, RehearsalFailed: true}
+	}
+	return State{Taken: state.taken.At, Rehearsed: state.rehearsed.At, StayedSealed: state.rehearsed.Sealed}
+}
+
 // backupAge is measured by the clock that dates the backups.
 func (state observedState) backupAge() time.Duration {
 	return state.active.Status.Time.Sub(state.taken.At)
@@ -139,21 +162,30 @@ func (state observedState) tasks(dir clusterdir.Directory) []clusterdir.Task {
 	case state.needsBackup():
 		ask(fmt.Sprintf("The last backup is %s old, so an admin should take another.", inWords(state.backupAge())), up)
 	}
-	if state.needsCopy() {
-		which := "All backups"
-		if !state.fetched.At.IsZero() {
-			which += " since " + state.fetched.At.Format(time.DateOnly)
-		}
-		ask(which+" lie only on the nodes, and would be lost with them. An admin should fetch them daily, or add an object store.",
-			dir.Command("snapshot fetch"))
-	}
 	switch {
+	case state.rehearsed.FailedWithKeys():
+		ask("The last rehearsal of a restore has FAILED, so the backups may be unusable. An admin must repeat it with enough shares, "+
+			"or with the seal's key: docs/guides/rehearse.md", up)
 	case state.rehearsed.Failed:
 		ask("The last rehearsal of a restore has FAILED, so the backups may be unusable. An admin should repeat it.", up)
 	case state.needsRehearsal():
 		ask(fmt.Sprintf("No restore was rehearsed in the last %s. An admin should do that, on Linux.", inWords(maxUnrehearsed)), up)
 	}
 	return tasks
+}
+
+func (state observedState) fetchTasks(dir clusterdir.Directory) []clusterdir.Task {
+	if state.settings == nil || !state.needsCopy() {
+		return nil
+	}
+	which := "All backups"
+	if !state.fetched.At.IsZero() {
+		which += " since " + state.fetched.At.Format(time.DateOnly)
+	}
+	return []clusterdir.Task{{
+		Text:     which + " lie only on the nodes, and would be lost with them. An admin should fetch them daily, or add an object store.",
+		Commands: []string{dir.Command("snapshot fetch")},
+	}}
 }
 
 func inWords(d time.Duration) string {

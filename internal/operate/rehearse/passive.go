@@ -41,7 +41,7 @@ func (r *run) restorePassively(ctx context.Context) error {
 		return ofArchive(err)
 	}
 	if r.out.Sealed != "" {
-		r.Print("the server has taken the data, but has STAYED SEALED, so nothing was decrypted and this is not a pass: " + r.out.Sealed)
+		r.Print("the server has taken the data, but has STAYED SEALED, so nothing was decrypted and the rehearsal is incomplete: " + r.out.Sealed)
 		return nil
 	}
 	return ofArchive(r.checkID(ctx))

@@ -12,9 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"filippo.io/age"
-
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot/snapshottest"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
@@ -33,16 +32,21 @@ type site struct {
 	clusterdir.Provider
 	unapplied string
 	adopted   bool
+	seal      string // empty: shamir
 }
 
 func (s site) Unapplied(context.Context, *clusterdir.Run) (string, error) { return s.unapplied, nil }
 
 func (s site) Cluster() clusterdir.Cluster {
-	return clusterdir.Cluster{Name: "prod", Hostname: "vault.example.net", Size: 3, Adopted: s.adopted}
+	return clusterdir.Cluster{Name: "prod", Hostname: "vault.example.net", Size: 3, Adopted: s.adopted, Seal: s.seal, NeedsHolders: s.seal == ""}
+}
+
+func (site) Locate(context.Context, *clusterdir.Run) (clusterdir.Location, error) {
+	return clusterdir.Location{}, nil
 }
 
 func (site) NodeConfig(context.Context, *clusterdir.Run, clusterdir.Node) ([]byte, error) {
-	return []byte("config"), nil
+	return nodeConfig(), nil
 }
 
 // reader panics at every use of a private key or a login.
@@ -55,8 +59,11 @@ func (reader) Environment(bool) ([]string, error) {
 }
 
 var directoryFiles = sync.OnceValue(func() map[string][]byte {
-	admin := keys.Person{Name: "alice", Role: operator.Admin, Key: must.Get(age.GenerateX25519Identity()).Recipient().String()}
-	files := must.Get(keys.Make("prod", []keys.Person{admin}, nil)).Files
+	people := []keys.Person{{Name: "alice", Role: operator.Admin, Key: publicKey("alice")}}
+	for name := range personalKeys {
+		people = append(people, keys.Person{Name: name, Role: operator.Holder, Key: publicKey(name)})
+	}
+	files := must.Get(keys.Make("prod", people, nil)).Files
 	maps.Copy(files, must.Get(bake.Draft(clusterdir.Settings{Server: "vault"}, clusterdir.ImageDraft{Platform: "vm"})))
 	return files
 })
@@ -75,7 +82,7 @@ func healthyCluster(t *testing.T) *cluster {
 		c.write(name, content)
 	}
 	c.image = must.Get(bake.Described(c.dir, clusterdir.View{}))
-	c.image.RootHash = "abc"
+	c.image.RootHash = strings.Repeat("a", 64)
 	must.Do(c.dir.UpdateRecord(func(r *clusterdir.Record) { *r = clusterdir.Record{ClusterID: "id", Image: c.image} }))
 	now := time.Now()
 	event := operator.BackupEvent{At: now.Add(-3 * time.Hour), ClusterID: "id"}
@@ -87,7 +94,7 @@ func healthyCluster(t *testing.T) *cluster {
 		c.Nodes = append(c.Nodes, clusterdir.Node{Name: name, Node: &nodeclient.Node{Address: host + ":9811"}, Status: &operator.NodeStatus{
 			Node: operator.Node{NodeID: name}, Time: now, Cluster: "prod", APIAddr: "https://" + host + ":8200", GateOpen: true, Members: members,
 			Image:        operator.Image{Version: c.image.Version, RootHash: c.image.RootHash},
-			ConfigDigest: node.Digest([]byte("config")),
+			ConfigDigest: node.Digest(nodeConfig()),
 			Verdict:      &operator.Verification{Verdict: "pass", Stage: "member"},
 			Server:       operator.ServerStatus{State: operator.ServerStandby},
 			Certificate:  &operator.Validity{NotAfter: now.Add(expiry.Day)},
@@ -99,6 +106,7 @@ func healthyCluster(t *testing.T) *cluster {
 		}})
 	}
 	c.Nodes[0].Status.Server.State = operator.ServerActive
+	c.addEvidence()
 	return c
 }
 
@@ -186,7 +194,9 @@ var situations = []struct {
 		}
 	}, Serving, 1, []string{"On b, c,", "swap-off", "--node 192.0.2.2:9811", "--context prod-rita"}},
 	{"old backup", func(c *cluster) {
+		c.replaceBackup(snapshottest.Backup{Age: 3 * expiry.Day})
 		for _, n := range c.Nodes {
+			n.Status.Backups.EverySeconds *= 2
 			n.Status.Backups.Taken.At = time.Now().Add(-3 * expiry.Day)
 			n.Status.Backups.Rehearsed.Sealed = true
 		}

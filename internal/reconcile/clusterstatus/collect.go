@@ -8,8 +8,8 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/clusterdir"
-	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
+	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/image/scan"
 )
 
@@ -41,21 +41,11 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 	c.checkNodes()
 	c.checkExpiry()
 	c.Tasks = append(c.Tasks, keys.Tasks(r.Dir)...)
-	c.checkBackups(ctx)
+	c.checkRecovery(ctx, shares.Read(r, v))
 	c.compare(ctx)
 	c.scan(ctx, feeds)
+	c.requireTaskForGaps()
 	return c.Report
-}
-
-func (c *collector) checkBackups(ctx context.Context) {
-	state, err := backups.GetState(ctx, c.run, c.view)
-	if err != nil {
-		c.cannot("The backups cannot be checked", err)
-	}
-	c.Backup = Backup{Taken: state.Taken, Rehearsed: state.Rehearsed, StayedSealed: state.StayedSealed}
-	if !c.isMoving() { // No node takes a backup while an old server is active.
-		c.Tasks = append(c.Tasks, state.Tasks...)
-	}
 }
 
 func (c *collector) ask(text string, commands ...string) {

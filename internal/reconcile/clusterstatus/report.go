@@ -35,6 +35,8 @@ type Report struct {
 	Nodes   []Node    `json:"nodes"`
 	Quorum  *Quorum   `json:"quorum,omitempty"` // nil if no node knows the members
 	Backup  Backup    `json:"backup"`
+
+	Recovery Recovery `json:"recovery"`
 	// Starting means that the state is Absent, but that up is running here or has written seeds.
 	Starting bool `json:"starting,omitempty"`
 	// Warning is what everybody should know about the platform, even if the cluster is healthy.
@@ -71,7 +73,8 @@ type Backup struct {
 	Taken     time.Time `json:"taken,omitzero"`
 	Rehearsed time.Time `json:"rehearsed,omitzero"`
 	// StayedSealed means that the last rehearsal could not unseal its server.
-	StayedSealed bool `json:"stayed_sealed,omitempty"`
+	StayedSealed    bool `json:"stayed_sealed,omitempty"`
+	RehearsalFailed bool `json:"rehearsal_failed,omitempty"`
 }
 
 // Ending is something with an end date, and the places that have it.

@@ -25,14 +25,11 @@ func (r *Report) Headline() string {
 
 // Summary returns rows of a topic and a text. The texts may contain what nodes have sent.
 func (r *Report) Summary() [][]string {
-	rehearsal := r.age(r.Backup.Rehearsed)
-	if r.Backup.StayedSealed {
-		rehearsal += "; its server stayed sealed"
-	}
 	rows := [][]string{
 		{"Quorum", r.Quorum.describe()},
+		{"Recoverable", r.describeRecovery()},
 		{"Last backup", r.age(r.Backup.Taken)},
-		{"Last rehearsal", rehearsal},
+		{"Last rehearsal", r.describeRehearsal()},
 		{"Expires next", r.nextEnding()},
 		{"Vulnerabilities", r.Vulnerabilities.describe()},
 		{"Directory", r.Directory.describe()},
@@ -41,6 +38,35 @@ func (r *Report) Summary() [][]string {
 		rows = append(rows, []string{"Warning", r.Warning})
 	}
 	return rows
+}
+
+func (r *Report) describeRecovery() string {
+	found := r.Recovery.Backup
+	if found == nil {
+		return "NOT PROVEN: " + r.Recovery.reasons()
+	}
+	where := fmt.Sprintf("%s in %s", r.age(found.Taken), found.Place)
+	if !r.Recovery.Proven {
+		return fmt.Sprintf("NOT PROVEN: %s (there is a backup of %s)", r.Recovery.reasons(), where)
+	}
+	line := "yes, from the backup of " + where
+	if holders := r.Recovery.Holders; len(holders) > 0 {
+		line += ", with the shares of " + strings.Join(holders, ", ")
+	}
+	if !found.Decrypted {
+		line += "; only an admin's status tries the private keys"
+	}
+	return line
+}
+
+func (r *Report) describeRehearsal() string {
+	switch {
+	case r.Backup.RehearsalFailed:
+		return "FAILED"
+	case r.Backup.StayedSealed:
+		return r.age(r.Backup.Rehearsed) + "; incomplete, because its server stayed sealed"
+	}
+	return r.age(r.Backup.Rehearsed)
 }
 
 func (q *Quorum) describe() string {

@@ -45,6 +45,30 @@ func (m Memory) Status(block *node.Snapshot) *operator.BackupStatus {
 	}
 }
 
+// LastCopy returns the date of the newest backup that the node has seen in an object store, or that an admin has fetched.
+func (m Memory) LastCopy() time.Time {
+	newest := m.read(fetchedFile).At
+	r, _ := snapshot.ReadResult(filepath.Join(m.Root, snapshot.ResultPath)) // The agent logs the error.
+	if r == nil {
+		return newest
+	}
+	for _, s := range r.Sinks {
+		if snapshot.IsStore(s.Sink) && s.Taken.After(newest) {
+			newest = s.Taken
+		}
+	}
+	return newest
+}
+
+// LastPass returns the date of the last rehearsal, or zero if it has failed or stayed sealed.
+func (m Memory) LastPass() time.Time {
+	last := m.read(rehearsedFile)
+	if last.Failed || last.Sealed {
+		return time.Time{}
+	}
+	return last.At
+}
+
 func (m Memory) lastRunFailed() bool {
 	r, _ := snapshot.ReadResult(filepath.Join(m.Root, snapshot.ResultPath)) // The agent logs the error.
 	if r == nil || !r.Active {

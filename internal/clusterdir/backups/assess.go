@@ -1,0 +1,224 @@
+package backups
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/cluster/raftdata"
+	"github.com/strongroom/strongroom/internal/cluster/snapshot"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/shares"
+	"github.com/strongroom/strongroom/internal/clusterdir/stores"
+)
+
+// Gap is something that a restore needs, and for which there is no fresh evidence.
+type Gap struct {
+	Kind   string `json:"kind"`
+	Reason string `json:"reason"` // a short clause
+}
+
+// The kinds of gaps that [Assess] finds.
+const (
+	BackupGap    = "backup"
+	BackupKeyGap = "backup_key"
+	SharesGap    = "shares"
+	SealGap      = "seal"
+	RehearsalGap = "rehearsal"
+)
+
+// Assessment says whether a backup exists that could be restored and unsealed without the nodes.
+type Assessment struct {
+	// State also has the tasks that close the gaps, except those of the present key holders.
+	State
+	Copy    *Copy    // nil: there is none
+	Holders []string // who have recently proven a share that it requires
+	Gaps    []Gap
+}
+
+// assessor draws the conclusions from a search, for status and for up.
+type assessor struct {
+	*search
+	Assessment
+	due overdue // the steps that close the gaps
+}
+
+// Assess looks at the backups themselves, and never counts the nodes' memory of a copy. The view may be empty.
+func Assess(ctx context.Context, r *clusterdir.Run, v clusterdir.View, proofs *shares.State) (Assessment, error) {
+	state, err := observe(r, v)
+	if err != nil {
+		return Assessment{}, err
+	}
+	return assess(searchCopies(ctx, r, v, state), proofs).Assessment, ctx.Err()
+}
+
+func assess(s *search, proofs *shares.State) *assessor {
+	a := &assessor{search: s}
+	a.Copy = s.newest
+	a.checkSchedule()
+	a.checkCopy()
+	a.checkRejected()
+	if a.Copy != nil {
+		a.checkUnsealing(proofs)
+		a.checkNextBackup()
+	}
+	return a
+}
+
+func (a *assessor) lacks(kind, reason string) { a.Gaps = append(a.Gaps, Gap{kind, reason}) }
+
+// ask adds a task while the cluster serves. Otherwise no backup can be taken, and the cluster has to come back first.
+func (a *assessor) ask(text string, commands ...string) {
+	if a.view.Serves() {
+		a.Tasks = append(a.Tasks, clusterdir.Task{Text: text, Commands: commands})
+	}
+}
+
+func (a *assessor) askForBackup(why string) {
+	a.due.backup = true
+	a.due.copy = true
+	a.ask(why+" An admin must take a new backup.", a.run.Dir.Command("up"))
+}
+
+// checkSchedule completes the nodes' memory, which is lost with a machine.
+func (a *assessor) checkSchedule() {
+	known := a.state
+	known.learn(a.local.With(a.stored))
+	a.State = known.summary()
+	if a.view.Serves() {
+		a.Tasks = known.tasks(a.run.Dir)
+	}
+	if known.rehearsed.Failed {
+		a.lacks(RehearsalGap, "the last rehearsal has failed")
+		a.due = overdue{backup: canRehearse, copy: canRehearse, rehearsal: canRehearse}
+	}
+
+	agentAnswers := func(n clusterdir.Node) bool { return n.Serves() && !n.Status.IsMissing(operator.AgentPart) }
+	if a.state.settings == nil && slices.ContainsFunc(a.view.Nodes, agentAnswers) {
+		a.lacks(BackupGap, "the nodes take no backups")
+		a.ask("The nodes take no backups. An admin must apply a node.hcl with a snapshot block: docs/guides/backup.md", a.run.Dir.Command("up"))
+	}
+}
+
+func (a *assessor) isRecent(taken time.Time) bool {
+	return time.Since(taken).Abs() <= a.interval()+maxUncopied
+}
+
+func (a *assessor) checkCopy() {
+	switch {
+	case a.Copy != nil && a.isRecent(a.Copy.Taken), a.Copy == nil && a.rejected != nil:
+		return
+	case a.unlisted != nil:
+		reason, _ := hints.Split(a.unlisted.Error())
+		a.lacks(BackupGap, "the backups cannot be listed from here ("+strings.Join(strings.Fields(reason), " ")+")")
+	case a.Copy != nil:
+		a.lacks(BackupGap, "no recent backup was found away from the nodes")
+	default:
+		a.lacks(BackupGap, "no backup was found away from the nodes")
+	}
+	a.due.copy = true
+
+	dir := a.run.Dir
+	switch {
+	case a.state.settings == nil:
+	case a.hasStore() && a.unlisted == nil:
+		a.askForBackup("The object store contains no recent backup.")
+	case !isAdmin(a.run):
+		a.ask("You cannot see a recent backup, and only an admin can fetch one. Have an admin run this command and then status, or copy their folder "+
+			CopiesDir+" to "+dir.Path(CopiesDir)+". With an object store and a current image, everybody can see the backups.", dir.Command("up"))
+	case a.isRecent(a.state.taken.At) && !a.hasStore():
+		a.ask(dir.Path(CopiesDir)+" contains no recent backup, and those on the nodes would be lost with them. An admin must copy one. "+
+			"Then run `"+dir.Command("snapshot fetch")+"` daily, or add an object store.", dir.Command("up"))
+	default:
+		a.askForBackup("No recent backup was found away from the nodes.")
+	}
+}
+
+// checkRejected also counts if an earlier archive is usable, because a restore chooses the newest one.
+func (a *assessor) checkRejected() {
+	switch {
+	case errors.Is(a.rejected, snapshot.ErrOtherKey):
+		a.lacks(BackupKeyGap, clusterdir.BackupKey+" does not open the newest backup")
+		a.askForBackup(fmt.Sprintf("%v. If %s is outdated, get the latest version from version control.", a.rejected, a.run.Dir.Path(clusterdir.BackupKey)))
+	case a.rejected != nil:
+		a.lacks(BackupGap, "the newest backup is damaged or unreadable")
+		a.askForBackup(a.rejected.Error() + ".")
+	}
+}
+
+func (a *assessor) checkUnsealing(proofs *shares.State) {
+	seal := a.Copy.manifest.Content.Seal
+	hasPassedRehearsal := !a.StayedSealed && time.Since(a.Rehearsed).Abs() <= maxUnrehearsed
+	switch {
+	case !a.describesSeal(seal):
+		a.lacks(SealGap, "the backup requires the seal "+seal+", and the directory describes another")
+		if a.isApplied {
+			a.askForBackup("The newest backup is from before the change of the seal.")
+		}
+	case seal == "shamir":
+		a.checkShares(proofs)
+	case !a.view.Serves() && !hasPassedRehearsal:
+		a.lacks(SealGap, "neither a server nor a recent rehearsal shows that the seal "+seal+" works")
+	}
+}
+
+func (a *assessor) describesSeal(sealType string) bool {
+	cluster := a.run.Provider.Cluster()
+	if cluster.NeedsHolders || sealType == "shamir" {
+		return cluster.NeedsHolders && sealType == "shamir"
+	}
+	_, hasOnlyOneType := a.run.Provider.(stores.CloudProvider)
+	return hasOnlyOneType || strings.HasPrefix(cluster.Seal, sealType)
+}
+
+func (a *assessor) checkShares(proofs *shares.State) {
+	if a.Copy.required.Digest == "" {
+		a.lacks(SharesGap, "only an admin can see which key shares the backup requires")
+		a.ask("The backup is from an earlier release, whose manifests do not name their key shares. An admin can check them with status, "+
+			"and should roll out a current image.", a.run.Dir.Command("up", "--update"))
+		return
+	}
+	found := proofs.Evidence(a.Copy.required)
+	a.Holders = found.Proven
+	switch {
+	case found.Enough():
+		return
+	case found.Threshold == 0:
+		a.lacks(SharesGap, "the directory contains none of the key shares that the backup requires")
+	default:
+		a.lacks(SharesGap, fmt.Sprintf("%d of the %d key shares that the backup requires are proven", len(found.Proven), found.Threshold))
+	}
+	if !found.Current && a.precedesPresentShares(proofs) {
+		a.askForBackup("The newest backup requires the key shares of " + keyshares.Origin(a.Copy.required.Rekey) + ", which have been replaced.")
+	}
+}
+
+// precedesPresentShares reports whether a new backup would require other shares than the copy.
+func (a *assessor) precedesPresentShares(proofs *shares.State) bool {
+	if present := proofs.Required; present.Digest != "" {
+		return present.Digest != a.Copy.required.Digest
+	}
+	return a.Copy.Taken.Before(proofs.Evidence(raftdata.Keys{}).Oldest) // Nodes of earlier releases do not name their shares.
+}
+
+// checkNextBackup finds what is no gap on this computer, but is one for other people.
+func (a *assessor) checkNextBackup() {
+	if !a.isApplied || a.block == nil || a.due != (overdue{}) {
+		return
+	}
+	isLeftOut := func(recipient string) bool { return !a.Copy.manifest.IsEncryptedTo(recipient) }
+	storeWorks := a.hasStore() && a.unlisted == nil && !a.state.settings.Failing
+	storeIsCurrent := len(a.stored) > 0 && a.isRecent(a.stored[0].Taken)
+	switch {
+	case slices.ContainsFunc(a.block.Recipients, isLeftOut):
+		a.askForBackup("The newest backup is not encrypted to all present recipients.")
+	case storeWorks && !storeIsCurrent:
+		a.askForBackup("The object store contains no recent backup.")
+	}
+}
