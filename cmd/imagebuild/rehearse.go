@@ -248,20 +248,23 @@ func runRehearsal(c *cobra.Command, o rehearse.Options) (result snapshot.Rehears
 	if cluster.dir != "" && o.Canary == "" {
 		o.Passive = true // This computer may well reach the cluster's databases.
 	}
-	if o.Program == "" {
-		o.Program, err = bake.Server(c.Context(), &clusterdir.Run{Dir: cluster.dir, Say: o.Print})
+	r := &clusterdir.Run{Dir: cluster.dir, Say: o.Print}
+	hasOpenedDirectory := cluster.run != nil
+	if hasOpenedDirectory {
+		r, err = cluster.openPlatform()
 		if err != nil {
 			return result, err
 		}
 	}
-	hasOpenedDirectory := cluster.run != nil
+	if o.Program == "" {
+		o.Program, err = bake.Server(c.Context(), r)
+		if err != nil {
+			return result, err
+		}
+	}
 	if !hasOpenedDirectory {
 		result, err = rehearse.Run(c.Context(), o)
 		return result, errors.Join(err, rehearse.Save(c.Context(), o.Archive, result))
-	}
-	r, err := cluster.openPlatform()
-	if err != nil {
-		return result, err
 	}
 	v, err := r.Observe(c.Context())
 	if err != nil {
