@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -99,7 +100,7 @@ func (f *rackFlags) load(c *cobra.Command, lenient []validate.Phase) (*rack.Rack
 	if f.limits.Parallel < 1 || f.limits.Wait <= 0 {
 		return nil, &usageError{c.CommandPath(), errors.New("--parallel and --timeout must be greater than zero")}
 	}
-	if dir := clusterOf(c).dir; dir != "" {
+	if dir := cmp.Or(clusterOf(c).dir, baremetal.DirectoryOf(f.inventory)); dir != "" {
 		r, err := baremetal.Rack(dir, lenient)
 		if err != nil {
 			return nil, err

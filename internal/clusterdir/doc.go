@@ -9,5 +9,6 @@
 //	backups      takes, fetches, rehearses and restores backups
 //	worktree     asks git whether a fresh clone would be complete
 //	inventory    parses the file that lists machines
+//	derived      writes and compares the facts that follow from others
 //	machines     writes and checks that file for the platforms outside the clouds
 package clusterdir

@@ -12,7 +12,7 @@ import (
 // RenderHCL executes a template, and formats the result. The template must pass all text of users through the function
 // "string" or "list", so that it stays text.
 func RenderHCL(source string, data any) ([]byte, error) {
-	t, err := template.New("").Funcs(template.FuncMap{"string": hclString, "list": hclList}).Parse(source)
+	t, err := template.New("").Funcs(template.FuncMap{"string": hclString, "list": HCLList}).Parse(source)
 	if err != nil {
 		return nil, err
 	}
@@ -27,7 +27,8 @@ func hclString(value string) string {
 	return string(hclwrite.TokensForValue(cty.StringVal(value)).Bytes())
 }
 
-func hclList(values []string) string {
+// HCLList returns a list of strings as HCL.
+func HCLList(values []string) string {
 	var quoted []string
 	for _, value := range values {
 		quoted = append(quoted, hclString(value))

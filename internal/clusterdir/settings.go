@@ -35,8 +35,6 @@ type Settings struct {
 	Server   string // "vault" or "openbao"
 	Nodes    int
 	Holders  keyshares.Roster
-	// These are public keys: of the first administrator, of [BackupKey], and of [RecoveryKey].
-	Provisioner, BackupRecipient, RecoveryRecipient string
 	// Adopted is the node.hcl that adopt has written for an existing cluster, which then gets no bootstrap. It may be nil.
 	Adopted []byte
 	// Parameters are those of the image that an existing cluster requires.

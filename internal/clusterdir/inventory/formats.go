@@ -36,7 +36,7 @@ func formats(dir string) map[string]hclfile.Format {
 		return filepath.Join(dir, text), nil
 	}
 	all := map[string]func(string) (string, error){
-		"path": path, "mac": mac, "host": host, "network": network, "bmc": redfish.ParseAddress,
+		"path": path, "mac": mac, "host": host, "address": nodeAddress, "network": network, "bmc": redfish.ParseAddress,
 		"fingerprint": func(text string) (string, error) { return text, redfish.CheckFingerprint(text) },
 		"disk": func(text string) (string, error) {
 			_, err := datadisk.ParseSelector(text)
@@ -100,6 +100,18 @@ func host(text string) (string, error) {
 		return "", hints.With(fmt.Errorf("%q is not a host", text), "write a name or an IP address, without a port")
 	}
 	return strings.ToLower(text), nil
+}
+
+// nodeAddress is a host, or an IP address with the length of its network.
+func nodeAddress(text string) (string, error) {
+	prefix, err := netip.ParsePrefix(text)
+	if err != nil {
+		return host(text)
+	}
+	if prefix.Bits() == 0 || !prefix.Addr().IsGlobalUnicast() {
+		return "", hints.With(fmt.Errorf("%q is not the address of a machine in its network", text), `write it as "10.1.0.11/24"`)
+	}
+	return prefix.String(), nil
 }
 
 func network(text string) (string, error) {

@@ -5,6 +5,7 @@ package inventory
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -27,12 +28,16 @@ type Inventory struct {
 	Disk           string     `hcl:"disk,optional" format:"disk"`
 	Credentials    []string   `hcl:"credentials,optional" format:"credential"`
 	InstallNetwork string     `hcl:"install_network,optional" oneof:"dhcp node"`
+	AdmitOperators bool       `hcl:"admit_operators,optional"`
 	BootServer     BootServer `hcl:"boot_server,block" absent:"empty"`
 	BMC            Settings   `hcl:"bmc,block" absent:"empty"`
 	Node           *Part      `hcl:"node,block" syntax:"foreign"`
 	Machines       []Machine  `hcl:"machine,block" min:"1"`
 
-	// Adjust changes each node.hcl before [Inventory.Check] checks it. It may be nil.
+	// Complete adds the derived settings to the node.hcl of the machine with an index. It also returns for each line its
+	// number in the stated text. It is nil outside the directory of a cluster.
+	Complete func(index int, stated []byte) (nodeHCL []byte, origins []int)
+	// Adjust then changes each node.hcl before [Inventory.Check] checks it. It may be nil.
 	Adjust func(nodeHCL []byte) []byte
 
 	Path string // of the file
@@ -58,13 +63,16 @@ type Machine struct {
 	Name           string   `hcl:"name,label"`
 	MAC            string   `hcl:"mac" format:"mac"`
 	Disk           string   `hcl:"disk,optional" format:"disk"`
-	Address        string   `hcl:"address,optional" format:"host"` // of the running node; [Inventory.Check] sets its default
+	Address        string   `hcl:"address,optional" format:"address"` // of the running node; [Inventory.Check] sets its default
 	Serial         string   `hcl:"serial,optional"`
 	InstallNetwork string   `hcl:"install_network,optional" oneof:"dhcp node"`
 	InstallFrom    []string `hcl:"install_from,optional" format:"network"`
 	Credentials    []string `hcl:"credentials,optional" format:"credential"`
 	BMC            *BMC     `hcl:"bmc,block"` // nil: somebody switches the machine on by hand
 	Node           *Part    `hcl:"node,block" syntax:"foreign"`
+
+	// Prefix is the address with the length of its network. It is invalid if the block gives no length.
+	Prefix netip.Prefix
 
 	// [Inventory.Check] sets these.
 	NodeHCL    []byte
@@ -97,11 +105,15 @@ func Parse(path string, content []byte) (*Inventory, error) {
 	for i, at := range file.Blocks("machine") {
 		m := &inv.Machines[i]
 		m.at = at
+		if prefix, err := netip.ParsePrefix(m.Address); err == nil {
+			m.Prefix = prefix
+			m.Address = prefix.Addr().String()
+		}
 		if !isMachineName(m.Name) {
 			at.Fail(at.Start(), "use up to 63 lower-case letters, digits, dots and dashes", "invalid machine name %q", m.Name)
 		}
 		if other := names.add(m.Name, m); other != nil {
-			at.Fail(at.Start(), "rename one of them", "line %d has a machine %q already", other.line(), m.Name)
+			at.Fail(at.Start(), "rename one of them", "line %d has a machine %q already", other.Line(), m.Name)
 		}
 		if other := macs.add(m.MAC, m); other != nil {
 			at.Fail(at.Key("mac"), "each machine needs the address of its own port", "%s has the same mac", other.Name)
@@ -125,7 +137,13 @@ func Parse(path string, content []byte) (*Inventory, error) {
 	return inv, nil
 }
 
-func (m *Machine) line() int { return m.at.Start().Start.Line }
+// NeedsDirectory reports whether the file relies on settings that are derived only in the directory of a cluster.
+func (inv *Inventory) NeedsDirectory() bool {
+	return inv.AdmitOperators || slices.ContainsFunc(inv.Machines, func(m Machine) bool { return m.Prefix.IsValid() })
+}
+
+// Line returns the line at which the machine's block begins.
+func (m *Machine) Line() int { return m.at.Start().Start.Line }
 
 // unique finds values that two machines have.
 type unique map[string]*Machine

@@ -40,8 +40,6 @@ const (
 type Set struct {
 	// Files contain no private key in clear. Their names are relative to the directory.
 	Files map[string][]byte
-	// These are the public halves of [clusterdir.BackupKey] and [clusterdir.RecoveryKey].
-	BackupRecipient, RecoveryRecipient string
 
 	key keyfile.Key
 }
@@ -56,15 +54,9 @@ func Make(cluster string, people []Person, root *pki.Pair) (*Set, error) {
 	if err := s.addPeople(cluster, people); err != nil {
 		return nil, err
 	}
-	s.BackupRecipient, err = s.addAgeKey(clusterdir.BackupKey)
-	if err != nil {
-		return nil, err
-	}
-	s.RecoveryRecipient, err = s.addAgeKey(clusterdir.RecoveryKey)
-	if err != nil {
-		return nil, err
-	}
 	return s, errors.Join(
+		s.addAgeKey(clusterdir.BackupKey, clusterdir.BackupPublicKey),
+		s.addAgeKey(clusterdir.RecoveryKey, clusterdir.RecoveryPublicKey),
 		s.addRoot(cluster, root),
 		s.addEd25519(clusterdir.SigningKey, clusterdir.SigningPublicKey),
 		s.addEd25519(clusterdir.SeedKey, clusterdir.SeedPublicKey),
@@ -162,12 +154,13 @@ func (s *Set) addPeople(cluster string, listed []Person) error {
 	return err
 }
 
-func (s *Set) addAgeKey(name string) (recipient string, err error) {
+func (s *Set) addAgeKey(private, public string) error {
 	key, err := age.GenerateX25519Identity()
 	if err != nil {
-		return "", err
+		return err
 	}
-	return key.Recipient().String(), s.AddSecret(name, []byte(key.String()+"\n"))
+	s.Files[public] = Recipients{Present: key.Recipient().String()}.File()
+	return s.AddSecret(private, []byte(key.String()+"\n"))
 }
 
 func (s *Set) addPrivateKey(name string, key crypto.Signer) error {

@@ -52,7 +52,7 @@ func merge(into, from *hclwrite.Body) {
 	var further []*hclwrite.Block
 	for _, block := range from.Blocks() {
 		same := into.FirstMatchingBlock(block.Type(), block.Labels())
-		if same == nil || block.Type() == "leader" {
+		if same == nil {
 			further = append(further, block)
 			continue
 		}

@@ -48,7 +48,7 @@ func checkPort(m inventory.Machine) error {
 		return nil
 	}
 	port := network.Ethernets[0]
-	isFromInit := port.ID == "main" && port.Match != nil && port.Match.MACAddress != ""
+	isFromInit := port.ID == mainInterface && port.Match != nil && port.Match.MACAddress != ""
 	if isFromInit && port.Match.MACAddress != m.MAC {
 		return hints.With(fmt.Errorf("mac is %s, but its only port has the macaddress %s", m.MAC, port.Match.MACAddress),
 			`correct one of them; if the node is meant to use another port, give the ethernet block another label than "main"`)

@@ -7,8 +7,11 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"strings"
+
+	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -48,31 +51,14 @@ type draft struct {
 	DNS, NTP                     []string
 	Gateway                      string
 	Store                        *store
-	Logins                       []login
 	// Merged replaces the usual shared part for an existing cluster.
 	Merged string
 }
 
-type login struct{ Role, Policy, Names string }
-
 type machineDraft struct {
 	Hardware
-	All        *draft
-	Name       string
-	Address    netip.Prefix
-	Bootstraps bool
-}
-
-func (m machineDraft) at(port uint16) string {
-	return netip.AddrPortFrom(m.Address.Addr(), port).String()
-}
-
-// API returns the node's api_addr.
-func (m machineDraft) API() string { return "https://" + m.at(APIPort(m.All.Parameters)) }
-
-// Raft returns the node's cluster_addr.
-func (m machineDraft) Raft() string {
-	return "https://" + m.at(port(m.All.Parameters, "cluster_port", 8201))
+	Name    string
+	Address netip.Prefix
 }
 
 // Draft returns an inventory whose machines are called CLUSTER-1, CLUSTER-2 and so on.
@@ -81,12 +67,12 @@ func Draft(s clusterdir.Settings, layout Layout) (clusterdir.Draft, error) {
 	if err != nil {
 		return clusterdir.Draft{}, err
 	}
+	if err := d.check(); err != nil {
+		return clusterdir.Draft{}, err
+	}
 	var agents []string
 	for _, m := range d.Machines {
-		if err := m.check(); err != nil {
-			return clusterdir.Draft{}, err
-		}
-		agents = append(agents, `"`+m.at(9810)+`"`)
+		agents = append(agents, net.JoinHostPort(m.Address.Addr().String(), agentPort))
 	}
 	file, err := render("file", d)
 	if err != nil {
@@ -96,7 +82,7 @@ func Draft(s clusterdir.Settings, layout Layout) (clusterdir.Draft, error) {
 		Files:     map[string][]byte{layout.File: file},
 		Secrets:   map[string][]byte{},
 		NodeNames: append([]string{s.Hostname}, d.Networks...),
-		Discovery: "static_configs:\n  - targets: [" + strings.Join(agents, ", ") + "]\n",
+		Discovery: discovery(agents),
 		Image:     layout.Image,
 	}
 	if d.Store != nil {
@@ -104,7 +90,7 @@ func Draft(s clusterdir.Settings, layout Layout) (clusterdir.Draft, error) {
 		result.Secrets[clusterdir.KeysDir+"/backup-secret.age"] = []byte(s.Answer(secretKeyFlag) + "\n")
 	}
 	if d.Gateway == "" && !layout.HasDHCP {
-		result.Advice = append(result.Advice, "Have your DHCP server give each machine the address of its api_addr in "+layout.File+".")
+		result.Advice = append(result.Advice, "Have your DHCP server give each machine the address of its block in "+layout.File+".")
 	}
 	return result, nil
 }
@@ -117,16 +103,12 @@ func newDraft(s clusterdir.Settings, layout Layout) (*draft, error) {
 	d := &draft{
 		Settings:  s,
 		Layout:    layout,
-		Clients:   unique(s.Answers[ClientsFlag], s.Answers[OperatorsFlag]),
+		Clients:   unique(s.Answers[ClientsFlag]),
 		Operators: unique(s.Answers[OperatorsFlag]),
 		Networks:  nodeNetworks(s),
 		DNS:       s.Answers[DNSFlag],
 		NTP:       s.Answers[NTPFlag],
 		Gateway:   s.Answer(GatewayFlag),
-		Logins: []login{
-			{clusterdir.AdminLogin, "admin", "*." + clusterdir.AdminDomain},
-			{clusterdir.BreakGlassLogin, "break-glass", "*." + clusterdir.BreakGlassDomain},
-		},
 	}
 	cannotResolve := d.Gateway != "" && len(d.DNS) == 0
 	if cannotResolve && (len(d.NTP) == 0 || checkAddress(d.NTP[0]) != nil) {
@@ -142,8 +124,8 @@ func newDraft(s clusterdir.Settings, layout Layout) (*draft, error) {
 		d.Store.Region = s.Answer(regionFlag)
 	}
 	for i, address := range all {
-		d.Machines = append(d.Machines, machineDraft{Hardware: layout.Hardware[i], All: d, Address: address,
-			Name: fmt.Sprintf("%s-%d", s.Cluster, i+1), Bootstraps: i == 0 && s.Adopted == nil})
+		d.Machines = append(d.Machines, machineDraft{Hardware: layout.Hardware[i], Address: address,
+			Name: fmt.Sprintf("%s-%d", s.Cluster, i+1)})
 	}
 	if s.Adopted != nil {
 		d.Merged, err = d.adoptedShared()
@@ -152,21 +134,37 @@ func newDraft(s clusterdir.Settings, layout Layout) (*draft, error) {
 }
 
 // check finds the mistakes that no single answer shows, such as a gateway in another network.
-func (m machineDraft) check() error {
-	if m.MAC == Placeholder {
-		m.MAC = "02:00:00:00:00:01"
-	}
-	content, err := render("node", m)
+func (d *draft) check() error {
+	shared, err := render("shared", d)
 	if err != nil {
 		return err
 	}
-	image := node.ImageOf(m.All.Server, m.All.Parameters)
-	image.Bounds = nil // The defaults of the parameters are not known here.
-	_, err = node.Parse("node.hcl", content, image)
-	if mistakes, ok := errors.AsType[node.ConfigErrors](err); ok {
-		return fmt.Errorf("the settings do not fit together for %s: %s", m.Name, mistakes[0].Problem)
+	key, err := age.GenerateX25519Identity()
+	if err != nil {
+		return err
 	}
-	return err
+	sample := derivation{adopted: d.Adopted != nil, admitsOperators: true}
+	sample.keys.Backup.Present = key.Recipient().String()
+	sample.keys.Recovery = sample.keys.Backup
+	for _, machine := range d.Machines {
+		mac := strings.Replace(machine.MAC, Placeholder, "02:00:00:00:00:01", 1)
+		m := newMember(machine.Name, mac, machine.Address.Addr().String(), d.Parameters)
+		m.prefix = machine.Address
+		sample.members = append(sample.members, m)
+	}
+	image := node.ImageOf(d.Server, d.Parameters)
+	image.Bounds = nil // The defaults of the parameters are not known here.
+	for i, m := range d.Machines {
+		content, _ := sample.complete(i, shared)
+		_, err = node.Parse("node.hcl", content, image)
+		if mistakes, ok := errors.AsType[node.ConfigErrors](err); ok {
+			return fmt.Errorf("the settings do not fit together for %s: %s", m.Name, mistakes[0].Problem)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func render(name string, data any) ([]byte, error) {

@@ -4,15 +4,15 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/node/validate"
 )
 
@@ -20,14 +20,19 @@ import (
 // first machine of any cluster can be removed.
 const adoptedMark = "# strongroom: adopted"
 
+func isAdopted(content []byte) bool { return bytes.Contains(content, []byte(adoptedMark)) }
+
 // Inventory implements [clusterdir.Provider].
 type Inventory struct {
-	// Written is the inventory as it is in the file. New machines are started from [Inventory.ForNewMachines].
+	// Written is the inventory as it was opened, without a derived bootstrap block.
+	// New machines are started from [Inventory.ForNewMachines].
 	Written *inventory.Inventory
 	Content []byte // of the file
 
-	image   validate.Image
-	joining *inventory.Inventory // without the bootstrap block
+	dir      clusterdir.Directory
+	path     string
+	image    validate.Image
+	rendered sync.Map // of *inventory.Inventory, by variant
 }
 
 // Open reads an inventory, and checks it against the image that the directory describes.
@@ -40,16 +45,19 @@ func Open(dir clusterdir.Directory, file string, image validate.Image) (*Invento
 	if err := checkFilledIn(path, content); err != nil {
 		return nil, err
 	}
-	s := &Inventory{Content: content, image: image}
-	s.Written, err = s.Parse(path, content, nil)
+	settings, err := keys.ForNodes(dir)
+	if err != nil {
+		return nil, err
+	}
+	s := &Inventory{Content: content, dir: dir, path: path, image: image}
+	s.Written, err = s.render(variant{keys: settings})
 	if err != nil {
 		return nil, err
 	}
 	if err := s.check(dir); err != nil {
 		return nil, err
 	}
-	s.joining, err = s.Parse(path, content, withoutBootstrap)
-	return s, err
+	return s, nil
 }
 
 func checkFilledIn(path string, content []byte) error {
@@ -81,32 +89,6 @@ func (s *Inventory) CheckRun(r *clusterdir.Run) error {
 	return err
 }
 
-// Parse reads and checks the content of an inventory. adjust may be nil.
-func (s *Inventory) Parse(path string, content []byte, adjust func([]byte) []byte) (*inventory.Inventory, error) {
-	inv, err := inventory.Parse(path, content)
-	if err != nil {
-		return nil, err
-	}
-	inv.Adjust = adjust
-	_, err = inv.Check(s.image)
-	return inv, err
-}
-
-// ForNewMachines returns the inventory from which this run starts machines. Once the cluster has existed, none of them can
-// initialise another one.
-func (s *Inventory) ForNewMachines(r *clusterdir.Run) (*inventory.Inventory, error) {
-	record, err := r.Dir.Record()
-	switch {
-	case err != nil:
-		return nil, err
-	case r.Options.Restore != "":
-		return s.Parse(s.Written.Path, s.Content, forRestore)
-	case record.ClusterID != "":
-		return s.joining, nil
-	}
-	return s.Written, nil
-}
-
 // Cluster implements [clusterdir.Provider].
 func (s *Inventory) Cluster() clusterdir.Cluster {
 	first := s.Written.Machines[0].Config
@@ -117,7 +99,7 @@ func (s *Inventory) Cluster() clusterdir.Cluster {
 		AuthMount:    first.Auth.Mount,
 		Seal:         s.seal(),
 		NeedsHolders: first.Seal.Type == "shamir",
-		Adopted:      bytes.Contains(s.Content, []byte(adoptedMark)),
+		Adopted:      isAdopted(s.Content),
 	}
 }
 
@@ -129,25 +111,4 @@ func (s *Inventory) Locate(context.Context, *clusterdir.Run) (clusterdir.Locatio
 		location.Names[m.Address] = m.Name
 	}
 	return location, nil
-}
-
-// NodeConfig implements [clusterdir.Provider]. The first node keeps its bootstrap block until its file changes for another reason.
-func (s *Inventory) NodeConfig(_ context.Context, r *clusterdir.Run, n clusterdir.Node) ([]byte, error) {
-	i := s.indexOf(n)
-	if i < 0 {
-		return nil, nil
-	}
-	written := s.Written.Machines[i].NodeHCL
-	if n.Answers() && n.Status.ConfigDigest == node.Digest(written) {
-		return written, nil
-	}
-	inv, err := s.ForNewMachines(r)
-	if err != nil {
-		return nil, err
-	}
-	return inv.Machines[i].NodeHCL, nil
-}
-
-func (s *Inventory) indexOf(n clusterdir.Node) int {
-	return slices.IndexFunc(s.Written.Machines, func(m inventory.Machine) bool { return m.Address == n.Host() })
 }

@@ -86,7 +86,7 @@ func (d *draft) readAdopted(directory string) (err error) {
 		return hints.With(errors.New("its node.hcl would not join the existing cluster"), "keep the join block, and remove any bootstrap block")
 	case c.Network != nil:
 		return hints.With(errors.New("its node.hcl has a network block, and each machine needs its own"),
-			"remove it, and use --gateway and --dns, or edit the machine blocks afterwards")
+			"remove it, and use --gateway and --dns, or edit the inventory afterwards")
 	}
 	d.settings.Adopted = d.adopted.NodeHCL
 	d.settings.Server = d.adopted.Server

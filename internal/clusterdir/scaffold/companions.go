@@ -8,13 +8,13 @@ import (
 	"strings"
 	"text/template"
 
-	"github.com/strongroom/strongroom/docs/monitoring"
+	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 )
 
 //go:embed *.tmpl
 var templates embed.FS
 
-// addCompanions adds the files that are for people, git and Prometheus, and that up does not read.
+// addCompanions adds the files that are for people, git and Prometheus.
 func (d *draft) addCompanions() error {
 	parsed, err := template.New("").Funcs(template.FuncMap{"item": markdownItem}).ParseFS(templates, "*.tmpl")
 	if err != nil {
@@ -22,18 +22,16 @@ func (d *draft) addCompanions() error {
 	}
 	data := struct {
 		*Result
-		Machines, Ignored, Discovery []string
+		Machines, Ignored []string
 	}{
-		Result:    d.result("."),
-		Machines:  slices.Sorted(maps.Keys(d.platform.Files)),
-		Ignored:   d.platform.Ignored,
-		Discovery: strings.Split(strings.TrimSpace(d.platform.Discovery), "\n"),
+		Result:   d.result("."),
+		Machines: slices.Sorted(maps.Keys(d.platform.Files)),
+		Ignored:  d.platform.Ignored,
 	}
 	for name, source := range map[string]string{
-		"README.md":                 "readme.tmpl",
-		".gitignore":                "gitignore.tmpl",
-		".gitattributes":            "gitattributes.tmpl",
-		"monitoring/prometheus.yml": "prometheus.tmpl",
+		"README.md":      "readme.tmpl",
+		".gitignore":     "gitignore.tmpl",
+		".gitattributes": "gitattributes.tmpl",
 	} {
 		var content bytes.Buffer
 		if err := parsed.ExecuteTemplate(&content, source, data); err != nil {
@@ -41,8 +39,9 @@ func (d *draft) addCompanions() error {
 		}
 		d.files[name] = content.Bytes()
 	}
-	d.files["monitoring/"+monitoring.RulesFile] = []byte(monitoring.Rules)
-	return nil
+	files, err := derived.Facts{Hostname: d.settings.Hostname, Discovery: d.platform.Discovery}.Monitoring()
+	maps.Copy(d.files, files)
+	return err
 }
 
 // markdownItem sets the commands of an advice apart as a block of code.

@@ -64,7 +64,7 @@ type people struct {
 
 func (p *people) all() []keys.Person { return slices.Concat(p.admins, p.holders, p.readers) }
 
-// readPeople also enters the holders and the provisioner into the settings.
+// readPeople also enters the holders into the settings.
 func readPeople(s *clusterdir.Settings, identity *holder.Identity) (*people, error) {
 	var wrong []error
 	read := func(flag string, role operator.Role) (list []keys.Person) {
@@ -100,7 +100,6 @@ func readPeople(s *clusterdir.Settings, identity *holder.Identity) (*people, err
 	if err := cmp.Or(checked.Validate(), p.completeAdmins(s.Holders)); err != nil {
 		return nil, err
 	}
-	s.Provisioner = p.admins[0].Key
 	return p, nil
 }
 

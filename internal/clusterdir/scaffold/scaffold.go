@@ -104,9 +104,8 @@ func (d *draft) makeKeys() (*keys.Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	d.settings.BackupRecipient = set.BackupRecipient
-	d.settings.RecoveryRecipient = set.RecoveryRecipient
 	if d.adopted == nil {
+		set.SetThreshold(d.settings.Holders.Threshold)
 		return set, nil
 	}
 	return set, errors.Join(d.trustOldCA(set), d.addCredentials(set))

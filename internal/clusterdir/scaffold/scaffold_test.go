@@ -105,7 +105,8 @@ func TestUserWithoutAKeyGetsALabWhoseKeysAllWork(t *testing.T) {
 	must.Get(pki.OpenOperators("prod/keys"))
 	must.Get(holder.NewIdentity(r.Dir.Path(clusterdir.RecoveryKey), nil).Keys())
 	backup := must.Get(snapshot.ReadIdentities(r.Dir.Path(clusterdir.BackupKey)))[0].(*age.X25519Identity)
-	if !bytes.Contains(must.Get(os.ReadFile("prod/lab.hcl")), []byte(backup.Recipient().String())) {
+	site := must.Get(machines.Open(r.Dir, "lab.hcl", must.Get(bake.Expected(r.Dir))))
+	if !bytes.Contains(site.Written.Machines[0].NodeHCL, []byte(backup.Recipient().String())) {
 		t.Error("the backups are encrypted to another key")
 	}
 	if out, err := exec.Command("promtool", "check", "config", "prod/monitoring/prometheus.yml").CombinedOutput(); err != nil {

@@ -104,9 +104,6 @@ func (s *story) describeWith(flags string) {
 		s.machines = append(s.machines, m)
 		s.alice.edits(inventory, `mac += "<fill in>"`, fmt.Sprintf("mac = %q", m.mac))
 		s.alice.edits(inventory, `\baddress += "<fill in>"`, fmt.Sprintf("address = %q\n    fingerprint = %q", m.bmc, m.fingerprint))
-		if strings.Contains(s.alice.reads(inventory), "macaddress") {
-			s.alice.edits(inventory, `macaddress += "<fill in>"`, fmt.Sprintf("macaddress = %q", m.mac))
-		}
 	}
 	s.adapt(s.alice)
 }

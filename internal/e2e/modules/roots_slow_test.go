@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	awsplatform "github.com/strongroom/strongroom/internal/platform/aws"
 	azureplatform "github.com/strongroom/strongroom/internal/platform/azure"
@@ -27,12 +26,7 @@ func (c mockedCloud) writtenRoot(t *testing.T, platform scalinggroup.Cloud, answ
 	if w == nil {
 		return nil
 	}
-	key := func(quoted string) string { return strings.Trim(quoted, `"`) }
-	settings := clusterdir.Settings{
-		Cluster: "vault-prod", Hostname: "vault.example.net", Nodes: 3, Provisioner: key(carol) + " ${a comment}", BackupRecipient: key(bob),
-		Holders: keyshares.Roster{Threshold: 2, Holders: []keyshares.Holder{{Name: "alice", Key: key(alice)}, {Name: "carol", Key: key(carol) + " c@d"}}},
-		Answers: map[string][]string{},
-	}
+	settings := clusterdir.Settings{Cluster: "vault-prod", Hostname: "vault.example.net", Nodes: 3, Answers: map[string][]string{}}
 	for _, q := range platform.Questions() {
 		answer := cmp.Or(answers[q.Flag], "10.0.0.0/8")
 		must.NoError(t, q.Check(answer))
@@ -53,7 +47,9 @@ func (c mockedCloud) writtenRoot(t *testing.T, platform scalinggroup.Cloud, answ
 func (c mockedCloud) planRoot(t *testing.T, w *terraform.Workspace, image, secret string) (add, remove string) {
 	mocks, _, _ := strings.Cut(read(w, "../../modules/"+c.name+"/tests/plan.tftest.hcl"), "\nvariables {")
 	w.Write("cluster.tftest.hcl", mocks+`run "new" { command = plan }`)
-	w.Write("terraform.tfvars", fmt.Sprintf("up = { image = %q, tls_secret = %q, bootstrap = true, restore = false }", image, secret))
+	w.Write("terraform.tfvars", fmt.Sprintf("up = { image = %q, tls_secret = %q, bootstrap = true, restore = false, "+
+		"threshold = 2, key_holders = { alice = %s, carol = %s }, provisioner = %[4]s, backup_recipients = [%s], operator_revoked = [] }",
+		image, secret, alice, carol, bob))
 	plans, failures := runTests(w)
 	if failures != "" {
 		t.Fatal(failures)

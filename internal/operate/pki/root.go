@@ -102,7 +102,7 @@ func OpenRoot(dir string) (*Root, error) {
 		return nil, hints.With(fmt.Errorf("cannot use the CA in %s: %w", dir, err),
 			"give the cluster a root CA of its own: docs/guides/certificates.md#change-the-root-ca")
 	}
-	nodes, err := readScope(dir)
+	nodes, err := ReadScope(dir)
 	if err != nil {
 		return nil, err
 	}

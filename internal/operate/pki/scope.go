@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/names"
+	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
 )
 
@@ -140,7 +141,8 @@ const scopeHeading = `# The domains and networks that the certificates of nodes 
 # Keep the names of people outside. After a change, run imagebuild certificate sign.
 `
 
-func readScope(dir string) (Scope, error) {
+// ReadScope reads [ScopeFile] in the directory of a CA.
+func ReadScope(dir string) (Scope, error) {
 	path := filepath.Join(dir, ScopeFile)
 	content, err := text.ReadFileUpTo(path, 16<<10)
 	if err != nil {
@@ -184,7 +186,7 @@ func (s Scope) write(dir string) error {
 	if !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	stored, err := readScope(dir)
+	stored, err := ReadScope(dir)
 	if err != nil {
 		return err
 	}

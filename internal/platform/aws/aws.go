@@ -47,8 +47,8 @@ func Platform() scalinggroup.Cloud {
 		Template:     template,
 		CheckCluster: scalinggroup.Matches(`[a-z0-9-]{3,32}`, "have 3 to 32 lower-case letters, digits and dashes"),
 		CheckHolder:  scalinggroup.Matches(`[\w.-]+`, "consist of letters, digits, dots, dashes and underscores"),
-		Discovery: func(s clusterdir.Settings) string {
-			return fmt.Sprintf(discovery, s.Answer(scalinggroup.RegionFlag), s.Cluster)
+		Discovery: func(root *scalinggroup.Root) string {
+			return fmt.Sprintf(discovery, root.Text("aws.region"), root.Text("name"))
 		},
 		Image: clusterdir.ImageDraft{
 			Formats: []string{"raw"}, SecureBoot: true,

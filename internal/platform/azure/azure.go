@@ -58,8 +58,8 @@ func Platform() scalinggroup.Cloud {
 		CheckCluster: scalinggroup.Matches(`[a-z][a-z0-9-]{1,18}`, "begin with a letter and have 2 to 19 characters"),
 		CheckHolder:  scalinggroup.Matches(`[A-Za-z0-9-]+`, "consist of letters, digits and dashes"),
 		CheckAnswers: checkZone,
-		Discovery: func(s clusterdir.Settings) string {
-			return fmt.Sprintf(discovery, s.Answer(scalinggroup.AccountFlag), s.Answer(groupFlag))
+		Discovery: func(root *scalinggroup.Root) string {
+			return fmt.Sprintf(discovery, root.Text("azurerm.subscription_id"), root.Text("resource_group"))
 		},
 		Image: clusterdir.ImageDraft{
 			Formats:    []string{"vhd"},

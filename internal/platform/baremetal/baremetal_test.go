@@ -8,11 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"filippo.io/age"
-
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/signature"
-	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
@@ -28,10 +25,7 @@ import (
 // The steps run against BMCs and nodes in internal/e2e/life. These tests connect to nothing.
 
 func settings() clusterdir.Settings {
-	key := must.Get(age.GenerateX25519Identity()).Recipient().String()
 	s := clusterdir.Settings{Cluster: "prod", Hostname: "vault.example.net", Server: "vault", Nodes: 3,
-		Holders:     keyshares.Roster{Threshold: 1, Holders: []keyshares.Holder{{Name: "alice", Key: key}}},
-		Provisioner: key, BackupRecipient: key, RecoveryRecipient: key,
 		Answers: map[string][]string{
 			"node-address": {"192.0.2.11/24"}, "gateway": {"192.0.2.1"}, "dns": {"192.0.2.2"},
 			"clients": {"198.51.100.0/24"}, "operators": {"192.0.2.5"}, installHostFlag: {"192.0.2.5"},
@@ -57,6 +51,7 @@ func newDirectory(t *testing.T, s clusterdir.Settings) clusterdir.Directory {
 	dir := clusterdir.Directory(t.TempDir())
 	draft := must.Get(Platform{}.Draft(s))
 	maps.Copy(draft.Files, must.Get(bake.Draft(s, draft.Image)))
+	platformtest.AddPublicKeys(draft.Files)
 	draft.Files[clusterdir.SeedPublicKey] = must.Get(signature.PublicPEM(must.Get(nodekey.New()).Public()))
 	for name, content := range draft.Files {
 		write(t, dir, name, content)
@@ -121,7 +116,16 @@ func TestHalfEditedInventoryIsRefused(t *testing.T) {
 	requireError(t, err, "replace <fill in> in these lines")
 
 	dir := newDirectory(t, settings())
-	write(t, dir, inventoryFile, []byte(strings.Replace(string(open(dir).Content), ":00:02", ":00:22", 1)))
+	const ownPort = `:00:22"
+node {
+  network {
+    ethernet "main" {
+      match { macaddress = "02:00:00:00:00:02" }
+      dhcp4 = true
+    }
+  }
+}`
+	write(t, dir, inventoryFile, []byte(strings.Replace(string(open(dir).Content), `:00:02"`, ownPort, 1)))
 	_, err = Platform{}.Open(dir)
 	requireError(t, err, "prod-2: mac is 02:00:00:00:00:22")
 }
@@ -129,11 +133,12 @@ func TestHalfEditedInventoryIsRefused(t *testing.T) {
 // installedRack returns a directory whose three machines serve.
 func installedRack(t *testing.T) (*clusterdir.Run, clusterdir.View) {
 	r := &clusterdir.Run{Dir: newDirectory(t, settings())}
+	first := must.Get(open(r.Dir).ForNewMachines(r))
 	must.NoError(t, r.Dir.UpdateRecord(func(record *clusterdir.Record) { record.ClusterID = "id" }))
 	p := driver{provider: open(r.Dir), run: r}
 	members := &operator.Members{Current: true}
 	var v clusterdir.View
-	for _, m := range p.Written.Machines {
+	for _, m := range first.Machines {
 		write(t, r.Dir, "rack.state/"+m.Name+".json", fmt.Appendf(nil, `{"stage": "installed", "mac": %q}`, m.MAC))
 		must.NoError(t, p.rememberBlocks(m.Name))
 		members.List = append(members.List, operator.Member{NodeID: m.Name, Host: m.Address})

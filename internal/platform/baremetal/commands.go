@@ -1,11 +1,15 @@
 package baremetal
 
 import (
+	"cmp"
 	"fmt"
+	"path/filepath"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
 	"github.com/strongroom/strongroom/internal/node/validate"
@@ -28,7 +32,14 @@ func Rack(dir clusterdir.Directory, lenient []validate.Phase) (*rack.Rack, error
 	if err != nil {
 		return nil, err
 	}
-	current, err := written.ForNewMachines(&clusterdir.Run{Dir: dir})
+	run := &clusterdir.Run{Dir: dir, Provider: written}
+	if startsNodes := !slices.Contains(lenient, validate.EveryBoot); startsNodes {
+		differences, err := derived.Compare(run, clusterdir.View{})
+		if err := cmp.Or(err, differences.Blocked()); err != nil {
+			return nil, err
+		}
+	}
+	current, err := written.ForNewMachines(run)
 	if err != nil {
 		return nil, err
 	}
@@ -43,4 +54,16 @@ func UncheckedRack(dir clusterdir.Directory, limits rack.Limits) *rack.Rack {
 		return nil
 	}
 	return &rack.Rack{Inventory: inv, Limits: limits}
+}
+
+// DirectoryOf returns the directory of a cluster whose inventory is incomplete without it, or "".
+func DirectoryOf(path string) clusterdir.Directory {
+	if filepath.Base(path) != inventoryFile || !clusterdir.Is(filepath.Dir(path)) {
+		return ""
+	}
+	inv, err := inventory.Load(path)
+	if err != nil || !inv.NeedsDirectory() {
+		return ""
+	}
+	return clusterdir.Directory(filepath.Dir(path))
 }

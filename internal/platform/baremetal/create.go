@@ -71,6 +71,11 @@ func (p *driver) upStep(format string, names []string, installs bool) clusterdir
 		if err := p.rememberBlocks(names...); err != nil {
 			return err
 		}
+		if installs {
+			if err := p.RecordSeeds(hardware.Inventory, names...); err != nil {
+				return err
+			}
+		}
 		return hardware.Up(ctx, rack.Selection{Names: names})
 	}}
 }

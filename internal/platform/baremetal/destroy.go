@@ -2,6 +2,7 @@ package baremetal
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -101,7 +102,7 @@ func (p *driver) eraseStep(title string, e rack.Erasure, former ...inventory.Mac
 			return err
 		}
 		if e.Replace {
-			return p.rememberBlocks(e.Name)
+			return errors.Join(p.rememberBlocks(e.Name), p.RecordSeeds(hardware.Inventory, e.Name))
 		}
 		return p.forgetBlock(e.Name)
 	}}

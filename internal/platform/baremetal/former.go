@@ -71,7 +71,7 @@ func (p *driver) readBlock(name string) (*inventory.Machine, error) {
 	if err != nil {
 		return nil, err
 	}
-	inv, err := p.Parse(p.Written.Path, content, nil)
+	inv, err := p.Earlier(content)
 	if err != nil {
 		return nil, err
 	}

@@ -56,6 +56,9 @@ func (s provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.View
 		listed := platform.FromInventory(m, v)
 		listed.MayHaveData = rack.HasSecrets(wanted, m.Name)
 		listed.Problem = p.checkHardware(m)
+		if listed.MayHaveData {
+			listed.Problem = errors.Join(listed.Problem, s.CheckSeed(r, v, m))
+		}
 		listing.Machines = append(listing.Machines, listed)
 	}
 	if r.Options.Restore != "" {

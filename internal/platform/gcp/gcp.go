@@ -62,11 +62,16 @@ func checkCluster(name string) error {
 	return checkForm(name)
 }
 
-func discovery(s clusterdir.Settings) string {
-	config := "gce_sd_configs: # one entry for each zone of the region; correct their letters if they differ\n"
-	for _, zone := range []string{"-a", "-b", "-c"} {
+func discovery(root *scalinggroup.Root) string {
+	config := "gce_sd_configs: # one entry for each zone; if their letters differ, correct them and delete the first line\n"
+	region := root.Text("region")
+	zones := []string{region + "-a", region + "-b", region + "-c"}
+	if root.Has("zones") {
+		zones = root.List("zones")
+	}
+	for _, zone := range zones {
 		config += fmt.Sprintf("  - {project: %q, zone: %q, port: 9810, filter: %q}\n",
-			s.Answer(scalinggroup.AccountFlag), s.Answer(scalinggroup.RegionFlag)+zone, "name eq "+s.Cluster+"-[a-z0-9]{4}")
+			root.Text("project"), zone, "name eq "+root.Text("name")+"-[a-z0-9]{4}")
 	}
 	return config
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
+	"github.com/strongroom/strongroom/internal/clusterdir/machines"
 	"github.com/strongroom/strongroom/internal/platform/lab/container"
 	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
 	"github.com/strongroom/strongroom/internal/platform/vm"
@@ -66,7 +67,7 @@ func (l Lab) Remove(ctx context.Context) error {
 		return err
 	}
 	tickets, _ := fs.Glob(os.DirFS(string(l.dir)), vm.TicketFiles) // The pattern is valid.
-	for _, name := range append(tickets, backups.ProgressFile, stateDir) {
+	for _, name := range append(tickets, backups.ProgressFile, machines.FounderFile, stateDir) {
 		if err := container.RemoveAll(ctx, l.dir.Path(name)); err != nil {
 			return err
 		}

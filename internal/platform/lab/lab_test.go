@@ -11,16 +11,14 @@ import (
 	"testing"
 	"time"
 
-	"filippo.io/age"
-
 	"github.com/strongroom/strongroom/internal/base/signature"
-	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/reconcile"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
 	"github.com/strongroom/strongroom/internal/testkit/must"
+	"github.com/strongroom/strongroom/internal/testkit/platformtest"
 )
 
 func write(t *testing.T, dir clusterdir.Directory, name string, content []byte) {
@@ -32,12 +30,10 @@ func newDirectory(t *testing.T) clusterdir.Directory { return newDirectoryOf(t, 
 
 func newDirectoryOf(t *testing.T, p clusterdir.Platform) clusterdir.Directory {
 	dir := clusterdir.Directory(t.TempDir())
-	key := must.Get(age.GenerateX25519Identity()).Recipient().String()
-	s := clusterdir.Settings{Cluster: "try", Hostname: "vault.lab", Server: "vault", Nodes: 3,
-		Holders:     keyshares.Roster{Threshold: 1, Holders: []keyshares.Holder{{Name: "owner", Key: key}}},
-		Provisioner: key, BackupRecipient: key, RecoveryRecipient: key}
+	s := clusterdir.Settings{Cluster: "try", Hostname: "vault.lab", Server: "vault", Nodes: 3}
 	draft := must.Get(p.Draft(s))
 	maps.Copy(draft.Files, must.Get(bake.Draft(s, draft.Image)))
+	platformtest.AddPublicKeys(draft.Files)
 	draft.Files[clusterdir.SeedPublicKey] = must.Get(signature.PublicPEM(must.Get(nodekey.New()).Public()))
 	for name, content := range draft.Files {
 		write(t, dir, name, content)
@@ -122,7 +118,7 @@ func TestProfileOfTheOtherKindOfMachinesIsRefusedBeforeABake(t *testing.T) {
 func TestContainerWithANetworkBlockIsRefused(t *testing.T) {
 	dir := newDirectoryOf(t, Containers{})
 	content := must.Get(os.ReadFile(dir.Path(containersFile)))
-	write(t, dir, containersFile, bytes.Replace(content, []byte("api_addr "), []byte("network { hostname = \"a\" }\napi_addr "), 1))
+	write(t, dir, containersFile, bytes.Replace(content, []byte("firewall {"), []byte("network { hostname = \"a\" }\nfirewall {"), 1))
 	if _, err := (Containers{}).Open(dir); !strings.Contains(fmt.Sprint(err), "try-1: a container cannot have a network block") {
 		t.Errorf("got %v", err)
 	}

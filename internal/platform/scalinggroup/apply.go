@@ -2,13 +2,13 @@ package scalinggroup
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 )
 
 const (
@@ -33,7 +33,11 @@ func (p *driver) apply(ctx context.Context) error {
 	if err != nil || seen.matches(wanted) {
 		return err
 	}
-	if err := p.prepareApply(ctx, seen, wanted); err != nil {
+	first, err := p.firstShares(seen.record, wanted.Bootstrap)
+	if err != nil {
+		return err
+	}
+	if err := p.prepareApply(ctx, seen, wanted, first); err != nil {
 		return err
 	}
 	defer os.Remove(p.dir.Path(planFile))
@@ -49,6 +53,7 @@ func (p *driver) apply(ctx context.Context) error {
 	}
 	err = p.updateRecord(ctx, func(n *record) {
 		n.Applied = wanted
+		n.FirstShares = first
 		n.Unfinished = true
 	})
 	if err != nil {
@@ -70,8 +75,11 @@ func (p *driver) checkUnchanged(ctx context.Context, before accountState, wanted
 	if err != nil {
 		return err
 	}
+	inputs, err := p.inputs(root)
 	switch {
-	case root.inputs(p.cloud.Name()) != wanted.Inputs, root.values[sizeArgument] != float64(p.cluster.Size):
+	case err != nil:
+		return err
+	case inputs != wanted.Inputs, root.values[sizeArgument] != float64(p.cluster.Size):
 		return fmt.Errorf("%s has changed while up was running", p.dir.Path(RootFile))
 	case now.Applied != before.Applied, now.RootHash != wanted.RootHash:
 		return errors.New("another run of up is changing the account")
@@ -81,7 +89,7 @@ func (p *driver) checkUnchanged(ctx context.Context, before accountState, wanted
 	return nil
 }
 
-func (p *driver) prepareApply(ctx context.Context, seen accountState, wanted target) error {
+func (p *driver) prepareApply(ctx context.Context, seen accountState, wanted target, first keys.FirstShares) error {
 	if err := p.checkUnchanged(ctx, seen, wanted); err != nil {
 		return err
 	}
@@ -90,13 +98,7 @@ func (p *driver) prepareApply(ctx context.Context, seen accountState, wanted tar
 		return hints.With(errors.New("the last apply could not save Terraform's state"),
 			"run terraform state push errored.tfstate in the directory, and then delete that file")
 	}
-	variables, err := json.Marshal(map[string]any{"up": map[string]any{
-		"image": seen.ImageID, "tls_secret": seen.Secret, "bootstrap": wanted.Bootstrap, "restore": wanted.Restore,
-	}})
-	if err != nil {
-		return err
-	}
-	if err := writeFile(p.dir, variablesFile, variables); err != nil {
+	if err := p.writeVariables(seen.record, wanted, first); err != nil {
 		return err
 	}
 	if err := p.terraform.connect(ctx); err != nil {

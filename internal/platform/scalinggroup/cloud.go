@@ -31,7 +31,7 @@ type Cloud struct {
 	CheckCluster, CheckHolder func(name string) error
 	// CheckAnswers finds what the module would refuse only after the image is published. It may be nil.
 	CheckAnswers func(clusterdir.Settings) error
-	Discovery    func(clusterdir.Settings) string
+	Discovery    func(*Root) string
 	// Image has one format.
 	Image clusterdir.ImageDraft
 

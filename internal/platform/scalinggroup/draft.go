@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/base/agekey"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform"
@@ -39,7 +38,6 @@ type rootData struct {
 	Source, OperatorCA, Admins, BreakGlass string
 	// Unique keeps two directories from sharing a store, and others from taking its name first.
 	Unique string
-	Keys   map[string]string // of the holders
 }
 
 // Parts splits an answer at its slashes.
@@ -50,14 +48,10 @@ func (c Cloud) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
 	if err := c.checkSettings(s); err != nil {
 		return clusterdir.Draft{}, err
 	}
-	s.Provisioner = agekey.Bare(s.Provisioner)
 	data := rootData{
 		Settings: s, Source: c.source(), OperatorCA: "file:" + operatorCA,
 		Admins: "*." + clusterdir.AdminDomain, BreakGlass: "*." + clusterdir.BreakGlassDomain,
-		Unique: strings.ToLower(rand.Text()[:12]), Keys: map[string]string{},
-	}
-	for _, holder := range s.Holders.Holders {
-		data.Keys[holder.Name] = agekey.Bare(holder.Key)
+		Unique: strings.ToLower(rand.Text()[:12]),
 	}
 	content, err := clusterdir.RenderHCL(strings.TrimSpace(c.Template)+rootTemplate, data)
 	if err != nil {
@@ -75,7 +69,7 @@ func (c Cloud) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
 		Files:     map[string][]byte{RootFile: content},
 		Ignored:   []string{"/.terraform/", "/*.tfstate*"},
 		NodeNames: append([]string{s.Hostname}, s.Answers[networkFlag]...),
-		Discovery: c.Discovery(s),
+		Discovery: c.Discovery(root),
 		Image:     c.Image,
 		Advice: []string{"Run up on a computer that is logged in to the cloud and reaches the private addresses in " +
 			strings.Join(s.Answers[networkFlag], ", ") + ", for example through a VPN."},

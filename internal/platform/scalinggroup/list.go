@@ -79,13 +79,21 @@ func (p *driver) isCurrent(n clusterdir.Node) bool {
 // target returns what is to be applied. Any sign of a cluster turns the bootstrap off for good.
 func (p *driver) target(n record, v clusterdir.View) (target, error) {
 	record, err := p.dir.Record()
+	if err != nil {
+		return target{}, err
+	}
+	inputs, err := p.inputs(p.root)
 	t := target{
-		Inputs: p.root.inputs(p.cloud.Name()), Name: p.cluster.Name, Hostname: p.cluster.Hostname,
+		Inputs: inputs, Name: p.cluster.Name, Hostname: p.cluster.Hostname,
 		RootHash: p.run.Image.RootHash, Size: p.cluster.Size, Restore: p.run.Options.Restore != "",
 	}
 	wasTurnedOff := n.hasApplied() && !n.Applied.Bootstrap
 	exists := record.ClusterID != "" || wasTurnedOff || hasBootstrapped(v)
 	t.Bootstrap = !exists && !t.Restore
+	if t.Bootstrap {
+		first, _ := p.firstShares(n, true) // Facts and the apply report the error.
+		t.Holders = digestOfShares(first)
+	}
 	if t.Restore {
 		t.Size = 1
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 )
 
 const (
@@ -39,6 +40,8 @@ type record struct {
 	NodeConfig string `json:"node_config,omitempty"` // of new machines
 	// FirstConfig is the node.hcl of the bootstrap or of the last restore.
 	FirstConfig string `json:"first_node_config,omitempty"`
+	// FirstShares are those that were applied last, unless the root states them.
+	FirstShares keys.FirstShares `json:"first_shares,omitzero"`
 
 	content string // that was read
 }
@@ -52,6 +55,8 @@ type target struct {
 	Size      int    `json:"size"`
 	Bootstrap bool   `json:"bootstrap"`
 	Restore   bool   `json:"restore"`
+	// Holders is the digest of the derived first shares, during the bootstrap.
+	Holders string `json:"holders,omitempty"`
 }
 
 func (n record) hasApplied() bool { return n.Applied != target{} }

@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/platform/preflight/account"
 	"github.com/strongroom/strongroom/modules"
 )
@@ -36,10 +37,12 @@ type Root struct {
 	values map[string]any // nil for an expression that only Terraform can evaluate
 	// words is the text of the files without comments, layout and the number of nodes.
 	words    []byte
+	literals []string                 // the quoted strings of the files
+	places   map[string]derived.Place // of the values
 	problems []error
 }
 
-func newRoot() *Root { return &Root{values: map[string]any{}} }
+func newRoot() *Root { return &Root{values: map[string]any{}, places: map[string]derived.Place{}} }
 
 func readRoot(dir clusterdir.Directory) (*Root, error) {
 	root := newRoot()
@@ -81,6 +84,7 @@ func (r *Root) add(name string, content []byte) error {
 		}
 	}
 	r.words = append(r.words, wordsOf(content, size)...)
+	r.literals = append(r.literals, literalsOf(content)...)
 	return nil
 }
 
@@ -93,6 +97,7 @@ func (r *Root) addValues(prefix string, block *hclsyntax.Block) {
 	for name, attribute := range block.Body.Attributes {
 		value := plainValue(attribute.Expr)
 		r.values[prefix+name] = value
+		r.places[prefix+name] = derived.Place{File: attribute.NameRange.Filename, Line: attribute.NameRange.Start.Line}
 		fields, _ := value.(map[string]any)
 		for field, inner := range fields {
 			r.values[prefix+name+"."+field] = inner

@@ -90,7 +90,9 @@ func newScene(t *testing.T) *scene {
 	must.NoError(t, os.CopyFS(string(dir), os.DirFS("testdata/root")))
 	s := &scene{t: t, account: &fakeAccount{dir: dir}, role: operator.Admin}
 	s.run = &clusterdir.Run{Dir: dir, Access: s, Image: clusterdir.Image{RootHash: "current"}, Say: func(text string) { t.Log(text) }, Output: t.Output()}
-	for name, content := range must.Get(bake.Draft(clusterdir.Settings{Server: "vault"}, clusterdir.ImageDraft{Platform: "cloud"})) {
+	files := must.Get(bake.Draft(clusterdir.Settings{Server: "vault"}, clusterdir.ImageDraft{Platform: "cloud"}))
+	platformtest.AddPublicKeys(files)
+	for name, content := range files {
 		must.NoError(t, writeFile(dir, name, content))
 	}
 	scope := pki.Scope{Domains: []string{"example.net"}}
@@ -135,6 +137,7 @@ func (s *scene) silence() { s.view = clusterdir.View{} }
 func (s *scene) cloud() Cloud {
 	return Cloud{
 		Check: account.Cloud{Name: "none"}, Program: "sh", Precious: []string{"terraform_data"},
+		CheckHolder: Matches("[a-z]+", "consist of letters"), Discovery: func(*Root) string { return "" },
 		Account: func(*Root) Account { return s.account },
 	}
 }

@@ -13,7 +13,11 @@ func (s *Provider) Unapplied(ctx context.Context, r *clusterdir.Run) (string, er
 	if err != nil {
 		return "", err
 	}
-	if seen.Unfinished || seen.Applied.Inputs != s.root.inputs(s.cloud.Name()) {
+	inputs, err := s.inputs(s.root)
+	if err != nil {
+		return "", err
+	}
+	if seen.Unfinished || seen.Applied.Inputs != inputs {
 		return "The Terraform configuration has not been applied as it is now.", nil
 	}
 	if s.lacksImage(ctx, seen) {

@@ -17,7 +17,6 @@ import (
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/node/seed"
 	"github.com/strongroom/strongroom/internal/node/validate"
-	"github.com/strongroom/strongroom/internal/operate/pki"
 	"github.com/strongroom/strongroom/internal/platform"
 )
 
@@ -64,7 +63,7 @@ func (p *driver) createStep(missing ...inventory.Machine) clusterdir.Step {
 
 // checkCreation finds what would keep a new node from starting, or from getting its certificate.
 func (p *driver) checkCreation(ctx context.Context, missing []inventory.Machine) error {
-	root, err := pki.OpenRoot(p.wanted.ClusterCA)
+	root, err := p.Facts().OpenRoot(p.run.Dir)
 	if err != nil {
 		return err
 	}
@@ -99,7 +98,7 @@ func (p *driver) createMissing(ctx context.Context, missing []inventory.Machine)
 	}
 	nobodyHasCommands := slices.ContainsFunc(missing, func(m inventory.Machine) bool { return p.known[m.Address].Ticket == "" })
 	for _, m := range missing {
-		if err := p.create(ctx, m); err != nil {
+		if err := p.create(ctx, m.Name); err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
 	}
@@ -149,8 +148,17 @@ func (p *driver) checkNoMembers(ctx context.Context, missing []inventory.Machine
 	return nil
 }
 
-func (p *driver) create(ctx context.Context, m inventory.Machine) error {
-	files, err := p.wanted.SeedFiles(&m)
+// create derives node.hcl again, because an earlier step may have replaced a key.
+func (p *driver) create(ctx context.Context, name string) error {
+	current, err := p.ForNewMachines(p.run)
+	if err != nil {
+		return err
+	}
+	if err := p.RecordSeeds(current, name); err != nil {
+		return err
+	}
+	m := current.Machines[slices.IndexFunc(current.Machines, func(m inventory.Machine) bool { return m.Name == name })]
+	files, err := current.SeedFiles(&m)
 	if err != nil {
 		return err
 	}

@@ -93,7 +93,7 @@ func (p *driver) describe(m inventory.Machine) platform.Machine {
 	listed.MayHaveData = p.mayExist(m)
 	isGone := r.hasStarted() && listed.Power == platform.Absent
 	listed.ForRestore = r.Purpose == restores && !isGone
-	canGoOn := r.MAC == m.MAC && !p.hasOutdatedSeed(m) && !p.lacksTicket(r)
+	canGoOn := r.MAC == m.MAC && !p.hasOutdatedSeed(m) && !p.lacksTicket(r) && p.checkFirstShares(m) == nil
 	listed.IsBeingReplaced = r.Predecessor != nil && listed.Power == platform.Unknown && canGoOn
 	listed.Stage = p.stage(listed)
 	listed.Problem = p.problem(m, listed.Stage)
@@ -140,6 +140,13 @@ func (p *driver) problem(m inventory.Machine, stage platform.Stage) error {
 	case p.hasOutdatedSeed(m):
 		return hints.With(fmt.Errorf("the seed of %s was written for a %s, which is no longer due", m.Name, r.Purpose),
 			p.run.ReplaceHint(m.Name))
+	}
+	return p.checkFirstShares(m)
+}
+
+func (p *driver) checkFirstShares(m inventory.Machine) error {
+	if hasUnusedSeed := p.known[m.Address].Ticket != ""; hasUnusedSeed {
+		return p.CheckSeed(p.run, p.view, m)
 	}
 	return nil
 }

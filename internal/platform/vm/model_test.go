@@ -17,13 +17,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"filippo.io/age"
-
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/disk/volume"
 	"github.com/strongroom/strongroom/internal/base/progress"
 	"github.com/strongroom/strongroom/internal/base/signature"
-	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -81,14 +78,12 @@ func (g *guest) ticket() string {
 
 func newModel(t *testing.T, p product) *model {
 	m := &model{t: t, dir: clusterdir.Directory(t.TempDir()), product: p, seedKey: must.Get(nodekey.New()), guests: map[string]*guest{}}
-	key := must.Get(age.GenerateX25519Identity()).Recipient().String()
 	s := clusterdir.Settings{Cluster: "prod", Hostname: "vault.example.net", Server: "vault", Nodes: 3,
-		Holders:     keyshares.Roster{Threshold: 1, Holders: []keyshares.Holder{{Name: "alice", Key: key}}},
-		Provisioner: key, BackupRecipient: key, RecoveryRecipient: key,
 		Answers: map[string][]string{hypervisorFlag: {p.name}, machines.AddressFlag: {first + "/24"},
 			machines.ClientsFlag: {"192.0.2.0/24"}, machines.OperatorsFlag: {"192.0.2.5"}}}
 	draft := must.Get(Platform{}.Draft(s))
 	maps.Copy(draft.Files, must.Get(bake.Draft(s, draft.Image)))
+	platformtest.AddPublicKeys(draft.Files)
 	draft.Files[clusterdir.SeedPublicKey] = must.Get(signature.PublicPEM(m.seedKey.Public()))
 	draft.Files["keys/seed.key"] = must.Get(nodekey.Encode(m.seedKey))
 	for name, content := range draft.Files {

@@ -240,8 +240,8 @@ func TestAddressCanBeCorrectedBeforeTheFirstStart(t *testing.T) {
 
 func TestNameThatTheCACannotSignIsFoundBeforeAnySeed(t *testing.T) {
 	withModel(t, func(t *testing.T, m *model) {
-		m.edit("example.net", "example.org")
-		requireError(t, m.up(clusterdir.Options{}), "vault.example.org")
+		m.edit("example.net", "strongroom.invalid")
+		requireError(t, m.up(clusterdir.Options{}), "vault.strongroom.invalid")
 	})
 }
 
