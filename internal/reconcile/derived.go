@@ -26,15 +26,12 @@ func (u *up) compareDerived(f *observedState) (err error) {
 
 // updateDerivedFiles precedes the steps of a plan, which may have none.
 func (u *up) updateDerivedFiles(p *plan) error {
-	if u.DryRun || !u.isAdmin() {
+	if u.DryRun || !u.isAdmin() || p.blocked != nil {
 		return nil
 	}
 	facts := derived.FactsOf(u.Run)
 	if err := facts.UpdateNodeNames(u.Run); err != nil {
 		return err
-	}
-	if p.blocked != nil {
-		return nil
 	}
 	return facts.UpdateMonitoring(u.Run, p.privilege() == apply)
 }

@@ -109,6 +109,9 @@ func (u *up) compare(ctx context.Context, f observedState) (_ observedState, err
 	if err != nil {
 		return f, errors.Join(f.stale, err)
 	}
+	if err := u.compareDerived(&f); err != nil {
+		return f, err
+	}
 	f.signatures, err = u.dueSignatures(ctx, f.view)
 	if err != nil || f.isDown() || len(f.restore) > 0 {
 		return f, err

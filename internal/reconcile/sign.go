@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
-	"github.com/strongroom/strongroom/internal/operate/pki"
+	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/operate/pki/certify"
 )
 
@@ -20,7 +20,7 @@ func (u *up) planSignatures(ctx context.Context, v clusterdir.View) (certify.Sig
 		return signer, certify.Plan{}, nil
 	}
 	var err error
-	signer.Root, err = pki.OpenRoot(u.Dir.Path(clusterdir.KeysDir))
+	signer.Root, err = derived.FactsOf(u.Run).OpenRoot(u.Dir)
 	if err != nil {
 		return signer, certify.Plan{}, err
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 )
 
 // Approval are those of one run.
@@ -47,6 +48,8 @@ type up struct {
 	reportedFaults sync.Map // by [faultKey]
 	// triedToKeepImage means that the phase keepImage has run.
 	triedToKeepImage bool
+	// differences are those of the last round.
+	differences derived.Differences
 	// abort ends the run, when another one has taken the cluster's lock.
 	abort context.CancelCauseFunc
 }
@@ -94,6 +97,9 @@ func (u *up) rounds(ctx context.Context) error {
 			return p.blocked
 		}
 		if len(p.actions) == 0 {
+			if err := u.updateDerivedFiles(p); err != nil {
+				return err
+			}
 			return u.recordUnchanged(ctx, f)
 		}
 		repeatsChange := p.privilege() > readOnly && slices.Equal(p.titles(), previous)
@@ -155,6 +161,9 @@ func (u *up) carryOut(ctx context.Context, p *plan) error {
 		if err := u.claim(ctx); err != nil {
 			return err
 		}
+	}
+	if err := u.updateDerivedFiles(p); err != nil {
+		return err
 	}
 	replaces := p.consumesOptions && len(u.Options.Replace) > 0 && u.Options.Restore == ""
 	replacesFrom := slices.IndexFunc(p.actions, Action.replaces) // -1: an earlier run may have begun

@@ -10,6 +10,7 @@ rack:
   disk: The default for all machines.
   credentials: The credentials that all machines share. A machine's own credential takes precedence.
   install_network: The default for all machines.
+  admit_operators: In a [directory](directory.md#derived-settings), adds `operator.clients` to `api_clients` and `monitoring`.
   bmc: The settings that all BMCs share. A machine's own setting takes precedence.
   node: The part of node.hcl that all machines share.
   machine: One machine.
@@ -21,7 +22,9 @@ rack machine:
   credentials: >-
     The node's [credentials](node-config.md#credentials). Each is `NAME=FILE`, or a file or a directory of files that
     are named like credentials.
-  address: Where the node answers. The default is the host of `api_addr`, unless that is a template or is shared.
+  address: >-
+    Where the node answers. The default is the host of `api_addr`, unless that is a template or is shared.
+    In a [directory](directory.md#machines), it may have a prefix length.
   install_from: The addresses or networks that the machine's installer may call from. The default allows all.
   install_network: >-
     `dhcp`, the default, or `node` for [the network block of its

@@ -44,16 +44,18 @@ func (f Facts) OpenRoot(dir clusterdir.Directory) (*pki.Root, error) {
 	return root, nil
 }
 
+// MissingNodeNames returns the entries that [Facts.UpdateNodeNames] adds.
+func (f Facts) MissingNodeNames(dir clusterdir.Directory) []string {
+	scope, err := pki.ReadScope(dir.Path(clusterdir.KeysDir))
+	if err != nil {
+		return nil // Each use of the CA reports it.
+	}
+	return f.extend(&scope)
+}
+
 // UpdateNodeNames lets the root CA sign the names of all nodes.
 func (f Facts) UpdateNodeNames(r *clusterdir.Run) error {
-	if len(f.NodeNames) == 0 {
-		return nil
-	}
-	scope, err := pki.ReadScope(r.Dir.Path(clusterdir.KeysDir))
-	if err != nil {
-		return err
-	}
-	added := f.extend(&scope)
+	added := f.MissingNodeNames(r.Dir)
 	if len(added) == 0 {
 		return nil
 	}
@@ -61,7 +63,7 @@ func (f Facts) UpdateNodeNames(r *clusterdir.Run) error {
 	if err != nil {
 		return err
 	}
-	content, _ = text.UTF8(content) // ReadScope has decoded it.
+	content, _ = text.UTF8(content) // MissingNodeNames has decoded it.
 	return write(r, nodeNamesFile, fmt.Appendf(bytes.TrimSpace(content), "\n%s\n", strings.Join(added, "\n")))
 }
 

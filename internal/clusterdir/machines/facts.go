@@ -15,6 +15,15 @@ const agentPort = "9810"
 
 // Facts implements [derived.Source].
 func (s *Inventory) Facts() derived.Facts {
+	f := s.statedFacts()
+	if _, err := s.nextFounder(); err != nil {
+		f.Differences = append(slices.Clip(f.Differences), derived.Difference{Err: err, Effect: derived.BlocksFirstStart})
+	}
+	return f
+}
+
+// readFacts returns those that depend only on the inventory.
+func (s *Inventory) readFacts() derived.Facts {
 	f := derived.Facts{Hostname: s.Cluster().Hostname}
 	members := membersOf(s.Written, s.image.Parameters)
 	for i, m := range s.Written.Machines {
@@ -35,9 +44,6 @@ func (s *Inventory) Facts() derived.Facts {
 		f.Differences = append(f.Differences, s.compareNetwork(m)...)
 	}
 	f.Discovery = discovery(f.Targets)
-	if _, err := s.nextFounder(); err != nil {
-		f.Differences = append(f.Differences, derived.Difference{Err: err, Effect: derived.BlocksFirstStart})
-	}
 	return f
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/node/validate"
@@ -29,10 +30,11 @@ type Inventory struct {
 	Written *inventory.Inventory
 	Content []byte // of the file
 
-	dir      clusterdir.Directory
-	path     string
-	image    validate.Image
-	rendered sync.Map // of *inventory.Inventory, by variant
+	dir         clusterdir.Directory
+	path        string
+	image       validate.Image
+	rendered    sync.Map // of *inventory.Inventory, by variant
+	statedFacts func() derived.Facts
 }
 
 // Open reads an inventory, and checks it against the image that the directory describes.
@@ -50,6 +52,7 @@ func Open(dir clusterdir.Directory, file string, image validate.Image) (*Invento
 		return nil, err
 	}
 	s := &Inventory{Content: content, dir: dir, path: path, image: image}
+	s.statedFacts = sync.OnceValue(s.readFacts)
 	s.Written, err = s.render(variant{keys: settings})
 	if err != nil {
 		return nil, err

@@ -18,7 +18,7 @@ func (c *collector) compare(ctx context.Context) {
 	for _, step := range steps {
 		c.differs("%s", step.Title)
 	}
-	err := errors.Join(wrongKeys, c.compareImage(), c.compareConfig(ctx), c.compareApplied(ctx))
+	err := errors.Join(wrongKeys, c.compareDerived(), c.compareImage(), c.compareConfig(ctx), c.compareApplied(ctx))
 	c.compareMembers()
 	c.Directory.Complete = err == nil && len(c.view.Nodes) > 0 && !slices.ContainsFunc(c.view.Nodes, isUnreachable)
 	switch {

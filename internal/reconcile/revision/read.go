@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/image/lock"
 	"github.com/strongroom/strongroom/internal/operate/pki"
@@ -180,7 +181,7 @@ const nodeNamesFile = clusterdir.KeysDir + "/" + pki.ScopeFile
 
 func (r *reader) readNodeNames() error {
 	return r.forEach([]string{nodeNamesFile}, func(name string, content []byte) {
-		for _, line := range statements(content) {
+		for _, line := range slices.Concat(statements(content), derived.FactsOf(r.Run).MissingNodeNames(r.Dir)) {
 			r.settings[setting{name, line}] = true
 		}
 	})
