@@ -14,7 +14,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/names"
-	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/base/text"
 )
 
