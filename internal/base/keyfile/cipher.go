@@ -29,18 +29,32 @@ func isEncrypted(content []byte) bool {
 
 // Encrypt returns what age --armor would write for a public key.
 func Encrypt(plain []byte, publicKey string) ([]byte, error) {
-	recipient, err := agekey.Parse(publicKey)
+	binary, err := EncryptBinary(plain, publicKey)
 	if err != nil {
 		return nil, err
 	}
 	var out bytes.Buffer
 	armored := armor.NewWriter(&out)
-	w, err := age.Encrypt(armored, recipient)
+	_, err = armored.Write(binary)
+	if err := errors.Join(err, armored.Close()); err != nil {
+		return nil, err
+	}
+	return out.Bytes(), nil
+}
+
+// EncryptBinary is [Encrypt] without the armor.
+func EncryptBinary(plain []byte, publicKey string) ([]byte, error) {
+	recipient, err := agekey.Parse(publicKey)
+	if err != nil {
+		return nil, err
+	}
+	var out bytes.Buffer
+	w, err := age.Encrypt(&out, recipient)
 	if err != nil {
 		return nil, err
 	}
 	_, err = w.Write(plain)
-	if err := errors.Join(err, w.Close(), armored.Close()); err != nil {
+	if err := errors.Join(err, w.Close()); err != nil {
 		return nil, err
 	}
 	return out.Bytes(), nil

@@ -113,7 +113,7 @@ func (a *Access) loginCertificate(role string) (_ tls.Certificate, file string, 
 	}
 	// The common name selects the entity, which a person must not share with a node of the same name.
 	name := strings.ToLower(a.grant.Name)
-	content, err := keys.Issue(root.CA, pki.Person{Name: name + "@" + role, Logins: []string{name + "." + domain}}, ownLifetime)
+	content, err := keys.Issue(root.Signer(), pki.Person{Name: name + "@" + role, Logins: []string{name + "." + domain}}, ownLifetime)
 	if err != nil {
 		return tls.Certificate{}, "", err
 	}

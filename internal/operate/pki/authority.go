@@ -26,6 +26,8 @@ type Pair struct{ Certificate, Key []byte }
 type CA struct {
 	Certificate *x509.Certificate
 	Key         crypto.Signer
+	// Earlier are the CAs that it has replaced, the newest first.
+	Earlier []CA
 }
 
 // New makes a CA for operators.
@@ -37,16 +39,20 @@ func newCA(name string, notAfter time.Time, levels int) (Pair, error) {
 	if err := checkName(name); err != nil {
 		return Pair{}, err
 	}
-	template := &x509.Certificate{
+	template := caTemplate(name, notAfter, levels)
+	return withNewKey(func(key crypto.Signer) (*x509.Certificate, error) {
+		return CA{Certificate: template, Key: key}.sign(template, key.Public())
+	})
+}
+
+func caTemplate(name string, notAfter time.Time, levels int) *x509.Certificate {
+	return &x509.Certificate{
 		Subject:   pkix.Name{CommonName: name},
 		NotBefore: time.Unix(0, 0),
 		NotAfter:  notAfter,
 		KeyUsage:  x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
 		IsCA:      true, MaxPathLen: levels, MaxPathLenZero: levels == 0,
 	}
-	return withNewKey(func(key crypto.Signer) (*x509.Certificate, error) {
-		return CA{template, key}.sign(template, key.Public())
-	})
 }
 
 // Issue makes a key and a certificate for one operator.
@@ -64,7 +70,7 @@ func (p Pair) CA() (CA, error) {
 	if err != nil {
 		return CA{}, fmt.Errorf("cannot use the CA: %w", err)
 	}
-	return CA{parsed.Leaf, parsed.PrivateKey.(crypto.Signer)}, nil
+	return CA{Certificate: parsed.Leaf, Key: parsed.PrivateKey.(crypto.Signer)}, nil
 }
 
 func checkName(name string) error {

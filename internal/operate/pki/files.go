@@ -72,8 +72,7 @@ func store(fresh Pair, certificatePath, keyPath string) (created bool, err error
 
 // OpenOperators reads the CA that [Create] has made.
 func OpenOperators(dir string) (CA, error) {
-	path := keyfile.Find(filepath.Join(dir, KeyFile))
-	ca, err := open(path, path)
+	ca, err := OpenFile(keyfile.Find(filepath.Join(dir, KeyFile)))
 	if err != nil {
 		return CA{}, hints.With(err, "name the directory that imagebuild certificate create-operator-ca has written")
 	}
@@ -101,7 +100,7 @@ func open(certificatePath, keyPath string) (CA, error) {
 	}
 	for _, cert := range all {
 		if cert.IsCA && keyring.Certifies(cert, key.Public()) {
-			return CA{cert, key}, nil
+			return CA{Certificate: cert, Key: key}, nil
 		}
 	}
 	return CA{}, fmt.Errorf("%s contains no CA certificate for the key in %s", certificatePath, keyPath)

@@ -128,7 +128,7 @@ func (p Person) openCA(dir string) (CA, error) {
 		return CA{}, hints.With(fmt.Errorf("%s is among the names of nodes, so any node could get this login", p.Logins[i]),
 			"give people names outside of "+root.Nodes.String())
 	}
-	return root.CA, nil
+	return root.Signer(), nil
 }
 
 func (o Order) sign(ca CA) (Pair, error) {

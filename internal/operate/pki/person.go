@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/node/nodekey"
 )
 
 // Person is the holder of a client certificate, which is either for the operator's API or for logins to the server.
@@ -53,11 +55,23 @@ func (p Person) check() error {
 // skew is how far a node's clock may be behind the issuer's.
 const skew = 5 * time.Minute
 
-// Issue makes a key and a certificate for a person.
+// Issue makes a key and a certificate for a person, which is followed by one from each earlier CA.
 func (ca CA) Issue(p Person, from time.Time, lifetime time.Duration) (Pair, error) {
-	return withNewKey(func(key crypto.Signer) (*x509.Certificate, error) {
-		return ca.signPerson(p, key.Public(), from, lifetime)
-	})
+	key, err := nodekey.New()
+	if err != nil {
+		return Pair{}, err
+	}
+	cert, err := ca.signPerson(p, key.Public(), from, lifetime)
+	if err != nil {
+		return Pair{}, err
+	}
+	bridges, err := ca.bridges(cert)
+	if err != nil {
+		return Pair{}, err
+	}
+	pair, err := encodePair(cert, key)
+	pair.Certificate = append(pair.Certificate, certificates.Encode(bridges)...)
+	return pair, err
 }
 
 func (ca CA) signPerson(p Person, public crypto.PublicKey, from time.Time, lifetime time.Duration) (*x509.Certificate, error) {

@@ -23,6 +23,7 @@ import (
 type Root struct {
 	CA
 	Nodes Scope
+	login *CA // see [LoginKeyFile]
 }
 
 // Backdating is how long before its signature the certificate of a node or an intermediate CA begins. A new machine's
@@ -106,7 +107,11 @@ func OpenRoot(dir string) (*Root, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Root{ca, nodes}, nil
+	root := &Root{CA: ca, Nodes: nodes}
+	if err := root.openLogin(dir); err != nil {
+		return nil, err
+	}
+	return root, nil
 }
 
 // checkRoot refuses a CA of another program whose limits would show only after nodes depend on it.
@@ -157,7 +162,7 @@ func (r *Root) SignNode(public crypto.PublicKey, names []string, lifetime time.D
 			template.DNSNames = appendNew(template.DNSNames, name)
 		}
 	}
-	return r.sign(template, public)
+	return r.Signer().sign(template, public)
 }
 
 // SignIntermediate returns a CA that can certify only the names of nodes.
@@ -167,5 +172,10 @@ func (r *Root) SignIntermediate(public crypto.PublicKey, name string) (*x509.Cer
 	template.MaxPathLenZero = true
 	template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
 	r.Nodes.constrain(template)
+	escrow, err := r.Escrow().Extensions()
+	if err != nil {
+		return nil, err
+	}
+	template.ExtraExtensions = escrow
 	return r.sign(template, public)
 }

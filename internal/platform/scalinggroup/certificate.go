@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
 
@@ -27,6 +28,9 @@ func (s *Provider) certificateIsDue(n record) bool {
 	}
 	roots, _, err := pki.ReadCertificates(s.dir.Path(clusterdir.ClusterCA))
 	if err != nil || certificates.VerifyAt(chain, certificates.Pool(certificates.Encode(roots)), s.cluster.Hostname, time.Now()) != nil {
+		return true
+	}
+	if certificates.EscrowOf(chain...).Generation != keys.Generation(s.dir) {
 		return true
 	}
 	end := chain[0].NotAfter
@@ -56,7 +60,7 @@ func (s *Provider) storeCertificate(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	public := certificates.Encode([]*x509.Certificate{certificate})
+	public := root.Chain(certificate)
 	reference, err := s.account.WriteSecret(ctx, slices.Concat(public, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})))
 	if err != nil {
 		return fmt.Errorf("write the secret: %w", err)

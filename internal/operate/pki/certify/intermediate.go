@@ -97,6 +97,8 @@ func (s Signer) whyIntermediateIsDue(ctx context.Context, api roles.API) (string
 		return fewerNames, nil
 	case !s.Root.Nodes.Constrains(present):
 		return "the present one is for other names", nil
+	case s.Root.Supersedes(present):
+		return "the present one is from before the last change of keys", nil
 	case !slices.Equal(domains, s.Root.Nodes.Domains):
 		return "an earlier run has not finished", nil
 	case s.endsWithin(present, caMargin):

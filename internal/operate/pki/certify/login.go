@@ -76,7 +76,7 @@ func (s Signer) loginAt(ctx context.Context, n *nodeclient.Node, apiAddr string)
 // loginCertificate is valid for minutes, so a computer with a wrong clock cannot install a CA with wrong dates.
 func (s Signer) loginCertificate() (tls.Certificate, error) {
 	subject := pki.Person{Name: roles.AuthorityName, Logins: []string{roles.AuthorityName}}
-	pair, err := s.Root.Issue(subject, time.Now(), 10*time.Minute)
+	pair, err := s.Root.Signer().Issue(subject, time.Now(), 10*time.Minute)
 	if err != nil {
 		return tls.Certificate{}, err
 	}

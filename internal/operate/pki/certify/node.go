@@ -136,6 +136,9 @@ func (s Signer) whyNodeIsDue(chain []*x509.Certificate, trusted *x509.CertPool, 
 			return "its certificate is not valid for " + name
 		}
 	}
+	if s.Root.Supersedes(chain...) {
+		return "its certificate is from before the last change of keys"
+	}
 	// A node renews when a third of the time is left, so its own attempts have failed by now.
 	margin := min(leaf.NotAfter.Sub(leaf.NotBefore), roles.NodeLifetime) / 4
 	if s.endsWithin(leaf, margin) {
@@ -155,7 +158,7 @@ func (s Signer) Grant(ctx context.Context, r Request) error {
 	if err != nil {
 		return err
 	}
-	chain := messages.InstallParameters{Chain: string(certificates.Encode([]*x509.Certificate{cert}))}
+	chain := messages.InstallParameters{Chain: string(s.Root.Chain(cert))}
 	outcome, err := callWhenIdle[messages.Outcome](ctx, r.Node, operator.InstallCertificate, chain)
 	if err != nil {
 		return err

@@ -3,7 +3,6 @@ package drill
 import (
 	"cmp"
 	"context"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/http"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/messages"
-	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -144,7 +142,7 @@ func installCertificate(ctx context.Context, root *pki.Root, n *nodeclient.Node,
 	if err != nil {
 		return err
 	}
-	chain := messages.InstallParameters{Chain: string(certificates.Encode([]*x509.Certificate{signed}))}
+	chain := messages.InstallParameters{Chain: string(root.Chain(signed))}
 	_, err = nodeclient.Call[messages.Outcome](ctx, n, operator.InstallCertificate, chain, nodeclient.Options{})
 	return err
 }
