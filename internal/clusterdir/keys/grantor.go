@@ -57,7 +57,9 @@ func (g *grantor) fill(fresh *Grant) ([]byte, error) {
 		fresh.DirectoryKey = g.key.Recipient()
 		return g.key.Reveal(), nil
 	}
-	pair, err := Issue(g.operators, pki.Person{Name: fresh.Name, Role: fresh.Role}, grantLifetime)
+	// It begins with its CA, so that a node whose clock is far behind accepts it.
+	from := g.operators.Certificate.NotBefore
+	pair, err := issueFrom(g.operators, pki.Person{Name: fresh.Name, Role: fresh.Role}, from, grantLifetime)
 	if err != nil {
 		return nil, err
 	}
@@ -72,14 +74,18 @@ func (g *grantor) fill(fresh *Grant) ([]byte, error) {
 // Issue returns a certificate and its key in PEM. It ends with its CA at the latest, and began a day ago, because the clock
 // of a new machine may be set to another time zone.
 func Issue(ca pki.CA, p pki.Person, lifetime time.Duration) ([]byte, error) {
-	const backdating = 24 * time.Hour
+	return issueFrom(ca, p, time.Now().Add(-24*time.Hour), lifetime)
+}
+
+// issueFrom counts the lifetime from now.
+func issueFrom(ca pki.CA, p pki.Person, from time.Time, lifetime time.Duration) ([]byte, error) {
 	now := time.Now()
 	end := ca.Certificate.NotAfter
 	if now.After(end) {
 		return nil, hints.With(fmt.Errorf("the CA %q expired on %s", ca.Certificate.Subject.CommonName, end.Format(time.DateOnly)),
 			"check this computer's clock, or replace the CA: docs/reference/directory.md#replace-a-key")
 	}
-	pair, err := ca.Issue(p, now.Add(-backdating), backdating+min(lifetime, end.Sub(now)))
+	pair, err := ca.Issue(p, from, now.Sub(from)+min(lifetime, end.Sub(now)))
 	return slices.Concat(pair.Certificate, pair.Key), err
 }
 
@@ -107,6 +113,10 @@ func edit(dir clusterdir.Directory, change func(*editor) error) (err error) {
 	if err := change(e); err != nil {
 		return err
 	}
+	return e.save()
+}
+
+func (e *editor) save() error {
 	record, err := e.encode()
 	if err != nil {
 		return err
@@ -157,6 +167,5 @@ func (e *editor) replaceKey(admins []Person) (err error) {
 			return err
 		}
 	}
-	e.KeyExposed = false
 	return e.write(recipientFile, []byte(e.key.Recipient()+"\n"))
 }

@@ -35,6 +35,14 @@ type grants struct {
 	Withdrawn []certificate `json:"withdrawn,omitempty"`
 	// KeyExposed means that a key which is no longer an admin's has had the present directory key.
 	KeyExposed bool `json:"key_exposed,omitempty"`
+	// Replacing means that a new generation of keys has been begun.
+	Replacing bool `json:"replacing,omitempty"`
+	// Generation is that of the directory key from which the present keys are derived.
+	Generation string        `json:"generation,omitempty"`
+	Former     []formerAdmin `json:"former_admins,omitempty"`
+	// RetiredCAs are the fingerprints of earlier root CAs, and RetiredImages the root hashes of images with earlier keys.
+	RetiredCAs    []string `json:"retired_cas,omitempty"`
+	RetiredImages []string `json:"retired_images,omitempty"`
 
 	content []byte // that was read
 }
@@ -88,7 +96,6 @@ func parseGrants(content []byte) (*grants, error) {
 
 func (g *grants) encode() ([]byte, error) {
 	slices.SortFunc(g.People, func(a, b Grant) int { return strings.Compare(a.Name, b.Name) })
-	g.Withdrawn = slices.DeleteFunc(g.Withdrawn, certificate.hasExpired)
 	return grantsFormat.Encode(*g, g.content)
 }
 
@@ -114,9 +121,13 @@ func (g *grants) contextFor(p Person) string {
 // withdraw removes a grant, and notes what its owner keeps.
 func (g *grants) withdraw(old Grant) {
 	g.remove(old.Name)
-	g.Withdrawn = append(g.Withdrawn, old.Certificates...)
-	if old.Role == operator.Admin {
+	if len(old.Certificates) > 0 { // Each change of the list changes node.hcl.
+		g.Withdrawn = slices.DeleteFunc(append(g.Withdrawn, old.Certificates...), certificate.hasExpired)
+	}
+	isRenamed := slices.ContainsFunc(g.People, func(other Grant) bool { return other.isAdminWith(old.Key) })
+	if old.Role == operator.Admin && !isRenamed {
 		g.KeyExposed = true
+		g.addFormer(formerAdmin{Name: old.Name, Key: fingerprint([]byte(old.Key)), Generation: keyfile.GenerationOf(old.DirectoryKey)})
 	}
 }
 

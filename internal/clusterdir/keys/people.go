@@ -42,6 +42,16 @@ func (p Person) publicFile() string { return folderOf(p.Role) + "/" + p.Name + p
 
 func (p Person) grantFile() string { return folderOf(p.Role) + "/" + p.Name + keyfile.Suffix }
 
+func (p Person) isAdminWith(key string) bool { return p.Role == operator.Admin && p.Key == key }
+
+func listPeople(people []Person) string {
+	var shown []string
+	for _, p := range people {
+		shown = append(shown, p.String())
+	}
+	return strings.Join(shown, ", ")
+}
+
 func (p Person) String() string { return fmt.Sprintf("%s (%s)", p.Name, agekey.Short(p.Key)) }
 
 // CheckName accepts a name that can be part of the DNS name in a login certificate.

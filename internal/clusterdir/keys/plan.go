@@ -1,6 +1,7 @@
 package keys
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"fmt"
@@ -22,7 +23,8 @@ type planner struct {
 	run       *clusterdir.Run
 	people    []Person
 	recipient string
-	caEnd     time.Time // of the operators' CA that ends first
+	key       *keyfile.Key // nil unless an admin plans
+	caEnd     time.Time    // of the operators' CA that ends first
 }
 
 // Plan returns the steps for people who were added, changed or removed, and for certificates that are due. It needs no
@@ -32,7 +34,7 @@ func Plan(r *clusterdir.Run) ([]clusterdir.Step, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := p.checkRecipient(); err != nil {
+	if err := cmp.Or(p.checkRecipient(), p.checkReturns()); err != nil {
 		return nil, err
 	}
 	// Grants come first, so that the directory has an admin after every interruption.
@@ -42,23 +44,19 @@ func Plan(r *clusterdir.Run) ([]clusterdir.Step, error) {
 			steps = append(steps, p.step(title, func(e *editor) error { return e.give(person) }))
 		}
 	}
-	exposed := p.KeyExposed
 	for _, old := range p.People {
-		if old.Role == operator.Admin && !slices.Contains(p.people, old.Person) {
-			exposed = true
-		}
 		if !slices.ContainsFunc(p.people, func(person Person) bool { return strings.EqualFold(person.Name, old.Name) }) {
 			steps = append(steps, p.step(withdrawal(old), func(e *editor) error { return e.take(old.Person) }))
 		}
 	}
-	if exposed {
+	if p.needsGeneration() {
 		steps = append(steps, p.replacement())
 	}
 	return steps, nil
 }
 
 func newPlanner(r *clusterdir.Run) (p *planner, err error) {
-	p = &planner{run: r}
+	p = &planner{run: r, key: ownKey(r)}
 	p.grants, err = readGrants(r.Dir)
 	if err != nil {
 		return nil, err
@@ -129,27 +127,48 @@ func withdrawal(old Grant) string {
 	return title
 }
 
+// NeedsGeneration reports whether the steps of [Plan] replace keys that the cluster trusts.
+func NeedsGeneration(r *clusterdir.Run) bool {
+	p, err := newPlanner(r)
+	return err == nil && p.needsGeneration()
+}
+
+func (p *planner) needsGeneration() bool {
+	leaves := func(old Grant) bool {
+		return old.Role == operator.Admin && !slices.ContainsFunc(p.people, func(now Person) bool { return now.isAdminWith(old.Key) })
+	}
+	leftEarlier := p.key != nil && p.missesReplacement(*p.key)
+	return p.KeyExposed || slices.ContainsFunc(p.People, leaves) || leftEarlier || p.isReverted()
+}
+
+// isReverted reports whether a derived key is missing, or is an earlier one again.
+func (p *planner) isReverted() bool {
+	if p.Generation == "" {
+		return false
+	}
+	for _, name := range []string{loginKey, clusterdir.BackupPublicKey} {
+		if _, missing := os.Stat(p.run.Dir.Path(name)); missing != nil {
+			return true
+		}
+	}
+	return len(p.exposures(p.run.Dir, p.key, derivedKeys)) > 0
+}
+
 func (p *planner) replacement() clusterdir.Step {
-	var admins []Person
-	var shown []string
-	for _, person := range p.people {
-		if person.Role == operator.Admin {
-			admins = append(admins, person)
-			shown = append(shown, person.String())
-		}
-	}
-	title := "Make a new directory key for " + strings.Join(shown, ", ") + ". It protects only later secrets: with an " +
-		"earlier copy, a former admin still opens both CAs, the signing keys and the backups. " +
-		"See docs/reference/directory.md#remove-an-admin."
-	step := p.step(title, func(e *editor) error { return e.replaceKey(admins) })
-	step.Check = func(context.Context) error {
-		name, _ := p.run.Access.Person()
-		isCaller := func(admin Person) bool { return admin.Key == p.of(name).Key }
-		if slices.ContainsFunc(admins, isCaller) {
-			return nil
-		}
-		return hints.With(fmt.Errorf("the present key of %s would no longer be an admin's, and nobody can remove themselves", name),
-			"have an admin who stays run the command, which also shows that their key works; if you are the only admin, add a second one first")
-	}
+	admins := adminsOf(p.people)
+	title := "Make a new directory key for " + listPeople(admins) + ", new CAs for logins and operators, and a new backup key. " +
+		"With an earlier copy, a former admin still opens the older backups and the other keys."
+	step := p.step(title, func(e *editor) error { return e.newGeneration(admins, nil) })
+	step.Check = func(context.Context) error { return p.checkCallerStays(admins) }
 	return step
+}
+
+func (p *planner) checkCallerStays(admins []Person) error {
+	name, _ := p.run.Access.Person()
+	isCaller := func(admin Person) bool { return admin.Key == p.of(name).Key }
+	if slices.ContainsFunc(admins, isCaller) {
+		return nil
+	}
+	return hints.With(fmt.Errorf("the present key of %s would no longer be an admin's, and nobody can remove themselves", name),
+		"have an admin who stays run the command, which also shows that their key works; if you are the only admin, add a second one first")
 }

@@ -1,65 +1,83 @@
 package keys
 
 import (
+	"cmp"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
-	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
-
-	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
-// Tasks names the withdrawn certificates that the platform's file does not revoke yet. [Plan] reports what it cannot read.
-func Tasks(dir clusterdir.Directory) []clusterdir.Task {
-	g, err := readGrants(dir)
-	if err != nil || len(g.Withdrawn) == 0 {
+// Tasks names each secret in use that a former admin knows, and that up does not replace by itself. [Plan] reports what it
+// cannot read.
+func Tasks(r *clusterdir.Run, v clusterdir.View) []clusterdir.Task {
+	p, err := newPlanner(r)
+	if err != nil {
 		return nil
 	}
-	revoked := quotedSerials(dir)
-	var tasks []clusterdir.Task
-	for _, c := range g.Withdrawn {
-		if c.hasExpired() || revoked[c.Serial] {
-			continue
+	return slices.Concat(p.rootTasks(), p.imageTasks(v), p.passwordTasks())
+}
+
+func task(text string, commands ...string) []clusterdir.Task {
+	return []clusterdir.Task{{Text: text, Commands: commands}}
+}
+
+// describe returns the beginning of a sentence.
+func describe(found ...exposure) string {
+	var people, files []string
+	for _, e := range found {
+		files = append(files, e.file)
+		for _, f := range e.to {
+			people = append(people, cmp.Or(f.Name, "name unknown"))
 		}
-		tasks = append(tasks, clusterdir.Task{
-			Text: fmt.Sprintf("The nodes accept a withdrawn certificate of %s until %s. An admin must add %q to the list "+
-				"revoked in the inventory's operator block, or to operator_revoked in main.tf.",
-				c.Owner, c.Expires.Format(time.DateOnly), c.Serial),
-			Commands: []string{dir.Command("up")},
-		})
+	}
+	slices.Sort(people)
+	return fmt.Sprintf("A former admin (%s) still knows %s", strings.Join(slices.Compact(people), ", "), strings.Join(files, ", "))
+}
+
+func (p *planner) rootTasks() []clusterdir.Task {
+	dir := p.run.Dir
+	found := p.exposures(dir, p.key, RootCA)
+	reason := "The change of the root CA has not finished."
+	if len(found) > 0 {
+		reason = describe(found...) + ", and can pose as a node with that root CA."
+	}
+	switch {
+	case p.hasNextRoot(dir, p.key):
+		return task(reason+" When ALL CLIENTS trust the CAs in "+dir.Path(clusterdir.ClusterCA)+", an admin must change to the new one.",
+			replaceCommand(dir, RootCA))
+	case p.trustsRetiredRoot(dir) && !p.signsWithRetiredRoot():
+		return task(reason+" An admin must remove the old CA while all nodes answer.", dir.Command("up"))
+	case len(found) > 0:
+		return task(reason+" An admin must add a second CA, which clients then have to trust.", replaceCommand(dir, NextCA))
+	}
+	return nil
+}
+
+func (p *planner) imageTasks(v clusterdir.View) []clusterdir.Task {
+	dir := p.run.Dir
+	if found := p.exposures(dir, p.key, ImageKeys); len(found) > 0 {
+		return task(describe(found...)+", which matter to somebody who can reach a machine or its disk. "+
+			"An admin must replace these keys, and then each machine.", replaceCommand(dir, ImageKeys))
+	}
+	if names := clusterdir.Names(WithRetiredImage(dir, v)); len(names) > 0 {
+		return task("The replaced keys of the image still count on "+strings.Join(names, ", ")+
+			". An admin must replace each of these machines, one at a time.", dir.Command("up", "--replace-machine", names[0]))
+	}
+	return nil
+}
+
+func (p *planner) passwordTasks() []clusterdir.Task {
+	dir := p.run.Dir
+	var tasks []clusterdir.Task
+	for _, found := range p.exposures(dir, p.key, passwords) {
+		file := dir.Path(found.file)
+		commands := []string{clusterdir.Quote("age", "-a", "-R", dir.Path(recipientFile), "-o", file)}
+		if name := Credentials(dir)[found.file]; name != "" {
+			commands = append(commands, dir.Command("node reload", "--all", "--credential", name+"="+file))
+		}
+		tasks = append(tasks, task(describe(found)+". An admin must change it where it was issued, and pass the new value to age.", commands...)...)
 	}
 	return tasks
-}
-
-// quotedSerials reads every string in the inventory or the Terraform root as a serial number. A comment revokes nothing,
-// and neither does a file that cannot be read.
-func quotedSerials(dir clusterdir.Directory) map[string]bool {
-	entries, _ := os.ReadDir(string(dir))
-	serials := map[string]bool{}
-	for _, entry := range entries {
-		if !slices.Contains([]string{".hcl", ".tf", ".tfvars"}, filepath.Ext(entry.Name())) {
-			continue
-		}
-		content, _ := text.ReadFile(dir.Path(entry.Name()))
-		content, _ = text.UTF8(content)
-		tokens, _ := hclsyntax.LexConfig(content, entry.Name(), hcl.InitialPos)
-		for _, token := range tokens {
-			if token.Type == hclsyntax.TokenQuotedLit {
-				serials[plainSerial(string(token.Bytes))] = true
-			}
-		}
-	}
-	return serials
-}
-
-// plainSerial accepts the spellings that node.hcl accepts.
-func plainSerial(written string) string {
-	digits := strings.NewReplacer(":", "", "-", "").Replace(strings.TrimPrefix(written, "0x"))
-	return strings.ToLower(strings.TrimLeft(digits, "0"))
 }
