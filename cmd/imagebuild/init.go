@@ -103,6 +103,7 @@ func describeDirectory(dir clusterdir.Directory, identity string, r *scaffold.Re
 		fmt.Fprintf(&b, "  Threshold    %d\n", r.Holders.Threshold)
 	}
 	fmt.Fprintf(&b, "  Admins       %s\n", strings.Join(r.Admins, ", "))
+	b.WriteString("               An admin needs no second person to read all secrets, whatever the threshold is.\n")
 	fmt.Fprintf(&b, "  Settings     %s\n\nNext:\n", strings.Join(r.Editable, ", "))
 	for _, advice := range r.Advice {
 		fmt.Fprintf(&b, "  * %s\n", advice)

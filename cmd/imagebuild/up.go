@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/reconcile"
 )
 
@@ -51,6 +53,7 @@ Exit codes:
 	onCluster(c, clusterUse{})
 	c.Flags().BoolVar(&f.options.Update, "update", false, "also take the fixes of Debian and of the server")
 	c.Flags().StringSliceVar(&f.options.Replace, "replace-machine", nil, "destroy the data of this `MACHINE`, and start it afresh")
+	c.Flags().StringVar(&f.options.ReplaceKey, "replace-key", "", "replace a `KEY` as status advises: image, next-ca or ca")
 	c.Flags().StringVar(&f.options.Restore, "restore", "", "start a lost cluster from this `ARCHIVE`, or from the newest one in a directory")
 	c.Flags().BoolVar(&f.options.AllowOutdated, "allow-outdated", false, "apply this copy even if that undoes changes which it has not seen")
 	c.Flags().BoolVar(&f.options.NoBackup, "no-backup", false, "go on with a change even if no new backup is off the nodes")
@@ -68,6 +71,8 @@ func (f *upFlags) check(c *cobra.Command) (err error) {
 		return errors.New("--timeout must be greater than zero")
 	case c.Flags().Changed("replace-machine") && len(f.options.Replace) == 0:
 		return errors.New("--replace-machine is empty")
+	case c.Flags().Changed("replace-key") && !slices.Contains([]string{keys.ImageKeys, keys.NextCA, keys.RootCA}, f.options.ReplaceKey):
+		return errors.New("--replace-key must be image, next-ca or ca")
 	case !c.Flags().Changed("restore"):
 		return nil
 	case f.options.Restore == "":

@@ -39,6 +39,8 @@ type Run struct {
 type Options struct {
 	Update  bool     // take the fixes of Debian and of the server
 	Replace []string // the machines to erase and start afresh
+	// ReplaceKey names keys that up does not replace by itself. Package keys has the values.
+	ReplaceKey string
 	// Restore is an archive or a directory of archives. While it is set, a platform starts only one machine, which has no
 	// bootstrap block and admits this computer to its uninitialised server. Earlier machines may be gone for good.
 	Restore string
@@ -69,6 +71,9 @@ func (r *Run) RepeatWith(flag string) string {
 	}
 	if len(r.Options.Replace) > 0 {
 		flags = append(flags, "--replace-machine", strings.Join(r.Options.Replace, ","))
+	}
+	if r.Options.ReplaceKey != "" {
+		flags = append(flags, "--replace-key", r.Options.ReplaceKey)
 	}
 	if r.Options.AllowOutdated {
 		flags = append(flags, "--allow-outdated")

@@ -65,7 +65,7 @@ func (u *up) unsettled(v clusterdir.View, skipsSilent bool) []string {
 		waitsForOthers := n.WaitsForLeader() || n.Is(operator.ServerRemoved)
 		switch {
 		case !v.Describes(n), notReadyReason(v, n) == "", n.IsLocked(), isFalselyRemoved(v, n):
-		case n.Answers() && v.IsLeftOut(n):
+		case n.Answers() && v.IsLeftOut(n), u.awaitsLockOut(v, n):
 		case n.AwaitsHolders() && !u.unsealer.owesShare(n):
 		case lacksQuorum && waitsForOthers:
 		case skipsSilent && !n.Answers():

@@ -18,6 +18,7 @@ import (
 // observedState is all that a plan is made from.
 type observedState struct {
 	version
+	keyChange
 	view    clusterdir.View
 	record  clusterdir.Record
 	adopted bool
@@ -99,6 +100,9 @@ func (u *up) compare(ctx context.Context, f observedState) (_ observedState, err
 		return f, err
 	}
 	if err := u.compareShares(ctx, &f); err != nil {
+		return f, err
+	}
+	if err := u.compareKeys(ctx, &f); err != nil {
 		return f, err
 	}
 	f.image, err = bake.Plan(ctx, u.Run, f.view)

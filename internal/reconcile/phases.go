@@ -11,10 +11,11 @@ import (
 type mode int
 
 const (
-	changing  mode = 1 << iota // applies the directory to a cluster that serves, or starts it for the first time
-	reviving                   // brings back a cluster that is down, or keeps one up whose directory must not be applied
-	restoring                  // starts one machine from a backup
-	frozen                     // stops no server, because a rekey was torn
+	changing      mode = 1 << iota // applies the directory to a cluster that serves, or starts it for the first time
+	reviving                       // brings back a cluster that is down, or keeps one up whose directory must not be applied
+	restoring                      // starts one machine from a backup
+	frozen                         // stops no server, because a rekey was torn
+	replacingKeys                  // does nothing else, because the image and node.hcl depend on the new keys
 )
 
 // phases is the order of every plan. Each phase returns the actions that are due, which are usually none.
@@ -24,7 +25,8 @@ var phases = []struct {
 	modes   mode
 }{
 	{(*planner).keepShares, changing | reviving | restoring | frozen},
-	{(*planner).grantAccess, changing | reviving | restoring | frozen},
+	{(*planner).grantAccess, changing | reviving | restoring | frozen | replacingKeys},
+	{(*planner).lockOut, changing | reviving | replacingKeys},
 	{(*planner).powerOn, changing | reviving | restoring | frozen},
 	{(*planner).bake, changing | reviving | restoring},
 	{(*planner).prepare, changing | restoring},

@@ -25,6 +25,8 @@ func (u *up) plan(f observedState) *plan {
 	blocked := errors.Join(f.losesShares, f.machines.Blocked, p.checkNodes())
 	torn := f.view.Tear().CheckStop()
 	switch {
+	case f.replacesKeys && f.stale == nil && torn == nil:
+		return p.planIn(replacingKeys, nil)
 	case len(f.restore) > 0 && blocked != nil:
 		return &plan{blocked: blocked}
 	case len(f.restore) > 0:
@@ -55,7 +57,7 @@ func (p *planner) planIn(m mode, blocked error) *plan {
 		all = slices.DeleteFunc(all, func(a Action) bool { return a.Kind == kindBake })
 	}
 	made := &plan{actions: all, guard: p.machines.Guard, warnings: p.warnings(all), blocked: blocked, version: p.version,
-		consumesOptions: m == changing || m == restoring || p.replaces()}
+		consumesOptions: m == changing || m == restoring || m != replacingKeys && p.replaces()}
 	made.changes = p.describeChanges(made.privilege() == apply)
 	return made
 }

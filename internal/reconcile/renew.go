@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/node"
 )
 
@@ -62,7 +63,8 @@ func (u *up) renewals(f observedState) (rollouts, reloads []Action) {
 			Do: func(ctx context.Context) error { return u.replaceMachines(ctx, group.Rollout) }}
 		return []Action{{Step: step, Kind: kindRollout, Stops: clusterdir.Names(outdated)}}, nil
 	}
-	if len(otherImage) > 0 {
+	acceptImage := len(keys.WithRetiredImage(u.Dir, f.view)) == 0
+	if len(otherImage) > 0 && acceptImage {
 		step := clusterdir.Step{Title: fmt.Sprintf("Upgrade %s in place, and reboot one at a time.", list(otherImage)), NeedsImage: true, Do: u.upgrade}
 		rollouts = append(rollouts, Action{Step: step, Kind: kindRollout, Stops: clusterdir.Names(otherImage)})
 	}

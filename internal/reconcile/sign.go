@@ -67,7 +67,10 @@ func (u *up) signStep(sentences []string) clusterdir.Step {
 		if err != nil {
 			return err
 		}
-		return signer.Apply(ctx, plan, u.Options.Timeout)
+		if err := signer.Apply(ctx, plan, u.Options.Timeout); err != nil {
+			return err
+		}
+		return u.lockOutOfServer(ctx) // After a change of keys, the roles must name a new intermediate CA.
 	}}
 }
 

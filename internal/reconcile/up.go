@@ -50,12 +50,14 @@ type up struct {
 	triedToKeepImage bool
 	// differences are those of the last round.
 	differences derived.Differences
+	// lockOutFailure ends the run after its other steps.
+	lockOutFailure error
 	// abort ends the run, when another one has taken the cluster's lock.
 	abort context.CancelCauseFunc
 }
 
-// maxRounds is enough to revive a cluster, to change it, to tidy up after a first start, and to look again.
-const maxRounds = 5
+// maxRounds is enough to replace keys, to revive a cluster, to change it, to tidy up after a first start, and to look again.
+const maxRounds = 9
 
 // Up brings the cluster of a directory into the state that the directory describes.
 func Up(ctx context.Context, r *clusterdir.Run, o Approval) (Outcome, error) {
@@ -76,6 +78,9 @@ func Up(ctx context.Context, r *clusterdir.Run, o Approval) (Outcome, error) {
 	pending, waits := errors.AsType[*clusterdir.Pending](err)
 	if err != nil && !waits {
 		return Outcome{}, u.afterReplacement(err)
+	}
+	if u.lockOutFailure != nil && !waits {
+		return Outcome{}, u.lockOutFailure
 	}
 	u.Progress.Begin("", "Looking for what is left to do.")
 	return u.outcome(ctx, pending)

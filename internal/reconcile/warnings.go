@@ -14,6 +14,9 @@ import (
 func (p *planner) warnings(all []Action) []string {
 	warnings := slices.Clone(p.machines.Warnings)
 	switch {
+	case p.mode == replacingKeys:
+		return []string{"up asks again before it applies the new keys to node.hcl and the image, and before any other change. " +
+			"Commit the directory afterwards, because everybody else needs it to reach the nodes."}
 	case p.mode == restoring:
 		warnings = append(warnings, "When the restored node serves, up asks again before it starts the other machines.")
 	case p.mode == reviving && p.isDown():

@@ -41,7 +41,7 @@ func (t *Taker) download(ctx context.Context, before cluster.SourceState, patien
 	m := Manifest{
 		Schema: Schema, Taken: t.Now().UTC().Truncate(time.Second),
 		ClusterName: t.ClusterName, ClusterID: before.ClusterID, NodeID: t.NodeID, Server: t.Server, Version: before.Version,
-		Audit: t.Audit,
+		Audit: t.Audit, Escrow: t.Escrow,
 	}
 	m.Archive = name(t.ClusterName, before.ClusterID, m.Taken)
 	for _, b := range branches {

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/stored"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/vault/auditdevice"
@@ -38,6 +39,8 @@ type Manifest struct {
 	Recipients  []string  `json:"recipients"` // Fingerprint of each age recipient
 	// Keys identifies the shares that the data requires. Earlier releases did not record it.
 	Keys raftdata.Keys `json:"key_shares,omitzero"`
+	// Escrow lets the admins of a directory open the archive although the copy with their new keys is lost.
+	Escrow certificates.Escrow `json:"key_escrow,omitzero"`
 	// Audit are the devices that the active node of OpenBao declared. Earlier releases did not record them.
 	Audit auditdevice.Table `json:"audit_devices,omitempty"`
 	History

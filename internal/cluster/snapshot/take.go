@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
@@ -26,7 +27,8 @@ type Source interface {
 type Options struct {
 	Source      Source
 	Sinks       []Sink
-	Recipients  []string // age recipients
+	Recipients  []string            // age recipients
+	Escrow      certificates.Escrow // from the node's certificate
 	Every       time.Duration
 	Retention   Retention
 	ClusterName string

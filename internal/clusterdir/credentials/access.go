@@ -35,6 +35,7 @@ type Access struct {
 	mu          sync.Mutex
 	certificate []byte    // for the operator's API, with its key
 	saved       time.Time // when the certificate was last written
+	generation  string    // of the keys at that time
 	cluster     clusterdir.Cluster
 	proxy       string // of the context
 }

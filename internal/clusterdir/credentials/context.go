@@ -114,7 +114,8 @@ func (a *Access) Connect(cluster clusterdir.Cluster, location clusterdir.Locatio
 
 // refreshCertificate returns the file with a valid certificate for the operator's API.
 func (a *Access) refreshCertificate() (path string, err error) {
-	if time.Since(a.saved) < refreshAfter {
+	generation := keys.Generation(a.dir)
+	if time.Since(a.saved) < refreshAfter && generation == a.generation {
 		return a.ownPath(operatorFile)
 	}
 	if a.grant.Role == operator.Admin {
@@ -139,6 +140,7 @@ func (a *Access) refreshCertificate() (path string, err error) {
 	if err != nil {
 		return "", err
 	}
+	a.generation = generation
 	a.saved = time.Now().Round(0) // The monotonic clock stands still while a laptop sleeps.
 	return path, nil
 }

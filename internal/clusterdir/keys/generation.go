@@ -2,6 +2,7 @@ package keys
 
 import (
 	"crypto/x509"
+	"os"
 	"slices"
 	"time"
 
@@ -25,6 +26,12 @@ func Generation(dir clusterdir.Directory) string {
 		return ""
 	}
 	return g.Generation
+}
+
+// HasReplaced reports whether up has changed a CA of the directory.
+func HasReplaced(dir clusterdir.Directory) bool {
+	_, missing := os.Stat(dir.Path(nextRootKey))
+	return missing == nil || Generation(dir) != ""
 }
 
 // beginGeneration saves that a new generation is due, and what former admins know, before any file changes.

@@ -58,6 +58,12 @@ func Make(cluster string, people []Person, root *pki.Pair) (*Set, error) {
 		s.addAgeKey(clusterdir.BackupKey, clusterdir.BackupPublicKey),
 		s.addAgeKey(clusterdir.RecoveryKey, clusterdir.RecoveryPublicKey),
 		s.addRoot(cluster, root),
+		s.addImageKeys(cluster),
+	)
+}
+
+func (s *Set) addImageKeys(cluster string) error {
+	return errors.Join(
 		s.addEd25519(clusterdir.SigningKey, clusterdir.SigningPublicKey),
 		s.addEd25519(clusterdir.SeedKey, clusterdir.SeedPublicKey),
 		s.addSecureBoot(cluster),

@@ -2,6 +2,7 @@ package keys
 
 import (
 	"io/fs"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/node/credential"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
 
@@ -89,8 +91,8 @@ func readAll(dir clusterdir.Directory, pattern string) string {
 	return string(all)
 }
 
-// Credentials returns the names of the credentials that the inventory takes from the folder of keys, by file.
-func Credentials(dir clusterdir.Directory) map[string]string {
+// credentialNames returns the names of the credentials that the inventory takes from the folder of keys, by file.
+func credentialNames(dir clusterdir.Directory) map[string]string {
 	names := map[string]string{clusterdir.ClusterCA: node.CredentialCA, clusterdir.OperatorCA: node.CredentialOperatorCA}
 	for _, match := range credentialEntry.FindAllStringSubmatch(readAll(dir, "*.hcl"), -1) {
 		names[match[2]] = match[1]
@@ -99,3 +101,13 @@ func Credentials(dir clusterdir.Directory) map[string]string {
 }
 
 var credentialEntry = regexp.MustCompile(`"(strongroom\.[\w.]+)=(keys/[\w.-]+)"`)
+
+// IsUsualNotice reports whether a node's notice only says that it was sent a node.hcl, or credentials that the directory keeps.
+func IsUsualNotice(dir clusterdir.Directory, notice string) bool {
+	changed, isAboutCredentials := strings.CutPrefix(notice, credential.ChangedNotice+": ")
+	if !isAboutCredentials {
+		return notice == node.KeptNotice
+	}
+	kept := slices.Collect(maps.Values(credentialNames(dir)))
+	return !slices.ContainsFunc(strings.Split(changed, ", "), func(name string) bool { return !slices.Contains(kept, name) })
+}

@@ -74,7 +74,7 @@ func (p *planner) passwordTasks() []clusterdir.Task {
 	for _, found := range p.exposures(dir, p.key, passwords) {
 		file := dir.Path(found.file)
 		commands := []string{clusterdir.Quote("age", "-a", "-R", dir.Path(recipientFile), "-o", file)}
-		if name := Credentials(dir)[found.file]; name != "" {
+		if name := credentialNames(dir)[found.file]; name != "" {
 			commands = append(commands, dir.Command("node reload", "--all", "--credential", name+"="+file))
 		}
 		tasks = append(tasks, task(describe(found)+". An admin must change it where it was issued, and pass the new value to age.", commands...)...)

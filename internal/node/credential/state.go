@@ -34,6 +34,9 @@ func ReadState(root string) State {
 	return s
 }
 
+// ChangedNotice is followed by a colon and the names. Clients recognize it, so it must not be reworded.
+const ChangedNotice = "an admin has changed credentials, which are used until their source changes"
+
 // Notices describes the state for the node's status.
 func (s State) Notices() []string {
 	var notices []string
@@ -42,7 +45,7 @@ func (s State) Notices() []string {
 			notices = append(notices, sentence+": "+strings.Join(names, ", "))
 		}
 	}
-	add("an admin has changed credentials, which are used until their source changes", s.Changed)
+	add(ChangedNotice, s.Changed)
 	add("an admin has removed credentials", s.Removed)
 	add("changed credentials could not be read or verified, and are not in use; send them again, or discard them with "+
 		"imagebuild node reload --restore-credential", s.Ignored)

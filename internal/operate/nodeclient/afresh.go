@@ -70,5 +70,5 @@ func (n *Node) Cluster(ctx context.Context) []*Node {
 
 // Vouch signs the node.hcl with a digest with the client's key.
 func (n *Node) Vouch(p configsig.Purpose, digest string) (*configsig.Voucher, error) {
-	return configsig.Sign(n.session.certificate, p, digest)
+	return configsig.Sign(*n.session.certificateFor(n.Address), p, digest)
 }

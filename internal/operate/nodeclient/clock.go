@@ -2,7 +2,6 @@ package nodeclient
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"net/http"
 	"time"
@@ -40,13 +39,6 @@ func (n *Node) explainRefusal(response *http.Response, refusal error) error {
 		return refusal
 	}
 	return &ClockError{Offset: time.Until(nodeTime), Refusal: refusal}
-}
-
-func (s *Session) certificateFor(address string) *tls.Certificate {
-	if reissued, exists := s.reissued.Load(address); exists {
-		return reissued.(*tls.Certificate)
-	}
-	return &s.certificate
 }
 
 // greet requests a greeting. It tries once more if the session can issue a certificate that suits the node's clock.

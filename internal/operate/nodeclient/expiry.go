@@ -13,7 +13,7 @@ func (s *Session) Expiring() []expiry.Entry {
 		Kind: expiry.Certificate, Name: "context.certificate",
 		Remedy: "renew it with `imagebuild certificate issue`: docs/guides/certificates.md#people",
 	}
-	chain, err := x509.ParseCertificates(slices.Concat(s.certificate.Certificate...))
+	chain, err := x509.ParseCertificates(slices.Concat(alternatives(&s.certificate)[0].Certificate...))
 	if err != nil {
 		return []expiry.Entry{e.ExpiryUnknown(err.Error())}
 	}

@@ -74,7 +74,7 @@ func (n *Node) hello(ctx context.Context) (operator.Hello, []*x509.Certificate, 
 	ctx, cancel := context.WithTimeoutCause(ctx, 4*connectTimeout, errors.New("the node does not answer"))
 	defer cancel()
 	var hello operator.Hello
-	response, err := n.greet(ctx)
+	response, err := n.greetWithAnyCertificate(ctx)
 	if err != nil {
 		return hello, nil, err
 	}
@@ -134,8 +134,7 @@ func explain(err error) error {
 		return hints.With(err, "check that the node runs, that its node.hcl has an operator block, and that "+
 			"operator.clients contains this machine's address")
 	case failed != nil && failed.Op == "remote error" && strings.Contains(err.Error(), "certificate"):
-		return operator.Errorf(operator.Unauthenticated, "use a certificate of a CA in operator.ca of the node's node.hcl",
-			"the node does not accept the client's certificate")
+		return errOtherCA
 	}
 	return err
 }

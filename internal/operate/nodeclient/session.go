@@ -33,6 +33,8 @@ type Session struct {
 	path, name  string
 	certificate tls.Certificate
 	reissued    sync.Map // the results of Reissue, by address
+	choices     sync.Map // which of the client's certificates is in use, by address
+	presented   sync.Map // the nodes' chains, by address
 	clusterCA   *x509.CertPool
 
 	mu      sync.Mutex

@@ -18,6 +18,7 @@ var errUnverified = errors.New("cannot verify the node")
 // verify accepts a node whose key is endorsed by a valid certificate of the cluster's CA for its address, or whose key
 // the context knows. A known key counts at any address, because a node keeps its key when its address changes.
 func (s *Session) verify(address string, chain []*x509.Certificate) error {
+	s.presented.Store(address, chain)
 	onlyDates, why := s.certified(address, chain)
 	if why == nil || s.expects(address, chain) {
 		return nil

@@ -8,7 +8,6 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/clusterdir"
-	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/image/scan"
 )
@@ -38,11 +37,12 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 	if cluster.InContainers {
 		c.Warning = control.ContainerWarning
 	}
+	c.checkOwnKeys()
 	c.checkNodes()
 	c.checkExpiry()
-	c.Tasks = append(c.Tasks, keys.Tasks(r.Dir)...)
 	c.checkRecovery(ctx, shares.Read(r, v))
 	c.compare(ctx)
+	c.checkEarlierKeys(ctx)
 	c.scan(ctx, feeds)
 	c.requireTaskForGaps()
 	return c.Report

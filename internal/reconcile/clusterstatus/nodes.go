@@ -8,8 +8,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
-	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
@@ -128,7 +128,7 @@ func (c *collector) findings(n clusterdir.Node, faults clusterdir.Diagnosis) []s
 		return slices.Contains(c.view.Unfetched(), o.Owner)
 	})
 	// up changes a node.hcl in this way, and compareConfig notices one that is not the directory's.
-	status.Notices = slices.DeleteFunc(slices.Clone(status.Notices), func(notice string) bool { return notice == node.KeptNotice })
+	status.Notices = slices.DeleteFunc(slices.Clone(status.Notices), func(notice string) bool { return keys.IsUsualNotice(c.run.Dir, notice) })
 	findings := status.Findings(c.Time)
 	if status.Cluster != "" && status.Cluster != c.Cluster {
 		findings = append(findings, fmt.Sprintf("the cluster's name is %q, so the directory may have a wrong address", status.Cluster))

@@ -71,26 +71,18 @@ func (s Signer) whyIntermediateIsDue(ctx context.Context, api roles.API) (string
 	if err := logins.CheckApart(s.Root.Certificate, s.Root.Nodes.Domains); err != nil {
 		return "", err
 	}
-	var config struct{ Data struct{ Default string } }
-	if err := api(ctx, http.MethodGet, engine+"config/issuers", nil, &config); err != nil {
-		return "", err
-	}
-	if config.Data.Default == "" {
-		return "the cluster has none", nil
-	}
-	var issuer struct{ Data struct{ Certificate string } }
-	if err := api(ctx, http.MethodGet, engine+"issuer/default", nil, &issuer); err != nil {
-		return "", err
-	}
-	chain, err := certificates.Parse([]byte(issuer.Data.Certificate))
+	present, err := ReadIntermediate(ctx, api)
 	if err != nil {
 		return "", err
+	}
+	if present == nil {
+		return "the cluster has none", nil
 	}
 	domains, err := roles.IssuingDomains(ctx, api)
 	if err != nil {
 		return "", err
 	}
-	switch present := chain[0]; {
+	switch {
 	case present.CheckSignatureFrom(s.Root.Certificate) != nil:
 		return otherRoot, nil
 	case !s.Root.Nodes.Covers(present):
@@ -105,6 +97,26 @@ func (s Signer) whyIntermediateIsDue(ctx context.Context, api roles.API) (string
 		return "the present one is valid only until " + present.NotAfter.Format(time.DateOnly), nil
 	}
 	return "", nil
+}
+
+// ReadIntermediate returns the CA at which the nodes renew, or nil if there is none.
+func ReadIntermediate(ctx context.Context, api roles.API) (*x509.Certificate, error) {
+	var config struct{ Data struct{ Default string } }
+	if err := api(ctx, http.MethodGet, engine+"config/issuers", nil, &config); err != nil {
+		return nil, err
+	}
+	if config.Data.Default == "" {
+		return nil, nil
+	}
+	var issuer struct{ Data struct{ Certificate string } }
+	if err := api(ctx, http.MethodGet, engine+"issuer/default", nil, &issuer); err != nil {
+		return nil, err
+	}
+	chain, err := certificates.Parse([]byte(issuer.Data.Certificate))
+	if err != nil {
+		return nil, err
+	}
+	return chain[0], nil
 }
 
 // replaceIntermediate has the cluster make a key, and certifies it. The present CA issues until the new one is complete,

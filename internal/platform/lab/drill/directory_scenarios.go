@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
-	"github.com/strongroom/strongroom/internal/node"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
@@ -102,7 +102,7 @@ func (c *directoryCluster) loseLogins(ctx context.Context) (story string, err er
 func (c *directoryCluster) requireNoException(context.Context) error {
 	for _, n := range c.view.Nodes {
 		for _, notice := range n.Status.Notices {
-			if notice != node.KeptNotice { // up changes a node.hcl in this way.
+			if !keys.IsUsualNotice(c.run.Dir, notice) {
 				return fmt.Errorf("%s: %s", n.Name, notice)
 			}
 		}

@@ -1,0 +1,110 @@
+package nodeclient
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"net"
+	"net/http"
+
+	"github.com/strongroom/strongroom/internal/agent/operator"
+)
+
+// After a change of the operators' CA, a client has a certificate from each CA, all for the same key and the newest first.
+// A node does not say which CAs it trusts, so the client tries them in turn.
+
+// alternatives returns a client's certificates one by one. An ordinary chain is returned as it is.
+func alternatives(all *tls.Certificate) []*tls.Certificate {
+	var each []*tls.Certificate
+	for _, der := range all.Certificate {
+		leaf, err := x509.ParseCertificate(der)
+		if err != nil || leaf.IsCA {
+			return []*tls.Certificate{all}
+		}
+		each = append(each, &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: all.PrivateKey, Leaf: leaf})
+	}
+	if len(each) == 0 {
+		return []*tls.Certificate{all}
+	}
+	return each
+}
+
+func (s *Session) choiceFor(address string) int {
+	stored, _ := s.choices.Load(address)
+	choice, _ := stored.(int)
+	return choice
+}
+
+func (s *Session) certificateFor(address string) *tls.Certificate {
+	all := &s.certificate
+	if reissued, exists := s.reissued.Load(address); exists {
+		all = reissued.(*tls.Certificate)
+	}
+	each := alternatives(all)
+	return each[s.choiceFor(address)%len(each)]
+}
+
+// greetWithAnyCertificate begins with the certificate that the node has last accepted.
+func (n *Node) greetWithAnyCertificate(ctx context.Context) (response *http.Response, err error) {
+	count := len(alternatives(&n.session.certificate))
+	choice := n.session.choiceFor(n.Address)
+	for range count {
+		response, err = n.greet(ctx)
+		if count == 1 || !mayWantOtherCA(err) {
+			break
+		}
+		choice = (choice + 1) % count
+		n.session.choices.Store(n.Address, choice)
+		n.http.CloseIdleConnections()
+	}
+	return response, err
+}
+
+// mayWantOtherCA includes a broken connection, because the node may close it before the client has read its alert.
+func mayWantOtherCA(err error) bool {
+	if failed, isNetwork := errors.AsType[*net.OpError](err); isNetwork {
+		return failed.Op == "read" || failed.Op == "write"
+	}
+	return errors.Is(err, errOtherCA)
+}
+
+var errOtherCA = operator.Errorf(operator.Unauthenticated,
+	"use a certificate of a CA in operator.ca of the node's node.hcl; with a cluster's directory, pull its latest version",
+	"the node does not accept the client's certificate")
+
+// EarlierCertificate returns the client's certificate for a node that has refused the newest one, and otherwise nil.
+func (n *Node) EarlierCertificate() *x509.Certificate {
+	if n.session == nil || n.session.choiceFor(n.Address) == 0 {
+		return nil
+	}
+	return n.session.certificateFor(n.Address).Leaf
+}
+
+// UseNewestCertificate is for a node that has just got the new CA.
+func (n *Node) UseNewestCertificate() {
+	n.session.choices.Delete(n.Address)
+	n.http.CloseIdleConnections()
+}
+
+// Presented returns the certificates of the node's last handshake, even if either side has refused the other.
+func (n *Node) Presented() []*x509.Certificate {
+	if n == nil || n.session == nil {
+		return nil
+	}
+	stored, _ := n.session.presented.Load(n.Address)
+	chain, _ := stored.([]*x509.Certificate)
+	return chain
+}
+
+// SaveClusterCA replaces the CAs of the context for later sessions.
+func (s *Session) SaveClusterCA(cas []byte) error {
+	return Update(s.path, func(f *File) error {
+		_, c, err := f.Select(s.name)
+		if err != nil {
+			return err
+		}
+		c.ClusterCA = string(cas)
+		return nil
+	})
+}

@@ -1,0 +1,28 @@
+package clusterstatus
+
+import (
+	"context"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
+	"github.com/strongroom/strongroom/internal/clusterdir/lockout"
+)
+
+// checkOwnKeys comes first, because the nodes refuse a copy that lacks their keys.
+func (c *collector) checkOwnKeys() {
+	if _, found := lockout.LaterKeys(c.run, c.view); found {
+		c.ask("The cluster's keys have been replaced, and this copy lacks the new ones. Pull the directory, or undo the revert. "+
+			"Only if that version is lost, an admin must recover the keys from the nodes.", c.up("--allow-outdated"))
+	}
+}
+
+func (c *collector) checkEarlierKeys(ctx context.Context) {
+	work, err := lockout.Compare(ctx, c.run, c.view)
+	if err != nil {
+		c.cannot("The cluster's logins cannot be checked", err)
+	}
+	if due := work.Sentences(); len(due) > 0 {
+		c.ask("An admin must finish the change of keys. "+strings.Join(due, " "), c.up())
+	}
+	c.Tasks = append(c.Tasks, keys.Tasks(c.run, c.view)...)
+}

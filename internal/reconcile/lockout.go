@@ -1,0 +1,163 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
+	"github.com/strongroom/strongroom/internal/clusterdir/lockout"
+)
+
+// This file replaces keys of the directory, and has the cluster stop trusting the earlier ones.
+
+// keyChange is the part of an [observedState] that concerns replaced keys.
+type keyChange struct {
+	// replacesKeys means that the steps for the keys outdate the image, node.hcl or the certificates.
+	replacesKeys bool
+	untrusted    lockout.Work
+}
+
+// observeWithAllKeys refuses a copy that lacks keys of the cluster, or recovers them.
+func (u *up) observeWithAllKeys(ctx context.Context) (clusterdir.View, error) {
+	v, err := observeWhole(ctx, u.unsealer.observe)
+	if err != nil {
+		return v, err
+	}
+	escrow, found := lockout.LaterKeys(u.Run, v)
+	if !found {
+		return v, nil
+	}
+	if !u.Options.AllowOutdated {
+		return v, hints.With(fmt.Errorf("this copy of %s is outdated: the cluster's keys have been replaced since", u.Dir),
+			"pull the directory, or undo the revert of its keys; if that version is lost, run "+u.RepeatWith("--allow-outdated"))
+	}
+	step, err := keys.Recover(u.Run, escrow)
+	if err != nil && v.Serves() { // A certificate on one node must not stop the admins whom the others admit.
+		u.unsealer.sayOnce("warning: " + err.Error())
+		return v, nil
+	}
+	if err != nil {
+		return v, err
+	}
+	if err := u.Confirm(commandline.Plan{Steps: []string{step.Title}}); err != nil {
+		return v, err
+	}
+	if err := step.Do(ctx); err != nil {
+		return v, err
+	}
+	u.done = append(u.done, step.Title)
+	return u.observeWithAllKeys(ctx)
+}
+
+// compareKeys completes a state that has the steps for its people.
+func (u *up) compareKeys(ctx context.Context, f *observedState) (err error) {
+	f.replacesKeys = keys.NeedsGeneration(u.Run)
+	if f.replacesKeys {
+		return nil
+	}
+	serves := isEstablished(f.view) && len(f.restore) == 0
+	if serves {
+		f.untrusted, err = lockout.Compare(ctx, u.Run, f.view)
+		if err != nil {
+			return err
+		}
+	}
+	allAnswer := len(f.view.Select(clusterdir.Node.Answers)) == len(f.view.Nodes) && !slices.ContainsFunc(f.view.Nodes, clusterdir.Node.IsLocked)
+	isSettled := serves && allAnswer && len(f.untrusted.Sentences()) == 0
+	var steps []clusterdir.Step
+	switch {
+	case u.Options.ReplaceKey != "":
+		steps, err = u.requestedReplacement(*f, isSettled)
+	case isSettled:
+		steps, err = keys.RemoveRetiredRoot(u.Run)
+	}
+	f.keys = append(f.keys, steps...)
+	f.replacesKeys = len(steps) > 0
+	return err
+}
+
+func (u *up) requestedReplacement(f observedState, isSettled bool) ([]clusterdir.Step, error) {
+	steps, err := keys.Replace(u.Run, f.view)
+	if err != nil || len(steps) == 0 {
+		return nil, err
+	}
+	if !isSettled {
+		return nil, hints.With(errors.New("a key is replaced only while the cluster serves, and all nodes answer and have the present keys"),
+			"first run "+u.Dir.Command("up"))
+	}
+	replace := steps[0].Do
+	steps[0].Do = func(ctx context.Context) error {
+		u.Options.ReplaceKey = "" // The next round must not repeat it.
+		return replace(ctx)
+	}
+	return steps, f.stale
+}
+
+// lockOut comes before the bake, which may take long, and before any machine gets a certificate of the new keys.
+func (p *planner) lockOut() []Action {
+	if !p.established || len(p.restore) > 0 || p.stale != nil || p.lockOutFailure != nil {
+		return nil
+	}
+	work := p.untrusted
+	sendsCAs := p.machines.Group == nil // A cloud's nodes get them with their image.
+	if !sendsCAs {
+		work.OtherCAs = nil
+	}
+	title := strings.Join(work.Sentences(), " ")
+	if p.mode == replacingKeys {
+		title = "Let the server and the nodes trust only the present keys, and revoke the tokens of earlier ones."
+	}
+	if title == "" {
+		return nil
+	}
+	return actions(kindAccess, clusterdir.Step{Title: title, Do: func(ctx context.Context) error { return p.runLockOut(ctx, sendsCAs) }})
+}
+
+// runLockOut postpones its failure once the keys are safe, because later steps may repair a node, or take a backup.
+func (u *up) runLockOut(ctx context.Context, sendsCAs bool) error {
+	failure := u.retryWhileBusy(ctx, func() error { return u.lockOutOfServer(ctx) })
+	if sendsCAs {
+		ofNodes := u.retryWhileBusy(ctx, func() error { return lockout.OfNodes(ctx, u.Run, u.runner()) })
+		failure = errors.Join(failure, ofNodes)
+	}
+	v, err := u.unsealer.observe(ctx)
+	if err != nil || !lockout.HasEscrow(u.Dir, v) {
+		return cmp.Or(failure, err)
+	}
+	if missed := v.Select(func(n clusterdir.Node) bool { return !n.Answers() || n.IsLocked() }); len(missed) > 0 {
+		u.Say("warning: the earlier keys may still count on " + list(missed) + ", until a later run reaches them")
+	}
+	if failure != nil {
+		u.lockOutFailure = hints.With(fmt.Errorf("the cluster may still trust earlier keys: %w", failure),
+			"commit the directory; when you have fixed the cause, run "+u.Dir.Command("up"))
+		u.Say("warning: " + u.lockOutFailure.Error())
+	}
+	return nil
+}
+
+func (u *up) lockOutOfServer(ctx context.Context) error {
+	if u.lease == nil || keys.Generation(u.Dir) == "" {
+		return nil
+	}
+	own, err := lockout.OwnAccessor(ctx, u.lease.key.API.Read)
+	if err != nil {
+		return err
+	}
+	return lockout.OfServer(ctx, u.Run, own)
+}
+
+// awaitsLockOut reports whether a node's agent may be unable to log in until the next round has signed for it, or has
+// looked at the roles for the first time.
+func (u *up) awaitsLockOut(v clusterdir.View, n clusterdir.Node) bool {
+	if !n.Serves() || !isEstablished(v) || keys.Generation(u.Dir) == "" {
+		return false
+	}
+	return u.lease == nil || lockout.IsUnsigned(u.Dir, n)
+}
