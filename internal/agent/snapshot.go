@@ -2,10 +2,13 @@ package agent
 
 import (
 	"context"
+	"crypto/x509"
 	"fmt"
 	"log/slog"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
+	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
@@ -32,6 +35,16 @@ func SnapshotSource(ctx context.Context, id node.Identity, addr, credentials str
 	m := readMaterial(credentials, log)
 	certificate := certificateOf(credentials)
 	return cluster.NewSource(addr, m.name, id.CA, certificate, cluster.NewSession(given, login, certificate)), nil
+}
+
+// OwnEscrow returns the escrow in this node's certificates, or the zero value.
+func OwnEscrow(credentials string) certificates.Escrow {
+	own, err := certificateOf(credentials)()
+	if err != nil {
+		return certificates.Escrow{}
+	}
+	chain, _ := x509.ParseCertificates(slices.Concat(own.Certificate...))
+	return certificates.EscrowOf(chain...)
 }
 
 // exportSnapshots exports the result of the last run of hostcheck snapshot, if it is new.

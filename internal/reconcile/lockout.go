@@ -26,7 +26,7 @@ type keyChange struct {
 
 // observeWithAllKeys refuses a copy that lacks keys of the cluster, or recovers them.
 func (u *up) observeWithAllKeys(ctx context.Context) (clusterdir.View, error) {
-	v, err := observeWhole(ctx, u.unsealer.observe)
+	v, err := observeWhole(ctx, u.diagnose)
 	if err != nil {
 		return v, err
 	}

@@ -64,7 +64,7 @@ func (u *up) observe(ctx context.Context) (f observedState, err error) {
 	if err != nil {
 		return f, err
 	}
-	f.view, err = observeWhole(ctx, u.diagnose)
+	f.view, err = u.observeWithAllKeys(ctx)
 	if err != nil {
 		return f, err
 	}

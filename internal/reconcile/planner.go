@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -25,7 +26,7 @@ func (u *up) plan(f observedState) *plan {
 	blocked := errors.Join(f.losesShares, f.machines.Blocked, p.checkNodes())
 	torn := f.view.Tear().CheckStop()
 	switch {
-	case f.replacesKeys && f.stale == nil && torn == nil:
+	case f.replacesKeys && cmp.Or(f.stale, f.losesShares, torn) == nil:
 		return p.planIn(replacingKeys, nil)
 	case len(f.restore) > 0 && blocked != nil:
 		return &plan{blocked: blocked}

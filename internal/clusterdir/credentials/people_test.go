@@ -2,7 +2,6 @@ package credentials
 
 import (
 	"crypto/tls"
-	"fmt"
 	"os"
 	"regexp"
 	"slices"
@@ -91,7 +90,7 @@ func TestPeopleKeepTheirSharesFolderThroughChanges(t *testing.T) {
 	}
 }
 
-func TestRemovalNamesEveryCertificateUntilItIsRevoked(t *testing.T) {
+func TestRemovalRevokesEveryCertificate(t *testing.T) {
 	m := newTeam(t, usualKeys())
 	serial := func() string {
 		pair := m.as("carol").certificate
@@ -104,17 +103,14 @@ func TestRemovalNamesEveryCertificateUntilItIsRevoked(t *testing.T) {
 	second := serial()
 	m.remove("keys/holders/carol.pub")
 	m.apply("stays valid until imagebuild rekey")
-	if tasks := keys.Tasks(m.dir); len(tasks) != 2 || !strings.Contains(tasks[0].Text, first) || !strings.Contains(tasks[1].Text, second) {
-		t.Errorf("got %v", tasks)
+	settings := must.Get(keys.ForNodes(m.dir))
+	if got := settings.Unrevoked(nil); len(got) != 2 || !slices.Contains(got, first) || !slices.Contains(got, second) {
+		t.Errorf("node.hcl revokes %v", got)
 	}
-	m.write("rack.hcl", fmt.Sprintf("# revoked = [%q]\n/* %q */", first, second))
-	if tasks := keys.Tasks(m.dir); len(tasks) != 2 {
-		t.Errorf("a comment counts as a revocation: %v", tasks)
+	if got := settings.Unrevoked([]string{first, "00:" + strings.ToUpper(second)}); len(got) > 0 {
+		t.Errorf("%v would be listed twice", got)
 	}
-	m.write("rack.hcl", fmt.Sprintf("revoked = [%q, %q]", first, "00:"+strings.ToUpper(second)))
-	if tasks := keys.Tasks(m.dir); len(tasks) > 0 {
-		t.Errorf("got %v", tasks)
-	}
+	m.requireTasks()
 }
 
 func TestMistakesAmongThePeopleStopOnlyThePlan(t *testing.T) {

@@ -30,7 +30,7 @@ func OwnAccessor(ctx context.Context, read vault.Reader) (string, error) {
 // mayBeFormerAdmins goes by no name, because the owner of a CA can take any. It spares the tokens of applications.
 func (l *logins) mayBeFormerAdmins(t token) bool {
 	if strings.HasPrefix(t.Path, "auth/token/") {
-		ofPeople := []string{policies.Admin, policies.Rollout, policies.BreakGlass, policies.Provisioner, policyName}
+		ofPeople := []string{policies.Admin, policies.Rollout, policies.BreakGlass, policies.Prefix + "provisioner", policyName}
 		return slices.ContainsFunc(t.Policies, func(policy string) bool { return slices.Contains(ofPeople, policy) })
 	}
 	isItsRole := func(r roles.Role) bool { return r.Name == t.Meta["cert_name"] && l.replacement.Concerns(r) }

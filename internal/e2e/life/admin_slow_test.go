@@ -1,0 +1,80 @@
+//go:build slow
+
+package life
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+func TestFormerAdminIsLockedOutInContainers(t *testing.T) {
+	tellInContainers(t, []chapter{
+		{"the directory", (*story).describe},
+		{"the first start", (*story).start},
+		{"an admin leaves", (*story).demoteCarol},
+		{"a lost copy and a power cut", (*story).recoverKeys},
+		{"a new root CA", (*story).changeRoot},
+		{"new keys for the image", (*story).replaceImageKeys},
+	})
+}
+
+// demoteCarol commits nothing, and leaves carol with her old copy.
+func (s *story) demoteCarol() {
+	s.manual.commands = append(s.manual.commands, "imagebuild node status prod", "vault token lookup")
+	s.manual.flags = append(s.manual.flags, "--replace-key", "--allow-outdated")
+	s.alice.sharesWith(s.bob, s.carol)
+	shell := s.carol.logsIn()
+	must.NoError(s.t, os.Remove(s.alice.path("prod/keys/admins/carol.pub")))
+	s.machines[2].cutPower()
+	s.alice.gets(waitsForPeople, up, "may still count on prod-3", "prod-3 trusts only", "must unseal prod-3")
+	const deniedByVault = 2
+	shell.gets(deniedByVault, "vault token lookup", "permission denied")
+	s.requireCarolLockedOut()
+}
+
+func (s *story) requireCarolLockedOut() {
+	s.carol.gets(refused, "imagebuild login prod", "no node answers")
+	s.carol.gets(refused, up+" --allow-outdated", "not encrypted to the key")
+}
+
+// recoverKeys does without alice's changes.
+func (s *story) recoverKeys() {
+	s.alice.git("reset", "--hard")
+	s.alice.git("clean", "--force", "-d")
+	s.bob.gets(refused, up, "is outdated")
+	s.machines[0].cutPower()
+	s.machines[1].cutPower()
+	s.bob.gets(waitsForPeople, up+" --allow-outdated", "Delete keys/admins/carol.pub")
+	s.requireCarolLockedOut()
+	s.bob.sharesWith(s.alice, s.carol)
+	s.carol.does(unseal)
+	s.bob.does(up+" --allow-outdated", "serves with 3 of 3 nodes", "--replace-key next-ca", "--replace-key image", "bmc-password.age")
+	s.bob.sharesWith(s.alice)
+	s.alice.logsIn().does("vault token lookup")
+	s.bob.does(up, "There is nothing to do.")
+}
+
+func (s *story) changeRoot() {
+	s.bob.does(up+" --replace-key next-ca", "--replace-key ca")
+	s.writer.pause()
+	for _, client := range s.writer.nodes {
+		client.TLS.RootCAs = certificates.Pool([]byte(s.bob.reads("prod/" + clusterdir.ClusterCA)))
+	}
+	s.writer.resume()
+	if out := s.bob.does(up+" --replace-key ca", "Remove the old root CA"); strings.Contains(out, "still knows keys/ca-key") {
+		s.t.Error("the task for the root CA is left")
+	}
+	s.manual.commands = append(s.manual.commands, "imagebuild certificate renew prod")
+	s.manual.flags = append(s.manual.flags, "--all")
+	s.bob.does("imagebuild certificate renew prod --all --yes")
+	s.bob.does(up, "There is nothing to do.")
+}
+
+func (s *story) replaceImageKeys() {
+	s.bob.does(up+" --replace-key image", "--replace-machine prod-1")
+}
