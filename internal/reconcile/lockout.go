@@ -59,7 +59,7 @@ func (u *up) observeWithAllKeys(ctx context.Context) (clusterdir.View, error) {
 // compareKeys completes a state that has the steps for its people.
 func (u *up) compareKeys(ctx context.Context, f *observedState) (err error) {
 	f.replacesKeys = keys.NeedsGeneration(u.Run)
-	if f.replacesKeys {
+	if f.replacesKeys && f.losesShares == nil {
 		return nil
 	}
 	serves := isEstablished(f.view) && len(f.restore) == 0
@@ -70,7 +70,8 @@ func (u *up) compareKeys(ctx context.Context, f *observedState) (err error) {
 		}
 	}
 	allAnswer := len(f.view.Select(clusterdir.Node.Answers)) == len(f.view.Nodes) && !slices.ContainsFunc(f.view.Nodes, clusterdir.Node.IsLocked)
-	isSettled := serves && allAnswer && len(f.untrusted.Sentences()) == 0
+	mayChange := f.losesShares == nil && f.view.Tear().CheckStop() == nil
+	isSettled := serves && mayChange && allAnswer && len(f.untrusted.Sentences()) == 0
 	var steps []clusterdir.Step
 	switch {
 	case u.Options.ReplaceKey != "":

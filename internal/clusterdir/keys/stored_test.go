@@ -15,3 +15,13 @@ func TestOldGrantsAreRewrittenWhole(t *testing.T) {
 		return g.encode()
 	})
 }
+
+func TestOldEscrowIsReadWhole(t *testing.T) {
+	surface.Stored(t, "unreleased/key-escrow.json", escrowFormat, func(content []byte) ([]byte, error) {
+		e, err := escrowFormat.Decode(content)
+		if err != nil {
+			return nil, err
+		}
+		return escrowFormat.Encode(e, content)
+	})
+}
