@@ -160,6 +160,8 @@ func (s *search) inspect(ctx context.Context, o backupfetch.ArchiveRef, identiti
 	switch {
 	case o.Bytes != o.Encrypted.Size:
 		return o.Keys, fmt.Errorf("it is %d bytes, and its manifest states %d", o.Bytes, o.Encrypted.Size)
+	case !hasKey && len(s.publicKeys()) == 0:
+		return o.Keys, errors.New("the public half of the backup key is not known")
 	case !hasKey && !slices.ContainsFunc(s.publicKeys(), o.IsEncryptedTo):
 		return o.Keys, snapshot.ErrOtherKey
 	case !hasKey && o.InStore: // Only an admin may download it.
@@ -175,10 +177,13 @@ func (s *search) inspect(ctx context.Context, o backupfetch.ArchiveRef, identiti
 // publicKeys returns the public halves of the backup key. Directories of earlier releases state them only in node.hcl.
 func (s *search) publicKeys() []string {
 	own, err := keys.ReadRecipients(s.run.Dir, clusterdir.BackupPublicKey)
-	if err == nil && own.Present == "" && s.block != nil {
+	switch {
+	case own.Present != "":
+		return append(own.Retired, own.Present)
+	case err == nil && s.block != nil:
 		return s.block.Recipients
 	}
-	return append(own.Retired, own.Present)
+	return nil
 }
 
 func isAdmin(r *clusterdir.Run) bool {

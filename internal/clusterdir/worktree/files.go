@@ -13,7 +13,7 @@ import (
 var essential = []string{
 	":(glob)keys/**/*.age", ":(glob)keys/**/*.pub", ":(glob)keys/shares/*.json", ":(glob)keys/shares/*.proof",
 	clusterdir.GrantsFile, clusterdir.ClusterCA, clusterdir.OperatorCA, clusterdir.SecureBootCertificate,
-	clusterdir.RecordFile, "machines.state", ":(glob)image/*.pkr.hcl", "image/strongroom.lock",
+	clusterdir.RecordFile, "machines.state", "bootstrap.state", clusterdir.ThresholdFile, ":(glob)image/*.pkr.hcl", "image/strongroom.lock",
 }
 
 // described are the pathspecs of all that up reads.

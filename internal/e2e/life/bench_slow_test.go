@@ -29,6 +29,7 @@ func (s *story) timeIdleCommands() {
 	defer s.writer.resume()
 	shell := s.alice.logsIn()
 	s.alice.does(up, "There is nothing to do.")
+	s.alice.sharesWith()
 	for _, line := range []string{up, "imagebuild status prod"} {
 		var own, floor []time.Duration
 		for range 11 {

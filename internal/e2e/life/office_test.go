@@ -134,6 +134,11 @@ func (p *person) sharesWith(others ...*person) {
 	}
 }
 
+// copiesBackupsTo hands over what a team without an object store keeps outside git.
+func (p *person) copiesBackupsTo(other *person) {
+	run("", "cp", "-R", p.path("prod/backups"), other.path("prod"))
+}
+
 func write(path string, content []byte) {
 	must.Do(os.MkdirAll(filepath.Dir(path), 0o755))
 	must.Do(os.WriteFile(path, content, 0o644))

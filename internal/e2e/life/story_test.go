@@ -128,9 +128,11 @@ func (s *story) completes(p *person) {
 
 func (s *story) findNothingToDo() {
 	s.alice.sharesWith(s.bob, s.carol)
+	s.bob.gets(hasSteps, "imagebuild status prod", "NOT PROVEN: no backup was found")
+	s.alice.copiesBackupsTo(s.bob)
 	s.bob.does(up, "There is nothing to do.")
 	s.bob.does("imagebuild up prod --dry-run", "There is nothing to do.")
-	s.bob.does("imagebuild status prod", "prod-1", "prod-2", "prod-3")
+	s.bob.does("imagebuild status prod", "prod-1", "prod-2", "prod-3", "yes, from the backup")
 	if changes := s.bob.git("status", "--porcelain"); changes != "" {
 		s.t.Errorf("with nothing to do, the directory has changed:\n%s", changes)
 	}
@@ -166,11 +168,12 @@ func (s *story) upgrade() {
 	holder.awaitEnd()
 
 	after := s.bob.record().Image
+	s.bob.gets(hasSteps, "imagebuild status prod", "Review and commit")
+	s.bob.sharesWith(s.alice, s.carol)
 	status := s.bob.does("imagebuild status prod", after.Version)
 	if strings.Contains(status, before.Version) {
 		s.t.Fatalf("a node still runs the image %s", before.Version)
 	}
-	s.bob.sharesWith(s.alice, s.carol)
 }
 
 func (s *story) losePower() {
