@@ -24,6 +24,20 @@ type keyChange struct {
 	untrusted    lockout.Work
 }
 
+// keyRestater is a provider whose files may repeat what follows from the keys.
+type keyRestater interface {
+	RestateKeys(say func(string)) error
+}
+
+// restateKeys precedes the plan, which then shows the change.
+func (u *up) restateKeys() error {
+	provider, repeatsKeys := u.Provider.(keyRestater)
+	if !repeatsKeys || u.DryRun || !u.isAdmin() {
+		return nil
+	}
+	return provider.RestateKeys(u.Say)
+}
+
 // observeWithAllKeys refuses a copy that lacks keys of the cluster, or recovers them.
 func (u *up) observeWithAllKeys(ctx context.Context) (clusterdir.View, error) {
 	v, err := observeWhole(ctx, u.diagnose)

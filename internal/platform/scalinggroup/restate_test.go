@@ -1,0 +1,30 @@
+package scalinggroup
+
+import (
+	"fmt"
+	"os"
+	"testing"
+
+	"filippo.io/age"
+
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+func TestStatedListsFollowTheKeys(t *testing.T) {
+	dir := clusterdir.Directory(t.TempDir())
+	newKey := func() string { return must.Get(age.GenerateX25519Identity()).Recipient().String() }
+	backup := keys.Recipients{Present: newKey(), Retired: []string{newKey()}}
+	const root = "module \"vault\" {\n  backup_recipients = [\"own\", %q] # kept\n  operator_revoked = [%s]\n}\n"
+	must.NoError(t, writeFile(dir, RootFile, fmt.Appendf(nil, root, backup.Retired[0], "")))
+	must.NoError(t, writeFile(dir, clusterdir.BackupPublicKey, backup.File()))
+	must.NoError(t, writeFile(dir, clusterdir.GrantsFile, []byte(`{"directory": "prod", "withdrawn": [{"serial": "1f"}]}`)))
+
+	s := &Provider{dir: dir, root: must.Get(readRoot(dir))}
+	must.NoError(t, s.RestateKeys(func(string) {}))
+	if got := string(must.Get(os.ReadFile(dir.Path(RootFile)))); got != fmt.Sprintf(root, backup.Present, `"1f"`) {
+		t.Errorf("got %s", got)
+	}
+	must.NoError(t, s.RestateKeys(func(sentence string) { t.Error(sentence) }))
+}
