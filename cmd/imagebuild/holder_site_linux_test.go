@@ -18,6 +18,7 @@ import (
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/agent/operator/nodestatus"
 	"github.com/strongroom/strongroom/internal/agent/operator/shareapi"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 	"github.com/strongroom/strongroom/internal/cluster"
@@ -46,13 +47,14 @@ type holderSite struct {
 	glass                   string   // the file with a break-glass certificate
 	first                   []string // the first shares
 
-	mu      sync.Mutex // guards the following
-	custody shareapi.Node
-	status  operator.NodeStatus
-	earlier bool // the node has no operations for holders
-	session *cluster.Session
-	backups *node.Snapshot
-	printed strings.Builder
+	mu          sync.Mutex // guards the following
+	custody     shareapi.Node
+	status      operator.NodeStatus
+	earlier     bool // the node has no operations for holders
+	listsShares bool // in its status
+	session     *cluster.Session
+	backups     *node.Snapshot
+	printed     strings.Builder
 }
 
 // person has a computer of their own.
@@ -124,6 +126,9 @@ func (s *holderSite) report(ctx context.Context, call *worker.Call) (any, error)
 	defer s.mu.Unlock()
 	status := s.status
 	status.Node = call.Node
+	if s.listsShares {
+		status.Shares = must.Get(nodestatus.ReadShares(s.custody.Root))
+	}
 	status.Server.State = strings.Replace(state, string(cluster.AwaitsKeys), operator.ServerSealed, 1)
 	return status, nil
 }

@@ -29,7 +29,7 @@ owner has fetched it. The commands require the role holder. See docs/guides/key-
 		Args: noArguments,
 		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
-	c.AddCommand(newSharesFetchCommand(), newSharesListCommand(), newSharesPrintCommand(), newSharesDiscardCommand(), newSharesForgetCommand())
+	c.AddCommand(newSharesFetchCommand(), newSharesMoveCommand(), newSharesListCommand(), newSharesPrintCommand(), newSharesDiscardCommand(), newSharesForgetCommand())
 	return c
 }
 

@@ -17,7 +17,8 @@ import (
 func (s *State) rekeyReasons() []string {
 	all := s.present()
 	if s.hasOnlyAdoptedShares(all) {
-		return []string{"The key shares are from before the move, so nothing shows that they are right. A holder who has not typed theirs yet passes --share -."}
+		return []string{"The key shares are from before the move, so nothing shows that they are right. " +
+			"A holder who has not typed theirs yet approves with: " + s.dir.Command("rekey approve", "--share", "-")}
 	}
 	var reasons, owners []string
 	for _, h := range s.roster.Holders {
@@ -55,13 +56,13 @@ func (s *State) rekeyTasks() []clusterdir.Task {
 	if len(reasons) == 0 {
 		return nil
 	}
-	text := "A rekey is due. " + strings.Join(reasons, " ")
+	text := "A rekey is due, which an admin starts and the holders approve. " + strings.Join(reasons, " ")
 	wanted := s.wanted(0)
 	if err := wanted.Validate(); err != nil && wanted.Threshold > 0 {
 		reason, _ := hints.Split(err.Error())
 		text += " First change keys/holders or " + clusterdir.ThresholdFile + ", because " + reason + "."
 	}
-	return []clusterdir.Task{task(text+" An admin starts it, and the holders approve it.", s.dir.Command("rekey start"), approve)}
+	return []clusterdir.Task{task(text, s.dir.Command("rekey start"), approve)}
 }
 
 // wanted returns the roster of the next rekey. threshold applies if neither the directory nor a share states one.

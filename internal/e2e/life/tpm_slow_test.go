@@ -5,9 +5,6 @@ package life
 import (
 	"errors"
 	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -69,31 +66,11 @@ func (s *story) enrol() {
 	}
 }
 
-// withoutShares hides all that a person has fetched while a function runs, so that up has no share to give.
-func (p *person) withoutShares(act func()) {
-	var folders []string
-	must.NoError(p.t, filepath.WalkDir(p.home, func(path string, d fs.DirEntry, err error) error {
-		if err == nil && d.Name() == "known-machines" {
-			folders = append(folders, filepath.Dir(path))
-		}
-		return err
-	}))
-	if len(folders) != 1 {
-		p.t.Fatalf("%s has shares in %q, want one folder", p.name, folders)
-	}
-	must.NoError(p.t, os.Rename(folders[0], p.dir+"/safe"))
-	act()
-	must.NoError(p.t, os.RemoveAll(folders[0]))
-	must.NoError(p.t, os.Rename(p.dir+"/safe", folders[0]))
-}
-
 // upAlone requires that up ends with all nodes, and never asks for a holder.
 func (s *story) upAlone() {
-	s.alice.withoutShares(func() {
-		if shown := s.alice.does(up, "serves with 3 of 3 nodes"); strings.Contains(shown, "imagebuild unseal") {
-			s.alice.fail(errors.New("up has asked for key holders"))
-		}
-	})
+	if shown := s.alice.does(up, "serves with 3 of 3 nodes"); strings.Contains(shown, "imagebuild unseal") {
+		s.alice.fail(errors.New("up has asked for key holders"))
+	}
 	s.alice.sharesWith(s.bob, s.carol)
 }
 

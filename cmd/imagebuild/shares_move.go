@@ -1,0 +1,81 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/strongroom/strongroom/internal/base/agekey"
+	"github.com/strongroom/strongroom/internal/base/commandline"
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/shares"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+)
+
+func newSharesMoveCommand() *cobra.Command {
+	var from string
+	c := &cobra.Command{
+		Use:   "move DIR",
+		Short: "Encrypt your key shares to your new key",
+		Long: `move decrypts your shares with your earlier key, including those that only older backups need, and encrypts them to the
+key of --identity. It also replaces your public key in the directory, unless an admin has done that. You can run it twice.
+
+The earlier key still opens the earlier files, so a key that was stolen or lost requires a rekey instead.`,
+		Example: `  imagebuild shares move prod --from old/id_ed25519`,
+		Args:    nothingAfterDirectory,
+		RunE: func(c *cobra.Command, _ []string) error {
+			if from == "" {
+				return &usageError{c.CommandPath(), errors.New("name your earlier private key with --from")}
+			}
+			return moveShares(c, holder.NewIdentity(from, terminalUI(c.Context(), sayTo(c.ErrOrStderr()))))
+		},
+	}
+	c.Flags().StringVar(&from, "from", "", "decrypt the shares with your earlier private key in `FILE`")
+	onCluster(c, clusterUse{})
+	return commandline.Changes(c, commandline.Change{What: "the nodes and the directory: adds your shares for a new key", Unattended: commandline.Refuses})
+}
+
+func moveShares(c *cobra.Command, oldKey *holder.Identity) error {
+	cluster := clusterOf(c)
+	newKey := cluster.identity()
+	r, err := cluster.open()
+	if err != nil { // The new key may have no grant yet.
+		cluster.key = oldKey
+		r, err = cluster.open()
+	}
+	if err != nil {
+		return err
+	}
+	m, err := shares.PlanMove(c.Context(), r, oldKey, newKey)
+	if err != nil {
+		return err
+	}
+	defer m.Close()
+	if err := commandline.ConfirmPlan(c, movePlan(r, m)); err != nil {
+		return err
+	}
+	if err := m.Do(c.Context()); err != nil {
+		return err
+	}
+	out := c.OutOrStdout()
+	fmt.Fprintln(out, "Your new key decrypts your shares.")
+	if m.ChangesDirectory {
+		fmt.Fprintf(out, "Commit %s. If you may not, send your new public key to an admin, and discard the changes when they have applied it.\n", r.Dir)
+	}
+	fmt.Fprintf(out, "An admin runs %s. Keep the earlier key until %s has no task for you.\n", r.Dir.Command("up"), r.Dir.Command("status"))
+	return nil
+}
+
+func movePlan(r *clusterdir.Run, m *shares.Move) commandline.Plan {
+	var plan commandline.Plan
+	for _, share := range m.Shares {
+		plan.Step("Encrypt %s from %s to %s.", share.Envelope, keyshares.Origin(share.Ceremony), agekey.Short(m.NewKey))
+	}
+	if m.ChangesDirectory {
+		name, _ := r.Access.Person()
+		plan.Step("Record in %s that %s has moved to the key %s.", r.Dir, name, agekey.Short(m.NewKey))
+	}
+	return plan
+}

@@ -1,0 +1,178 @@
+package shares
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
+	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/operate/holder"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+func TestSharesOutliveTheFirstCloneAndTheFirstMachine(t *testing.T) {
+	s := newSite(t)
+	s.fetch("alice")
+	s.newComputer("alice")
+	must.NoError(t, os.RemoveAll(s.roots[0]))
+	s.requireTasks("shares of alice, bob, carol that the directory lacks")
+	s.up()
+	s.requireTasks("bob must prove", "carol must prove")
+	if !s.state().AwaitsFirstProofs() {
+		t.Error("the cluster is ready with one proof")
+	}
+	s.keeper("bob").RecordProofs(t.Context())
+	s.requireProven("alice", "bob")
+	if s.state().AwaitsFirstProofs() {
+		t.Error("the cluster is not ready with two proofs")
+	}
+}
+
+func TestNodeKeepsAShareThatCannotBeDeposited(t *testing.T) {
+	s := newSite(t)
+	k := s.keeper("bob")
+	pending := must.Get(holder.Outstanding(t.Context(), clusterdir.Clients(k.view.Nodes)))
+	for _, root := range s.roots {
+		must.NoError(t, os.MkdirAll(keyshares.Deposits(root).Path(pending[1].Envelope), 0o700))
+	}
+	_, err := k.holder.Fetch(t.Context(), pending)
+	requireError(t, err, "store the encrypted shares")
+	if !slices.Contains(s.state().view.Unfetched(), "bob") {
+		t.Error("the node has deleted the share")
+	}
+}
+
+func TestDamagedFileDoesNotCountAndIsRepaired(t *testing.T) {
+	s := newProvenSite(t)
+	c := s.copyOf("bob")
+	intact := string(must.Get(c.Bytes()))
+	for _, damaged := range []string{
+		"",
+		"<<<<<<< HEAD\n" + intact,
+		strings.Replace(intact, "YWdl", "YWdm", 1),
+		strings.Replace(intact, `"threshold": 2`, `"threshold": 1`, 1),
+		strings.ReplaceAll(intact, c.Recipient, s.keys["carol"].Recipient().String()),
+	} {
+		s.write(Dir+"/"+c.FileName(), damaged)
+		s.requireProven("alice", "carol")
+		s.up()
+		s.requireTasks()
+	}
+}
+
+func TestOldAndFutureProofsAreRenewedWithoutWritingTheDirectory(t *testing.T) {
+	s := newProvenSite(t)
+	for _, days := range []int{-91, 400} {
+		c := s.copyOf("bob")
+		c.Proven = time.Now().AddDate(0, 0, days)
+		for _, store := range []keyshares.Store{storeOf(s.dir), keyshares.Deposits(s.roots[0]), keyshares.Deposits(s.roots[1])} {
+			must.NoError(t, store.Put(c))
+		}
+		s.requireTasks("bob must prove")
+		r, v := s.observe("bob")
+		if tasks := Prove(t.Context(), r, v).Tasks(); len(tasks) > 0 {
+			t.Errorf("bob's own status has the tasks %q", tasks)
+		}
+		s.requireTasks()
+		if !s.copyOf("bob").Proven.Equal(c.Proven) {
+			t.Error("a holder has written into the directory")
+		}
+	}
+}
+
+func TestFalseEnvelopeIsNeitherUsedNorSpread(t *testing.T) {
+	s := newProvenSite(t)
+	wrong := keyshares.CopyOf(must.Get(s.copyOf("bob").Encrypt([]byte("another secret"))), keyshares.Proof{})
+	wrong.Proven = time.Now()
+	must.NoError(t, storeOf(s.dir).Put(wrong))
+	s.newComputer("bob")
+	s.up()
+	s.requireTasks(wrong.FileName() + " contradicts")
+	r, v := s.observe("bob")
+	for _, h := range []*holder.Holder{s.keeper("bob").holder, NewHolder(r, v.Session)} {
+		if slices.ContainsFunc(h.Stored, func(e keyshares.Envelope) bool { return e.ID() == wrong.ID() }) {
+			t.Error("bob would use it")
+		}
+	}
+	s.remove(Dir + "/" + wrong.FileName())
+	s.requireTasks()
+}
+
+func TestDifferencesFromTheDirectoryMakeARekeyDue(t *testing.T) {
+	s := newProvenSite(t)
+	must.NoError(t, os.Rename(s.dir.Path("keys/holders/carol.pub"), s.dir.Path("keys/holders/caroline.pub")))
+	s.requireTasks()
+	s.newKey("dave")
+	s.requireTasks("dave has no key share")
+	s.write(clusterdir.ThresholdFile, "3\n")
+	s.requireTasks("says 3")
+	s.remove("keys/holders/caroline.pub")
+	s.requireTasks("carol is no longer a holder")
+	s.newKey("bob")
+	s.requireTasks("share of bob is encrypted to an earlier key")
+	s.requireProven("alice")
+	requireError(t, s.keeper("bob").CheckOwn(), "shares move")
+}
+
+func TestRekeyKeepsTheEarlierSetAndEndsTheWaitForALostKey(t *testing.T) {
+	s := newSite(t)
+	s.fetch("alice", "bob")
+	first := s.required
+	s.newKey("carol")
+	s.up()
+	s.makeShares("second")
+	s.fetch("alice", "bob", "carol")
+	s.up()
+	s.requireTasks()
+	if e := s.state().Evidence(first); !e.Enough() || e.Current {
+		t.Errorf("the earlier set: got %+v", e)
+	}
+	if owners := s.state().view.Unfetched(); len(owners) > 0 {
+		t.Errorf("the nodes still wait for %v", owners)
+	}
+}
+
+func TestKeyChangeBelowTheThresholdIsRefusedButAdmitsNewcomers(t *testing.T) {
+	for name, start := range map[string]func(*testing.T) *site{"with envelopes": newProvenSite, "without": newSite} {
+		t.Run(name, func(t *testing.T) {
+			s := start(t)
+			s.newKey("bob")
+			must.NoError(t, must.Get(s.state().CheckKeyChange()).Err)
+			s.newKey("carol")
+			s.newKey("dave")
+			refusal := must.Get(s.state().CheckKeyChange())
+			requireError(t, refusal.Err, "shares of bob, carol")
+			if len(refusal.Admitted) != 1 || refusal.Admitted[0].Name != "dave" {
+				t.Errorf("%v are admitted, want dave", refusal.Admitted)
+			}
+
+			s.remove("keys/holders/carol.pub")
+			refusal = must.Get(s.state().CheckKeyChange())
+			if refusal.Err == nil || len(refusal.Admitted) != 3 {
+				t.Errorf("while carol keeps her grant, bob can get his: got %v", refusal)
+			}
+			s.makeShares("second")
+			must.NoError(t, must.Get(s.keeper("alice").CheckKeyChange()).Err)
+		})
+	}
+}
+
+func TestSharesOfAnEarlierReleaseMoveInFromTheHoldersComputers(t *testing.T) {
+	s := newSite(t)
+	s.earlier = true
+	s.fetch("bob", "alice", "carol")
+	s.up()
+	s.requireTasks("lacks the key share of bob", "shares fetch")
+	if s.state().AwaitsFirstProofs() {
+		t.Error("an existing cluster is taken for a new one")
+	}
+	must.Get(s.keeper("bob").Write())
+	s.requireProven("alice", "bob")
+
+	s.earlier = false
+	s.keeper("carol").RecordProofs(t.Context())
+	s.requireTasks()
+}
