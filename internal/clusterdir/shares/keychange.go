@@ -37,7 +37,7 @@ func (s *State) CheckKeyChange() (Refusal, error) {
 	if err != nil {
 		return Refusal{}, err
 	}
-	roster := all.roster()
+	roster := all.rosterWithKeys(granted)
 	if len(roster.Holders) == 0 {
 		roster = s.assumedRoster(granted)
 	}
@@ -54,6 +54,23 @@ func (s *State) CheckKeyChange() (Refusal, error) {
 		"a holder with both keys runs " + s.moveCommand() + " instead; otherwise put the earlier public keys back into keys/holders, " +
 		"and if their private keys are lost, restart no server: docs/guides/key-holders.md#too-many-keys-are-lost"
 	return Refusal{hints.With(problem, remedy), s.admissible(granted, named, roster)}, nil
+}
+
+// rosterWithKeys adds the keys that the first shares of a cloud do not list. Each is the holder's granted key, unless the
+// envelopes show otherwise.
+func (all set) rosterWithKeys(granted []keys.Person) keyshares.Roster {
+	roster := all.roster()
+	roster.Holders = slices.Clone(roster.Holders)
+	for i, h := range roster.Holders {
+		copies := all.of(h.Name)
+		for _, p := range granted {
+			mayOpen := len(copies) == 0 || len(copies.forKey(p.Key)) > 0
+			if h.Key == "" && p.Name == h.Name && mayOpen {
+				roster.Holders[i].Key = p.Key
+			}
+		}
+	}
+	return roster
 }
 
 // assumedRoster is for a directory of an earlier release whose holders have not handed in any share yet.
