@@ -24,7 +24,7 @@ var phases = []struct {
 	actions func(*planner) []Action
 	modes   mode
 }{
-	{(*planner).keepShares, changing | reviving | restoring | frozen},
+	{(*planner).keepShares, changing | reviving | restoring | frozen | replacingKeys},
 	{(*planner).grantAccess, changing | reviving | restoring | frozen | replacingKeys},
 	{(*planner).lockOut, changing | reviving | replacingKeys},
 	{(*planner).powerOn, changing | reviving | restoring | frozen},

@@ -27,3 +27,14 @@ func TestOldShareDecrypts(t *testing.T) {
 		t.Errorf("got %q, %v", secret, err)
 	}
 }
+
+func TestOldProofStillCountsAndIsRewrittenWhole(t *testing.T) {
+	const sample = "unreleased/share.proof"
+	e := must.Get(Folder(surface.Directory(t, "cbeeee6f/shares")).List())[0]
+	c := CopyOf(e, must.Get(proofFormat.Decode(surface.Data(t, sample))))
+	if c.Proven.IsZero() {
+		t.Error("the envelope has another fingerprint than before")
+	}
+	store := NewStore(t.TempDir())
+	surface.Stored(t, sample, proofFormat, surface.InFile(store.stem(e)+proofSuffix, func() error { return store.Put(c) }))
+}
