@@ -145,7 +145,9 @@ func (u *up) recordUnchanged(ctx context.Context, f observedState) error {
 	}
 	err := u.Dir.UpdateRecord(func(r *clusterdir.Record) {
 		r.Location = f.view.Location
-		r.Image = u.Image
+		if !u.Image.IsSubstitute() { // Another computer may have the original.
+			r.Image = u.Image
+		}
 		if !slices.ContainsFunc(f.view.Nodes, clusterdir.Node.AwaitsHolders) {
 			r.Restore = clusterdir.Restore{}
 		}

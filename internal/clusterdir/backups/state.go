@@ -19,7 +19,7 @@ import (
 )
 
 // CopiesDir is the name of the directory with the fetched archives. It is not committed.
-const CopiesDir = "backups"
+const CopiesDir = clusterdir.BackupsDir
 
 const (
 	day = 24 * time.Hour

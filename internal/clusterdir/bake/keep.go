@@ -11,15 +11,11 @@ import (
 )
 
 // KeptImage returns the evidence that the cluster's image exists away from the nodes. It asks no node, and writes nothing.
+// The evidence has no version if the directory has changed since the last bake.
 func KeptImage(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (images.Evidence, error) {
 	s, err := readState(r.Dir, v)
-	if err != nil {
+	if err != nil || s.image.RootHash == "" {
 		return images.Evidence{}, err
-	}
-	if s.image.RootHash == "" {
-		task := clusterdir.Task{Commands: []string{r.Dir.Command("up")},
-			Text: "A restore needs the image that the directory describes. If this copy is the latest one, an admin should bake that image."}
-		return images.Evidence{Tasks: []clusterdir.Task{task}}, nil
 	}
 	b := &baker{state: s, run: r, view: v}
 	return images.List(ctx, r).Evidence(ctx, b.wanted()), nil

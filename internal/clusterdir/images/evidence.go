@@ -11,9 +11,7 @@ import (
 
 // Evidence says whether there is an image on which a backup could be restored.
 type Evidence struct {
-	Version, Place string
-	// Seen is false if only the directory's record says so, because this person cannot open the object store.
-	Seen bool
+	Version string
 	// Tasks are empty if the image exists.
 	Tasks []clusterdir.Task
 }
@@ -27,15 +25,18 @@ func (l *Listing) IsRecorded(w Wanted) bool {
 // IsOutOfReach reports whether the image should be in an object store that could not be listed.
 func (l *Listing) IsOutOfReach(w Wanted) bool { return l.Problem != nil && l.IsRecorded(w) }
 
-// Evidence changes nothing.
+// Evidence changes nothing. It trusts the record for a person who cannot open the object store.
 func (l *Listing) Evidence(ctx context.Context, w Wanted) Evidence {
 	if c, isKept := l.Kept(ctx, w); isKept {
-		return Evidence{Version: c.Image.Version, Place: c.Place(), Seen: true}
+		return Evidence{Version: c.Image.Version}
 	}
 	if !l.isAdmin() && l.IsRecorded(w) {
-		return Evidence{Version: w.Version, Place: "the object store"}
+		return Evidence{Version: w.Version}
 	}
-	task := clusterdir.Task{Text: l.describeLack(w), Commands: []string{l.run.Dir.Command("up")}}
+	task := clusterdir.Task{Text: l.describeLack(w)}
+	if l.isAdmin() || l.hasStore { // Nobody else can put a file on this computer.
+		task.Commands = []string{l.run.Dir.Command("up")}
+	}
 	return Evidence{Version: w.Version, Tasks: []clusterdir.Task{task}}
 }
 
