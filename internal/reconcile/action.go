@@ -21,12 +21,12 @@ type Kind string
 // The kinds of actions.
 const (
 	kindWait    Kind = "wait"
+	kindShares  Kind = "shares"
 	kindPowerOn Kind = "power on"
 	kindBake    Kind = "bake"
 	kindRenew   Kind = "renew"
 	kindBackup  Kind = "backup"
 
-	kindShares       Kind = "shares"
 	kindAccess       Kind = "access"
 	kindPublish      Kind = "publish"
 	kindProvision    Kind = "provision"

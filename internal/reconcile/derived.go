@@ -26,7 +26,7 @@ func (u *up) compareDerived(f *observedState) (err error) {
 
 // updateDerivedFiles precedes the steps of a plan, which may have none.
 func (u *up) updateDerivedFiles(p *plan) error {
-	if u.DryRun || !u.isAdmin() || p.blocked != nil {
+	if !u.mayWrite() || p.blocked != nil {
 		return nil
 	}
 	facts := derived.FactsOf(u.Run)

@@ -54,12 +54,12 @@ type lease struct {
 	// release is nil unless this run holds the lock.
 	release func()
 
-	mu  sync.Mutex
-	key quorum.Key[entry]
+	turn chan struct{} // is full while a caller uses the key, which may include waiting for a server
+	key  quorum.Key[entry]
 }
 
 func newLease(ctx context.Context, api quorum.API, logout func()) (*lease, error) {
-	l := &lease{runner: rand.Text(), logout: logout,
+	l := &lease{runner: rand.Text(), logout: logout, turn: make(chan struct{}, 1),
 		key: quorum.Key[entry]{API: api, Name: "the lock", Path: leasePath, Pace: 100 * time.Millisecond}}
 	err := l.key.Read(ctx)
 	if quorum.NoAccess(err) {
@@ -69,8 +69,8 @@ func newLease(ctx context.Context, api quorum.API, logout func()) (*lease, error
 }
 
 func (l *lease) get() entry {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	l.turn <- struct{}{}
+	defer func() { <-l.turn }()
 	return l.key.Value
 }
 
@@ -152,8 +152,8 @@ func (l *lease) renew(ctx context.Context, lost func(error)) {
 
 // update changes the entry, as long as this run holds the lock.
 func (l *lease) update(ctx context.Context, change func(*entry)) error {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	l.turn <- struct{}{}
+	defer func() { <-l.turn }()
 	// The node in use may be rebooting. Only a read is repeated at another member.
 	if err := l.key.Read(ctx); err != nil {
 		return err

@@ -47,7 +47,12 @@ func flattenBody(prefix string, body hclsyntax.Tokens, depth int) []attribute {
 
 func flattenValue(name string, value hclsyntax.Tokens, depth int) []attribute {
 	expression := []attribute{{name: name, value: source(value)}}
-	if depth > maxDepth || !isEnclosed(value) {
+	switch {
+	case depth > maxDepth:
+		return expression
+	case len(value) > 0 && string(value[0].Bytes) == "concat" && isEnclosed(value[1:]):
+		return flattenElements(name, value[2:len(value)-1], depth)
+	case !isEnclosed(value):
 		return expression
 	}
 	inner := value[1 : len(value)-1]
@@ -57,11 +62,7 @@ func flattenValue(name string, value hclsyntax.Tokens, depth int) []attribute {
 	case hclsyntax.TokenOHeredoc:
 		return []attribute{{name, source(inner), true}}
 	case hclsyntax.TokenOBrack:
-		var all []attribute
-		for _, element := range splitItems(inner) {
-			all = append(all, flattenValue(name+"[]", element, depth+1)...)
-		}
-		if all != nil {
+		if all := flattenElements(name+"[]", inner, depth); all != nil {
 			return all
 		}
 	case hclsyntax.TokenOBrace:
@@ -70,6 +71,14 @@ func flattenValue(name string, value hclsyntax.Tokens, depth int) []attribute {
 		}
 	}
 	return expression
+}
+
+func flattenElements(name string, elements hclsyntax.Tokens, depth int) []attribute {
+	var all []attribute
+	for _, element := range splitItems(elements) {
+		all = append(all, flattenValue(name, element, depth+1)...)
+	}
+	return all
 }
 
 // cutName separates the name of an attribute, or the type and the labels of a block, from the rest.

@@ -4,11 +4,11 @@ import (
 	"context"
 	"crypto/rand"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/worktree"
 )
 
 // Origin says from which copy a revision was applied. After git revert or git checkout, the files equal those of an
@@ -36,7 +36,7 @@ func NewOrigin(ctx context.Context, dir clusterdir.Directory) (Origin, error) {
 	for _, pattern := range slices.Concat(hclPatterns, keyPatterns) {
 		status = append(status, ":(glob)"+pattern)
 	}
-	edited, err := git(ctx, dir, status...)
+	edited, err := worktree.Git(ctx, dir, status...)
 	o.IsCommitted = err == nil && len(edited) == 0
 	if err := os.MkdirAll(dir.Path(ownOrigins), 0o755); err != nil {
 		return o, err
@@ -71,11 +71,6 @@ func (o Origin) isRecordedIn(ctx context.Context, dir clusterdir.Directory, head
 
 // commits returns nothing if git is missing or fails.
 func commits(ctx context.Context, dir clusterdir.Directory, selection ...string) []string {
-	listed, _ := git(ctx, dir, append([]string{"log", "--no-show-signature", "--format=%H"}, selection...)...)
+	listed, _ := worktree.Git(ctx, dir, append([]string{"log", "--no-show-signature", "--format=%H"}, selection...)...)
 	return strings.Fields(listed)
-}
-
-func git(ctx context.Context, dir clusterdir.Directory, arguments ...string) (string, error) {
-	output, err := exec.CommandContext(ctx, "git", append([]string{"-C", string(dir), "--no-optional-locks"}, arguments...)...).Output()
-	return string(output), err
 }

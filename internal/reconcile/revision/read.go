@@ -51,7 +51,7 @@ type reader struct {
 // Read needs no private key and no network.
 func Read(run *clusterdir.Run, isFirstStart bool) (Copy, error) {
 	r := &reader{Run: run, isFirstStart: isFirstStart, hcl: map[string][]attribute{}, settings: set{}, recipients: set{}}
-	for _, read := range []func() error{r.readRoot, r.readNodes, r.readImage, r.readKeys, r.readNodeNames} {
+	for _, read := range []func() error{r.readRoot, r.readVariable, r.readNodes, r.readImage, r.readKeys, r.readNodeNames} {
 		if err := read(); err != nil {
 			return Copy{}, err
 		}

@@ -136,3 +136,27 @@ func BenchmarkFlatten(b *testing.B) {
 		flatten(content)
 	}
 }
+
+func TestCloudShowsTheKeysThatUpPassesToTerraform(t *testing.T) {
+	dir := clusterdir.Directory(surface.Directory(t, "cbeeee6f/directories/aws"))
+	key := must.Get(age.GenerateX25519Identity()).Recipient().String()
+	for name, content := range map[string]string{
+		"main.tf":                  "module \"vault\" {\nbackup_recipients = concat(var.up.backup_recipients, [\"further\"])\nkey_holders = var.up.key_holders\n}",
+		clusterdir.BackupPublicKey: key,
+		clusterdir.ThresholdFile:   "1",
+	} {
+		must.NoError(t, os.WriteFile(dir.Path(name), []byte(content), 0o644))
+	}
+	recipients := must.Get(Read(&clusterdir.Run{Dir: dir}, true)).Recipients
+	requireText(t, recipients.String(), key, `backup_recipients[] = "further"`, "key_holders.alice = age1", "provisioner = age1")
+}
+
+func TestOldHistoryIsRewrittenWhole(t *testing.T) {
+	surface.Stored(t, "unreleased/up-history.json", Format, func(content []byte) ([]byte, error) {
+		h, err := Format.Decode(content)
+		if err != nil {
+			return nil, err
+		}
+		return Format.Encode(h, content)
+	})
+}
