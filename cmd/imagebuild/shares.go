@@ -78,6 +78,9 @@ func (f *holderFlags) handIn(c *cobra.Command) error {
 	if f.keeper == nil || f.keeper.NodesTakeDeposits() || commandline.DryRun(c) {
 		return nil
 	}
+	if f.keeper.Required.Digest == "" { // No node serves.
+		return nil
+	}
 	changed, err := f.keeper.Write()
 	if changed {
 		fmt.Fprintf(c.OutOrStdout(), "No node can store your encrypted share and its proof, so they are in %s. Commit that folder.\n", clusterOf(c).dir.Path(shares.Dir))

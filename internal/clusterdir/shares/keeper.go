@@ -175,10 +175,13 @@ func (k *Keeper) CheckOwn() error {
 		return hints.With(fmt.Errorf("%s is encrypted to %s, and the directory has another key for you", c.Envelope, agekey.Short(c.Recipient)),
 			"if you still have the earlier key, run "+k.moveCommand()+"; otherwise "+rekey)
 	}
-	own := all.of(c.Owner()).forKey(me.Key).lastProven()
-	if _, err := k.holder.Open(own.Envelope); err != nil {
-		return hints.With(err, "name the private key for "+agekey.Short(me.Key)+" with --identity; if that does not help, "+rekey)
+	var failure error
+	for _, own := range all.of(c.Owner()).forKey(me.Key) {
+		_, failure = k.holder.Open(own.Envelope)
+		if failure == nil {
+			k.holder.Say("Your key decrypts your share.")
+			return nil
+		}
 	}
-	k.holder.Say("Your key decrypts your share.")
-	return nil
+	return hints.With(failure, "name the private key for "+agekey.Short(me.Key)+" with --identity; if that does not help, "+rekey)
 }

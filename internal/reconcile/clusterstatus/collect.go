@@ -19,7 +19,8 @@ type collector struct {
 	view clusterdir.View
 }
 
-// Collect changes nothing. A part that it cannot determine becomes a task, so that the other parts are still shown.
+// Collect changes nothing, except that the nodes record a key holder's proof. A part that it cannot determine becomes a
+// task, so that the other parts are still shown.
 func Collect(ctx context.Context, r *clusterdir.Run, feeds scan.Options) (*Report, error) {
 	v, err := r.Observe(ctx)
 	if err != nil {
@@ -40,7 +41,9 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 	c.checkOwnKeys()
 	c.checkNodes()
 	c.checkExpiry()
-	c.checkRecovery(ctx, shares.Read(r, v))
+	proofs := shares.Prove(ctx, r, v)
+	c.Tasks = append(c.Tasks, proofs.Tasks()...)
+	c.checkRecovery(ctx, proofs)
 	c.compare(ctx)
 	c.checkEarlierKeys(ctx)
 	c.scan(ctx, feeds)
