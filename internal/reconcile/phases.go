@@ -16,6 +16,8 @@ const (
 	restoring                      // starts one machine from a backup
 	frozen                         // stops no server, because a rekey was torn
 	replacingKeys                  // does nothing else, because the image and node.hcl depend on the new keys
+
+	everyMode = changing | reviving | restoring | frozen | replacingKeys
 )
 
 // phases is the order of every plan. Each phase returns the actions that are due, which are usually none.
@@ -24,8 +26,8 @@ var phases = []struct {
 	actions func(*planner) []Action
 	modes   mode
 }{
-	{(*planner).keepShares, changing | reviving | restoring | frozen | replacingKeys},
-	{(*planner).grantAccess, changing | reviving | restoring | frozen | replacingKeys},
+	{(*planner).keepShares, everyMode}, // No key changes, and no disk goes, before the shares are stored.
+	{(*planner).grantAccess, everyMode},
 	{(*planner).lockOut, changing | reviving | replacingKeys},
 	{(*planner).powerOn, changing | reviving | restoring | frozen},
 	{(*planner).bake, changing | reviving | restoring},
@@ -81,15 +83,22 @@ func (p *planner) sign() []Action {
 // rollsOutLast is false during a first start, because the change may be what that start lacks.
 func (p *planner) rollsOutLast() bool { return p.established && len(p.rollouts) > 0 }
 
+// updatesLast also lets a removal that is refused leave the join blocks of healthy members as they are.
+func (p *planner) updatesLast() bool {
+	onlyShrinks := p.shrinksInventory() && !p.machines.startsMachines()
+	mayNeedRepair := len(p.unsettled(p.view, false)) > 0
+	return p.rollsOutLast() || (onlyShrinks && !mayNeedRepair)
+}
+
 func (p *planner) updateBeforeAdding() []Action {
-	if p.rollsOutLast() {
+	if p.updatesLast() {
 		return nil
 	}
 	return slices.Concat(p.rollouts, p.reloads)
 }
 
 func (p *planner) update() []Action {
-	if !p.rollsOutLast() {
+	if !p.updatesLast() {
 		return nil
 	}
 	return slices.Concat(p.rollouts, p.reloads)

@@ -3,6 +3,7 @@ package reconcile
 import (
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -10,7 +11,7 @@ import (
 
 func TestSealIsRecordedOnlyOnceTheNodesHaveIt(t *testing.T) {
 	u := newUp(t, "alice")
-	u.lease = &lease{}
+	u.lease = must.Get(newLease(t.Context(), quorumtest.New("a"), nil))
 	u.Provider = threeNodes{seal: "transit"}
 	v := viewOf("active", "standby", "standby")
 	for _, f := range []observedState{
