@@ -52,6 +52,13 @@ func Remember(key Key) {
 	process.keys = append(process.keys, key)
 }
 
+// Forget drops all keys, for a test that acts as several people in one process.
+func Forget() {
+	process.Lock()
+	defer process.Unlock()
+	process.keys = nil
+}
+
 // Open returns the directory key of a folder.
 func Open(folder string) (Key, error) {
 	recipient, err := ReadRecipient(folder)

@@ -99,7 +99,7 @@ func (s *story) describeWith(flags string) {
 		" --server " + servertest.Product().ID + " --server-binary " + s.server + " " + s.answers() + flags)
 	s.alice.gets(refused, up, "<fill in>")
 
-	for range 3 {
+	for range strings.Count(s.alice.reads(inventory), `machine "`) {
 		m := s.deliver()
 		s.machines = append(s.machines, m)
 		s.alice.edits(inventory, `mac += "<fill in>"`, fmt.Sprintf("mac = %q", m.mac))

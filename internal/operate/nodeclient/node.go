@@ -40,7 +40,7 @@ func (s *Session) newNode(address string) *Node {
 	proxy, _ := s.context.proxy() // Load has checked it
 	var transport http.RoundTripper = &http.Transport{
 		Proxy:               http.ProxyURL(proxy),
-		DialContext:         (&net.Dialer{Timeout: connectTimeout}).DialContext,
+		DialContext:         s.dial,
 		TLSHandshakeTimeout: 2 * connectTimeout,
 		IdleConnTimeout:     5 * time.Second, // less than the node's, so that no request meets a closing connection
 		DisableCompression:  true,
@@ -61,6 +61,13 @@ func (s *Session) newNode(address string) *Node {
 		Transport:     transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
+}
+
+func (s *Session) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	if s.Dial != nil {
+		return s.Dial(ctx, network, address)
+	}
+	return (&net.Dialer{Timeout: connectTimeout}).DialContext(ctx, network, address)
 }
 
 // Hello asks the node for its id and its boot, and saves its key in the context.

@@ -18,7 +18,7 @@ func (n *Node) ServerTransport(certificate *tls.Certificate) *http.Transport {
 	proxy, _ := n.session.context.proxy() // Load has checked it.
 	return &http.Transport{
 		Proxy:               http.ProxyURL(proxy),
-		DialContext:         (&net.Dialer{Timeout: connectTimeout}).DialContext,
+		DialContext:         n.session.dial,
 		TLSHandshakeTimeout: 2 * connectTimeout,
 		DisableKeepAlives:   true,
 		TLSClientConfig: &tls.Config{

@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"net"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -29,6 +30,8 @@ type Session struct {
 	Connect func(context.Context, link.Endpoint) link.Link
 	// Transport replaces the network, for a model of a cluster. It is nil outside tests.
 	Transport http.RoundTripper
+	// Dial replaces only the connections below TLS, also those to the servers. It is nil outside tests.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
 	path, name  string
 	certificate tls.Certificate

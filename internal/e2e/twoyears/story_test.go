@@ -1,0 +1,140 @@
+package twoyears
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/platform/vm"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+const (
+	seedsVariable = "STRONGROOM_YEARS_SEEDS"
+	day           = 24 * time.Hour
+	twoYears      = 730 // days
+	// longestAbsence is the number of days for which nobody may run a command.
+	longestAbsence = 240
+)
+
+// site is where the machines and imagebuild run.
+type site interface {
+	// imagebuild runs a command line, and returns its exit status. The end of the context interrupts it.
+	imagebuild(ctx context.Context, c *computer, arguments []string, stdout, stderr io.Writer) int
+	// prepare writes the directory prod with one machine.
+	prepare(c *computer, flags []string)
+
+	cutPower(vm.Machine)
+	destroy(vm.Machine)
+	// pass lets days pass, as far as the site can.
+	pass(days int)
+
+	// writeSecret and readSecret log in as the admin who owns the computer.
+	writeSecret(c *computer, s secret) error
+	readSecret(c *computer, name string) (string, error)
+}
+
+type secret struct {
+	name, value string
+	written     time.Time
+}
+
+// story is one team with its cluster.
+type story struct {
+	site
+	t      *testing.T
+	dir    string
+	random *rand.Rand
+
+	people    []*person
+	onDuty    *person     // the admin who runs status
+	lockedOut []*computer // of former admins, and those that admins have lost
+	hired     int
+	threshold int
+	forgetful bool // the admin commits only when status says so
+
+	machines  []int // the numbers in the inventory
+	delivered int
+	dead      string // the name of a machine that is known to be beyond repair
+	damaged   damage
+	secrets   []secret
+
+	days    int
+	outline []string
+	details strings.Builder // all output since the last event
+}
+
+func newStory(t *testing.T, at site, dir string, seed uint64) *story {
+	s := &story{site: at, t: t, dir: dir, random: rand.New(rand.NewPCG(seed, 0)), threshold: 2, machines: []int{1}, delivered: 1}
+	must.NoError(t, os.MkdirAll(s.labState(), 0o700))
+	t.Cleanup(func() {
+		if t.Failed() {
+			t.Logf("The output since the last event:\n%s\nThe story of %s=%d:\n%s", &s.details, seedsVariable, seed, strings.Join(s.outline, "\n"))
+		}
+	})
+	return s
+}
+
+// play tells a story with a number of chapters, each of which has one or two events.
+func (s *story) play(template string, chapters int) {
+	s.begin(template)
+	s.changePlans()
+	s.settle()
+	for left := chapters; left > 0; left-- {
+		s.storeSecret()
+		s.details.Reset()
+		s.forgetful = s.oneIn(3)
+		s.takeOver(pick(s, s.admins()))
+		s.letTimePass(left)
+		s.drawEvents()
+		s.settle()
+	}
+	s.loseEverything()
+}
+
+// letTimePass spreads the two years unevenly. An event that follows no gap must be noticed for its own sake.
+func (s *story) letTimePass(chaptersLeft int) {
+	remaining := twoYears - s.days
+	days := remaining - (chaptersLeft-1)*longestAbsence
+	if s.oneIn(2) {
+		days = max(days, s.random.IntN(longestAbsence))
+	}
+	days = min(days, remaining, longestAbsence)
+	if days > 0 {
+		s.days += days
+		s.pass(days)
+	}
+}
+
+func (s *story) storeSecret() {
+	next := secret{name: fmt.Sprintf("secret-%08x", s.random.Uint32()), value: fmt.Sprintf("value-%016x", s.random.Uint64())}
+	must.NoError(s.t, s.writeSecret(s.onDuty.computer, next))
+	next.written = time.Now()
+	s.secrets = append(s.secrets, next)
+}
+
+func (s *story) happens(format string, arguments ...any) {
+	s.note(fmt.Sprintf("day %d: ", s.days) + fmt.Sprintf(format, arguments...))
+}
+
+func (s *story) note(line string) {
+	s.outline = append(s.outline, line)
+	fmt.Fprintln(&s.details, line)
+	if testing.Verbose() {
+		fmt.Fprintln(s.t.Output(), time.Now().Format(time.TimeOnly), line)
+	}
+}
+
+func (s *story) oneIn(n int) bool { return s.random.IntN(n) == 0 }
+
+func pick[T any](s *story, from []T) T { return from[s.random.IntN(len(from))] }
+
+func where[T any](all []T, matches func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(each T) bool { return !matches(each) })
+}

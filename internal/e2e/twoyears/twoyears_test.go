@@ -1,0 +1,67 @@
+//go:debug tlsmlkem=0
+
+package twoyears
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
+)
+
+// onModel calls play with an empty model, and a clock that starts on the same day each time.
+func onModel(t *testing.T, programs string, seed uint64, play func(*story)) {
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(time.Date(2026, time.February, 1, 9, 0, 0, 0, time.UTC)))
+		defer time.Sleep(time.Hour) // Idle connections end.
+		play(newStory(t, &model{t: t, dir: dir, programs: programs}, dir, seed))
+	})
+}
+
+func TestTwoYearsOnTheModel(t *testing.T) {
+	programs := installStandIns(t)
+	template := filepath.Join(t.TempDir(), "template")
+	onModel(t, programs, 0, func(s *story) { s.makeTemplate(template) })
+	useEmptyMirror(t, &computer{home: template})
+
+	for _, seed := range testsuite.Seeds(t, seedsVariable, "1-8") {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			onModel(t, programs, seed, func(s *story) { s.play(template, 6) })
+		})
+	}
+	t.Run("the oracle notices each loss", func(t *testing.T) {
+		onModel(t, programs, 0, func(s *story) {
+			s.begin(template)
+			s.settle()
+			s.requireOracleToNotice()
+		})
+	})
+}
+
+// requireOracleToNotice asks the oracle at moments at which status must not exit with 0. The losses add up.
+func (s *story) requireOracleToNotice() {
+	for _, loss := range []struct {
+		happen func()
+		want   string
+	}{
+		{func() { s.secrets = []secret{{name: "early", value: "never stored"}} }, "lacks early"},
+		{func() { s.imageIsDeleted() }, "no image"},
+		{func() { s.dismiss(s.people[1]) }, "former key of bob can log in"},
+		{func() { s.loseKey(s.people[1]) }, "former key of bob decrypts"},
+		{func() { s.loseKey(s.people[2]) }, "do not unseal"},
+		{func() { s.pass(3) }, "the last backup is from"},
+		{func() { s.backupRots() }, "cannot decrypt the last backup"},
+		{func() { s.deleteFile("keys/seed.key.age") }, "seed.key.age"},
+		{func() { s.cloneIsCleaned() }, "no backup"},
+	} {
+		loss.happen()
+		if err := s.checkRecoverable(s.onDuty.computer); !strings.Contains(fmt.Sprint(err), loss.want) {
+			s.t.Errorf("the oracle says %v, want %q", err, loss.want)
+		}
+	}
+}
