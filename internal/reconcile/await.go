@@ -167,6 +167,9 @@ func (u *up) await(ctx context.Context, reasonsToWait func(clusterdir.View) []st
 		faults := v.Diagnose(u.Dir)
 		reasons = unexplained(v, faults, reasons)
 		lines := append(faults.Lines(), reasons...)
+		if u.isShutOut(v) {
+			return v, u.lacksKeysError()
+		}
 		u.Progress.Wait(lines...)
 		for _, f := range faults {
 			note(keyOf(f))

@@ -49,8 +49,7 @@ func (u *up) observeWithAllKeys(ctx context.Context) (clusterdir.View, error) {
 		return v, nil
 	}
 	if !u.Options.AllowOutdated {
-		return v, hints.With(fmt.Errorf("this copy of %s is outdated: the cluster's keys have been replaced since", u.Dir),
-			"pull the directory, or undo the revert of its keys; if that version is lost, run "+u.RepeatWith("--allow-outdated"))
+		return v, u.lacksKeysError()
 	}
 	step, err := keys.Recover(u.Run, escrow)
 	if err != nil && v.Serves() { // A certificate on one node must not stop the admins whom the others admit.
@@ -68,6 +67,17 @@ func (u *up) observeWithAllKeys(ctx context.Context) (clusterdir.View, error) {
 	}
 	u.done = append(u.done, step.Title)
 	return u.observeWithAllKeys(ctx)
+}
+
+func (u *up) lacksKeysError() error {
+	return hints.With(fmt.Errorf("this copy of %s is outdated: the cluster's keys have been replaced since", u.Dir),
+		"pull the directory, or undo the revert of its keys; if that version is lost, run "+u.RepeatWith("--allow-outdated"))
+}
+
+// isShutOut reports whether the nodes refuse this copy's keys. Machines that were off show that only during a wait.
+func (u *up) isShutOut(v clusterdir.View) bool {
+	_, lacksKeys := lockout.LaterKeys(u.Run, v)
+	return lacksKeys && !v.Serves()
 }
 
 // compareKeys completes a state that has the steps for its people.
