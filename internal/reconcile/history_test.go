@@ -12,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/testkit/must"
-	"github.com/strongroom/strongroom/internal/testkit/tooltest"
 )
 
 // team is a cluster whose first version alice has applied, and bob has pulled.
@@ -101,7 +100,7 @@ func (s *team) lockWithEarlierRelease() {
 // git runs in alice's copy.
 func (s *team) git(lines ...string) {
 	for _, line := range lines {
-		git := exec.Command(tooltest.Program(s, "git"), strings.Fields("-c user.name=alice -c user.email=alice@example.net "+line)...)
+		git := exec.Command("git", strings.Fields("-c user.name=alice -c user.email=alice@example.net "+line)...)
 		git.Dir = string(s.alice.Dir)
 		git.Env = []string{"GIT_CONFIG_NOSYSTEM=1"}
 		if output, err := git.CombinedOutput(); err != nil {

@@ -143,7 +143,7 @@ func TestCloudShowsTheKeysThatUpPassesToTerraform(t *testing.T) {
 	for name, content := range map[string]string{
 		"main.tf":                  "module \"vault\" {\nbackup_recipients = concat(var.up.backup_recipients, [\"further\"])\nkey_holders = var.up.key_holders\n}",
 		clusterdir.BackupPublicKey: key,
-		clusterdir.ThresholdFile:   "1",
+		clusterdir.ThresholdFile:   "2",
 	} {
 		must.NoError(t, os.WriteFile(dir.Path(name), []byte(content), 0o644))
 	}
