@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/page"
 	"github.com/strongroom/strongroom/internal/node/install"
@@ -268,6 +269,8 @@ func (m *machine) follow(ctx context.Context, s *server, w *installWindow, forme
 		case silent(waiting):
 			m.say("waiting for the node to answer at " + m.Address)
 			waiting = hints.With(waiting, "read the machine's console; if the node is lost for good, run "+m.rack.replaceCommand(m.Name))
+		case m.rack.HandsOver && w == nil && refusesClient(waiting): // The caller finds out why.
+			return nil
 		case waiting != nil:
 			m.say("cannot ask the node yet: " + waiting.Error())
 		case former != "" && n.NodeID == former:
@@ -317,4 +320,8 @@ func (s *server) quietFor() time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return time.Since(s.heard)
+}
+
+func refusesClient(err error) bool {
+	return err != nil && operator.ErrorOf(err).Code == operator.Unauthenticated
 }
