@@ -149,6 +149,9 @@ func (f *ceremonyFlags) start(c *cobra.Command, p keyshares.Purpose, threshold i
 			return m.Running.InTheWay()
 		}
 		plan := ceremonyPlan(m, roster)
+		if f.keeper != nil { // The keys come from the directory, so those who pass --yes must see them too.
+			plan.Record = c.ErrOrStderr()
+		}
 		plan.Step("Start the %s on %s.", p.Noun(), m.Active)
 		if err := commandline.ConfirmPlan(c, plan); err != nil {
 			return err

@@ -53,7 +53,9 @@ func moveShares(c *cobra.Command, oldKey *holder.Identity) error {
 		return err
 	}
 	defer m.Close()
-	if err := commandline.ConfirmPlan(c, movePlan(r, m)); err != nil {
+	plan := movePlan(r, m)
+	plan.Record = c.ErrOrStderr()
+	if err := commandline.ConfirmPlan(c, plan); err != nil {
 		return err
 	}
 	if err := m.Do(c.Context()); err != nil {
