@@ -126,7 +126,7 @@ func Operations() []Operation {
 		{Recover, Admin, Destroys, "control", time.Hour},
 		{Reset, Admin, Destroys, "control", time.Hour},
 
-		{SetClock, Admin, Changes, "control", time.Minute},
+		{SetClock, Admin, Destroys, "control", time.Minute},
 		{Stage, Operator, Changes, "stage", 3 * time.Hour},
 		{Upgrade, Operator, Changes, "control", 15 * time.Minute},
 

@@ -28,7 +28,7 @@ func TestTableHasTheRolesOfTheManual(t *testing.T) {
 	for role, want := range map[operator.Role]string{
 		operator.Reader:   "status logs support probe latest-stored ",
 		operator.Operator: "snapshot restart reboot reload connect confirm survey stage upgrade csr certify renew ",
-		operator.Admin:    "convene recover reset announce escrow unlock archives download record ",
+		operator.Admin:    "convene recover reset set-clock announce escrow unlock archives download record ",
 		operator.Holder:   "seal attest identify shares receipt deposit deposits unseal ceremony approve remember forget rekey-backup expect-rekey ",
 	} {
 		if got[role] != want {

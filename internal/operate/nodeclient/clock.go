@@ -60,8 +60,9 @@ func (n *Node) greet(ctx context.Context) (*http.Response, error) {
 
 // SetClock sets a node's clock to this computer's time.
 func SetClock(ctx context.Context, n *Node) (operator.ClockTime, error) {
-	if _, err := n.Hello(ctx); err != nil { // A slow connection must not age the time.
+	hello, err := n.Hello(ctx)
+	if err != nil {
 		return operator.ClockTime{}, err
 	}
-	return Call[operator.ClockTime](ctx, n, operator.SetClock, operator.ClockTime{Time: time.Now()}, Options{})
+	return Call[operator.ClockTime](ctx, n, operator.SetClock, operator.ClockTime{Time: time.Now()}, Options{Expect: hello.Node})
 }
