@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/inventory"
 	"github.com/strongroom/strongroom/internal/node"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
@@ -56,8 +57,20 @@ func Open(ctx context.Context, r *clusterdir.Run) ([]objectstore.Store, error) {
 	return all, nil
 }
 
+// inventoryProvider describes its machines even while it cannot locate them, as a lab that is off.
+type inventoryProvider interface {
+	ForNewMachines(*clusterdir.Run) (*inventory.Inventory, error)
+}
+
 // NodeConfig returns the node.hcl of the first machine, which need not exist. It may be nil.
 func NodeConfig(ctx context.Context, r *clusterdir.Run) ([]byte, error) {
+	if provider, hasInventory := r.Provider.(inventoryProvider); hasInventory {
+		inv, err := provider.ForNewMachines(r)
+		if err != nil {
+			return nil, err
+		}
+		return inv.Machines[0].NodeHCL, nil
+	}
 	location, err := r.Provider.Locate(ctx, r)
 	if err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package lab
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -14,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/signature"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
+	"github.com/strongroom/strongroom/internal/clusterdir/stores"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 	"github.com/strongroom/strongroom/internal/reconcile"
 	"github.com/strongroom/strongroom/internal/testkit/eventually"
@@ -120,6 +122,14 @@ func TestContainerWithANetworkBlockIsRefused(t *testing.T) {
 	content := must.Get(os.ReadFile(dir.Path(containersFile)))
 	write(t, dir, containersFile, bytes.Replace(content, []byte("firewall {"), []byte("network { hostname = \"a\" }\nfirewall {"), 1))
 	if _, err := (Containers{}).Open(dir); !strings.Contains(fmt.Sprint(err), "try-1: a container cannot have a network block") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestLabThatIsOffIsKnownToHaveNoObjectStore(t *testing.T) {
+	dir := newDirectory(t)
+	r := &clusterdir.Run{Dir: dir, Provider: must.Get(Platform{}.Open(dir))}
+	if _, err := stores.Blocks(t.Context(), r); !errors.Is(err, stores.ErrNone) {
 		t.Errorf("got %v", err)
 	}
 }
