@@ -74,7 +74,8 @@ func (h history) next(inputs string) clusterdir.Image {
 // imageFor returns the image that the nodes should run. It has no root hash if it is a new one.
 func (h history) imageFor(inputs string) clusterdir.Image {
 	newest := h.newest()
-	recordIsCurrent := Serial(h.recorded.Version) > Serial(newest.Version) || h.recorded.Accepts(newest)
+	order := cmp.Compare(Serial(h.recorded.Version), Serial(newest.Version))
+	recordIsCurrent := order > 0 || (order == 0 && h.recorded.Accepts(newest))
 	switch {
 	case isBakedFrom(h.recorded, inputs) && recordIsCurrent:
 		return clusterdir.Image{Version: h.recorded.Version, RootHash: h.recorded.RootHash, Inputs: inputs}
