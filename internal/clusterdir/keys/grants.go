@@ -155,7 +155,8 @@ func Identify(dir clusterdir.Directory, identity *holder.Identity) (Grant, []byt
 	if errors.Is(err, keyfile.ErrOtherKey) {
 		return Grant{}, nil, hints.With(
 			fmt.Errorf("the key in %s belongs to none of the people of %s: %s", identity, dir, strings.Join(people, ", ")),
-			"name your private key with --identity; if you are new, an admin must add your public key and run "+dir.Command("up"))
+			"name your private key with --identity; if you have changed your key, run "+dir.Command("shares move", "--from", "OLD-KEY-FILE")+
+				"; if you are new, an admin must add your public key and run "+dir.Command("up"))
 	}
 	if err != nil {
 		return Grant{}, nil, fmt.Errorf("open %s with %s: %w", dir, identity, err)
