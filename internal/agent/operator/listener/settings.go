@@ -140,7 +140,7 @@ func (s *settings) authenticate(chain []*x509.Certificate, now time.Time) (opera
 		return client, operator.Errorf(operator.Unauthenticated, hint, "the certificate of %.64q %s", client.Name,
 			fmt.Sprintf(format, args...))
 	}
-	const again = "get a new one with imagebuild certificate issue"
+	const again = "pull the cluster's directory if you use one, or else get a new one with imagebuild certificate issue"
 	path, err := s.verifyAt(chain, now)
 	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
 	switch {
