@@ -65,7 +65,7 @@ func moveShares(c *cobra.Command, oldKey *holder.Identity) error {
 	fmt.Fprintln(out, "Your new key decrypts your shares.")
 	if m.ChangesDirectory {
 		fmt.Fprintf(out, "Commit %s. If you may not, send your new public key to an admin, and discard the changes when they have applied it.\n", r.Dir)
-		fmt.Fprintln(out, "Pull again after the next imagebuild up, which revokes your present certificate. Then destroy the old key.")
+		fmt.Fprintln(out, "Pull again after the next imagebuild up, which revokes your present certificate.")
 	}
 	fmt.Fprintf(out, "An admin runs %s. Keep the earlier key until %s has no task for you.\n", r.Dir.Command("up"), r.Dir.Command("status"))
 	return nil

@@ -21,6 +21,9 @@ func Replace(r *clusterdir.Run, v clusterdir.View) ([]clusterdir.Step, error) {
 	}
 	hasNext := p.hasNextRoot(r.Dir, p.key)
 	switch which := r.Options.ReplaceKey; {
+	case which == ImageKeys && len(v.Nodes) == 1:
+		return nil, hints.With(errors.New("new keys for the image require new machines, and the only machine cannot be replaced"),
+			"add machines first, and run "+r.Dir.Command("up"))
 	case which == ImageKeys:
 		return []clusterdir.Step{p.imageStep(v)}, nil
 	case which == NextCA && !hasNext:

@@ -57,13 +57,17 @@ func (p *planner) rootTasks() []clusterdir.Task {
 
 func (p *planner) imageTasks(v clusterdir.View) []clusterdir.Task {
 	dir := p.run.Dir
+	precondition := ""
+	if len(v.Nodes) == 1 {
+		precondition = " The only machine cannot be replaced, so add machines first."
+	}
 	if found := p.exposures(dir, p.key, ImageKeys); len(found) > 0 {
 		return task(describe(found...)+", which matter to somebody who can reach a machine or its disk. "+
-			"An admin must replace these keys, and then each machine.", replaceCommand(dir, ImageKeys))
+			"An admin must replace these keys, and then each machine."+precondition, replaceCommand(dir, ImageKeys))
 	}
 	if names := clusterdir.Names(WithRetiredImage(dir, v)); len(names) > 0 {
 		return task("The replaced keys of the image still count on "+strings.Join(names, ", ")+
-			". An admin must replace each of these machines, one at a time.", dir.Command("up", "--replace-machine", names[0]))
+			". An admin must replace each of these machines, one at a time. Until then, NO NODE IS UPGRADED."+precondition, dir.Command("up", "--replace-machine", names[0]))
 	}
 	return nil
 }

@@ -74,9 +74,18 @@ func store(fresh Pair, certificatePath, keyPath string) (created bool, err error
 func OpenOperators(dir string) (CA, error) {
 	ca, err := OpenFile(keyfile.Find(filepath.Join(dir, KeyFile)))
 	if err != nil {
-		return CA{}, hints.With(err, "name the directory that imagebuild certificate create-operator-ca has written")
+		return CA{}, hints.With(err, missingHint(dir, KeyFile, "name the directory that imagebuild certificate create-operator-ca has written"))
 	}
 	return ca, nil
+}
+
+// missingHint returns the remedy for a CA that cannot be read, which is another one in a cluster's directory.
+func missingHint(dir, keyName, usual string) string {
+	path := filepath.Join(dir, keyName+keyfile.Suffix)
+	if keyfile.HasDirectoryKey(path) {
+		return "if it is missing or damaged, restore " + path + " from version control"
+	}
+	return usual
 }
 
 // Load is [OpenOperators] for [Issue].

@@ -89,7 +89,7 @@ func OpenRoot(dir string) (*Root, error) {
 	public := filepath.Join(dir, RootCertificateFile)
 	ca, err := open(public, keyfile.Find(filepath.Join(dir, RootKeyFile)))
 	if err != nil {
-		return nil, hints.With(err, "name the directory that imagebuild certificate create-ca has written, with its key")
+		return nil, hints.With(err, missingHint(dir, RootKeyFile, "name the directory that imagebuild certificate create-ca has written, with its key"))
 	}
 	if end := ca.Certificate.NotAfter; time.Now().After(end) {
 		return nil, hints.With(fmt.Errorf("the CA in %s expired on %s", dir, end.Format(time.DateOnly)),

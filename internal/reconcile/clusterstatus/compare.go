@@ -43,7 +43,8 @@ func (c *collector) compareImage() (err error) {
 		return nil
 	}
 	others := c.view.Select(func(n clusterdir.Node) bool { return n.RootHash() != "" && !c.run.Image.RunsOn(n) })
-	if len(others) > 0 {
+	awaitsNewMachines := len(keys.WithRetiredImage(c.run.Dir, c.view)) > 0 // That has its own task.
+	if len(others) > 0 && !awaitsNewMachines {
 		c.differs("The image %s does not run on %s.", c.run.Image.Version, list(others))
 	}
 	return nil
