@@ -24,6 +24,13 @@ func (u *up) compareDerived(f *observedState) (err error) {
 	return nil
 }
 
+func (u *up) restoreNodeNames() error {
+	if !u.isAdmin() {
+		return nil
+	}
+	return derived.FactsOf(u.Run).RestoreNodeNames(u.Run, u.DryRun)
+}
+
 // updateDerivedFiles precedes the steps of a plan, which may have none.
 func (u *up) updateDerivedFiles(p *plan) error {
 	if !u.mayWrite() || p.blocked != nil {

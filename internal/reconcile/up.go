@@ -87,6 +87,9 @@ func Up(ctx context.Context, r *clusterdir.Run, o Approval) (Outcome, error) {
 }
 
 func (u *up) rounds(ctx context.Context) error {
+	if err := u.restoreNodeNames(); err != nil {
+		return err
+	}
 	var previous []string
 	for range maxRounds {
 		u.Progress.Begin("", "Comparing the cluster with its directory.")

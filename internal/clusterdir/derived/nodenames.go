@@ -2,10 +2,14 @@ package derived
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/pki"
@@ -65,6 +69,26 @@ func (f Facts) UpdateNodeNames(r *clusterdir.Run) error {
 	}
 	content, _ = text.UTF8(content) // MissingNodeNames has decoded it.
 	return write(r, nodeNamesFile, fmt.Appendf(bytes.TrimSpace(content), "\n%s\n", strings.Join(added, "\n")))
+}
+
+// RestoreNodeNames writes the file again if it was deleted, because no admin can log in without it.
+func (f Facts) RestoreNodeNames(r *clusterdir.Run, isDryRun bool) error {
+	path := r.Dir.Path(nodeNamesFile)
+	if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) || len(f.NodeNames) == 0 {
+		return nil
+	}
+	const restore = "restore the file from version control"
+	missing := fmt.Errorf("%s is missing", path)
+	var scope pki.Scope
+	f.extend(&scope)
+	isComplete := len(f.Targets) > 0 && len(scope.Domains) > 0 // In a cloud, only this file names the networks.
+	switch {
+	case !isComplete:
+		return hints.With(missing, restore)
+	case isDryRun:
+		return hints.With(missing, restore+", or run "+r.Dir.Command("up"))
+	}
+	return write(r, nodeNamesFile, scope.File())
 }
 
 func write(r *clusterdir.Run, name string, content []byte) error {

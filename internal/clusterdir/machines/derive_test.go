@@ -161,3 +161,15 @@ func FuzzComplete(f *testing.F) {
 		}
 	})
 }
+
+func TestDeletedNodeNamesAreWrittenAgain(t *testing.T) {
+	const file = "keys/node-names.txt"
+	s := newSite(t)
+	before := s.read(file)
+	s.remove(file)
+	expect(t, s.open().Facts().RestoreNodeNames(s.run(), true), "is missing")
+	must.NoError(t, s.open().Facts().RestoreNodeNames(s.run(), false))
+	if got := s.read(file); got != before {
+		t.Errorf("got %s", got)
+	}
+}
