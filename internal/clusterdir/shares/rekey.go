@@ -47,13 +47,15 @@ func (s *State) rekeyReasons() []string {
 
 func (s *State) moveCommand() string { return s.dir.Command("shares move", "--from", "OLD-KEY-FILE") }
 
+// approvalTask names the present holders too, because the rekey may need one who is leaving.
+func (s *State) approvalTask() clusterdir.Task {
+	holders := slices.Concat(s.present().roster().Names(), s.roster.Names())
+	return task("A rekey is running. Enough of "+list(holders)+" must approve it, and then prove their new key shares.", s.dir.Command("rekey approve"))
+}
+
 func (s *State) rekeyTasks() []clusterdir.Task {
-	approve := s.dir.Command("rekey approve")
-	if s.isRekeying() {
-		return []clusterdir.Task{task("A rekey is running. Enough of "+list(s.roster.Names())+" must approve it, and then prove their new key shares.", approve)}
-	}
 	reasons := s.rekeyReasons()
-	if len(reasons) == 0 {
+	if len(reasons) == 0 || s.isRekeying() {
 		return nil
 	}
 	text := "A rekey is due, which an admin starts and the holders approve. " + strings.Join(reasons, " ")
@@ -62,7 +64,7 @@ func (s *State) rekeyTasks() []clusterdir.Task {
 		reason, _ := hints.Split(err.Error())
 		text += " First change keys/holders or " + clusterdir.ThresholdFile + ", because " + reason + "."
 	}
-	return []clusterdir.Task{task(text, s.dir.Command("rekey start"), approve)}
+	return []clusterdir.Task{task(text, s.dir.Command("rekey start"), s.dir.Command("rekey approve"))}
 }
 
 // wanted returns the roster of the next rekey. threshold applies if neither the directory nor a share states one.

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/operate/holder"
@@ -175,4 +176,12 @@ func TestSharesOfAnEarlierReleaseMoveInFromTheHoldersComputers(t *testing.T) {
 	s.earlier = false
 	s.keeper("carol").RecordProofs(t.Context())
 	s.requireTasks()
+}
+
+func TestRunningRekeyIsTheFirstTask(t *testing.T) {
+	r, v := newSite(t).observe("alice")
+	v.Nodes[0].Status.Shares.Ceremonies = []operator.CeremonyStatus{{Purpose: string(keyshares.Rekey)}}
+	if tasks := Read(r, v).Tasks(); len(tasks) != 2 || tasks[0].Commands[0] != r.Dir.Command("rekey approve") {
+		t.Errorf("got %q", tasks)
+	}
 }

@@ -129,6 +129,8 @@ func (s *State) unknownOutstanding(n clusterdir.Node) []string {
 }
 
 func (s *State) isRekeying() bool {
-	isRekey := func(c operator.CeremonyStatus) bool { return c.Purpose == string(keyshares.Rekey) }
-	return slices.ContainsFunc(s.view.Nodes, func(n clusterdir.Node) bool { return slices.ContainsFunc(n.Status.Shares.Ceremonies, isRekey) })
+	return slices.ContainsFunc(s.view.Nodes, func(n clusterdir.Node) bool { return slices.ContainsFunc(n.Status.Shares.Ceremonies, IsRekey) })
 }
+
+// IsRekey reports whether a ceremony makes new shares.
+func IsRekey(c operator.CeremonyStatus) bool { return c.Purpose == string(keyshares.Rekey) }

@@ -24,6 +24,9 @@ func (s *State) Tasks() []clusterdir.Task {
 		return []clusterdir.Task{task("The key shares cannot be checked: " + reason + ". Remedy: " + cmp.Or(remedy, "restore that file from version control"))}
 	}
 	tasks := s.disputes()
+	if s.isRekeying() {
+		tasks = append(tasks, s.approvalTask())
+	}
 	if owners := s.onlyOnNodes(); len(owners) > 0 { // The other tasks depend on those envelopes.
 		text := fmt.Sprintf("The nodes keep encrypted key shares of %s that the directory lacks. An admin must copy them, and commit %s.", list(owners), Dir)
 		return append(tasks, task(text, s.dir.Command("up")))

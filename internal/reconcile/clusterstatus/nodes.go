@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
+	"github.com/strongroom/strongroom/internal/clusterdir/shares"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
@@ -120,6 +121,8 @@ func (c *collector) findings(n clusterdir.Node, faults clusterdir.Diagnosis) []s
 	}
 	if c.view.Tear().Exists() {
 		status.Shares.Tear = raftdata.Tear{}
+	} else {
+		status.Shares.Ceremonies = slices.DeleteFunc(slices.Clone(status.Shares.Ceremonies), shares.IsRekey)
 	}
 	if n.NeedsEnrolment() {
 		status.SelfUnseal = nil
