@@ -72,7 +72,7 @@ func TestChangedSecretIsNoticedAndNeitherShownNorStored(t *testing.T) {
 		`provider "x" { headers = { a = "VALUE" } }`,
 		`variable "db_password" { default = "VALUE" }`,
 		"variable \"x\" {\nsensitive = true\ndefault = [\"VALUE\"]\n}",
-		"variable \"x\" { sensitive = true }\nx = \"VALUE\"",
+		`locals { apikey = "VALUE" }`,
 		`mirror = "https://VALUE@mirror.test"`,
 		`mirror = "https://mirror.test/?sig=VALUE"`,
 		`environment_vars = ["API_TOKEN=VALUE"]`,
@@ -81,7 +81,8 @@ func TestChangedSecretIsNoticedAndNeitherShownNorStored(t *testing.T) {
 		"module \"vault\" {\nextra_config = <<-EOT\nseal \"pkcs11\" { pin = \"VALUE\" }\nEOT\n}",
 	} {
 		with := func(secret string) Settings {
-			return read(t, map[string]string{"main.tf": strings.Replace(source, "VALUE", secret, 1), "keys/admins/a.pub": secret}).Settings
+			return read(t, map[string]string{"main.tf": strings.Replace(source, "VALUE", secret, 1), "keys/admins/a.pub": secret,
+				"a.tfvars": `x = ["hunter"]`, "image/a.auto.pkrvars.hcl": `license = "hunter"`}).Settings
 		}
 		settings := with("hunter222")
 		requireText(t, settings.Since(with("hunter333")).String(), " = (sensitive)\n")

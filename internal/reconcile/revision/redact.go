@@ -14,7 +14,7 @@ import (
 
 // The files should contain only references to secrets, but Packer and Terraform accept the secrets themselves.
 var (
-	secretName = regexp.MustCompile(`(?i)passw|passphrase|secret|token|credential|authorization|headers|(^|[._])(pin|key)(\.default)?$`)
+	secretName = regexp.MustCompile(`(?i)passw|passphrase|secret|token|credential|authorization|headers|(api|access|private)_?key|(^|[._])(pin|pwd?|key)(\.default)?$`)
 	secretText = regexp.MustCompile(`AGE-SECRET-KEY-|://[^/\s]+@|://\S+\?\S`)
 	// reference matches a string that says where a secret is.
 	reference = regexp.MustCompile(`^(credential|file|env):|^\$\{path\.root\}/|^([\w.-]+=)?keys/[\w./-]+$`)
@@ -68,14 +68,19 @@ func (a attribute) isBelow(name string) bool {
 	return a.name == name || strings.HasPrefix(a.name, name+".") || strings.HasPrefix(a.name, name+"[")
 }
 
-// sensitiveNames returns the blocks that are declared sensitive, and the names under which files of variables set them.
+// sensitiveNames returns the blocks that are declared sensitive, and all names in files of variables, in which people keep
+// what they do not commit.
 func sensitiveNames(files map[string][]attribute) []string {
 	var names []string
-	for _, attributes := range files {
+	for place, attributes := range files {
+		setsVariables := strings.HasSuffix(place, ".tfvars") || strings.HasSuffix(place, ".pkrvars.hcl")
 		for _, a := range attributes {
+			if setsVariables {
+				names = append(names, a.name)
+			}
 			block, declares := strings.CutSuffix(a.name, ".sensitive")
 			if declares && a.value != "false" {
-				names = append(names, block, strings.TrimPrefix(block, "variable."))
+				names = append(names, block)
 			}
 		}
 	}
