@@ -1,6 +1,8 @@
 package reconcile
 
 import (
+	"maps"
+
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/reconcile/revision"
 )
@@ -8,6 +10,9 @@ import (
 // describeChanges returns the text above the steps of a plan. It lists the unchanged recipients too, because whoever can add
 // one can also edit the earlier settings in the directory.
 func (p *planner) describeChanges(appliesDirectory bool) string {
+	if p.confirmed != nil {
+		return p.describeFurtherChanges()
+	}
 	recipients := "These keys get secrets, and these CAs are trusted:\n" + p.Recipients.String()
 	heading, earlier := p.earlierSettings()
 	changes := p.Settings.Since(earlier...)
@@ -23,6 +28,16 @@ func (p *planner) describeChanges(appliesDirectory bool) string {
 		return "No setting has changed since the last up. The node.hcl in effect is older, was sent by hand, or differs in comments or order.\n" + recipients
 	}
 	return recipients
+}
+
+// describeFurtherChanges repeats nothing that an earlier plan of this run has shown.
+func (p *planner) describeFurtherChanges() string {
+	changes := p.Recipients.Since(p.confirmed.Recipients).Added()
+	maps.Copy(changes, p.Settings.Since(p.confirmed.Settings))
+	if len(changes) == 0 {
+		return ""
+	}
+	return "Further changes since the previous plan:\n" + changes.String()
 }
 
 // earlierSettings returns the versions that nodes may have, or nil if they are unknown. Only an admin can ask the cluster.

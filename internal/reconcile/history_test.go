@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/cluster/quorum/quorumtest"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/testkit/must"
@@ -220,4 +221,21 @@ func TestKeyThatIsAddedDuringTheQuestionGetsNothing(t *testing.T) {
 	p := &plan{version: must.Get(u.readVersion())}
 	u.write(t, "keys/backup.pub", "another")
 	requireError(t, u.carryOut(t.Context(), p), "has changed since the plan")
+}
+
+func TestSecondPlanOfARunShowsOnlyFurtherChanges(t *testing.T) {
+	withTeam(t, func(s *team) {
+		var shown string
+		s.bob.Confirm = func(p commandline.Plan) error {
+			shown = p.Text
+			return nil
+		}
+		for _, content := range []string{moreOften, bothChanges} {
+			s.bob.write(s.T, "rack.hcl", content)
+			must.NoError(s, s.bob.approve(s.Context(), s.bob.plan(s.observe(s.bob))))
+		}
+		if !strings.HasSuffix(shown, "plan:\n  rack.hcl\n    + clients[] = 2\n") {
+			s.Errorf("got\n%s", shown)
+		}
+	})
 }

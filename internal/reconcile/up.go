@@ -41,6 +41,8 @@ type up struct {
 	done     []string // the titles of the steps
 	// mayHaveReplaced means that the same command line could erase a machine for a second time.
 	mayHaveReplaced bool
+	// confirmed is the directory as the last plan with changes has shown it. It may be nil.
+	confirmed *version
 	// replaced are the machines whose successors this run has started.
 	replaced []string
 	// restores means that this run has found a restore to do or to finish.
@@ -156,6 +158,9 @@ func (u *up) approve(ctx context.Context, p *plan) error {
 	}
 	if len(u.done) > 0 && p.privilege() == readOnly {
 		return nil // The first plan has announced the wait and the use of the share.
+	}
+	if p.changes != "" {
+		u.confirmed = &p.version
 	}
 	return u.Confirm(p.shown())
 }

@@ -32,6 +32,13 @@ func (s Settings) Since(earlier ...Settings) Changes {
 	return changes
 }
 
+// Added returns the changes without the removals.
+func (c Changes) Added() Changes {
+	added := maps.Clone(c)
+	maps.DeleteFunc(added, func(_ setting, isAdded bool) bool { return !isAdded })
+	return added
+}
+
 // String returns indented, printable lines, in which a new value follows the old one.
 func (c Changes) String() string {
 	signed := set{}

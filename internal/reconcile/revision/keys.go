@@ -29,7 +29,8 @@ var (
 
 func (r *reader) isRecipient(a attribute) bool {
 	isSpent := firstStartName.MatchString(a.name) && !r.isFirstStart
-	if isSpent || a.value == "[]" {
+	namesNoKey := a.value == "[]" || (a.name == "cluster_ca" && a.value == keysPlace)
+	if isSpent || namesNoKey {
 		return false
 	}
 	return recipientName.MatchString(a.name) || a.isPublicKey()
