@@ -71,7 +71,8 @@ var intended = map[influence]map[string]string{
 	},
 	inheritance: {
 		"internal/cluster/selfunseal/":                "systemd's programs get the environment of the unit",
-		"internal/clusterdir/backups/services.go":     "it only looks up the credentials of an object store",
+		"internal/clusterdir/stores/stores.go":        "it only looks up the credentials of an object store",
+		"internal/clusterdir/worktree/":               "git only reads the local repository, with the settings of its user",
 		"internal/platform/lab/emptyrack/isolate.go":  "the same command continues in a namespace",
 		"internal/platform/lab/network/tap_linux.go":  "ip is no client",
 		"internal/platform/lab/imagelab/serverlog.go": "its programs only read files",

@@ -17,6 +17,7 @@ var foreignWording = []string{
 	"json: ", "json: unknown field ", "unknown field", "yaml: ", // the decoders
 	"certificate", "remote error: ", "tls: ", // crypto/tls
 	"not a directory",            // the kernel; a capture stores its errors as text
+	"no space left",              // the kernel, through the server
 	"already in use",             // Vault
 	"Signature expired", "delet", // AWS
 	"guest-shutdown", // QEMU
