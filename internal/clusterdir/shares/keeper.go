@@ -20,7 +20,6 @@ const proofInterval = keyshares.ProofLifetime / 3
 // Keeper is a [State] with the private key of one person. It is not safe for concurrent use.
 type Keeper struct {
 	*State
-	run    *clusterdir.Run
 	holder *holder.Holder
 	// deposited contains what the nodes have got since the view, by their address.
 	deposited map[string][]keyshares.Proof
@@ -35,7 +34,7 @@ func NewHolder(r *clusterdir.Run, session *nodeclient.Session) *holder.Holder {
 
 // NewKeeper gives a holder the shares of the directory, and has the nodes store whatever that holder fetches.
 func NewKeeper(r *clusterdir.Run, h *holder.Holder) *Keeper {
-	k := &Keeper{State: Read(r, clusterdir.View{}), run: r, holder: h}
+	k := &Keeper{State: Read(r, clusterdir.View{}), holder: h}
 	for _, folder := range []keyshares.Folder{h.Folder, h.Spares()} {
 		saved, _ := folder.List() // The holder reports a damaged file if there is no other copy.
 		for _, e := range saved {
@@ -116,6 +115,7 @@ func (k *Keeper) Load(ctx context.Context, v clusterdir.View) {
 	if n := k.leadingNode(); n.Answers() && k.Required.Digest == "" {
 		seal, _ := readSeal(ctx, n) // Required stays unknown.
 		k.Required = seal.Data
+		k.threshold = seal.Tally.Required
 	}
 	k.renewProofs()
 	k.updateHolder()

@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/derived"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 )
 
@@ -39,7 +40,7 @@ func (s *State) CheckKeyChange() (Refusal, error) {
 	}
 	roster := all.rosterWithKeys(granted)
 	if len(roster.Holders) == 0 {
-		roster = s.assumedRoster(granted)
+		roster = s.assumedRoster(granted, named)
 	}
 	before := all.usableBy(granted, roster)
 	after := all.usableBy(named, roster)
@@ -74,14 +75,21 @@ func (all set) rosterWithKeys(granted []keys.Person) keyshares.Roster {
 }
 
 // assumedRoster is for a directory of an earlier release whose holders have not handed in any share yet.
-func (s *State) assumedRoster(granted []keys.Person) keyshares.Roster {
+func (s *State) assumedRoster(granted, named []keys.Person) keyshares.Roster {
+	for _, first := range derived.FactsOf(s.run).FirstShares {
+		if s.Required.Rekey == "" && first.Roster.Validate() == nil {
+			return first.Roster
+		}
+	}
 	var roster keyshares.Roster
+	leaving := without(granted, named)
 	for _, p := range granted {
-		if p.Role == operator.Holder || s.roster.KeyOf(p.Name) != "" {
+		mayHaveBeenHolder := p.Role == operator.Admin && slices.Contains(leaving, p) // A grant records only the strongest role.
+		if p.Role == operator.Holder || s.roster.KeyOf(p.Name) != "" || mayHaveBeenHolder {
 			roster.Holders = append(roster.Holders, keyshares.Holder{Name: p.Name, Key: p.Key})
 		}
 	}
-	roster.Threshold = cmp.Or(s.roster.Threshold, len(roster.Holders)/2+1)
+	roster.Threshold = cmp.Or(s.threshold, s.roster.Threshold, len(roster.Holders)/2+1)
 	return roster
 }
 

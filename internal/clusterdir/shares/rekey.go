@@ -47,10 +47,20 @@ func (s *State) rekeyReasons() []string {
 
 func (s *State) moveCommand() string { return s.dir.Command("shares move", "--from", "OLD-KEY-FILE") }
 
-// approvalTask names the present holders too, because the rekey may need one who is leaving.
+// approvalTask names those who can take part in the running stage, which may need a holder who is leaving.
 func (s *State) approvalTask() clusterdir.Task {
-	holders := slices.Concat(s.present().roster().Names(), s.roster.Names())
-	return task("A rekey is running. Enough of "+list(holders)+" must approve it, and then prove their new key shares.", s.dir.Command("rekey approve"))
+	running := s.runningRekey()
+	holders := s.roster.Names()
+	action := "prove their new key shares"
+	if running.Stage != string(keyshares.Proving) {
+		action = "approve it"
+		if present := s.present().roster().Names(); len(present) > 0 {
+			holders = present
+		}
+	}
+	text := fmt.Sprintf("A rekey is running. %d more of %s must %s. %s shows who has.",
+		running.Required-running.Progress, list(holders), action, s.dir.Command("rekey status"))
+	return task(text, s.dir.Command("rekey approve"))
 }
 
 func (s *State) rekeyTasks() []clusterdir.Task {

@@ -143,8 +143,7 @@ func (s *State) AwaitsFirstProofs() bool {
 		copies := all.of(owner)
 		hasProof := len(copies) > 0 && !copies.lastProven().Proven.IsZero()
 		wasUnfetched := slices.ContainsFunc(copies, func(c keyshares.Copy) bool { return c.Unfetched })
-		fetchedFromEarlierRelease := !wasUnfetched && !slices.Contains(s.view.Unfetched(), owner)
-		if hasProof || fetchedFromEarlierRelease {
+		if hasProof || !wasUnfetched { // Nodes of earlier releases record neither.
 			opened++
 		}
 	}

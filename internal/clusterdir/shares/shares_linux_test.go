@@ -164,6 +164,9 @@ func TestKeyChangeBelowTheThresholdIsRefusedButAdmitsNewcomers(t *testing.T) {
 func TestSharesOfAnEarlierReleaseMoveInFromTheHoldersComputers(t *testing.T) {
 	s := newSite(t)
 	s.earlier = true
+	if s.keeper("alice").AwaitsFirstProofs() {
+		t.Error("outstanding shares make an existing cluster look new")
+	}
 	s.fetch("bob", "alice", "carol")
 	s.up()
 	s.requireTasks("lacks the key share of bob", "shares fetch")
@@ -178,10 +181,26 @@ func TestSharesOfAnEarlierReleaseMoveInFromTheHoldersComputers(t *testing.T) {
 	s.requireTasks()
 }
 
-func TestRunningRekeyIsTheFirstTask(t *testing.T) {
-	r, v := newSite(t).observe("alice")
-	v.Nodes[0].Status.Shares.Ceremonies = []operator.CeremonyStatus{{Purpose: string(keyshares.Rekey)}}
-	if tasks := Read(r, v).Tasks(); len(tasks) != 2 || tasks[0].Commands[0] != r.Dir.Command("rekey approve") {
-		t.Errorf("got %q", tasks)
+func TestRunningRekeyIsTheFirstTaskAndNamesTheHoldersOfItsStage(t *testing.T) {
+	s := newProvenSite(t)
+	s.remove("keys/holders/bob.pub")
+	s.newKey("dave")
+	s.remove(Dir + "/" + s.copyOf("carol").FileName())
+	r, v := s.observe("alice")
+	for stage, want := range map[string]string{"approving": "1 more of alice, bob, carol must", "proving": "1 more of alice, carol, dave must"} {
+		v.Nodes[0].Status.Shares.Ceremonies = []operator.CeremonyStatus{{Purpose: "rekey", Stage: stage, Progress: 1, Required: 2}}
+		tasks := Read(r, v).Tasks()
+		if len(tasks) != 2 || !strings.Contains(tasks[0].Text, want) || tasks[0].Commands[0] != r.Dir.Command("rekey approve") {
+			t.Errorf("%s: got %q", stage, tasks)
+		}
 	}
+}
+
+func TestLeavingAdminsCountAsHoldersWhileNoEnvelopeIsKnown(t *testing.T) {
+	s := newSite(t)
+	grants := string(must.Get(os.ReadFile(s.dir.Path(clusterdir.GrantsFile))))
+	s.write(clusterdir.GrantsFile, strings.ReplaceAll(grants, `"holder"`, `"admin"`))
+	s.remove("keys/holders/bob.pub")
+	s.remove("keys/holders/carol.pub")
+	requireError(t, must.Get(s.state().CheckKeyChange()).Err, "shares of bob, carol")
 }

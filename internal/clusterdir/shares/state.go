@@ -25,8 +25,10 @@ func storeOf(dir clusterdir.Directory) keyshares.Store { return keyshares.NewSto
 // State is what the directory and the nodes' statuses say about the shares.
 type State struct {
 	// Required identifies the present set. It is zero if no node has said that, and the newest set is then assumed.
-	Required raftdata.Keys
+	Required  raftdata.Keys
+	threshold int // of that set, if a node was asked for it
 
+	run     *clusterdir.Run
 	dir     clusterdir.Directory
 	cluster clusterdir.Cluster
 	view    clusterdir.View  // has only the nodes of this cluster that answer
@@ -42,7 +44,7 @@ func Read(r *clusterdir.Run, v clusterdir.View) *State { return read(r, v, nil) 
 
 // read begins with the copies that are known from elsewhere.
 func read(r *clusterdir.Run, v clusterdir.View, known collection) *State {
-	s := &State{dir: r.Dir, cluster: r.Provider.Cluster(), known: known}
+	s := &State{run: r, dir: r.Dir, cluster: r.Provider.Cluster(), known: known}
 	s.view.Nodes = v.Select(func(n clusterdir.Node) bool { return n.Answers() && s.isOwn(n.Status.Cluster) && !v.IsLeftOut(n) })
 	s.roster, s.problem = keys.Roster(r.Dir)
 	written, err := storeOf(r.Dir).List()
@@ -128,9 +130,17 @@ func (s *State) unknownOutstanding(n clusterdir.Node) []string {
 	return owners
 }
 
-func (s *State) isRekeying() bool {
-	return slices.ContainsFunc(s.view.Nodes, func(n clusterdir.Node) bool { return slices.ContainsFunc(n.Status.Shares.Ceremonies, IsRekey) })
+// runningRekey returns zero if there is none.
+func (s *State) runningRekey() operator.CeremonyStatus {
+	for _, n := range s.view.Nodes {
+		if i := slices.IndexFunc(n.Status.Shares.Ceremonies, IsRekey); i >= 0 {
+			return n.Status.Shares.Ceremonies[i]
+		}
+	}
+	return operator.CeremonyStatus{}
 }
+
+func (s *State) isRekeying() bool { return IsRekey(s.runningRekey()) }
 
 // IsRekey reports whether a ceremony makes new shares.
 func IsRekey(c operator.CeremonyStatus) bool { return c.Purpose == string(keyshares.Rekey) }
