@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -31,6 +32,9 @@ type Run struct {
 	Output io.Writer
 	// Progress shows what a step waits for. It may be nil.
 	Progress *progress.Display
+
+	// StoreTimeouts has the error of each object store that has not answered in time, by its name.
+	StoreTimeouts sync.Map
 
 	observations observations
 }

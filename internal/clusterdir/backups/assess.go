@@ -163,9 +163,18 @@ func (a *assessor) checkUnsealing(proofs *shares.State) {
 		}
 	case seal == "shamir":
 		a.checkShares(proofs)
+	case a.precedesPresentSealKeys(proofs):
+		a.lacks(SealGap, "the seal's key or the recovery keys have changed since the backup")
+		a.askForBackup("The newest backup may require an earlier key of the seal, or earlier recovery keys.")
 	case !a.view.Serves() && !hasPassedRehearsal:
 		a.lacks(SealGap, "neither a server nor a recent rehearsal shows that the seal "+seal+" works")
 	}
+}
+
+// precedesPresentSealKeys compares the stored recovery key, which a server encrypts anew for another key of its seal.
+func (a *assessor) precedesPresentSealKeys(proofs *shares.State) bool {
+	bothAreKnown := proofs.Required.Digest != "" && a.Copy.required.Digest != ""
+	return bothAreKnown && !a.view.Tear().Exists() && a.precedesPresentShares(proofs)
 }
 
 func (a *assessor) describesSeal(sealType string) bool {
@@ -188,12 +197,12 @@ func (a *assessor) checkShares(proofs *shares.State) {
 	a.Holders = found.Proven
 	switch {
 	case found.Enough():
-		return
 	case found.Threshold == 0:
 		a.lacks(SharesGap, "the directory contains none of the key shares that the backup requires")
 	default:
 		a.lacks(SharesGap, fmt.Sprintf("%d of the %d key shares that the backup requires are proven", len(found.Proven), found.Threshold))
 	}
+	// Even with enough shares, a restore would undo the rekey.
 	if !found.Current && a.precedesPresentShares(proofs) {
 		a.askForBackup("The newest backup requires the key shares of " + keyshares.Origin(a.Copy.required.Rekey) + ", which have been replaced.")
 	}

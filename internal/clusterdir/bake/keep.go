@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/images"
 )
@@ -18,7 +19,40 @@ func KeptImage(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (image
 		return images.Evidence{}, err
 	}
 	b := &baker{state: s, run: r, view: v}
-	return images.List(ctx, r).Evidence(ctx, b.wanted()), nil
+	kept := images.List(ctx, r)
+	evidence := kept.Evidence(ctx, b.wanted())
+	_, role := r.Access.Person()
+	if len(evidence.Tasks) > 0 && role == operator.Admin && b.needsBake(kept) && !kept.IsOutOfReach(b.wanted()) {
+		b.adviseOnBake(&evidence.Tasks[0])
+	}
+	return evidence, nil
+}
+
+func (b *baker) needsBake(kept *images.Listing) bool {
+	_, isPresent := b.present()
+	return !isPresent && len(kept.Select(b.wanted())) == 0
+}
+
+// canBake is false if this computer is known to be unable to make the image or a substitute.
+func (b *baker) canBake() bool {
+	if runtime.GOOS != "linux" {
+		return false
+	}
+	return b.wanted().OrSubstitute || (!b.wasNotReproduced() && b.checkReproducible() == nil)
+}
+
+// adviseOnBake keeps a task from naming a command that cannot clear it on this computer.
+func (b *baker) adviseOnBake(task *clusterdir.Task) {
+	switch {
+	case runtime.GOOS != "linux":
+		task.Text += " This computer cannot bake, so run up on Linux."
+		task.Commands = nil
+	case !b.canBake():
+		task.Text += " This computer cannot reproduce it. If no other computer has it, give all nodes a new image."
+		task.Commands = []string{b.updateCommand()}
+	case !b.wanted().OrSubstitute:
+		task.Text += " If Debian no longer has its packages, " + b.otherWays()
+	}
 }
 
 // PlanKeeping returns the step with which an admin puts the cluster's image beside the backups, if that is due after the
@@ -33,14 +67,14 @@ func PlanKeeping(ctx context.Context, r *clusterdir.Run, v clusterdir.View, work
 	step := clusterdir.Step{Title: fmt.Sprintf("Keep the image in %s, for repairs and restores.", kept.Destination()),
 		Do: func(ctx context.Context) error { return b.warnIfNotKept(ctx, b.catchUp(ctx)) }}
 	c, isKept := kept.Kept(ctx, b.wanted())
-	needsBake := len(work.Steps) > 0 && len(kept.Select(b.wanted())) == 0
+	needsBake := b.needsBake(kept)
 	switch {
 	case work.Changed && kept.AwaitsStore():
 	case work.Changed: // The bake keeps its image.
 		return nil, nil
 	case isKept && c.InStore() && !kept.IsRecorded(b.wanted()):
 		step.Title = fmt.Sprintf("Record that %s contains the image.", c.Place())
-	case isKept, needsBake && (kept.IsOutOfReach(b.wanted()) || runtime.GOOS != "linux"):
+	case isKept, needsBake && (kept.IsOutOfReach(b.wanted()) || !b.canBake()):
 		return nil, nil
 	case needsBake:
 		step.Title += " That takes a bake, because this computer finds no copy. No node is upgraded."

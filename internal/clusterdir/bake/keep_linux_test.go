@@ -204,3 +204,15 @@ sed -i 's/"size": 4}]/"size": 1048576, "format": "raw"}], "partitions": [{"type"
 	path := must.Get(Server(t.Context(), &b.Run))
 	wantEqual(t, "the server", digest.Bytes(must.Get(os.ReadFile(path))), digest.Bytes(program(t, "local")))
 }
+
+func TestLostImageOfACloudLeadsToAnUpdate(t *testing.T) {
+	b := newSigningBench(t)
+	b.edit("vault/metal", "vault/cloud")
+	first := b.up()
+	b.installRelease("1.2.0")
+	other := b.clone()
+	wantEqual(t, "the number of steps", len(other.keeping(first)), 0)
+	wantText(t, other.tasks(first)[0].Commands, "--update")
+	other.Options.Update = true
+	other.wantKept(other.up(first))
+}

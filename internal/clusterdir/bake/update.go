@@ -34,9 +34,8 @@ func (b *baker) findFixes(ctx context.Context) error {
 	if b.hostcheckDiffers() {
 		b.fixes.summary = append(b.fixes.summary, ownHostcheck)
 	}
-	wasNotReproduced := manifestAt(b.dir.Path(differentDir)).Version == b.image.Version
 	runsSubstitute := slices.ContainsFunc(b.history.running, func(i clusterdir.Image) bool { return i.IsSubstitute() && b.image.Accepts(i) })
-	if runsSubstitute || (wasNotReproduced && !isHere(b.dir, b.image)) {
+	if runsSubstitute || (b.wasNotReproduced() && !isHere(b.dir, b.image)) {
 		b.fixes.afresh = true
 		b.fixes.summary = append(b.fixes.summary, "the tools of this computer")
 	}
@@ -44,6 +43,10 @@ func (b *baker) findFixes(ctx context.Context) error {
 		b.run.Say("There are no new fixes for the image.")
 	}
 	return nil
+}
+
+func (b *baker) wasNotReproduced() bool {
+	return manifestAt(b.dir.Path(differentDir)).Version == b.image.Version
 }
 
 func (b *baker) findServerFixes(ctx context.Context) error {

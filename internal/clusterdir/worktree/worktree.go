@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/text"
@@ -53,8 +54,8 @@ func (t tree) tasks(ctx context.Context) ([]clusterdir.Task, error) {
 	if remote.isBehind {
 		task.Commands = append(task.Commands, t.command("pull", "--no-rebase", "--no-edit"))
 	}
-	if remote.isAhead || (remote.exists && len(files) > 0) {
-		task.Commands = append(task.Commands, t.command("push"))
+	if remote.isAhead || (remote.push != "" && len(files) > 0) {
+		task.Commands = append(task.Commands, remote.push)
 	}
 	return []clusterdir.Task{task}, nil
 }
@@ -92,12 +93,35 @@ func topLevel(folder string) string {
 	}
 }
 
-// upstream says how this copy relates to the branch that it tracks, as of the last fetch.
-type upstream struct{ exists, isAhead, isBehind bool }
+// upstream says how this copy relates to its remote, as of the last fetch.
+type upstream struct {
+	push              string // the command; empty without a remote
+	isAhead, isBehind bool
+}
 
 func (t tree) compareUpstream(ctx context.Context) upstream {
 	commits, err := t.git(ctx, "rev-list", "--left-right", "HEAD...@{upstream}", "--", ".")
-	return upstream{exists: err == nil, isAhead: strings.Contains(commits, "<"), isBehind: strings.Contains(commits, ">")}
+	if err != nil {
+		return t.compareRemotes(ctx)
+	}
+	return upstream{push: t.command("push"), isAhead: strings.Contains(commits, "<"), isBehind: strings.Contains(commits, ">")}
+}
+
+// compareRemotes is for a branch that tracks none, and for a detached HEAD.
+func (t tree) compareRemotes(ctx context.Context) upstream {
+	listed, _ := t.git(ctx, "remote") // The caller has seen git work.
+	remotes := strings.Fields(listed)
+	if len(remotes) == 0 {
+		return upstream{}
+	}
+	remote := remotes[max(0, slices.Index(remotes, "origin"))]
+	unpushed, err := t.git(ctx, "rev-list", "HEAD", "--not", "--remotes", "--", ".")
+	u := upstream{push: t.command("push", "--set-upstream", remote, "HEAD"), isAhead: err != nil || unpushed != ""}
+	if branch, _ := t.git(ctx, "branch", "--show-current"); branch == "" {
+		commit, _ := t.git(ctx, "rev-parse", "--short", "HEAD")
+		u.push = t.command("push", remote, "HEAD:refs/heads/cluster-"+strings.TrimSpace(commit))
+	}
+	return u
 }
 
 // Restore returns the command that brings back the last other version of a file, if git has one.

@@ -45,6 +45,9 @@ func TestCommandsMakeAFreshCloneComplete(t *testing.T) {
 		"new share":          {"mkdir keys/shares; touch keys/shares/bob.json", "to keys/shares/bob.json."},
 		"ignored key":        {"echo '*.age' >../.gitignore; touch keys/bmc.age", "--force keys/bmc.age"},
 		"not pushed":         {commit, "Push"},
+		"new branch":         {"git checkout -qb topic; " + commit, "--set-upstream origin"},
+		"detached":           {"git checkout -q --detach", ""},
+		"detached and ahead": {"git checkout -q --detach; " + commit, "refs/heads/cluster-"},
 		"diverged":           {commit + "git push -q; git reset -q --hard HEAD^; touch rack.hcl", "pull"},
 	} {
 		t.Run(name, func(t *testing.T) {

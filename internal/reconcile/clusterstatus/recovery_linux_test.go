@@ -152,13 +152,20 @@ var evidenceCases = map[string]struct {
 		s.useBucket()
 	}, "backup", "backup", "store contains no recent backup", "Take Copy"},
 	"unproven share": {func(s *served) { s.remove("keys/shares/*bob*.proof") }, "shares", "shares", "1 of the 2", ""},
-	"rekey":          {func(s *served) { s.addShares(afterRekey, time.Now()) }, "", "", "yes", ""},
+	"rekey":          {func(s *served) { s.addShares(afterRekey, time.Now()) }, "", "", "yes", "Take Copy"},
 	"rekey after a lost share": {func(s *served) {
 		s.remove("keys/shares/*bob*")
 		s.addShares(afterRekey, time.Now())
 	}, "shares", "shares", "shares of the bootstrap", "Take Copy"},
-	"auto-unseal":  {func(s *served) { s.useTransit() }, "", "", "yes", ""},
-	"changed seal": {func(s *served) { s.site.seal = "transit" }, "seal", "seal", "change of the seal", "Take Copy"},
+	"auto-unseal": {func(s *served) { s.useTransit() }, "", "", "yes", ""},
+	"changed seal": {func(s *served) {
+		s.useTransit()
+		s.replaceBackup(usualBackup())
+	}, "seal", "seal", "change of the seal", "Take Copy"},
+	"other key of the seal": {func(s *served) {
+		s.useTransit()
+		s.replaceBackup(snapshottest.Backup{Age: time.Hour, Seal: "transit", SealKey: "retired"})
+	}, "seal", "seal", "earlier key of the seal", "Take Copy"},
 	"seal that nobody has tried": {func(s *served) {
 		s.useTransit()
 		s.Nodes = nil
@@ -179,7 +186,8 @@ var evidenceCases = map[string]struct {
 func (s *served) useTransit() {
 	s.site.seal = "transit"
 	s.remove("keys/shares/*")
-	s.replaceBackup(snapshottest.Backup{Seal: "transit"})
+	m := s.replaceBackup(snapshottest.Backup{Seal: "transit"})
+	s.each(func(n *operator.NodeStatus) { n.Shares.Required = m.Keys })
 }
 
 func TestRecoveryRestsOnEvidenceAndUpClosesTheGaps(t *testing.T) {

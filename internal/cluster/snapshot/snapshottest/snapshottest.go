@@ -27,6 +27,7 @@ type Backup struct {
 	Age       time.Duration
 	Recipient string
 	Seal      string // empty: shamir
+	SealKey   string
 	Rekey     string
 }
 
@@ -51,6 +52,8 @@ func (b Backup) Open(context.Context) (io.ReadCloser, error) {
 	state := slices.Concat(
 		entry("core/hsm/barrier-unseal-keys", "root key "+b.Rekey),
 		entry("core/keyring", "keyring"),
+		entry("core/recovery-config", fmt.Sprintf(`{"nonce": %q}`, b.Rekey)),
+		entry("core/recovery-key", "recovery key "+b.Rekey+b.SealKey),
 		entry("core/seal-config", fmt.Sprintf(`{"type": %q, "nonce": %q}`, cmp.Or(b.Seal, "shamir"), b.Rekey)),
 	)
 	meta := fmt.Appendf(nil, `{"Index": 38, "Term": 3, "Size": %d}`, len(state))
