@@ -77,7 +77,7 @@ func PlanKeeping(ctx context.Context, r *clusterdir.Run, v clusterdir.View, work
 	case isKept, needsBake && (kept.IsOutOfReach(b.wanted()) || !b.canBake()):
 		return nil, nil
 	case needsBake:
-		step.Title += " That takes a bake, because this computer finds no copy. No node is upgraded."
+		step.Title += " This computer finds no copy, so it bakes one unless an earlier step has. No node is upgraded."
 	}
 	return []clusterdir.Step{step}, nil
 }
