@@ -42,7 +42,7 @@ func plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View, server find
 	add := func(title string, do func(context.Context, *clusterdir.Run, clusterdir.View) error) {
 		steps = append(steps, clusterdir.Step{Title: title, Do: func(ctx context.Context) error { return withActiveNode(ctx, r, do) }})
 	}
-	copyStep := copyNewest
+	copyStep := copyIfDue
 	if due.backup {
 		copyStep = copyAndOpen
 		add("Take a backup.", take)
@@ -85,6 +85,21 @@ func overdueHere(ctx context.Context, r *clusterdir.Run, v clusterdir.View, stat
 	due.copy = due.copy || gaps.copy
 	due.rehearsal = due.rehearsal || gaps.rehearsal
 	return due
+}
+
+// copyIfDue looks again, because an earlier step may have copied a backup, or erased the machine that had the archives.
+func copyIfDue(ctx context.Context, r *clusterdir.Run, v clusterdir.View) error {
+	due, err := overdueWork(ctx, r, v)
+	if err != nil || !due.copy {
+		return err
+	}
+	if !due.backup {
+		return copyNewest(ctx, r, v)
+	}
+	if err := take(ctx, r, v); err != nil {
+		return err
+	}
+	return copyAndOpen(ctx, r, v)
 }
 
 // copyAndOpen fails if the directory's key does not open a backup that was just taken, because another one would not help.

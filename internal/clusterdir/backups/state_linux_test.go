@@ -58,6 +58,9 @@ func TestReaderSeesWhatIsOverdue(t *testing.T) {
 			if due := must.Get(overdueWork(t.Context(), r, v)); due != c.due {
 				t.Errorf("got %+v, want %+v", due, c.due)
 			}
+			if !c.due.copy { // A planned copy then asks no node, which may have lost its archives.
+				must.NoError(t, copyIfDue(t.Context(), r, v))
+			}
 		})
 	}
 }
