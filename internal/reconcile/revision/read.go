@@ -150,7 +150,9 @@ func (r *reader) readNodes() error {
 	if !hasInventory {
 		return nil
 	}
-	inv, err := provider.ForNewMachines(r.Run)
+	// What --restore changes for its first machine is no change of the directory.
+	withoutOptions := &clusterdir.Run{Dir: r.Dir, Provider: r.Provider, Access: r.Access, Say: r.Say}
+	inv, err := provider.ForNewMachines(withoutOptions)
 	if err != nil {
 		return err
 	}
