@@ -24,5 +24,7 @@ func (c *collector) checkEarlierKeys(ctx context.Context) {
 	if due := work.Sentences(); len(due) > 0 {
 		c.ask("An admin must finish the change of keys. "+strings.Join(due, " "), c.up())
 	}
-	c.Tasks = append(c.Tasks, keys.Tasks(c.run, c.view)...)
+	if c.view.Serves() { // up replaces no key before that.
+		c.Tasks = append(c.Tasks, keys.Tasks(c.run, c.view)...)
+	}
 }
