@@ -14,11 +14,11 @@ import (
 const (
 	maxRounds = 60
 	// maxRepeats is how often status may give the same advice, beyond one attempt at each of its tasks.
-	maxRepeats = 6
+	maxRepeats = 3
 	// maxReferrals is how many commands in a row may refer to a further one, before the admin asks status again.
 	maxReferrals = 5
 	// pause lets the nodes notice what a command has done.
-	pause = 10 * time.Second
+	pause = 5 * time.Second
 )
 
 // settle follows the advice of status until it exits with 0, and then asks the oracle.
@@ -39,9 +39,9 @@ func (s *story) settle() {
 			s.t.Fatalf("the advice of status goes in a circle: %s", advice)
 		}
 		if repeats > 0 {
-			time.Sleep(pause)
+			time.Sleep(time.Duration(repeats) * pause)
 		}
-		s.follow(tasks[repeats%len(tasks)], maxReferrals)
+		s.followList(tasks[repeats%len(tasks):], maxReferrals)
 	}
 	s.t.Fatalf("status has not returned to 0 within %d tasks", maxRounds)
 }
@@ -67,6 +67,18 @@ var (
 	remedy = regexp.MustCompile(`imagebuild (up|unseal|rekey start|rekey cancel) prod( --(replace-machine [\w,-]+|replace-key [\w-]+|allow-outdated|overrule))*( --)?`)
 )
 
+// followList ends with the first change by the admin, which may outdate the rest.
+func (s *story) followList(tasks []clusterdir.Task, referrals int) {
+	for _, task := range tasks {
+		s.follow(task, referrals)
+		commands := strings.Join(task.Commands, "\n")
+		onlyCommits := strings.HasPrefix(commands, "git -C prod add")
+		if !forHolders.MatchString(commands) && !onlyShows.MatchString(commands) && !onlyCommits {
+			return
+		}
+	}
+}
+
 func (s *story) follow(task clusterdir.Task, referrals int) {
 	s.note("  " + strings.Join(strings.Fields(task.Text), " "))
 	commands := task.Commands
@@ -74,6 +86,9 @@ func (s *story) follow(task clusterdir.Task, referrals int) {
 	switch {
 	case s.dead != "" && strings.Contains(task.Text, replaceDead):
 		commands = []string{replaceDead}
+	case strings.Contains(task.Text, "add machines first") && len(s.machines) == 1:
+		s.machinesCome()
+		commands = []string{up}
 	case len(commands) == 0 && s.repairIfNamed(task.Text):
 	case len(commands) == 0:
 		commands = firstRemedy(task.Text)
@@ -100,21 +115,23 @@ func firstRemedy(text string) []string {
 
 // administer has the admin run a command, and do what it asks for in turn.
 func (s *story) administer(line string, referrals int) {
-	r := s.run(s.onDuty.computer, line)
+	run := s.run
+	if strings.HasPrefix(line, up) {
+		run = s.runUp
+	}
+	r := run(s.onDuty.computer, line)
+	if r.status == interrupted && strings.Contains(line, "--restore") { // Otherwise the admin asks status how to go on.
+		r = run(s.onDuty.computer, line)
+	}
 	if strings.Contains(r.stdout, "Commit prod") && !s.forgetful {
 		s.publish(s.onDuty.computer)
 	}
 	switch {
-	case referrals == 0:
+	case referrals == 0, strings.HasPrefix(line, "git"):
 	case r.status == failed:
 		s.follow(clusterdir.Task{Text: r.failure()}, min(referrals-1, 1))
 	case r.status == waitsForPeople:
-		for _, task := range r.tasks() {
-			s.follow(task, referrals-1)
-			if strings.Contains(fmt.Sprint(task.Commands), up) { // That run has outdated the rest of the list.
-				return
-			}
-		}
+		s.followList(r.tasks(), referrals-1)
 	}
 }
 
@@ -140,7 +157,7 @@ func (s *story) askHolders(text, line string) {
 		if r.status == 0 {
 			enough--
 		}
-		if enough == 0 {
+		if enough == 0 || strings.Contains(r.stderr, "no rekey is running") {
 			return
 		}
 	}

@@ -46,11 +46,6 @@ var (
 		{1, (*story).changeFails},
 		{2, (*story).oldCopyIsApplied},
 	}
-	// These say how the first up after other events goes.
-	ofCommands = []event{
-		{2, (*story).upIsInterrupted},
-		{1, (*story).upRunsInCI},
-	}
 )
 
 func (s *story) drawEvents() {
@@ -61,8 +56,8 @@ func (s *story) drawEvents() {
 	for _, group := range pick(s, chapters) {
 		s.draw(group)
 	}
-	if s.oneIn(3) {
-		s.draw(ofCommands)
+	if s.oneIn(4) {
+		s.upRunsInCI()
 	}
 }
 
@@ -87,39 +82,41 @@ func (s *story) changePlans() {
 		s.holderLosesKey()
 		s.holderJoins()
 	}
-	if s.oneIn(3) {
-		s.draw(ofCommands)
+	if s.oneIn(4) {
+		s.upRunsInCI()
 	}
 }
 
-func (s *story) upIsInterrupted() bool {
-	s.happens("%s interrupts up.", s.onDuty.owner)
-	s.interruptUp(s.onDuty.computer)
-	return true
+// interruption is a Ctrl-C in one of the next runs of up, some lines after its first step has begun.
+type interruption struct{ run, line int }
+
+func (s *story) drawInterruption() {
+	s.pending = interruption{}
+	if s.oneIn(2) {
+		s.pending = interruption{run: pick(s, []int{1, 1, 1, 2, 2, 3, 4, 5}), line: s.random.IntN(16)}
+	}
 }
 
-// interruptUp presses Ctrl-C some lines after the first step has begun.
-func (s *story) interruptUp(c *computer) {
-	left := s.random.IntN(12)
+func (s *story) runUp(c *computer, command string) result {
+	s.pending.run--
+	if s.pending.run != 0 {
+		return s.run(c, command)
+	}
 	hasBegun := false
-	s.runUntil(c, up, func(line string) bool {
+	return s.runUntil(c, command, func(line string) bool {
 		hasBegun = hasBegun || strings.HasPrefix(line, "[1/")
 		if hasBegun {
-			left--
+			s.pending.line--
 		}
-		return left < 0
+		return s.pending.line < 0
 	})
 }
 
-func (s *story) upRunsInCI() bool {
+func (s *story) upRunsInCI() {
 	s.happens("A job runs up with the key of %s. Its workspace is thrown away without a commit.", s.onDuty.owner)
 	s.publish(s.onDuty.computer)
 	job := s.newComputer("ci", s.onDuty.key)
 	defer job.discard()
-	if s.oneIn(3) {
-		s.interruptUp(job)
-	} else {
-		s.run(job, up)
-	}
-	return true
+	s.drawInterruption()
+	s.runUp(job, up)
 }

@@ -32,7 +32,6 @@ const (
 	dirVariable    = "STRONGROOM_YEARS_DIR"
 	atOnceVariable = "STRONGROOM_YEARS_AT_ONCE"
 
-	labChapters = 3
 	// commandTime ends a command that hangs.
 	commandTime = 30 * time.Minute
 )
@@ -52,7 +51,7 @@ func TestTwoYearsInTheLab(t *testing.T) {
 			return
 		}
 		s := newLabStory(t, programs, own, seed)
-		s.play(template, labChapters)
+		s.play(template)
 		if !t.Failed() {
 			must.NoError(t, os.WriteFile(own+".passed", []byte(strings.Join(s.outline, "\n")+"\n"), 0o644))
 		}

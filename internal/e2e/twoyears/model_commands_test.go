@@ -81,7 +81,7 @@ func (m *model) imagebuild(ctx context.Context, c *computer, arguments []string,
 
 // parse returns the command's name.
 func (p *process) parse(arguments []string) string {
-	var flags pflag.FlagSet
+	flags := pflag.NewFlagSet("imagebuild", pflag.ContinueOnError)
 	flags.StringSliceVar(&p.options.Replace, "replace-machine", nil, "")
 	flags.StringVar(&p.options.ReplaceKey, "replace-key", "", "")
 	flags.StringVar(&p.options.Restore, "restore", "", "")
@@ -107,7 +107,15 @@ func (p *process) openWith(provider clusterdir.Provider) (*clusterdir.Run, error
 }
 
 func (p *process) open() (*clusterdir.Run, error) {
-	return p.openWith(credentials.OpenLocator("prod", p.model.platforms()))
+	described := string(must.Get(os.ReadFile(inventory)))
+	locator := p.model.locators[described]
+	if locator == nil {
+		locator = credentials.OpenLocator("prod", p.model.platforms())
+	}
+	if isIntact := locator.Cluster().Name != ""; isIntact {
+		p.model.locators[described] = locator
+	}
+	return p.openWith(locator)
 }
 
 func (p *process) openPlatform() (*clusterdir.Run, error) {

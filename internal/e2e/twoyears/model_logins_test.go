@@ -33,12 +33,18 @@ type certRole struct {
 
 func (r *raft) role(name string) certRole { return fromJSON[certRole](r.entries[rolesPath+name]) }
 
+func pool(bundle []byte) *x509.CertPool {
+	cas := x509.NewCertPool()
+	cas.AppendCertsFromPEM(bundle)
+	return cas
+}
+
 func (role certRole) accepts(chain []*x509.Certificate) bool {
 	if len(chain) == 0 {
 		return false
 	}
-	_, err := chain[0].Verify(x509.VerifyOptions{Roots: certificates.Pool([]byte(role.Certificate)),
-		Intermediates: certificates.Pool(certificates.Encode(chain[1:])), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
+	_, err := chain[0].Verify(x509.VerifyOptions{Roots: pool([]byte(role.Certificate)),
+		Intermediates: pool(certificates.Encode(chain[1:])), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
 	isAllowed := func(name string) bool {
 		return slices.ContainsFunc(role.Names, func(pattern string) bool { return must.Get(path.Match(pattern, name)) })
 	}

@@ -41,6 +41,8 @@ type machine struct {
 	files  map[string][]byte // node.hcl and the credentials
 	config *node.Config
 
+	readShares func() (operator.SharesStatus, error)
+
 	ownKey, tlsKey crypto.Signer
 	certificate    *tls.Certificate // nil until the first one is signed
 	presented      tls.Certificate  // by the operator's API
@@ -72,6 +74,7 @@ func parseConfig(content []byte) (*node.Config, error) {
 func (n *machine) boot() {
 	n.bootID = strings.ToLower(rand.Text())
 	n.booted = time.Now()
+	n.outdateShares()
 }
 
 func (n *machine) isOn() bool          { return n.bootID != "" }

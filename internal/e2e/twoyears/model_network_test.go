@@ -18,7 +18,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/link"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
-	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
 	"github.com/strongroom/strongroom/internal/node"
@@ -57,7 +56,7 @@ func (m *model) dial(_ context.Context, network, address string) (net.Conn, erro
 	if isOperator {
 		config.Certificates = []tls.Certificate{n.presented}
 		config.ClientAuth = tls.RequireAndVerifyClientCert
-		config.ClientCAs = certificates.Pool(n.files[node.CredentialOperatorCA])
+		config.ClientCAs = pool(n.files[node.CredentialOperatorCA])
 		server.Handler = http.HandlerFunc(n.serveOperator)
 	} else {
 		config.Certificates = []tls.Certificate{*n.certificate}

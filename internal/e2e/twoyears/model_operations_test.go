@@ -61,7 +61,14 @@ func (n *machine) operations() worker.Handlers {
 		return public, slices.Clone(private), nil
 	}
 	archivist := backupapi.Archivist{Memory: n.memory(), Open: func() (string, []snapshot.Sink, error) { return "prod", n.sinks(), nil }}
-	maps.Copy(all, forHolders.Handlers())
+	for name, handle := range forHolders.Handlers() {
+		all[name] = func(ctx context.Context, call *worker.Call) (any, error) {
+			answer, err := handle(ctx, call)
+			defer n.model.lock()()
+			n.outdateShares()
+			return answer, err
+		}
+	}
 	maps.Copy(all, archivist.Handlers())
 	return all
 }
@@ -112,9 +119,14 @@ func (n *machine) status(struct{}) (s operator.NodeStatus, err error) {
 		s.Expiry = append(s.Expiry, expiry.Entry{Name: name}.Bundle(cas, nil)...)
 	}
 	s.Backups = n.memory().Status(n.config.Snapshot)
-	s.Shares, err = nodestatus.ReadShares(n.root)
+	s.Shares, err = n.readShares()
 	s.Shares.Required = n.requiredKeys()
 	return s, err
+}
+
+// outdateShares has the next status read the shares again, which is its most expensive part.
+func (n *machine) outdateShares() {
+	n.readShares = sync.OnceValues(func() (operator.SharesStatus, error) { return nodestatus.ReadShares(n.root) })
 }
 
 func (n *machine) survey(messages.SurveyParameters) (messages.Survey, error) {

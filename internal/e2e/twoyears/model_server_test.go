@@ -65,6 +65,9 @@ func (n *machine) serveAPI(w http.ResponseWriter, r *http.Request) {
 		code, _ := errors.AsType[refusal](err)
 		w.WriteHeader(cmp.Or(int(code), http.StatusBadRequest))
 		answer = object{"errors": []string{err.Error()}}
+		if code == http.StatusNotFound { // With a text, it would mean that the engine is missing.
+			answer = object{"errors": []string{}}
+		}
 	}
 	w.Write(toJSON(answer))
 }

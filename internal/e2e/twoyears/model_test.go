@@ -25,6 +25,8 @@ import (
 type model struct {
 	t             *testing.T
 	dir, programs string
+	// locators saves the commands of holders from compiling the same profile again. Its keys are inventories.
+	locators map[string]clusterdir.Provider
 
 	mu       sync.Mutex // guards all machines and clusters
 	machines []*machine

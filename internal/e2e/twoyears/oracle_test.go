@@ -188,6 +188,7 @@ func (s *story) loseEverything() {
 	s.takeOver(pick(s, s.admins()))
 	copyTree(witness.path(copies), s.onDuty.path(copies))
 
+	s.drawInterruption()
 	s.administer(up+" --restore "+copies, maxReferrals)
 	if strings.Contains(s.details.String(), "packer build") {
 		s.t.Error("the restore has needed a bake, and so the packages of the image's time")

@@ -20,7 +20,11 @@ const (
 	day           = 24 * time.Hour
 	twoYears      = 730 // days
 	// longestAbsence is the number of days for which nobody may run a command.
-	longestAbsence = 240
+	longestAbsence = 250
+	// The seeds up to shortSeeds have the fewest chapters that fill two years. Each chapter has up to three events.
+	shortSeeds = 20
+	shortStory = 3
+	longStory  = 8
 )
 
 // site is where the machines and imagebuild run.
@@ -50,6 +54,7 @@ type story struct {
 	site
 	t      *testing.T
 	dir    string
+	seed   uint64
 	random *rand.Rand
 
 	people    []*person
@@ -58,6 +63,7 @@ type story struct {
 	hired     int
 	threshold int
 	forgetful bool // the admin commits only when status says so
+	pending   interruption
 
 	machines  []int // the numbers in the inventory
 	delivered int
@@ -71,7 +77,7 @@ type story struct {
 }
 
 func newStory(t *testing.T, at site, dir string, seed uint64) *story {
-	s := &story{site: at, t: t, dir: dir, random: rand.New(rand.NewPCG(seed, 0)), threshold: 2, machines: []int{1}, delivered: 1}
+	s := &story{site: at, t: t, dir: dir, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), threshold: 2, machines: []int{1}, delivered: 1}
 	must.NoError(t, os.MkdirAll(s.labState(), 0o700))
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -81,10 +87,14 @@ func newStory(t *testing.T, at site, dir string, seed uint64) *story {
 	return s
 }
 
-// play tells a story with a number of chapters, each of which has one or two events.
-func (s *story) play(template string, chapters int) {
+func (s *story) play(template string) {
+	chapters := longStory
+	if s.seed <= shortSeeds {
+		chapters = shortStory
+	}
 	s.begin(template)
 	s.changePlans()
+	s.drawInterruption()
 	s.settle()
 	for left := chapters; left > 0; left-- {
 		s.storeSecret()
@@ -93,6 +103,7 @@ func (s *story) play(template string, chapters int) {
 		s.takeOver(pick(s, s.admins()))
 		s.letTimePass(left)
 		s.drawEvents()
+		s.drawInterruption()
 		s.settle()
 	}
 	s.loseEverything()

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
@@ -19,7 +20,7 @@ func onModel(t *testing.T, programs string, seed uint64, play func(*story)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, time.February, 1, 9, 0, 0, 0, time.UTC)))
 		defer time.Sleep(time.Hour) // Idle connections end.
-		play(newStory(t, &model{t: t, dir: dir, programs: programs}, dir, seed))
+		play(newStory(t, &model{t: t, dir: dir, programs: programs, locators: map[string]clusterdir.Provider{}}, dir, seed))
 	})
 }
 
@@ -29,9 +30,9 @@ func TestTwoYearsOnTheModel(t *testing.T) {
 	onModel(t, programs, 0, func(s *story) { s.makeTemplate(template) })
 	useEmptyMirror(t, &computer{home: template})
 
-	for _, seed := range testsuite.Seeds(t, seedsVariable, "1-8") {
+	for _, seed := range testsuite.Seeds(t, seedsVariable, testsuite.Choose("1-4", "1-40")) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			onModel(t, programs, seed, func(s *story) { s.play(template, 6) })
+			onModel(t, programs, seed, func(s *story) { s.play(template) })
 		})
 	}
 	t.Run("the oracle notices each loss", func(t *testing.T) {
