@@ -105,7 +105,9 @@ func (s *story) runUp(c *computer, command string) result {
 	hasBegun := false
 	return s.runUntil(c, command, func(line string) bool {
 		hasBegun = hasBegun || strings.HasPrefix(line, "[1/")
-		if hasBegun {
+		// The lines within a step may come in any order, and the short stories must repeat exactly.
+		counts := strings.HasPrefix(line, "[") || s.seed > shortSeeds
+		if hasBegun && counts {
 			s.pending.line--
 		}
 		return s.pending.line < 0

@@ -49,6 +49,7 @@ func TestCauseComesFirstWithoutItsConsequences(t *testing.T) {
 		"join": {func(c *cluster) {
 			c.Nodes[2].Status.Join = &operator.JoinStatus{State: "failed", Reason: "port closed", Hint: "open it"}
 		}, "port closed. Remedy: open it", "port closed.*port closed"},
+		"interrupted start": {func(c *cluster) { c.Nodes[2].Status.Certificate = nil }, "continue the start of c", "Check the power"},
 		"full disks": {func(c *cluster) { c.each(fill) }, "On a, b, c, the data partition is 100% full.*enlarge", "recover-quorum"},
 		"full and sealed": {func(c *cluster) {
 			c.each(fill)

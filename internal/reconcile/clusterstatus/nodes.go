@@ -36,6 +36,7 @@ func (c *collector) checkNodes() {
 		c.ask(upIsRunning)
 	}
 	c.Tasks = append(c.Tasks, withRoomToUnseal(c.view).HolderTasks(c.run.Dir, cluster)...)
+	c.reportUnsigned(faults)
 	c.reportUnanswered(faults)
 	isLeaderless := func(n clusterdir.Node) bool { return n.Is(operator.ServerLeaderless) }
 	hasOtherRemedy := faults.ExplainsOutage() || slices.ContainsFunc(c.view.Nodes, clusterdir.Node.IsLocked)
@@ -65,6 +66,17 @@ func (c *collector) checkStart() {
 		c.ask("An admin must start the nodes, which join the old servers. Those have no agent, and were not asked.", c.up())
 	default:
 		c.ask("An admin must start the cluster.", c.up())
+	}
+}
+
+// reportUnsigned finds the new machines that an interrupted up has left.
+func (c *collector) reportUnsigned(faults clusterdir.Diagnosis) {
+	unsigned := c.view.Select(func(n clusterdir.Node) bool {
+		hasOtherRemedy := n.IsLocked() || len(faults.Of(n)) > 0
+		return n.Answers() && n.Status.Certificate == nil && c.view.Describes(n) && !hasOtherRemedy
+	})
+	if len(unsigned) > 0 && !c.run.Dir.IsLocked() {
+		c.ask("An admin must continue the start of "+list(unsigned)+", which requires a first certificate.", c.up())
 	}
 }
 
