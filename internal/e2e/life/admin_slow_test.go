@@ -55,7 +55,7 @@ func (s *story) recoverKeys() {
 	s.carol.does(unseal)
 	s.bob.does(up+" --allow-outdated", "serves with 3 of 3 nodes", "--replace-key next-ca", "--replace-key image", "bmc-password.age")
 	s.bob.sharesWith(s.alice)
-	s.alice.logsIn().does("vault token lookup")
+	s.alice.logsIn().does("vault kv put secret/first password=example")
 	s.bob.does(up, "There is nothing to do.")
 }
 
