@@ -20,8 +20,8 @@ const (
 	day           = 24 * time.Hour
 	twoYears      = 730 // days
 	// longestAbsence is the number of days for which nobody may run a command.
-	longestAbsence = 250
-	// The seeds up to shortSeeds have the fewest chapters that fill two years. Each chapter has up to three events.
+	longestAbsence = 365
+	// The seeds up to shortSeeds have a short story. Both lengths are in chapters, each of which has up to three events.
 	shortSeeds = 20
 	shortStory = 3
 	longStory  = 8
@@ -113,7 +113,7 @@ func (s *story) play(template string) {
 func (s *story) letTimePass(chaptersLeft int) {
 	remaining := twoYears - s.days
 	days := remaining - (chaptersLeft-1)*longestAbsence
-	if s.oneIn(2) {
+	if s.seed > shortSeeds && s.oneIn(2) {
 		days = max(days, s.random.IntN(longestAbsence))
 	}
 	days = min(days, remaining, longestAbsence)
