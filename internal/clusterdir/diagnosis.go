@@ -56,7 +56,8 @@ func (v View) Diagnose(dir Directory) Diagnosis {
 			continue
 		}
 		for _, cause := range readiness.Causes(n.Status) {
-			if cause.Kind != readiness.WrongClock {
+			isUsualStart := cause.Kind == readiness.BadConfiguration && n.Status.AwaitsFirstCertificate()
+			if cause.Kind != readiness.WrongClock && !isUsualStart {
 				d = d.with(cause, n)
 			}
 		}

@@ -30,6 +30,11 @@ func (s NodeStatus) IsMissing(part string) bool {
 	return slices.ContainsFunc(s.Problems, func(problem string) bool { return subject(problem) == part })
 }
 
+// AwaitsFirstCertificate reports whether a new node cannot apply its node.hcl until somebody signs for it.
+func (s NodeStatus) AwaitsFirstCertificate() bool {
+	return s.Certificate == nil && strings.HasPrefix(subject(s.ConfigureError), "the node waits for a certificate")
+}
+
 // subject returns a message without its details.
 func subject(message string) string {
 	before, _, _ := strings.Cut(message, ": ")

@@ -137,6 +137,11 @@ func (s *restorer) giveShare(ctx context.Context, v clusterdir.View, t target) e
 	}
 	unseal := fmt.Sprintf("%d more of the key holders must unseal %s, with the shares of the archive's time. "+
 		"They will be told that this machine, the node %.8s, is new to them.", seal.Threshold-seal.Progress, t.Name, t.Status.NodeID)
+	proven := shares.Read(s.Run, v).Evidence(s.manifest.Keys).Proven
+	namesItsShares := s.manifest.Keys.Digest != ""
+	if namesItsShares && len(proven) > 0 {
+		unseal += " These holders have recently proven such a share: " + strings.Join(proven, ", ") + "."
+	}
 	return &clusterdir.Pending{Tasks: []clusterdir.Task{
 		{Text: unseal, Commands: []string{s.Dir.Command("unseal", "--node", t.Host())}},
 		{Text: "Then run this command again, to do the rest.", Commands: []string{s.Dir.Command("up", "--restore", s.Options.Restore)}},

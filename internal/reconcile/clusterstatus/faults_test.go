@@ -50,6 +50,14 @@ func TestCauseComesFirstWithoutItsConsequences(t *testing.T) {
 			c.Nodes[2].Status.Join = &operator.JoinStatus{State: "failed", Reason: "port closed", Hint: "open it"}
 		}, "port closed. Remedy: open it", "port closed.*port closed"},
 		"interrupted start": {func(c *cluster) { c.Nodes[2].Status.Certificate = nil }, "continue the start of c", "Check the power"},
+		"new machine": {func(c *cluster) {
+			c.Nodes[2].Status.Certificate = nil
+			c.Nodes[2].Status.ConfigureError = "the node waits for a certificate for c"
+		}, "continue the start of c", "Check the power"},
+		"sealed joiner": {func(c *cluster) {
+			c.Nodes[2].Status.Server = sealed
+			c.Nodes[2].Status.Join = &operator.JoinStatus{State: "unseal", Reason: "the server is sealed"}
+		}, "must unseal c", "the join is"},
 		"full disks": {func(c *cluster) { c.each(fill) }, "On a, b, c, the data partition is 100% full.*enlarge", "recover-quorum"},
 		"full and sealed": {func(c *cluster) {
 			c.each(fill)

@@ -131,6 +131,9 @@ func (c *collector) findings(n clusterdir.Node, faults clusterdir.Diagnosis) []s
 	if n.AwaitsHolders() && !status.Server.Unseal.Migration {
 		status.Server.Unseal = nil
 	}
+	if n.AwaitsHolders() && status.Join != nil && status.Join.State == "unseal" {
+		status.Join = nil
+	}
 	if c.view.Tear().Exists() {
 		status.Shares.Tear = raftdata.Tear{}
 	} else {
