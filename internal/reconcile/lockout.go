@@ -137,7 +137,7 @@ func (p *planner) lockOut() []Action {
 	}
 	title := strings.Join(work.Sentences(), " ")
 	if p.mode == replacingKeys {
-		title = "Let the server and the nodes trust only the present keys, and revoke the tokens of earlier ones."
+		title = "Let the server and the nodes trust only the present CAs. If the login CA is new, revoke the earlier tokens."
 	}
 	if title == "" {
 		return nil

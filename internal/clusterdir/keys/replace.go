@@ -20,7 +20,9 @@ func Replace(r *clusterdir.Run, v clusterdir.View) ([]clusterdir.Step, error) {
 		return nil, err
 	}
 	hasNext := p.hasNextRoot(r.Dir, p.key)
+	hasNewImageKeys := len(WithRetiredImage(r.Dir, v)) > 0 && len(p.exposures(r.Dir, p.key, ImageKeys)) == 0
 	switch which := r.Options.ReplaceKey; {
+	case which == ImageKeys && hasNewImageKeys:
 	case which == ImageKeys && len(v.Nodes) == 1:
 		return nil, hints.With(errors.New("new keys for the image require new machines, and the only machine cannot be replaced"),
 			"add machines first, and run "+r.Dir.Command("up"))
