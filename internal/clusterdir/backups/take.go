@@ -55,23 +55,33 @@ func takeAndSecure(ctx context.Context, r *clusterdir.Run, v clusterdir.View) er
 
 // withActiveNode calls do with a new view that has an active node, unless the cluster takes no backups.
 func withActiveNode(ctx context.Context, r *clusterdir.Run, do func(context.Context, *clusterdir.Run, clusterdir.View) error) error {
-	var v clusterdir.View
-	err := wait.Every(pace).For(electionTime).Retry(ctx, func() (err error) {
-		v, err = r.Observe(ctx)
-		if err == nil && !slices.ContainsFunc(v.Nodes, clusterdir.Node.IsActive) {
+	var result error
+	err := wait.Every(pace).For(electionTime).Retry(ctx, func() error {
+		v, err := r.Observe(ctx)
+		if err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(v.Nodes, clusterdir.Node.IsActive) {
 			return hints.With(errors.New("the cluster has no active node"), r.Dir.Command("status")+" says what to do")
 		}
-		return err
+		result = do(ctx, r, v)
+		if mayHaveSteppedDown(result) {
+			return result
+		}
+		return nil
 	})
 	if err != nil {
 		return err
 	}
-	err = do(ctx, r, v)
-	if errors.Is(err, operator.ErrNoSnapshotBlock) {
+	if errors.Is(result, operator.ErrNoSnapshotBlock) {
 		r.Say("This step is left out, because " + operator.ErrorOf(operator.ErrNoSnapshotBlock).Message + ".")
 		return nil
 	}
-	return err
+	return result
+}
+
+func mayHaveSteppedDown(err error) bool {
+	return err != nil && operator.ErrorOf(err).Code == operator.Refused && !errors.Is(err, operator.ErrNoSnapshotBlock)
 }
 
 // take succeeds if at least one sink has the backup. The status shows the others.

@@ -31,6 +31,9 @@ func TestOnlyAMissingBlockExcusesABackup(t *testing.T) {
 			session := must.Get(nodeclient.Open(operators.ContextFile(operators.Issue(operator.Admin)), "test"))
 			n := clusterdir.Node{Node: must.Get(session.Nodes(started.Address))[0], Status: &operator.NodeStatus{Server: active}}
 			err := take(t.Context(), &clusterdir.Run{}, clusterdir.View{Nodes: []clusterdir.Node{n}})
+			if mayHaveSteppedDown(err) != (name == "a step-down") {
+				t.Errorf("wrong decision about another attempt after %v", err)
+			}
 			if err == nil || errors.Is(err, operator.ErrNoSnapshotBlock) != c.lacks {
 				t.Errorf("got %v", err)
 			}
