@@ -21,21 +21,14 @@ import (
 type keyChange struct {
 	// replacesKeys means that the steps for the keys outdate the image, node.hcl or the certificates.
 	replacesKeys bool
+	// onlyRestates means that those steps repeat the keys in the platform's file, and replace none.
+	onlyRestates bool
 	untrusted    lockout.Work
 }
 
 // keyRestater is a provider whose files may repeat what follows from the keys.
 type keyRestater interface {
-	RestateKeys(say func(string)) error
-}
-
-// restateKeys precedes the plan, which then shows the change.
-func (u *up) restateKeys() error {
-	provider, repeatsKeys := u.Provider.(keyRestater)
-	if !repeatsKeys || u.DryRun || !u.isAdmin() {
-		return nil
-	}
-	return provider.RestateKeys(u.Say)
+	RestateKeys() ([]clusterdir.Step, error)
 }
 
 // observeWithAllKeys refuses a copy that lacks keys of the cluster, or recovers them.
@@ -103,6 +96,11 @@ func (u *up) compareKeys(ctx context.Context, f *observedState) (err error) {
 	case isSettled:
 		steps, err = keys.RemoveRetiredRoot(u.Run)
 	}
+	restater, repeatsKeys := u.Provider.(keyRestater)
+	if repeatsKeys && mayChange && err == nil && len(steps) == 0 {
+		steps, err = restater.RestateKeys()
+		f.onlyRestates = true
+	}
 	f.keys = append(f.keys, steps...)
 	f.replacesKeys = len(steps) > 0
 	return err
@@ -136,7 +134,7 @@ func (p *planner) lockOut() []Action {
 		work.OtherCAs = nil
 	}
 	title := strings.Join(work.Sentences(), " ")
-	if p.mode == replacingKeys {
+	if p.mode == replacingKeys && !p.onlyRestates {
 		title = "Let the server and the nodes trust only the present CAs. If the login CA is new, revoke the earlier tokens."
 	}
 	if title == "" {

@@ -60,9 +60,6 @@ func (f observedState) isDown() bool {
 // observe changes nothing in the cluster.
 func (u *up) observe(ctx context.Context) (f observedState, err error) {
 	f.adopted = u.Provider.Cluster().Adopted
-	if err := u.restateKeys(); err != nil {
-		return f, err
-	}
 	f.digest, err = digestOf(u.Dir)
 	if err != nil {
 		return f, err

@@ -1,6 +1,7 @@
 package scalinggroup
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -13,28 +14,33 @@ import (
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 )
 
-// RestateKeys updates the plain lists in a root of an earlier release, if they name a retired backup key or lack a
-// withdrawn certificate. No other method may run meanwhile.
-func (s *Provider) RestateKeys(say func(string)) error {
+// RestateKeys returns the steps that update the plain lists in a root of an earlier release, if they name a retired backup
+// key or lack a withdrawn certificate.
+func (s *Provider) RestateKeys() ([]clusterdir.Step, error) {
 	settings, err := keys.ForNodes(s.dir)
 	if err != nil {
-		return err
+		return nil, err
 	}
+	var steps []clusterdir.Step
 	recipients, isPlain := s.root.values[recipientsArgument].([]any)
 	if isPlain && slices.ContainsFunc(texts(recipients), settings.Backup.IsRetired) {
-		if err := s.restate(recipientsArgument, settings.Backup.Complete(texts(recipients)), say); err != nil {
-			return err
-		}
+		steps = append(steps, s.restateStep(recipientsArgument, settings.Backup.Complete(texts(recipients))))
 	}
 	revoked, isPlain := s.root.values[revokedArgument].([]any)
 	if missing := settings.Unrevoked(texts(revoked)); isPlain && len(missing) > 0 {
-		return s.restate(revokedArgument, append(texts(revoked), missing...), say)
+		steps = append(steps, s.restateStep(revokedArgument, append(texts(revoked), missing...)))
 	}
-	return nil
+	return steps, nil
+}
+
+func (s *Provider) restateStep(argument string, list []string) clusterdir.Step {
+	title := fmt.Sprintf("Set %s in %s to %s. The next plan replaces the machines, so that they get it.",
+		argument, s.root.place(argument).File, clusterdir.HCLList(list))
+	return clusterdir.Step{Title: title, Do: func(context.Context) error { return s.restate(argument, list) }}
 }
 
 // restate replaces the value of one of the module's arguments, and reads the root again.
-func (s *Provider) restate(argument string, list []string, say func(string)) error {
+func (s *Provider) restate(argument string, list []string) error {
 	place := s.root.place(argument)
 	content, err := text.ReadFile(place.File)
 	if err != nil {
@@ -55,7 +61,6 @@ func (s *Provider) restate(argument string, list []string, say func(string)) err
 	if err := atomicfile.WriteFile(place.File, content, 0o644, atomicfile.Durable); err != nil {
 		return err
 	}
-	say(fmt.Sprintf("Updated %s in %s from the directory's keys.", argument, place.File))
 	root, err := readRoot(s.dir)
 	if err != nil {
 		return err

@@ -22,9 +22,17 @@ func TestStatedListsFollowTheKeys(t *testing.T) {
 	must.NoError(t, writeFile(dir, clusterdir.GrantsFile, []byte(`{"directory": "prod", "withdrawn": [{"serial": "1f"}]}`)))
 
 	s := &Provider{dir: dir, root: must.Get(readRoot(dir))}
-	must.NoError(t, s.RestateKeys(func(string) {}))
+	steps := must.Get(s.RestateKeys())
+	if got := string(must.Get(os.ReadFile(dir.Path(RootFile)))); got != fmt.Sprintf(root, backup.Retired[0], "") {
+		t.Errorf("the plan alone has changed the root: %s", got)
+	}
+	for _, step := range steps {
+		must.NoError(t, step.Do(t.Context()))
+	}
 	if got := string(must.Get(os.ReadFile(dir.Path(RootFile)))); got != fmt.Sprintf(root, backup.Present, `"1f"`) {
 		t.Errorf("got %s", got)
 	}
-	must.NoError(t, s.RestateKeys(func(sentence string) { t.Error(sentence) }))
+	for _, step := range must.Get(s.RestateKeys()) {
+		t.Errorf("due again: %s", step.Title)
+	}
 }
