@@ -45,7 +45,7 @@ func find(ctx context.Context, instance cloud.Instance, o cloud.Options) ([]stri
 		return nil, err
 	}
 	options := ec2.Options{
-		Region: cmp.Or(o["region"], own.Region), Credentials: credentials(instance.Metadata), HTTPClient: instance.HTTP, Retryer: sdk.NopRetryer{},
+		Region: cmp.Or(o["region"], own.Region), Credentials: credentials(instance.Metadata), HTTPClient: sdkClient{instance.HTTP}, Retryer: sdk.NopRetryer{},
 	}
 	if o["endpoint"] != "" {
 		options.BaseEndpoint = sdk.String(o["endpoint"])

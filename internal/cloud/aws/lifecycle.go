@@ -134,7 +134,7 @@ func (a *notices) open(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	o := autoscaling.Options{Region: own.Region, Credentials: credentials(a.metadata), HTTPClient: a.http}
+	o := autoscaling.Options{Region: own.Region, Credentials: credentials(a.metadata), HTTPClient: sdkClient{a.http}}
 	if a.endpoint != "" {
 		o.BaseEndpoint = &a.endpoint
 	}

@@ -53,7 +53,7 @@ func checkBucket(o cloud.Options) []cloud.Problem {
 // openBucket addresses the buckets of a custom endpoint by path, since few have a certificate for bucket names.
 func openBucket(instance cloud.Instance, c cloud.BucketConfig) (objectstore.Bucket, error) {
 	o := c.Options
-	client := s3.Options{Region: o["region"], HTTPClient: instance.HTTP, UsePathStyle: o["path_style"] == "true"}
+	client := s3.Options{Region: o["region"], HTTPClient: sdkClient{instance.HTTP}, UsePathStyle: o["path_style"] == "true"}
 	if endpoint := o["endpoint"]; endpoint != "" {
 		client.BaseEndpoint, client.UsePathStyle = &endpoint, o["path_style"] != "false"
 	}

@@ -53,7 +53,7 @@ var secretARN = sync.OnceValue(func() *regexp.Regexp {
 func secretReader(instance cloud.Instance) cloud.SecretReader {
 	keys := credentials(instance.Metadata)
 	return func(ctx context.Context, arn string) ([]byte, error) {
-		o := secretsmanager.Options{Region: strings.Split(arn, ":")[3], Credentials: keys, HTTPClient: instance.HTTP}
+		o := secretsmanager.Options{Region: strings.Split(arn, ":")[3], Credentials: keys, HTTPClient: sdkClient{instance.HTTP}}
 		out, err := secretsmanager.New(o).GetSecretValue(ctx, &secretsmanager.GetSecretValueInput{SecretId: &arn})
 		if isScheduledForDeletion(err) {
 			return nil, hints.With(describe(err, "", ""), "restore it: aws secretsmanager restore-secret --secret-id "+arn)
@@ -82,7 +82,7 @@ type secret struct {
 }
 
 func openSecret(_ context.Context, instance cloud.Instance, options cloud.Options) (cloud.Secret, error) {
-	o := secretsmanager.Options{Region: options["region"], Credentials: credentials(instance.Metadata), HTTPClient: instance.HTTP}
+	o := secretsmanager.Options{Region: options["region"], Credentials: credentials(instance.Metadata), HTTPClient: sdkClient{instance.HTTP}}
 	if endpoint := options["endpoint"]; endpoint != "" {
 		o.BaseEndpoint = &endpoint
 	}
