@@ -32,11 +32,10 @@ func (u *up) restoreSteps(ctx context.Context, v clusterdir.View) ([]clusterdir.
 
 // checkNotRestoring removes the progress that is left if another copy of the directory has finished the restore.
 func (u *up) checkNotRestoring(v clusterdir.View) error {
-	hasGrown := len(v.Members()) > 1
 	switch {
 	case !backups.Restoring(u.Dir):
 		return nil
-	case !hasGrown:
+	case backups.AwaitsRestore(u.Dir, v):
 		return hints.With(errors.New("a restore has not finished"), "run the command again with the same --restore")
 	case !u.mayWrite():
 		return nil

@@ -41,6 +41,22 @@ func ContinueRestore(r *clusterdir.Run) error {
 	return os.RemoveAll(r.Dir.Path(ProgressFile))
 }
 
+// AwaitsRestore reports whether only --restore can go on. A cluster that has grown was finished by another copy.
+func AwaitsRestore(dir clusterdir.Directory, v clusterdir.View) bool {
+	return Restoring(dir) && len(v.Members()) <= 1
+}
+
+// RestoreTask says how to finish a restore. It has a command if the archive lies in [CopiesDir].
+func RestoreTask(dir clusterdir.Directory) clusterdir.Task {
+	task := clusterdir.Task{Text: "A restore has not finished. An admin must repeat " + dir.Command("up", "--restore", "ARCHIVE") + " with the same archive."}
+	record, _ := dir.Record() // The text is enough without it.
+	archive := dir.Path(CopiesDir + "/" + record.Restore.Archive)
+	if info, err := os.Stat(archive); err == nil && !info.IsDir() {
+		task.Commands = []string{dir.Command("up", "--restore", archive)}
+	}
+	return task
+}
+
 // checkUnfinished returns an error unless the cluster that serves comes from an unfinished restore of the named archive.
 func (s *restorer) checkUnfinished(ctx context.Context, v clusterdir.View) error {
 	record, err := s.Dir.Record()

@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot/snapshottest"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/image/sbom"
@@ -168,6 +169,10 @@ var situations = []struct {
 		unlock()
 		c.Location.Tickets = map[string]string{"192.0.2.1": "ticket"}
 	}, Absent, 1, []string{"is being started", "has written scripts"}},
+	{"unfinished restore", func(c *cluster) {
+		c.silence(0, 1, 2)
+		must.Do(os.WriteFile(c.dir.Path(backups.ProgressFile), nil, 0o644))
+	}, Silent, 1, []string{"A restore has not finished", "--restore"}},
 	{"all silent", func(c *cluster) { c.silence(0, 1, 2) }, Silent, 1, []string{"a, b, c", "no route to host", "Quorum unknown"}},
 	{"no machines", func(c *cluster) { c.Nodes = nil }, Silent, 1, []string{"none of its machines"}},
 	{"one silent", func(c *cluster) { c.silence(2) }, Serving, 1, []string{"2 of 3", "so 0 can fail", "could not be compared"}},

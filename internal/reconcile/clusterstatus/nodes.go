@@ -8,6 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/clusterdir"
+	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/clusterdir/machines"
 	"github.com/strongroom/strongroom/internal/clusterdir/shares"
@@ -36,6 +37,10 @@ func (c *collector) checkNodes() {
 		c.ask(upIsRunning)
 	}
 	c.Tasks = append(c.Tasks, withRoomToUnseal(c.view).HolderTasks(c.run.Dir, cluster)...)
+	if backups.AwaitsRestore(c.run.Dir, c.view) { // The other machines are meant to be missing.
+		c.Tasks = append(c.Tasks, backups.RestoreTask(c.run.Dir))
+		return
+	}
 	c.reportUnsigned(faults)
 	c.reportUnanswered(faults)
 	isLeaderless := func(n clusterdir.Node) bool { return n.Is(operator.ServerLeaderless) }
