@@ -268,7 +268,7 @@ func (m *machine) follow(ctx context.Context, s *server, w *installWindow, forme
 			return ctx.Err()
 		case silent(waiting):
 			m.say("waiting for the node to answer at " + m.Address)
-			waiting = hints.With(waiting, "read the machine's console; if the node is lost for good, run "+m.rack.replaceCommand(m.Name))
+			waiting = hints.With(waiting, "read the machine's console, and check the network from this computer")
 		case m.rack.HandsOver && w == nil && refusesClient(waiting): // The caller finds out why.
 			return nil
 		case waiting != nil:
