@@ -15,16 +15,20 @@ func decodeRecord(content []byte) (Record, error) {
 	if bytes.Equal(ours, theirs) {
 		return recordFormat.Decode(ours)
 	}
-	later, ourErr := recordFormat.Decode(ours)
-	earlier, theirErr := recordFormat.Decode(theirs)
+	ourRecord, ourErr := recordFormat.Decode(ours)
+	theirRecord, theirErr := recordFormat.Decode(theirs)
 	err := errors.Join(ourErr, theirErr)
 	bothAreDamaged := ourErr != nil && theirErr != nil
 	if bothAreDamaged || errors.Is(err, stored.ErrNewer) {
 		return Record{}, err
 	}
-	if ourErr != nil || earlier.Revision > later.Revision {
-		later, earlier = earlier, later
+	if ourErr != nil || theirRecord.Revision > ourRecord.Revision {
+		return mergeRecords(theirRecord, ourRecord), nil
 	}
+	return mergeRecords(ourRecord, theirRecord), nil
+}
+
+func mergeRecords(later, earlier Record) Record {
 	later.ClusterID = cmp.Or(later.ClusterID, earlier.ClusterID)
 	later.Seal = cmp.Or(later.Seal, earlier.Seal)
 	later.Restore = cmp.Or(later.Restore, earlier.Restore)
@@ -32,7 +36,7 @@ func decodeRecord(content []byte) (Record, error) {
 	if len(later.Location.Nodes) == 0 {
 		later.Location = earlier.Location
 	}
-	return later, nil
+	return later
 }
 
 // conflictSides returns the two versions of a file that git could not merge, or any other content twice.
