@@ -59,6 +59,12 @@ type Options struct {
 // RisksBackup reports whether the admin goes on without a new backup, or has chosen the archive that counts.
 func (o Options) RisksBackup() bool { return o.NoBackup || o.Restore != "" }
 
+// IsAdmin reports whether the person of the run is an admin.
+func (r *Run) IsAdmin() bool {
+	_, role := r.Access.Person()
+	return role == operator.Admin
+}
+
 // UpCommand returns a command line of up for a message. It repeats --restore, without which a restore does not go on.
 func (r *Run) UpCommand(flags ...string) string {
 	if r.Options.Restore != "" {

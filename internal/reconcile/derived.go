@@ -25,7 +25,7 @@ func (u *up) compareDerived(f *observedState) (err error) {
 }
 
 func (u *up) restoreNodeNames() error {
-	if !u.isAdmin() {
+	if !u.IsAdmin() {
 		return nil
 	}
 	return derived.FactsOf(u.Run).RestoreNodeNames(u.Run, u.DryRun)

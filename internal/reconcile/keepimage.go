@@ -9,7 +9,7 @@ import (
 
 // keepingSteps tries only once in a run, because a failure of the step does not end the run.
 func (u *up) keepingSteps(ctx context.Context, f observedState) ([]clusterdir.Step, error) {
-	if !u.isAdmin() || u.triedToKeepImage {
+	if !u.IsAdmin() || u.triedToKeepImage {
 		return nil, nil
 	}
 	steps, err := bake.PlanKeeping(ctx, u.Run, f.view, f.image)

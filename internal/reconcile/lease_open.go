@@ -11,7 +11,7 @@ import (
 
 // openLease logs in to a cluster that serves, and checks that it is the directory's.
 func (u *up) openLease(ctx context.Context, v clusterdir.View) error {
-	if u.lease != nil || !isEstablished(v) || !u.isAdmin() || u.Options.Restore != "" {
+	if u.lease != nil || !isEstablished(v) || !u.IsAdmin() || u.Options.Restore != "" {
 		return nil
 	}
 	login, err := u.Access.Login(ctx, v, clusterdir.RolloutLogin)

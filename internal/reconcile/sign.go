@@ -16,7 +16,7 @@ import (
 func (u *up) planSignatures(ctx context.Context, v clusterdir.View) (certify.Signer, certify.Plan, error) {
 	signer := certify.Signer{Mount: cmp.Or(u.Provider.Cluster().AuthMount, "cert"), Say: u.Say}
 	certified := v.Select(func(n clusterdir.Node) bool { return n.Answers() && n.Status.Certificate != nil && !n.IsLocked() })
-	if len(certified) == 0 || !u.isAdmin() {
+	if len(certified) == 0 || !u.IsAdmin() {
 		return signer, certify.Plan{}, nil
 	}
 	var err error

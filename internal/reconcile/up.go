@@ -8,7 +8,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/commandline"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/quorum"
@@ -128,20 +127,15 @@ func (u *up) rounds(ctx context.Context) error {
 		u.Dir.Command("status")+" shows the cluster")
 }
 
-func (u *up) isAdmin() bool {
-	_, role := u.Access.Person()
-	return role == operator.Admin
-}
-
 // mayWrite reports whether this run may change the directory.
-func (u *up) mayWrite() bool { return !u.DryRun && u.isAdmin() }
+func (u *up) mayWrite() bool { return !u.DryRun && u.IsAdmin() }
 
 // approve finds all that is missing for a plan, and then asks.
 func (u *up) approve(ctx context.Context, p *plan) error {
-	if !u.isAdmin() && u.DryRun {
+	if !u.IsAdmin() && u.DryRun {
 		return u.Confirm(p.shown())
 	}
-	if !u.isAdmin() && p.privilege() > readOnly {
+	if !u.IsAdmin() && p.privilege() > readOnly {
 		name, role := u.Access.Person()
 		return hints.With(fmt.Errorf("this plan needs an admin, and %s has the role %s", name, role),
 			"pass --dry-run to see it; a key holder runs "+u.Dir.Command("unseal"))

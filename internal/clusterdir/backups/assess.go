@@ -129,7 +129,7 @@ func (a *assessor) checkCopy() {
 	case a.state.settings == nil:
 	case a.hasStore() && a.unlisted == nil:
 		a.askForBackup("The object store contains no recent backup.")
-	case !isAdmin(a.run):
+	case !a.run.IsAdmin():
 		a.ask("You cannot see a recent backup, and only an admin can fetch one. Have an admin run this command and then status, or copy their folder "+
 			CopiesDir+" to "+dir.Path(CopiesDir)+". With an object store and a current image, everybody can see the backups.", dir.Command("up"))
 	case a.isRecent(a.state.taken.At) && !a.hasStore():

@@ -62,7 +62,7 @@ func overdueWork(ctx context.Context, r *clusterdir.Run, v clusterdir.View) (ove
 		return overdue{}, err
 	}
 	switch {
-	case isAdmin(r):
+	case r.IsAdmin():
 		return overdueHere(ctx, r, v, state), ctx.Err()
 	case state.awaitsTimer():
 		return overdue{}, nil

@@ -9,7 +9,6 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/cluster/raftdata"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -116,7 +115,7 @@ func (s *search) listStores(ctx context.Context) (backupfetch.Offers, error) {
 	if !asked.Answers() {
 		return s.listDirectly(ctx)
 	}
-	if s.isApplied && isAdmin(s.run) {
+	if s.isApplied && s.run.IsAdmin() {
 		if offers, err := s.listDirectly(ctx); err == nil {
 			return offers, nil
 		}
@@ -136,7 +135,7 @@ func (s *search) listDirectly(ctx context.Context) (backupfetch.Offers, error) {
 
 func (s *search) chooseNewest(ctx context.Context) {
 	var identities []age.Identity
-	if isAdmin(s.run) {
+	if s.run.IsAdmin() {
 		identities, _ = credentials.ReadIdentities(s.run, clusterdir.BackupKey) // status checks all key files.
 	}
 	for _, o := range s.local.With(s.stored) {
@@ -184,9 +183,4 @@ func (s *search) publicKeys() []string {
 		return s.block.Recipients
 	}
 	return nil
-}
-
-func isAdmin(r *clusterdir.Run) bool {
-	_, role := r.Access.Person()
-	return role == operator.Admin
 }

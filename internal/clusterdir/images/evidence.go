@@ -30,11 +30,11 @@ func (l *Listing) Evidence(ctx context.Context, w Wanted) Evidence {
 	if c, isKept := l.Kept(ctx, w); isKept {
 		return Evidence{Version: c.Image.Version}
 	}
-	if !l.isAdmin() && l.IsRecorded(w) {
+	if !l.run.IsAdmin() && l.IsRecorded(w) {
 		return Evidence{Version: w.Version}
 	}
 	task := clusterdir.Task{Text: l.describeLack(w)}
-	if l.isAdmin() || l.hasStore { // Nobody else can put a file on this computer.
+	if l.run.IsAdmin() || l.hasStore { // Nobody else can put a file on this computer.
 		task.Commands = []string{l.run.Dir.Command("up")}
 	}
 	return Evidence{Version: w.Version, Tasks: []clusterdir.Task{task}}
@@ -49,7 +49,7 @@ func (l *Listing) describeLack(w Wanted) string {
 			needed, strings.Join(strings.Fields(reason), " "))
 	case len(l.stores) > 0:
 		return needed + ", which the object store lacks. An admin should put it there, preferably from the computer that baked it."
-	case l.hasStore && !l.isAdmin():
+	case l.hasStore && !l.run.IsAdmin():
 		return needed + ", which nobody has seen in the object store. An admin should put it there, and commit the directory."
 	}
 	return fmt.Sprintf("%s, of which %s contains no intact copy. Copy its file *.image.tar.zst from a colleague, "+

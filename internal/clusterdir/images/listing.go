@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/cluster/snapshot"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -57,16 +56,11 @@ func (l *Listing) openStores(ctx context.Context) ([]objectstore.Store, error) {
 	if l.run.Provider == nil { // A rehearsal can do without opening the directory.
 		return nil, stores.ErrNone
 	}
-	if l.isAdmin() {
+	if l.run.IsAdmin() {
 		return stores.Open(ctx, l.run)
 	}
 	_, err := stores.Blocks(ctx, l.run)
 	return nil, err
-}
-
-func (l *Listing) isAdmin() bool {
-	_, role := l.run.Access.Person()
-	return role == operator.Admin
 }
 
 func (l *Listing) local() objectstore.Store {

@@ -53,7 +53,7 @@ var errNoCopy = errors.New("the encrypted recovery key is not available")
 
 // openRecoveryKey decrypts the node's own copy, whose recipients are those of its first boot.
 func (c *collector) openRecoveryKey(ctx context.Context, n clusterdir.Node) error {
-	if !c.isAdmin() {
+	if !c.run.IsAdmin() {
 		return errNoCopy
 	}
 	kept, err := nodeclient.Call[messages.Escrow](ctx, n.Node, operator.Escrow, nil, nodeclient.Options{})
@@ -94,7 +94,7 @@ func (c *collector) checkRecipient(ctx context.Context, n clusterdir.Node) error
 }
 
 func (c *collector) recoveryRecipients() (keys.Recipients, error) {
-	if !c.isAdmin() {
+	if !c.run.IsAdmin() {
 		return keys.ReadRecipients(c.run.Dir, clusterdir.RecoveryPublicKey)
 	}
 	private, err := c.run.Access.ReadSecret(clusterdir.RecoveryKey)

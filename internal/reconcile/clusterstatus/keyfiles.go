@@ -67,7 +67,7 @@ func (c *collector) openKeyFile(name string) error {
 			return errors.New("it is not in PEM format")
 		}
 		return nil
-	case !c.isAdmin():
+	case !c.run.IsAdmin():
 		if _, err := keyfile.Decrypt(content, nil); !errors.Is(err, keyfile.ErrOtherKey) {
 			return err
 		}

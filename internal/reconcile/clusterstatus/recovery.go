@@ -4,7 +4,6 @@ import (
 	"context"
 	"strings"
 
-	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/backups"
 	"github.com/strongroom/strongroom/internal/clusterdir/bake"
@@ -91,11 +90,6 @@ func (c *collector) checkCommitted(ctx context.Context) {
 	if tasks := worktree.Tasks(ctx, c.run.Dir); len(tasks) > 0 {
 		c.lacks(gitGap, "a fresh clone may differ from this copy", tasks...)
 	}
-}
-
-func (c *collector) isAdmin() bool {
-	_, role := c.run.Access.Person()
-	return role == operator.Admin
 }
 
 func (r Recovery) reasons() string {
