@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/credentials"
+	"github.com/strongroom/strongroom/internal/clusterdir/keys"
 	"github.com/strongroom/strongroom/internal/clusterdir/worktree"
 	"github.com/strongroom/strongroom/internal/operate/pki"
 )
@@ -52,6 +53,24 @@ func (c *collector) checkKeyFiles(ctx context.Context) bool {
 		c.lacks(keyFileGap, strings.Join(broken, ", ")+" cannot be opened")
 	}
 	return len(broken) == 0
+}
+
+// checkKeyPairs reports whether the keys fit each other.
+func (c *collector) checkKeyPairs(ctx context.Context) bool {
+	mismatches := keys.Mismatches(c.run)
+	for _, m := range mismatches {
+		var commands []string
+		for _, name := range m.Suspects {
+			commands = append(commands, worktree.Restore(ctx, c.run.Dir, name)...)
+		}
+		if len(commands) > 1 { // The wrong one would bring a replaced key back.
+			commands = nil
+		}
+		c.lacks(keyFileGap, m.Reason)
+		c.ask(fmt.Sprintf("In %s, %s, perhaps after a revert or a merge. Get the newest key back from version control, or from another copy of the directory.",
+			c.run.Dir, m.Reason), commands...)
+	}
+	return len(mismatches) == 0
 }
 
 // openKeyFile decrypts a file for an admin, and checks its format for anybody else.

@@ -33,7 +33,7 @@ const (
 
 func (c *collector) checkRecovery(ctx context.Context, proofs *shares.State) {
 	c.Recovery.Gaps = []backups.Gap{}
-	hasKeyFiles := c.checkKeyFiles(ctx)
+	hasKeyFiles := c.checkKeyFiles(ctx) && c.checkKeyPairs(ctx)
 	c.checkBackups(ctx, proofs)
 	if c.State == Absent && c.Recovery.Backup == nil {
 		return

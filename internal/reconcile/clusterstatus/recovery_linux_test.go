@@ -177,6 +177,8 @@ var evidenceCases = map[string]struct {
 	"truncated key": {func(s *served) { s.write(clusterdir.SeedKey, directoryFiles()[clusterdir.SeedKey][:99]) }, "key_file", "key_file", "seed.key.age", ""},
 	"key of another directory": {func(s *served) { s.write(clusterdir.SeedKey, must.Get(keyfile.Encrypt(nil, publicKey("bob")))) },
 		"key_file", "", "only an admin's status", ""},
+	"halves of two keys": {func(s *served) { s.write(clusterdir.SeedKey, directoryFiles()[clusterdir.SigningKey]) },
+		"key_file", "", "is not the key of keys/seed.pub", ""},
 	"missing password": {func(s *served) { s.write("rack.hcl", []byte(`password_file = "keys/bmc.age" # "keys/old.age"`)) },
 		"key_file", "key_file", ": keys/bmc.age cannot", ""},
 	"disk with another key": {func(s *served) { s.diskKeyTo = publicKey("bob") }, "recovery_key", "", "--replace-machine b", ""},
