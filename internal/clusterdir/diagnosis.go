@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/page"
@@ -23,7 +22,7 @@ type Fault struct {
 
 // Task returns what a person should do about the fault.
 func (f Fault) Task() Task {
-	where := strings.Join(Names(f.Nodes), ", ")
+	where := List(f.Nodes)
 	if f.IsLocal {
 		where = "this computer"
 	}

@@ -1,9 +1,12 @@
 package clusterdir
 
 import (
+	"bytes"
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"github.com/strongroom/strongroom/internal/base/digest"
 )
 
 // Directory is the path of the directory that describes one cluster. Everything in it except [OutDir] can be committed.
@@ -84,3 +87,6 @@ func isShared(path string) bool {
 	info, err := os.Stat(path)
 	return err != nil || info.Mode()&fs.ModeSticky != 0
 }
+
+// DigestOfText returns the SHA-256 of a committed file without its white space, because git may change line endings.
+func DigestOfText(content []byte) string { return digest.Bytes(bytes.Join(bytes.Fields(content), nil)) }

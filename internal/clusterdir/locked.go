@@ -39,6 +39,6 @@ func (v View) CheckUnlocked(dir Directory) error {
 	if len(locked) == 0 {
 		return nil
 	}
-	return hints.With(fmt.Errorf("the TPM has not opened the data of %s", strings.Join(Names(locked), ", ")),
+	return hints.With(fmt.Errorf("the TPM has not opened the data of %s", List(locked)),
 		"no replacement is needed: run "+dir.unlockCommand())
 }

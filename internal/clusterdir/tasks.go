@@ -71,7 +71,7 @@ func (v View) Tasks(dir Directory) []Task {
 		missing = max(missing, n.Status.Server.Unseal.Required-n.Status.Server.Unseal.Progress)
 	}
 	if len(sealed) > 0 {
-		text := fmt.Sprintf("%d more of the key holders must unseal %s.", missing, strings.Join(Names(sealed), ", "))
+		text := fmt.Sprintf("%d more of the key holders must unseal %s.", missing, List(sealed))
 		tasks = append(tasks, Task{text, unseal})
 	}
 	for _, n := range v.Select(v.IsLeftOut) {

@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -157,6 +158,9 @@ func Names(nodes []Node) []string {
 	}
 	return names
 }
+
+// List names nodes for a sentence.
+func List(nodes []Node) string { return strings.Join(Names(nodes), ", ") }
 
 // Clients returns the clients of nodes.
 func Clients(nodes []Node) []*nodeclient.Node {

@@ -155,7 +155,7 @@ func (u *up) runLockOut(ctx context.Context, sendsCAs bool) error {
 		return cmp.Or(failure, err)
 	}
 	if missed := v.Select(func(n clusterdir.Node) bool { return !n.Answers() || n.IsLocked() }); len(missed) > 0 {
-		u.Say("warning: the earlier keys may still count on " + list(missed) + ", until a later run reaches them")
+		u.Say("warning: the earlier keys may still count on " + clusterdir.List(missed) + ", until a later run reaches them")
 	}
 	if failure != nil {
 		u.lockOutFailure = hints.With(fmt.Errorf("the cluster may still trust earlier keys: %w", failure),

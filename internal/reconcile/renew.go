@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/strongroom/strongroom/internal/catalogue/baseline"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -14,8 +13,6 @@ import (
 )
 
 // This file finds the running nodes that lack the directory's image or node.hcl, and plans their steps.
-
-func list(nodes []clusterdir.Node) string { return strings.Join(clusterdir.Names(nodes), ", ") }
 
 // stays reports whether the directory describes a node, and this run does not replace it.
 func (u *up) stays(v clusterdir.View, n clusterdir.Node) bool {
@@ -65,11 +62,11 @@ func (u *up) renewals(f observedState) (rollouts, reloads []Action) {
 	}
 	acceptImage := len(keys.WithRetiredImage(u.Dir, f.view)) == 0
 	if len(otherImage) > 0 && acceptImage {
-		step := clusterdir.Step{Title: fmt.Sprintf("Upgrade %s in place, and reboot one at a time.", list(otherImage)), NeedsImage: true, Do: u.upgrade}
+		step := clusterdir.Step{Title: fmt.Sprintf("Upgrade %s in place, and reboot one at a time.", clusterdir.List(otherImage)), NeedsImage: true, Do: u.upgrade}
 		rollouts = append(rollouts, Action{Step: step, Kind: kindRollout, Stops: clusterdir.Names(otherImage)})
 	}
 	if len(f.otherConfig) > 0 {
-		step := clusterdir.Step{Title: fmt.Sprintf("Reload the changed node.hcl on %s, one at a time.", list(f.otherConfig)), Do: u.reload}
+		step := clusterdir.Step{Title: fmt.Sprintf("Reload the changed node.hcl on %s, one at a time.", clusterdir.List(f.otherConfig)), Do: u.reload}
 		reloads = append(reloads, Action{Step: step, Kind: kindReload, Stops: clusterdir.Names(f.otherConfig)})
 	}
 	return rollouts, reloads

@@ -34,7 +34,7 @@ func TestNodeConfigThatIsOnTrialDoesNotCountAsApplied(t *testing.T) {
 		n.Status.ConfigDigest = node.Digest(content)
 	}
 	v.Nodes[0].Status.Notices = []string{node.ReloadNotice}
-	if got := list(must.Get(u.withOtherConfig(t.Context(), v))); got != "a" {
+	if got := clusterdir.List(must.Get(u.withOtherConfig(t.Context(), v))); got != "a" {
 		t.Errorf("the outdated nodes are %q", got)
 	}
 }

@@ -53,7 +53,7 @@ func (p *planner) lossWarnings(all []Action) []string {
 		}
 		if n.Serves() && len(unreachable) > 0 {
 			warnings = append(warnings, fmt.Sprintf("The removal of %s is refused if the cluster cannot reach %s either. Repair or replace that first.",
-				d.Name, list(unreachable)))
+				d.Name, clusterdir.List(unreachable)))
 		}
 		if d.Keep == 1 && (n.Serves() || d.Reason == platform.Shrink) {
 			leavesOneCopy = true

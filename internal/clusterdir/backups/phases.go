@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -86,7 +85,7 @@ func (s *restorer) findTarget(ctx context.Context, v clusterdir.View) (target, e
 	case len(running) == 0:
 		return target{}, errors.New("the new machine does not answer yet")
 	case len(running) > 1:
-		return target{}, hints.With(fmt.Errorf("a restore begins with one machine, and %s are running", strings.Join(clusterdir.Names(running), ", ")),
+		return target{}, hints.With(fmt.Errorf("a restore begins with one machine, and %s are running", clusterdir.List(running)),
 			"switch off all but the first")
 	case running[0].Is(operator.ServerDown):
 		return target{}, fmt.Errorf("%s: %s", running[0].Name, running[0].NotReadyReason())

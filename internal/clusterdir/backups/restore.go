@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
@@ -159,7 +158,7 @@ func (s *restorer) checkEmpty(ctx context.Context, v clusterdir.View) error {
 	if len(keepers) == 0 {
 		return nil
 	}
-	return hints.With(fmt.Errorf("nothing is restored, because there is still data on %s", strings.Join(clusterdir.Names(keepers), ", ")),
+	return hints.With(fmt.Errorf("nothing is restored, because there is still data on %s", clusterdir.List(keepers)),
 		"bring that data back with "+s.Dir.Command("up")+" or "+s.Dir.Command("node recover")+
 			"; to continue a restore from another computer, copy "+
 			ProgressFile+" from there; to destroy the data, run "+s.resetCommand(keepers[0]))

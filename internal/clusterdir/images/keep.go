@@ -1,7 +1,6 @@
 package images
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/strongroom/strongroom/internal/base/digest"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -91,7 +89,7 @@ func signerOf(dir clusterdir.Directory) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return digest.Bytes(bytes.Join(bytes.Fields(content), nil))[:8], nil
+	return clusterdir.DigestOfText(content)[:8], nil
 }
 
 func (l *Listing) warn(err error) {

@@ -60,15 +60,13 @@ func (w Work) Sentences() []string {
 		all = append(all, "Let the server's logins trust only the present keys, and revoke the tokens of earlier ones.")
 	}
 	if len(w.Unsigned) > 0 {
-		all = append(all, "Sign for "+list(w.Unsigned)+" with the present keys.")
+		all = append(all, "Sign for "+clusterdir.List(w.Unsigned)+" with the present keys.")
 	}
 	if len(w.OtherCAs) > 0 {
-		all = append(all, "Let "+list(w.OtherCAs)+" trust only the CAs of the directory.")
+		all = append(all, "Let "+clusterdir.List(w.OtherCAs)+" trust only the CAs of the directory.")
 	}
 	return all
 }
-
-func list(nodes []clusterdir.Node) string { return strings.Join(clusterdir.Names(nodes), ", ") }
 
 // changeable returns the nodes that can take a certificate and a reload, and that this run does not replace.
 func changeable(r *clusterdir.Run, v clusterdir.View) []clusterdir.Node {

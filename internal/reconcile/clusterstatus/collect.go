@@ -65,5 +65,3 @@ func (c *collector) cannot(what string, err error) {
 }
 
 func (c *collector) up(flags ...string) string { return c.run.Dir.Command("up", flags...) }
-
-func list(nodes []clusterdir.Node) string { return strings.Join(clusterdir.Names(nodes), ", ") }

@@ -45,7 +45,7 @@ func (c *collector) compareImage() (err error) {
 	others := c.view.Select(func(n clusterdir.Node) bool { return n.RootHash() != "" && !c.run.Image.RunsOn(n) })
 	awaitsNewMachines := len(keys.WithRetiredImage(c.run.Dir, c.view)) > 0 // That has its own task.
 	if len(others) > 0 && !awaitsNewMachines {
-		c.differs("The image %s does not run on %s.", c.run.Image.Version, list(others))
+		c.differs("The image %s does not run on %s.", c.run.Image.Version, clusterdir.List(others))
 	}
 	return nil
 }
@@ -62,7 +62,7 @@ func (c *collector) compareConfig(ctx context.Context) error {
 		}
 	}
 	if len(others) > 0 {
-		c.differs("Another node.hcl is in effect on %s.", list(others))
+		c.differs("Another node.hcl is in effect on %s.", clusterdir.List(others))
 	}
 	return nil
 }
@@ -70,7 +70,7 @@ func (c *collector) compareConfig(ctx context.Context) error {
 func (c *collector) compareMembers() {
 	isSurplus := func(n clusterdir.Node) bool { return !c.view.Describes(n) && !c.isOldServer(n) }
 	if surplus := c.view.Select(isSurplus); len(surplus) > 0 {
-		c.differs("The directory does not describe %s.", list(surplus))
+		c.differs("The directory does not describe %s.", clusterdir.List(surplus))
 	}
 	size := c.run.Provider.Cluster().Size
 	if members := c.view.Members(); members != nil && len(members) != size && !c.isMoving() {

@@ -28,13 +28,13 @@ func (c *collector) reportUnanswered(faults clusterdir.Diagnosis) {
 		}
 	}
 	if len(refusing) > 0 {
-		c.cannot("This computer gets no status from "+list(refusing), refusing[0].Err)
+		c.cannot("This computer gets no status from "+clusterdir.List(refusing), refusing[0].Err)
 	}
 	switch {
 	case len(unreachable) > 0:
 		first := unreachable[0]
 		c.ask(fmt.Sprintf("Check the power of %s, and the network from here. For %s, %s. The command below starts what is switched off; %s",
-			list(unreachable), first.Name, first.NotReadyReason(), c.run.UnreachableHint(c.view, first)), c.up())
+			clusterdir.List(unreachable), first.Name, first.NotReadyReason(), c.run.UnreachableHint(c.view, first)), c.up())
 	case c.State == Silent && len(refusing)+len(faults) == 0:
 		c.ask("The cluster has been started, but none of its machines is running.", c.up("--dry-run"))
 	}

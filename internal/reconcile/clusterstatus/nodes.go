@@ -52,7 +52,7 @@ func (c *collector) checkNodes() {
 	if c.isMoving() {
 		move := machines.MoveTask(c.run.Dir, cluster.Size, c.view.APIPort())
 		c.ask(fmt.Sprintf("These members seem to be old servers, which have no agent: %s. If one is a lost node instead, run `%s`. %s",
-			list(c.view.Select(c.isOldServer)), c.up(), move.Text), move.Commands...)
+			clusterdir.List(c.view.Select(c.isOldServer)), c.up(), move.Text), move.Commands...)
 	}
 }
 
@@ -81,7 +81,7 @@ func (c *collector) reportUnsigned(faults clusterdir.Diagnosis) {
 		return n.Answers() && n.Status.Certificate == nil && c.view.Describes(n) && !hasOtherRemedy
 	})
 	if len(unsigned) > 0 && !c.run.Dir.IsLocked() {
-		c.ask("An admin must continue the start of "+list(unsigned)+", which requires a first certificate.", c.up())
+		c.ask("An admin must continue the start of "+clusterdir.List(unsigned)+", which requires a first certificate.", c.up())
 	}
 }
 
@@ -123,7 +123,7 @@ func (c *collector) reportFindings(faults clusterdir.Diagnosis) {
 	}
 	for _, finding := range order {
 		nodes := affected[finding]
-		c.ask(fmt.Sprintf("On %s, %s.", list(nodes), finding), c.withContext("node", "logs", "--node", nodes[0].Address, "--lines", "100"))
+		c.ask(fmt.Sprintf("On %s, %s.", clusterdir.List(nodes), finding), c.withContext("node", "logs", "--node", nodes[0].Address, "--lines", "100"))
 	}
 }
 

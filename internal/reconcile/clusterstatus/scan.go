@@ -44,7 +44,7 @@ func (c *collector) scan(ctx context.Context, o scan.Options) {
 	v := &Vulnerabilities{Image: found.Image.Version, Verdict: found.Verdict, Actions: found.Actions, Gaps: found.Gaps}
 	c.Vulnerabilities = v
 	if others := c.view.Select(func(n clusterdir.Node) bool { return n.Answers() && n.Status.Image.Version != v.Image }); len(others) > 0 {
-		v.Gaps = append(v.Gaps, fmt.Sprintf("%s does not describe the image on %s", bake.SBOMFile, list(others)))
+		v.Gaps = append(v.Gaps, fmt.Sprintf("%s does not describe the image on %s", bake.SBOMFile, clusterdir.List(others)))
 	}
 	if len(v.Gaps) > 0 {
 		c.ask("The scan is incomplete: "+strings.Join(v.Gaps, "; ")+".", details)
