@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/base/certificates"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 func parse(t testing.TB, pems ...[]byte) []*x509.Certificate {
@@ -28,6 +29,8 @@ func TestStatesCountOnlyCAsThatARoleNeeds(t *testing.T) {
 	first, second := root.Intermediate(certtest.Today()), root.Intermediate(certtest.Today())
 	expired := certtest.NewCA(t, certtest.Validity{From: time.Now().AddDate(-1, 0, 0), Until: time.Now().Add(-time.Hour)})
 	leaf, _ := second.Issue(certtest.Today(), "vault-1.example.net")
+	login := parse(t, first.PEM)
+	login[0].Extensions = must.Get(certificates.Escrow{Generation: "second"}.Extensions())
 	for name, c := range map[string]struct {
 		policy            string
 		role, node, chain []*x509.Certificate
@@ -39,6 +42,8 @@ func TestStatesCountOnlyCAsThatARoleNeeds(t *testing.T) {
 		"an intermediate of the root":   {policies.Agent, parse(t, root.PEM), parse(t, root.PEM, first.PEM), nil, 0},
 		"the root of the intermediate":  {policies.Agent, parse(t, first.PEM), parse(t, root.PEM, first.PEM), nil, 0},
 		"a certificate of its sibling":  {policies.Agent, parse(t, first.PEM), parse(t, root.PEM), parse(t, leaf, second.PEM), 1},
+		"a login CA and the next root":  {policies.Agent, login, parse(t, root.PEM, other.PEM), nil, 0},
+		"a login CA and another chain":  {policies.Agent, login, parse(t, root.PEM), parse(t, leaf, second.PEM), 1},
 		"people with the cluster's CA":  {policies.Admin, parse(t, root.PEM), parse(t, root.PEM, other.PEM), nil, 1},
 		"people with a CA of their own": {policies.Admin, parse(t, other.PEM), parse(t, root.PEM), parse(t, leaf, second.PEM), 0},
 	} {

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/base/certificates"
 )
 
 // State is how well a role fits the CAs of a node.
@@ -23,7 +25,7 @@ func (all Roles) States(ofNode, chain []*x509.Certificate, now time.Time) []Stat
 		first := slices.MinFunc(r.CAs, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 		s := State{Role: r.Name, Expires: first.NotAfter}
 		if all.follows(r, ofNode) {
-			for _, ca := range without(ofNode, r.CAs) {
+			for _, ca := range without(r.needs(ofNode), r.CAs) {
 				// A role may trust only the root above a CA, or on purpose only an intermediate below it.
 				related := func(c *x509.Certificate) bool {
 					return ca.CheckSignatureFrom(c) == nil || c.CheckSignatureFrom(ca) == nil
@@ -39,6 +41,14 @@ func (all Roles) States(ofNode, chain []*x509.Certificate, now time.Time) []Stat
 		states = append(states, s)
 	}
 	return states
+}
+
+// needs returns none of a node's CAs for a role with a directory's login CA, which it trusts in place of every root.
+func (r Role) needs(ofNode []*x509.Certificate) []*x509.Certificate {
+	if hasLoginCA := certificates.EscrowOf(r.CAs...).Generation != ""; hasLoginCA {
+		return nil
+	}
+	return ofNode
 }
 
 // MarshalJSON shows the roles without the text of their certificates.
