@@ -94,8 +94,12 @@ func (l directoryLab) remove() error {
 	if err := commandline.ConfirmPlan(l.command, plan); err != nil {
 		return err
 	}
+	linked := l.lab.LinkedState()
 	if err := l.lab.Remove(l.command.Context()); err != nil {
 		return err
+	}
+	if linked != "" {
+		sayTo(l.command.ErrOrStderr())("warning: lab.state was a link, so the machines' data is still in " + linked + "; delete it there")
 	}
 	sayTo(l.command.OutOrStdout())("The machines are destroyed. Delete the directory, or start anew with: " + l.dir.Command("up"))
 	return nil

@@ -56,6 +56,17 @@ func (l Lab) Find(name string) (vm.Machine, error) {
 // Stop cuts the power of all machines, and leaves no process behind.
 func (l Lab) Stop(ctx context.Context) error { return l.machines.Stop(ctx) }
 
+// LinkedState returns the folder to which the lab's state is a link, or "". [Lab.Remove] deletes only the link, because the
+// folder may contain other files.
+func (l Lab) LinkedState() string {
+	link := string(l.machines)
+	if _, err := os.Readlink(link); err != nil {
+		return ""
+	}
+	target, _ := filepath.EvalSymlinks(link) // A broken link leaves nothing behind.
+	return target
+}
+
 // Remove destroys all machines, and makes the directory forget their cluster. The keys and the image stay.
 func (l Lab) Remove(ctx context.Context) error {
 	unlock, err := l.dir.Lock()

@@ -133,3 +133,19 @@ func TestLabThatIsOffIsKnownToHaveNoObjectStore(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestLinkedStateIsNamedAndLeft(t *testing.T) {
+	dir := newDirectory(t)
+	l := must.Get(Open(dir))
+	target := must.Get(filepath.EvalSymlinks(t.TempDir()))
+	must.NoError(t, os.Symlink(target, dir.Path(stateDir)))
+	if got := l.LinkedState(); got != target {
+		t.Errorf("the link leads to %q", got)
+	}
+	must.NoError(t, l.Remove(t.Context()))
+	must.Get(os.Stat(target))
+	must.NoError(t, os.Mkdir(dir.Path(stateDir), 0o700))
+	if got := l.LinkedState(); got != "" {
+		t.Errorf("a folder leads to %q", got)
+	}
+}
