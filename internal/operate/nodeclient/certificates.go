@@ -70,7 +70,8 @@ func mayWantOtherCA(err error) bool {
 }
 
 var errOtherCA = operator.Errorf(operator.Unauthenticated,
-	"use a certificate of a CA in operator.ca of the node's node.hcl; with a cluster's directory, pull its latest version",
+	"use a certificate of a CA in operator.ca of the node's node.hcl; with a cluster's directory, pull its latest version, "+
+		"from which imagebuild status DIR renews your certificate",
 	"the node does not accept the client's certificate")
 
 // EarlierCertificate returns the client's certificate for a node that has refused the newest one, and otherwise nil.
