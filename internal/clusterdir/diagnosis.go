@@ -2,11 +2,15 @@ package clusterdir
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"net"
 	"slices"
+	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/page"
+	"github.com/strongroom/strongroom/internal/cluster/quorum"
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 	"github.com/strongroom/strongroom/internal/operate/readiness"
 )
@@ -135,13 +139,15 @@ func (n Node) WaitsForLeader() bool {
 func (n Node) IsUnreachable() bool { return !n.Answers() && !nodeclient.MayBeAlive(n.Err) }
 
 // UnreachableHint says what to do if a node does not come back although its machine has been switched on.
-func (r *Run) UnreachableHint(v View, n Node) string {
+func (r *Run) UnreachableHint(ctx context.Context, v View, n Node) string {
 	hint := "if " + n.Name + " is lost for good, "
 	record, _ := r.Dir.Record() // up and status report a damaged file.
 	hasNeverServed := record.ClusterID == ""
 	switch {
 	case !v.Describes(n):
 		hint += r.UpCommand() + " removes it, or says how"
+	case r.isHealthyMember(ctx, v, n):
+		return "the cluster reports " + n.Name + " as healthy, so check the network from this computer, and the node's operator.clients"
 	case v.Serves(), hasNeverServed:
 		hint += "run " + r.UpCommand("--replace-machine", n.Name)
 	case slices.ContainsFunc(v.Nodes, Node.Answers):
@@ -153,4 +159,26 @@ func (r *Run) UnreachableHint(v View, n Node) string {
 		return r.Dir.Command("lab heal") + " reconnects a node that was cut off; " + hint
 	}
 	return hint
+}
+
+// healthTime limits how long a hint waits for the cluster's answer.
+const healthTime = 10 * time.Second
+
+// isHealthyMember is false if the cluster cannot be asked, which takes an admin's login.
+func (r *Run) isHealthyMember(ctx context.Context, v View, n Node) bool {
+	if !v.Serves() || !r.IsAdmin() {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, healthTime)
+	defer cancel()
+	login, err := r.Access.Login(ctx, v, AdminLogin)
+	if err != nil {
+		return false
+	}
+	defer login.Close()
+	state, err := quorum.GetState(ctx, login.Client)
+	return err == nil && slices.ContainsFunc(state.Members, func(m quorum.Member) bool {
+		host, _, _ := net.SplitHostPort(m.Address)
+		return m.Healthy && host == n.Host()
+	})
 }

@@ -68,6 +68,8 @@ type Step struct {
 	Do func(context.Context) error
 	// NeedsImage has the image baked first if this computer lacks it.
 	NeedsImage bool
+	// OnlyCopiesHere means that the step is due only because this computer lacks a file in [BackupsDir].
+	OnlyCopiesHere bool
 }
 
 // Pending is the error of a step that cannot go on until people have acted. Nothing has failed.

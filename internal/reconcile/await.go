@@ -178,10 +178,10 @@ func (u *up) await(ctx context.Context, reasonsToWait func(clusterdir.View) []st
 			note(progress.Kind(reason))
 		}
 		if time.Since(progressed) > faultInterval {
-			u.reportUnreachable(v)
+			u.reportUnreachable(ctx, v)
 		}
 		if time.Since(progressed) > u.Options.Timeout {
-			return v, u.timeoutError(v, lines)
+			return v, u.timeoutError(ctx, v, lines)
 		}
 	}
 	return clusterdir.View{}, ctx.Err()

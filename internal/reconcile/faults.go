@@ -85,21 +85,25 @@ func unexplained(v clusterdir.View, faults clusterdir.Diagnosis, reasons []strin
 }
 
 // reportUnreachable spares the user the rest of the wait for a member that will not return.
-func (u *up) reportUnreachable(v clusterdir.View) {
+func (u *up) reportUnreachable(ctx context.Context, v clusterdir.View) {
 	for _, m := range v.Members() {
-		if n := v.NodeAt(m.Host); n.Node != nil && v.Describes(n) && n.IsUnreachable() {
-			u.unsealer.sayOnce(n.Name + " is still unreachable; " + u.UnreachableHint(v, n))
+		n := v.NodeAt(m.Host)
+		if n.Node == nil || !v.Describes(n) || !n.IsUnreachable() {
+			continue
+		}
+		if _, repeated := u.reportedUnreachable.LoadOrStore(n.Name, true); !repeated { // Each hint takes a login.
+			u.Say(n.Name + " is still unreachable; " + u.UnreachableHint(ctx, v, n))
 		}
 	}
 }
 
 // timeoutError leads to the remedy itself, because status would only advise another run.
-func (u *up) timeoutError(v clusterdir.View, lines []string) error {
+func (u *up) timeoutError(ctx context.Context, v clusterdir.View, lines []string) error {
 	err := fmt.Errorf("nothing has changed for %s:\n%s", u.Options.Timeout, strings.Join(lines, "\n"))
 	unreachable := v.Select(func(n clusterdir.Node) bool { return v.Describes(n) && n.IsUnreachable() })
 	switch {
 	case len(unreachable) > 0:
-		return hints.With(err, u.UnreachableHint(v, unreachable[0]))
+		return hints.With(err, u.UnreachableHint(ctx, v, unreachable[0]))
 	case len(v.Diagnose(u.Dir)) > 0:
 		return err
 	}

@@ -293,3 +293,24 @@ func TestPlanNamesTheUnreachableMemberThatHoldsUpAReplacement(t *testing.T) {
 		t.Errorf("the warnings are %q", got)
 	}
 }
+
+func TestDryRunDoesNotCountCopiesForThisComputer(t *testing.T) {
+	copyHere := clusterdir.Step{Title: "Copy.", OnlyCopiesHere: true}
+	for name, test := range map[string]struct {
+		dryRun  bool
+		backups []clusterdir.Step
+		want    int
+	}{
+		"dry run":    {true, []clusterdir.Step{copyHere}, 0},
+		"real run":   {false, []clusterdir.Step{copyHere}, 2},
+		"other work": {true, named("Take a backup."), 2},
+	} {
+		u := newUp(t, "alice")
+		u.DryRun = test.dryRun
+		p := u.plan(observedState{view: viewOf("active", "standby", "standby"), backups: test.backups, keeping: []clusterdir.Step{copyHere}})
+		u.excuseMissingCopies(p)
+		if len(p.actions) != test.want {
+			t.Errorf("%s: the steps are %q", name, p.titles())
+		}
+	}
+}

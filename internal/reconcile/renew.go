@@ -62,7 +62,8 @@ func (u *up) renewals(f observedState) (rollouts, reloads []Action) {
 	}
 	acceptImage := len(keys.WithRetiredImage(u.Dir, f.view)) == 0
 	if len(otherImage) > 0 && acceptImage {
-		step := clusterdir.Step{Title: fmt.Sprintf("Upgrade %s in place, and reboot one at a time.", clusterdir.List(otherImage)), NeedsImage: true, Do: u.upgrade}
+		step := clusterdir.Step{Title: fmt.Sprintf("Upgrade %s in place, and reboot one at a time.", clusterdir.List(otherImage)),
+			NeedsImage: true, Do: u.upgrade}
 		rollouts = append(rollouts, Action{Step: step, Kind: kindRollout, Stops: clusterdir.Names(otherImage)})
 	}
 	if len(f.otherConfig) > 0 {

@@ -45,8 +45,9 @@ type up struct {
 	// replaced are the machines whose successors this run has started.
 	replaced []string
 	// restores means that this run has found a restore to do or to finish.
-	restores       bool
-	reportedFaults sync.Map // by [faultKey]
+	restores            bool
+	reportedFaults      sync.Map // by [faultKey]
+	reportedUnreachable sync.Map // by the node's name
 	// triedToKeepImage means that the phase keepImage has run.
 	triedToKeepImage bool
 	// differences are those of the last round.
@@ -102,6 +103,7 @@ func (u *up) rounds(ctx context.Context) error {
 			return err
 		}
 		p := u.plan(f)
+		u.excuseMissingCopies(p)
 		if len(p.actions) == 0 && p.blocked != nil {
 			return p.blocked
 		}
@@ -125,6 +127,18 @@ func (u *up) rounds(ctx context.Context) error {
 	}
 	return hints.With(fmt.Errorf("all steps have succeeded, but this one is due again: %s", previous[0]),
 		u.Dir.Command("status")+" shows the cluster")
+}
+
+// excuseMissingCopies keeps the dry run of a fresh clone, as in CI, from reporting steps for a cluster that needs none.
+func (u *up) excuseMissingCopies(p *plan) {
+	hasOtherWork := slices.ContainsFunc(p.actions, func(a Action) bool { return !a.OnlyCopiesHere })
+	if !u.DryRun || hasOtherWork {
+		return
+	}
+	for _, title := range p.titles() {
+		u.Say("warning: this computer lacks a copy, so up would do this without --dry-run: " + title)
+	}
+	p.actions = nil
 }
 
 // mayWrite reports whether this run may change the directory.

@@ -19,7 +19,11 @@ import (
 )
 
 // overdue says which of the three steps are needed.
-type overdue struct{ backup, copy, rehearsal bool }
+type overdue struct {
+	backup, copy, rehearsal bool
+	// onlyHere means that nothing would be needed if this computer had the copy that the nodes remember.
+	onlyHere bool
+}
 
 // canRehearse is false where the image's server cannot run.
 const canRehearse = runtime.GOOS == "linux"
@@ -40,7 +44,8 @@ func plan(ctx context.Context, r *clusterdir.Run, v clusterdir.View, server find
 	}
 	var steps []clusterdir.Step
 	add := func(title string, do func(context.Context, *clusterdir.Run, clusterdir.View) error) {
-		steps = append(steps, clusterdir.Step{Title: title, Do: func(ctx context.Context) error { return withActiveNode(ctx, r, do) }})
+		steps = append(steps, clusterdir.Step{Title: title, OnlyCopiesHere: due.onlyHere,
+			Do: func(ctx context.Context) error { return withActiveNode(ctx, r, do) }})
 	}
 	copyStep := copyIfDue
 	if due.backup {
@@ -81,6 +86,7 @@ func overdueHere(ctx context.Context, r *clusterdir.Run, v clusterdir.View, stat
 		state.readSinks(ctx, v)
 	}
 	due := state.overdue()
+	due.onlyHere = due == overdue{} && gaps == overdue{copy: true}
 	due.backup = due.backup || gaps.backup
 	due.copy = due.copy || gaps.copy
 	due.rehearsal = due.rehearsal || gaps.rehearsal

@@ -32,11 +32,11 @@ func TestReaderSeesWhatIsOverdue(t *testing.T) {
 		"the first copy":         {func(s *status) { s.Fetched = operator.BackupEvent{} }, "All backups lie only on the nodes", overdue{copy: true}},
 		"a later copy":           {func(s *status) { s.Fetched = ago(3 * day) }, "All backups since", overdue{copy: true}},
 		"no copy with a store":   {func(s *status) { *s = status{InStore: true, Taken: s.Taken, Rehearsed: s.Rehearsed} }, "", overdue{}},
-		"a rehearsal":            {func(s *status) { s.Rehearsed = ago(31 * day) }, "No restore", overdue{true, true, true}},
-		"a misdated rehearsal":   {func(s *status) { s.Rehearsed = ago(-400 * day) }, "No restore", overdue{true, true, true}},
-		"that of another":        {func(s *status) { s.Rehearsed.ClusterID = "other" }, "No restore", overdue{true, true, true}},
-		"a failed rehearsal":     {func(s *status) { s.Rehearsed.Failed = true }, "FAILED", overdue{true, true, true}},
-		"everything":             {func(s *status) { *s = status{} }, "No node knows", overdue{true, true, true}},
+		"a rehearsal":            {func(s *status) { s.Rehearsed = ago(31 * day) }, "No restore", overdue{backup: true, copy: true, rehearsal: true}},
+		"a misdated rehearsal":   {func(s *status) { s.Rehearsed = ago(-400 * day) }, "No restore", overdue{backup: true, copy: true, rehearsal: true}},
+		"that of another":        {func(s *status) { s.Rehearsed.ClusterID = "other" }, "No restore", overdue{backup: true, copy: true, rehearsal: true}},
+		"a failed rehearsal":     {func(s *status) { s.Rehearsed.Failed = true }, "FAILED", overdue{backup: true, copy: true, rehearsal: true}},
+		"everything":             {func(s *status) { *s = status{} }, "No node knows", overdue{backup: true, copy: true, rehearsal: true}},
 		"a store was not listed": {func(s *status) { *s = status{InStore: true} }, "", overdue{}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -65,7 +65,8 @@ func PlanKeeping(ctx context.Context, r *clusterdir.Run, v clusterdir.View, work
 	b := &baker{state: s, run: r, view: v}
 	kept := images.List(ctx, r)
 	step := clusterdir.Step{Title: fmt.Sprintf("Keep the image in %s, for repairs and restores.", kept.Destination()),
-		Do: func(ctx context.Context) error { return b.warnIfNotKept(ctx, b.catchUp(ctx)) }}
+		OnlyCopiesHere: !kept.UsesStore(),
+		Do:             func(ctx context.Context) error { return b.warnIfNotKept(ctx, b.catchUp(ctx)) }}
 	c, isKept := kept.Kept(ctx, b.wanted())
 	needsBake := b.needsBake(kept)
 	switch {
@@ -135,7 +136,7 @@ func (b *baker) keep(ctx context.Context) error {
 	if err := kept.Keep(ctx, b.run.Image); err != nil {
 		return err
 	}
-	kept.Prune(ctx, b.isObsolete)
+	kept.Prune(ctx, measuredRootHashes(b.dir), b.isObsolete)
 	return nil
 }
 

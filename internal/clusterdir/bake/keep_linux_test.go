@@ -110,6 +110,7 @@ func TestFreshCloneGetsTheImageFromTheBucket(t *testing.T) {
 	wantEqual(t, "the record", other.read(clusterdir.RecordFile), b.read(clusterdir.RecordFile))
 
 	must.NoError(t, os.Truncate(archivesIn(bucket)[0], 100))
+	wantEqual(t, "OnlyCopiesHere", other.keeping(first)[0].OnlyCopiesHere, false)
 	other.followAdvice(first)
 
 	b.Access = noAccess{role: operator.Reader}
@@ -140,6 +141,7 @@ func TestDamagedCopiesAreReplaced(t *testing.T) {
 	content[len(content)/2]++
 	must.NoError(t, os.WriteFile(archive, content, 0o600))
 	b.write("out/image/disk.raw", "DISK")
+	wantEqual(t, "OnlyCopiesHere", b.keeping(first)[0].OnlyCopiesHere, true)
 	b.followAdvice(first)
 	wantEqual(t, "the disk", b.read("out/image/disk.raw"), "disk")
 }

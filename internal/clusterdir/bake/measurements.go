@@ -86,6 +86,16 @@ func Measurements(dir clusterdir.Directory) (current, earlier []measure.Statemen
 	return current, earlier, nil
 }
 
+// measuredRootHashes is empty if a file is damaged, which [Measurements] reports.
+func measuredRootHashes(dir clusterdir.Directory) []string {
+	all, _ := keptMeasurements(dir)
+	var rootHashes []string
+	for _, s := range all {
+		rootHashes = append(rootHashes, s.RootHash)
+	}
+	return rootHashes
+}
+
 func keptMeasurements(dir clusterdir.Directory) ([]measure.Statement, error) {
 	entries, err := os.ReadDir(dir.Path(MeasurementsDir))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

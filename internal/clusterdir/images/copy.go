@@ -71,6 +71,8 @@ func (s *checksum) Write(content []byte) (int, error) {
 	return len(content), nil
 }
 
+var errDamaged = errors.New("the archive is damaged")
+
 // check reads the whole archive.
 func (c Copy) check(ctx context.Context) error {
 	archive, err := c.store.Open(ctx, c.name())
@@ -83,13 +85,14 @@ func (c Copy) check(ctx context.Context) error {
 		return err
 	}
 	if sum != c.sum {
-		return errors.New("the archive is damaged")
+		return errDamaged
 	}
 	return nil
 }
 
-// write stores the archive, and reads it back. A listing must not show a copy that cannot be read.
-func (c Copy) write(ctx context.Context, archive io.Reader) error {
+// write stores the archive, and reads it back. A listed copy counts as evidence, so one that is damaged or has never been
+// read is deleted. One that was listed before outlasts a read that merely fails.
+func (c Copy) write(ctx context.Context, archive io.Reader, wasListed bool) error {
 	upload, err := c.store.Create(ctx, c.name())
 	if err != nil {
 		return err
@@ -102,10 +105,12 @@ func (c Copy) write(ctx context.Context, archive io.Reader) error {
 		upload.Abort()
 		return err
 	}
-	if err := c.check(ctx); err != nil {
+	err = c.check(ctx)
+	wasNeverRead := err != nil && !wasListed
+	if wasNeverRead || errors.Is(err, errDamaged) {
 		return errors.Join(err, c.store.Remove(ctx, c.name()))
 	}
-	return nil
+	return err
 }
 
 // scratchPrefix begins the names of unfinished work.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
@@ -55,7 +56,8 @@ func (l *Listing) Keep(ctx context.Context, i clusterdir.Image) error {
 func (l *Listing) put(ctx context.Context, c Copy, store objectstore.Store, archive io.ReaderAt) error {
 	c.store = store
 	l.run.Say(fmt.Sprintf("Keeping the image %s in %s, for repairs and restores.", c.Image.Version, c.Place()))
-	if err := c.write(ctx, io.NewSectionReader(archive, 0, c.sum.size)); err != nil {
+	wasListed := slices.ContainsFunc(l.Copies, func(other Copy) bool { return other.Place() == c.Place() && other.name() == c.name() })
+	if err := c.write(ctx, io.NewSectionReader(archive, 0, c.sum.size), wasListed); err != nil {
 		return fmt.Errorf("write the image to %s: %w", c.Place(), err)
 	}
 	return nil
@@ -68,11 +70,13 @@ func RecordStored(dir clusterdir.Directory, i clusterdir.Image) error {
 }
 
 // Prune deletes the obsolete images that this directory has kept. It leaves the folder of a restore alone.
-func (l *Listing) Prune(ctx context.Context, isObsolete func(clusterdir.Image) bool) {
+// ownRootHashes identify its images that have an earlier signing key.
+func (l *Listing) Prune(ctx context.Context, ownRootHashes []string, isObsolete func(clusterdir.Image) bool) {
 	signer, err := signerOf(l.run.Dir)
 	l.warn(err)
 	for _, c := range l.Copies {
-		isOwn := c.signer == signer && c.cluster == l.run.Provider.Cluster().Name
+		isOwnImage := c.signer == signer || slices.Contains(ownRootHashes, c.Image.RootHash)
+		isOwn := isOwnImage && c.cluster == l.run.Provider.Cluster().Name
 		isInOwnPlace := c.InStore() || c.store.Name() == l.local().Name()
 		if !isOwn || !isInOwnPlace || !isObsolete(c.Image) {
 			continue

@@ -128,11 +128,14 @@ func (l *Listing) Kept(ctx context.Context, w Wanted) (Copy, bool) {
 
 // Destination names the place in which [Listing.Keep] would put an image.
 func (l *Listing) Destination() string {
-	if len(l.stores) > 0 || l.AwaitsStore() {
+	if l.UsesStore() {
 		return "the object store of the backups"
 	}
 	return l.run.Dir.Path(clusterdir.BackupsDir)
 }
+
+// UsesStore reports whether that place is an object store.
+func (l *Listing) UsesStore() bool { return len(l.stores) > 0 || l.AwaitsStore() }
 
 // AwaitsStore reports whether Terraform has yet to create the object store.
 func (l *Listing) AwaitsStore() bool { return errors.Is(l.Problem, stores.ErrUnknown) }

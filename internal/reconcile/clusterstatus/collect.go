@@ -39,7 +39,7 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 		c.Warning = control.ContainerWarning
 	}
 	c.checkOwnKeys()
-	c.checkNodes()
+	c.checkNodes(ctx)
 	c.checkExpiry()
 	proofs := shares.Prove(ctx, r, v)
 	c.Tasks = append(c.Tasks, proofs.Tasks()...)

@@ -1,6 +1,7 @@
 package clusterstatus
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -16,7 +17,7 @@ func withRoomToUnseal(v clusterdir.View) clusterdir.View {
 }
 
 // reportUnanswered doubts the power only of nodes that give no sign of life.
-func (c *collector) reportUnanswered(faults clusterdir.Diagnosis) {
+func (c *collector) reportUnanswered(ctx context.Context, faults clusterdir.Diagnosis) {
 	var unreachable, refusing []clusterdir.Node
 	for _, n := range c.view.Nodes {
 		switch {
@@ -34,7 +35,7 @@ func (c *collector) reportUnanswered(faults clusterdir.Diagnosis) {
 	case len(unreachable) > 0:
 		first := unreachable[0]
 		c.ask(fmt.Sprintf("Check the power of %s, and the network from here. For %s, %s. The command below starts what is switched off; %s",
-			clusterdir.List(unreachable), first.Name, first.NotReadyReason(), c.run.UnreachableHint(c.view, first)), c.up())
+			clusterdir.List(unreachable), first.Name, first.NotReadyReason(), c.run.UnreachableHint(ctx, c.view, first)), c.up())
 	case c.State == Silent && len(refusing)+len(faults) == 0:
 		c.ask("The cluster has been started, but none of its machines is running.", c.up("--dry-run"))
 	}

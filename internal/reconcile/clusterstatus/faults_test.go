@@ -94,7 +94,7 @@ func TestCauseComesFirstWithoutItsConsequences(t *testing.T) {
 		test.change(c)
 		run := &clusterdir.Run{Dir: c.dir, Provider: c.site, Access: reader{}}
 		nodes := &collector{run: run, view: c.View, Report: &Report{Time: time.Now(), Cluster: "prod"}}
-		nodes.checkNodes()
+		nodes.checkNodes(t.Context())
 		if len(nodes.Tasks) == 0 || !regexp.MustCompile(test.first).MatchString(fmt.Sprint(nodes.Tasks[0])) {
 			t.Errorf("%s: the first task lacks %q: %v", name, test.first, nodes.Tasks)
 		}

@@ -1,6 +1,7 @@
 package clusterstatus
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/operate/nodeclient"
 )
 
-func (c *collector) checkNodes() {
+func (c *collector) checkNodes(ctx context.Context) {
 	for _, n := range c.view.Nodes {
 		c.Nodes = append(c.Nodes, Node{Name: n.Name, Address: n.Address, Lacks: n.NotReadyReason(), Status: n.Status})
 	}
@@ -42,7 +43,7 @@ func (c *collector) checkNodes() {
 		return
 	}
 	c.reportUnsigned(faults)
-	c.reportUnanswered(faults)
+	c.reportUnanswered(ctx, faults)
 	isLeaderless := func(n clusterdir.Node) bool { return n.Is(operator.ServerLeaderless) }
 	hasOtherRemedy := faults.ExplainsOutage() || slices.ContainsFunc(c.view.Nodes, clusterdir.Node.IsLocked)
 	if c.State == Down && slices.ContainsFunc(c.view.Nodes, isLeaderless) && !hasOtherRemedy {

@@ -228,3 +228,19 @@ func (s *served) takeAndCopy() {
 		next.Write(s.t, store.Directory)
 	}
 }
+
+func TestCopyIsOnlyForThisComputerIfSomebodyHasFetchedOne(t *testing.T) {
+	onNodes := snapshot.File{Directory: t.TempDir()}
+	usualBackup().Write(t, onNodes.Directory)
+	s := &served{cluster: healthyCluster(t), sink: onNodes}
+	s.remove("backups/*.age")
+	admin := s.start()(operator.Admin)
+	isOnlyHere := func() bool { return must.Get(backups.Plan(t.Context(), admin, s.View))[0].OnlyCopiesHere }
+	if !isOnlyHere() {
+		t.Error("a fresh clone finds work for the cluster")
+	}
+	s.each(func(n *operator.NodeStatus) { n.Backups.Fetched = operator.BackupEvent{} })
+	if isOnlyHere() {
+		t.Error("a dry run would pass although nobody has fetched a backup")
+	}
+}
