@@ -159,7 +159,8 @@ func (g *group) up(c computer, wishes clusterdir.Options) []string {
 	cloud := scalinggroup.Cloud{
 		Check:   checks.Cloud{Name: "none", New: func() checks.Checker { return &group{} }},
 		Program: "sh", Precious: []string{"terraform_data"}, Image: clusterdir.ImageDraft{Formats: []string{"raw"}},
-		Account: func(*scalinggroup.Root) scalinggroup.Account { return g },
+		Account:   func(*scalinggroup.Root) scalinggroup.Account { return g },
+		Discovery: func(*scalinggroup.Root) string { return "static_configs: []" },
 	}
 	wishes.Timeout = world.Patience
 	r := &clusterdir.Run{
@@ -194,7 +195,7 @@ func TestUpKeepsAGroupOfContainers(t *testing.T) {
 		t.Setenv(name, value)
 	}
 	c.init(server, "--account 123456789012 --subnet subnet-1 --network 10.99.0.0/24")
-	c.expect(0, `cd vault-prod; grep -o 'age1\w*' main.tf | tr -d '\n' > backup.pub; cut -d ' ' -f 1,2 ~/.ssh/*.pub | tr -d '\n' > alice.pub; rm main.tf`)
+	c.expect(0, "rm vault-prod/main.tf")
 	g := &group{dir: clusterdir.Directory(filepath.Join(c.home, clusterDir))}
 	must.NoError(t, os.CopyFS(string(g.dir), os.DirFS("testdata/group")))
 	must.NoError(t, os.CopyFS(string(g.dir), fstest.MapFS{"seal.txt": {Data: []byte(world.SealBlock)}, "seal.pem": {Data: w.SealCA}}))

@@ -10,6 +10,11 @@ module "vault" {
   tls_secret = var.up.tls_secret
   bootstrap  = var.up.bootstrap
   restore    = var.up.restore
+
+  threshold         = var.up.threshold
+  key_holders       = var.up.key_holders
+  provisioner       = var.up.provisioner
+  backup_recipients = var.up.backup_recipients
 }
 
 output "vault" {

@@ -7,6 +7,10 @@ variable "clients" {}
 variable "tls_secret" {}
 variable "bootstrap" {}
 variable "restore" {}
+variable "threshold" {}
+variable "key_holders" {}
+variable "provisioner" {}
+variable "backup_recipients" {}
 
 module "node_config" {
   source = "../out/modules/node-config"
@@ -24,10 +28,10 @@ module "node_config" {
   operator_ca         = "file:/etc/operator-ca.pem"
   operators           = ["10.99.0.1"]
   strict_egress       = false
-  threshold           = 1
-  key_holders         = { alice = file("alice.pub") }
-  provisioner         = file("alice.pub")
-  backup_recipients   = [file("backup.pub")]
+  threshold           = var.threshold
+  key_holders         = var.key_holders
+  provisioner         = var.provisioner
+  backup_recipients   = var.backup_recipients
   admins              = ["*.admins.strongroom.invalid"]
   break_glass         = ["*.break-glass.strongroom.invalid"]
 
