@@ -18,13 +18,21 @@ import (
 // The checksums of a release are signed and cover all of its files, the same source gives the same release, and its archive has
 // programs that work without the checkout: `imagebuild metal` finds the hostcheck that is inside it.
 func TestRelease(t *testing.T) {
+	checkRelease(t, "PLATFORMS=linux/amd64", "linux_amd64")
+}
+
+// It compiles all dependencies five more times, so it is in a suite of its own.
+func TestReleaseForAllPlatforms(t *testing.T) {
+	checkRelease(t, "PLATFORMS=", "linux_amd64", "linux_arm64", "darwin_amd64", "darwin_arm64", "windows_amd64", "windows_arm64")
+}
+
+func checkRelease(t *testing.T, selection string, platforms ...string) {
 	dir := t.TempDir()
 	keys := filepath.Join(dir, "gnupg")
 	if err := os.Mkdir(keys, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	const everywhere = "PLATFORMS=" // all of a release
-	signing := []string{everywhere, "GNUPGHOME=" + keys, "GPG_FINGERPRINT=releases@example.com"}
+	signing := []string{selection, "GNUPGHOME=" + keys, "GPG_FINGERPRINT=releases@example.com"}
 	shell := func(line string) string {
 		t.Helper()
 		cmd := exec.CommandContext(t.Context(), "sh", "-euc", line)
@@ -42,7 +50,7 @@ func TestRelease(t *testing.T) {
 	dist := makeRelease(t, signing...)
 	shell("cd '" + dist + "' && gpgv --keyring '" + dir + "/key.gpg' " + sums + ".sig " + sums + " && sha256sum --strict -c " + sums)
 	listed := plugintest.ReadFile(t, filepath.Join(dist, sums))
-	for _, platform := range []string{"linux_amd64", "linux_arm64", "darwin_amd64", "darwin_arm64", "windows_amd64", "windows_arm64"} {
+	for _, platform := range platforms {
 		name := "packer-plugin-strongroom_v9.8.7_x5.0_" + platform
 		program := name
 		if strings.HasPrefix(platform, "windows") {
@@ -54,7 +62,7 @@ func TestRelease(t *testing.T) {
 			t.Errorf("%s.zip has no %s, for which packer init looks: %s", name, program, names)
 		}
 	}
-	if again := makeRelease(t, everywhere); plugintest.Digest(t, filepath.Join(dist, sums)) != plugintest.Digest(t, filepath.Join(again, sums)) {
+	if again := makeRelease(t, selection); plugintest.Digest(t, filepath.Join(dist, sums)) != plugintest.Digest(t, filepath.Join(again, sums)) {
 		t.Error("two releases of the same source differ")
 	}
 
