@@ -99,7 +99,9 @@ func (w *Workspace) installProviders(names []string) {
 		version := strings.TrimPrefix(filepath.Base(filepath.Dir(path)), tool+"-")
 		dir := filepath.Join(w.mirror, registry[1], name, version, runtime.GOOS+"_"+runtime.GOARCH)
 		must.NoError(w.t, os.MkdirAll(dir, 0o755))
-		must.NoError(w.t, os.Symlink(path, filepath.Join(dir, tool+"_v"+version)))
+		// Each command hashes the providers' files, which have up to a gigabyte. A script that starts one is small.
+		script := fmt.Sprintf("#!/bin/sh\nexec %q \"$@\"\n", path)
+		must.NoError(w.t, os.WriteFile(filepath.Join(dir, tool+"_v"+version), []byte(script), 0o755))
 	}
 }
 
