@@ -34,7 +34,7 @@ export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath $(filter-out -trimpath,$(GOFLAGS))
 
 # The compiler, the linters and the tests spend less time collecting garbage. Benchmarks keep Go's default.
-lint check check-generated test: export GOGC ?= 400
+lint check check-generated test test-slow: export GOGC ?= 400
 
 GO       := go
 GO_BUILD := $(GO) build -ldflags '-s -w -X main.buildVersion=$(VERSION)'
