@@ -63,6 +63,8 @@ func (s *story) growAndReplaceFounder() {
 	s.alice.sharesWith(s.dave)
 	s.dave.does(unseal)
 	s.completes(s.alice)
-	s.writer = s.startWriter(s.alice.logsIn())
+	shell := s.alice.logsIn()
+	shell.does("vault kv put secret/first password=example")
+	s.writer = s.startWriter(shell)
 	s.replace()
 }
