@@ -19,10 +19,7 @@ func fingerprint(public []byte) string { return fmt.Sprintf("%.12x", sha256.Sum2
 
 func fingerprintOfCA(c *x509.Certificate) string { return fingerprint(c.RawSubjectPublicKeyInfo) }
 
-// fingerprintOfFile ignores line endings, which git may change.
-func fingerprintOfFile(encrypted []byte) string {
-	return fingerprint(bytes.Join(bytes.Fields(encrypted), nil))
-}
+func fingerprintOfFile(encrypted []byte) string { return clusterdir.DigestOfText(encrypted)[:24] }
 
 // publicFingerprints identify the encrypted file, and each key that the public file puts in use.
 func (s secret) publicFingerprints(dir clusterdir.Directory) []string {
