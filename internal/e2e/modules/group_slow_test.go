@@ -159,8 +159,9 @@ func (g *group) up(c computer, wishes clusterdir.Options) []string {
 	cloud := scalinggroup.Cloud{
 		Check:   checks.Cloud{Name: "none", New: func() checks.Checker { return &group{} }},
 		Program: "sh", Precious: []string{"terraform_data"}, Image: clusterdir.ImageDraft{Formats: []string{"raw"}},
-		Account:   func(*scalinggroup.Root) scalinggroup.Account { return g },
-		Discovery: func(*scalinggroup.Root) string { return "static_configs: []" },
+		Account:     func(*scalinggroup.Root) scalinggroup.Account { return g },
+		Discovery:   func(*scalinggroup.Root) string { return "static_configs: []" },
+		CheckHolder: func(string) error { return nil },
 	}
 	wishes.Timeout = world.Patience
 	r := &clusterdir.Run{
