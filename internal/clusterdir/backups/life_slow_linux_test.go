@@ -154,6 +154,9 @@ func (s *site) backUp(m *machine) snapshot.Rehearsal {
 	if len(s.plan()) > 0 || len(state.Tasks) > 0 || state.Rehearsed.IsZero() || state.StayedSealed != (rehearsal.Sealed != "") {
 		t.Errorf("another computer sees %+v, and plans %v", state, s.plan())
 	}
+	// Without the nodes' memory, only the id that up records says which archives are this cluster's.
+	id := must.Get(m.State(t.Context())).ClusterID
+	must.NoError(t, s.run.Dir.UpdateRecord(func(r *clusterdir.Record) { r.ClusterID = id }))
 	must.NoError(t, os.RemoveAll(m.memory.Root))
 	if steps := s.plan(); len(steps) != 1 || !strings.HasPrefix(steps[0].Title, "Copy") {
 		t.Errorf("a node without memory still has the backup and the rehearsal in its sink, but the plan is %v", steps)
