@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 	"github.com/strongroom/strongroom/internal/testkit/servertest"
+	"github.com/strongroom/strongroom/internal/testkit/testsuite"
 )
 
 const (
@@ -60,6 +61,9 @@ func New(t testing.TB) *World {
 	t.Helper()
 	if !nstest.IsInside() {
 		t.Fatal("world.New needs the namespaces of world.Enter")
+	}
+	if testsuite.Slow {
+		awaitTurn(t)
 	}
 	w := &World{t: t}
 	w.Shell(`mount -t tmpfs -o mode=755 none /run && mkdir -p $1 &&
