@@ -14,6 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/image"
 	"github.com/strongroom/strongroom/internal/platform/lab/hypervisor"
 	"github.com/strongroom/strongroom/internal/platform/vm"
@@ -58,11 +60,29 @@ func TestTwoYearsInTheLab(t *testing.T) {
 	})
 }
 
+// sharedBakeScript is Packer, except that it copies the template's image instead of baking it again on each fresh clone.
+// The tests of the package bake show that another clone reproduces an image.
+const sharedBakeScript = `#!/bin/sh -e
+first=$(dirname "$0")/../template/prod
+for argument; do
+	case $1:$argument in build:image_version=*)
+		grep -qsF "\"${argument#*=}\"" "$first/out/image/manifest.json" || break
+		cmp -s keys/signing.pub "$first/keys/signing.pub" || break
+		test -e keys/signing.key.age || break
+		rm -rf out/image
+		exec cp -a "$first/out/image" out/image
+	esac
+done
+exec %s "$@"
+`
+
 // installPrograms keeps those of an earlier run, because its image contains their hostcheck.
 func installPrograms(t *testing.T, dir string) string {
 	bin := filepath.Join(dir, "bin")
 	must.NoError(t, os.MkdirAll(bin, 0o755))
-	for _, name := range []string{"imagebuild", "hostcheck", "packer", "vault"} {
+	script := fmt.Appendf(nil, sharedBakeScript, clusterdir.Quote(findProgram(t, "packer")))
+	must.NoError(t, atomicfile.WriteFile(filepath.Join(bin, "packer"), script, 0o755))
+	for _, name := range []string{"imagebuild", "hostcheck", "vault"} {
 		target := filepath.Join(bin, name)
 		if _, err := os.Stat(target); err != nil {
 			must.NoError(t, exec.Command("cp", findProgram(t, name), target).Run())
