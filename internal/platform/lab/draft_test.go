@@ -8,6 +8,14 @@ import (
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
+func TestNewContainersGetASnapshotInsteadOfTheLog(t *testing.T) {
+	s := clusterdir.Settings{Cluster: "try", Hostname: "vault.lab", Server: "vault", Nodes: 3}
+	inventory := must.Get(Containers{}.Draft(s)).Files[containersFile]
+	if !bytes.Contains(inventory, []byte("trailing_logs = 64")) {
+		t.Errorf("the inventory is:\n%s", inventory)
+	}
+}
+
 func TestOnlyEmulatedMachinesGetLongerTimeoutsForRaft(t *testing.T) {
 	s := clusterdir.Settings{Cluster: "try", Hostname: "vault.lab", Server: "vault", Nodes: 3}
 	for _, emulated := range []bool{false, true} {

@@ -45,8 +45,12 @@ const comment = `# The lab's network is isolated. Machines have addresses in %s,
 `
 
 // EmulatedRaft is the part of node.hcl without which a cluster of emulated machines keeps losing its leader.
-const EmulatedRaft = `# Without KVM, a leader sends its heartbeats late, and a new member needs a snapshot because it replays the log too slowly.
+const EmulatedRaft = `# Without KVM, a leader sends its heartbeats late.
 raft { performance_multiplier = 10 }
+` + shortRaftLog
+
+// shortRaftLog keeps a new member of a lab from taking itself for removed while it replays the log.
+const shortRaftLog = `# Machines that share one computer replay the log too slowly, so a new member needs a snapshot.
 server {
   storage "raft" { trailing_logs = 64 }
 }`
