@@ -58,7 +58,7 @@ func (v View) Diagnose(dir Directory) Diagnosis {
 		if v.IsLeftOut(n) { // Its gate is closed on purpose.
 			continue
 		}
-		for _, cause := range readiness.Causes(n.Status) {
+		for _, cause := range v.causes(n) {
 			isUsualStart := cause.Kind == readiness.BadConfiguration && n.Status.AwaitsFirstCertificate()
 			if cause.Kind != readiness.WrongClock && !isUsualStart {
 				d = d.with(cause, n)
@@ -66,7 +66,10 @@ func (v View) Diagnose(dir Directory) Diagnosis {
 		}
 	}
 	for i, f := range d {
-		if f.Unit != "" {
+		switch {
+		case f.Cause == falseRemoval:
+			d[i].Command = dir.Command("up", "--replace-machine", f.Nodes[0].Name)
+		case f.Unit != "":
 			d[i].Command = dir.Command("node logs", "--node", f.Nodes[0].Address, "--lines", "100", f.Unit)
 		}
 	}

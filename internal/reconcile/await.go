@@ -3,6 +3,7 @@ package reconcile
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -44,6 +45,17 @@ func (u *up) awaitAllStep() clusterdir.Step {
 	}}
 }
 
+// checkNoneIsLost returns an error if neither time nor key holders can bring a node of the directory back.
+func (u *up) checkNoneIsLost(v clusterdir.View) error {
+	problems := []error{v.CheckUnlocked(u.Dir)}
+	for _, n := range v.Select(v.Describes) {
+		if v.IsFalselyRemoved(n) {
+			problems = append(problems, clusterdir.FalseRemovalError(u.Dir, n))
+		}
+	}
+	return errors.Join(problems...)
+}
+
 func (u *up) awaitTitle() string {
 	if u.Provider.Cluster().NeedsHolders {
 		return "Wait until the nodes are verified members, and give your key share to each sealed server."
@@ -64,7 +76,7 @@ func (u *up) unsettled(v clusterdir.View, skipsSilent bool) []string {
 	for _, n := range v.Nodes {
 		waitsForOthers := n.WaitsForLeader() || n.Is(operator.ServerRemoved)
 		switch {
-		case !v.Describes(n), notReadyReason(v, n) == "", n.IsLocked(), isFalselyRemoved(v, n):
+		case !v.Describes(n), notReadyReason(v, n) == "", n.IsLocked(), v.IsFalselyRemoved(n):
 		case n.Answers() && v.IsLeftOut(n), u.awaitsLockOut(v, n):
 		case n.AwaitsHolders() && !u.unsealer.owesShare(n):
 		case lacksQuorum && waitsForOthers:

@@ -73,8 +73,8 @@ func (p *planner) checkNodes() error {
 		case wouldBlockReplacement, !p.stays(p.view, n):
 		case p.view.IsLeftOut(n):
 			problems = append(problems, p.view.LeftOut(p.Dir, n.Name))
-		case isFalselyRemoved(p.view, n):
-			problems = append(problems, p.falselyRemovedError(n))
+		case p.view.IsFalselyRemoved(n):
+			problems = append(problems, clusterdir.FalseRemovalError(p.Dir, n))
 		}
 	}
 	abandonsData := len(p.Options.Replace) > 0 || len(p.restore) > 0

@@ -61,7 +61,7 @@ func (u *up) awaitOthersStep(someAreBooting bool) clusterdir.Step {
 		for _, n := range u.absentees(v) {
 			needsOtherHolders := n.AwaitsHolders() && !u.unsealer.owesShare(n)
 			mayBeDead := !n.Answers() && !someAreBooting
-			isBroken := mayBeDead || n.IsLocked() || isFalselyRemoved(v, n) || v.IsLeftOut(n)
+			isBroken := mayBeDead || n.IsLocked() || v.IsFalselyRemoved(n) || v.IsLeftOut(n)
 			if !needsOtherHolders && !isBroken {
 				reasons = append(reasons, n.Name+": "+notReadyReason(v, n))
 			}

@@ -49,6 +49,13 @@ func TestCauseComesFirstWithoutItsConsequences(t *testing.T) {
 		"join": {func(c *cluster) {
 			c.Nodes[2].Status.Join = &operator.JoinStatus{State: "failed", Reason: "port closed", Hint: "open it"}
 		}, "port closed. Remedy: open it", "port closed.*port closed"},
+		"falsely removed joiner": {func(c *cluster) {
+			c.Nodes[2].Status.Server = operator.ServerStatus{State: operator.ServerRemoved, RefusesShares: true}
+			c.Nodes[2].Status.Join = &operator.JoinStatus{State: "failed", Reason: "accepts no key share", Hint: "reset it"}
+		}, "On c, .*for removed.* --replace-machine c", "reset"},
+		"falsely removed member": {func(c *cluster) {
+			c.Nodes[2].Status.Server.RefusesShares = true
+		}, "On c, .*for removed.* --replace-machine c", "reset"},
 		"interrupted start": {func(c *cluster) { c.Nodes[2].Status.Certificate = nil }, "continue the start of c", "Check the power"},
 		"new machine": {func(c *cluster) {
 			c.Nodes[2].Status.Certificate = nil

@@ -145,6 +145,9 @@ func (c *collector) findings(n clusterdir.Node, faults clusterdir.Diagnosis) []s
 	} else {
 		status.Shares.Ceremonies = slices.DeleteFunc(slices.Clone(status.Shares.Ceremonies), shares.IsRekey)
 	}
+	if c.view.IsFalselyRemoved(n) {
+		status.Server.RefusesShares = false
+	}
 	if n.NeedsEnrolment() {
 		status.SelfUnseal = nil
 	}
