@@ -47,10 +47,11 @@ type machine struct {
 	certificate    *tls.Certificate // nil until the first one is signed
 	presented      tls.Certificate  // by the operator's API
 
-	data     *raft   // nil until the server is initialised, or begins to join
-	seal     storage // the entries outside the barrier, as far as it has replicated them
-	unsealed bool
-	given    []string // the shares so far
+	data      *raft   // nil until the server is initialised, or begins to join
+	seal      storage // the entries outside the barrier, as far as it has replicated them
+	challenge storage // the seal with which the leader has answered its join
+	unsealed  bool
+	given     []string // the shares so far
 }
 
 func (m *model) newMachine(which vm.Machine, disk, seedImage []byte) *machine {
@@ -117,6 +118,7 @@ func (n *machine) advance() {
 	for _, leader := range n.config.Join.Leaders {
 		if other := n.model.runningAt(node.Host(leader.Address)); other != nil && other.condition().Serves() {
 			n.data = other.data
+			n.challenge = other.data.seal
 			return
 		}
 	}

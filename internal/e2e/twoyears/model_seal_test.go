@@ -83,10 +83,10 @@ func (n *machine) restore(uploaded storage) {
 	n.data = &raft{members: []*machine{n}, seal: n.seal, restored: uploaded}
 }
 
-// sealInUse is the leader's for a server that joins.
+// sealInUse is, for a server that joins, the leader's at the time at which it began.
 func (n *machine) sealInUse() storage {
 	if n.seal == nil && n.data != nil {
-		return n.data.seal
+		return n.challenge
 	}
 	return n.seal
 }

@@ -30,7 +30,7 @@ func TestTwoYearsOnTheModel(t *testing.T) {
 	onModel(t, programs, 0, func(s *story) { s.makeTemplate(template) })
 	useEmptyMirror(t, &computer{home: template})
 
-	for _, seed := range testsuite.Seeds(t, seedsVariable, testsuite.Choose("2-3", "1-40")) {
+	for _, seed := range testsuite.Seeds(t, seedsVariable, testsuite.Choose("2-3,11", "1-40")) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			onModel(t, programs, seed, func(s *story) { s.play(template) })
 		})

@@ -31,6 +31,7 @@ type Connection struct {
 	NoBackup bool
 
 	reported raftdata.Tear // by the members' statuses
+	sealed   []*nodeclient.Node
 }
 
 // Connect finds and checks the active node. Call [Connection.Read] next, after a login if there is one.
@@ -50,6 +51,9 @@ func (h *Holder) Connect(ctx context.Context, purpose keyshares.Purpose) (*Conne
 		}
 		if state := member.Result.SelfUnseal; purpose == keyshares.Rekey && state != nil && state.Enrolled() {
 			m.Enrolled = append(m.Enrolled, &Reenrolment{Node: member.Node})
+		}
+		if member.Result.Server.State == operator.ServerSealed {
+			m.sealed = append(m.sealed, member.Node)
 		}
 		if isActive(member) {
 			active = append(active, member.Node)
@@ -122,6 +126,9 @@ func (m *Connection) Start(ctx context.Context, roster keyshares.Roster) error {
 	if m.Tear().Damage == raftdata.NoShares {
 		return m.Tear().Err()
 	}
+	if err := m.checkNoneJoins(ctx); err != nil {
+		return err
+	}
 	return m.request(ctx, operator.Convene, messages.ConveneParameters{CeremonyParameters: m.CeremonyParameters, For: roster})
 }
 
@@ -166,6 +173,9 @@ func (m *Connection) Prepare(ctx context.Context) error {
 		return m.Running.InTheWay()
 	}
 	if err := m.checkFolder(m.Active.Status.Cluster); err != nil && m.Purpose == keyshares.Rekey {
+		return err
+	}
+	if err := m.checkNoneJoins(ctx); err != nil {
 		return err
 	}
 	m.admitEnrolled(ctx)

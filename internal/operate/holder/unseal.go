@@ -44,6 +44,8 @@ type Target struct {
 	Seal      messages.Seal
 	// Enrolment is nil unless the machine is to remember Shares.
 	Enrolment *Enrolment
+
+	failureHint string // may be empty
 }
 
 // Due reports whether the server is to get the shares now.
@@ -183,6 +185,9 @@ func (u *Unsealer) prepare(ctx context.Context, t *Target) error {
 	if err != nil {
 		return err
 	}
+	if isJoining(t.Seal) && data.Rekey != "" {
+		t.failureHint = staleJoinHint
+	}
 	t.Shares, err = u.choose(t.Status.Cluster, data)
 	if err != nil {
 		return err
@@ -211,7 +216,7 @@ func (u *Unsealer) checkSeal(s messages.Seal) error {
 // required returns which shares a server needs. One that joins has no data yet, and needs those of the active node.
 func (u *Unsealer) required(ctx context.Context, t *Target) (raftdata.Keys, error) {
 	seal := t.Seal
-	if joins := seal.Data.Digest == "" && seal.DataProblem == ""; joins {
+	if isJoining(seal) {
 		if u.active == nil && u.hasPlainShare() {
 			return raftdata.Keys{}, nil // The active server may have no agent, and such a share is compared with nothing.
 		}
@@ -256,7 +261,7 @@ func (t *Target) give(ctx context.Context) error {
 	for _, share := range t.Shares.List {
 		seal, err := t.Recipient.unseal(ctx, messages.UnsealParameters{Share: share, Migrate: t.Seal.Migration})
 		if err != nil {
-			return err
+			return hints.With(err, t.failureHint)
 		}
 		if share.Holder != "" && seal.Sealed && !slices.Contains(seal.Tally.Given, share.Holder) {
 			seal.Tally.Given = append(seal.Tally.Given, share.Holder) // The server's own API knows no names.
