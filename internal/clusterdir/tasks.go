@@ -80,6 +80,19 @@ func (v View) Tasks(dir Directory) []Task {
 	return append(tasks, v.enrolments(dir)...)
 }
 
+// WithGitTasks adds the tasks that publish the directory to others. They come first while a new machine waits for the key
+// holders, whose copies may not describe it yet.
+func (v View) WithGitTasks(others, git []Task) []Task {
+	isNewAndSealed := func(n Node) bool {
+		isNode := func(m operator.Member) bool { return m.NodeID == n.Status.NodeID }
+		return n.AwaitsHolders() && !slices.ContainsFunc(v.Members(), isNode)
+	}
+	if v.Serves() && slices.ContainsFunc(v.Nodes, isNewAndSealed) {
+		return slices.Concat(git, others)
+	}
+	return slices.Concat(others, git)
+}
+
 // enrolments returns a task for each reason that keeps nodes from unsealing themselves.
 func (v View) enrolments(dir Directory) []Task {
 	affected := map[string][]string{}

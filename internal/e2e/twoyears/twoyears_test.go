@@ -5,6 +5,7 @@ package twoyears
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -30,11 +31,18 @@ func TestTwoYearsOnTheModel(t *testing.T) {
 	onModel(t, programs, 0, func(s *story) { s.makeTemplate(template) })
 	useEmptyMirror(t, &computer{home: template})
 
-	for _, seed := range testsuite.Seeds(t, seedsVariable, testsuite.Choose("2-3,11", "1-40")) {
+	for _, seed := range testsuite.Seeds(t, seedsVariable, testsuite.Choose("2-3", "1-40")) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			onModel(t, programs, seed, func(s *story) { s.play(template) })
 		})
 	}
+	t.Run("new machines join before a rekey", func(t *testing.T) {
+		onModel(t, programs, 0, func(s *story) {
+			s.begin(template)
+			s.settle()
+			s.requireJoinBeforeRekey()
+		})
+	})
 	t.Run("the oracle notices each loss", func(t *testing.T) {
 		onModel(t, programs, 0, func(s *story) {
 			s.begin(template)
@@ -42,6 +50,27 @@ func TestTwoYearsOnTheModel(t *testing.T) {
 			s.requireOracleToNotice()
 		})
 	})
+}
+
+// requireJoinBeforeRekey adds machines of which the holders' copies know nothing.
+func (s *story) requireJoinBeforeRekey() {
+	admin := s.onDuty.computer
+	s.machinesCome()
+	ofUp := s.run(admin, up).tasks()
+	ofStatus, _ := s.status(admin)
+	for _, first := range []clusterdir.Task{ofUp[0], ofStatus[0]} {
+		if !slices.Contains(first.Commands, "git -C prod push") {
+			s.t.Errorf("the first task is %v, want the commit that the holders need", first)
+		}
+	}
+	const rekey = "imagebuild rekey start prod"
+	if r := s.run(admin, rekey); !strings.Contains(r.failure(), "could not join after a rekey") {
+		s.t.Errorf("before the join, the rekey ends with %+v", r)
+	}
+	s.settle()
+	if r := s.run(admin, rekey); r.status != 0 {
+		s.t.Errorf("after the join, the rekey ends with %+v", r)
+	}
 }
 
 // requireOracleToNotice asks the oracle at moments at which status must not exit with 0. The losses add up.

@@ -88,7 +88,8 @@ func (c *collector) checkKeptImage(ctx context.Context) {
 
 func (c *collector) checkCommitted(ctx context.Context) {
 	if tasks := worktree.Tasks(ctx, c.run.Dir); len(tasks) > 0 {
-		c.lacks(gitGap, "a fresh clone may differ from this copy", tasks...)
+		c.lacks(gitGap, "a fresh clone may differ from this copy")
+		c.Tasks = c.view.WithGitTasks(c.Tasks, tasks)
 	}
 }
 
