@@ -43,6 +43,7 @@ func summarize(ctx context.Context, r *clusterdir.Run, v clusterdir.View, feeds 
 	c.checkExpiry()
 	proofs := shares.Prove(ctx, r, v)
 	c.Tasks = append(c.Tasks, proofs.Tasks()...)
+	c.adviseAuditRestart(proofs.Evidence(proofs.Required).Enough())
 	c.checkRecovery(ctx, proofs)
 	c.compare(ctx)
 	c.checkEarlierKeys(ctx)

@@ -75,3 +75,21 @@ func (c *collector) withoutFaults(n clusterdir.Node, faults clusterdir.Diagnosis
 	}
 	return status
 }
+
+// adviseAuditRestart applies where the agent cannot hand over to a server that opens all audit devices. A restart seals
+// the server, so it is advised only if that can be undone.
+func (c *collector) adviseAuditRestart(hasProvenShares bool) {
+	cluster := c.run.Provider.Cluster()
+	canHandOver := cluster.Size >= 3
+	canUnseal := hasProvenShares || !cluster.NeedsHolders
+	if canHandOver || !canUnseal || c.view.Tear().Exists() {
+		return
+	}
+	for _, n := range c.view.Select(clusterdir.Node.IsActive) {
+		if n.Status.Verdict == nil || len(n.Status.Verdict.UnusedAuditDevices) == 0 || n.Status.Server.RefusesShares {
+			continue
+		}
+		c.ask("An admin must restart the server of "+n.Name+", so that it opens its audit devices. The cluster is UNAVAILABLE until it is unsealed again.",
+			c.run.Dir.Command("node restart", "--node", n.Name, "--risk-quorum"))
+	}
+}

@@ -110,3 +110,33 @@ func TestCauseComesFirstWithoutItsConsequences(t *testing.T) {
 		}
 	}
 }
+
+// sized is a platform whose directory describes another cluster.
+type sized struct {
+	clusterdir.Provider
+	cluster clusterdir.Cluster
+}
+
+func (s sized) Cluster() clusterdir.Cluster { return s.cluster }
+
+func TestRestartForAnAuditDeviceIsAdvisedOnlyIfNeededAndSafe(t *testing.T) {
+	c := healthyCluster(t)
+	c.Nodes[0].Status.Server.State = operator.ServerActive
+	c.Nodes[0].Status.Verdict.UnusedAuditDevices = []string{"syslog/"}
+	for _, test := range []struct {
+		size                              int
+		needsHolders, isProven, isAdvised bool
+	}{
+		{size: 1, isAdvised: true},
+		{size: 1, needsHolders: true, isProven: true, isAdvised: true},
+		{size: 1, needsHolders: true},
+		{size: 3},
+	} {
+		platform := sized{c.site, clusterdir.Cluster{Size: test.size, NeedsHolders: test.needsHolders}}
+		found := &collector{run: &clusterdir.Run{Dir: c.dir, Provider: platform}, view: c.View, Report: &Report{}}
+		found.adviseAuditRestart(test.isProven)
+		if regexp.MustCompile("node restart .* --node a --risk-quorum").MatchString(fmt.Sprint(found.Tasks)) != test.isAdvised {
+			t.Errorf("%+v: the tasks are %v", test, found.Tasks)
+		}
+	}
+}
