@@ -76,11 +76,11 @@ func (c *collector) withoutFaults(n clusterdir.Node, faults clusterdir.Diagnosis
 	return status
 }
 
-// adviseAuditRestart applies where the agent cannot hand over to a server that opens all audit devices. A restart seals
-// the server, so it is advised only if that can be undone.
+// adviseAuditRestart applies to a single server, which cannot hand over to one that opens all audit devices. A restart
+// seals the server, so it is advised only if that can be undone.
 func (c *collector) adviseAuditRestart(hasProvenShares bool) {
 	cluster := c.run.Provider.Cluster()
-	canHandOver := cluster.Size >= 3
+	canHandOver := cluster.Size > 1
 	canUnseal := hasProvenShares || !cluster.NeedsHolders
 	if canHandOver || !canUnseal || c.view.Tear().Exists() {
 		return

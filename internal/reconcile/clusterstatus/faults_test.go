@@ -130,7 +130,7 @@ func TestRestartForAnAuditDeviceIsAdvisedOnlyIfNeededAndSafe(t *testing.T) {
 		{size: 1, isAdvised: true},
 		{size: 1, needsHolders: true, isProven: true, isAdvised: true},
 		{size: 1, needsHolders: true},
-		{size: 3},
+		{size: 2},
 	} {
 		platform := sized{c.site, clusterdir.Cluster{Size: test.size, NeedsHolders: test.needsHolders}}
 		found := &collector{run: &clusterdir.Run{Dir: c.dir, Provider: platform}, view: c.View, Report: &Report{}}
