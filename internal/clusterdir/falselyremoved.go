@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/operate/readiness"
 )
@@ -18,10 +17,7 @@ var falseRemoval = readiness.Cause{
 // IsFalselyRemoved reports whether a member has wrongly taken itself for removed, and so will never accept a key share again. It
 // may serve until its next start.
 func (v View) IsFalselyRemoved(n Node) bool {
-	if !n.Answers() || !n.Status.Server.RefusesShares {
-		return false
-	}
-	return slices.ContainsFunc(v.Members(), func(m operator.Member) bool { return m.NodeID == n.Status.NodeID })
+	return n.Answers() && n.Status.Server.RefusesShares && n.isAmong(v.Members())
 }
 
 // FalseRemovalError says what to do about a node for which [View.IsFalselyRemoved] is true.

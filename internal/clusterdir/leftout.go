@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/cluster/leftout"
 )
@@ -31,8 +30,7 @@ func (v View) servesWithout(n Node) bool {
 	if !n.AwaitsHolders() || n.Status.Members == nil || v.Members() == nil {
 		return false
 	}
-	isNode := func(m operator.Member) bool { return m.NodeID == n.Status.NodeID }
-	return slices.ContainsFunc(n.Status.Members.List, isNode) && !slices.ContainsFunc(v.Members(), isNode)
+	return n.isAmong(n.Status.Members.List) && !n.isAmong(v.Members())
 }
 
 // LeftOut is the error for such a machine.

@@ -83,10 +83,7 @@ func (v View) Tasks(dir Directory) []Task {
 // WithGitTasks adds the tasks that publish the directory to others. They come first while a new machine waits for the key
 // holders, whose copies may not describe it yet.
 func (v View) WithGitTasks(others, git []Task) []Task {
-	isNewAndSealed := func(n Node) bool {
-		isNode := func(m operator.Member) bool { return m.NodeID == n.Status.NodeID }
-		return n.AwaitsHolders() && !slices.ContainsFunc(v.Members(), isNode)
-	}
+	isNewAndSealed := func(n Node) bool { return n.AwaitsHolders() && !n.isAmong(v.Members()) }
 	if v.Serves() && slices.ContainsFunc(v.Nodes, isNewAndSealed) {
 		return slices.Concat(git, others)
 	}

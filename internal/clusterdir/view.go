@@ -150,6 +150,11 @@ func (v View) Members() []operator.Member {
 	return nil
 }
 
+// isAmong reports whether a list of members contains the node, which must answer.
+func (n Node) isAmong(members []operator.Member) bool {
+	return slices.ContainsFunc(members, func(m operator.Member) bool { return m.NodeID == n.Status.NodeID })
+}
+
 // Names returns the names of nodes.
 func Names(nodes []Node) []string {
 	var names []string
