@@ -3,6 +3,7 @@
 package main
 
 import (
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/image/lock"
 	"github.com/strongroom/strongroom/internal/image/secureboot"
 	"github.com/strongroom/strongroom/internal/image/secureboot/secureboottest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 // TestOnePackageMore bakes an image with one package more: the lock and the image differ in that one and what it depends on, and
@@ -34,7 +36,7 @@ func TestOnePackageMore(t *testing.T) {
 	}
 	spec := signed()
 	spec.Formats, spec.Netboot.DataDisk = []string{image.FormatRaw, image.FormatQCOW2, image.FormatNetboot}, "id:virtio-data"
-	one := imagetest.Bake(t, spec)
+	one := bakeWithCurrentPackages(t, spec)
 	pem := filepath.Join(t.TempDir(), "db.pem")
 	if err := os.WriteFile(pem, secureboottest.CertificatePEM(certificate), 0o644); err != nil {
 		t.Fatal(err)
@@ -43,7 +45,7 @@ func TestOnePackageMore(t *testing.T) {
 	t.Run("consumers", func(t *testing.T) { requireAgreement(t, filepath.Join(one.Dir, "disk.raw"), pem) })
 	spec = signed()
 	spec.Packages = []string{"tcpdump"}
-	other := imagetest.Bake(t, spec)
+	other := bakeWithCurrentPackages(t, spec)
 	t.Run("diff", func(t *testing.T) { requireOnlyTcpdump(t, one, other) })
 
 	read := func(r image.Result) lock.File {
@@ -77,4 +79,13 @@ func TestOnePackageMore(t *testing.T) {
 	if one.RootHash == other.RootHash || one.Kernel != other.Kernel || one.Overlay != other.Overlay {
 		t.Error("another root hash, and nothing else, was to be expected")
 	}
+}
+
+// bakeWithCurrentPackages asks the archive. The cached answers for two lists of packages can be a day apart.
+func bakeWithCurrentPackages(t *testing.T, spec image.Spec) image.Result {
+	t.Helper()
+	current := must.Get(image.Resolve(t.Context(), spec, slog.New(slog.DiscardHandler)))
+	spec.LockFile = filepath.Join(t.TempDir(), lock.Name)
+	must.NoError(t, current.Write(spec.LockFile))
+	return imagetest.Bake(t, spec)
 }
