@@ -79,13 +79,22 @@ func TestRestoreEmptiesTheGroupAndNeverBootstraps(t *testing.T) {
 	s.silence()
 	s.run.Options = clusterdir.Options{Restore: "archive", Replace: []string{"a1"}, Timeout: time.Minute}
 	must.NoError(t, s.do())
-	if got := s.read(variablesFile); s.machines() != "" || !strings.Contains(got, `"bootstrap":false,"image":"","restore":true`) {
-		t.Errorf("the machines are %q, and the variables %s", s.machines(), got)
+	if got := s.machines(); got != "" {
+		t.Errorf("the machines are %q", got)
 	}
+	requireVariables(t, s, `"bootstrap":false`, `"image":""`, `"restore":true`)
 	s.start("a2")
 	s.run.Options = clusterdir.Options{}
 	must.NoError(t, s.do())
-	if got := s.read(variablesFile); !strings.Contains(got, `"bootstrap":false,"image":"","restore":false`) {
-		t.Errorf("after the restore, the variables are %s", got)
+	requireVariables(t, s, `"bootstrap":false`, `"image":""`, `"restore":false`)
+}
+
+func requireVariables(t *testing.T, s *scene, wanted ...string) {
+	t.Helper()
+	got := s.read(variablesFile)
+	for _, want := range wanted {
+		if !strings.Contains(got, want) {
+			t.Errorf("the variables lack %s: %s", want, got)
+		}
 	}
 }
