@@ -36,7 +36,7 @@ var phases = []struct {
 	{(*planner).updateBeforeAdding, changing},                 // The members' firewalls may have to admit the new machines.
 	{(*planner).backUpAndReplaceBroken, changing | reviving},  // The wait for a second broken machine would not end.
 	{(*planner).addMachines, changing | reviving | restoring}, // A restore first destroys the earlier machines.
-	{(*planner).backUpAndReplaceWorking, changing | reviving}, // It goes only when all other machines are members.
+	{(*planner).backUpAndReplaceWorking, changing | reviving}, // A working member goes only when all others have joined.
 	{(*planner).restoreBackup, restoring},
 	{(*planner).backUpBeforeWaiting, changing}, // The wait for a dead machine does not end.
 	{(*planner).awaitRevival, reviving},

@@ -1,4 +1,4 @@
-// Package all lists the platforms that nodes can run on.
+// Package all lists the clouds and hypervisors that a node can get its configuration from.
 package all
 
 import (
@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cloud/vmware"
 )
 
-// Providers returns every platform. A new one is one more line here.
+// Providers returns all of them. A new one is one more line here.
 func Providers() cloud.Providers {
 	return cloud.Providers{
 		aws.Provider(),
