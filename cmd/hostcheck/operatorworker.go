@@ -9,12 +9,13 @@ import (
 	"github.com/coreos/go-systemd/v22/activation"
 	"github.com/spf13/cobra"
 
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/operator/worker"
 )
 
 // workerCommand is the hidden command "operator-NAME", which hostcheck-operator-NAME@.service runs for one connection.
 func workerCommand(name string, handlers func(context.Context, *slog.Logger) worker.Handlers) *cobra.Command {
-	unit := "hostcheck-operator-" + name
+	unit := operator.Unit(name)
 	return &cobra.Command{
 		Use:    "operator-" + name,
 		Short:  "Execute one request of the operator's API (" + unit + "@.service)",

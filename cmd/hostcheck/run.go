@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/internal/agent/attest"
 	"github.com/strongroom/strongroom/internal/agent/logs"
+	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/agent/telemetry"
 	"github.com/strongroom/strongroom/internal/agent/watch"
 	"github.com/strongroom/strongroom/internal/catalogue/check"
@@ -82,6 +83,8 @@ func runAgent(ctx context.Context) error {
 	if own.serverDigest {
 		go hashAhead(options.Digests, own.server.Binary)
 	}
+	// The agent changes its own status line, and a client that polls starts a worker for each request.
+	ignored := append(watch.Ignored{ownUnit}, operator.ReadingUnits()...)
 	units := &agent.Systemd{}
 	exporter := telemetry.NewExporter(telemetry.Build{Version: programVersion, Revision: revision()})
 	exporter.ExportShares(keyshares.Kept("/").List)
@@ -104,7 +107,7 @@ func runAgent(ctx context.Context) error {
 			}
 			return d, err
 		},
-		Watch:         func(ctx context.Context, l watch.Listener) { watch.Run(ctx, ownUnit, paths, l, log) },
+		Watch:         func(ctx context.Context, l watch.Listener) { watch.Run(ctx, ignored, paths, l, log) },
 		Root:          "/",
 		Tear:          own.readTear,
 		Member:        member,

@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"maps"
 	"slices"
 	"time"
 )
@@ -161,6 +162,24 @@ func Find(name string) (Operation, error) {
 			"this node has no operation %.40q", name)
 	}
 	return all[i], nil
+}
+
+// Unit is the name of a worker's units, without their suffix.
+func Unit(worker string) string { return "hostcheck-operator-" + worker }
+
+// ReadingUnits returns the templates of the workers that change nothing in any of their operations.
+func ReadingUnits() []string {
+	changes := map[string]bool{}
+	for _, o := range Operations() {
+		changes[o.Worker] = changes[o.Worker] || o.Effect != Reads
+	}
+	var units []string
+	for _, worker := range slices.Sorted(maps.Keys(changes)) {
+		if !changes[worker] {
+			units = append(units, Unit(worker)+"@.service")
+		}
+	}
+	return units
 }
 
 // Path is the path of the URL that requests of an operation are posted to.

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -95,6 +96,13 @@ func BenchmarkParseRequest(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+func TestWorkerWithOneChangingOperationIsNoReadingUnit(t *testing.T) {
+	units := operator.ReadingUnits()
+	if !slices.Contains(units, "hostcheck-operator-status@.service") || slices.Contains(units, "hostcheck-operator-archive@.service") {
+		t.Errorf("the reading units are %v", units)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,9 +24,21 @@ const (
 	reloading = "org.freedesktop.systemd1.Manager.Reloading"
 )
 
+// Ignored are the names of units whose changes say nothing about the host. A template stands for all its instances.
+type Ignored []string
+
+func (i Ignored) includes(unit bus.ObjectPath) bool {
+	return slices.ContainsFunc(i, func(name string) bool {
+		if stem, isTemplate := strings.CutSuffix(name, "@.service"); isTemplate {
+			return strings.HasPrefix(string(unit), unitPaths+dbus.PathBusEscape(stem+"@"))
+		}
+		return string(unit) == unitPaths+dbus.PathBusEscape(name)
+	})
+}
+
 // units reports changes of units over systemd's private socket, which only root can open: the image has no D-Bus broker. It ignores units that
-// are loaded or unloaded, which merely querying them causes, and the unit own, whose status line this process changes itself.
-func units(socket, own string) source {
+// are loaded or unloaded, which merely querying them causes.
+func units(socket string, ignored Ignored) source {
 	return func(ctx context.Context, ready, changed func()) error {
 		// Cancelling the context closes the connection, which ends the loop below.
 		ctx, cancel := context.WithCancel(ctx)
@@ -47,11 +60,10 @@ func units(socket, own string) source {
 			return errors.New("timed out waiting for systemd")
 		}
 		ready()
-		mine := bus.ObjectPath(unitPaths + dbus.PathBusEscape(own))
 		known := states{}
 		for signal := range signals {
 			switch {
-			case signal.Name == changes && strings.HasPrefix(string(signal.Path), unitPaths) && signal.Path != mine:
+			case signal.Name == changes && strings.HasPrefix(string(signal.Path), unitPaths) && !ignored.includes(signal.Path):
 				if known.isNews(signal) {
 					changed()
 				}

@@ -40,15 +40,14 @@ type Listener struct {
 // source receives notifications until the context ends or it fails. It calls ready when it is set up.
 type source func(ctx context.Context, ready, changed func()) error
 
-// Run receives notifications until the context ends. It opens the sources concurrently. Changes of the unit own, that of this process, are
-// ignored. files may be empty at first.
-func Run(ctx context.Context, own string, files *Paths, l Listener, log *slog.Logger) {
+// Run receives notifications until the context ends. It opens the sources concurrently. files may be empty at first.
+func Run(ctx context.Context, ignored Ignored, files *Paths, l Listener, log *slog.Logger) {
 	sources := map[Source]source{
 		Mounts:   table("/proc/1/mountinfo"),
 		Swaps:    table("/proc/swaps"),
 		Nftables: nftables,
 		Routes:   routes,
-		Systemd:  units(host.SystemdSocket, own),
+		Systemd:  units(host.SystemdSocket, ignored),
 		Files: func(ctx context.Context, ready, _ func()) error {
 			return files.listen(ctx, ready, l.Changed)
 		},

@@ -275,7 +275,7 @@ func listenToSetting(t *testing.T) {
 func TestUnits(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "private")
 	systemd := hosttest.ServeSystemd(t, socket, nil)
-	said := hears(t, units(socket, "hostcheck.service"))
+	said := hears(t, units(socket, Ignored{"hostcheck.service"}))
 	changed := []any{"org.freedesktop.systemd1.Unit", map[string]bus.Variant{"ActiveState": bus.MakeVariant("failed")}, []string{}}
 	// What is no change comes first: whoever takes it for one hears twice.
 	systemd.Send("/org/freedesktop/systemd1/unit/hostcheck_2eservice", changes, changed...)
@@ -291,10 +291,22 @@ func TestUnits(t *testing.T) {
 	expect(t, said, some)
 }
 
+func TestInstancesOfAnIgnoredTemplateAreNoChange(t *testing.T) {
+	socket := filepath.Join(t.TempDir(), "private")
+	systemd := hosttest.ServeSystemd(t, socket, nil)
+	said := hears(t, units(socket, Ignored{"status@.service"}))
+	for _, unit := range []string{"status_400_2d17_2eservice", "status_401_2d18_2eservice", "status_2esocket"} {
+		systemd.Send(bus.ObjectPath(unitPaths+unit), changes, "org.freedesktop.systemd1.Unit",
+			map[string]bus.Variant{"ActiveState": bus.MakeVariant("inactive")}, []string{})
+	}
+	expect(t, said, some)
+	expectSilence(t, said)
+}
+
 func TestRepeatedStateOfAUnitIsNoChange(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "private")
 	systemd := hosttest.ServeSystemd(t, socket, nil)
-	said := hears(t, units(socket, "hostcheck.service"))
+	said := hears(t, units(socket, Ignored{"hostcheck.service"}))
 	for _, state := range []string{"active", "active", "failed", "failed", "active"} {
 		systemd.Send(unitPaths+"var_2emount", changes, "org.freedesktop.systemd1.Unit",
 			map[string]bus.Variant{"ActiveState": bus.MakeVariant(state)}, []string{})
@@ -309,14 +321,14 @@ func TestUnitsOfBusySystemd(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "private")
 	systemd := hosttest.ServeSystemd(t, socket, nil)
 	systemd.Busy.Store(true)
-	hears(t, units(socket, "hostcheck.service"))
+	hears(t, units(socket, Ignored{"hostcheck.service"}))
 }
 
 func TestUnitsWithoutSystemd(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "private")
 	systemd := hosttest.ServeSystemd(t, socket, nil)
 	ended := make(chan error, 1)
-	go func() { ended <- units(socket, "hostcheck.service")(t.Context(), func() {}, func() {}) }()
+	go func() { ended <- units(socket, Ignored{"hostcheck.service"})(t.Context(), func() {}, func() {}) }()
 	systemd.Send("/org/freedesktop/systemd1", reloading, true)
 	systemd.HangUp()
 	select {
@@ -335,10 +347,10 @@ func TestUnitsWithoutSystemd(t *testing.T) {
 	}
 	defer listener.Close()
 	began := time.Now()
-	if err := units(mute, "x.service")(t.Context(), func() {}, func() {}); err == nil || time.Since(began) > 2*connectTimeout {
+	if err := units(mute, nil)(t.Context(), func() {}, func() {}); err == nil || time.Since(began) > 2*connectTimeout {
 		t.Errorf("after %s: %v", time.Since(began), err)
 	}
-	if err := units(filepath.Join(t.TempDir(), "none"), "x.service")(t.Context(), func() {}, func() {}); err == nil {
+	if err := units(filepath.Join(t.TempDir(), "none"), nil)(t.Context(), func() {}, func() {}); err == nil {
 		t.Error("no reason")
 	}
 }
