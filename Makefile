@@ -29,6 +29,10 @@ export CHECKPOINT_DISABLE  := 1
 export STRONGROOM_CACHE    := $(CACHE)
 PLUGIN_SOURCE              := github.com/strongroom/strongroom
 
+# Where tools/qemu puts a QEMU that emulates faster than the system's.
+QEMU        := $(CACHE)/tools/qemu
+export PATH := $(QEMU)/bin:$(PATH)
+
 # The same for programs, tests and linters, so that each package is compiled once for all of them.
 export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath $(filter-out -trimpath,$(GOFLAGS))
@@ -50,10 +54,12 @@ help: ## list the targets
 .PHONY: deps
 deps: ## install the Debian packages that are missing (as root), or name the command that does
 	@tools/deps
+	@tools/qemu '$(QEMU)'
 
 .PHONY: image-deps
 image-deps: ## the same for `make image` alone
 	@tools/deps image
+	@tools/qemu '$(QEMU)'
 
 .PHONY: build
 build: ## build bin/imagebuild, bin/hostcheck and bin/packer-plugin-strongroom

@@ -10,7 +10,7 @@ import (
 )
 
 // processorArguments chooses hardware virtualisation where it works, emulation elsewhere.
-func processorArguments(architecture string, emulated bool, cpus int) []string {
+func processorArguments(architecture string, emulated bool, cpus int, qemu version) []string {
 	if !emulated {
 		return []string{"-accel", "kvm", "-cpu", "host", "-smp", strconv.Itoa(cpus)}
 	}
@@ -18,11 +18,21 @@ func processorArguments(architecture string, emulated bool, cpus int) []string {
 		// pauth-impdef: computing pointer authentication as the architecture defines it takes half of the emulated processor's time.
 		return []string{"-accel", "tcg", "-cpu", "max,pauth-impdef=on", "-smp", strconv.Itoa(cpus)}
 	}
+	return []string{"-accel", "tcg", "-cpu", emulatedX86(qemu), "-smp", strconv.Itoa(cpus)}
+}
+
+func emulatedX86(qemu version) string {
 	// -cx16: Linux 6.12 with cmpxchg16b oopses in the page allocator when QEMU 7.2 emulates
 	// it; without the flag the kernel takes the path that does not need it.
 	// -erms: the kernel clears and copies pages by `rep stosb` where it is fast. QEMU emulates that byte by byte.
 	// family and model are the defaults of QEMU 7.2. With the defaults of QEMU 10.0, Linux reports a flaw of the processor.
-	return []string{"-accel", "tcg", "-cpu", "max,-cx16,-erms,family=15,model=107", "-smp", strconv.Itoa(cpus)}
+	// -la57: a fifth level of page tables is one more step in each translation of an address.
+	model := "max,-cx16,-erms,-la57,family=15,model=107"
+	if qemu.isAtLeast(8, 1) {
+		// With these, memset and memcpy use `rep stosb` and `rep movsb` too. Earlier releases do not know all the names.
+		model += ",-fsrm,-fsrs,-fsrc,-fzrm"
+	}
+	return model
 }
 
 // Emulated reports whether QEMU emulates the processor of a machine, because it is not the host's own or KVM is missing. Seconds then become minutes.

@@ -136,7 +136,8 @@ func (m *Machine) arguments(p platform) ([]string, error) {
 	if m.config.TPM != nil {
 		arguments = append(arguments, tpmArguments()...)
 	}
-	arguments = append(arguments, processorArguments(m.config.Architecture, Emulated(m.config.Architecture) || m.config.InstructionClock, m.config.Processors())...)
+	emulated := Emulated(m.config.Architecture) || m.config.InstructionClock
+	arguments = append(arguments, processorArguments(m.config.Architecture, emulated, m.config.Processors(), p.version())...)
 	if m.config.InstructionClock {
 		arguments = append(arguments, "-icount", "shift=0")
 	}

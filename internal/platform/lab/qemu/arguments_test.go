@@ -53,14 +53,14 @@ func TestAccelerator(t *testing.T) {
 			t.Errorf("%s: %v", name, got)
 		}
 	}
-	emulated := strings.Join(processorArguments(AMD64, true, 4), " ")
+	emulated := strings.Join(processorArguments(AMD64, true, 4, version{}), " ")
 	if !strings.Contains(emulated, "max,-cx16,-erms") || !strings.HasSuffix(emulated, "-smp 4") {
 		t.Errorf("emulation with %q: Linux 6.12 does not always survive it", emulated)
 	}
 	if foreign := map[string]string{AMD64: ARM64, ARM64: AMD64}[runtime.GOARCH]; !Emulated(foreign) {
 		t.Errorf("%s is not emulated: KVM runs only the host's own architecture", foreign)
 	}
-	if native := strings.Join(processorArguments(runtime.GOARCH, false, 4), " "); !strings.HasSuffix(native, "-smp 4") {
+	if native := strings.Join(processorArguments(runtime.GOARCH, false, 4, version{}), " "); !strings.HasSuffix(native, "-smp 4") {
 		t.Errorf("virtualisation with %q, want the configured processors", native)
 	}
 }

@@ -1,11 +1,6 @@
 package qemu
 
-import (
-	"fmt"
-	"os/exec"
-	"runtime"
-	"slices"
-)
+import "runtime"
 
 // Processors returns how many processors the machine of a configuration gets, which under emulation may be fewer than it requests.
 func (c Config) Processors() int {
@@ -16,8 +11,7 @@ func (c Config) Processors() int {
 	case !Emulated(c.Architecture) || c.Architecture == ARM64:
 		return c.CPUs
 	}
-	version, _ := exec.Command(platforms[AMD64].program, "--version").Output() // Start reports a missing QEMU
-	return emulatedProcessors(string(version), c.CPUs, c.share(runtime.NumCPU()))
+	return emulatedProcessors(platforms[AMD64].version(), c.CPUs, c.share(runtime.NumCPU()))
 }
 
 // share returns how many of the host's processors a machine may keep busy.
@@ -33,9 +27,8 @@ func (c Config) share(ofHost int) int {
 //
 // Linux patches its own code behind a breakpoint while other processors run it. Before 8.1 (commit deba78709a), QEMU lets them run into a
 // breakpoint that has been taken away: "Oops: int3". Such a panic would make the proof of a good image fail, and a test of a corrupt one pass.
-func emulatedProcessors(version string, requested, ofHost int) int {
-	var major, minor int
-	if _, err := fmt.Sscanf(version, "QEMU emulator version %d.%d", &major, &minor); err != nil || slices.Compare([]int{major, minor}, []int{8, 1}) < 0 {
+func emulatedProcessors(qemu version, requested, ofHost int) int {
+	if !qemu.isAtLeast(8, 1) {
 		return 1
 	}
 	return min(requested, ofHost)

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"testing"
 )
 
@@ -20,8 +21,16 @@ func TestEmulatedProcessors(t *testing.T) {
 		{"something else\n", 2, 8, 1},
 		{"", 2, 8, 1},
 	} {
-		if got := emulatedProcessors(c.version, c.requested, c.ofHost); got != c.want {
+		if got := emulatedProcessors(parseVersion(c.version), c.requested, c.ofHost); got != c.want {
 			t.Errorf("%q, %d of %d processors: got %d, want %d", c.version, c.requested, c.ofHost, got, c.want)
+		}
+	}
+}
+
+func TestOnlyAQEMUThatKnowsFastStringsIsToldToHideThem(t *testing.T) {
+	for qemu, want := range map[version]bool{{}: false, {7, 2}: false, {10, 0}: true} {
+		if model := emulatedX86(qemu); strings.Contains(model, "-fsrs") != want {
+			t.Errorf("QEMU %v gets the processor %s", qemu, model)
 		}
 	}
 }
