@@ -296,7 +296,7 @@ func TestInstancesOfAnIgnoredTemplateAreNoChange(t *testing.T) {
 	systemd := hosttest.ServeSystemd(t, socket, nil)
 	said := hears(t, units(socket, Ignored{"status@.service"}))
 	for _, unit := range []string{"status_400_2d17_2eservice", "status_401_2d18_2eservice", "status_2esocket"} {
-		systemd.Send(bus.ObjectPath(unitPaths+unit), changes, "org.freedesktop.systemd1.Unit",
+		systemd.Send(unitPaths+unit, changes, "org.freedesktop.systemd1.Unit",
 			map[string]bus.Variant{"ActiveState": bus.MakeVariant("inactive")}, []string{})
 	}
 	expect(t, said, some)
