@@ -28,12 +28,14 @@ func (p *driver) admitAll(ctx context.Context, left []inventory.Machine) error {
 	defer signings.group.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	var a arrivals
 	var nextLook time.Time
 	progressed := time.Now()
 	for range wait.Every(pace).Attempts(ctx) {
 		signings.collect()
 		began := time.Now()
 		if began.Before(nextLook) || len(signings.running) == len(left) {
+			p.show(a) // The consoles have advanced.
 			continue
 		}
 		v, err := p.live.Observe(ctx)
@@ -42,11 +44,11 @@ func (p *driver) admitAll(ctx context.Context, left []inventory.Machine) error {
 		}
 		rest := min(nodeclient.RestAfter(time.Since(began)), clusterdir.RestWhileBooting)
 		nextLook = time.Now().Add(rest)
-		a, err := p.examineAll(ctx, v, left, signings)
+		a, err = p.examineAll(ctx, v, left, signings)
 		if err != nil {
 			return err
 		}
-		p.showReasons(v, a.waiting, a.reasons)
+		p.show(a)
 		if len(a.waiting) < len(left) {
 			progressed = time.Now()
 		}
@@ -70,21 +72,25 @@ type arrivals struct {
 	waiting  []inventory.Machine
 	unsigned []inventory.Machine // those of them whose signing can begin
 	reasons  map[string]string   // by name
+	booting  map[string]bool     // by name: the console says more than the reason
 }
 
 func (p *driver) examineAll(ctx context.Context, v clusterdir.View, machines []inventory.Machine, s *signings) (arrivals, error) {
-	a := arrivals{reasons: map[string]string{}}
+	a := arrivals{reasons: map[string]string{}, booting: map[string]bool{}}
 	for _, m := range machines {
 		if s.running[m.Name] != nil {
 			a.waiting = append(a.waiting, m)
 			a.reasons[m.Name] = s.reason(m.Name)
+			a.booting[m.Name] = !s.hasFailed(m.Name)
 			continue
 		}
 		reason, err := p.examineNew(ctx, v, m)
 		if err != nil {
 			return a, err
 		}
+		a.booting[m.Name] = !v.NodeAt(m.Address).Answers()
 		if reason == getsCertificate {
+			a.booting[m.Name] = !s.hasFailed(m.Name)
 			a.unsigned = append(a.unsigned, m)
 			reason = s.reason(m.Name)
 		}
@@ -96,18 +102,22 @@ func (p *driver) examineAll(ctx context.Context, v clusterdir.View, machines []i
 	return a, nil
 }
 
-func (p *driver) showReasons(v clusterdir.View, waiting []inventory.Machine, reasons map[string]string) {
+func (p *driver) show(a arrivals) {
 	var states []progress.State
-	for _, m := range waiting {
-		states = append(states, progress.State{Reason: m.Name + ": " + reasons[m.Name], Detail: p.bootProgress(v, m)})
+	for _, m := range a.waiting {
+		state := progress.State{Reason: m.Name + ": " + a.reasons[m.Name]}
+		if a.booting[m.Name] {
+			state.Detail = p.bootProgress(m)
+		}
+		states = append(states, state)
 	}
 	p.run.Progress.Show(states...)
 }
 
-// bootProgress quotes the console of a machine whose node does not answer, if the hypervisor can read it.
-func (p *driver) bootProgress(v clusterdir.View, m inventory.Machine) string {
+// bootProgress quotes the console of a machine, if the hypervisor can read it.
+func (p *driver) bootProgress(m inventory.Machine) string {
 	reader, canRead := p.hypervisor.(ConsoleReader)
-	if !canRead || v.NodeAt(m.Address).Answers() {
+	if !canRead {
 		return ""
 	}
 	line := reader.LastConsoleLine(p.known[m.Address].Machine)

@@ -104,6 +104,22 @@ func TestWaitForAMachineQuotesItsConsole(t *testing.T) {
 	})
 }
 
+func TestConsoleIsQuotedWhileANodeStartsWithItsCertificate(t *testing.T) {
+	withModel(t, func(t *testing.T, m *model) {
+		m.automatic = true
+		m.startTime = 45 * time.Second
+		steps := platformtest.Actions(m.plan(clusterdir.Options{}))
+		must.NoError(t, steps[0].Do(t.Context()))
+		stop := m.display.Start()
+		err := steps[1].Do(t.Context())
+		stop()
+		must.NoError(t, err)
+		if printed := m.printed.String(); !strings.Contains(printed, "prod-1 is booting: Mounting /var\n") {
+			t.Error(printed)
+		}
+	})
+}
+
 func TestLateNodeIsSignedWhileTheOthersStart(t *testing.T) {
 	withModel(t, func(t *testing.T, m *model) {
 		m.automatic = true

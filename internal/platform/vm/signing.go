@@ -31,6 +31,8 @@ func (s *signings) collect() {
 	}
 }
 
+func (s *signings) hasFailed(name string) bool { return s.failures[name] != nil }
+
 // reason returns what a node without a certificate waits for. A failure may pass, because the node is still starting.
 func (s *signings) reason(name string) string {
 	if err := s.failures[name]; err != nil {
