@@ -48,37 +48,45 @@ const askTimeout = 8 * time.Second
 
 // Handle is the handler of the operation.
 func (r Reader) Handle(ctx context.Context, call *worker.Call, _ struct{}) (operator.NodeStatus, error) {
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
-	defer cancel()
 	s := operator.NodeStatus{Node: call.Node, Time: time.Now().UTC(), Notices: node.Notices(r.Root)}
 	s.Image.Hostcheck = r.Version
 	s.MACs = r.macs()
-	// Each part sets other fields.
-	parts := []struct {
-		name string
-		read func(context.Context, *operator.NodeStatus) error
-	}{
-		{"node.hcl", r.configuration}, {"gate", r.gate}, {operator.AgentPart, r.agent}, {"units", r.units},
-		{"server", r.server}, {"certificate", r.certificate}, {"disks", r.disks}, {"slots", r.slots},
-		{"recoveries", r.recoveries},
-	}
-	problems := make([]string, len(parts))
-	var wg sync.WaitGroup
-	for i, part := range parts {
-		wg.Go(func() {
-			if err := part.read(ctx, &s); err != nil {
-				problems[i] = part.name + ": " + operator.ErrorOf(err).Message
-			}
-		})
-	}
-	wg.Wait()
-	s.Problems = slices.DeleteFunc(problems, func(p string) bool { return p == "" })
+	// The files come first. On a slow processor, parsing them would use up the time in which the others must answer.
+	s.Problems = readParts(ctx, &s, []part{
+		{"node.hcl", r.configuration}, {"gate", r.gate}, {"certificate", r.certificate}, {"disks", r.disks},
+		{"slots", r.slots}, {"recoveries", r.recoveries},
+	})
+	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	unanswered := readParts(ctx, &s, []part{{operator.AgentPart, r.agent}, {"units", r.units}, {"server", r.server}})
+	s.Problems = append(s.Problems, unanswered...)
 	s.SelfUnseal = unsealstate.Of(r.Root)
 	r.completeMembers(&s)
 	if s.Server.State != operator.ServerActive { // The server has forgotten them.
 		s.Shares.Ceremonies = nil
 	}
 	return s, nil
+}
+
+// part sets other fields of the status than all other parts.
+type part struct {
+	name string
+	read func(context.Context, *operator.NodeStatus) error
+}
+
+// readParts reads all parts at once, and returns their problems.
+func readParts(ctx context.Context, s *operator.NodeStatus, parts []part) []string {
+	problems := make([]string, len(parts))
+	var wg sync.WaitGroup
+	for i, p := range parts {
+		wg.Go(func() {
+			if err := p.read(ctx, s); err != nil {
+				problems[i] = p.name + ": " + operator.ErrorOf(err).Message
+			}
+		})
+	}
+	wg.Wait()
+	return slices.DeleteFunc(problems, func(p string) bool { return p == "" })
 }
 
 func (r Reader) path(name string) string { return filepath.Join(r.Root, name) }
