@@ -422,25 +422,29 @@ func TestBootWithFlippedByte(t *testing.T) {
 		t.Fatalf("no root partition among %+v", manifest.Partitions)
 	}
 	node := start(t, qemu.Config{Disk: disk, UUID: qemu.NewUUID()})
+	requireRefusal(t, node, verityRefuses)
+	// A panic resets the machine, and the lab does not start it again.
 	ctx, cancel := context.WithTimeout(t.Context(), refusalTimeout)
 	defer cancel()
-	for {
-		if _, _, err := node.Get(ctx, imagelab.PortTelemetry, "/livez"); err == nil {
-			t.Fatal("the node came up on a root that is not what was baked")
-		}
-		select {
-		case <-ctx.Done():
-			t.Fatal(node.WithConsole(fmt.Errorf("the node neither came up nor refused within %s", refusalTimeout)))
-		case <-node.Done():
-			// A panic resets the machine, and the lab does not start it again.
-			if shutdown, err := node.Wait(ctx); err != nil || shutdown.Reason == "guest-shutdown" {
-				t.Fatalf("shutdown %+v, error %v; want a reset", shutdown, err)
-			}
-			t.Logf("refused after %.0f s", node.Uptime().Seconds())
-			return
-		case <-time.After(pollInterval):
-		}
+	if shutdown, err := node.Wait(ctx); err != nil || shutdown.Reason == "guest-shutdown" {
+		t.Fatalf("shutdown %+v, error %v; want a reset", shutdown, err)
 	}
+}
+
+// verityRefuses is the kernel's panic at a block that does not match the root hash.
+const verityRefuses = "dm-verity device corrupted"
+
+// requireRefusal waits until the console shows why the boot has ended. Silence would prove nothing, because a healthy
+// boot can take longer than any wait.
+func requireRefusal(t *testing.T, node *imagelab.Node, reason string) {
+	t.Helper()
+	if shown := awaitText(t, node.Machine, "hostcheck-gate.service", reason); shown != reason {
+		t.Fatalf("the boot has reached %s", shown)
+	}
+	if _, _, err := node.Get(t.Context(), imagelab.PortTelemetry, "/livez"); err == nil {
+		t.Fatal("the node has come up")
+	}
+	t.Logf("refused after %.0f s", node.Uptime().Seconds())
 }
 
 // swapDisk is a disk with one swap partition, named "intruder".

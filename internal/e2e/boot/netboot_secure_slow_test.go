@@ -86,7 +86,7 @@ func TestBootNetbootSecureBoot(t *testing.T) {
 			})
 		}
 		node := start(t, qemu.Config{Network: netSegment(t, dir, m, files, change), SecureBoot: firmware, UUID: qemu.NewUUID(), Extra: []*qemu.Disk{emptyData(t)}})
-		requireNoNode(t, node)
+		requireRefusal(t, node, "Could not boot")
 		if !asked.Load() {
 			t.Error("the unsigned program was not downloaded, so the firmware did not reject it")
 		}

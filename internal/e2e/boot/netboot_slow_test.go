@@ -4,7 +4,6 @@ package boot
 
 import (
 	"bytes"
-	"context"
 	"crypto/sha256"
 	"fmt"
 	"io"
@@ -117,14 +116,15 @@ func TestBootNetbootRefuses(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(http.Handler) http.Handler
 		bios   bool
+		reason string
 	}{
-		"one byte of the root":  {instead(nameOf(netboot.Root), flip), true},
-		"another root hash":     {instead(nameOf(netboot.UnifiedKernel), otherHash), false},
-		"another hash for iPXE": {instead("/"+netboot.ScriptName, otherHash), true},
+		"one byte of the root":  {instead(nameOf(netboot.Root), flip), true, verityRefuses},
+		"another root hash":     {instead(nameOf(netboot.UnifiedKernel), otherHash), false, verityRefuses},
+		"another hash for iPXE": {instead("/"+netboot.ScriptName, otherHash), true, verityRefuses},
 		"a signature to be checked": {instead("/"+netboot.ScriptName, func([]byte) []byte {
 			// Debian's iPXE is built without imgverify, so the script fails.
 			return []byte("#!ipxe\nkernel " + nameOf(netboot.Kernel)[1:] + "\nimgverify x x.sig\nboot\n")
-		}), true},
+		}), true, "imgverify: command not found"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -136,29 +136,8 @@ func TestBootNetbootRefuses(t *testing.T) {
 				change = func(h http.Handler) http.Handler { return script(uki(h)) }
 			}
 			node := start(t, qemu.Config{Network: netSegment(t, dir, m, debianIPXE(t), change), BIOS: c.bios, UUID: qemu.NewUUID(), Extra: []*qemu.Disk{emptyData(t)}})
-			requireNoNode(t, node)
+			requireRefusal(t, node, c.reason)
 		})
-	}
-}
-
-// requireNoNode waits as long as a node would take to come up.
-func requireNoNode(t *testing.T, node *imagelab.Node) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), refusalTimeout)
-	defer cancel()
-	for {
-		if _, _, err := node.Get(ctx, imagelab.PortTelemetry, "/livez"); err == nil {
-			t.Fatal("the node came up with modified files")
-		}
-		select {
-		case <-ctx.Done():
-			t.Logf("not up after %s: %s", refusalTimeout, node.LastLine())
-			return
-		case <-node.Done():
-			t.Logf("stopped after %.0f s", node.Uptime().Seconds())
-			return
-		case <-time.After(pollInterval):
-		}
 	}
 }
 
