@@ -195,7 +195,7 @@ func (b *backgroundUnsealer) report(n clusterdir.Node, t *holder.Target) {
 	switch {
 	case b.starts.Owes(t.Status): // The next poll tries again.
 	case t.Err != nil:
-		b.run.SayNoShare(n, t.Err)
+		b.run.SayStillSealed(n, t.Err)
 	case t.Seal.Sealed:
 		missing := holder.Missing(t.Seal.Tally, t.Shares.Roster)
 		b.run.Say(fmt.Sprintf("%s has your share, and needs %s: %s", n.Name, missing, b.run.Dir.Command("unseal")))

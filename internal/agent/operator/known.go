@@ -3,6 +3,8 @@ package operator
 import (
 	"slices"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/cluster/keyshares"
 )
 
 // Nodes send their reasons as text. This file is the only place that interprets it. The texts here are part of the
@@ -13,7 +15,8 @@ var (
 	ErrNoSnapshotBlock = Errorf(Refused, "add one, as docs/guides/backup.md describes", "node.hcl has no snapshot block")
 	ErrNoClusterIssuer = Errorf(Refused, "add it to the tls block, as docs/reference/node-config.md describes",
 		`this node does not make its own key, because its node.hcl has no issuer "cluster"`)
-	ErrJournal = Errorf(Failed, "", "cannot read the journal")
+	ErrJournal     = Errorf(Failed, "", "cannot read the journal")
+	ErrStillSealed = ErrorOf(keyshares.ErrStillSealed)
 )
 
 // Is reports whether a node has answered with the target.

@@ -44,6 +44,9 @@ func Unseal(ctx context.Context, server *vault.Client, share []byte, migrate boo
 // joinTime is how long a joining server may stay sealed after its last share, while it receives the data.
 const joinTime = 45 * time.Second
 
+// ErrStillSealed is the outcome for a new member that takes longer than that. Clients recognize its text.
+var ErrStillSealed = errors.New("the server has accepted enough shares, and is still sealed")
+
 func awaitUnsealed(ctx context.Context, server *vault.Client) (Unsealing, error) {
 	// A server that is slow to replay the log needs its processor for that.
 	for range wait.Backoff(100*time.Millisecond, time.Second, 1.2).For(joinTime).Attempts(ctx) {
@@ -51,7 +54,7 @@ func awaitUnsealed(ctx context.Context, server *vault.Client) (Unsealing, error)
 			return u, nil
 		}
 	}
-	return Unsealing{}, hints.With(errors.New("the server has accepted enough shares, and is still sealed"),
+	return Unsealing{}, hints.With(ErrStillSealed,
 		"a new member first receives the cluster's data; watch imagebuild node status, and check that the members reach its cluster_addr; "+
 			"if it stays sealed, the holders give their shares again")
 }

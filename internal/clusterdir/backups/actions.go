@@ -133,7 +133,7 @@ func (s *restorer) giveShare(ctx context.Context, v clusterdir.View, t target) e
 		return err
 	}
 	if refusal != nil {
-		s.SayNoShare(t.Node, refusal)
+		s.SayStillSealed(t.Node, refusal)
 	}
 	unseal := fmt.Sprintf("%d more of the key holders must unseal %s, with the shares of the archive's time. "+
 		"They will be told that this machine, the node %.8s, is new to them.", seal.Threshold-seal.Progress, t.Name, t.Status.NodeID)
