@@ -1,5 +1,5 @@
-// Package eventlog reads what the firmware has measured about Secure Boot, from its event log in the format of the TCG PC
-// Client Platform Firmware Profile.
+// Package eventlog reads what the firmware has measured about programs and Secure Boot, from its event log in the format
+// of the TCG PC Client Platform Firmware Profile.
 //
 // A register covers only the digests of its events, and their order. Whoever passes the log on can change an event's type
 // and data. So this package recognises an event by its data, and only if that data has the event's digest.
@@ -32,6 +32,36 @@ type event struct {
 	data   []byte // nil if it does not have the digest
 }
 
+// is reports whether the event is the measurement of a text. Some firmware includes the terminating NUL.
+func (e event) is(text string) bool { return e.measures(text) || e.measures(text+"\x00") }
+
+func (e event) measures(data string) bool { return e.digest == sha256.Sum256([]byte(data)) }
+
+// The profile allows both of these separators. Any other one reports an error of the firmware.
+const (
+	separator      = "\x00\x00\x00\x00"
+	otherSeparator = "\xff\xff\xff\xff"
+)
+
+func (e event) isSeparator() bool { return e.measures(separator) || e.measures(otherSeparator) }
+
+func digestsOf(events []event) []Digest {
+	var digests []Digest
+	for _, e := range events {
+		digests = append(digests, e.digest)
+	}
+	return digests
+}
+
+// extendAll returns the value of a register that was reset, and then extended with each digest.
+func extendAll(digests []Digest) Digest {
+	var value Digest
+	for _, digest := range digests {
+		value = sha256.Sum256(append(value[:], digest[:]...))
+	}
+	return value
+}
+
 var (
 	errDamaged  = errors.New("the event log is truncated or damaged")
 	errNoSHA256 = errors.New("the event log contains no SHA-256 digests")
@@ -54,7 +84,6 @@ func replay(log []byte, register uint32, value Digest) ([]event, error) {
 		return nil, errNoSHA256
 	}
 	var events []event
-	var replayed Digest
 	for len(r.rest) > 0 {
 		index := r.uint32()
 		kind := r.uint32()
@@ -64,10 +93,9 @@ func replay(log []byte, register uint32, value Digest) ([]event, error) {
 		}
 		if index == register && kind != typeNoAction {
 			events = append(events, e)
-			replayed = sha256.Sum256(append(replayed[:], e.digest[:]...))
 		}
 	}
-	if replayed != value {
+	if extendAll(digestsOf(events)) != value {
 		return nil, fmt.Errorf("the event log does not match PCR %d", register)
 	}
 	return events, nil

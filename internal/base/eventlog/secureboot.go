@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"crypto/sha512"
 	"crypto/x509"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"slices"
@@ -15,10 +16,12 @@ import (
 
 // SecureBoot is what PCR 7 proves.
 type SecureBoot struct {
-	On bool
+	On              bool
+	NoDMAProtection bool // The firmware has not kept devices from accessing the memory.
 
 	authorities []authority // in the order of their first use
 	unexplained []string    // events that could stand for an authority
+	reference   []Digest    // the other events, as the reference firmware measures them
 }
 
 // authority is an entry of db that has allowed a program to run.
@@ -33,14 +36,13 @@ type authority struct {
 var settings = []string{"SecureBoot", "PK", "KEK", "db", "dbx", "dbt", "dbr", "AuditMode", "DeployedMode"}
 
 const (
-	separator       = "\x00\x00\x00\x00"
 	noDMAProtection = "DMA Protection Disabled"
 	debugMode       = "UEFI Debug Mode"
 )
 
 // ReadSecureBoot replays a log against the value of PCR 7.
 func ReadSecureBoot(log []byte, pcr7 Digest) (SecureBoot, error) {
-	events, err := replay(log, 7, pcr7)
+	events, err := replay(log, pcrSecureBoot, pcr7)
 	if err != nil {
 		return SecureBoot{}, err
 	}
@@ -57,13 +59,18 @@ func ReadSecureBoot(log []byte, pcr7 Digest) (SecureBoot, error) {
 		switch {
 		case isSetting:
 			seen[name] = true
-		case e.is(separator):
+			if !changesNoTrust(name, value) {
+				s.reference = append(s.reference, e.digest)
+			}
+		case e.isSeparator():
 			separated = true
+			s.reference = append(s.reference, sha256.Sum256([]byte(separator)))
 		case e.is(noDMAProtection): // It allows no program to run.
+			s.NoDMAProtection = true
 		case e.is(debugMode):
 			s.unexplained = append(s.unexplained, "the firmware's debug mode")
 		case name == "db":
-			s.authorities = append(s.authorities, authorityOf(value))
+			s.addAuthority(authorityOf(value), e.digest)
 		case name != "":
 			s.unexplained = append(s.unexplained, fmt.Sprintf("the variable %.40q", name))
 		default:
@@ -73,11 +80,32 @@ func ReadSecureBoot(log []byte, pcr7 Digest) (SecureBoot, error) {
 	return s, nil
 }
 
+// changesNoTrust reports whether a setting, which only some firmware measures, leaves the decision to PK, KEK, db and dbx.
+func changesNoTrust(name string, value []byte) bool {
+	switch name {
+	case "dbt", "dbr":
+		return len(value) == 0
+	case "AuditMode":
+		return len(value) == 0 || bytes.Equal(value, []byte{0})
+	}
+	return name == "DeployedMode"
+}
+
+// addAuthority leaves two kinds of events out of the reference: a certificate that is measured again for the next program,
+// and the digest of an option ROM. The owner has put that digest into db, whose content is part of the reference.
+func (s *SecureBoot) addAuthority(a authority, measured Digest) {
+	s.authorities = append(s.authorities, a)
+	isRepeated := len(s.reference) > 0 && s.reference[len(s.reference)-1] == measured
+	if !isRepeated && !a.oneProgram {
+		s.reference = append(s.reference, measured)
+	}
+}
+
 // isOn trusts the first measurement of the variable, since any program can add another. An earlier event with false data
 // could be that first measurement.
 func isOn(events []event) (bool, error) {
 	for i, e := range events {
-		if e.data == nil || e.is(separator) {
+		if e.data == nil || e.isSeparator() {
 			break
 		}
 		if name, _ := e.variable(); name == "SecureBoot" {
@@ -91,8 +119,6 @@ func (e event) turnsOff() bool {
 	name, value := e.variable()
 	return name == "SecureBoot" && !bytes.Equal(value, []byte{1})
 }
-
-func (e event) is(data string) bool { return e.digest == sha256.Sum256([]byte(data)) }
 
 const guidSize = 16
 
@@ -123,6 +149,16 @@ func authorityOf(entry []byte) authority {
 		a.name = fmt.Sprintf("%.100q", cmp.Or(c.Subject.CommonName, c.Subject.String()))
 	}
 	return a
+}
+
+// Authorities identifies whatever may have allowed a program to run, so that two boots can be compared. An entry of db
+// appears as its SHA-256 in hex.
+func (s SecureBoot) Authorities() []string {
+	found := slices.Clone(s.unexplained)
+	for _, a := range s.authorities {
+		found = append(found, hex.EncodeToString(a.digest[:]))
+	}
+	return found
 }
 
 // CheckAuthorities returns an error if a program of somebody else could boot with the same PCR 7. Firmware measures an

@@ -33,7 +33,7 @@ func verdict(log []byte, pcr7 eventlog.Digest, signers ...eventlog.Digest) strin
 func TestAuthoritiesOfHonestLogs(t *testing.T) {
 	boot := func(used ...[]byte) logs.Log { return logs.Boot(true, "", used...) }
 	early := func(e logs.Event) logs.Log { return slices.Insert(boot(own), 5, e) }
-	action := func(text string) logs.Event { return logs.Measure(7, logs.TypeAction, []byte(text)) }
+	action := func(text string) logs.Event { return logs.Action(7, text) }
 	for name, c := range map[string]struct {
 		log  logs.Log
 		want string
@@ -48,6 +48,8 @@ func TestAuthoritiesOfHonestLogs(t *testing.T) {
 		"shim":                        {append(boot(own), logs.Variable(logs.TypeAuthority, "MokListRT", own)), "MokListRT"},
 		"a further setting":           {early(logs.Variable(logs.TypeSetting, "dbt", nil)), "passes"},
 		"no DMA protection":           {early(action("DMA Protection Disabled")), "passes"},
+		"the same with a NUL":         {early(action("DMA Protection Disabled\x00")), "passes"},
+		"the other separator":         {slices.Replace(boot(own), 5, 6, action("\xff\xff\xff\xff")), "passes"},
 		"a debugger":                  {early(action("UEFI Debug Mode")), "debug mode"},
 		"off":                         {logs.Boot(false, ""), "turned off"},
 		"off, and then imitated":      {append(logs.Boot(false, ""), boot(own)...), "turned off"},

@@ -7,6 +7,8 @@ import (
 	"unicode/utf16"
 
 	"github.com/google/uuid"
+
+	"github.com/strongroom/strongroom/internal/base/eventlog"
 )
 
 // Firmware has the Secure Boot settings of a machine, which determine PCR 7. The variables are signature lists, without the four bytes of attributes that
@@ -20,20 +22,16 @@ type Firmware struct {
 	DBX        []byte
 }
 
-// Event data from the TCG PC Client Platform Firmware Profile.
-const (
-	callingBootOption = "Calling EFI Application from Boot Option"
-	separator         = "\x00\x00\x00\x00"
-)
+// separator ends the firmware's settings in PCR 7.
+const separator = "\x00\x00\x00\x00"
 
-// PCR4 returns PCR 4 after firmware has started EFI programs with these Authenticode digests, in order.
+// PCR4 calls [eventlog.PCR4].
 func PCR4(programs ...Digest) PCR {
-	p := extendData(PCR{}, []byte(callingBootOption))
-	p = extendData(p, []byte(separator))
+	var digests []eventlog.Digest
 	for _, program := range programs {
-		p = extend(p, program)
+		digests = append(digests, program)
 	}
-	return p
+	return eventlog.PCR4(digests...)
 }
 
 // Vendor GUIDs of the variables.

@@ -14,6 +14,7 @@ const (
 	TypeNoAction  = 3
 	TypeSeparator = 4
 	TypeSetting   = 0x80000001
+	TypeProgram   = 0x80000003
 	TypeAction    = 0x80000007
 	TypeAuthority = 0x800000e0
 )
@@ -33,6 +34,15 @@ type Log []Event
 func Measure(pcr int, kind uint32, data []byte) Event {
 	return Event{pcr, kind, sha256.Sum256(data), data}
 }
+
+// Action returns the measurement of a text.
+func Action(pcr int, text string) Event { return Measure(pcr, TypeAction, []byte(text)) }
+
+// Separator returns the event with which firmware ends its own part of a register.
+func Separator(pcr int) Event { return Measure(pcr, TypeSeparator, make([]byte, 4)) }
+
+// Program returns the start of an EFI program with an Authenticode digest.
+func Program(digest [32]byte) Event { return Event{4, TypeProgram, digest, []byte("its path")} }
 
 // Variable returns the measurement of a variable into PCR 7.
 func Variable(kind uint32, name string, value []byte) Event {
@@ -56,7 +66,7 @@ func Boot(secure bool, db string, used ...[]byte) Log {
 		Variable(TypeSetting, "KEK", nil),
 		Variable(TypeSetting, "db", []byte(db)),
 		Variable(TypeSetting, "dbx", nil),
-		Measure(7, TypeSeparator, make([]byte, 4)),
+		Separator(7),
 	}
 	for _, entry := range used {
 		log = append(log, Variable(TypeAuthority, "db", append(make([]byte, 16), entry...)))
