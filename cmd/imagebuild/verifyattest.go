@@ -45,7 +45,8 @@ The command checks that:
   - the attestation key is the one you pinned (--ak), or one that your CA certified (--ak-certificate and --ca)
   - the key signed the PCR values, the nonce that you sent, and the digest of the node's report
   - the report passes and names the expected root hash
-  - each PCR has the value in the image's measurements.json, or the value that you set with --pcr
+  - the PCRs and the firmware's event log show the boot that the image's measurements.json expects
+  - each PCR that you set with --pcr has exactly that value
 
 The directory of a cluster supplies the measurements of the images that its nodes may run.
 

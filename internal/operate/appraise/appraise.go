@@ -55,6 +55,8 @@ type Check struct {
 	Want   string `json:"want,omitempty"`
 	Got    string `json:"got,omitempty"`
 	Reason string `json:"reason,omitempty"` // of a failed check
+
+	cause error // of a register that does not match the measurements
 }
 
 // Verify compares an attestation with the expected values. It returns an error if no register value is expected.
@@ -65,7 +67,7 @@ func Verify(d *attest.Document, want Expectation) (*Result, error) {
 	r := &Result{Schema: Schema, Notes: []string{}}
 	signed := r.checkQuote(d, want.Key)
 	r.checkReport(d, want, signed)
-	r.checkPCRs(valuesOf(d), want)
+	r.checkPCRs(d, want)
 	r.readEventLog(d, want.Signers)
 	r.Pass = true
 	for _, c := range r.Checks {

@@ -57,7 +57,6 @@ func NothingAdded(d *attest.Document) bool {
 // CheckImages checks that a verified quote shows one of the images, if any are given. It also accepts one of them behind
 // the boot loader of another or of an earlier one, as after an upgrade in place.
 func CheckImages(d *attest.Document, images, earlier []measure.Statement) error {
-	values := valuesOf(d)
 	candidates := slices.Clone(images)
 	for _, image := range images {
 		if len(image.Kernels) == 0 {
@@ -70,21 +69,23 @@ func CheckImages(d *attest.Document, images, earlier []measure.Statement) error 
 		}
 	}
 	// That register depends on the firmware, so it is compared with the machine's past and not with the image.
-	ofFirmware := map[int]measure.Digest{pcrSecureBoot: values[pcrSecureBoot]}
-	var err error
-	for _, image := range slices.Backward(candidates) {
+	ofFirmware := map[int]measure.Digest{pcrSecureBoot: valuesOf(d)[pcrSecureBoot]}
+	var best Result
+	for i, image := range candidates {
 		var r Result
-		r.checkPCRs(values, Expectation{Measurements: &image, PCRs: ofFirmware})
-		err = r.firstFailure()
-		if err == nil {
-			break
+		r.checkPCRs(d, Expectation{Measurements: &image, PCRs: ofFirmware})
+		if i == 0 || failures(r.Checks) < failures(best.Checks) {
+			best = r
 		}
 	}
-	return err
+	return best.firstFailure()
 }
 
 func (r *Result) firstFailure() error {
 	for _, c := range r.Checks {
+		if c.cause != nil {
+			return fmt.Errorf("%s: unexpected value: %w", c.Name, c.cause)
+		}
 		if !c.Pass {
 			return fmt.Errorf("%s: %s", c.Name, c.Reason)
 		}

@@ -9,7 +9,7 @@ import (
 )
 
 // readEventLog notes the state of Secure Boot and any foreign authority. It is no check: the registers were compared already, and
-// the logs of some firmware cannot be parsed.
+// a register with the expected value needs no log.
 func (r *Result) readEventLog(d *attest.Document, signers []eventlog.Digest) {
 	if len(d.EventLog) == 0 {
 		r.Notes = append(r.Notes, "no event log")
@@ -26,6 +26,9 @@ func (r *Result) readEventLog(d *attest.Document, signers []eventlog.Digest) {
 		}
 	default:
 		r.Notes = append(r.Notes, "Secure Boot is off, according to the event log and PCR 7")
+	}
+	if boot.NoDMAProtection {
+		r.Notes = append(r.Notes, "the firmware has booted without DMA protection")
 	}
 }
 

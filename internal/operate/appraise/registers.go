@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/agent/attest"
+	"github.com/strongroom/strongroom/internal/base/eventlog"
 	"github.com/strongroom/strongroom/internal/image/measure"
 )
 
@@ -18,19 +20,20 @@ const (
 )
 
 // checkPCRs compares the registers with the measured kernel that matches best. All registers must match the same kernel.
-func (r *Result) checkPCRs(got map[int]measure.Digest, want Expectation) {
+func (r *Result) checkPCRs(d *attest.Document, want Expectation) {
+	got := valuesOf(d)
 	var best []Check
 	var kernel, phase string
 	if want.Measurements != nil {
 		for i, k := range want.Measurements.Kernels {
-			checks, at := checkKernel(k, got, want.PCRs)
+			checks, at := checkKernel(k, got, d.EventLog, want.PCRs)
 			if i == 0 || fitsBetter(checks, best) {
 				best, kernel, phase = checks, k.Name, at
 			}
 		}
 	}
 	for _, index := range slices.Sorted(maps.Keys(want.PCRs)) {
-		best = append(best, compare(index, got, []measure.Digest{want.PCRs[index]}))
+		best = append(best, compareExactly(index, got, want.PCRs[index]))
 	}
 	slices.SortFunc(best, func(a, b Check) int { return pcrOf(a) - pcrOf(b) })
 	checked := map[int]bool{}
@@ -53,7 +56,7 @@ func (r *Result) checkPCRs(got map[int]measure.Digest, want Expectation) {
 }
 
 // checkKernel compares the registers that a kernel determines, except those with an expected value of their own.
-func checkKernel(k measure.Kernel, got, named map[int]measure.Digest) (checks []Check, phase string) {
+func checkKernel(k measure.Kernel, got map[int]measure.Digest, log []byte, named map[int]measure.Digest) (checks []Check, phase string) {
 	wants := map[int][]measure.Digest{}
 	for _, value := range []measure.Digest{k.PCR4, k.PCR4Open} { // with and without Secure Boot, which PCR 7 covers
 		if !value.IsZero() {
@@ -77,14 +80,30 @@ func checkKernel(k measure.Kernel, got, named map[int]measure.Digest) (checks []
 	}
 	for index, values := range wants {
 		if _, ok := named[index]; !ok {
-			checks = append(checks, compare(index, got, values))
+			checks = append(checks, compareWithImage(index, got, log, values))
 		}
 	}
 	return checks, phase
 }
 
-// compare checks that a register has one of the expected values.
-func compare(index int, got map[int]measure.Digest, wants []measure.Digest) Check {
+// compareWithImage checks that a register shows a boot that the measurements expect, on whichever firmware.
+func compareWithImage(index int, got map[int]measure.Digest, log []byte, wants []measure.Digest) Check {
+	c := compareExactly(index, got, wants...)
+	value, isQuoted := got[index]
+	if !isQuoted {
+		return c
+	}
+	isExpected := func(d eventlog.Digest) bool { return slices.Contains(wants, d) }
+	c.cause = eventlog.Compare(log, index, value, isExpected)
+	c.Pass = c.cause == nil
+	if !c.Pass {
+		c.Reason = "unexpected value: " + c.cause.Error()
+	}
+	return c
+}
+
+// compareExactly checks that a register has one of the expected values.
+func compareExactly(index int, got map[int]measure.Digest, wants ...measure.Digest) Check {
 	c := Check{Name: fmt.Sprintf("pcr %d", index), Reason: "unexpected value: the machine has booted other software, or in another way"}
 	var texts []string
 	for _, w := range wants {

@@ -149,7 +149,12 @@ func (p Policy) checkImage(d *attest.Document) error {
 	if len(p.Images) == 0 {
 		return hints.With(errors.New("no measurements say which image the machine should run"), hint)
 	}
-	if err := appraise.CheckImages(d, p.Images, p.Earlier); err != nil {
+	err := appraise.CheckImages(d, p.Images, p.Earlier)
+	if errors.Is(err, eventlog.ErrEarlierProgram) {
+		return hints.With(fmt.Errorf("cannot verify which image the machine runs (%w)", err),
+			`boot it straight from the disk, without a menu or another boot loader: see "Programs before the image" in docs/reference/measurements.md`)
+	}
+	if err != nil {
 		return hints.With(fmt.Errorf("the machine runs none of the expected images (%w)", err), hint)
 	}
 	return nil

@@ -2,6 +2,7 @@ package attestation
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -99,6 +100,12 @@ func TestUnexpectedImageIsRefused(t *testing.T) {
 	m.fails(Image, "no measurements", "--attest")
 	m.policy.Images = boot(t, attesttest.Firmware{Image: "newer"}).policy.Images
 	m.fails(Image, "none of the expected images")
+}
+
+func TestMachineIsVettedByItsEventLog(t *testing.T) {
+	boot(t, attesttest.Firmware{}).passes("no endorsement certificate")
+	m := boot(t, attesttest.Firmware{EarlierProgram: "a boot menu"})
+	m.fails(Image, "before the image", fmt.Sprintf("%x", sha256.Sum256([]byte("a boot menu"))), "straight from the disk")
 }
 
 func TestLoaderOfAnEarlierImageIsAccepted(t *testing.T) {

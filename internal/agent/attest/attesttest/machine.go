@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/attest"
+	"github.com/strongroom/strongroom/internal/base/eventlog"
 	"github.com/strongroom/strongroom/internal/base/eventlog/eventlogtest"
 )
 
@@ -19,6 +20,8 @@ type Firmware struct {
 	Image         string // Another text gives another PCR 4 and PCR 11.
 	Signer        []byte // the certificate of the image in DER; nil: one for tests
 	OptionROM     string // the name of a foreign authority that has signed one
+	// EarlierProgram is the content of a program that runs before the image.
+	EarlierProgram string
 }
 
 // Machine is a TPM after a boot. Its methods fit the fields of custody.Node.
@@ -45,15 +48,18 @@ func Boot(t testing.TB, tpm io.ReadWriter, f Firmware) *Machine {
 		used = append(used, signer)
 	}
 	log := eventlogtest.Boot(!f.SecureBootOff, f.DB, used...)
-	for _, pcr := range []int{4, 11} {
-		log = append(log, eventlogtest.Measure(pcr, eventlogtest.TypeAction, []byte("image "+f.Image)))
+	if f.EarlierProgram != "" {
+		log = append(log, eventlogtest.Program(sha256.Sum256([]byte(f.EarlierProgram))))
 	}
+	// Like many physical machines, and unlike the measurements, this one does not announce its boot option.
+	image := sha256.Sum256([]byte("image " + f.Image))
+	log = append(log, eventlogtest.Separator(4), eventlogtest.Program(image), eventlogtest.Action(11, "image "+f.Image))
 	for _, e := range log {
 		Extend(t, tpm, e.PCR, e.Digest)
 	}
 	measurements := fmt.Appendf(nil, `{"schema": "strongroom.measurements/v1", "kernels": [
 	{"name": "disk", "certificate": "%x", "pcr4": "%x", "pcr11": [{"phase": "", "sha256": "%x"}]}]}`,
-		sha256.Sum256(signer), log.PCR(4), log.PCR(11))
+		sha256.Sum256(signer), eventlog.PCR4(image), log.PCR(11))
 	return &Machine{TPM: tpm, EventLog: log.Bytes(), Measurements: measurements}
 }
 
