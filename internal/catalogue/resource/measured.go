@@ -2,6 +2,7 @@ package resource
 
 import (
 	"context"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/eventlog"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host"
@@ -129,19 +131,36 @@ func ParseMeasurements(content []byte) ([]MeasuredKernel, error) {
 // registers compares all PCRs for which a kernel has expected values.
 func (o *observe) registers(h host.Host, k MeasuredKernel) {
 	for _, index := range []int{4, 7, 11} {
-		values := k.PCRs[index]
-		if len(values) == 0 {
-			continue
+		if values := k.PCRs[index]; len(values) > 0 {
+			o.register(h, index, values)
 		}
-		source, want := fmt.Sprint(pcrs, index), strings.Join(values, " or ")
-		content, err := h.ReadFile(source)
-		if err != nil {
-			o.missing(source, want, err)
-			continue
-		}
-		got := strings.ToLower(strings.TrimSpace(string(content)))
-		o.check(source, want, got, slices.Contains(values, got))
 	}
+}
+
+func (o *observe) register(h host.Host, index int, values []string) {
+	source := fmt.Sprint(pcrs, index)
+	want := strings.Join(values, " or ")
+	value, err := readPCR(h, index)
+	if err != nil {
+		o.missing(source, want, err)
+		return
+	}
+	got := hex.EncodeToString(value[:])
+	isExpected := func(d eventlog.Digest) bool { return slices.Contains(values, hex.EncodeToString(d[:])) }
+	if isExpected(value) || !eventlog.NeedsLog(index) {
+		o.check(source, want, got, isExpected(value))
+		return
+	}
+	log, err := h.ReadFile(eventlog.Path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		o.unknown(source, want, err)
+		return
+	}
+	if err := eventlog.Compare(log, index, value, isExpected); err != nil {
+		o.check(source, want, got+": "+err.Error(), false)
+		return
+	}
+	o.check(source, want, got+": the event log shows the expected boot", true)
 }
 
 func (o *observe) notPassed() []control.Observation {

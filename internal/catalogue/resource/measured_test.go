@@ -1,9 +1,13 @@
 package resource_test
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/internal/base/eventlog"
+	logs "github.com/strongroom/strongroom/internal/base/eventlog/eventlogtest"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 	"github.com/strongroom/strongroom/internal/catalogue/host/hosttest"
 	"github.com/strongroom/strongroom/internal/catalogue/resource"
@@ -34,6 +38,31 @@ func TestMeasured(t *testing.T) {
 	if (&resource.Measured{Credential: "../x"}).Validate() == nil {
 		t.Error("a path is accepted as the name of a credential")
 	}
+}
+
+func TestMeasuredReadsTheEventLogOfOtherFirmware(t *testing.T) {
+	m := &resource.Measured{Credential: "strongroom.measurements"}
+	keys := logs.Boot(true, "db", []byte("certificate"))
+	image := logs.Log{logs.Separator(4), logs.Program([32]byte{1}), logs.Action(11, "sections")}
+	baked := slices.Concat(keys, logs.Log{logs.Action(4, "Calling EFI Application from Boot Option")}, image)
+	measurements := fmt.Sprintf(`{"schema": "strongroom.measurements/v1", "kernels": [
+		{"pcr4": "%x", "pcr11": [{"sha256": "%x"}], "firmware": [{"pcr7": "%x"}]}]}`, baked.PCR(4), baked.PCR(11), baked.PCR(7))
+	node := func(parts ...logs.Log) *hosttest.Host {
+		log := slices.Concat(parts...)
+		h := hosttest.New().File("/run/hostcheck/strongroom.measurements", measurements).File(eventlog.Path, string(log.Bytes()))
+		for _, pcr := range []int{4, 7, 11} {
+			h.File(fmt.Sprint("/sys/class/tpm/tpm0/pcr-sha256/", pcr), fmt.Sprintf("%X\n", log.PCR(pcr)))
+		}
+		return h
+	}
+	other := logs.Log{logs.Program([32]byte{2})}
+	expect(t, m, node(keys, image), control.Pass, "pcr-sha256/4")
+	expect(t, m, node(logs.Log{logs.Action(7, "DMA Protection Disabled")}, baked), control.Pass, "pcr-sha256/7")
+	expect(t, m, node(baked).FailFile(eventlog.Path, errDenied), control.Pass, "pcr-sha256/4")
+	expect(t, m, node(keys, other, image), control.Fail, "before the image")
+	expect(t, m, node(keys, other, image).File(eventlog.Path, string(baked.Bytes())), control.Fail, "does not match PCR 4")
+	expect(t, m, node(keys, image).Remove(eventlog.Path), control.Fail, "no event log")
+	expect(t, m, node(keys, image).FailFile(eventlog.Path, errDenied), control.Unknown, "permission denied")
 }
 
 func FuzzParseMeasurements(f *testing.F) {

@@ -3,7 +3,7 @@ package resource
 import (
 	"context"
 	"encoding/hex"
-	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/eventlog"
@@ -78,13 +78,21 @@ func readSecureBoot(h host.Host) (eventlog.SecureBoot, error) {
 	if err != nil {
 		return eventlog.SecureBoot{}, err
 	}
-	content, err := h.ReadFile(pcrs + "7")
+	value, err := readPCR(h, 7)
 	if err != nil {
 		return eventlog.SecureBoot{}, err
 	}
+	return eventlog.ReadSecureBoot(log, value)
+}
+
+func readPCR(h host.Host, index int) (eventlog.Digest, error) {
+	content, err := h.ReadFile(fmt.Sprint(pcrs, index))
+	if err != nil {
+		return eventlog.Digest{}, err
+	}
 	value, err := hex.DecodeString(strings.TrimSpace(string(content)))
 	if err != nil || len(value) != len(eventlog.Digest{}) {
-		return eventlog.SecureBoot{}, errors.New("the value of PCR 7 is not a SHA-256")
+		return eventlog.Digest{}, fmt.Errorf("the value of PCR %d is not a SHA-256", index)
 	}
-	return eventlog.ReadSecureBoot(log, eventlog.Digest(value))
+	return eventlog.Digest(value), nil
 }
