@@ -1,7 +1,11 @@
-// Package proxy routes the requests of hostcheck's programs through the proxy of node.hcl.
+// Package proxy decides which connections use a proxy, and names the proxy in their errors.
 //
-// hostcheck configure writes the settings to one file, and every client reads that file for each request. So the agent,
-// which starts before the node is configured, needs no restart. The environment is never consulted.
+// On a node, it is the proxy of node.hcl, and the environment is never consulted. hostcheck configure writes the settings
+// to one file, and every client reads that file for each request. So the agent, which starts before the node is
+// configured, needs no restart.
+//
+// On a workstation, downloads, clouds and object stores use the proxy of the environment: see [FromEnvironment]. Nodes are
+// reached directly, unless their directory or their context names a proxy: see [Fixed] and [Exempt].
 package proxy
 
 import (
@@ -20,7 +24,6 @@ import (
 
 	"golang.org/x/net/http/httpproxy"
 
-	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 )
 
@@ -73,17 +76,12 @@ func Use(t *http.Transport) *http.Transport {
 	return t
 }
 
-// Refusal is an [http.Transport.OnProxyConnectResponse] that names the proxy, which net/http does not.
+// Refusal is the [http.Transport.OnProxyConnectResponse] of a node.
 func Refusal(_ context.Context, through *url.URL, request *http.Request, response *http.Response) error {
-	hint := "allow the destination in the proxy, or add it to proxy.no_proxy in node.hcl"
-	switch response.StatusCode {
-	case http.StatusOK:
-		return nil
-	case http.StatusProxyAuthRequired, http.StatusUnauthorized:
-		hint = "check proxy.credentials in node.hcl"
-	}
-	return hints.With(fmt.Errorf("the proxy %s refuses the connection to %s: HTTP status %d %s",
-		through.Host, request.Host, response.StatusCode, http.StatusText(response.StatusCode)), hint)
+	return Advice{
+		Login: "check proxy.credentials in node.hcl",
+		Allow: "allow the destination in the proxy, or add it to proxy.no_proxy in node.hcl",
+	}.refusal(through, request.Host, response)
 }
 
 // Tunnel asks the proxy at the other end of conn to connect it to a TLS server. The caller sets the deadline.
