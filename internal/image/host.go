@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
-	"os/user"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
+	"github.com/strongroom/strongroom/internal/base/userns"
 )
 
 // hostTools are the programs that a bake needs on the host, with their Debian packages.
@@ -122,43 +122,11 @@ func inToolPath(tool string) bool {
 	return false
 }
 
-// subordinateIDs is the number of ids that a user namespace needs besides 0: Debian's ids are below 65536.
-const subordinateIDs = 65535
-
-// requireSubordinateIDs checks the requirements of newuidmap and newgidmap, which only fail with "Operation not permitted".
 func requireSubordinateIDs() error {
-	u, err := user.Current()
-	if err != nil {
-		return fmt.Errorf("cannot look up the current user: %w", err)
+	if err := userns.Check(); err != nil {
+		return fmt.Errorf("cannot bake: %w", err)
 	}
-	var missing []string
-	for _, f := range []struct{ file, flag string }{{"/etc/subuid", "--add-subuids"}, {"/etc/subgid", "--add-subgids"}} {
-		content, err := text.ReadFile(f.file)
-		if err != nil && !os.IsNotExist(err) {
-			return fmt.Errorf("cannot read %s: %w", f.file, err)
-		}
-		if !hasSubordinateIDs(string(content), u.Username, u.Uid) {
-			missing = append(missing, f.flag+" 100000-165535")
-		}
-	}
-	if len(missing) == 0 {
-		return nil
-	}
-	return hints.With(fmt.Errorf("cannot bake as %s: fewer than %d subordinate ids in /etc/subuid or /etc/subgid", u.Username, subordinateIDs),
-		"sudo usermod "+strings.Join(missing, " ")+" "+u.Username)
-}
-
-// hasSubordinateIDs reads subuid(5). Only the first range of the user counts, since unshare maps that one.
-func hasSubordinateIDs(text, name, uid string) bool {
-	for line := range strings.Lines(text) {
-		f := strings.Split(strings.TrimSpace(line), ":")
-		if len(f) != 3 || f[0] != name && f[0] != uid {
-			continue
-		}
-		n, err := strconv.Atoi(f[2])
-		return err == nil && n >= subordinateIDs
-	}
-	return false
+	return nil
 }
 
 // namespaceHint finds the likely reason why the namespaces were refused, from the output of unshare and the host's settings.

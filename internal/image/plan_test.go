@@ -317,22 +317,6 @@ func TestStatedEntries(t *testing.T) {
 	}
 }
 
-func TestHasSubordinateIDs(t *testing.T) {
-	for text, want := range map[string]bool{
-		"alice:100000:65536\n":                    true,
-		"1000:100000:65536\n":                     true,
-		"bob:100000:65536\nalice:165536:65536":    true,
-		"alice:100000:1000\nalice:200000:65536\n": false, // unshare maps the first range
-		"bob:100000:65536\n":                      false,
-		"alice:100000\n":                          false,
-		"":                                        false,
-	} {
-		if got := hasSubordinateIDs(text, "alice", "1000"); got != want {
-			t.Errorf("%q: %v, want %v", text, got, want)
-		}
-	}
-}
-
 func TestInspectBinary(t *testing.T) {
 	dir := t.TempDir()
 	self, err := os.ReadFile("/proc/self/exe")

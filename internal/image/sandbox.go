@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/base/filelock"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/userns"
 )
 
 // toolPath replaces PATH for host tools: that of an ordinary user often lacks sbin.
@@ -37,16 +38,16 @@ type sandbox struct {
 
 // openSandbox starts the keeper and mounts the work directory.
 func openSandbox(cacheDir string, need int64, log *slog.Logger) (*sandbox, error) {
-	args := []string{"--mount", "--pid", "--fork", "--kill-child", "--mount-proc"}
+	start := (*exec.Cmd).Start
 	if os.Geteuid() != 0 {
 		if err := requireSubordinateIDs(); err != nil {
 			return nil, err
 		}
-		args = append(args, "--user", "--map-root-user", "--map-auto")
+		start = userns.Start
 	}
 	b := &sandbox{log: log, ended: make(chan error, 1)}
 	// The keeper is cat: its echo signals that the namespaces are ready, and it exits at end of file.
-	b.keeper = exec.Command("unshare", append(args, "--", "cat")...)
+	b.keeper = exec.Command("unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "--", "cat")
 	b.keeper.Env = toolEnvironment()
 	b.keeper.SysProcAttr = ownProcessGroup() // not interrupted by Ctrl-C in the terminal, which this process handles
 	var stderr bytes.Buffer
@@ -60,8 +61,16 @@ func openSandbox(cacheDir string, need int64, log *slog.Logger) (*sandbox, error
 		return nil, err
 	}
 	b.pipe = in
-	if err := b.keeper.Start(); err != nil {
+	refused := func(err error) error {
+		output := firstOf(stderr.String(), err.Error())
+		return hints.With(fmt.Errorf("cannot create the namespaces of the sandbox: %s", output), namespaceHint(output))
+	}
+	err = start(b.keeper)
+	if err != nil && b.keeper.Process == nil {
 		return nil, fmt.Errorf("cannot start unshare: %w", err)
+	}
+	if err != nil {
+		return nil, refused(err)
 	}
 	if _, err = io.WriteString(in, "ready\n"); err == nil {
 		_, err = bufio.NewReader(out).ReadString('\n')
@@ -69,8 +78,7 @@ func openSandbox(cacheDir string, need int64, log *slog.Logger) (*sandbox, error
 	if err != nil {
 		in.Close()
 		b.keeper.Wait()
-		output := firstOf(stderr.String(), err.Error())
-		return nil, hints.With(fmt.Errorf("cannot create the namespaces of the sandbox: %s", output), namespaceHint(output))
+		return nil, refused(err)
 	}
 	go func() { b.ended <- b.keeper.Wait() }()
 	if err := b.openWork(cacheDir, need); err != nil {
