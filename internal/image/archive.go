@@ -131,7 +131,7 @@ func explainArchive(err error, s Spec) error {
 			"correct the name in packages, or choose a mirror or snapshot that has it")
 	}
 	if m := unreachable.FindString(text); m != "" {
-		return hints.With(fmt.Errorf("cannot reach the package archive (%s): %s", failedArchive(s, m), m),
+		return hints.With(fmt.Errorf("cannot reach the package archive (%s)%s: %s", failedArchive(s, m), throughProxy(archives(s), m), m),
 			"check the network and the proxies (HTTP_PROXY, HTTPS_PROXY, NO_PROXY), or choose another mirror")
 	}
 	return err

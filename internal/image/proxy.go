@@ -5,10 +5,12 @@ import (
 	"strings"
 
 	"golang.org/x/net/http/httpproxy"
+
+	"github.com/strongroom/strongroom/internal/base/proxy"
 )
 
 // proxyEnvironment returns the user's proxies in both spellings: apt and curl read http_proxy, others HTTP_PROXY. When both are set, the lower-case one
-// wins, as in package release.
+// wins, as in package proxy.
 func proxyEnvironment() []string {
 	c := httpproxy.FromEnvironment()
 	var env []string
@@ -23,14 +25,14 @@ func proxyEnvironment() []string {
 }
 
 // proxyURL writes a proxy as apt accepts it: with its scheme, and with socks5h for SOCKS.
-func proxyURL(proxy string) string {
-	if proxy != "" && !strings.Contains(proxy, "://") {
-		return "http://" + proxy
+func proxyURL(value string) string {
+	if value != "" && !strings.Contains(value, "://") {
+		return "http://" + value
 	}
-	if rest, ok := strings.CutPrefix(proxy, "socks5://"); ok {
+	if rest, ok := strings.CutPrefix(value, "socks5://"); ok {
 		return "socks5h://" + rest
 	}
-	return proxy
+	return value
 }
 
 // directHosts returns the hosts of archives that no_proxy excludes. apt itself only compares the end of a name: it knows no networks, no ports, no "*" and
@@ -46,9 +48,24 @@ func directHosts(from []archive) []string {
 		if err != nil || u.Hostname() == "" || c.HTTPProxy == "" || strings.Contains(u.Hostname(), ":") { // apt has no such option for an IPv6 address
 			continue
 		}
-		if proxy, err := c.ProxyFunc()(u); err == nil && proxy == nil {
+		if through, err := c.ProxyFunc()(u); err == nil && through == nil {
 			hosts = append(hosts, u.Hostname())
 		}
 	}
 	return sortedNames(hosts)
+}
+
+// throughProxy returns the words that name the proxy of the archive that a message of apt is about, or "". apt reports a
+// proxy's status as that of the archive.
+func throughProxy(from []archive, message string) string {
+	for _, a := range from {
+		root, err := url.Parse(a.root)
+		if err != nil || root.Hostname() == "" || !strings.Contains(message, root.Hostname()) {
+			continue
+		}
+		if through, _ := proxy.FromEnvironmentFor(root); through != nil {
+			return " through the proxy " + through.Host
+		}
+	}
+	return ""
 }

@@ -1,6 +1,7 @@
 package image
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -54,5 +55,15 @@ func TestDirectHosts(t *testing.T) {
 	setProxies(t, map[string]string{"NO_PROXY": "*"})
 	if got := directHosts(from); got != nil {
 		t.Errorf("without a proxy: %v", got)
+	}
+}
+
+func TestErrorOfAptNamesTheProxy(t *testing.T) {
+	setProxies(t, map[string]string{"HTTP_PROXY": "http://me:PLANTED@proxy.example.net:3128"})
+	s := goodSpec()
+	s.Mirror = "http://mirror.example.net/debian"
+	got := explainArchive(errors.New("E: Failed to fetch http://mirror.example.net/debian/InRelease  403  Forbidden"), s).Error()
+	if !strings.Contains(got, "through the proxy proxy.example.net:3128: ") || strings.Contains(got, "PLANTED") {
+		t.Errorf("got %s", got)
 	}
 }

@@ -1,6 +1,7 @@
 package download
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -8,14 +9,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
+	"strings"
 	"time"
 
-	"golang.org/x/net/http/httpproxy"
-
 	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/proxy"
 )
 
 // Limits for downloads, several times the usual sizes in bytes.
@@ -28,8 +30,10 @@ const (
 	maxRedirects = 5
 )
 
-// errNotFound is returned for a file that the server does not have.
-var errNotFound = errors.New("404 Not Found")
+const connectTimeout = 15 * time.Second
+
+// stallTimeout is how long a server may send nothing. Tests change it.
+var stallTimeout = time.Minute
 
 // client downloads over HTTPS only, also after a redirect.
 type client struct {
@@ -47,26 +51,20 @@ func newClient(caCertificates []byte) (client, error) {
 		config.RootCAs = certificates.Pool(caCertificates)
 	}
 	return client{http: &http.Client{
-		Transport: &http.Transport{
-			Proxy: proxyOf, TLSClientConfig: config, ForceAttemptHTTP2: true,
-			TLSHandshakeTimeout: 15 * time.Second, ResponseHeaderTimeout: 30 * time.Second,
-		},
+		Transport: proxy.FromEnvironment(&http.Transport{
+			DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, TLSHandshakeTimeout: connectTimeout,
+			TLSClientConfig: config, ForceAttemptHTTP2: true,
+		}),
 		CheckRedirect: func(r *http.Request, via []*http.Request) error {
 			if r.URL.Scheme != "https" {
-				return fmt.Errorf("redirect to %s, which is not https", r.URL.Redacted())
+				return refused{fmt.Errorf("redirect to %s, which is not https", r.URL.Redacted())}
 			}
 			if len(via) > maxRedirects {
-				return fmt.Errorf("more than %d redirects", maxRedirects)
+				return refused{fmt.Errorf("more than %d redirects", maxRedirects)}
 			}
 			return nil
 		},
 	}}, nil
-}
-
-// proxyOf differs from http.ProxyFromEnvironment when http_proxy and HTTP_PROXY are both set: like apt and curl it takes the lower-case one, so that
-// packages and releases come through the same proxy.
-func proxyOf(r *http.Request) (*url.URL, error) {
-	return httpproxy.FromEnvironment().ProxyFunc()(r.URL)
 }
 
 // splitURL separates a URL from its credentials. It accepts only https URLs to which a path can be appended.
@@ -83,74 +81,115 @@ func splitURL(text string) (address string, user *url.Userinfo, err error) {
 	return u.String(), user, nil
 }
 
-func (c client) open(ctx context.Context, address string, limit int64) (*http.Response, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
-	if err != nil {
-		return nil, err
-	}
-	request.URL.User = c.user
-	response, err := c.http.Do(request)
-	if err != nil {
-		var wrapped *url.Error // it would repeat the address
-		if errors.As(err, &wrapped) {
-			err = wrapped.Err
-		}
-		return nil, fmt.Errorf("cannot download %s: %w", address, err)
-	}
-	switch {
-	case response.StatusCode == http.StatusNotFound:
-		err = errNotFound
-	case response.StatusCode != http.StatusOK:
-		err = errors.New(response.Status)
-	case response.ContentLength > limit:
-		err = fmt.Errorf("size %d is over the limit of %d bytes", response.ContentLength, limit)
-	}
-	if err != nil {
-		response.Body.Close()
-		return nil, fmt.Errorf("cannot download %s: %w", address, err)
-	}
-	return response, nil
-}
-
 // get downloads a small file.
 func (c client) get(ctx context.Context, address string, limit int64) ([]byte, error) {
-	response, err := c.open(ctx, address, limit)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(response.Body, limit+1))
-	if err == nil && int64(len(text)) > limit {
-		err = fmt.Errorf("size is over the limit of %d bytes", limit)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("cannot download %s: %w", address, err)
-	}
-	return text, nil
+	var content bytes.Buffer
+	t := transfer{client: c, address: address, limit: limit, to: &content, rewind: func() error {
+		content.Reset()
+		return nil
+	}}
+	err := t.complete(ctx)
+	return content.Bytes(), err
 }
 
 // download downloads a large file to a new file at path and returns its SHA-256.
 func (c client) download(ctx context.Context, address, path string, limit int64) (sum string, err error) {
-	response, err := c.open(ctx, address, limit)
-	if err != nil {
-		return "", err
-	}
-	defer response.Body.Close()
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
 		return "", err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
 	h := sha256.New()
-	n, err := io.Copy(io.MultiWriter(f, h), io.LimitReader(response.Body, limit+1))
-	switch {
-	case errors.Is(err, io.ErrUnexpectedEOF):
-		return "", fmt.Errorf("cannot download %s: connection closed after %d of %d bytes", address, n, response.ContentLength)
-	case err == nil && n > limit:
-		err = fmt.Errorf("size is over the limit of %d bytes", limit)
-	}
-	if err != nil {
-		return "", fmt.Errorf("cannot download %s: %w", address, err)
+	t := transfer{client: c, address: address, limit: limit, to: io.MultiWriter(f, h), resumes: true, rewind: func() error {
+		h.Reset()
+		_, err := f.Seek(0, io.SeekStart)
+		return errors.Join(err, f.Truncate(0))
+	}}
+	if err := t.complete(ctx); err != nil {
+		return "", err
 	}
 	return hex.EncodeToString(h.Sum(nil)), f.Sync()
+}
+
+// transfer is the download of one file, over several attempts.
+type transfer struct {
+	client
+	address string
+	limit   int64
+	to      io.Writer
+	rewind  func() error // discards what was written
+	// resumes lets an attempt continue the previous one. It is for files whose digest is known, and so cannot change.
+	resumes bool
+
+	written int64
+}
+
+// attempt makes one request, and writes its response.
+func (t *transfer) attempt(ctx context.Context) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	stalled := time.AfterFunc(stallTimeout, func() { cancel(errStalled) })
+	defer stalled.Stop()
+
+	response, err := t.request(ctx)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if err := t.accept(response); err != nil {
+		return err
+	}
+	size := t.written + response.ContentLength
+	n, err := io.Copy(t.to, io.LimitReader(watched{response.Body, stalled}, t.limit-t.written+1))
+	t.written += n
+	switch {
+	case errors.Is(err, io.ErrUnexpectedEOF) && response.ContentLength >= 0:
+		return fmt.Errorf("connection closed after %d of %d bytes", t.written, size)
+	case err == nil && t.written > t.limit:
+		return refused{fmt.Errorf("size is over the limit of %d bytes", t.limit)}
+	}
+	return err
+}
+
+func (t *transfer) request(ctx context.Context) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, t.address, nil)
+	if err != nil {
+		return nil, refused{err}
+	}
+	request.URL.User = t.user
+	if t.resumes && t.written > 0 {
+		request.Header.Set("Range", fmt.Sprintf("bytes=%d-", t.written))
+	}
+	response, err := t.http.Do(request)
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
+		err = wrapped.Err // It would repeat the address.
+	}
+	return response, err
+}
+
+// accept prepares for the body of a response, which is either the whole file or its rest.
+func (t *transfer) accept(response *http.Response) error {
+	isRest := response.StatusCode == http.StatusPartialContent &&
+		strings.HasPrefix(response.Header.Get("Content-Range"), fmt.Sprintf("bytes %d-", t.written))
+	switch {
+	case isRest:
+		return nil
+	case response.StatusCode != http.StatusOK:
+		return newStatusError(response)
+	case response.ContentLength > t.limit:
+		return refused{fmt.Errorf("size %d is over the limit of %d bytes", response.ContentLength, t.limit)}
+	}
+	t.written = 0
+	return t.rewind()
+}
+
+// watched postpones a timer with each read.
+type watched struct {
+	io.Reader
+	stalled *time.Timer
+}
+
+func (w watched) Read(p []byte) (int, error) {
+	w.stalled.Reset(stallTimeout)
+	return w.Reader.Read(p)
 }

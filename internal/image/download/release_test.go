@@ -91,6 +91,7 @@ func TestOpenBao(t *testing.T) {
 
 // Everything that can be wrong with a release is told in one line, and leaves no file.
 func TestRefusals(t *testing.T) {
+	skipPauses(t)
 	good := zipOf(t, entry{"vault", strings.Repeat("the program", 1000)})
 	plain := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Write(good) }))
 	defer plain.Close()
@@ -205,7 +206,8 @@ func TestRefusals(t *testing.T) {
 			r := m.request(t, "1.21.1")
 			tt.change(t, m, &r)
 			got, err := Resolve(t.Context(), r)
-			if err == nil || !strings.Contains(err.Error(), tt.says) || strings.Contains(err.Error(), "\n") {
+			message, _, _ := strings.Cut(fmt.Sprint(err), "\n  hint: ")
+			if !strings.Contains(message, tt.says) || strings.Contains(message, "\n") {
 				t.Errorf("got %+v, %v; want one line that says %q", got, err, tt.says)
 			}
 			if left := tree(t, r.Cache); left != "" {
