@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -9,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/certificates"
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/names"
 	"github.com/strongroom/strongroom/internal/cloud"
 	"github.com/strongroom/strongroom/internal/cloud/all"
@@ -71,12 +74,15 @@ func (s SnapshotSink) server() string {
 	return strings.TrimSuffix(strings.TrimPrefix(s.Options["endpoint"], "https://"), "/")
 }
 
+// ErrNoSnapshotBlock means that a node.hcl sets up no backups.
+var ErrNoSnapshotBlock = errors.New("found no snapshot block")
+
 // ParseSnapshot returns the snapshot block of a node.hcl. It ignores mistakes elsewhere, so it needs no image.
 func ParseSnapshot(name string, src []byte) (*Snapshot, error) {
 	c := &Config{}
 	file := hclfile.Decode(name, src, Schema(ImageOf("vault", nil)), c)
 	if c.Snapshot == nil {
-		return nil, errors.Join(fmt.Errorf("found no snapshot block in %s", name), file.Err())
+		return nil, errors.Join(fmt.Errorf("%w in %s", ErrNoSnapshotBlock, name), file.Err())
 	}
 	at := file.Block("snapshot")
 	ifValid(at, c.Snapshot.check)
@@ -96,9 +102,27 @@ func snapshotSinkKinds() []hclfile.Schema {
 func objectStoreKinds() []hclfile.Schema {
 	var kinds []hclfile.Schema
 	for _, store := range all.Providers().ObjectStores() {
-		kinds = append(kinds, cloudKind(store.Block, nil))
+		k := cloudKind(store.Block, nil)
+		k.Keys = append(k.Keys, hclfile.Key{Name: storeCAKey, Format: certificatesInPEM})
+		kinds = append(kinds, k)
 	}
 	return kinds
+}
+
+// storeCAKey contains the certificates themselves, and no reference, because a workstation needs them too: on the day of a
+// restore, it has node.hcl, but none of a node's credentials and files.
+const storeCAKey = "ca_pem"
+
+// CA returns the further CA certificates of an object store in PEM. It may be empty.
+func (s SnapshotSink) CA() []byte { return []byte(s.Options[storeCAKey]) }
+
+func certificatesInPEM(key, text string) (string, error) {
+	cas, err := certificates.Parse([]byte(text))
+	if err != nil {
+		problem, hint := hints.Split(err.Error())
+		return invalid(cmp.Or(hint, "write the certificates themselves, between the lines "+key+" = <<-EOT and EOT"), "%s: %s", key, problem)
+	}
+	return string(certificates.Encode(cas)), nil
 }
 
 func snapshotDirectory(key, text string) (string, error) {

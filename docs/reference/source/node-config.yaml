@@ -377,11 +377,13 @@ node .* s3:
   access_key: A reference to an access key id.
   secret_key: A reference to the secret access key.
   session_token: A reference to the token of temporary credentials.
+  ca_pem: The certificates of the store's [private CA](../guides/backup.md#use-an-s3-bucket), in PEM. They are trusted beside the image's CAs.
 
 node .* gcs:
   bucket: The name of the bucket.
   prefix: The beginning of the names of the objects. It must end with a slash.
   endpoint: An https URL that replaces the provider's own.
+  ca_pem: The certificates of the endpoint's private CA, in PEM.
 
 node .* azblob:
   account: The name of the storage account.
@@ -390,6 +392,7 @@ node .* azblob:
   endpoint: An https URL that replaces the account's own.
   endpoint_suffix: The other values are `blob.core.usgovcloudapi.net` and `blob.core.chinacloudapi.cn`.
   client_id: Selects one of [several identities](#several-identities-on-azure).
+  ca_pem: The certificates of the endpoint's private CA, in PEM.
 
 node retire aws:
   group: The name of the group in EC2 Auto Scaling.

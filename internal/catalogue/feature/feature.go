@@ -11,9 +11,10 @@ const (
 	ServerBlock Level = 3 // node.hcl contains settings of the server
 	KeyHolders  Level = 4 // nodes keep key shares for their holders
 	SecretStore Level = 4 // nodes move their credentials from the seed to the data partition
+	StoreCA     Level = 5 // an object store can have a private CA
 
 	// Current is the level of the images that this program bakes.
-	Current = SecretStore
+	Current = StoreCA
 )
 
 // Has reports whether the level includes a feature.

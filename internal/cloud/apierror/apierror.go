@@ -3,6 +3,7 @@
 package apierror
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net/http"
@@ -41,20 +42,28 @@ func (r Response) Describe(denied, missing string) error {
 	return hints.With(errors.New(text), hint)
 }
 
-// Unanswered describes an error without a response. It returns nil for nil.
+// Unanswered describes an error without a response. It blames the node's firewall, unless the error has a better hint. It
+// returns nil for nil.
 func Unanswered(err error) error {
-	var request *url.Error
-	if errors.As(err, &request) {
-		err = request.Err
-		if request.Timeout() {
-			err = errors.New("request timed out")
-		}
-		if u, parseErr := url.Parse(request.URL); parseErr == nil {
-			err = hints.With(err, "check that firewall.egress in node.hcl admits "+u.Host)
-		}
+	request, ok := errors.AsType[*url.Error](err)
+	if !ok {
 		return err
 	}
-	return err
+	err = request.Err
+	if _, hint := hints.Split(err.Error()); hint != "" {
+		return err
+	}
+	if errors.As(err, new(*tls.CertificateVerificationError)) {
+		return hints.With(err, "check the endpoint, this node's clock, and that the image contains the CA of the server")
+	}
+	if request.Timeout() {
+		err = errors.New("request timed out")
+	}
+	u, invalid := url.Parse(request.URL)
+	if invalid != nil {
+		return err
+	}
+	return hints.With(err, "check that firewall.egress in node.hcl admits "+u.Host)
 }
 
 // oneLine makes a service's text safe and short enough for a log.

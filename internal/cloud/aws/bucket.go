@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"strings"
 
 	sdk "github.com/aws/aws-sdk-go-v2/aws"
@@ -15,6 +16,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/names"
 	"github.com/strongroom/strongroom/internal/cloud/objectstore"
 )
 
@@ -53,14 +55,38 @@ func storeError(err error) error {
 			return fmt.Errorf("%w: %s", objectstore.ErrExists, response.ErrorCode())
 		case "InvalidObjectState":
 			denied = "set a storage_class whose objects can be read at once, such as STANDARD_IA or GLACIER_IR"
+		case "InvalidAccessKeyId":
+			denied = "the store does not know the access key: check it, and the sink's endpoint"
 		case "PermanentRedirect", "AuthorizationHeaderMalformed":
-			return hints.With(describe(err, "", ""), "the bucket is in another region or at another endpoint: set region or endpoint in the sink")
+			return hints.With(describe(err, "", ""), regionHint(err))
 		}
 		if strings.Contains(strings.ToLower(response.ErrorMessage()), "object lock") {
 			return fmt.Errorf("%w: %s", objectstore.ErrRetained, response.ErrorMessage())
 		}
 	}
 	return describe(err, denied, "create the bucket; hostcheck does not")
+}
+
+// regionHint names the bucket's region if the store has sent it.
+func regionHint(err error) string {
+	if failure, ok := errors.AsType[*smithyhttp.ResponseError](err); ok {
+		if region := failure.Response.Header.Get("X-Amz-Bucket-Region"); names.IsName(region) {
+			return fmt.Sprintf("the bucket is in the region %s: set region in the sink, and correct any endpoint", region)
+		}
+	}
+	return "the bucket is in another region or at another endpoint: set region or endpoint in the sink"
+}
+
+// CheckWrite implements [objectstore.WriteChecker]. It begins an upload and aborts it, which leaves nothing that Object Lock
+// could retain.
+func (s *Bucket) CheckWrite(ctx context.Context) error {
+	u := &upload{s: s, ctx: ctx, key: s.Prefix + "strongroom-write-check"}
+	err := u.begin()
+	if failure, ok := errors.AsType[*smithyhttp.ResponseError](err); ok && failure.HTTPStatusCode() == http.StatusForbidden {
+		return storeError(err)
+	}
+	u.Abort()
+	return nil
 }
 
 // upload buffers one part.
@@ -82,16 +108,24 @@ func (u *upload) Write(p []byte) (int, error) {
 	return objectstore.WriteParts(&u.part, u.s.PartSize, p, u.send)
 }
 
+// begin starts the multipart upload, and returns the SDK's error.
+func (u *upload) begin() error {
+	begun, err := u.s.Client.CreateMultipartUpload(u.ctx, &s3.CreateMultipartUploadInput{
+		Bucket: &u.s.Bucket, Key: &u.key, ContentType: sdk.String(objectstore.ContentType), StorageClass: u.s.StorageClass,
+	})
+	if err != nil {
+		return err
+	}
+	u.id = begun.UploadId
+	return nil
+}
+
 // send uploads part. The first call starts the multipart upload.
 func (u *upload) send() error {
 	if u.id == nil {
-		begun, err := u.s.Client.CreateMultipartUpload(u.ctx, &s3.CreateMultipartUploadInput{
-			Bucket: &u.s.Bucket, Key: &u.key, ContentType: sdk.String(objectstore.ContentType), StorageClass: u.s.StorageClass,
-		})
-		if err != nil {
+		if err := u.begin(); err != nil {
 			return fmt.Errorf("cannot start the upload: %w", storeError(err))
 		}
-		u.id = begun.UploadId
 	}
 	number := int32(len(u.parts) + 1)
 	sent, err := u.s.Client.UploadPart(u.ctx, &s3.UploadPartInput{

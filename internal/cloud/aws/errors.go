@@ -28,8 +28,10 @@ func describe(err error, denied, missing string) error {
 		r.Code, r.Denied = api.ErrorCode(), strings.HasPrefix(api.ErrorCode(), "AccessDenied")
 	}
 	switch r.Code {
-	case "AuthFailure", "InvalidClientTokenId", "InvalidSignatureException", "RequestExpired", "SignatureDoesNotMatch":
+	case "AuthFailure", "InvalidClientTokenId", "InvalidSignatureException", "RequestExpired":
 		r.Hint = "check this node's clock and the region"
+	case "SignatureDoesNotMatch":
+		r.Hint = "check the secret key, the region and this machine's clock"
 	}
 	return r.Describe(denied, missing)
 }

@@ -26,6 +26,12 @@ type Bucket interface {
 	PutNew(ctx context.Context, name string, content []byte) error
 }
 
+// WriteChecker is a store that can try the permission to write without keeping an object.
+type WriteChecker interface {
+	// CheckWrite returns an error only if the store denies writes.
+	CheckWrite(ctx context.Context) error
+}
+
 // Upload is an object that is being written.
 type Upload interface {
 	io.Writer

@@ -4,17 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/strongroom/strongroom/internal/cloud"
-	"github.com/strongroom/strongroom/internal/cloud/all"
 	"github.com/strongroom/strongroom/internal/node"
-	"github.com/strongroom/strongroom/internal/node/reference"
 )
 
 // Listing contains the archives of all clusters in one sink, the newest first.
@@ -34,12 +30,6 @@ type Listed struct {
 	Problem   string     `json:"problem,omitempty"`
 }
 
-// User is a person who reads a store from a workstation.
-type User struct {
-	Getenv func(string) string // provides the credentials
-	CAs    []byte              // in PEM; trusted beside the CAs of the system
-}
-
 // ListDirectory lists a directory of this machine.
 func ListDirectory(ctx context.Context, directory string) Listing {
 	sink := File{directory}
@@ -56,18 +46,6 @@ func ListStore(ctx context.Context, block node.SnapshotSink, u User) Listing {
 		return unlisted(block.Name(), err)
 	}
 	return List(ctx, sink)
-}
-
-// Open returns the object store of a sink block. It sends no request.
-func (u User) Open(block node.SnapshotSink) (Sink, error) {
-	store := all.Providers().ObjectStores().Find(block.Type)
-	if store == nil {
-		return nil, errors.New("unsupported type of sink")
-	}
-	client := storeClient(reference.Reader{}.WithCAs(u.CAs))
-	client.Transport.(*http.Transport).Proxy = http.ProxyFromEnvironment
-	config := cloud.BucketConfig{Name: block.Name(), Options: block.AllOptions(), Getenv: u.Getenv}
-	return store.Open(cloud.Instance{HTTP: client}, config)
 }
 
 func unlisted(sink string, err error) Listing {

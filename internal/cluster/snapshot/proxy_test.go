@@ -92,7 +92,7 @@ func TestABackupReachesS3WhenAProxyIsTheOnlyWayOut(t *testing.T) {
 	testBackup(t, open("opensesame"), testPart)
 
 	open("mistyped")
-	_, err = storeClient(reference.Reader{}).Get("https://example.com/")
+	_, err = storeClient(node.SnapshotSink{}, reference.Reader{}, onNode).Get("https://example.com/")
 	if err == nil || !strings.Contains(err.Error(), "proxy.credentials") || strings.Contains(err.Error(), "mistyped") {
 		t.Errorf("with a wrong password: %v", err)
 	}

@@ -95,7 +95,7 @@ func (l *lister) list(ctx context.Context, document source.Document) []expiry.En
 		}
 		entries = append(entries, l.entries(ctx, name, u)...)
 	}
-	return slices.Concat(entries, l.imageCA(), l.holdersKeys())
+	return slices.Concat(entries, l.storeCAs(), l.imageCA(), l.holdersKeys())
 }
 
 func (l *lister) entries(ctx context.Context, name string, u node.Use) []expiry.Entry {
@@ -200,6 +200,22 @@ func (l *lister) usesFallback(ctx context.Context) bool {
 	}
 	fallback, err := l.certificates(ctx, node.Use{From: l.config.TLS.Fallback.Cert})
 	return err == nil && fallback[0].Equal(l.chain[0])
+}
+
+func (l *lister) storeCAs() []expiry.Entry {
+	if l.config.Snapshot == nil {
+		return nil
+	}
+	var entries []expiry.Entry
+	for _, sink := range l.config.Snapshot.Sinks {
+		cas, err := certificates.Parse(sink.CA())
+		if err != nil {
+			continue // The sink has none, since Parse checks them.
+		}
+		e := expiry.Entry{Name: "snapshot.sink.ca_pem/" + sink.Name(), Remedy: "add the store's new CA to ca_pem in node.hcl"}
+		entries = append(entries, e.Bundle(cas, nil)...)
+	}
+	return entries
 }
 
 func (l *lister) imageCA() []expiry.Entry {

@@ -57,6 +57,10 @@ var additions = []addition{
 			"bootstrap.share.sink.node", "bootstrap.provisioner.sink.node", "bootstrap.keep_on_node", "tls.issuer.cluster",
 			"snapshot.sink.file.make_room"},
 	},
+	{ // not released yet
+		level: feature.StoreCA,
+		names: []string{"snapshot.sink.*.ca_pem", "bootstrap.lock_store.*.ca_pem"},
+	},
 }
 
 // unknownTo returns all additions that the nodes of an image refuse, as one. It is nil for an image of this release.
