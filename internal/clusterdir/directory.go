@@ -41,6 +41,10 @@ const (
 	SeedKey       = KeysDir + "/seed.key.age"
 	BackupKey     = KeysDir + "/backup.key.age"
 	RecoveryKey   = KeysDir + "/recovery.key.age"
+
+	// init encrypts the keys of an S3 store to these files.
+	StoreAccessKey = KeysDir + "/backup-access.age"
+	StoreSecretKey = KeysDir + "/backup-secret.age"
 )
 
 // Path returns the path of a name in the directory.

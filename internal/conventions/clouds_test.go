@@ -55,6 +55,7 @@ func TestOnlyTheListImportsProviders(t *testing.T) {
 
 // labelLists are the places where the same words are not ours to look up, with the reason.
 var labelLists = map[string]string{
+	"internal/cloud/s3url":           "this is the scheme of a URL",
 	"internal/platform/vm":           "this is the list of hypervisors, for which there is no client",
 	"internal/operate/adopt":         "these are the names of the server's secrets engines",
 	"internal/plugin/launchtemplate": "Packer needs a typed field for the block of each cloud",
