@@ -3,7 +3,6 @@
 package machines
 
 import (
-	"cmp"
 	_ "embed"
 	"errors"
 	"fmt"
@@ -86,8 +85,7 @@ func Draft(s clusterdir.Settings, layout Layout) (clusterdir.Draft, error) {
 		Image:     layout.Image,
 	}
 	if d.Store != nil {
-		result.Secrets[clusterdir.KeysDir+"/backup-access.age"] = []byte(s.Answer(accessKeyFlag) + "\n")
-		result.Secrets[clusterdir.KeysDir+"/backup-secret.age"] = []byte(s.Answer(secretKeyFlag) + "\n")
+		d.Store.addTo(&result, s)
 	}
 	if d.Gateway == "" && !layout.HasDHCP {
 		result.Advice = append(result.Advice, "Have your DHCP server give each machine the address of its block in "+layout.File+".")
@@ -115,13 +113,9 @@ func newDraft(s clusterdir.Settings, layout Layout) (*draft, error) {
 		return nil, hints.With(errors.New("with static addresses and no DNS server, the nodes would find no time server"),
 			"add --"+DNSFlag+", or --"+NTPFlag+" with an IP address")
 	}
-	if location := s.Answer(storeFlag); location != "" {
-		d.Store, err = parseStore(location)
-		if err != nil {
-			return nil, err
-		}
-		d.Store.Prefix = cmp.Or(d.Store.Prefix, s.Cluster) + "/"
-		d.Store.Region = s.Answer(regionFlag)
+	d.Store, err = storeOf(s)
+	if err != nil {
+		return nil, err
 	}
 	for i, address := range all {
 		d.Machines = append(d.Machines, machineDraft{Hardware: layout.Hardware[i], Address: address,

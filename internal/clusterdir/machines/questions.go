@@ -4,15 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"net/url"
-	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/names"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 )
 
-// The flags of init that describe the network and the backups. A platform that knows an answer may set it itself.
+// The flags of init that describe the network. A platform that knows an answer may set it itself.
 const (
 	AddressFlag   = "node-address"
 	GatewayFlag   = "gateway"
@@ -20,17 +18,11 @@ const (
 	NTPFlag       = "ntp"
 	ClientsFlag   = "clients"
 	OperatorsFlag = "operators"
-
-	storeFlag     = "backup-store"
-	regionFlag    = "backup-region"
-	accessKeyFlag = "backup-access-key"
-	secretKeyFlag = "backup-secret-key-file"
 )
 
 // Questions returns the questions whose answers [Draft] uses.
 func Questions() []clusterdir.Question {
-	hasStore := func(s clusterdir.Settings) bool { return s.Answer(storeFlag) != "" }
-	return []clusterdir.Question{
+	return append([]clusterdir.Question{
 		{Flag: AddressFlag, Repeated: true, Check: checkNodeAddress,
 			Usage:  "`ADDRESS` of a node with its prefix length; further nodes get the following addresses",
 			Prompt: "Address of the first node, such as 10.1.0.11/24"},
@@ -49,19 +41,7 @@ func Questions() []clusterdir.Question {
 		{Flag: OperatorsFlag, Repeated: true, Check: checkNetwork, Default: operatorNetworks,
 			Usage:  "`NETWORK` of the computers of the administrators and the key holders",
 			Prompt: "Networks of the administrators and the key holders"},
-		{Flag: storeFlag, Optional: true, Check: checkStore,
-			Usage:  "`URL` of an S3 bucket for the backups, as https://HOST/BUCKET",
-			Prompt: "S3 bucket for the backups, as https://HOST/BUCKET (none: they stay on the nodes until you fetch them)"},
-		{Flag: regionFlag, Applies: hasStore, Default: func(clusterdir.Settings) []string { return []string{"us-east-1"} },
-			Usage:  "`REGION` of the bucket for the backups",
-			Prompt: "Region of the bucket"},
-		{Flag: accessKeyFlag, Applies: hasStore,
-			Usage:  "`ID` of the access key for the backups",
-			Prompt: "Access key of the bucket"},
-		{Flag: secretKeyFlag, Applies: hasStore, Secret: true,
-			Usage:  "`FILE` with the secret key for the backups",
-			Prompt: "Secret key of the bucket"},
-	}
+	}, bucketQuestions()...)
 }
 
 func checkNodeAddress(value string) error {
@@ -108,26 +88,4 @@ func checkNetwork(value string) error {
 			fmt.Sprintf("write %s for the network, or %s for one machine", prefix.Masked(), prefix.Addr()))
 	}
 	return nil
-}
-
-// store is an S3 bucket.
-type store struct{ Endpoint, Bucket, Prefix, Region string }
-
-func checkStore(value string) error {
-	_, err := parseStore(value)
-	return err
-}
-
-func parseStore(value string) (*store, error) {
-	// The value is not repeated, because it may contain a password.
-	invalid := hints.With(errors.New("this is not the URL of a bucket"), "write https://HOST/BUCKET, or https://HOST/BUCKET/PREFIX")
-	u, err := url.Parse(value)
-	if err != nil {
-		return nil, invalid
-	}
-	bucket, prefix, _ := strings.Cut(strings.Trim(u.Path, "/"), "/")
-	if u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" || bucket == "" {
-		return nil, invalid
-	}
-	return &store{Endpoint: "https://" + u.Host, Bucket: bucket, Prefix: prefix}, nil
 }
