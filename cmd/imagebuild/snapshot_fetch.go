@@ -49,7 +49,7 @@ The exit status is 1 if a node, a sink or an archive has failed, or if there is 
 	c.Flags().BoolVar(&f.newest, "newest", false, "copy only the newest archive")
 	c.Flags().BoolVar(&f.fromStore, "from-store", false, "read the object stores of the cluster's directory, and ask no node")
 	c.Flags().StringVar(&f.nodeConfig, "node-config", "", "read the object stores of the node.hcl in `FILE`, and ask no node")
-	c.Flags().StringVar(&f.ca, "ca", "", "with --node-config, also trust the CA certificates in `FILE`")
+	c.Flags().StringVar(&f.ca, "ca", "", "with --from-store or --node-config, also trust the CA certificates in `FILE`")
 	f.format = formatFlag(c, textOrJSON)
 	return onCluster(c, clusterUse{arguments: "[FOLDER]", fallback: f.fallback})
 }
@@ -79,8 +79,8 @@ func (f *fetchFlags) check(ofCluster bool) error {
 		return errors.New("--from-store and --node-config are mutually exclusive")
 	case f.fromStore && !ofCluster:
 		return errors.New("--from-store requires a directory that imagebuild init has written; otherwise pass --node-config")
-	case f.ca != "" && f.nodeConfig == "":
-		return errors.New("--ca requires --node-config")
+	case f.ca != "" && f.nodeConfig == "" && !f.fromStore:
+		return errors.New("--ca requires --node-config or --from-store")
 	case selectsNodes && (f.fromStore || f.nodeConfig != ""):
 		return errors.New("--node, --context and --accept-expired apply neither to --from-store nor to --node-config")
 	}
@@ -114,13 +114,22 @@ func (f *fetchFlags) list(c *cobra.Command) (backupfetch.Offers, error) {
 	case f.nodeConfig != "":
 		return f.inStores(c)
 	case f.fromStore:
-		r, err := clusterOf(c).openPlatform()
-		if err != nil {
-			return nil, err
-		}
-		return backups.InStores(c.Context(), r)
+		return f.inStoresOfDirectory(c)
 	}
 	return f.onNodes(c)
+}
+
+func (f *fetchFlags) inStoresOfDirectory(c *cobra.Command) (backupfetch.Offers, error) {
+	user, err := storeUser(f.ca)
+	if err != nil {
+		return nil, err
+	}
+	r, err := clusterOf(c).openPlatform()
+	if err != nil {
+		return nil, err
+	}
+	r.StoreCAs = user.CAs
+	return backups.InStores(c.Context(), r)
 }
 
 func (f *fetchFlags) onNodes(c *cobra.Command) (backupfetch.Offers, error) {

@@ -33,6 +33,8 @@ type Run struct {
 	// Progress shows what a step waits for. It may be nil.
 	Progress *progress.Display
 
+	// StoreCAs are trusted for object stores, beside the CAs that the directory names. They are in PEM, and may be empty.
+	StoreCAs []byte
 	// StoreTimeouts has the error of each object store that has not answered in time, by its name.
 	StoreTimeouts sync.Map
 
@@ -50,7 +52,7 @@ type Options struct {
 	Restore string
 	// AllowOutdated applies the directory although that undoes changes which this copy has not seen.
 	AllowOutdated bool
-	// NoBackup lets a change go on if the backup before it fails.
+	// NoBackup lets a change go on if the backup before it fails, and a first start if this computer cannot use the store.
 	NoBackup bool
 	// Timeout limits each wait that sees no progress.
 	Timeout time.Duration

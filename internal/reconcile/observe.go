@@ -42,6 +42,11 @@ func isEstablished(v clusterdir.View) bool {
 	return v.Serves() && !slices.ContainsFunc(v.Nodes, clusterdir.Node.Bootstraps)
 }
 
+// isFirstStart reports whether the cluster has yet to finish its bootstrap.
+func (f observedState) isFirstStart() bool {
+	return f.record.ClusterID == "" && !isEstablished(f.view) && len(f.restore) == 0
+}
+
 // waitsWithData reports whether a node has a cluster's data, and does not serve it.
 func waitsWithData(n clusterdir.Node) bool {
 	return n.Is(operator.ServerSealed) || n.Is(operator.ServerLeaderless)
@@ -89,8 +94,7 @@ func (u *up) compare(ctx context.Context, f observedState) (_ observedState, err
 	if err != nil {
 		return f, err
 	}
-	isFirstStart := f.record.ClusterID == "" && !isEstablished(f.view) && len(f.restore) == 0
-	f.Copy, err = revision.Read(u.Run, isFirstStart)
+	f.Copy, err = revision.Read(u.Run, f.isFirstStart())
 	if err != nil {
 		return f, err
 	}

@@ -19,6 +19,7 @@ type plan struct {
 	changes string  // the text above the steps
 	// consumesOptions keeps the next round from replacing a machine again.
 	consumesOptions bool
+	isFirstStart    bool
 }
 
 func (p *plan) privilege() privilege {
@@ -40,13 +41,18 @@ func (p *plan) titles() []string {
 func (p *plan) shown() commandline.Plan {
 	shown := commandline.Plan{Text: p.changes, Steps: p.titles(), Warnings: p.warnings}
 	if p.blocked != nil {
-		reasons, remedies := hints.Split(p.blocked.Error()) // A warning has one line.
-		if remedies != "" {
-			reasons += " (" + remedies + ")"
-		}
-		shown.Warn("The rest cannot be done: %s", reasons)
+		shown.Warn("The rest cannot be done: %s", inOneLine(p.blocked))
 	}
 	return shown
+}
+
+// inOneLine returns an error with its hints for a warning.
+func inOneLine(err error) string {
+	reasons, remedies := hints.Split(err.Error())
+	if remedies != "" {
+		reasons += " (" + remedies + ")"
+	}
+	return reasons
 }
 
 func (u *up) checkUnedited(planned version) error {

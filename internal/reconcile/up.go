@@ -50,6 +50,7 @@ type up struct {
 	reportedUnreachable sync.Map // by the node's name
 	// triedToKeepImage means that the phase keepImage has run.
 	triedToKeepImage bool
+	triedStores      bool
 	// differences are those of the last round.
 	differences derived.Differences
 	// lockOutFailure ends the run after its other steps.
@@ -155,7 +156,7 @@ func (u *up) approve(ctx context.Context, p *plan) error {
 			"pass --dry-run to see it; a key holder runs "+u.Dir.Command("unseal"))
 	}
 	u.Progress.Begin("", "Checking that the plan can be carried out.")
-	var problems []error
+	problems := []error{u.tryStores(ctx, p)}
 	for _, s := range p.actions {
 		if s.Check != nil {
 			problems = append(problems, s.Check(ctx))

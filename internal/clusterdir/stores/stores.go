@@ -2,12 +2,15 @@
 package stores
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"net"
 	"os"
+	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -130,15 +133,21 @@ func User(ctx context.Context, r *clusterdir.Run) (snapshot.User, error) {
 		variables = byName(os.Environ())
 	}
 	ca, err := text.ReadFile(r.Dir.Path(clusterdir.ClusterCA))
-	return snapshot.User{CAs: ca, Getenv: func(name string) string { return variables[name] }}, err
+	return snapshot.User{CAs: slices.Concat(ca, r.StoreCAs), Getenv: func(name string) string { return variables[name] }}, err
 }
 
-// storeKeys returns the keys of the S3 store that init was given, if there is one.
+// The credentials with which the nodes sign their requests to an S3 store.
+const (
+	accessCredential = "strongroom.snapshot.access"
+	secretCredential = "strongroom.snapshot.secret"
+)
+
+// storeKeys returns the nodes' keys for an S3 store, as far as the directory contains them.
 func storeKeys(r *clusterdir.Run) (map[string]string, error) {
 	variables := map[string]string{}
 	for name, file := range map[string]string{
-		"AWS_ACCESS_KEY_ID":     clusterdir.KeysDir + "/backup-access.age",
-		"AWS_SECRET_ACCESS_KEY": clusterdir.KeysDir + "/backup-secret.age",
+		"AWS_ACCESS_KEY_ID":     cmp.Or(fileOf(r, accessCredential), clusterdir.StoreAccessKey),
+		"AWS_SECRET_ACCESS_KEY": cmp.Or(fileOf(r, secretCredential), clusterdir.StoreSecretKey),
 	} {
 		if _, err := os.Stat(r.Dir.Path(file)); err != nil {
 			continue
@@ -150,6 +159,26 @@ func storeKeys(r *clusterdir.Run) (map[string]string, error) {
 		variables[name] = strings.TrimSpace(string(value))
 	}
 	return variables, nil
+}
+
+// fileOf returns the name of the encrypted file in the directory from which the inventory takes a credential, or "".
+func fileOf(r *clusterdir.Run, credential string) string {
+	provider, hasInventory := r.Provider.(inventoryProvider)
+	if !hasInventory {
+		return ""
+	}
+	inv, err := provider.ForNewMachines(r)
+	if err != nil {
+		return "" // Blocks reports it.
+	}
+	for _, entry := range slices.Concat(inv.Machines[0].Credentials, inv.Credentials) {
+		path, found := strings.CutPrefix(entry, credential+"=")
+		name := clusterdir.KeysDir + "/" + filepath.Base(path)
+		if found && path == r.Dir.Path(name) && filepath.Ext(path) == ".age" {
+			return name
+		}
+	}
+	return ""
 }
 
 func byName(environment []string) map[string]string {
