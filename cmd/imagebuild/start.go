@@ -2,9 +2,15 @@
 
 package main
 
-import "os"
+import (
+	"net/http"
+	"os"
+
+	"github.com/strongroom/strongroom/internal/base/proxy"
+)
 
 func main() {
 	keepDescriptors()
+	proxy.UseEnvironment(http.DefaultTransport.(*http.Transport)) // Libraries use it to log in at a cloud.
 	os.Exit(run(os.Args[1:], os.Stdout, os.Stderr))
 }

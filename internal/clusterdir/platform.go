@@ -52,7 +52,7 @@ type Location struct {
 	Nodes []string `json:"nodes,omitempty"`
 	// Names are the names of the machines, by their entry in Nodes.
 	Names map[string]string `json:"names,omitempty"`
-	// Proxy is the URL of a proxy for all connections to the nodes. It is usually empty.
+	// Proxy is the URL of a lab's proxy, which takes the place of [Directory.Proxy]. It is empty on other platforms.
 	Proxy string `json:"-"`
 	// Tickets are the fingerprints by which nodes without a certificate are recognized, by their entry in Nodes.
 	Tickets map[string]string `json:"-"`

@@ -28,7 +28,7 @@ var readers = map[influence]*regexp.Regexp{
 	vaultLibrary:   regexp.MustCompile(`/vault/api\.(NewClient|DefaultConfig)$`),
 	vaultVariables: regexp.MustCompile(`/(apiclient|vaultclient|rollout|adopt)\.(Read|From)Environment$`),
 	proxyVariables: regexp.MustCompile(`^net/http\.(DefaultClient|DefaultTransport|Get|Head|Post|PostForm|ProxyFromEnvironment)$|` +
-		`/httputil\.\w*ReverseProxy$|/(http)?proxy\.FromEnvironment|/go-cleanhttp\.|/go-retryablehttp\.(NewClient|Get|Head|Post)|` +
+		`/httputil\.\w*ReverseProxy$|/(http)?proxy\.(From|Use)Environment|/go-cleanhttp\.|/go-retryablehttp\.(NewClient|Get|Head|Post)|` +
 		`/client_golang/api\.(NewClient|DefaultRoundTripper)$|/oauth2\.NewClient$|/gofish\.Connect|\.NewBuildableClient$`),
 	cloudLogin: regexp.MustCompile(`/config\.LoadDefaultConfig$|/imds\.New|/azidentity\.New|/google\.(Find)?Default|` +
 		`/compute/metadata\.|^google.golang.org/api/.*\.New(Service|Transport|Client)$`),
@@ -54,15 +54,16 @@ var intended = map[influence]map[string]string{
 	},
 	proxyVariables: {
 		"internal/cloud/gcp/client.go":          "it replaces the library's HTTP client with the caller's",
-		"internal/cluster/snapshot/list.go":     "a workstation reads an object store",
+		"internal/cluster/snapshot/user.go":     "a workstation reads an object store",
 		"internal/platform/preflight/account/":  "a workstation calls a cloud",
 		"internal/platform/azure/azurecheck/":   "a workstation calls a cloud",
 		"internal/platform/azure/azurepublish/": "a workstation calls a cloud",
 		"internal/platform/publish/":            "a workstation calls a cloud",
-		"internal/image/download/fetch.go":      "a bake downloads releases",
+		"cmd/imagebuild/start.go":               "it names the proxy in the errors of libraries",
+		"internal/base/proxy/workstation.go":    "its callers are listed here",
+		"internal/image/download/":              "a bake downloads releases",
 		"internal/image/proxy.go":               "a bake downloads packages",
 		"internal/operate/fleet/prometheus.go":  "without --http-config, a query carries no credentials",
-		"internal/operate/rollout/connect.go":   "the agents are reached like the servers, with TLS from end to end",
 	},
 	cloudLogin: {
 		"internal/platform/aws/":   "it checks and uses the same login as Packer and Terraform",

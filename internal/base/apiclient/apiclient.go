@@ -3,11 +3,16 @@
 package apiclient
 
 import (
+	"errors"
+	"fmt"
 	"net/http"
+	"net/url"
 	"os"
 	"sync"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/internal/base/proxy"
 )
 
 // New returns a client on which the environment has no influence. It has no token, no timeout and no retries. Do not
@@ -37,12 +42,29 @@ func ReadEnvironment() (*api.Config, error) {
 	environment.Lock()
 	defer environment.Unlock()
 	config := api.DefaultConfig()
+	if errors.As(config.Error, new(*url.Error)) { // It quotes the URL of the proxy, with its password.
+		return nil, fmt.Errorf("%s: %w", api.EnvVaultProxyAddr, proxy.ErrInvalid)
+	}
+	if transport, ok := config.HttpClient.Transport.(*http.Transport); ok {
+		proxy.Advice{
+			Login: "put your user name and password into the proxy's URL in VAULT_PROXY_ADDR or HTTPS_PROXY",
+			Allow: "add the addresses of the servers to NO_PROXY, and unset VAULT_PROXY_ADDR; or have them allowed in the proxy",
+			Reach: "if this computer reaches the servers directly, add their addresses to NO_PROXY",
+		}.Explain(transport)
+	}
 	return config, config.Error
 }
 
 // FromEnvironment returns a client with the token, the namespace and the headers of the environment. A nil config stands
 // for the result of [ReadEnvironment].
 func FromEnvironment(config *api.Config) (*api.Client, error) {
+	if config == nil {
+		var err error
+		config, err = ReadEnvironment()
+		if err != nil {
+			return nil, err
+		}
+	}
 	environment.Lock()
 	defer environment.Unlock()
 	return open(config)

@@ -77,7 +77,7 @@ func (a *Access) saveOwn(name string, content []byte) (path string, err error) {
 	return path, atomicfile.WriteFile(path, content, 0o600)
 }
 
-// Connect implements [clusterdir.Access]. The context keeps its server name, its proxy and its nodes if none are given.
+// Connect implements [clusterdir.Access]. The context keeps its server name and its nodes if none are given.
 func (a *Access) Connect(cluster clusterdir.Cluster, location clusterdir.Location) (*nodeclient.Session, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -94,7 +94,9 @@ func (a *Access) Connect(cluster clusterdir.Cluster, location clusterdir.Locatio
 		f.Contexts[a.grant.Context] = c
 		c.Certificate = certificate
 		c.ServerName = cmp.Or(cluster.Hostname, c.ServerName)
-		c.Proxy = cmp.Or(location.Proxy, c.Proxy)
+		if err := a.chooseProxy(c, location); err != nil {
+			return err
+		}
 		if err := a.trustCA(c, filepath.Dir(contexts)); err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/proxy"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/clusterdir/keys"
@@ -35,6 +36,9 @@ func (a *Access) Login(ctx context.Context, v clusterdir.View, role string) (*cl
 		hint := "check that firewall.api_clients contains this computer"
 		if vault.StatusCode(err) != 0 {
 			hint = "check this computer's clock; a cluster that up has not started needs the roles of docs/reference/directory.md#logins"
+		}
+		if proxy.IsNamedIn(err) {
+			hint = "" // The proxy's refusal has its own hint.
 		}
 		failures = append(failures, hints.With(fmt.Errorf("log in at %s: %w", n.Name, err), hint))
 	}
@@ -61,7 +65,7 @@ func (a *Access) loginAt(ctx context.Context, v clusterdir.View, n clusterdir.No
 	if err != nil {
 		return nil, err
 	}
-	variables, err := a.serverVariables(n)
+	variables, err := a.serverVariables(v, n)
 	if err != nil {
 		return nil, err
 	}

@@ -1,17 +1,13 @@
 package credentials
 
 import (
-	"fmt"
-	"io"
-	"net"
-	"net/http"
-	"net/http/httptest"
 	"os/exec"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/agent/operator"
+	"github.com/strongroom/strongroom/internal/base/proxy/proxytest"
 	"github.com/strongroom/strongroom/internal/cluster/bootstrap/policies"
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/testkit/certtest"
@@ -20,11 +16,13 @@ import (
 )
 
 // startServer starts a server with the logins of a bootstrap.
-func (m *team) startServer() (*servertest.Server, servertest.Config) {
+func (m *team) startServer() (*servertest.Server, servertest.Config) { return m.startServerAt("") }
+
+func (m *team) startServerAt(address string) (*servertest.Server, servertest.Config) {
 	ca := m.read(clusterdir.ClusterCA)
 	root := certtest.LoadCA(m.t, []byte(ca), must.Get(m.as("alice").ReadSecret("keys/ca-key.pem.age")))
-	config := servertest.Config{CA: []byte(ca), Storage: "performance_multiplier = 1"}
-	config.Cert, config.Key = root.Issue(certtest.Today(), prod.Hostname, "127.0.0.1")
+	config := servertest.Config{API: address, CA: []byte(ca), Storage: "performance_multiplier = 1"}
+	config.Cert, config.Key = root.Issue(certtest.Today(), prod.Hostname, "127.0.0.1", "192.0.2.11")
 	server := servertest.Start(m.t, servertest.Binary(m.t, servertest.Variable()), &config)
 	server.Activate(m.t)
 	for _, p := range policies.For(prod.AuthMount) {
@@ -38,30 +36,12 @@ func (m *team) startServer() (*servertest.Server, servertest.Config) {
 	return server, config
 }
 
-// tunnel is a proxy that connects every request to one address.
-func tunnel(t *testing.T, address string) string {
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		far := must.Get(net.Dial("tcp", address))
-		near, _, err := http.NewResponseController(w).Hijack()
-		must.Do(err)
-		defer near.Close()
-		fmt.Fprint(near, "HTTP/1.1 200 OK\r\n\r\n")
-		go func() {
-			_, _ = io.Copy(far, near)
-			far.Close()
-		}()
-		_, _ = io.Copy(near, far)
-	}))
-	t.Cleanup(proxy.Close)
-	return proxy.URL
-}
-
 func TestLoginsGoThroughTheProxyAndNeedNoDNS(t *testing.T) {
 	m := newTeam(t, usualKeys())
 	server, config := m.startServer()
 	a := m.as("alice")
 	// The node's address is not in the certificate, and nothing listens there.
-	v := clusterdir.View{Location: clusterdir.Location{Nodes: []string{"127.0.0.2"}, Proxy: tunnel(t, config.API)}}
+	v := clusterdir.View{Location: clusterdir.Location{Nodes: []string{"127.0.0.2"}, Proxy: proxytest.Tunnel(t, config.API).String()}}
 	v.Session = must.Get(a.Connect(prod, v.Location))
 	status := &operator.NodeStatus{APIAddr: strings.Replace(config.URL(), "127.0.0.1", prod.Hostname, 1)}
 	status.Server.State = operator.ServerActive

@@ -41,7 +41,7 @@ func (a *Access) connected() (cluster clusterdir.Cluster, proxy string) {
 }
 
 // serverVariables returns the variables with which Vault's client reaches a node. They outlast this copy of the directory.
-func (a *Access) serverVariables(n clusterdir.Node) ([]string, error) {
+func (a *Access) serverVariables(v clusterdir.View, n clusterdir.Node) ([]string, error) {
 	content, err := text.ReadFile(a.dir.Path(clusterdir.ClusterCA))
 	if err != nil {
 		return nil, err
@@ -50,12 +50,9 @@ func (a *Access) serverVariables(n clusterdir.Node) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	cluster, proxy := a.connected()
+	cluster, _ := a.connected()
 	variables := []string{"VAULT_ADDR=" + serverAddress(n), "VAULT_CACERT=" + ca, "VAULT_TLS_SERVER_NAME=" + cluster.Hostname}
-	if proxy != "" {
-		variables = append(variables, "VAULT_PROXY_ADDR="+proxy)
-	}
-	return variables, nil
+	return append(variables, a.proxyVariables(v)...), nil
 }
 
 // Server returns a connection without a token to the server of the active node, or else of any node that answers.

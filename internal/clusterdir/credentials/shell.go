@@ -61,7 +61,7 @@ func (a *Access) Shell(ctx context.Context, v clusterdir.View) (s Shell, err err
 	if isAdmin {
 		s.Note = "You have the context, and no token, because no node serves. " + a.dir.Command("status") + " shows why."
 	}
-	server, err := a.serverVariables(nodes[0])
+	server, err := a.serverVariables(v, nodes[0])
 	s.Variables = append(s.Variables, server...)
 	return s, err
 }

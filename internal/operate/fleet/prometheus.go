@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/api"
 	"github.com/prometheus/common/model"
 
+	"github.com/strongroom/strongroom/internal/base/proxy"
 	"github.com/strongroom/strongroom/internal/catalogue/control"
 )
 
@@ -40,7 +41,8 @@ func (p Prometheus) Query(ctx context.Context, now time.Time, known map[string]C
 	if where.User != nil {
 		return nil, fmt.Errorf("the URL of Prometheus contains a password, which other processes can read: use --http-config instead")
 	}
-	client, err := api.NewClient(api.Config{Address: p.URL, RoundTripper: limitedTransport{cmp.Or(p.Client, api.DefaultRoundTripper), maxResponse}})
+	transport := cmp.Or(p.Client, proxy.FromEnvironment(api.DefaultRoundTripper.(*http.Transport).Clone()))
+	client, err := api.NewClient(api.Config{Address: p.URL, RoundTripper: limitedTransport{transport, maxResponse}})
 	if err != nil {
 		return nil, fmt.Errorf("cannot query Prometheus: %w", err)
 	}

@@ -101,7 +101,12 @@ func (c *Context) proxy() (*url.URL, error) {
 	if c.Proxy == "" {
 		return nil, nil
 	}
-	u, err := url.Parse(c.Proxy)
+	return ParseProxy(c.Proxy)
+}
+
+// ParseProxy parses the URL of a proxy for the connections to nodes.
+func ParseProxy(value string) (*url.URL, error) {
+	u, err := url.Parse(value)
 	if err != nil || u.Host == "" || !slices.Contains([]string{"http", "socks5", "socks5h"}, u.Scheme) {
 		// The URL is not quoted, because it may contain a password.
 		return nil, errors.New("the proxy must be http://HOST:PORT or socks5://HOST:PORT")

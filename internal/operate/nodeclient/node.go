@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/operator"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/names"
+	"github.com/strongroom/strongroom/internal/base/proxy"
 	"github.com/strongroom/strongroom/internal/node/nodekey"
 )
 
@@ -37,9 +38,7 @@ const (
 )
 
 func (s *Session) newNode(address string) *Node {
-	proxy, _ := s.context.proxy() // Load has checked it
-	var transport http.RoundTripper = &http.Transport{
-		Proxy:               http.ProxyURL(proxy),
+	var transport http.RoundTripper = s.route(&http.Transport{
 		DialContext:         s.dial,
 		TLSHandshakeTimeout: 2 * connectTimeout,
 		IdleConnTimeout:     5 * time.Second, // less than the node's, so that no request meets a closing connection
@@ -53,7 +52,7 @@ func (s *Session) newNode(address string) *Node {
 			InsecureSkipVerify: true,
 			VerifyConnection:   func(c tls.ConnectionState) error { return s.verify(address, c.PeerCertificates) },
 		},
-	}
+	})
 	if s.Transport != nil {
 		transport = s.Transport
 	}
@@ -61,6 +60,12 @@ func (s *Session) newNode(address string) *Node {
 		Transport:     transport,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
+}
+
+// route makes a transport use the context's proxy, and no other.
+func (s *Session) route(t *http.Transport) *http.Transport {
+	through, _ := s.context.proxy() // Load has checked it.
+	return proxy.Fixed(t, through)
 }
 
 func (s *Session) dial(ctx context.Context, network, address string) (net.Conn, error) {
@@ -135,6 +140,8 @@ func explain(err error) error {
 	}
 	failed, _ := errors.AsType[*net.OpError](err)
 	switch {
+	case failed != nil && failed.Op == "proxyconnect":
+		return hints.With(err, "check that the proxy of the cluster's directory or of your context is running")
 	case errors.Is(err, syscall.ENETUNREACH):
 		return hints.With(err, "connect this computer to the nodes' network, for example through your VPN")
 	case failed != nil && failed.Op == "dial":

@@ -15,9 +15,7 @@ import (
 
 // ServerTransport returns a transport to the API of the node's server, with the CA and the proxy of the context.
 func (n *Node) ServerTransport(certificate *tls.Certificate) *http.Transport {
-	proxy, _ := n.session.context.proxy() // Load has checked it.
-	return &http.Transport{
-		Proxy:               http.ProxyURL(proxy),
+	return n.session.route(&http.Transport{
 		DialContext:         n.session.dial,
 		TLSHandshakeTimeout: 2 * connectTimeout,
 		DisableKeepAlives:   true,
@@ -26,7 +24,7 @@ func (n *Node) ServerTransport(certificate *tls.Certificate) *http.Transport {
 			RootCAs:              n.session.clusterCA,
 			GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return certificate, nil },
 		},
-	}
+	})
 }
 
 // ServerEndpoint returns the URL of the node's server, and a transport that expects the cluster's name. The URL contains the

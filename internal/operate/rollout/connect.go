@@ -13,13 +13,13 @@ import (
 const DefaultAgentPort = 9810
 
 // FromEnvironment returns a source whose clients are configured by Vault's environment variables. The agents are
-// reached with the same certificates as the servers.
+// reached with the same certificates and the same proxy as the servers.
 func FromEnvironment(apiPort, agentPort int) (*Source, error) {
 	c, err := vaultclient.ReadEnvironment(vaultclient.Needs{DefaultAddress: true, Hint: "docs/guides/upgrades.md has the policy for its token"})
 	if err != nil {
 		return nil, err
 	}
-	return newSource(c, http.ProxyFromEnvironment, apiPort, agentPort)
+	return newSource(c, apiPort, agentPort)
 }
 
 // FromMember returns a source for a connection to one member. The other members have the same port, and the agents are
@@ -33,14 +33,16 @@ func FromMember(c vaultclient.Connection, agentPort int) (*Source, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the member's address %s has no port", c.Address)
 	}
-	return newSource(c, c.Transport.Proxy, apiPort, agentPort)
+	return newSource(c, apiPort, agentPort)
 }
 
-func newSource(c vaultclient.Connection, agentProxy func(*http.Request) (*url.URL, error), apiPort, agentPort int) (*Source, error) {
+func newSource(c vaultclient.Connection, apiPort, agentPort int) (*Source, error) {
 	client, name, err := c.Open()
 	if err != nil {
 		return nil, err
 	}
-	agents := vaultclient.EitherName(&http.Transport{Proxy: agentProxy, TLSClientConfig: c.Transport.TLSClientConfig}, name)
+	agents := vaultclient.EitherName(&http.Transport{
+		Proxy: c.Transport.Proxy, OnProxyConnectResponse: c.Transport.OnProxyConnectResponse, TLSClientConfig: c.Transport.TLSClientConfig,
+	}, name)
 	return &Source{Client: client, Agents: &http.Client{Transport: agents}, APIPort: apiPort, AgentPort: agentPort}, nil
 }

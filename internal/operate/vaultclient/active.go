@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/proxy"
 	"github.com/strongroom/strongroom/internal/base/wait"
 	"github.com/strongroom/strongroom/internal/vault"
 )
@@ -140,6 +141,9 @@ func (f *Finder) Find(ctx context.Context, clusterID string) (*Server, error) {
 }
 
 func reachHint(err error) string {
+	if proxy.IsNamedIn(err) {
+		return "" // The proxy's refusal has its own hint.
+	}
 	if vault.TurnedAway(err) {
 		return "if the listener requires a client certificate, set VAULT_CLIENT_CERT and VAULT_CLIENT_KEY; " +
 			"if it admits only proxies, set VAULT_ADDR to one of them"

@@ -73,6 +73,7 @@ func (c *Cluster) chainAt(ctx context.Context, address string) ([]*x509.Certific
 		InsecureSkipVerify: true,
 		VerifyConnection:   func(s tls.ConnectionState) error { seen.Store(&s.PeerCertificates); return errSeen },
 	}}
+	transport.OnProxyConnectResponse = c.transport.OnProxyConnectResponse
 	request, err := http.NewRequestWithContext(ctx, http.MethodHead, "https://"+address, nil)
 	if err != nil {
 		return nil, err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -59,10 +60,32 @@ func ReadEnvironment(needs Needs) (Connection, error) {
 	if !ok {
 		return Connection{}, errors.New("connect to the cluster: the Vault client has an unsupported transport")
 	}
-	return Connection{
+	c := Connection{
 		Address: TrimAddress(cmp.Or(address, api.DefaultAddress)), Token: token,
 		Namespace: os.Getenv(api.EnvVaultNamespace), Transport: transport, config: config,
-	}, nil
+	}
+	if c.exemptsCluster() {
+		transport.Proxy = http.ProxyURL(nil)
+	}
+	return c, nil
+}
+
+// exemptsCluster reports whether NO_PROXY has both the IP address of a member and the cluster's name, as after imagebuild
+// login. That stands for all members, because a rollout gets new ones whose addresses no list could contain.
+func (c Connection) exemptsCluster() bool {
+	u, err := url.Parse(c.Address)
+	if err != nil {
+		return false
+	}
+	member, err := netip.ParseAddr(u.Hostname())
+	if err != nil || member.IsLoopback() || c.Name() == u.Hostname() {
+		return false
+	}
+	isDirect := func(host string) bool {
+		through, err := c.Transport.Proxy(&http.Request{URL: &url.URL{Scheme: "https", Host: host}})
+		return err == nil && through == nil
+	}
+	return isDirect(u.Host) && isDirect(c.Name())
 }
 
 func savedToken() string {

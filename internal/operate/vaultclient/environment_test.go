@@ -1,13 +1,17 @@
 package vaultclient
 
 import (
+	"crypto/tls"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/base/proxy"
+	"github.com/strongroom/strongroom/internal/base/proxy/proxytest"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
@@ -61,5 +65,43 @@ func TestInvalidVariablesDoNotStopAConnectionThatIgnoresThem(t *testing.T) {
 				t.Errorf("afterwards the variable is %q", got)
 			}
 		})
+	}
+}
+
+func TestErrorsNameTheProxyOfVaultsVariablesWithoutItsPassword(t *testing.T) {
+	through := proxytest.Refusing(t, http.StatusForbidden)
+	t.Setenv("VAULT_ADDR", "https://vault.example.net:8200")
+	t.Setenv("VAULT_TOKEN", "token")
+	t.Setenv("VAULT_PROXY_ADDR", through.String())
+	c := must.Get(ReadEnvironment(Needs{}))
+	_, refused := must.Get(NewFinder(c.Address, c.Transport)).Find(t.Context(), "")
+	t.Setenv("VAULT_PROXY_ADDR", "http://me:"+proxytest.Password+"#@proxy:3128")
+	_, invalid := ReadEnvironment(Needs{})
+	for want, err := range map[string]error{"the proxy " + through.Host + " refuses": refused, "VAULT_PROXY_ADDR: ": invalid} {
+		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, proxytest.Password) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestOnlyAnExemptMemberAndNameExemptTheWholeCluster(t *testing.T) {
+	for _, c := range []struct {
+		address, name, noProxy string
+		want                   bool
+	}{
+		{"192.0.2.11", "vault.example.net", "192.0.2.11,vault.example.net", true},
+		{"192.0.2.11", "vault.example.net", ".example.net", false},
+		{"192.0.2.11", "vault.example.net", "192.0.2.11", false},
+		// A load balancer or a tunnel says nothing about the route to the members.
+		{"192.0.2.11", "", "192.0.2.11", false},
+		{"vault.example.net", "", ".example.net", false},
+		{"127.0.0.1", "vault.example.net", ".example.net", false},
+	} {
+		proxytest.SetEnvironment(t, "HTTPS_PROXY=proxy:3128", "NO_PROXY="+c.noProxy)
+		transport := &http.Transport{TLSClientConfig: &tls.Config{ServerName: c.name}}
+		proxy.UseEnvironment(transport)
+		if got := (Connection{Address: "https://" + c.address + ":8200", Transport: transport}).exemptsCluster(); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/hashicorp/go-retryablehttp"
 
+	"github.com/strongroom/strongroom/internal/base/proxy"
 	"github.com/strongroom/strongroom/internal/cloud/apierror"
 )
 
@@ -13,6 +14,7 @@ import (
 // errors, with Retry-After or an exponential backoff.
 func Retrying(pause time.Duration) http.RoundTripper {
 	client := retryablehttp.NewClient()
+	proxy.UseEnvironment(client.HTTPClient.Transport.(*http.Transport))
 	client.Logger = nil
 	client.RetryMax = 11
 	client.RetryWaitMin, client.RetryWaitMax = pause, 20*pause
