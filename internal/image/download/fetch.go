@@ -2,6 +2,7 @@ package download
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -133,7 +134,7 @@ func (t *transfer) attempt(ctx context.Context) error {
 
 	response, err := t.request(ctx)
 	if err != nil {
-		return err
+		return cmp.Or(context.Cause(ctx), err)
 	}
 	defer response.Body.Close()
 	if err := t.accept(response); err != nil {
@@ -143,6 +144,8 @@ func (t *transfer) attempt(ctx context.Context) error {
 	n, err := io.Copy(t.to, io.LimitReader(watched{response.Body, stalled}, t.limit-t.written+1))
 	t.written += n
 	switch {
+	case err != nil && ctx.Err() != nil: // HTTP/2 does not report the cause.
+		return context.Cause(ctx)
 	case errors.Is(err, io.ErrUnexpectedEOF) && response.ContentLength >= 0:
 		return fmt.Errorf("connection closed after %d of %d bytes", t.written, size)
 	case err == nil && t.written > t.limit:

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"slices"
 	"strings"
@@ -13,6 +14,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/proxy/proxytest"
+	"github.com/strongroom/strongroom/internal/testkit/certtest"
+	"github.com/strongroom/strongroom/internal/testkit/must"
 )
 
 const archivePath = "/1.21.1/vault_1.21.1_linux_amd64.zip"
@@ -28,6 +31,12 @@ func skipPauses(t *testing.T) *[]time.Duration {
 	return &pauses
 }
 
+func shortenStalls(t *testing.T) {
+	usual := stallTimeout
+	stallTimeout = time.Second
+	t.Cleanup(func() { stallTimeout = usual })
+}
+
 // respond takes headers as NAME=VALUE.
 func respond(status int, headers ...string) http.HandlerFunc {
 	return func(w http.ResponseWriter, _ *http.Request) {
@@ -40,9 +49,7 @@ func respond(status int, headers ...string) http.HandlerFunc {
 }
 
 func TestFailuresThatPassAreTriedAgain(t *testing.T) {
-	usual := stallTimeout
-	stallTimeout = time.Second
-	defer func() { stallTimeout = usual }()
+	shortenStalls(t)
 	begin := func(w http.ResponseWriter) {
 		w.Header().Set("Content-Length", "100")
 		fmt.Fprint(w, "begin")
@@ -79,10 +86,30 @@ func TestFailuresThatPassAreTriedAgain(t *testing.T) {
 				})
 			}
 			got, err := Resolve(t.Context(), m.request(t, "~> 1.21.0"))
-			if err != nil || got.SHA256 != sumOf([]byte("program")) || slices.Min(*pauses) != c.pause {
+			if err != nil || got.SHA256 != sumOf([]byte("program")) || !slices.Contains(*pauses, c.pause) {
 				t.Errorf("got %+v, %v after the pauses %v", got, err, *pauses)
 			}
 		})
+	}
+}
+
+func TestStalledStreamOfHTTP2IsTriedAgain(t *testing.T) {
+	skipPauses(t)
+	shortenStalls(t)
+	var requests atomic.Int32
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprint(w, r.Proto)
+		w.(http.Flusher).Flush()
+		if requests.Add(1) == 1 {
+			<-r.Context().Done()
+		}
+	}))
+	server.EnableHTTP2 = true
+	server.StartTLS()
+	defer server.Close()
+	got, err := must.Get(newClient(certtest.PEM(server.Certificate()))).get(t.Context(), server.URL, 100)
+	if string(got) != "HTTP/2.0" || err != nil {
+		t.Errorf("got %q, %v", got, err)
 	}
 }
 
