@@ -230,6 +230,7 @@ func TestNoMachineIsRemovedWhileItsSuccessorIsSealed(t *testing.T) {
 func TestAllThatIsMissingIsReportedBeforeTheQuestion(t *testing.T) {
 	u := newUp(t, "alice")
 	u.Confirm = func(commandline.Plan) error { return errors.New("asked") }
+	u.triedStores = true // This provider has no node.hcl.
 	var p plan
 	for _, missing := range []string{"no packer", "no permission"} {
 		step := clusterdir.Step{Check: func(context.Context) error { return errors.New(missing) }}

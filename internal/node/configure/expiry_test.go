@@ -331,3 +331,18 @@ bootstrap {
 		"snapshot.token": expiry.Unknown, "snapshot.sink.session_token": expiry.Unknown,
 	})
 }
+
+func TestExpiryListsTheCAOfAStore(t *testing.T) {
+	r := newConnected(t, fmt.Sprintf(`snapshot {
+		recipients = ["age1mzl23z83037m3mv3l7uvjnwjzc37j53yenl833232ax458x0vvpsqqp3gr"]
+		sink "s3" {
+			endpoint = "https://192.0.2.8"
+			bucket   = "backup"
+			ca_pem   = %q
+		}
+	}`, certtest.NewCA(t, lastMonth()).PEM))
+	must.Get(configure.Run(t.Context(), r.o))
+	if got := r.dates()["snapshot.sink.ca_pem/s3:backup/"]; got.State != expiry.Expired {
+		t.Errorf("got %+v", got)
+	}
+}
