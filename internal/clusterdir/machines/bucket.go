@@ -68,7 +68,7 @@ func checkResolvable(s clusterdir.Settings, value string) error {
 	hasNoDNS := s.Answer(GatewayFlag) != "" && len(s.Answers[DNSFlag]) == 0
 	if hasName && hasNoDNS {
 		return hints.With(errors.New("with static addresses and no DNS server, the nodes would not find the bucket's server"),
-			"add --"+DNSFlag+", or write an IP address into the bucket's URL")
+			"name one with imagebuild init --"+DNSFlag+", or write an IP address into the bucket's URL")
 	}
 	return nil
 }
@@ -90,7 +90,7 @@ func checkRegionOfURL(s clusterdir.Settings, region string) error {
 	location, _ := s3url.Parse(s.Answer(storeFlag)) // The earlier question reports the error.
 	if location.IsAmazon && location.Region != "" && location.Region != region {
 		return hints.With(fmt.Errorf("the bucket's URL is in the region %s, and not in %s", location.Region, region),
-			"leave --"+regionFlag+" out, or correct the URL")
+			"correct the region or the URL")
 	}
 	return nil
 }

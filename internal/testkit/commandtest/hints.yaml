@@ -5,7 +5,6 @@ programs: [imagebuild, hostcheck, apt-get, aws, az, cloud-init, curl, dpkg-deb, 
 
 # The code that puts together command lines of other programs. Its bare flags are not ours.
 scripts:
-  - internal/base/userns/
   - internal/catalogue/unmanaged/
   - internal/harden/answerfile/
   - internal/image/host.go
