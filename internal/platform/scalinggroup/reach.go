@@ -3,6 +3,7 @@ package scalinggroup
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -34,21 +35,45 @@ func (p *driver) checkNetworks(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read the nodes' subnets: %w", err)
 	}
-	root, err := pki.OpenRoot(p.dir.Path(clusterdir.KeysDir))
+	var subnets []netip.Prefix
+	for _, network := range networks {
+		subnet, err := netip.ParsePrefix(network)
+		if err == nil && subnet.Addr().Is4() {
+			subnets = append(subnets, subnet)
+		}
+	}
+	if len(subnets) == 0 {
+		return hints.With(errors.New("the nodes' subnets have no IPv4 addresses"), "name others in "+p.dir.Path(RootFile))
+	}
+	if err := p.checkScope(subnets); err != nil {
+		return err
+	}
+	wasReached := slices.ContainsFunc(p.view.Nodes, clusterdir.Node.Answers)
+	if wasReached || p.view.Location.Proxy != "" {
+		return nil
+	}
+	return p.checkRoutes(subnets)
+}
+
+func (s *Provider) checkScope(subnets []netip.Prefix) error {
+	root, err := pki.OpenRoot(s.dir.Path(clusterdir.KeysDir))
 	if err != nil {
 		return err
 	}
-	var sources []string
-	for _, network := range networks {
-		subnet, err := netip.ParsePrefix(network)
-		if err != nil || !subnet.Addr().Is4() {
-			continue
-		}
+	for _, subnet := range subnets {
 		covers := func(n netip.Prefix) bool { return n.Bits() <= subnet.Bits() && n.Contains(subnet.Addr()) }
 		if !slices.ContainsFunc(root.Nodes.Networks, covers) {
 			return hints.With(fmt.Errorf("the nodes could get no certificates for their addresses in %s", subnet),
-				"add the network to "+p.dir.Path(clusterdir.KeysDir+"/"+pki.ScopeFile))
+				"add the network to "+s.dir.Path(clusterdir.KeysDir+"/"+pki.ScopeFile))
 		}
+	}
+	return nil
+}
+
+// checkRoutes refuses only a missing route. This computer cannot see what its routers know, so any other may be right.
+func (p *driver) checkRoutes(subnets []netip.Prefix) error {
+	var sources []string
+	for _, subnet := range subnets {
 		firstHost := netip.PrefixFrom(subnet.Addr().Next(), subnet.Bits())
 		own := machines.OwnAddress(clusterdir.Settings{Answers: map[string][]string{machines.AddressFlag: {firstHost.String()}}})
 		if len(own) == 0 {
@@ -56,10 +81,17 @@ func (p *driver) checkNetworks(ctx context.Context) error {
 		}
 		sources = append(sources, own...)
 	}
+	doubts := routeDoubts(subnets)
 	for _, source := range slices.Compact(sources) {
 		if !p.mayBeOperator(source) {
-			p.run.Say("warning: the nodes will refuse this computer's address " + source + ", unless a router translates it; " + reachHint)
+			doubts = append(doubts, "the nodes will refuse this computer's address "+source+", unless a router translates it")
 		}
+	}
+	for _, doubt := range doubts {
+		p.run.Say("warning: " + doubt)
+	}
+	if len(doubts) > 0 {
+		p.run.Say("hint: " + reachHint)
 	}
 	return nil
 }

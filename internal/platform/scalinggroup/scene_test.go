@@ -2,6 +2,7 @@ package scalinggroup
 
 import (
 	"context"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
@@ -46,6 +47,7 @@ type fakeAccount struct {
 	Account
 	dir           clusterdir.Directory
 	notes, secret []byte
+	networks      []string
 	noLogin       error
 	// hidesAddresses keeps steps from connecting to the nodes.
 	hidesAddresses bool
@@ -54,6 +56,8 @@ type fakeAccount struct {
 func (a *fakeAccount) Zones() int                                { return 3 }
 func (a *fakeAccount) Login(context.Context) error               { return a.noLogin }
 func (a *fakeAccount) ReadNotes(context.Context) ([]byte, error) { return a.notes, nil }
+
+func (a *fakeAccount) Networks(context.Context) ([]string, error) { return a.networks, nil }
 
 func (a *fakeAccount) ImageIsGone(_ context.Context, id string) bool { return id == "deleted" }
 
@@ -95,7 +99,7 @@ func newScene(t *testing.T) *scene {
 	for name, content := range files {
 		must.NoError(t, writeFile(dir, name, content))
 	}
-	scope := pki.Scope{Domains: []string{"example.net"}}
+	scope := pki.Scope{Domains: []string{"example.net"}, Networks: []netip.Prefix{netip.MustParsePrefix("10.1.0.0/16")}}
 	_, _, err := pki.CreateRoot(dir.Path(clusterdir.KeysDir), "prod", scope, time.Now().Add(10*certificateLife))
 	must.NoError(t, err)
 	must.NoError(t, s.open().storeCertificate(t.Context()))
@@ -173,6 +177,13 @@ func (s *scene) copyAppliedState() {
 	applied.useTerraform()
 	must.NoError(s.t, applied.do())
 	must.NoError(s.t, writeFile(s.run.Dir, "terraform.tfstate", []byte(applied.read("terraform.tfstate"))))
+}
+
+// listen returns a driver, and what it says from now on.
+func (s *scene) listen() (*driver, *strings.Builder) {
+	said := &strings.Builder{}
+	s.run.Say = func(text string) { said.WriteString(text + "\n") }
+	return must.Get(s.open().List(s.t.Context(), s.run, s.view)).Driver.(*driver), said
 }
 
 // do plans, and runs the steps that do not wait for machines.
