@@ -25,8 +25,6 @@ const discovery = `ec2_sd_configs:
 
 // Platform returns the platform.
 func Platform() scalinggroup.Cloud {
-	subnets := scalinggroup.Ask(scalinggroup.SubnetFlag, "Private subnets in three zones", `subnet-[0-9a-f]+`, "subnet-0123456789abcdef0")
-	subnets.Repeated = true
 	return scalinggroup.Cloud{
 		Check: awscheck.Cloud(),
 		Permissions: slices.Concat(
@@ -35,17 +33,11 @@ func Platform() scalinggroup.Cloud {
 			account.Prefixed("kms:", "Encrypt Decrypt"),
 			account.Prefixed("autoscaling:", "TerminateInstanceInAutoScalingGroup CompleteLifecycleAction"),
 		),
-		Program:  "aws",
-		Precious: []string{"aws_autoscaling_group", "aws_iam_role", "aws_kms_key", "aws_s3_bucket"},
-		OwnQuestions: []clusterdir.Question{
-			scalinggroup.Ask(scalinggroup.AccountFlag, "Id of the AWS account", `\d{12}`, "123456789012"),
-			scalinggroup.Ask(scalinggroup.RegionFlag, "Region", `[a-z]+(-[a-z]+)+-\d+`, "eu-central-1"),
-			subnets,
-			scalinggroup.Ask(scalinggroup.DNSZoneFlag, "Id of the Route 53 zone (none: you create the record)", `[A-Z0-9]+`, "Z0123456789ABC"),
-			scalinggroup.AskClients(),
-		},
+		Program:      "aws",
+		Precious:     []string{"aws_autoscaling_group", "aws_iam_role", "aws_kms_key", "aws_s3_bucket"},
+		OwnQuestions: questions(),
 		Template:     template,
-		CheckCluster: scalinggroup.Matches(`[a-z0-9-]{3,32}`, "have 3 to 32 lower-case letters, digits and dashes"),
+		CheckCluster: checkCluster,
 		CheckHolder:  scalinggroup.Matches(`[\w.-]+`, "consist of letters, digits, dots, dashes and underscores"),
 		Discovery: func(root *scalinggroup.Root) string {
 			return fmt.Sprintf(discovery, root.Text("aws.region"), root.Text("name"))

@@ -5,7 +5,6 @@ import (
 	_ "embed"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/strongroom/strongroom/internal/clusterdir"
 	"github.com/strongroom/strongroom/internal/platform/gcp/gcpcheck"
@@ -18,7 +17,6 @@ var template string
 
 // Platform returns the platform.
 func Platform() scalinggroup.Cloud {
-	const name = `[a-z][a-z0-9-]*`
 	return scalinggroup.Cloud{
 		Check: gcpcheck.Cloud(),
 		Permissions: slices.Concat(
@@ -31,17 +29,7 @@ func Platform() scalinggroup.Cloud {
 			"google_compute_region_instance_group_manager", "google_kms_crypto_key", "google_kms_key_ring",
 			"google_secret_manager_secret", "google_service_account", "google_storage_bucket",
 		},
-		OwnQuestions: []clusterdir.Question{
-			scalinggroup.Ask(scalinggroup.AccountFlag, "Id of the project", `([a-z0-9.-]+:)?[a-z][a-z0-9-]{4,28}[a-z0-9]`, "prod-network-1"),
-			scalinggroup.Ask(scalinggroup.RegionFlag, "Region", `[a-z]+-[a-z]+\d+`, "europe-west3"),
-			scalinggroup.Ask(scalinggroup.SubnetFlag, "Name of the nodes' subnetwork", name, "vault"),
-			{
-				Flag: "proxy-subnet", Check: scalinggroup.Matches(name, "be a name, and not a URL"),
-				Usage:  "`NAME` of the region's proxy-only subnetwork",
-				Prompt: "Name of the region's proxy-only subnetwork",
-			},
-			scalinggroup.Ask(scalinggroup.DNSZoneFlag, "Name of the zone in Cloud DNS (none: you create the record)", name, "internal"),
-		},
+		OwnQuestions: questions(),
 		Template:     template,
 		CheckCluster: checkCluster,
 		CheckHolder:  scalinggroup.Matches(`[\w-]+`, "consist of letters, digits, dashes and underscores"),
@@ -52,14 +40,6 @@ func Platform() scalinggroup.Cloud {
 		},
 		Account: open,
 	}
-}
-
-func checkCluster(name string) error {
-	if strings.HasPrefix(name, "goog") || strings.Contains(name, "google") {
-		return fmt.Errorf(`%q must not contain "google" or begin with "goog", because Cloud Storage refuses such a bucket`, name)
-	}
-	checkForm := scalinggroup.Matches(`[a-z][a-z0-9-]{5,29}`, "begin with a letter and have 6 to 30 characters, such as vault-prod")
-	return checkForm(name)
 }
 
 func discovery(root *scalinggroup.Root) string {

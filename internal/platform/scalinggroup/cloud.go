@@ -24,14 +24,12 @@ type Cloud struct {
 	// Precious are the types of the resources without which the cluster or its data is lost.
 	Precious []string
 
-	OwnQuestions []clusterdir.Question
+	OwnQuestions []Question
 	// Template defines "backend", "provider" and "arguments" for main.tf.tmpl.
 	Template string
 	// CheckCluster and CheckHolder examine names that become a part of the names of resources.
 	CheckCluster, CheckHolder func(name string) error
-	// CheckAnswers finds what the module would refuse only after the image is published. It may be nil.
-	CheckAnswers func(clusterdir.Settings) error
-	Discovery    func(*Root) string
+	Discovery                 func(*Root) string
 	// Image has one format.
 	Image clusterdir.ImageDraft
 

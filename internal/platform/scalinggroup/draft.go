@@ -43,9 +43,18 @@ type rootData struct {
 // Parts splits an answer at its slashes.
 func (d rootData) Parts(flag string) []string { return strings.Split(d.Answer(flag), "/") }
 
+// Contains reports whether a part of an answer matches a pattern.
+func (d rootData) Contains(flag, pattern string) bool {
+	return Is(".*(?:"+pattern+").*", d.Answer(flag))
+}
+
 // Draft implements [clusterdir.Platform].
 func (c Cloud) Draft(s clusterdir.Settings) (clusterdir.Draft, error) {
 	if err := c.checkSettings(s); err != nil {
+		return clusterdir.Draft{}, err
+	}
+	s, err := readAnswers(c.OwnQuestions, s)
+	if err != nil {
 		return clusterdir.Draft{}, err
 	}
 	data := rootData{
@@ -97,9 +106,6 @@ func (c Cloud) checkSettings(s clusterdir.Settings) error {
 		if err := c.CheckHolder(name); err != nil {
 			return fmt.Errorf("--holder: the name %w", err)
 		}
-	}
-	if c.CheckAnswers != nil {
-		return c.CheckAnswers(s)
 	}
 	return nil
 }
