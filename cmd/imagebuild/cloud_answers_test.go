@@ -147,6 +147,13 @@ func TestInitSaysWhyItRefusesAValueOfACloud(t *testing.T) {
 	}
 }
 
+func TestInitLimitsTheClientsOnGCP(t *testing.T) {
+	root, err := draftRoot("google", map[string][]string{"clients": {"10.2.0.0/16"}, "proxy-subnet": nil})
+	if err != nil || !strings.Contains(root, `clients = ["10.2.0.0/16"]`) || strings.Contains(root, "proxy_subnetwork") {
+		t.Errorf("got %v\n%s", err, root)
+	}
+}
+
 func TestInitRefusesOneSubnetInTwoForms(t *testing.T) {
 	_, err := draftRoot("aws", map[string][]string{"subnet": {"subnet-0a", "subnet-0b", "arn:aws:ec2:eu-central-1:123456789012:subnet/subnet-0a"}})
 	if !strings.Contains(fmt.Sprint(err), "--subnet names subnet-0a more than once") {

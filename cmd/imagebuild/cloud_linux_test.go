@@ -71,6 +71,7 @@ var accountChanges = map[string][]struct {
 		{"[abc]", "[ab]", 1, "only 2 of 3 zones"},
 		{"GVNIC", "OTHER", 1, "lacks the feature"},
 		{`"proxies"`, `"typo"`, 1, "404: no such subnetwork"},
+		{`proxy_subnetwork = "proxies"`, `clients = ["10.2.0.0/16"]`, 0, "0 failed"},
 		{"ACTIVE", "BACKUP", 1, "not the active proxy-only"},
 		{"ALL_SUBNETWORKS_ALL_IP_RANGES", "LIST_OF_SUBNETWORKS", 1, "nor Cloud NAT"},
 		{"8.0", "6.0", 1, "N2_CPUS: 8 needed, but only 6"},
@@ -254,8 +255,9 @@ func TestCloudCheckExplainsBadInput(t *testing.T) {
 		"aws --var subnet_ids=[a,b]": "quote the argument",
 		"gcp --var node_count=three": "node_count",
 		"gcp --var node_count=4":     "3, 5, 7 or 9",
-		"azure --only all":           "publish or cluster",
-		"azure --save a --replay b":  "mutually exclusive",
+		"gcp --var proxy_subnetwork=a --var clients=10.0.0.0/8": "cannot limit its clients",
+		"azure --only all":          "publish or cluster",
+		"azure --save a --replay b": "mutually exclusive",
 	} {
 		code, _, stderr := cli(strings.Fields("cloud check " + line)...)
 		if code != exitUsage || !strings.Contains(stderr, want) || m.requests.Load() > 0 {

@@ -31,6 +31,7 @@ module "vault" {
   bootstrap           = var.bootstrap
   break_glass         = var.break_glass
   ca                  = var.ca
+  clients             = var.clients
   cluster_issuer      = var.cluster_issuer
   data_disk_size      = var.data_disk_size
   disk_size           = var.disk_size

@@ -45,8 +45,9 @@ variable "subnetwork" {
 }
 
 variable "proxy_subnetwork" {
-  description = "The name of the region's proxy-only subnetwork."
+  description = "The name of the region's proxy-only subnetwork. It selects a proxy load balancer, which cannot limit its clients."
   type        = string
+  default     = null
 }
 
 variable "network_project" {
@@ -117,6 +118,12 @@ variable "data_disk_size" {
   description = "The size of a separate disk for the data in GiB."
   type        = number
   default     = null
+}
+
+variable "clients" {
+  description = "The networks that may use the server."
+  type        = list(string)
+  default     = []
 }
 
 variable "monitoring" {

@@ -29,11 +29,16 @@ resource "google_compute_firewall" "members" {
 
 locals {
   rule_names = { 8200 = "operators", 9810 = "monitoring", 9811 = "operator-api" }
+
+  rules = merge(
+    { for rule in module.node_config.ingress : local.rule_names[rule.port] => rule },
+    { clients = { port = 8200, networks = local.proxied ? [] : module.node_config.clients } },
+  )
 }
 
 # A rule without a source would admit every address, so a port that nobody may reach has no rule.
 resource "google_compute_firewall" "direct" {
-  for_each      = { for rule in module.node_config.ingress : local.rule_names[rule.port] => rule }
+  for_each      = { for name, rule in local.rules : name => rule if length(rule.networks) > 0 }
   project       = local.network_project
   name          = "${var.name}-${each.key}"
   network       = local.network
@@ -48,7 +53,7 @@ resource "google_compute_firewall" "direct" {
   lifecycle {
     precondition {
       condition     = !anytrue([for network in each.value.networks : strcontains(network, ":")])
-      error_message = "monitoring and operators must list IPv4 networks, because the nodes have no IPv6 address."
+      error_message = "clients, monitoring and operators must list IPv4 networks, because the nodes have no IPv6 address."
     }
   }
 }

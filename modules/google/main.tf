@@ -6,8 +6,9 @@ data "google_compute_subnetwork" "node" {
   name    = var.subnetwork
 }
 
-# The region's load balancers connect from these addresses.
+# The region's proxy load balancers connect from these addresses.
 data "google_compute_subnetwork" "proxies" {
+  count   = local.proxied ? 1 : 0
   project = local.network_project
   region  = var.region
   name    = var.proxy_subnetwork
@@ -16,8 +17,9 @@ data "google_compute_subnetwork" "proxies" {
 locals {
   network_project = coalesce(var.network_project, var.project)
   network         = data.google_compute_subnetwork.node.network
+  proxied         = var.proxy_subnetwork != null
   health_checks   = ["35.191.0.0/16", "130.211.0.0/22"] # the same in every region
-  load_balancers  = concat(local.health_checks, [data.google_compute_subnetwork.proxies.ip_cidr_range])
+  load_balancers  = concat(local.health_checks, data.google_compute_subnetwork.proxies[*].ip_cidr_range)
 }
 
 module "node_config" {
@@ -29,6 +31,7 @@ module "node_config" {
   bootstrap           = var.bootstrap
   break_glass         = var.break_glass
   ca                  = var.ca
+  clients             = var.clients
   cluster_issuer      = var.cluster_issuer
   data_disk_size      = var.data_disk_size
   disk_size           = var.disk_size
@@ -60,6 +63,7 @@ module "node_config" {
     auto_join      = "provider=gce tag_value=${var.name}"
     peers          = [data.google_compute_subnetwork.node.ip_cidr_range]
     load_balancers = local.load_balancers
+    virtual_ips    = google_compute_address.api[*].address
     store          = { type = "gcs", options = { bucket = local.bucket_name } }
     secrets        = { type = "gcp_secret_manager", prefix = local.secret_prefix, options = { project = var.project } }
     max_bytes      = 65536
@@ -87,6 +91,7 @@ resource "terraform_data" "guard" {
       identity = google_service_account.node.id
       key      = local.key_id
       bucket   = google_storage_bucket.backup.id
+      balancer = one(google_compute_address.api[*].id) # running nodes accept no other address
       network  = data.google_compute_subnetwork.node.self_link
     },
     { for holder in keys(var.key_holders) : "share-${holder}" => google_secret_manager_secret.share[holder].id },

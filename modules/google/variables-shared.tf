@@ -33,6 +33,13 @@ variable "data_disk_size" {
   default     = null
 }
 
+variable "clients" {
+  description = "The networks that may use the server."
+  type        = list(string)
+  default     = []
+  nullable    = false
+}
+
 variable "monitoring" {
   description = "The networks that may reach the agents."
   type        = list(string)

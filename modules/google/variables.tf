@@ -83,11 +83,12 @@ variable "subnetwork" {
 }
 
 variable "proxy_subnetwork" {
-  description = "The name of the region's proxy-only subnetwork."
+  description = "The name of the region's proxy-only subnetwork. It selects a proxy load balancer, which cannot limit its clients."
   type        = string
+  default     = null
 
   validation {
-    condition     = can(regex("^[a-z][a-z0-9-]*$", var.proxy_subnetwork))
+    condition     = var.proxy_subnetwork == null || can(regex("^[a-z][a-z0-9-]*$", var.proxy_subnetwork))
     error_message = "proxy_subnetwork must be a name, not a URL."
   }
 }

@@ -69,5 +69,6 @@ locals {
     provisioner  = var.provisioner
     revoked      = var.operator_revoked
     tls_secret   = var.tls_secret
+    virtual_ips  = var.cloud.virtual_ips
   })
 }

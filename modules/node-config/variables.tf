@@ -10,6 +10,7 @@ variable "cloud" {
     blocks         = string # the seal and retire blocks
     peers          = list(string)
     load_balancers = list(string)
+    virtual_ips    = optional(list(string), [])
     store          = object({ type = string, options = map(string) })                  # for backups and the lock
     secrets        = object({ type = string, prefix = string, options = map(string) }) # for the key shares
     max_bytes      = number                                                            # of the user data

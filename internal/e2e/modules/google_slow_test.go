@@ -114,6 +114,29 @@ func TestGoogleClusterMovesToTheModuleAndSurvivesChangesUntilItIsTornDown(t *tes
 	}
 }
 
+func TestGooglePassthroughBalancerIsAppliedAndKeepsItsAddress(t *testing.T) {
+	w := google.workspace(t, terraform.Terraform, "examples")
+	if w == nil {
+		return
+	}
+	newGoogleProject(t, w)
+	w.UseReadme()
+	edit(w, "terraform.tfvars", "proxy_subnetwork", `clients = ["10.2.0.0/16"] #`)
+	edit(w, "../../modules/google/identity.tf", `"5m"`, `"1s"`)
+	w.Init()
+	w.Run("apply", "-auto-approve")
+	if config := w.Output("node_config"); !strings.Contains(config, `virtual_ips  = ["`+w.Output("load_balancer")+`"]`) {
+		t.Errorf("the nodes do not accept the load balancer's address:\n%s", config)
+	}
+	if left := w.Plan(); len(left) > 0 {
+		t.Errorf("a second plan is not empty:\n%s", w.Run("show", "plan"))
+	}
+	_, err := w.Try("plan", "-var=clients=[]", "-var=proxy_subnetwork=proxies")
+	if !strings.Contains(fmt.Sprint(err), `.guard["balancer"] has`) {
+		t.Errorf("the guard did not refuse another load balancer: %v", err)
+	}
+}
+
 func TestGoogleReplacementRecreatesOnlyAMachineThatItHasFound(t *testing.T) {
 	script := google.replaceScript(t)
 	if script == "" {

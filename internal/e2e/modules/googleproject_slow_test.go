@@ -151,6 +151,8 @@ func (p *googleProject) create(r *http.Request, body object) object {
 		if slices.Contains(p.created, name) {
 			return nil
 		}
+	case "addresses":
+		o["address"] = "10.1.0.9"
 	case "forwardingRules":
 		o["IPAddress"] = "10.1.0.9"
 	}

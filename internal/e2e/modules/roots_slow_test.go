@@ -28,6 +28,9 @@ func (c mockedCloud) writtenRoot(t *testing.T, platform scalinggroup.Cloud, answ
 	}
 	settings := clusterdir.Settings{Cluster: "vault-prod", Hostname: "vault.example.net", Nodes: 3, Answers: map[string][]string{}}
 	for _, q := range platform.Questions() {
+		if q.Applies != nil && !q.Applies(settings) {
+			continue
+		}
 		answer := cmp.Or(answers[q.Flag], "10.0.0.0/8")
 		must.NoError(t, q.Check(answer))
 		settings.Answers[q.Flag] = []string{answer}
@@ -88,7 +91,8 @@ func TestWrittenRootForAWSIsValid(t *testing.T) {
 
 func TestWrittenRootForGoogleIsValid(t *testing.T) {
 	w := google.writtenRoot(t, gcp.Platform(), map[string]string{
-		"account": "prod-1", "region": "europe-west3", "subnet": "vault", "proxy-subnet": "proxies", "dns-zone": "internal",
+		"account": "prod-1", "region": "europe-west3", "dns-zone": "projects/host-1/managedZones/internal",
+		"subnet": "projects/host-1/regions/europe-west3/subnetworks/vault",
 	})
 	if w == nil {
 		return

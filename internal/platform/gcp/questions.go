@@ -18,16 +18,21 @@ const (
 )
 
 func questions() []scalinggroup.Question {
+	clients := scalinggroup.AskClients()
+	clients.Optional = true
+	clients.Prompt += " (none: every machine of the network, through a proxy load balancer)"
 	proxies := clusterdir.Question{
-		Flag:   "proxy-subnet",
-		Usage:  "`NAME` of the region's proxy-only subnetwork",
-		Prompt: "Name of the region's proxy-only subnetwork",
+		Flag:    "proxy-subnet",
+		Applies: func(s clusterdir.Settings) bool { return len(s.Answers[clients.Flag]) == 0 },
+		Usage:   "`NAME` of the region's proxy-only subnetwork, which is needed only if --clients does not limit the clients",
+		Prompt:  "Name of the region's proxy-only subnetwork",
 	}
 	return []scalinggroup.Question{
 		scalinggroup.Ask(scalinggroup.AccountFlag, "Id of the project", readProject),
 		scalinggroup.Ask(scalinggroup.RegionFlag, "Region", readRegion),
 		scalinggroup.Ask(scalinggroup.SubnetFlag, "Name of the nodes' subnetwork, or its path in a Shared VPC", readSubnetwork),
 		scalinggroup.Ask(scalinggroup.DNSZoneFlag, "Name of the zone in Cloud DNS (none: you create the record)", readZone),
+		clients,
 		{Question: proxies, Read: readProxySubnetwork},
 	}
 }

@@ -11,6 +11,11 @@ mock_provider "google" {
     }
   }
 
+  mock_resource "google_compute_address" {
+    override_during = plan # node.hcl contains the address
+    defaults        = { address = "10.1.0.9" }
+  }
+
   # The provider validates the values that a mock invents for this resource.
   mock_resource "google_service_account" {
     defaults = { member = "serviceAccount:v@prod-1.iam.gserviceaccount.com", email = "v@prod-1.iam.gserviceaccount.com" }
@@ -18,11 +23,10 @@ mock_provider "google" {
 }
 
 variables {
-  project          = "prod-1"
-  region           = "europe-west3"
-  image            = "projects/prod-1/global/images/strongroom-vault-0123456789ab"
-  subnetwork       = "vault"
-  proxy_subnetwork = "proxies"
+  project    = "prod-1"
+  region     = "europe-west3"
+  image      = "projects/prod-1/global/images/strongroom-vault-0123456789ab"
+  subnetwork = "vault"
 
   name              = "vault-prod"
   hostname          = "vault.example.net"
@@ -73,7 +77,7 @@ run "the_settings_reach_the_machines_and_the_firewall" {
 
   assert {
     condition = jsonencode({
-      for rule in google_compute_firewall.direct : one(rule.allow).ports[0] => rule.source_ranges
+      for name, rule in google_compute_firewall.direct : one(rule.allow).ports[0] => rule.source_ranges if name != "clients"
       }) == jsonencode({
       8200 = ["10.8.0.1/32"], 9810 = ["10.8.0.1/32", "10.9.0.0/24"], 9811 = ["10.8.0.1/32"]
     })
@@ -110,6 +114,68 @@ run "the_settings_reach_the_machines_and_the_firewall" {
   }
 }
 
+run "only_the_clients_pass_the_load_balancer" {
+  command = plan
+
+  variables {
+    clients = ["10.2.0.0/16"]
+  }
+
+  assert {
+    condition = (
+      google_compute_forwarding_rule.api.load_balancing_scheme == "INTERNAL" &&
+      google_compute_forwarding_rule.api.ip_address == "10.1.0.9" &&
+      strcontains(output.node_config, "virtual_ips  = [\"10.1.0.9\"]")
+    )
+    error_message = "The nodes do not see the clients' addresses, or do not accept the load balancer's."
+  }
+
+  assert {
+    condition = (
+      one(google_compute_firewall.direct["clients"].source_ranges) == "10.2.0.0/16" &&
+      can(regex("api_clients *= \\[\"10.2.0.0/16\"]", output.node_config))
+    )
+    error_message = "The firewalls do not admit exactly the clients."
+  }
+}
+
+run "a_proxy_subnetwork_selects_a_proxy_load_balancer" {
+  command = plan
+
+  variables {
+    proxy_subnetwork = "proxies"
+  }
+
+  assert {
+    condition = (
+      google_compute_forwarding_rule.api.load_balancing_scheme == "INTERNAL_MANAGED" &&
+      contains(google_compute_firewall.balancer.source_ranges, "10.1.0.0/24") && !strcontains(output.node_config, "virtual_ips")
+    )
+    error_message = "An existing cluster would get another load balancer or another node.hcl."
+  }
+}
+
+run "clients_behind_a_proxy_are_refused" {
+  command = plan
+
+  variables {
+    proxy_subnetwork = "proxies"
+    clients          = ["10.2.0.0/16"]
+  }
+
+  expect_failures = [google_compute_region_target_tcp_proxy.api]
+}
+
+run "nodes_that_would_ask_themselves_for_a_certificate_are_refused" {
+  command = plan
+
+  variables {
+    pki_address = "https://vault.example.net:8200"
+  }
+
+  expect_failures = [google_compute_forwarding_rule.api]
+}
+
 run "a_first_vault_reads_its_certificate_from_a_secret" {
   command = plan
 
@@ -132,6 +198,7 @@ run "a_restore_starts_one_node_that_cannot_touch_the_shares" {
 
   variables {
     restore      = true
+    clients      = ["10.2.0.0/16"]
     operators    = ["10.8.0.0/24"]
     tls_secret   = "projects/prod-1/secrets/vault-tls"
     existing_key = { id = "projects/keys-1/locations/europe/keyRings/old/cryptoKeys/unseal" }
@@ -142,6 +209,11 @@ run "a_restore_starts_one_node_that_cannot_touch_the_shares" {
       google_compute_region_instance_group_manager.node.target_size == 1 && !strcontains(output.node_config, "bootstrap")
     )
     error_message = "A restore needs a single node that does not initialise itself."
+  }
+
+  assert {
+    condition     = one(google_compute_firewall.direct["clients"].source_ranges) == "10.8.0.0/24"
+    error_message = "Clients could initialise the node."
   }
 
   assert {

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/platform/preflight/account"
 )
 
@@ -27,7 +28,7 @@ func Cloud() account.Cloud {
 		Name: "google", Aliases: []string{"gcp"}, Title: "a Google Cloud project", Example: "--var project=prod-1 --var bucket=images",
 		Harmless: harmless, Module: modulePermissions,
 		New: func() account.Checker {
-			return &checker{Cluster: account.DefaultCluster(), MachineType: "n2-standard-2", DiskType: "pd-balanced"}
+			return &checker{Cluster: account.DefaultCluster(), MachineType: "n2-standard-2", DiskType: "pd-balanced", Clients: []string{}}
 		},
 	}
 }
@@ -50,6 +51,7 @@ type checker struct {
 	SecureBoot      bool     `json:"secure_boot"`
 	Subnetwork      string   `json:"subnetwork"`
 	ProxySubnetwork string   `json:"proxy_subnetwork"`
+	Clients         []string `json:"clients"`
 	NetworkProject  string   `json:"network_project"`
 	ExistingKey     struct {
 		ID string `json:"id"`
@@ -81,11 +83,16 @@ func (c *checker) Validate(scope account.Scope) error {
 	if scope.Cluster {
 		errs = append(errs, account.Required("region", c.Region, `[a-z-]+\d+`, "europe-west3"))
 	}
+	if c.isProxied() && len(c.Clients) > 0 {
+		errs = append(errs, hints.With(errors.New("a proxy load balancer cannot limit its clients"), "set either clients or proxy_subnetwork"))
+	}
 	for _, zone := range c.Zones {
 		errs = append(errs, account.Required("zones", zone, regexp.QuoteMeta(c.Region)+"-"+name, c.Region+"-b"))
 	}
 	return errors.Join(errs...)
 }
+
+func (c *checker) isProxied() bool { return c.ProxySubnetwork != "" }
 
 func (c *checker) Check(ctx context.Context, s *account.Session) {
 	c.s = s

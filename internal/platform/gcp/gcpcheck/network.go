@@ -38,7 +38,7 @@ func (c *checker) checkNetwork(ctx context.Context) {
 		c.s.Pass("network", "%s has the range %s", c.Subnetwork, nodes.IPCIDRRange)
 	}
 	c.checkRoute(ctx, region, nodes)
-	if c.ProxySubnetwork != "" {
+	if c.isProxied() {
 		c.checkProxies(ctx, region, nodes)
 	}
 }
@@ -56,7 +56,7 @@ func (c *checker) checkProxies(ctx context.Context, region string, nodes subnetw
 			"set proxy_subnetwork to a subnetwork with the purpose REGIONAL_MANAGED_PROXY and the role ACTIVE")
 		return
 	}
-	c.s.Pass(check, "%s is active", c.ProxySubnetwork)
+	c.s.Pass(check, "%s is active, so every machine of the network in the region can use the load balancer", c.ProxySubnetwork)
 }
 
 type nat struct {

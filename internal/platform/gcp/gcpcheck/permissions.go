@@ -22,9 +22,10 @@ var (
 var modulePermissions = account.Permissions{
 	"data.google_compute_subnetwork": {"compute.subnetworks.get"},
 
+	"google_compute_address":  account.Prefixed("compute.addresses.", "createInternal get setLabels useInternal"),
 	"google_compute_firewall": account.Prefixed("compute.", "firewalls.create firewalls.get networks.updatePolicy"),
 	"google_compute_forwarding_rule": account.Prefixed("compute.", `forwardingRules.create forwardingRules.get
-		forwardingRules.setLabels regionTargetTcpProxies.use networks.use subnetworks.use`),
+		forwardingRules.setLabels regionBackendServices.use networks.use subnetworks.use`),
 	"google_compute_instance_template": account.Prefixed("compute.", "instanceTemplates.create instanceTemplates.get globalOperations.get"),
 	"google_compute_region_backend_service": account.Prefixed("compute.", `regionBackendServices.create regionBackendServices.get
 		regionHealthChecks.useReadOnly instanceGroups.use`),
@@ -33,7 +34,7 @@ var modulePermissions = account.Permissions{
 		instanceGroupManagers.get instanceGroupManagers.update instanceTemplates.useReadOnly instances.create instances.setMetadata
 		instances.setTags instances.setLabels disks.create regionOperations.get`), "iam.serviceAccounts.actAs"),
 	"google_compute_region_target_tcp_proxy": account.Prefixed("compute.", `regionTargetTcpProxies.create regionTargetTcpProxies.get
-		regionBackendServices.use`),
+		regionTargetTcpProxies.use`),
 
 	"google_dns_record_set": account.Prefixed("dns.", "changes.create changes.get resourceRecordSets.create resourceRecordSets.list"),
 
@@ -73,6 +74,11 @@ func (c *checker) checkPermissions(ctx context.Context) {
 	}
 	if c.DNSRecord.Zone == "" {
 		unused = append(unused, "google_dns_record_set")
+	}
+	if c.isProxied() {
+		unused = append(unused, "google_compute_address")
+	} else {
+		unused = append(unused, "google_compute_region_target_tcp_proxy")
 	}
 	byResource := map[string][]string{}
 	for _, permission := range modulePermissions.With(c.s.Further).Except(unused...) {

@@ -28,6 +28,10 @@ func (c *checker) constraints() []constraint {
 	if !c.s.Cluster {
 		return all
 	}
+	balancer := "INTERNAL_TCP_UDP"
+	if c.isProxied() {
+		balancer = "REGIONAL_INTERNAL_MANAGED_TCP_PROXY"
+	}
 	all = append(all,
 		// The secrets for the key shares are replicated automatically, which counts as the location "global".
 		constraint{name: "gcp.resourceLocations", values: []string{"global"}},
@@ -35,8 +39,7 @@ func (c *checker) constraints() []constraint {
 			otherwise: "change region"},
 		constraint{name: "gcp.restrictNonCmekServices",
 			values: []string{"compute.googleapis.com", "secretmanager.googleapis.com", "storage.googleapis.com"}},
-		constraint{name: "compute.restrictLoadBalancerCreationForTypes",
-			values: []string{"REGIONAL_INTERNAL_MANAGED_TCP_PROXY"}, groups: []string{"in:INTERNAL"}},
+		constraint{name: "compute.restrictLoadBalancerCreationForTypes", values: []string{balancer}, groups: []string{"in:INTERNAL"}},
 		constraint{name: "compute.restrictNonConfidentialComputing", values: []string{"compute.googleapis.com"}},
 		constraint{name: "iam.disableServiceAccountCreation"},
 	)

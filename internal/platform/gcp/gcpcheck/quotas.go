@@ -22,7 +22,7 @@ var diskMetrics = map[string]string{
 }
 
 // mostFirewallRules is the number of rules that the module creates with all of its options.
-const mostFirewallRules = 5
+const mostFirewallRules = 6
 
 func (c *checker) checkQuotas(ctx context.Context, regional []quota, machine machineType) {
 	var group struct{ TargetSize int }
