@@ -12,6 +12,9 @@ import (
 
 	"github.com/rogpeppe/go-internal/txtar"
 
+	"github.com/strongroom/strongroom/internal/platform/preflight"
+	"github.com/strongroom/strongroom/internal/platform/preflight/account"
+	"github.com/strongroom/strongroom/internal/platform/scalinggroup"
 	"github.com/strongroom/strongroom/internal/testkit/must"
 	"github.com/strongroom/strongroom/internal/testkit/nstest"
 )
@@ -31,7 +34,10 @@ var accountChanges = map[string][]struct {
 		{"nothing", "ebs:StartSnapshot", 1, "permissions to publish: the login lacks ebs:StartSnapshot\n"},
 		{"nothing", "iam:CreateServiceLinkedRole", 1, "lacks iam:CreateServiceLinkedRole"},
 		{"nothing", "iam:TagRole", 1, "lacks iam:TagRole"},
-		{"nothing", "route53:GetChange", 0, "0 failed"},
+		{"nothing", "route53:GetChange", 1, "lacks route53:GetChange"},
+		{"dns_record", "#", 0, "0 failed"},
+		{"vault.example.net", "vault.example.org", 1, "does not lie in the zone's domain example.net"},
+		{"<HostedZone>", "404 <ErrorResponse><Error><Code>NoSuchHostedZone</Code></Error></ErrorResponse>", 1, "correct the variable dns_record"},
 		{"nothing", "kms:CreateKey <OrganizationsDecisionDetail><AllowedByOrganizations>false</AllowedByOrganizations>" +
 			"</OrganizationsDecisionDetail>", 2, "may deny kms:CreateKey"},
 		{"DryRunOperation", "UnauthorizedOperation", 1, "ec2:RunInstances: HTTP status 412: UnauthorizedOperation"},
@@ -55,7 +61,9 @@ var accountChanges = map[string][]struct {
 		{`"projects/images-1/global/images/vault"`, `"images-1/vault"`, 0, "vault is ready"},
 		{`"projects/images-1/global/images/`, `"https://www.googleapis.com/compute/v1/projects/images-1/global/images/family/`, 0, "is ready"},
 		{"null", `"host-1"`, 0, "on projects/host-1"},
-		{"network_project  = null", `dns_record = { zone = "z" }`, 1, "endpoints: dns.googleapis.com: "},
+		{"network_project  = null", "# unreachable: dns.googleapis.com", 1, "endpoints: dns.googleapis.com: "},
+		{"vault.example.net", "vault.example.org", 1, "does not lie in the zone's domain example.net"},
+		{`{"dnsName": "example.net."}`, "404 {}", 1, "correct the variable dns_record"},
 		{"network_project  = null", `machine_type = "n4-standard-2"`, 1, "cannot use pd-balanced"},
 		{`{"access_token": "hush-access",`, `400 {"error": "invalid_grant",`, 1, "invalid_grant"},
 		{"ENABLED", "DISABLED", 1, "gcloud services enable --project prod-1 compute.googleapis.com"},
@@ -95,6 +103,9 @@ var accountChanges = map[string][]struct {
 		{"EncryptionAtHostSupported", "Other", 1, "lacks encryption at host"},
 		{"West Europe", "North Europe", 1, "not available in westeurope"},
 		{`"westeurope", "properties"`, `"eastus", "properties"`, 1, "prod is in eastus"},
+		{"vault.example.net", "vault.example.org", 1, "does not lie in the zone's domain example.net"},
+		{"0/resourceGroups/dns", "1/resourceGroups/dns", 1, "in another subscription"},
+		{`{"name": "example.net"}`, "404 {}", 1, "correct the variable dns_record"},
 		{"/24", "/29", 1, "5 needed, but only 3"},
 		{"natGateway", "other", 1, "attach a NAT gateway"},
 		{"natGateway", "routeTable", 0, "leads to a VirtualAppliance"},
@@ -146,6 +157,35 @@ func TestCloudCheckNamesEachFaultAndReplaysIt(t *testing.T) {
 	code, out := m.check(t, "aws", txtar.Parse([]byte(soundAccount("aws"))), "--timeout", "1ns")
 	if code != exitUnknown {
 		t.Errorf("after the time limit: exit status %d:\n%s", code, out)
+	}
+}
+
+// The store exists before Terraform runs, and has a name of its own.
+func TestCheckForUpCoversItsStore(t *testing.T) {
+	if !nstest.Inside(t) {
+		return
+	}
+	m := startMockCloud(t)
+	const objects = `{"contentEvaluationResult": {"policyEvaluations": [{"evaluationResult": "NonCompliant",
+		"evaluationDetails": {"evaluatedExpressions": [{"path": "type", "expressionValue": "a"}]}}]}}`
+	for _, c := range []struct{ cloud, request, answer, want string }{
+		{"azure", `providers/Microsoft.KeyVault\?`, `{"registrationState": "NotRegistered"}`, "az provider register --subscription"},
+		{"azure", `checkPolicyRestrictions.*galleries`, objects, "of Microsoft.Compute/galleries"},
+		{"aws", `ResourceArns.member.1=[^&]*prod-up-1%2F`, "simulate, and deny s3:PutObject", "bucket prod-up-1: the login lacks s3:PutObject"},
+	} {
+		answers := txtar.Parse([]byte(soundAccount(c.cloud)))
+		answers.Files = slices.Insert(answers.Files, 0, txtar.File{Name: c.request, Data: []byte(c.answer)})
+		m.account.Store(answers)
+		cloud := cloudNamed(c.cloud).(scalinggroup.Cloud)
+		report := must.Get(cloud.Check.Check(t.Context(), account.Options{
+			Scope: account.Scope{Cluster: true}, Further: cloud.Permissions, Store: "prod-up-1",
+			Variables: must.Get(account.ReadVariables([]string{writeTemporary(t, "a.tfvars", string(answers.Comment))}, nil)),
+		}))
+		var out strings.Builder
+		must.NoError(t, report.WriteText(&out))
+		if report.Outcome() != preflight.Fail || !strings.Contains(out.String(), c.want) {
+			t.Errorf("%v:\n%s", c, &out)
+		}
 	}
 }
 

@@ -29,7 +29,8 @@ import (
 // mockCloud serves the APIs and the logins of all clouds, under their real names, in the test's network namespace.
 //
 // An account is an archive in testdata/cloud. Its comment is terraform.tfvars, each file's name is a pattern for requests,
-// and the file is the answer, after an optional status. Every secret contains "hush".
+// and the file is the answer, after an optional status. Every secret contains "hush". The line "# unreachable: HOST" in the
+// comment gives a host a wrong certificate.
 type mockCloud struct {
 	account  atomic.Pointer[txtar.Archive]
 	requests atomic.Int64
@@ -45,21 +46,28 @@ func (m *mockCloud) pattern(text string) *regexp.Regexp {
 }
 
 func startMockCloud(t *testing.T) *mockCloud {
-	hosts := []string{"iam.amazonaws.com", "login.microsoftonline.com", "management.azure.com"}
+	hosts := []string{"iam.amazonaws.com", "route53.amazonaws.com", "login.microsoftonline.com", "management.azure.com"}
 	for service := range strings.FieldsSeq("sts ec2 ebs autoscaling elasticloadbalancing kms s3 secretsmanager servicequotas") {
 		hosts = append(hosts, service+".eu-central-1.amazonaws.com")
 	}
-	for service := range strings.FieldsSeq("oauth2 compute storage cloudkms cloudresourcemanager iam secretmanager serviceusage") {
+	for service := range strings.FieldsSeq("oauth2 compute storage cloudkms cloudresourcemanager iam secretmanager serviceusage dns") {
 		hosts = append(hosts, service+".googleapis.com")
 	}
-	// The certificate lacks the last name, which is thus unreachable.
-	nstest.ReplaceFile(t, "/etc/hosts", "127.0.0.1 "+strings.Join(hosts, " ")+" dns.googleapis.com\n")
+	nstest.ReplaceFile(t, "/etc/hosts", "127.0.0.1 "+strings.Join(hosts, " ")+"\n")
 	ca := certtest.NewCA(t, certtest.Today())
 	m := &mockCloud{}
+	right := must.Get(tls.X509KeyPair(ca.Issue(certtest.Today(), hosts...)))
+	wrong := must.Get(tls.X509KeyPair(ca.Issue(certtest.Today(), "other.example.net")))
+	choose := func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+		if strings.Contains(string(m.account.Load().Comment), "# unreachable: "+hello.ServerName) {
+			return &wrong, nil
+		}
+		return &right, nil
+	}
 	server := &httptest.Server{
 		Listener: must.Get(net.Listen("tcp", "127.0.0.1:443")),
 		Config:   &http.Server{Handler: m, ErrorLog: log.New(io.Discard, "", 0)},
-		TLS:      &tls.Config{Certificates: []tls.Certificate{must.Get(tls.X509KeyPair(ca.Issue(certtest.Today(), hosts...)))}},
+		TLS:      &tls.Config{GetCertificate: choose},
 	}
 	server.StartTLS()
 	t.Cleanup(server.Close)

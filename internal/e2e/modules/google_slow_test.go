@@ -26,6 +26,7 @@ func TestGoogleClusterMovesToTheModuleAndSurvivesChangesUntilItIsTornDown(t *tes
 	}
 	project := newGoogleProject(t, w)
 	w.UseReadme()
+	edit(w, "terraform.tfvars", "clients ", `proxy_subnetwork = "proxies" #`)
 	copyReleased(t, w, "google")
 	today := w.Dir
 	w.Dir = filepath.Join(today, "..", "released")
@@ -121,8 +122,7 @@ func TestGooglePassthroughBalancerIsAppliedAndKeepsItsAddress(t *testing.T) {
 	}
 	newGoogleProject(t, w)
 	w.UseReadme()
-	edit(w, "terraform.tfvars", "proxy_subnetwork", `clients = ["10.2.0.0/16"] #`)
-	edit(w, "../../modules/google/identity.tf", `"5m"`, `"1s"`)
+	edit(w, "../../modules/google/identity.tf", `"1m"`, `"1s"`)
 	w.Init()
 	w.Run("apply", "-auto-approve")
 	if config := w.Output("node_config"); !strings.Contains(config, `virtual_ips  = ["`+w.Output("load_balancer")+`"]`) {

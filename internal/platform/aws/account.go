@@ -31,7 +31,7 @@ type client struct {
 
 func open(root *scalinggroup.Root) scalinggroup.Account {
 	return &client{
-		region: root.ForCheck("aws.region"), group: root.Text("name"), bucket: root.Text("backend.bucket"),
+		region: root.ForCheck("aws.region"), group: root.Text("name"), bucket: root.Text(storeArgument),
 		accounts: root.List("aws.allowed_account_ids"), subnets: root.List("subnet_ids"),
 	}
 }

@@ -23,6 +23,8 @@ const discovery = `ec2_sd_configs:
       - {name: instance-state-name, values: [running]}
 `
 
+const storeArgument = "backend.bucket"
+
 // Platform returns the platform.
 func Platform() scalinggroup.Cloud {
 	return scalinggroup.Cloud{
@@ -33,12 +35,13 @@ func Platform() scalinggroup.Cloud {
 			account.Prefixed("kms:", "Encrypt Decrypt"),
 			account.Prefixed("autoscaling:", "TerminateInstanceInAutoScalingGroup CompleteLifecycleAction"),
 		),
-		Program:      "aws",
-		Precious:     []string{"aws_autoscaling_group", "aws_iam_role", "aws_kms_key", "aws_s3_bucket"},
-		OwnQuestions: questions(),
-		Template:     template,
-		CheckCluster: checkCluster,
-		CheckHolder:  scalinggroup.Matches(`[\w.-]+`, "consist of letters, digits, dots, dashes and underscores"),
+		StoreArgument: storeArgument,
+		Program:       "aws",
+		Precious:      []string{"aws_autoscaling_group", "aws_iam_role", "aws_kms_key", "aws_s3_bucket"},
+		OwnQuestions:  questions(),
+		Template:      template,
+		CheckCluster:  checkCluster,
+		CheckHolder:   scalinggroup.Matches(`[\w.-]+`, "consist of letters, digits, dots, dashes and underscores"),
 		Discovery: func(root *scalinggroup.Root) string {
 			return fmt.Sprintf(discovery, root.Text("aws.region"), root.Text("name"))
 		},

@@ -35,6 +35,8 @@ type client struct {
 	// store is the name of the storage account, the key vault and the gallery.
 	store, container string
 	zones            int
+	// tags are those of the module, because a policy that requires them applies to the store and the images too.
+	tags map[string]string
 
 	location   string
 	credential azcore.TokenCredential
@@ -45,8 +47,8 @@ type client struct {
 func open(root *scalinggroup.Root) scalinggroup.Account {
 	c := &client{
 		subscription: root.ForCheck("azurerm.subscription_id"), group: root.Text("resource_group"), scaleSet: root.Text("name"),
-		store: root.Text("backend.storage_account_name"), container: root.Text("backend.container_name"),
-		zones: 3, transport: publish.Retrying(time.Second),
+		store: root.Text(storeArgument), container: root.Text("backend.container_name"),
+		zones: 3, tags: root.Map("tags"), transport: publish.Retrying(time.Second),
 	}
 	c.subnetID = fmt.Sprintf("/subscriptions/%s/resourceGroups/%s/providers/Microsoft.Network/virtualNetworks/%s/subnets/%s",
 		c.subscription, root.Text("subnet.resource_group_name"), root.Text("subnet.virtual_network_name"), root.Text("subnet.name"))
@@ -148,6 +150,7 @@ func (c *client) Publish(ctx context.Context, request publish.Request, _ scaling
 	if err != nil {
 		return "", err
 	}
+	request.Tags = c.tags
 	result, err := azurepublish.Publish(ctx, clients, azurepublish.Config{
 		Subscription: c.subscription, ResourceGroup: c.group, Location: c.location, Gallery: c.store,
 		Definition: request.Image.Name, Version: fmt.Sprintf("%d.0.%d", bake.Serial(request.Image.Version), disk),

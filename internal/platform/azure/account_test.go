@@ -46,12 +46,14 @@ func TestStoreWaitsForItsResourcesAndItsRole(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const ready = `{"properties": {"provisioningState": "Succeeded"}}`
 		const blob = "https://store.blob.core.windows.net/state/cloud.state .*Bearer stores"
+		const tagged = `.*"tags":{"team":"security"}`
 		container := apitest.Exchange{Request: "GET .*/containers/state", Answer: "{}"}
 		c := newClient(t, []apitest.Exchange{
 			{Request: `PUT .*/roleAssignments/.*Bearer manages.*"principalId":"alice"`, Status: 409},
-			{Request: "PUT .*/galleries/store"}, {Request: "GET .*/galleries/store", Answer: ready},
-			{Request: `PUT .*/vaults/store\?.*"accessPolicies":\[\].*"tenantId":"tenant"`}, {Request: "GET .*/vaults/store", Answer: ready},
-			{Request: `PUT .*/storageAccounts/store\?`, Status: 202},
+			{Request: "PUT .*/galleries/store" + tagged}, {Request: "GET .*/galleries/store", Answer: ready},
+			{Request: `PUT .*/vaults/store\?.*"accessPolicies":\[\].*"tenantId":"tenant"` + tagged},
+			{Request: "GET .*/vaults/store", Answer: ready},
+			{Request: `PUT .*/storageAccounts/store\?` + tagged, Status: 202},
 			{Request: `GET .*/storageAccounts/store\?`, Status: 404},
 			{Request: `GET .*/storageAccounts/store\?`, Answer: `{"properties": {"provisioningState": "Creating"}}`},
 			{Request: `GET .*/storageAccounts/store\?`, Answer: ready},
@@ -62,6 +64,7 @@ func TestStoreWaitsForItsResourcesAndItsRole(t *testing.T) {
 			{Request: "PUT " + blob + ".*BlockBlob"},
 			{Request: `PUT .*/vaults/store/secrets/tls\?.*"value":"PEM"`},
 		})
+		c.tags = map[string]string{"team": "security"}
 		must.NoError(t, c.CreateStore(t.Context()))
 		must.NoError(t, c.WriteNotes(t.Context(), []byte("{}")))
 		if reference := must.Get(c.WriteSecret(t.Context(), []byte("PEM"))); all.Providers().SecretStoreOf(reference) == nil {

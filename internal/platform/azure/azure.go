@@ -15,6 +15,8 @@ import (
 //go:embed main.tf.tmpl
 var template string
 
+const storeArgument = "backend.storage_account_name"
+
 const discovery = `azure_sd_configs:
   - subscription_id: %q
     resource_group: %q
@@ -31,7 +33,10 @@ func Platform() scalinggroup.Cloud {
 			account.Prefixed("Microsoft.Compute/virtualMachineScaleSets/", "virtualMachines/read networkInterfaces/read"),
 			[]string{"Microsoft.KeyVault/vaults/secrets/write"},
 		),
-		Program: "az",
+		StoreArgument: storeArgument,
+		Program:       "az",
+		// The roots of earlier releases lack the provider's argument.
+		Environment: []string{"ARM_RESOURCE_PROVIDER_REGISTRATIONS=none"},
 		Precious: []string{
 			"azapi_resource", "azurerm_key_vault", "azurerm_key_vault_key", "azurerm_storage_account",
 			"azurerm_storage_container", "azurerm_user_assigned_identity",

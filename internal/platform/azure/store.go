@@ -57,12 +57,12 @@ func (c *client) CreateStore(ctx context.Context) error {
 		resource string
 		body     object
 	}{
-		{c.id("Compute/galleries", c.store) + galleryVersion, object{"location": c.location}},
-		{c.keyVaultID() + keyVaultVersion, object{"location": c.location, "properties": object{
+		{c.id("Compute/galleries", c.store) + galleryVersion, object{"location": c.location, "tags": c.tags}},
+		{c.keyVaultID() + keyVaultVersion, object{"location": c.location, "tags": c.tags, "properties": object{
 			"tenantId": who.Tenant, "sku": object{"family": "A", "name": "standard"}, "enableRbacAuthorization": true,
 			"enablePurgeProtection": true, "accessPolicies": []object{},
 		}}},
-		{c.storageID() + storageVersion, object{"location": c.location, "kind": "StorageV2", "sku": object{"name": redundancy},
+		{c.storageID() + storageVersion, object{"location": c.location, "tags": c.tags, "kind": "StorageV2", "sku": object{"name": redundancy},
 			"properties": object{"allowBlobPublicAccess": false, "allowSharedKeyAccess": false, "minimumTlsVersion": "TLS1_2"}}},
 		{c.storageID() + "/blobServices/default" + storageVersion, object{"properties": object{"isVersioningEnabled": true}}},
 		{c.containerID() + storageVersion, object{}},

@@ -34,7 +34,7 @@ type client struct {
 
 func open(root *scalinggroup.Root) scalinggroup.Account {
 	c := &client{
-		project: root.Text("project"), region: root.Text("region"), group: root.Text("name"), bucket: root.Text("backend.bucket"),
+		project: root.Text("project"), region: root.Text("region"), group: root.Text("name"), bucket: root.Text(storeArgument),
 		subnetwork: root.Text("subnetwork"), zones: 3,
 	}
 	c.networkProject = c.project

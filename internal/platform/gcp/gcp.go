@@ -15,6 +15,8 @@ import (
 //go:embed main.tf.tmpl
 var template string
 
+const storeArgument = "backend.bucket"
+
 // Platform returns the platform.
 func Platform() scalinggroup.Cloud {
 	return scalinggroup.Cloud{
@@ -24,7 +26,8 @@ func Platform() scalinggroup.Cloud {
 			account.Prefixed("cloudkms.cryptoKeyVersions.", "useToEncrypt useToDecrypt"),
 			[]string{"secretmanager.versions.add", "compute.instances.get", "compute.instanceGroupManagers.update"},
 		),
-		Program: "gcloud",
+		StoreArgument: storeArgument,
+		Program:       "gcloud",
 		Precious: []string{
 			"google_compute_region_instance_group_manager", "google_kms_crypto_key", "google_kms_key_ring",
 			"google_secret_manager_secret", "google_service_account", "google_storage_bucket",

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os/exec"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
@@ -25,17 +27,29 @@ func (p *driver) check(ctx context.Context, destroys bool) error {
 	return errors.Join(problems...)
 }
 
-// checkAccount is left out when nothing is created, so that a full quota cannot keep a cluster from shrinking.
+// needsRoom is false for a group that shrinks, and for the replacement of a machine that is destroyed first. A full quota
+// must not prevent those.
+func (p *driver) needsRoom() bool {
+	shrinks := len(p.seen.machines) > p.wanted.Size
+	return p.publishes() || p.grows() || p.configMayChange() && !shrinks
+}
+
 func (p *driver) checkAccount(ctx context.Context) error {
-	if !p.publishes() && !p.grows() {
+	if !p.needsRoom() {
 		return nil
 	}
+	read := slices.Collect(maps.Keys(account.Defaults(p.cloud.Check.New())))
+	for _, name := range p.root.computedAmong(read) {
+		p.warnUnchecked(name, "only Terraform can evaluate it, so the check of the account assumes its default")
+	}
+	store, _ := p.root.values[p.cloud.StoreArgument].(string) // Open has checked it.
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
 	defer cancel()
 	report, err := p.cloud.Check.Check(ctx, account.Options{
 		Scope:     account.Scope{Publish: p.publishes(), Cluster: true},
 		Variables: account.Variables{Files: p.root.values},
 		Further:   p.cloud.Permissions,
+		Store:     store,
 	})
 	if err != nil {
 		return fmt.Errorf("%s: %w", p.dir.Path(RootFile), err)
@@ -46,10 +60,14 @@ func (p *driver) checkAccount(ctx context.Context) error {
 		case preflight.Fail:
 			failures = append(failures, hints.With(fmt.Errorf("%s: %s", f.Check, f.Detail), f.Remedy))
 		case preflight.Unknown:
-			p.run.Say(fmt.Sprintf("warning: not checked: %s: %s", f.Check, f.Detail))
+			p.warnUnchecked(f.Check, f.Detail)
 		}
 	}
 	return errors.Join(failures...)
+}
+
+func (p *driver) warnUnchecked(what, why string) {
+	p.run.Say("warning: not checked: " + what + ": " + why)
 }
 
 func (s *Provider) checkProgram() error {

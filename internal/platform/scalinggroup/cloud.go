@@ -19,6 +19,10 @@ type Cloud struct {
 	Check account.Cloud
 	// Permissions are what the methods of [Account] require beyond the module and the publication.
 	Permissions []string
+	// StoreArgument is the argument of the root that names the store.
+	StoreArgument string
+	// Environment contains further variables for Terraform, as NAME=VALUE.
+	Environment []string
 	// Program is what the module's scripts call.
 	Program string
 	// Precious are the types of the resources without which the cluster or its data is lost.

@@ -35,7 +35,8 @@ func (s *Provider) List(ctx context.Context, r *clusterdir.Run, v clusterdir.Vie
 		return platform.Listing{}, err
 	}
 	_ = s.copyRecord(seen.record) // Another computer may have made them. A read-only directory does without.
-	p := &driver{Provider: s, run: r, terraform: &terraform{run: r, module: s.cloud.Name()}, view: v, seen: seen}
+	p := &driver{Provider: s, run: r, view: v, seen: seen}
+	p.terraform = &terraform{run: r, module: s.cloud.Name(), environment: s.cloud.Environment}
 	p.wanted, err = p.target(seen.record, v)
 	if err != nil {
 		return platform.Listing{}, err

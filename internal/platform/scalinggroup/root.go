@@ -39,10 +39,14 @@ type Root struct {
 	words    []byte
 	literals []string                 // the quoted strings of the files
 	places   map[string]derived.Place // of the values
+	// computed marks the arguments whose values come neither from the text nor from up.
+	computed map[string]bool
 	problems []error
 }
 
-func newRoot() *Root { return &Root{values: map[string]any{}, places: map[string]derived.Place{}} }
+func newRoot() *Root {
+	return &Root{values: map[string]any{}, places: map[string]derived.Place{}, computed: map[string]bool{}}
+}
 
 func readRoot(dir clusterdir.Directory) (*Root, error) {
 	root := newRoot()
@@ -97,6 +101,7 @@ func (r *Root) addValues(prefix string, block *hclsyntax.Block) {
 	for name, attribute := range block.Body.Attributes {
 		value := plainValue(attribute.Expr)
 		r.values[prefix+name] = value
+		r.computed[prefix+name] = isComputed(attribute.Expr)
 		r.places[prefix+name] = derived.Place{File: attribute.NameRange.Filename, Line: attribute.NameRange.Start.Line}
 		fields, _ := value.(map[string]any)
 		for field, inner := range fields {
@@ -115,6 +120,28 @@ func plainValue(expression hcl.Expression) (plain any) {
 		return nil
 	}
 	return plain
+}
+
+func isComputed(expression hcl.Expression) bool {
+	if _, problems := expression.Value(nil); !problems.HasErrors() {
+		return false
+	}
+	isForeign := func(reference hcl.Traversal) bool {
+		if reference.RootName() != "var" || len(reference) < 2 {
+			return true
+		}
+		variable, _ := reference[1].(hcl.TraverseAttr)
+		return variable.Name != "up"
+	}
+	references := expression.Variables()
+	return len(references) == 0 || slices.ContainsFunc(references, isForeign)
+}
+
+// computedAmong returns those of some arguments that only Terraform can evaluate, sorted.
+func (r *Root) computedAmong(names []string) []string {
+	computed := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !r.computed[name] })
+	slices.Sort(computed)
+	return computed
 }
 
 // wordsOf returns HCL without its comments, its layout and one part.
@@ -164,6 +191,16 @@ func (r *Root) Text(name string) string { return argument[string](r, name, "text
 
 // List is [Root.Text] for a list of strings.
 func (r *Root) List(name string) []string { return texts(argument[[]any](r, name, "list")) }
+
+// Map returns an argument that is a plain map, and is otherwise empty.
+func (r *Root) Map(name string) map[string]string {
+	fields, _ := r.values[name].(map[string]any)
+	all := map[string]string{}
+	for key, value := range fields {
+		all[key] = fmt.Sprint(value)
+	}
+	return all
+}
 
 func texts(list []any) []string {
 	var all []string

@@ -23,10 +23,11 @@ const (
 
 // terraform runs Terraform or OpenTofu in the directory.
 type terraform struct {
-	run       *clusterdir.Run
-	module    string
-	program   string
-	connected bool // to its backend
+	run         *clusterdir.Run
+	module      string
+	environment []string
+	program     string
+	connected   bool // to its backend
 }
 
 // outputs are those of the module.
@@ -38,11 +39,12 @@ type outputs struct {
 }
 
 func (t *terraform) command(arguments []string) clusterdir.Command {
-	return clusterdir.Command{Program: t.program, Arguments: arguments, Environment: []string{
+	own := []string{
 		"TF_IN_AUTOMATION=1", "TF_INPUT=0", "TF_WORKSPACE=default", "CHECKPOINT_DISABLE=1",
 		// The user's own flags could turn the lock off, or apply only a part.
 		"TF_CLI_ARGS=-no-color", "TF_CLI_ARGS_plan=", "TF_CLI_ARGS_apply=",
-	}}
+	}
+	return clusterdir.Command{Program: t.program, Arguments: arguments, Environment: append(own, t.environment...)}
 }
 
 // do shows the command and its output.

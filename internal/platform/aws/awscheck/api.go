@@ -25,7 +25,10 @@ import (
 	"github.com/strongroom/strongroom/internal/platform/preflight/account"
 )
 
-const quotaTarget = "ServiceQuotasV20190624."
+const (
+	quotaTarget = "ServiceQuotasV20190624."
+	zonesPath   = "2013-04-01/hostedzone/"
+)
 
 var apiVersions = map[string]string{
 	"autoscaling": "2011-01-01", "ec2": "2016-11-15", "elasticloadbalancing": "2015-12-01", "iam": "2010-05-08", "sts": "2011-06-15",
@@ -35,6 +38,9 @@ var apiVersions = map[string]string{
 func harmless(r *http.Request, body []byte) bool {
 	if r.URL.RawQuery != "" {
 		return false
+	}
+	if r.Method == http.MethodGet {
+		return strings.HasPrefix(r.URL.Path, "/"+zonesPath)
 	}
 	if r.Method != http.MethodPost {
 		return r.Method == http.MethodHead
@@ -89,15 +95,18 @@ func (c *checker) login(ctx context.Context) error {
 // endpoint returns the address of a service and the region for which its requests are signed.
 func (c *checker) endpoint(service string) (address, region string) {
 	china := strings.HasPrefix(c.Region, "cn-")
+	isGlobal := service == "iam" || service == "route53"
 	switch {
 	case c.baseEndpoint != "":
 		return c.baseEndpoint, c.Region
 	case service == "iam" && china:
 		return "https://iam.cn-north-1.amazonaws.com.cn/", "cn-north-1"
-	case service == "iam" && strings.HasPrefix(c.Region, "us-gov-"):
-		return "https://iam.us-gov.amazonaws.com/", "us-gov-west-1"
-	case service == "iam":
-		return "https://iam.amazonaws.com/", "us-east-1"
+	case service == "route53" && china:
+		return "https://route53.amazonaws.com.cn/", "cn-northwest-1"
+	case isGlobal && strings.HasPrefix(c.Region, "us-gov-"):
+		return "https://" + service + ".us-gov.amazonaws.com/", "us-gov-west-1"
+	case isGlobal:
+		return "https://" + service + ".amazonaws.com/", "us-east-1"
 	case china:
 		return "https://" + service + "." + c.Region + ".amazonaws.com.cn/", c.Region
 	}
@@ -105,8 +114,15 @@ func (c *checker) endpoint(service string) (address, region string) {
 }
 
 func (c *checker) post(ctx context.Context, service string, header http.Header, body string) ([]byte, error) {
+	return c.send(ctx, http.MethodPost, service, "", header, body)
+}
+
+func (c *checker) send(ctx context.Context, method, service, path string, header http.Header, body string) ([]byte, error) {
 	address, region := c.endpoint(service)
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, address, strings.NewReader(body))
+	if path != "" {
+		address = strings.TrimSuffix(address, "/") + "/" + path
+	}
+	r, err := http.NewRequestWithContext(ctx, method, address, strings.NewReader(body))
 	if err != nil {
 		return nil, err
 	}

@@ -52,6 +52,7 @@ func (c *checker) Validate(scope account.Scope) error {
 		account.Required("region", c.Region, `[a-z-]+-\d+`, "eu-central-1"),
 		account.Required("instance_type", c.InstanceType, `[a-z0-9-]+\.[a-z0-9-]+`, "m7i.large"),
 		account.Optional("image_id", c.ImageID, `ami-[0-9a-f]+`, "ami-0123456789abcdef0"),
+		account.Optional("dns_record.zone_id", c.DNSRecord.ZoneID, `[A-Z0-9]+`, "Z0123456789ABC"),
 	}
 	for _, id := range c.SubnetIDs {
 		errs = append(errs, account.Required("subnet_ids", id, `subnet-[0-9a-f]+`, "subnet-0123456789abcdef0"))
@@ -75,6 +76,7 @@ func (c *checker) Check(ctx context.Context, s *account.Session) {
 	used, usageErr := account.Summary(s, "instances", func() (usage, error) { return c.instances(ctx) })
 	subnets := c.checkSubnets(ctx, used.Nodes)
 	c.checkRoutes(ctx, subnets)
+	c.checkZone(ctx)
 	machine := c.checkInstanceType(ctx)
 	c.checkOfferings(ctx, subnets)
 	rootDevice := c.checkImage(ctx, machine)

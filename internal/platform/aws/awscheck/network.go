@@ -2,8 +2,10 @@ package awscheck
 
 import (
 	"context"
+	"encoding/xml"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -149,4 +151,18 @@ func (c *checker) checkRoute(ctx context.Context, s subnet, table routeTable) {
 	default:
 		c.s.NoRoute(check, cause, "add these endpoints, or a default route through a NAT gateway")
 	}
+}
+
+func (c *checker) checkZone(ctx context.Context) {
+	if c.DNSRecord.ZoneID == "" || c.Hostname == "" {
+		return
+	}
+	var zone struct {
+		Name string `xml:"HostedZone>Name"`
+	}
+	body, err := c.send(ctx, http.MethodGet, "route53", zonesPath+c.DNSRecord.ZoneID, http.Header{}, "")
+	if err == nil {
+		err = xml.Unmarshal(body, &zone)
+	}
+	c.s.CheckZone(c.Hostname, zone.Name, err, "route53:GetHostedZone")
 }

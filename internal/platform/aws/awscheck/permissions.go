@@ -12,6 +12,9 @@ var publishPermissions = slices.Concat(
 	account.Prefixed("ec2:", "DescribeSnapshots DescribeImages RegisterImage CreateTags DeleteSnapshot DeregisterImage"),
 )
 
+// storePermissions include those of Terraform's backend.
+var storePermissions = account.Prefixed("s3:", "CreateBucket PutBucketVersioning ListBucket GetObject PutObject DeleteObject")
+
 var modulePermissions = account.Permissions{
 	"data.aws_ami":               {"ec2:DescribeImages"},
 	"data.aws_caller_identity":   nil,

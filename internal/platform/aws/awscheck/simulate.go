@@ -29,10 +29,14 @@ func (c *checker) checkPermissions(ctx context.Context) {
 		}
 	}
 	if c.s.Publish {
-		c.checkActions(ctx, "permissions to publish", principal, publishPermissions)
+		c.checkActions(ctx, "permissions to publish", principal, publishPermissions, c.resourceOf)
 	}
 	if c.s.Cluster {
-		c.checkActions(ctx, "permissions for the module", principal, c.moduleActions(ctx))
+		c.checkActions(ctx, "permissions for the module", principal, c.moduleActions(ctx), c.resourceOf)
+	}
+	if c.s.Store != "" {
+		inStore := func(action string) string { return c.inBucket(c.s.Store, action) }
+		c.checkActions(ctx, "permissions for the bucket "+c.s.Store, principal, storePermissions, inStore)
 	}
 }
 
@@ -51,8 +55,8 @@ type evaluation struct {
 	Organization   string   `xml:"OrganizationsDecisionDetail>AllowedByOrganizations"`
 }
 
-func (c *checker) checkActions(ctx context.Context, check, principal string, actions []string) {
-	evaluations, err := c.simulate(ctx, principal, actions)
+func (c *checker) checkActions(ctx context.Context, check, principal string, actions []string, resourceOf func(action string) string) {
+	evaluations, err := c.simulate(ctx, principal, actions, resourceOf)
 	if err != nil {
 		c.s.ReadError(check, err, "iam:SimulatePrincipalPolicy on itself")
 		return
@@ -78,10 +82,10 @@ func (c *checker) checkActions(ctx context.Context, check, principal string, act
 	}
 }
 
-func (c *checker) simulate(ctx context.Context, principal string, actions []string) ([]evaluation, error) {
+func (c *checker) simulate(ctx context.Context, principal string, actions []string, resourceOf func(action string) string) ([]evaluation, error) {
 	byResource := map[string][]string{}
 	for _, action := range actions {
-		resource := c.resourceOf(action)
+		resource := resourceOf(action)
 		byResource[resource] = append(byResource[resource], action)
 	}
 	conditions := map[string]string{"aws:RequestedRegion": c.Region, "iam:PassedToService": "ec2.amazonaws.com"}
@@ -112,10 +116,8 @@ func (c *checker) resourceOf(action string) string {
 	service, name, _ := strings.Cut(action, ":")
 	prefix := "arn:" + c.caller.Partition + ":" + service + "::"
 	switch {
-	case service == "s3" && strings.HasSuffix(name, "Object"):
-		return c.resourceOf("s3:ListBucket") + "/*"
 	case service == "s3":
-		return prefix + ":" + cmp.Or(c.BucketName, c.Name+"-"+c.caller.AccountID)
+		return c.inBucket(cmp.Or(c.BucketName, c.Name+"-"+c.caller.AccountID), action)
 	case service == "route53" && name != "GetChange":
 		return prefix + ":hostedzone/" + c.DNSRecord.ZoneID
 	case service == "iam" && strings.HasSuffix(name, "InstanceProfile"):
@@ -124,4 +126,13 @@ func (c *checker) resourceOf(action string) string {
 		return prefix + c.caller.AccountID + ":role" + c.IAMPath + c.Name
 	}
 	return "*"
+}
+
+// inBucket returns the ARN of a bucket, or of its objects if the action is for those.
+func (c *checker) inBucket(bucket, action string) string {
+	resource := "arn:" + c.caller.Partition + ":s3:::" + bucket
+	if strings.HasSuffix(action, "Object") {
+		return resource + "/*"
+	}
+	return resource
 }

@@ -22,6 +22,7 @@ import (
 const (
 	authorizationVersion = "2022-04-01"
 	computeVersion       = "2024-11-01"
+	dnsVersion           = "2020-06-01"
 	featuresVersion      = "2021-07-01"
 	galleryVersion       = "2024-03-03"
 	networkVersion       = "2024-05-01"

@@ -109,5 +109,6 @@ func (c *checker) Check(ctx context.Context, s *account.Session) {
 	c.checkImage(ctx, size)
 	running := c.runningNodes(ctx)
 	c.checkNetwork(ctx, running)
+	c.checkZone(ctx)
 	c.checkQuotas(ctx, size, running)
 }

@@ -26,7 +26,8 @@ func (c *checker) checkProviders(ctx context.Context) {
 		check := "resource provider " + name
 		command := "az provider register --subscription " + c.SubscriptionID + " --namespace " + name
 		neededByPacker := c.s.Publish && name == "Microsoft.Compute"
-		if state != "Registered" && !neededByPacker {
+		terraformComesFirst := !neededByPacker && c.s.Store == ""
+		if state != "Registered" && terraformComesFirst {
 			c.s.Unknown(check, fmt.Errorf("its state is %q, and Terraform registers it only if the login may do so", state), command)
 			continue
 		}

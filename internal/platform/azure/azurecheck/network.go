@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/platform/preflight/account"
 )
@@ -122,4 +123,20 @@ func (c *checker) defaultHop(ctx context.Context, table link) (string, error) {
 		}
 	}
 	return "", err
+}
+
+func (c *checker) checkZone(ctx context.Context) {
+	id := c.DNSRecord.ZoneID
+	if id == "" {
+		return
+	}
+	if !strings.HasPrefix(strings.ToLower(id), strings.ToLower(c.subscription())+"/") {
+		c.s.Fail("DNS zone", errors.New("it is in another subscription, and the module would look for its name in the cluster's"),
+			"remove dns_record, and create the record yourself")
+		return
+	}
+	if c.Hostname != "" {
+		err := c.get(ctx, id, dnsVersion, &struct{}{})
+		c.s.CheckZone(c.Hostname, path.Base(id), err, "Microsoft.Network/privateDnsZones/read")
+	}
 }

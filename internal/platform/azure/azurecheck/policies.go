@@ -25,7 +25,7 @@ func (c *checker) outlines() []outline {
 		"securityType": "TrustedLaunch", "encryptionAtHost": c.EncryptionAtHost,
 		"uefiSettings": object{"vTpmEnabled": true, "secureBootEnabled": c.SecureBoot},
 	}
-	return []outline{
+	all := []outline{
 		{"Microsoft.Compute/virtualMachineScaleSets", computeVersion, object{
 			"sku": object{"name": c.VMSize}, "zones": c.Zones,
 			"properties": object{"virtualMachineProfile": object{"securityProfile": security}},
@@ -42,6 +42,10 @@ func (c *checker) outlines() []outline {
 		}},
 		{"Microsoft.Network/loadBalancers", networkVersion, object{"sku": object{"name": "Standard"}}},
 	}
+	if c.s.Store != "" { // Its key vault and its storage account are at least as strict as the module's.
+		all = append(all, outline{"Microsoft.Compute/galleries", galleryVersion, object{}})
+	}
+	return all
 }
 
 type evaluation struct {

@@ -19,6 +19,7 @@ const (
 	projectsAPI = "https://cloudresourcemanager.googleapis.com/v1/projects/"
 	usageAPI    = "https://serviceusage.googleapis.com/v1/projects/"
 	bucketsAPI  = "https://storage.googleapis.com/storage/v1/b/"
+	dnsAPI      = "https://dns.googleapis.com/dns/v1/projects/"
 	keysAPI     = "https://cloudkms.googleapis.com/v1/"
 )
 
@@ -74,6 +75,7 @@ func (c *checker) Validate(scope account.Scope) error {
 		account.Optional("network_project", c.NetworkProject, project, "network-1"),
 		account.Optional("dns_record.project", c.DNSRecord.Project, project, "network-1"),
 		account.Required("machine_type", c.MachineType, name, "n2-standard-2"),
+		account.Optional("dns_record.zone", c.DNSRecord.Zone, name, "internal"),
 		account.Optional("subnetwork", c.Subnetwork, name, "vault"),
 		account.Optional("proxy_subnetwork", c.ProxySubnetwork, name, "proxies"),
 		account.Optional("bucket", c.Bucket, `[\w.-]+`, "images"),
@@ -121,6 +123,7 @@ func (c *checker) Check(ctx context.Context, s *account.Session) {
 	machine := c.checkMachineType(ctx, region.Zones)
 	c.checkImage(ctx, machine)
 	c.checkNetwork(ctx)
+	c.checkZone(ctx)
 	c.checkQuotas(ctx, region.Quotas, machine)
 }
 

@@ -95,3 +95,13 @@ func (c *checker) checkRoute(ctx context.Context, region string, nodes subnetwor
 	c.s.NoRoute(check, fmt.Errorf("nodes have no public address, and %s has neither Private Google Access nor Cloud NAT", c.Subnetwork),
 		"enable Private Google Access on the subnetwork")
 }
+
+func (c *checker) checkZone(ctx context.Context) {
+	if c.DNSRecord.Zone == "" || c.Hostname == "" {
+		return
+	}
+	var zone struct{ DNSName string }
+	address := dnsAPI + cmp.Or(c.DNSRecord.Project, c.Project) + "/managedZones/" + c.DNSRecord.Zone + "?fields=dnsName"
+	err := c.s.JSON(ctx, address, nil, &zone)
+	c.s.CheckZone(c.Hostname, zone.DNSName, err, "dns.managedZones.get")
+}

@@ -124,7 +124,7 @@ func (c *checker) checkGranted(ctx context.Context, check, resource string, want
 
 func (c *checker) checkUpload(ctx context.Context) {
 	const check = "permissions to upload"
-	if len(account.Missing(uploadPermissions, c.s.Further)) == 0 {
+	if c.s.Store != "" {
 		return // They are checked on the project, because the caller creates the bucket.
 	}
 	if c.Bucket == "" {

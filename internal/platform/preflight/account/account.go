@@ -50,6 +50,8 @@ type Options struct {
 	Variables Variables
 	// Further are permissions that the caller needs besides those of the module. They are not recorded.
 	Further []string
+	// Store is the name of the store that the caller creates before Terraform runs, or "". It is not recorded.
+	Store string
 	// Recording may be nil.
 	Recording *preflight.Recording
 }
@@ -77,6 +79,7 @@ func (c Cloud) Check(ctx context.Context, o Options) (*preflight.Report, error) 
 	}
 	s := newSession(c, scope, o.Recording)
 	s.Further = o.Further
+	s.Store = o.Store
 	s.nodesUseProxy, err = preflight.Observe(o.Recording, "proxy", func() (bool, error) { return o.Variables.hasProxy(), nil })
 	if err != nil {
 		return nil, err
@@ -89,6 +92,7 @@ func (c Cloud) Check(ctx context.Context, o Options) (*preflight.Report, error) 
 // Cluster contains the variables that all modules share.
 type Cluster struct {
 	Name         string `json:"name"`
+	Hostname     string `json:"hostname"`
 	NodeCount    int    `json:"node_count"`
 	DiskSize     int    `json:"disk_size"`
 	DataDiskSize int    `json:"data_disk_size"`

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/base/hints"
+	"github.com/strongroom/strongroom/internal/base/names"
 )
 
 // Refusal is an error response of an API.
@@ -86,6 +87,21 @@ func (s *Session) CheckQuota(check string, needed, free int, remedy string) {
 		return
 	}
 	s.Pass(check, "%d needed, %d free", needed, free)
+}
+
+// CheckZone records whether the DNS zone of the variable dns_record exists, and can contain the cluster's name. The error
+// is that of the request for the zone's domain.
+func (s *Session) CheckZone(hostname, domain string, err error, permission string) {
+	const check = "DNS zone"
+	if !s.Lookup(check, err, "dns_record", permission) {
+		return
+	}
+	domain = strings.TrimSuffix(domain, ".")
+	if !names.InDomains(hostname, []string{domain}) {
+		s.Fail(check, fmt.Errorf("%s does not lie in the zone's domain %s", hostname, domain), "correct the variable dns_record")
+		return
+	}
+	s.Pass(check, "%s lies in %s", hostname, domain)
 }
 
 // Addresses returns the number of addresses in an IPv4 network, and 0 for anything else.

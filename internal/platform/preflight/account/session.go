@@ -34,8 +34,9 @@ type Session struct {
 	Scope
 	// Header is added to the requests of [Session.JSON].
 	Header http.Header
-	// Further is [Options.Further].
+	// Further and Store are those of the [Options].
 	Further []string
+	Store   string
 
 	nodesUseProxy bool
 

@@ -1,0 +1,55 @@
+package scalinggroup
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/platform/preflight/account"
+	"github.com/strongroom/strongroom/internal/testkit/must"
+)
+
+// fullAccount is a checker that always fails, and names the store.
+type fullAccount struct {
+	Network string `json:"network"`
+	Restore bool   `json:"restore"`
+}
+
+func (*fullAccount) Validate(account.Scope) error { return nil }
+
+func (*fullAccount) Check(_ context.Context, s *account.Session) {
+	s.Fail("quota", errors.New("no room for "+s.Store), "")
+}
+
+// checkFullAccount returns what the check has said, and its result.
+func (s *scene) checkFullAccount() (string, error) {
+	p, said := s.listen()
+	p.cloud.Check.New = func() account.Checker { return &fullAccount{} }
+	p.cloud.StoreArgument = "name"
+	err := p.checkAccount(s.t.Context())
+	return said.String(), err
+}
+
+func TestAccountIsCheckedWheneverAFurtherMachineMayStart(t *testing.T) {
+	s := newCluster(t, "a1", "b1", "c1")
+	must.Get(s.checkFullAccount())
+
+	s.edit("first", "second")
+	_, err := s.checkFullAccount()
+	expectError(t, err, "no room for prod")
+
+	s.start("a2", "b2")
+	must.Get(s.checkFullAccount())
+}
+
+func TestCheckNamesTheArgumentsThatItCannotRead(t *testing.T) {
+	for value, isNamed := range map[string]bool{`"second"`: false, "null": false, "local.network": true, "var.network": true, `file("a")`: true} {
+		s := newScene(t)
+		s.edit(`"first"`, value)
+		said, _ := s.checkFullAccount()
+		if strings.Contains(said, "not checked: network") != isNamed || strings.Contains(said, "restore") {
+			t.Errorf("%s: got %q", value, said)
+		}
+	}
+}
