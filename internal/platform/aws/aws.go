@@ -15,6 +15,9 @@ import (
 //go:embed main.tf.tmpl
 var template string
 
+//go:embed sample.tfvars
+var sample string
+
 const discovery = `ec2_sd_configs:
   - region: %q
     port: 9810
@@ -40,6 +43,7 @@ func Platform() scalinggroup.Cloud {
 		Precious:      []string{"aws_autoscaling_group", "aws_iam_role", "aws_kms_key", "aws_s3_bucket"},
 		OwnQuestions:  questions(),
 		Template:      template,
+		Sample:        sample,
 		CheckCluster:  checkCluster,
 		CheckHolder:   scalinggroup.Matches(`[\w.-]+`, "consist of letters, digits, dots, dashes and underscores"),
 		Discovery: func(root *scalinggroup.Root) string {

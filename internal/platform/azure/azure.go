@@ -15,6 +15,9 @@ import (
 //go:embed main.tf.tmpl
 var template string
 
+//go:embed sample.tfvars
+var sample string
+
 const storeArgument = "backend.storage_account_name"
 
 const discovery = `azure_sd_configs:
@@ -43,6 +46,7 @@ func Platform() scalinggroup.Cloud {
 		},
 		OwnQuestions: questions(),
 		Template:     template,
+		Sample:       sample,
 		CheckCluster: checkCluster,
 		CheckHolder:  scalinggroup.Matches(`[A-Za-z0-9-]+`, "consist of letters, digits and dashes"),
 		Discovery: func(root *scalinggroup.Root) string {

@@ -15,6 +15,9 @@ import (
 //go:embed main.tf.tmpl
 var template string
 
+//go:embed sample.tfvars
+var sample string
+
 const storeArgument = "backend.bucket"
 
 // Platform returns the platform.
@@ -34,6 +37,7 @@ func Platform() scalinggroup.Cloud {
 		},
 		OwnQuestions: questions(),
 		Template:     template,
+		Sample:       sample,
 		CheckCluster: checkCluster,
 		CheckHolder:  scalinggroup.Matches(`[\w-]+`, "consist of letters, digits, dashes and underscores"),
 		Discovery:    discovery,

@@ -11,18 +11,30 @@ import (
 
 const argumentsDir = workDir + "/arguments"
 
-// validateArguments passes the root's plain values straight to the module node-config. Terraform would otherwise apply the
-// rules of that inner module only in a plan, which needs the store and a published image.
-func (t *terraform) validateArguments(ctx context.Context, root *Root) error {
+// nodeConfigVariables returns the names of the variables of the module node-config.
+func nodeConfigVariables() ([]string, error) {
 	const declarations = "node-config/variables.tf"
 	content, _ := modules.Files.ReadFile(declarations) // It is embedded.
 	body, err := account.ParseHCL(declarations, content)
 	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, variable := range body.Blocks {
+		names = append(names, variable.Labels[0])
+	}
+	return names, nil
+}
+
+// validateArguments passes the root's plain values straight to the module node-config. Terraform would otherwise apply the
+// rules of that inner module only in a plan, which needs the store and a published image.
+func (t *terraform) validateArguments(ctx context.Context, root *Root) error {
+	names, err := nodeConfigVariables()
+	if err != nil {
 		return err
 	}
 	call := "variable \"unknown\" {}\nmodule \"vault\" {\nsource = \"../../modules/node-config\"\n"
-	for _, variable := range body.Blocks {
-		name := variable.Labels[0]
+	for _, name := range names {
 		value := "var.unknown"
 		if root.values[name] != nil {
 			value = `jsondecode(file("values.json")).` + name

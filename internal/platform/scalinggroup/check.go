@@ -19,12 +19,19 @@ func (p *driver) check(ctx context.Context, destroys bool) error {
 		return p.seen.offline
 	}
 	p.run.Say("Checking the account, the network and " + RootFile + ".")
-	problems := []error{p.checkAccount(ctx), p.checkNetworks(ctx), p.terraform.validate(ctx, p.root)}
+	problems := []error{p.checkAccount(ctx), p.checkNetworks(ctx), p.checkRoot(ctx)}
 	mayRollOut := p.view.Serves() && (p.configMayChange() || p.seen.Applied.RootHash != p.wanted.RootHash)
 	if mayRollOut || destroys {
 		problems = append(problems, p.checkProgram())
 	}
 	return errors.Join(problems...)
+}
+
+func (p *driver) checkRoot(ctx context.Context) error {
+	if err := p.terraform.validate(ctx, p.root); err != nil {
+		return err
+	}
+	return p.checkFirstNodeConfig(ctx)
 }
 
 // needsRoom is false for a group that shrinks, and for the replacement of a machine that is destroyed first. A full quota

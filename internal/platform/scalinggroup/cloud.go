@@ -31,6 +31,8 @@ type Cloud struct {
 	OwnQuestions []Question
 	// Template defines "backend", "provider" and "arguments" for main.tf.tmpl.
 	Template string
+	// Sample is a file of variables for the module node-config, with made-up values for cloud and tls_secret. It may be empty.
+	Sample string
 	// CheckCluster and CheckHolder examine names that become a part of the names of resources.
 	CheckCluster, CheckHolder func(name string) error
 	Discovery                 func(*Root) string

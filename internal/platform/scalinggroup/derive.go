@@ -74,11 +74,11 @@ func digestOfShares(first keys.FirstShares) string {
 	return digest.Bytes(fmt.Append(nil, first))
 }
 
-// writeVariables sets var.up.
-func (s *Provider) writeVariables(n record, wanted target, first keys.FirstShares) error {
+// upVariable returns the fields of var.up.
+func (s *Provider) upVariable(n record, wanted target, first keys.FirstShares) (map[string]any, error) {
 	up, err := s.nodeVariables(s.root)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	holders := map[string]string{}
 	for _, h := range first.Roster.Holders {
@@ -88,6 +88,15 @@ func (s *Provider) writeVariables(n record, wanted target, first keys.FirstShare
 		"image": n.ImageID, "tls_secret": n.Secret, "bootstrap": wanted.Bootstrap, "restore": wanted.Restore,
 		holdersArgument: holders, thresholdArgument: first.Roster.Threshold, provisionerArgument: first.Provisioner,
 	})
+	return up, nil
+}
+
+// writeVariables sets var.up.
+func (s *Provider) writeVariables(n record, wanted target, first keys.FirstShares) error {
+	up, err := s.upVariable(n, wanted, first)
+	if err != nil {
+		return err
+	}
 	content, err := json.Marshal(map[string]any{"up": up})
 	if err != nil {
 		return err
