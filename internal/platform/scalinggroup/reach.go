@@ -48,9 +48,8 @@ func (p *driver) checkNetworks(ctx context.Context) error {
 	if err := p.checkScope(subnets); err != nil {
 		return err
 	}
-	wasReached := slices.ContainsFunc(p.view.Nodes, clusterdir.Node.Answers)
-	if wasReached || p.view.Location.Proxy != "" {
-		return nil
+	if slices.ContainsFunc(p.view.Nodes, clusterdir.Node.Answers) {
+		return nil // That proves the route.
 	}
 	return p.checkRoutes(subnets)
 }
