@@ -74,7 +74,8 @@ var accountChanges = map[string][]struct {
 		{`"global", "europe-west3"`, `"in:eu-locations"`, 2, "may forbid europe-west3"},
 		{"in:EXTERNAL", "in:INTERNAL", 1, "forbids REGIONAL_INTERNAL_MANAGED_TCP_PROXY"},
 		{"-- POST .*:getEffectiveOrgPolicy --", `-- restrictServiceUsage --
-{"listPolicy": {"allowedValues": ["compute.googleapis.com", "storage.googleapis.com", "cloudkms.googleapis.com", "secretmanager.googleapis.com"]}}
+{"listPolicy": {"allowedValues": ["compute.googleapis.com", "storage.googleapis.com", "cloudkms.googleapis.com", "secretmanager.googleapis.com",
+	"dns.googleapis.com"]}}
 -- POST .*:getEffectiveOrgPolicy --`, 0, "no known constraint"},
 		{"[abc]", "[ab]", 1, "only 2 of 3 zones"},
 		{"GVNIC", "OTHER", 1, "lacks the feature"},

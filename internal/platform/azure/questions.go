@@ -82,7 +82,7 @@ func readSubnet(earlier clusterdir.Settings, value string) (string, error) {
 }
 
 func readZone(earlier clusterdir.Settings, value string) (string, error) {
-	const byHand = "leave --dns-zone out, and create the record yourself"
+	const byHand = "name no zone, and create the record yourself"
 	id := parseID(value)
 	zone := strings.ToLower(id["privatednszones"])
 	switch {

@@ -24,7 +24,7 @@ func questions() []scalinggroup.Question {
 	proxies := clusterdir.Question{
 		Flag:    "proxy-subnet",
 		Applies: func(s clusterdir.Settings) bool { return len(s.Answers[clients.Flag]) == 0 },
-		Usage:   "`NAME` of the region's proxy-only subnetwork, which is needed only if --clients does not limit the clients",
+		Usage:   "`NAME` of the region's proxy-only subnetwork, for a proxy load balancer, which admits every machine; name the clients' networks instead to limit them",
 		Prompt:  "Name of the region's proxy-only subnetwork",
 	}
 	return []scalinggroup.Question{
@@ -119,7 +119,7 @@ func readProxySubnetwork(earlier clusterdir.Settings, value string) (string, err
 		return "", err
 	case nodesProject != "" && project != nodesProject:
 		return "", hints.With(fmt.Errorf("it is in the project %s, but the nodes' subnetwork is in %s", project, nodesProject),
-			"in a Shared VPC, write --subnet as a path too")
+			"in a Shared VPC, write the nodes' subnetwork as a path too")
 	case name == nodesName:
 		return "", hints.With(fmt.Errorf("%s is the nodes' subnetwork, and a proxy-only subnetwork cannot contain machines", name),
 			"name the subnetwork with the purpose REGIONAL_MANAGED_PROXY")
