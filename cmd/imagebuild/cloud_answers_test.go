@@ -156,7 +156,7 @@ func TestInitLimitsTheClientsOnGCP(t *testing.T) {
 
 func TestInitRefusesOneSubnetInTwoForms(t *testing.T) {
 	_, err := draftRoot("aws", map[string][]string{"subnet": {"subnet-0a", "subnet-0b", "arn:aws:ec2:eu-central-1:123456789012:subnet/subnet-0a"}})
-	if !strings.Contains(fmt.Sprint(err), "--subnet names subnet-0a more than once") {
+	if !strings.Contains(fmt.Sprint(err), "--subnet: subnet-0a is named more than once") {
 		t.Errorf("got %v", err)
 	}
 }

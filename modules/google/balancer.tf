@@ -83,7 +83,7 @@ resource "google_compute_forwarding_rule" "api" {
   lifecycle {
     precondition {
       condition     = local.proxied || !module.node_config.issues_itself || var.tls_secret != null
-      error_message = "A node reaches only itself through a passthrough load balancer, so with this pki_address it needs tls_secret for its start."
+      error_message = "A node reaches only itself through this load balancer, so with this pki_address it needs tls_secret."
     }
   }
 }

@@ -24,7 +24,7 @@ func questions() []scalinggroup.Question {
 	proxies := clusterdir.Question{
 		Flag:    "proxy-subnet",
 		Applies: func(s clusterdir.Settings) bool { return len(s.Answers[clients.Flag]) == 0 },
-		Usage:   "`NAME` of the region's proxy-only subnetwork, for a proxy load balancer, which admits every machine; name the clients' networks instead to limit them",
+		Usage:   "`NAME` of the region's proxy-only subnetwork for a proxy load balancer, unless you limit the clients",
 		Prompt:  "Name of the region's proxy-only subnetwork",
 	}
 	return []scalinggroup.Question{

@@ -43,12 +43,23 @@ func Ask(flag, prompt string, read Reader) Question {
 	return Question{clusterdir.Question{Flag: flag, Usage: usages[flag], Prompt: prompt, Optional: flag == DNSZoneFlag}, read}
 }
 
-// read drops the quotes with which JSON and Terraform print a value.
-func (q Question) read(earlier clusterdir.Settings, value string) (string, error) {
+// read returns some answers in the form for the template. It drops the quotes with which JSON and Terraform print a value.
+func (q Question) read(earlier clusterdir.Settings, answers ...string) ([]string, error) {
 	if q.Read == nil {
-		return value, nil
+		return answers, nil
 	}
-	return q.Read(earlier, strings.Trim(value, "\"' \t\r\n"))
+	var values []string
+	for _, answer := range answers {
+		value, err := q.Read(earlier, strings.Trim(answer, "\"' \t\r\n"))
+		if err != nil {
+			return nil, err
+		}
+		if slices.Contains(values, value) {
+			return nil, hints.With(fmt.Errorf("%s is named more than once", value), "name another one in its place, or leave it out")
+		}
+		values = append(values, value)
+	}
+	return values, nil
 }
 
 // after returns the question as init asks it after some others.
@@ -66,7 +77,7 @@ func (q Question) after(earlier []Question) clusterdir.Question {
 		if err != nil {
 			return err
 		}
-		_, err = q.read(s, value)
+		_, err = q.read(s, append(slices.Clone(s.Answers[q.Flag]), value)...)
 		return err
 	}
 	return asked
@@ -78,16 +89,9 @@ func readAnswers(questions []Question, s clusterdir.Settings) (clusterdir.Settin
 	s.Answers = map[string][]string{}
 	maps.Copy(s.Answers, given)
 	for _, q := range questions {
-		var values []string
-		for _, answer := range given[q.Flag] {
-			value, err := q.read(s, answer)
-			if err != nil {
-				return s, fmt.Errorf("--%s: %w", q.Flag, err)
-			}
-			if q.Read != nil && slices.Contains(values, value) {
-				return s, hints.With(fmt.Errorf("--%s names %s more than once", q.Flag, value), "name another one in its place, or leave it out")
-			}
-			values = append(values, value)
+		values, err := q.read(s, given[q.Flag]...)
+		if err != nil {
+			return s, fmt.Errorf("--%s: %w", q.Flag, err)
 		}
 		s.Answers[q.Flag] = values
 	}

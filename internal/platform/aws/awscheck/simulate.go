@@ -55,7 +55,10 @@ type evaluation struct {
 	Organization   string   `xml:"OrganizationsDecisionDetail>AllowedByOrganizations"`
 }
 
-func (c *checker) checkActions(ctx context.Context, check, principal string, actions []string, resourceOf func(action string) string) {
+// resourceFunc returns the ARN on which an action is simulated.
+type resourceFunc func(action string) string
+
+func (c *checker) checkActions(ctx context.Context, check, principal string, actions []string, resourceOf resourceFunc) {
 	evaluations, err := c.simulate(ctx, principal, actions, resourceOf)
 	if err != nil {
 		c.s.ReadError(check, err, "iam:SimulatePrincipalPolicy on itself")
@@ -82,7 +85,7 @@ func (c *checker) checkActions(ctx context.Context, check, principal string, act
 	}
 }
 
-func (c *checker) simulate(ctx context.Context, principal string, actions []string, resourceOf func(action string) string) ([]evaluation, error) {
+func (c *checker) simulate(ctx context.Context, principal string, actions []string, resourceOf resourceFunc) ([]evaluation, error) {
 	byResource := map[string][]string{}
 	for _, action := range actions {
 		resource := resourceOf(action)
