@@ -7,6 +7,15 @@ import (
 	"strings"
 )
 
+const (
+	inNodeConfig   = "-chdir=" + modulesDir + "/node-config"
+	fromNodeConfig = "../../../" // to the cluster's directory
+
+	previewValues = workDir + "/preview/values.tfvars.json"
+	previewSample = workDir + "/preview/sample.tfvars"
+	previewPlan   = workDir + "/preview/plan"
+)
+
 // checkFirstNodeConfig checks the node.hcl of the first machines before they exist. The plan of the first apply does not know
 // that text, because it contains the ids of new resources, so the cloud's sample takes their place.
 func (p *driver) checkFirstNodeConfig(ctx context.Context) error {
@@ -25,9 +34,13 @@ func (p *driver) checkFirstNodeConfig(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	config, err := p.terraform.previewNodeConfig(ctx, values, p.cloud.Sample)
-	if err != nil {
+	if err := p.terraform.planPreview(ctx, values, p.cloud.Sample); err != nil {
 		return fmt.Errorf("check the arguments in %s: %w", p.dir.Path(RootFile), err)
+	}
+	config, err := p.terraform.readPreview(ctx)
+	if err != nil { // That says nothing against the arguments, and the apply checks the real text.
+		p.warnUnchecked("node.hcl", err.Error())
+		return ctx.Err()
 	}
 	return p.checkNodeConfig(config)
 }
@@ -54,32 +67,27 @@ func (p *driver) argumentValues(names []string) (map[string]any, error) {
 	return values, nil
 }
 
-// previewNodeConfig plans the module node-config alone, which needs neither a provider nor a state.
-func (t *terraform) previewNodeConfig(ctx context.Context, values map[string]any, sample string) (string, error) {
-	const (
-		module = "-chdir=" + modulesDir + "/node-config"
-		back   = "../../../" // from there to the cluster's directory
-
-		valuesFile = workDir + "/preview/values.tfvars.json"
-		sampleFile = workDir + "/preview/sample.tfvars"
-		savedFile  = workDir + "/preview/plan"
-	)
+// planPreview plans the module node-config alone, which needs neither a provider nor a state.
+func (t *terraform) planPreview(ctx context.Context, values map[string]any, sample string) error {
 	encoded, err := json.Marshal(values)
 	if err != nil {
-		return "", err
+		return err
 	}
-	for name, content := range map[string][]byte{valuesFile: encoded, sampleFile: []byte(sample)} {
+	for name, content := range map[string][]byte{previewValues: encoded, previewSample: []byte(sample)} {
 		if err := writeFile(t.run.Dir, name, content); err != nil {
-			return "", err
+			return err
 		}
 	}
-	_, err = t.ask(ctx, module, "plan", "-lock=false", "-var-file="+back+valuesFile, "-var-file="+back+sampleFile, "-out="+back+savedFile)
-	if err != nil {
-		return "", err
-	}
+	_, err = t.ask(ctx, inNodeConfig, "plan", "-lock=false", "-out="+fromNodeConfig+previewPlan,
+		"-var-file="+fromNodeConfig+previewValues, "-var-file="+fromNodeConfig+previewSample)
+	return err
+}
+
+// readPreview returns the node.hcl of that plan.
+func (t *terraform) readPreview(ctx context.Context) (string, error) {
 	var plan struct {
 		Outputs struct{ Text struct{ After string } } `json:"output_changes"`
 	}
-	err = t.decode(ctx, &plan, module, "show", "-json", back+savedFile)
+	err := t.decode(ctx, &plan, inNodeConfig, "show", "-json", fromNodeConfig+previewPlan)
 	return plan.Outputs.Text.After, err
 }
