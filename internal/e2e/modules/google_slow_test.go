@@ -26,6 +26,7 @@ func TestGoogleClusterMovesToTheModuleAndSurvivesChangesUntilItIsTornDown(t *tes
 	}
 	project := newGoogleProject(t, w)
 	w.UseReadme()
+	edit(w, "terraform.tfvars", "clients ", `proxy_subnetwork = "proxies" #`)
 	copyReleased(t, w, "google")
 	today := w.Dir
 	w.Dir = filepath.Join(today, "..", "released")
@@ -111,6 +112,28 @@ func TestGoogleClusterMovesToTheModuleAndSurvivesChangesUntilItIsTornDown(t *tes
 	for range 2 {
 		w.Run("apply", "-auto-approve", "-target=module.vault.google_project_iam_custom_role.node")
 		w.Run("destroy", "-auto-approve")
+	}
+}
+
+func TestGooglePassthroughBalancerIsAppliedAndKeepsItsAddress(t *testing.T) {
+	w := google.workspace(t, terraform.Terraform, "examples")
+	if w == nil {
+		return
+	}
+	newGoogleProject(t, w)
+	w.UseReadme()
+	edit(w, "../../modules/google/identity.tf", `"1m"`, `"1s"`)
+	w.Init()
+	w.Run("apply", "-auto-approve")
+	if config := w.Output("node_config"); !strings.Contains(config, `virtual_ips  = ["`+w.Output("load_balancer")+`"]`) {
+		t.Errorf("the nodes do not accept the load balancer's address:\n%s", config)
+	}
+	if left := w.Plan(); len(left) > 0 {
+		t.Errorf("a second plan is not empty:\n%s", w.Run("show", "plan"))
+	}
+	_, err := w.Try("plan", "-var=clients=[]", "-var=proxy_subnetwork=proxies")
+	if !strings.Contains(fmt.Sprint(err), `.guard["balancer"] has`) {
+		t.Errorf("the guard did not refuse another load balancer: %v", err)
 	}
 }
 

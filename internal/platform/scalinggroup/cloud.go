@@ -19,19 +19,23 @@ type Cloud struct {
 	Check account.Cloud
 	// Permissions are what the methods of [Account] require beyond the module and the publication.
 	Permissions []string
+	// StoreArgument is the argument of the root that names the store.
+	StoreArgument string
+	// Environment contains further variables for Terraform, as NAME=VALUE.
+	Environment []string
 	// Program is what the module's scripts call.
 	Program string
 	// Precious are the types of the resources without which the cluster or its data is lost.
 	Precious []string
 
-	OwnQuestions []clusterdir.Question
+	OwnQuestions []Question
 	// Template defines "backend", "provider" and "arguments" for main.tf.tmpl.
 	Template string
+	// Sample is a file of variables for the module node-config, with made-up values for cloud and tls_secret. It may be empty.
+	Sample string
 	// CheckCluster and CheckHolder examine names that become a part of the names of resources.
 	CheckCluster, CheckHolder func(name string) error
-	// CheckAnswers finds what the module would refuse only after the image is published. It may be nil.
-	CheckAnswers func(clusterdir.Settings) error
-	Discovery    func(*Root) string
+	Discovery                 func(*Root) string
 	// Image has one format.
 	Image clusterdir.ImageDraft
 

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/platform/preflight/account"
 )
 
@@ -18,6 +19,7 @@ const (
 	projectsAPI = "https://cloudresourcemanager.googleapis.com/v1/projects/"
 	usageAPI    = "https://serviceusage.googleapis.com/v1/projects/"
 	bucketsAPI  = "https://storage.googleapis.com/storage/v1/b/"
+	dnsAPI      = "https://dns.googleapis.com/dns/v1/projects/"
 	keysAPI     = "https://cloudkms.googleapis.com/v1/"
 )
 
@@ -27,7 +29,7 @@ func Cloud() account.Cloud {
 		Name: "google", Aliases: []string{"gcp"}, Title: "a Google Cloud project", Example: "--var project=prod-1 --var bucket=images",
 		Harmless: harmless, Module: modulePermissions,
 		New: func() account.Checker {
-			return &checker{Cluster: account.DefaultCluster(), MachineType: "n2-standard-2", DiskType: "pd-balanced"}
+			return &checker{Cluster: account.DefaultCluster(), MachineType: "n2-standard-2", DiskType: "pd-balanced", Clients: []string{}}
 		},
 	}
 }
@@ -50,6 +52,7 @@ type checker struct {
 	SecureBoot      bool     `json:"secure_boot"`
 	Subnetwork      string   `json:"subnetwork"`
 	ProxySubnetwork string   `json:"proxy_subnetwork"`
+	Clients         []string `json:"clients"`
 	NetworkProject  string   `json:"network_project"`
 	ExistingKey     struct {
 		ID string `json:"id"`
@@ -72,6 +75,7 @@ func (c *checker) Validate(scope account.Scope) error {
 		account.Optional("network_project", c.NetworkProject, project, "network-1"),
 		account.Optional("dns_record.project", c.DNSRecord.Project, project, "network-1"),
 		account.Required("machine_type", c.MachineType, name, "n2-standard-2"),
+		account.Optional("dns_record.zone", c.DNSRecord.Zone, name, "internal"),
 		account.Optional("subnetwork", c.Subnetwork, name, "vault"),
 		account.Optional("proxy_subnetwork", c.ProxySubnetwork, name, "proxies"),
 		account.Optional("bucket", c.Bucket, `[\w.-]+`, "images"),
@@ -81,11 +85,16 @@ func (c *checker) Validate(scope account.Scope) error {
 	if scope.Cluster {
 		errs = append(errs, account.Required("region", c.Region, `[a-z-]+\d+`, "europe-west3"))
 	}
+	if c.isProxied() && len(c.Clients) > 0 {
+		errs = append(errs, hints.With(errors.New("a proxy load balancer cannot limit its clients"), "set either clients or proxy_subnetwork"))
+	}
 	for _, zone := range c.Zones {
 		errs = append(errs, account.Required("zones", zone, regexp.QuoteMeta(c.Region)+"-"+name, c.Region+"-b"))
 	}
 	return errors.Join(errs...)
 }
+
+func (c *checker) isProxied() bool { return c.ProxySubnetwork != "" }
 
 func (c *checker) Check(ctx context.Context, s *account.Session) {
 	c.s = s
@@ -114,6 +123,7 @@ func (c *checker) Check(ctx context.Context, s *account.Session) {
 	machine := c.checkMachineType(ctx, region.Zones)
 	c.checkImage(ctx, machine)
 	c.checkNetwork(ctx)
+	c.checkZone(ctx)
 	c.checkQuotas(ctx, region.Quotas, machine)
 }
 

@@ -38,7 +38,7 @@ func (c *checker) checkNetwork(ctx context.Context) {
 		c.s.Pass("network", "%s has the range %s", c.Subnetwork, nodes.IPCIDRRange)
 	}
 	c.checkRoute(ctx, region, nodes)
-	if c.ProxySubnetwork != "" {
+	if c.isProxied() {
 		c.checkProxies(ctx, region, nodes)
 	}
 }
@@ -56,7 +56,7 @@ func (c *checker) checkProxies(ctx context.Context, region string, nodes subnetw
 			"set proxy_subnetwork to a subnetwork with the purpose REGIONAL_MANAGED_PROXY and the role ACTIVE")
 		return
 	}
-	c.s.Pass(check, "%s is active", c.ProxySubnetwork)
+	c.s.Pass(check, "%s is active, so every machine of the network in the region can use the load balancer", c.ProxySubnetwork)
 }
 
 type nat struct {
@@ -94,4 +94,14 @@ func (c *checker) checkRoute(ctx context.Context, region string, nodes subnetwor
 	}
 	c.s.NoRoute(check, fmt.Errorf("nodes have no public address, and %s has neither Private Google Access nor Cloud NAT", c.Subnetwork),
 		"enable Private Google Access on the subnetwork")
+}
+
+func (c *checker) checkZone(ctx context.Context) {
+	if c.DNSRecord.Zone == "" || c.Hostname == "" {
+		return
+	}
+	var zone struct{ DNSName string }
+	address := dnsAPI + cmp.Or(c.DNSRecord.Project, c.Project) + "/managedZones/" + c.DNSRecord.Zone + "?fields=dnsName"
+	err := c.s.JSON(ctx, address, nil, &zone)
+	c.s.CheckZone(c.Hostname, zone.DNSName, err, "dns.managedZones.get")
 }
