@@ -103,6 +103,7 @@ func TestMistakesInTheTemplateAreNamed(t *testing.T) {
 		{"../out/image", "elsewhere", "would not find the image"},
 		{"/strongroom.lock", "/other.lock", "would not find the lock"},
 		{"seed.pub", "lost.pub", "lost.pub"},
+		{"= []", "= " + strings.Repeat("[", 400_000), "nested more than"},
 		{defaultVersion, "latest", `"latest" is not a version`},
 	} {
 		c := emptyComputer(t, "")

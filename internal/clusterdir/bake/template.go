@@ -18,6 +18,7 @@ import (
 	"github.com/zclconf/go-cty/cty/gocty"
 
 	"github.com/strongroom/strongroom/internal/base/atomicfile"
+	"github.com/strongroom/strongroom/internal/base/hcldepth"
 	"github.com/strongroom/strongroom/internal/base/hints"
 	"github.com/strongroom/strongroom/internal/base/text"
 	"github.com/strongroom/strongroom/internal/clusterdir"
@@ -57,6 +58,9 @@ func readTemplate(dir clusterdir.Directory) (*template, error) {
 		}
 		t.files[path], err = text.ReadFileUpTo(path, maxTemplateSize)
 		if err != nil {
+			return nil, err
+		}
+		if err := hcldepth.Check(t.files[path], path); err != nil {
 			return nil, err
 		}
 		file, wrong := hclsyntax.ParseConfig(t.files[path], path, hcl.InitialPos)

@@ -1,0 +1,48 @@
+// Package hcldepth refuses HCL that would overflow the stack of the parser or of the evaluator, which have no limits.
+package hcldepth
+
+import (
+	"fmt"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/strongroom/strongroom/internal/base/hints"
+)
+
+const (
+	maxDepth = 64
+	// maxOperators also limits chains without brackets, such as !!!a and a[0][0][0], in which each link is a level.
+	maxOperators = 20_000
+)
+
+// Check examines a file in the whole language of Packer and Terraform. It leaves syntax errors to the parser.
+func Check(content []byte, path string) error {
+	tokens, _ := hclsyntax.LexConfig(content, path, hcl.InitialPos)
+	depth := 0
+	operators := 0
+	for _, t := range tokens {
+		switch t.Type {
+		case hclsyntax.TokenOBrace, hclsyntax.TokenOBrack, hclsyntax.TokenOParen,
+			hclsyntax.TokenTemplateInterp, hclsyntax.TokenTemplateControl:
+			depth++
+			operators++
+		case hclsyntax.TokenCBrace, hclsyntax.TokenCBrack, hclsyntax.TokenCParen, hclsyntax.TokenTemplateSeqEnd:
+			depth = max(depth-1, 0)
+		case hclsyntax.TokenBang, hclsyntax.TokenQuestion, hclsyntax.TokenAnd, hclsyntax.TokenOr,
+			hclsyntax.TokenPlus, hclsyntax.TokenMinus, hclsyntax.TokenStar, hclsyntax.TokenSlash, hclsyntax.TokenPercent,
+			hclsyntax.TokenEqualOp, hclsyntax.TokenNotEqual, hclsyntax.TokenLessThan, hclsyntax.TokenLessThanEq,
+			hclsyntax.TokenGreaterThan, hclsyntax.TokenGreaterThanEq:
+			operators++
+		}
+		if depth > maxDepth {
+			return hints.With(fmt.Errorf("%s:%d: brackets are nested more than %d levels deep", path, t.Range.Start.Line, maxDepth),
+				"close the brackets, or restore the file from version control")
+		}
+		if operators > maxOperators {
+			return hints.With(fmt.Errorf("%s:%d: the file has more than %d brackets and operators", path, t.Range.Start.Line, maxOperators),
+				"split the file, or restore it from version control")
+		}
+	}
+	return nil
+}
